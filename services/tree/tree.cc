@@ -44,8 +44,8 @@ codec::NodeRecord Node::record() const {
   return record;
 }
 
-model::Stat Node::stat() const {
-  return codec::StatOf(record(), directory_ ? &directory_->record() : nullptr);
+model::Stat Node::stat(const codec::NodeRecord& record) const {
+  return codec::StatOf(record, directory_ ? &directory_->record() : nullptr);
 }
 
 model::Usage Node::usage() const {
@@ -103,7 +103,7 @@ Children::const_iterator Children::upper_bound(std::string_view name) const {
   return refs_.upper_bound(MakeSearchKey(name));
 }
 
-void Children::Insert(Node* node) {
+Children::const_iterator Children::Insert(Node* node) {
   const std::string_view name = node->name();
   if (refs_.empty()) {
     shared_bytes_ = static_cast<uint32_t>(name.size());
@@ -116,7 +116,7 @@ void Children::Insert(Node* node) {
   }
   const ChildRef child{AbbreviatedKey(name, shared_bytes_), node};
   const bool last = refs_.empty() || ByName()(*--refs_.end(), child);
-  refs_.insert(last ? refs_.end() : refs_.lower_bound(child), child);
+  return refs_.insert(last ? refs_.end() : refs_.lower_bound(child), child);
 }
 
 Directory::~Directory() {
@@ -129,20 +129,37 @@ Tree::~Tree() {
   if (root_ != nullptr) Node::Free(root_);
 }
 
-Node* Tree::FindMutable(std::string_view path) const {
-  if (path == "/") return root_;
-  if (path.empty() || path.front() != '/' || path.back() == '/') return nullptr;
-  Node* node = root_;
-  std::string_view rest = path.substr(1);
-  while (node != nullptr && !rest.empty()) {
-    const size_t slash = rest.find('/');
-    const std::string_view name = rest.substr(0, slash);
-    rest = slash == std::string_view::npos ? std::string_view() : rest.substr(slash + 1);
-    if (node->directory_ == nullptr) return nullptr;
-    const auto child = node->directory_->children_.find(name);
-    node = child == node->directory_->children_.end() ? nullptr : child->node;
+Tree::Trail Tree::Descend(std::string_view path) const {
+  if (root_ == nullptr || !path.starts_with('/')) return {};
+  if (path.size() == 1) return {std::span(finger_).first(1), true};
+  const auto is_on_path = [&](const Link& link) {
+    const size_t bytes = link.path_bytes;
+    return (path.size() == bytes || (path.size() > bytes && path[bytes] == '/')) &&
+           path.starts_with(std::string_view(finger_path_).substr(0, bytes));
+  };
+  size_t shared = finger_.size();
+  while (!is_on_path(finger_[shared - 1])) --shared;
+  size_t done = finger_[shared - 1].path_bytes;
+  // The finger stays where it is for an ancestor: the next lookup is likely to return to it.
+  if (done == path.size()) return {std::span(finger_).first(shared), true};
+
+  finger_.resize(shared);
+  finger_path_ = path;
+  while (done < path.size()) {
+    const Directory* directory = finger_.back().node()->directory();
+    if (directory == nullptr) break;
+    const size_t end = std::min(path.find('/', done + 1), path.size());
+    const auto child = directory->children_.find(path.substr(done + 1, end - done - 1));
+    if (child == directory->children_.end()) break;
+    finger_.push_back({&child->node, end});
+    done = end;
   }
-  return node;
+  return {finger_, done == path.size()};
+}
+
+Node* Tree::FindMutable(std::string_view path) const {
+  const Trail trail = Descend(path);
+  return trail.complete ? trail.last() : nullptr;
 }
 
 Directory* Tree::DirectoryOf(Node* node) {
@@ -164,81 +181,69 @@ model::Usage Tree::UsageOf(std::string_view path) const {
 
 std::vector<model::Usage> Tree::UsagesAlong(std::string_view path) const {
   std::vector<model::Usage> usages;
-  std::string_view rest = path.substr(1);
-  for (const Node* node = root_; node != nullptr;) {
-    usages.push_back(node->usage());
-    if (rest.empty() || node->directory_ == nullptr) break;
-    const size_t slash = rest.find('/');
-    const auto child = node->directory_->children_.find(rest.substr(0, slash));
-    rest = slash == std::string_view::npos ? std::string_view() : rest.substr(slash + 1);
-    node = child == node->directory_->children_.end() ? nullptr : child->node;
-  }
+  for (const Link& link : Descend(path).links) usages.push_back(link.node()->usage());
   return usages;
 }
 
-void Tree::Count(std::string_view path, const model::Usage& change) {
-  if (path == "/" || change == model::Usage()) return;
-  std::string_view rest = path.substr(1);
-  for (const Node* node = root_;;) {
-    Directory& directory = *node->directory_;
-    directory.descendant_usage_ += change;
-    CHECK(directory.descendant_usage_.nodes >= 0);
-    CHECK(directory.descendant_usage_.bytes >= 0);
-    const size_t slash = rest.find('/');
-    if (slash == std::string_view::npos) return;
-    node = directory.children_.find(rest.substr(0, slash))->node;
-    rest = rest.substr(slash + 1);
+void Tree::Count(std::span<const Link> ancestors, const model::Usage& change) {
+  for (const Link& ancestor : ancestors) {
+    model::Usage& usage = ancestor.node()->directory_->descendant_usage_;
+    usage += change;
+    CHECK(usage.nodes >= 0);
+    CHECK(usage.bytes >= 0);
   }
 }
 
 void Tree::PutNode(std::string_view path, std::string_view value) {
-  model::Usage change = OwnUsage(value);
-  Directory* parent = nullptr;
-  const ChildRef* ref = nullptr;
-  Node* old = root_;
+  const Trail trail = Descend(path);
+  if (trail.complete) {
+    Replace(trail, value);
+  } else if (path == "/") {
+    root_ = Node::Make("", value);
+  } else {
+    Insert(trail, path, value);
+  }
+}
+
+void Tree::Insert(const Trail& ancestors, std::string_view path, std::string_view value) {
   const std::string_view name = model::LastName(path);
-  if (path != "/") {
-    Node* parent_node = FindMutable(model::ParentPath(path));
-    CHECK(parent_node != nullptr);
-    parent = DirectoryOf(parent_node);
-    const auto place = parent->children_.find(name);
-    if (place == parent->children_.end()) {
-      parent->children_.Insert(Node::Make(name, value));
-      Count(path, change);
-      return;
-    }
-    ref = &*place;
-    old = ref->node;
-  }
-  if (old == nullptr) {
-    root_ = Node::Make(name, value);
-    return;
-  }
+  CHECK(ancestors.links.size() == finger_.size());
+  CHECK(finger_.back().path_bytes + 1 + name.size() == path.size());
+  const auto child = DirectoryOf(ancestors.last())->children_.Insert(Node::Make(name, value));
+  Count(ancestors.links, OwnUsage(value));
+  finger_.push_back({&child->node, path.size()});
+}
+
+void Tree::Replace(const Trail& trail, std::string_view value) {
+  Node* old = trail.last();
+  model::Usage change = OwnUsage(value);
   change -= OwnUsage(old->value());
-  Count(path, change);
+  Count(trail.above_last(), change);
   if (old->value_bytes_ == value.size()) {
     std::memcpy(old->bytes() + old->name_bytes_, value.data(), value.size());
     return;
   }
   Node* fresh = Node::Make(old->name(), value);
   fresh->directory_ = std::move(old->directory_);
-  (ref != nullptr ? ref->node : root_) = fresh;
+  *trail.links.back().slot = fresh;
   Node::Free(old);
 }
 
 void Tree::EraseNode(std::string_view path) {
-  Node* node = FindMutable(path);
-  CHECK(node != nullptr);
+  const Trail trail = Descend(path);
+  CHECK(trail.complete);
+  Node* node = trail.last();
   CHECK(node->directory_ == nullptr);
   model::Usage change;
   change -= OwnUsage(node->value());
-  Count(path, change);
+  Count(trail.above_last(), change);
   if (node == root_) {
     root_ = nullptr;
   } else {
-    Node* parent = FindMutable(model::ParentPath(path));
+    finger_.pop_back();  // a node without children is the end of the finger
+    Node* parent = finger_.back().node();
     Children& children = parent->directory_->children_;
-    children.Erase(children.find(model::LastName(path)));
+    children.Erase(children.find(node->name()));
     DropIfUnused(parent);
   }
   Node::Free(node);

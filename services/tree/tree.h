@@ -10,14 +10,21 @@
 // The usage of a subtree is updated with each change, in every directory on the way to the root, so
 // that reading it needs no walk.
 //
-// Not thread-safe. A Node pointer is valid until that node is next changed or erased.
+// Lookups are finger searches: they start at the deepest node that they share with the previous
+// one. A command looks up one node and its parent many times, and a load inserts siblings in a row.
+//
+// Not thread-safe, not even for lookups. A Node pointer is valid until that node is next changed or
+// erased.
 #ifndef PANDO_TREE_TREE_H_
 #define PANDO_TREE_TREE_H_
 
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <span>
+#include <string>
 #include <string_view>
+#include <type_traits>
 #include <vector>
 
 #include "absl/container/btree_set.h"
@@ -37,7 +44,9 @@ class Node {
   codec::NodeRecord record() const;
   // Null if the node has never had a child.
   const Directory* directory() const { return directory_.get(); }
-  model::Stat stat() const;
+  model::Stat stat() const { return stat(record()); }
+  // The same for a caller that has decoded the record already.
+  model::Stat stat(const codec::NodeRecord& record) const;
   // Of the node and everything below it.
   model::Usage usage() const;
 
@@ -71,6 +80,9 @@ class Children {
  public:
   struct ByName {
     using is_transparent = void;
+    // Reads a B-tree node's few cache lines in order, and mispredicts one branch instead of
+    // several.
+    using absl_btree_prefer_linear_node_search = std::true_type;
     struct SearchKey {
       uint64_t abbreviated_key;
       std::string_view name;
@@ -99,7 +111,7 @@ class Children {
   friend class Tree;
 
   // REQUIRES: no child has this node's name.
-  void Insert(Node* node);
+  const_iterator Insert(Node* node);
   void Erase(const_iterator child) { refs_.erase(child); }
 
   ByName::SearchKey MakeSearchKey(std::string_view name) const;
@@ -159,13 +171,36 @@ class Tree {
   std::vector<model::Usage> UsagesAlong(std::string_view path) const;
 
  private:
+  // One node on the way from the root.
+  struct Link {
+    Node** slot;        // where its parent points to it; moves when a sibling comes or goes
+    size_t path_bytes;  // the length of its path; 0 for the root
+
+    Node* node() const { return *slot; }
+  };
+  // The nodes that exist on the way to a path, from the root on. Valid until the next lookup.
+  struct Trail {
+    std::span<const Link> links;
+    bool complete = false;  // the last one is the node of that path
+
+    Node* last() const { return links.back().node(); }
+    std::span<const Link> above_last() const { return links.first(links.size() - 1); }
+  };
+
+  Trail Descend(std::string_view path) const;
   Node* FindMutable(std::string_view path) const;
-  Directory* DirectoryOf(Node* node);
+  // `ancestors` is the trail to `path`. REQUIRES: it ends at the parent.
+  void Insert(const Trail& ancestors, std::string_view path, std::string_view value);
+  static void Replace(const Trail& trail, std::string_view value);
+  static Directory* DirectoryOf(Node* node);
   static void DropIfUnused(Node* node);
-  // Adds `change`, the change in usage of the node at `path`, to all directories above it.
-  void Count(std::string_view path, const model::Usage& change);
+  // Adds `change`, the change in usage of a node, to the directories of its ancestors.
+  static void Count(std::span<const Link> ancestors, const model::Usage& change);
 
   Node* root_ = nullptr;
+  // The nodes of the first components of finger_path_; at least the root.
+  mutable std::vector<Link> finger_ = {{&root_, 0}};
+  mutable std::string finger_path_;
 };
 
 }  // namespace pando::tree

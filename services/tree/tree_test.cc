@@ -36,6 +36,22 @@ TEST(Tree, FindsOnlyExistingNodes) {
   EXPECT_EQ(tree.UsageOf("/"), (model::Usage{3, 3}));
 }
 
+TEST(Tree, LookupDoesNotDependOnThePreviousOne) {
+  const std::set<std::string> present = {"/", "/a", "/a/b", "/a/b/c", "/a/bc", "/ab", "/b", "/b/b"};
+  std::set<std::string> all = {"", "//", "/a/", "/a//b", "/a/c", "/a/b/c/d", "/axb", "/b/b/c"};
+  all.insert(present.begin(), present.end());
+  Tree tree;
+  for (const std::string& path : present) tree.PutNode(path, Value(path));
+  for (const std::string& previous : all) {
+    for (const std::string& path : all) {
+      tree.Find(previous);
+      const Node* node = tree.Find(path);
+      EXPECT_EQ(node ? node->record().data : "none", present.contains(path) ? path : "none")
+          << path << " after " << previous;
+    }
+  }
+}
+
 TEST(Tree, ReplacingANodeKeepsItsChildren) {
   Tree tree;
   tree.PutNode("/", Value(""));
