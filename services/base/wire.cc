@@ -11,14 +11,8 @@ constexpr size_t kVarintBytesMax = 10;
 static_assert(std::endian::native == std::endian::little, "Fixed32 and Fixed64 copy memory");
 
 void Writer::Varint(uint64_t value) {
-  char bytes[kVarintBytesMax];
-  size_t size = 0;
-  while (value >= 0x80) {
-    bytes[size++] = static_cast<char>(value | 0x80);
-    value >>= 7;
-  }
-  bytes[size++] = static_cast<char>(value);
-  out_->append(bytes, size);
+  for (; value >= 0x80; value >>= 7) Byte(static_cast<uint8_t>(value | 0x80));
+  Byte(static_cast<uint8_t>(value));
 }
 
 void Writer::Signed(int64_t value) {
@@ -63,11 +57,11 @@ uint64_t Reader::Varint() {
   uint64_t value = 0;
   for (size_t i = 0; i < size_max; ++i) {
     const uint8_t byte = static_cast<uint8_t>(rest_[i]);
+    value |= static_cast<uint64_t>(byte & 0x7f) << (7 * i);
+    if (byte >= 0x80) continue;
     const bool overflows = i == kVarintBytesMax - 1 && byte > 1;
     const bool too_long = i > 0 && byte == 0;
     if (overflows || too_long) break;
-    value |= static_cast<uint64_t>(byte & 0x7f) << (7 * i);
-    if (byte >= 0x80) continue;
     rest_.remove_prefix(i + 1);
     return value;
   }

@@ -99,11 +99,9 @@ Reply Execution::RunBody() {
   return std::visit([this](const auto& body) { return Execute(body); }, command_.body);
 }
 
-Reply Execution::ToReply(model::OperationResult result) const {
-  Reply reply;
-  reply.error = std::exchange(result.error, {});
-  if (reply.ok()) reply.result = std::move(result);
-  return reply;
+Reply Execution::ToReply(model::OperationResult&& result) const {
+  if (!result.error.ok()) return Reply::Failure(std::move(result.error));
+  return {.result = std::move(result)};
 }
 
 // --- Commands about the ensemble --------------------------------------------------------------

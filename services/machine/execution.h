@@ -59,7 +59,7 @@ class Execution {
   model::Reply Execute(const model::ExpireSessions& expire);
   model::Reply Execute(const model::Reap& reap);
   void EndSession(model::SessionId id);
-  model::Reply ToReply(model::OperationResult result) const;
+  model::Reply ToReply(model::OperationResult&& result) const;
 
   // operations.cc: operations on nodes
   model::OperationResult Apply(const model::Create& create);

@@ -31,7 +31,7 @@ void Machine::Begin(model::Revision revision) {
   changes_->revision = revision;
 }
 
-Applied Machine::End(model::Reply reply) {
+Applied Machine::End(model::Reply&& reply) {
   Applied applied;
   if (!reply.revision) reply.revision = applied_;
   applied.reply = std::move(reply);

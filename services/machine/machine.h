@@ -104,7 +104,7 @@ class Machine {
 
  private:
   void Begin(model::Revision revision);
-  Applied End(model::Reply reply);
+  Applied End(model::Reply&& reply);
   bool InOrder(const model::Command& command) const;
 
   State state_;

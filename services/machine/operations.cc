@@ -120,9 +120,9 @@ OperationResult ReadNode(const State& state, const std::vector<model::Identity>&
   Error denied = Permit(state, identities, acl::Needs(get), get.path, *node);
   if (!denied.ok()) return Failure(std::move(denied));
   OperationResult result;
-  result.stat = node->stat();
   const codec::NodeRecord record = node->record();
-  if (!get.without_data && record.data) result.data = std::string(*record.data);
+  result.stat = node->stat(record);
+  if (!get.without_data && record.data) result.data.emplace(*record.data);
   return result;
 }
 
@@ -196,15 +196,14 @@ void Execution::RecordChange(ChangeKind kind, std::string_view path, const tree:
   const codec::NodeRecord record = node.record();
   const codec::AclId parent_acl =
       path == "/" ? record.acl : state_->tree().Find(model::ParentPath(path))->record().acl;
-  model::Change change;
+  model::Change& change = changes_->emplace_back();
   change.revision = revision_;
   change.kind = kind;
   change.path = std::string(path);
-  change.stat = node.stat();
-  if (kind != ChangeKind::kDeleted && record.data) change.data = std::string(*record.data);
+  change.stat = node.stat(record);
+  if (kind != ChangeKind::kDeleted && record.data) change.data.emplace(*record.data);
   change.acl = state_->AclOf(record.acl);
   change.parent_acl = state_->AclOf(parent_acl);
-  changes_->push_back(std::move(change));
 }
 
 void Execution::RecordAclChange(const std::string& path) {
@@ -368,9 +367,9 @@ void Execution::CreateNode(const std::string& path, const model::Create& create,
 // --- Set --------------------------------------------------------------------------------------
 
 OperationResult Execution::Apply(const model::Set& set) {
-  for (Error error :
+  for (const Error& error :
        {CheckPath(set.path), CheckExpected(set.expected_version), CheckData(set.data)}) {
-    if (!error.ok()) return Failure(std::move(error));
+    if (!error.ok()) return Failure(error);
   }
   const tree::Node* node = state_->tree().Find(set.path);
   if (node == nullptr) return Failure(NoNode(set.path));
@@ -389,11 +388,10 @@ OperationResult Execution::Apply(const model::Set& set) {
   record.mtime = state_->stamp();
   ++record.version;
   state_->PutNode(set.path, record);
-  node = state_->tree().Find(set.path);
-  RecordChange(ChangeKind::kDataChanged, set.path, *node);
+  RecordChange(ChangeKind::kDataChanged, set.path, *state_->tree().Find(set.path));
   OperationResult result;
   result.path = set.path;
-  result.stat = node->stat();
+  result.stat = changes_->back().stat;
   return result;
 }
 

@@ -18,7 +18,8 @@ using codec::RecordKind;
 using model::NodeKind;
 
 const std::shared_ptr<const model::Acl>& SharedOpenAcl() {
-  static const auto acl = std::make_shared<const model::Acl>(model::OpenAcl());
+  // Without an owner, so that copies update no reference count, for which threads would contend.
+  static const std::shared_ptr<const model::Acl> acl(std::shared_ptr<void>(), &model::OpenAcl());
   return acl;
 }
 
@@ -86,6 +87,7 @@ const std::optional<std::string>& State::Record(std::string key,
     }
     journal_.push_back({key, before ? std::optional(std::string(*before)) : std::nullopt});
   }
+  delta_.writes.reserve(2);  // a command writes its source's number, and usually a node
   delta_.writes.push_back({std::move(key), std::move(after)});
   return delta_.writes.back().value;
 }
