@@ -10,6 +10,7 @@
 #include "machine/machine.h"
 #include "posix/clock.h"
 #include "posix/random.h"
+#include "posix/thread.h"
 #include "server/machine_version.h"
 #include "store/recover.h"
 #include "store/snapshot_file.h"
@@ -47,6 +48,20 @@ absl::StatusOr<std::unique_ptr<machine::Machine>> LoadMachine(const store::State
   const io::StateMark mark = state.tree->mark();
   PANDO_RETURN_IF_ERROR(machine->FinishLoad(mark.revision, mark.digest));
   return machine;
+}
+
+wal::Options WalOptionsOf(const Config& config, const store::Current& current,
+                          const io::StateMark& mark, std::function<void(base::Duration)> on_sync) {
+  wal::Options options;
+  options.segment_bytes = config.wal_segment_bytes;
+  options.keep_from = mark.revision + 1;
+  if (current.wal_reset) {
+    options.reset = wal::Position{current.wal_reset->revision, current.wal_reset->term};
+  }
+  options.start_count_min = static_cast<uint64_t>(posix::WallNow().ms / 1'000);
+  options.clock = posix::Now;
+  options.on_sync = std::move(on_sync);
+  return options;
 }
 
 // Adds to the error of a damaged tree how to rebuild it.
@@ -114,26 +129,27 @@ absl::StatusOr<Opened> OpenDataDir(const Config& config,
   absl::StatusOr<store::State> state = OpenState(config, opened.disk.get(), opened.data_dir.get());
   if (!state.ok()) return DamagedTree(config, state.status());
   opened.state = *std::move(state);
+  const io::StateMark mark = opened.state.tree->mark();
+  const store::Current current = *opened.data_dir->current();
+  const wal::Options options = WalOptionsOf(config, current, mark, std::move(on_sync));
+
+  // The log is read while the tree is loaded, but not written before the tree is known to be good.
+  absl::StatusOr<wal::Replayed> replayed;
+  posix::Thread replay("pando-replay", [&, files = opened.disk.get()] {
+    files->DropCached(kWalDir);
+    replayed = wal::Replay(files, kWalDir, options.keep_from, options.tail_bytes_max);
+  });
   absl::StatusOr<std::unique_ptr<machine::Machine>> machine = LoadMachine(opened.state);
+  replay.Join();
   if (!machine.ok()) return DamagedTree(config, machine.status());
   PANDO_RETURN_IF_ERROR(CheckMachineVersion(config.data_dir, (*machine)->version()));
   PANDO_RETURN_IF_ERROR(CheckCanJoin(config, **machine));
-  const io::StateMark mark = opened.state.tree->mark();
+  if (!replayed.ok()) return replayed.status();
 
-  opened.disk->DropCached(kWalDir);
-  wal::Options options;
-  options.segment_bytes = config.wal_segment_bytes;
-  options.keep_from = mark.revision + 1;
-  const store::Current current = *opened.data_dir->current();
-  if (current.wal_reset) {
-    options.reset = wal::Position{current.wal_reset->revision, current.wal_reset->term};
-  }
-  options.start_count_min = static_cast<uint64_t>(posix::WallNow().ms / 1'000);
-  options.clock = posix::Now;
-  options.on_sync = std::move(on_sync);
   wal::Recovered log;
-  absl::StatusOr<std::unique_ptr<wal::Wal>> wal = wal::Wal::Open(
-      opened.disk.get(), kWalDir, std::move(options), base::Rng(posix::RandomNumber()), &log);
+  absl::StatusOr<std::unique_ptr<wal::Wal>> wal =
+      wal::Wal::Open(opened.disk.get(), kWalDir, options, base::Rng(posix::RandomNumber()),
+                     *std::move(replayed), &log);
   if (!wal.ok()) return wal.status();
   opened.wal = *std::move(wal);
   opened.last_entry = opened.wal->last().index;

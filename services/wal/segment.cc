@@ -55,16 +55,15 @@ absl::StatusOr<std::optional<uint64_t>> SegmentReader::FindLaterBatch() {
 }
 
 absl::StatusOr<SegmentReader::Range> SegmentReader::FindTrailingData() {
+  const std::string zeros(kAheadBytes, '\0');
   Range trailing_data;
   for (uint64_t at = offset_;;) {
     const absl::StatusOr<std::string_view> piece = View(at, kAheadBytes);
     if (!piece.ok()) return piece.status();
     if (piece->empty()) return trailing_data;
-    constexpr std::string_view zero("\0", 1);
-    const size_t first = piece->find_first_not_of(zero);
-    if (first != std::string_view::npos) {
-      if (trailing_data.end == 0) trailing_data.first = at + first;
-      trailing_data.end = at + piece->find_last_not_of(zero) + 1;
+    if (!zeros.starts_with(*piece)) {
+      if (trailing_data.end == 0) trailing_data.first = at + piece->find_first_not_of('\0');
+      trailing_data.end = at + piece->find_last_not_of('\0') + 1;
     }
     at += piece->size();
   }

@@ -50,15 +50,21 @@ void DropReset(Position previous, std::deque<model::Entry>* entries) {
 
 absl::StatusOr<std::unique_ptr<Wal>> Wal::Open(io::Disk* disk, std::string dir, Options options,
                                                base::Rng rng, Recovered* recovered) {
-  PANDO_RETURN_IF_ERROR(disk->MakeDir(dir));
-  PANDO_RETURN_IF_ERROR(disk->SyncDir(ParentOf(dir)));
   absl::StatusOr<Replayed> replayed = Replay(disk, dir, options.keep_from, options.tail_bytes_max);
   if (!replayed.ok()) return replayed.status();
-  PANDO_RETURN_IF_ERROR(MakeDurable(disk, dir, *replayed));
+  return Open(disk, std::move(dir), std::move(options), rng, *std::move(replayed), recovered);
+}
 
-  std::deque<model::Entry> entries = std::move(replayed->entries);
+absl::StatusOr<std::unique_ptr<Wal>> Wal::Open(io::Disk* disk, std::string dir, Options options,
+                                               base::Rng rng, Replayed replayed,
+                                               Recovered* recovered) {
+  PANDO_RETURN_IF_ERROR(disk->MakeDir(dir));
+  PANDO_RETURN_IF_ERROR(disk->SyncDir(ParentOf(dir)));
+  PANDO_RETURN_IF_ERROR(MakeDurable(disk, dir, replayed));
+
+  std::deque<model::Entry> entries = std::move(replayed.entries);
   std::unique_ptr<Wal> wal(
-      new Wal(disk, std::move(dir), std::move(options), rng, *std::move(replayed)));
+      new Wal(disk, std::move(dir), std::move(options), rng, std::move(replayed)));
   PANDO_RETURN_IF_ERROR(wal->spares_.Clear());
   if (!wal->segments_.empty()) {
     absl::StatusOr<std::unique_ptr<io::File>> file =

@@ -105,6 +105,10 @@ class Wal {
   // must be random. Returns DATA_LOSS if the log is damaged; the message names file and offset.
   static absl::StatusOr<std::unique_ptr<Wal>> Open(io::Disk* disk, std::string dir, Options options,
                                                    base::Rng rng, Recovered* recovered);
+  // The same for a log that Replay() has already read, with the limits of `options`.
+  static absl::StatusOr<std::unique_ptr<Wal>> Open(io::Disk* disk, std::string dir, Options options,
+                                                   base::Rng rng, Replayed replayed,
+                                                   Recovered* recovered);
   // Verifies the log in `dir` without changing anything. Errors as for Open.
   static absl::Status Check(io::Disk* disk, const std::string& dir, CheckReport* report);
 
