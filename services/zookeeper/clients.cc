@@ -30,6 +30,10 @@ constexpr size_t kFrameOverhead = 64 * model::kKiB;
 // Limit of the input that is received and not handled, of all clients together. Most of it is
 // unfinished frames.
 constexpr size_t kInputBytesMax = 256 * model::kMiB;
+// Events are written to this many connections before the port looks for other work.
+constexpr size_t kFanOutSliceMax = 32;
+// A connection with more events than this does not wait for its turn in a fan-out.
+constexpr size_t kFanOutBytesMax = 2 * model::kKiB;
 // A client without a session after this long is disconnected, as in ZooKeeper. Includes the TLS
 // handshake.
 constexpr base::Duration kHandshakeTimeout = std::chrono::seconds(10);
@@ -296,6 +300,18 @@ void Clients::Flush() {
     client->flush_scheduled = false;
     Pump(id);
   }
+  if (!fanning_out_) FanOut();
+}
+
+void Clients::FanOut() {
+  for (size_t i = 0; i < kFanOutSliceMax && !fan_out_queue_.empty(); ++i) {
+    const WatcherId id = fan_out_queue_.front();
+    fan_out_queue_.pop_front();
+    if (Client* client = Find(id)) client->fan_out_scheduled = false;
+    Pump(id);
+  }
+  fanning_out_ = !fan_out_queue_.empty();
+  if (fanning_out_) asio::post(*context_, [this] { FanOut(); });
 }
 
 // --- From the core and the server -------------------------------------------------------------
@@ -314,7 +330,8 @@ void Clients::SendEvent(WatcherId id, const model::Acl* acl, model::Revision rev
   Client* client = Find(id);
   if (client == nullptr) return;
   client->connection->SendEvent(acl, revision, frame);
-  ScheduleFlush(id);
+  if (client->connection->output()->size() > kFanOutBytesMax) return ScheduleFlush(id);
+  if (!std::exchange(client->fan_out_scheduled, true)) fan_out_queue_.push_back(id);
 }
 
 void Clients::AnswerWord(WatcherId id, std::string answer) {

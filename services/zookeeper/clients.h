@@ -10,6 +10,7 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <memory>
 #include <string>
@@ -66,7 +67,8 @@ class Clients : private Host {
   // Disconnects all clients whose read_only() is `read_only`.
   void DisconnectAll(const char* why, bool read_only);
   // Writes the output that the functions above have left. Called once everything available is
-  // handled, so that all output of a connection is sent in one write.
+  // handled, so that all output of a connection is sent in one write. Connections that have only a
+  // few events come last, some at a time, so that a large fan-out does not delay requests.
   void Flush();
 
   int port() const { return plain_.listener->port(); }
@@ -97,9 +99,10 @@ class Clients : private Host {
     std::unique_ptr<Connection> connection;
     std::string caller;  // address and port
     base::WallTime established;
-    bool refused = false;          // a refusal was counted and logged
-    bool flush_scheduled = false;  // whether it is in flush_queue_
-    base::Instant ended;           // since when the remaining output is being written
+    bool refused = false;            // a refusal was counted and logged
+    bool flush_scheduled = false;    // whether it is in flush_queue_
+    bool fan_out_scheduled = false;  // whether it is in fan_out_queue_
+    base::Instant ended;             // since when the remaining output is being written
     // Sweeps since the last input, while the server waited for some. Not counted by the clock, so
     // that clients of a server that was suspended do not seem silent.
     int64_t silent_sweeps = 0;
@@ -133,6 +136,8 @@ class Clients : private Host {
   void LogClosed(const std::string& caller, const std::string& why);
   // Makes the next Flush() handle the connection.
   void ScheduleFlush(WatcherId id);
+  // Writes to the first connections of fan_out_queue_, and schedules itself for the others.
+  void FanOut();
   void ScheduleSweep();
   void Sweep();
   void ExpireSessionless();
@@ -155,7 +160,9 @@ class Clients : private Host {
   absl::flat_hash_map<model::SessionId, Connection*> of_session_;
   absl::btree_set<WatcherId> awaiting_handshake_;  // oldest first
   std::vector<WatcherId> flush_queue_;
-  size_t input_bytes_ = 0;  // of all clients
+  std::deque<WatcherId> fan_out_queue_;
+  bool fanning_out_ = false;  // a call of FanOut is scheduled
+  size_t input_bytes_ = 0;    // of all clients
   uint64_t accepted_ = 0;
   uint64_t auth_failures_ = 0;
   bool inline_run_scheduled_ = false;  // a call of RunInline is scheduled
