@@ -239,7 +239,7 @@ void Replica::OnMachineVersion(model::Revision revision, uint32_t version) {
 
 // Passes the effects of an entry to the watches and the store, and then the reply to the caller, so
 // that the reply's stream_revision covers the events of its own write.
-void Replica::Finish(const model::Entry& entry, machine::Applied applied,
+void Replica::Finish(const model::Entry& entry, machine::Applied&& applied,
                      const model::Command* command) {
   CHECK(machine_->applied() == entry.index);
   ensemble_time_.Observe(machine_->stamp(), now_, wall_);

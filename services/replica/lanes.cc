@@ -13,9 +13,7 @@ Responder Lanes::Expect(std::shared_ptr<io::ReplySink> sink, uint64_t tag, model
   if (!id) return {std::move(sink), tag, id, 0};
   Lane& lane = lanes_[id];
   if (lane.sink == nullptr) lane.sink = std::move(sink);
-  Slot slot;
-  slot.completion.tag = tag;
-  lane.slots.push_back(std::move(slot));
+  lane.slots.emplace_back().completion.tag = tag;
   return {nullptr, tag, id, lane.first_slot + lane.slots.size() - 1};
 }
 
@@ -26,7 +24,7 @@ bool Lanes::MayRead(const Responder& responder) const {
   return found->second.first_slot == responder.slot && !found->second.full;
 }
 
-void Lanes::Answer(const Responder& responder, model::Reply reply,
+void Lanes::Answer(const Responder& responder, model::Reply&& reply,
                    model::Revision stream_revision) {
   CHECK(outstanding_ > 0);
   --outstanding_;
@@ -168,7 +166,7 @@ size_t Lanes::outstanding(model::LaneId id) const {
   return found == lanes_.end() ? 0 : found->second.slots.size();
 }
 
-void Lanes::Emit(const std::shared_ptr<io::ReplySink>& sink, io::Completion completion) {
+void Lanes::Emit(const std::shared_ptr<io::ReplySink>& sink, io::Completion&& completion) {
   const auto [place, fresh] = batch_of_.try_emplace(sink.get(), batches_.size());
   if (fresh) batches_.push_back({sink, {}});
   batches_[place->second].completions.push_back(std::move(completion));

@@ -62,7 +62,7 @@ class Lanes {
 
   // Sets the reply to a request, and sends it and those behind it that only waited for it.
   // REQUIRES: called once for each request.
-  void Answer(const Responder& responder, model::Reply reply, model::Revision stream_revision);
+  void Answer(const Responder& responder, model::Reply&& reply, model::Revision stream_revision);
 
   // Marks the slot as a read. TakeFronts returns `read` once it reaches the front. REQUIRES:
   // MayRead() is false.
@@ -120,7 +120,7 @@ class Lanes {
     absl::btree_map<uint64_t, Held> held;  // by slot
   };
 
-  void Emit(const std::shared_ptr<io::ReplySink>& sink, io::Completion completion);
+  void Emit(const std::shared_ptr<io::ReplySink>& sink, io::Completion&& completion);
   void Advance(Lane* lane);
   void CallFront(Lane* lane);
 

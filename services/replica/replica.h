@@ -232,22 +232,22 @@ class Replica : private watch::Streams::Sink {
 
   // requests.cc: requests of clients
   void OnRequests(io::RequestBatch batch);
-  void OnRequest(io::Request request, Responder responder, size_t batch_bytes);
+  void OnRequest(io::Request&& request, Responder responder, size_t batch_bytes);
   model::Error CheckSession(const io::Request& request) const;
   model::Error CheckCommand(const model::Command& command, size_t batch_bytes) const;
-  void OnCommand(model::Command command, base::Instant deadline, Responder responder,
+  void OnCommand(model::Command&& command, base::Instant deadline, Responder responder,
                  size_t batch_bytes);
   bool TakeReleased();
-  void OnRead(io::Request request, Responder responder);
+  void OnRead(io::Request&& request, Responder responder);
   void RunReads();
-  void RunRead(Read read);
+  void RunRead(Read&& read);
   void RunLargeWalk(Read read);
   void RunBackup(Read read);
   void AnswerKeepAlive(const Responder& responder, model::SessionId session,
                        base::Duration time_left);
   model::Reply Status() const;
   void SendInitial(const io::WatchOpen& open);
-  void Answer(const Responder& responder, model::SessionId session, model::Reply reply);
+  void Answer(const Responder& responder, model::SessionId session, model::Reply&& reply);
   void Refuse(const Responder& responder, model::Error error);
 
   // apply.cc: proposals, and Raft's output
@@ -264,7 +264,7 @@ class Replica : private watch::Streams::Sink {
   void ApplyHeldBack();
   void ApplyAll(const std::vector<raft::EntryRef>& entries);
   void Apply(const model::Entry& entry);
-  void Finish(const model::Entry& entry, machine::Applied applied, const model::Command* command);
+  void Finish(const model::Entry& entry, machine::Applied&& applied, const model::Command* command);
   void UpdateLeases(const model::Command& command, const model::Reply& reply);
 
   // duties.cc: periodic work

@@ -46,7 +46,7 @@ void Replica::OnRequests(io::RequestBatch batch) {
   }
 }
 
-void Replica::OnRequest(io::Request request, Responder responder, size_t batch_bytes) {
+void Replica::OnRequest(io::Request&& request, Responder responder, size_t batch_bytes) {
   if (shutting_down_) {
     Refuse(responder, {.reason = Reason::kNoLeader, .detail = "the server is stopping"});
     return;
@@ -127,7 +127,7 @@ Error Replica::CheckCommand(const model::Command& command, size_t batch_bytes) c
   return {};
 }
 
-void Replica::OnCommand(model::Command command, base::Instant deadline, Responder responder,
+void Replica::OnCommand(model::Command&& command, base::Instant deadline, Responder responder,
                         size_t batch_bytes) {
   if (Error error = CheckCommand(command, batch_bytes); !error.ok()) {
     Refuse(responder, std::move(error));
@@ -164,7 +164,7 @@ bool Replica::TakeReleased() {
 
 // --- Reads ------------------------------------------------------------------------------------
 
-void Replica::OnRead(io::Request request, Responder responder) {
+void Replica::OnRead(io::Request&& request, Responder responder) {
   Read read;
   read.at_front = lanes_.MayRead(responder);
   // A leader without such a revision must be confirmed before it says that there is none.
@@ -200,7 +200,7 @@ void Replica::RunReads() {
   }
 }
 
-void Replica::RunRead(Read read) {
+void Replica::RunRead(Read&& read) {
   if (const auto* query = std::get_if<model::Query>(&read.request.body)) {
     Answer(read.responder, query->session, machine_->Query(*query));
   } else if (const auto* keep_alive = std::get_if<io::KeepAlive>(&read.request.body)) {
@@ -325,7 +325,7 @@ model::Reply Replica::Status() const {
 
 // --- Replies ----------------------------------------------------------------------------------
 
-void Replica::Answer(const Responder& responder, model::SessionId session, model::Reply reply) {
+void Replica::Answer(const Responder& responder, model::SessionId session, model::Reply&& reply) {
   const model::Revision due = session ? streams_.ReplyBarrier(session) : model::Revision();
   lanes_.Answer(responder, std::move(reply), due);
 }

@@ -276,7 +276,7 @@ void Connection::SubmitReconfigurationStep() {
 
 // --- To the core and back ---------------------------------------------------------------------
 
-void Connection::Submit(CoreRequest core_request) {
+void Connection::Submit(CoreRequest&& core_request) {
   ++unanswered_;
   io::Request& request = batch_.requests.emplace_back();
   request.tag = id_.value();
@@ -314,7 +314,7 @@ bool Connection::TakeDrained() {
   return lane_full_ && output_.size() < kUnreadBytesMax && std::exchange(lane_full_, false);
 }
 
-void Connection::OnCompletion(io::Completion completion) {
+void Connection::OnCompletion(io::Completion&& completion) {
   if (ended()) return;
   CHECK(unanswered_ > 0);
   --unanswered_;

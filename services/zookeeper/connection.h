@@ -91,7 +91,7 @@ class Connection {
   bool wants_input() const;
 
   // Takes the core's reply to the oldest request.
-  void OnCompletion(io::Completion completion);
+  void OnCompletion(io::Completion&& completion);
   // Sends `frame`, an event of `revision`, if the client has READ permission in `acl`. With a null
   // `acl` every client may get it.
   void SendEvent(const model::Acl* acl, model::Revision revision, std::string_view frame);
@@ -169,7 +169,7 @@ class Connection {
   void Deny(jute::Opcode type, std::string_view path, model::Reason reason);
   void Reconfigure(jute::Reconfig request, PendingRequest* pending);
   void SubmitReconfigurationStep();
-  void Submit(CoreRequest core_request);
+  void Submit(CoreRequest&& core_request);
   // Submits a request of the connection itself, with a deadline.
   void SubmitInternal(io::Request request);
   void Flush();

@@ -54,7 +54,7 @@ void Feed::Release(model::Revision through) {
   }
 }
 
-void Feed::Deliver(io::Completion completion) {
+void Feed::Deliver(io::Completion&& completion) {
   if (live_) delivered_revision_ = std::max(delivered_revision_, completion.reply.revision);
   reader_->OnCompletion(std::move(completion));
 }

@@ -22,7 +22,7 @@ class Feed {
    public:
     virtual ~Reader() = default;
     virtual void OnChanges(const model::ChangeBatch& batch) = 0;
-    virtual void OnCompletion(io::Completion completion) = 0;
+    virtual void OnCompletion(io::Completion&& completion) = 0;
   };
 
   explicit Feed(Reader* reader) : reader_(reader) {}
@@ -39,7 +39,7 @@ class Feed {
   bool begun() const { return begun_; }
 
  private:
-  void Deliver(io::Completion completion);
+  void Deliver(io::Completion&& completion);
   void Take(const model::StreamBatch& batch);
   void Release(model::Revision through);
 

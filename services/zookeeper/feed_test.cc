@@ -18,7 +18,7 @@ class FeedTest : public testing::Test, public Feed::Reader {
   void OnChanges(const model::ChangeBatch& batch) override {
     read_.push_back(absl::StrCat("change ", batch.revision.value()));
   }
-  void OnCompletion(io::Completion completion) override {
+  void OnCompletion(io::Completion&& completion) override {
     read_.push_back(absl::StrCat("reply ", completion.reply.revision.value()));
   }
 

@@ -25,6 +25,7 @@ void Intake::Send(std::vector<Batch> batches) {
   {
     base::MutexLock lock(&mutex_);
     for (Batch& batch : batches) {
+      if (open_.completions.empty()) open_.completions.swap(batch.completions);
       open_.completions.insert(open_.completions.end(),
                                std::make_move_iterator(batch.completions.begin()),
                                std::make_move_iterator(batch.completions.end()));

@@ -176,7 +176,7 @@ class Server::Impl : private AdminCommands::Host, private Feed::Reader {
       }
     }
   }
-  void OnCompletion(io::Completion completion) override {
+  void OnCompletion(io::Completion&& completion) override {
     state_.delivered_revision = feed_.delivered_revision();
     if (!clients_.OnCompletion(&completion)) admin_commands_.OnCompletion(&completion);
   }

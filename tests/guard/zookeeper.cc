@@ -117,7 +117,7 @@ class Port : public zookeeper::Host, private zookeeper::Feed::Reader {
       }
     }
   }
-  void OnCompletion(io::Completion completion) override {
+  void OnCompletion(io::Completion&& completion) override {
     state_.delivered_revision = feed_.delivered_revision();
     const auto client = clients_.find(WatcherId(completion.tag));
     if (client != clients_.end()) client->second->OnCompletion(std::move(completion));
