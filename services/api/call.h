@@ -30,7 +30,7 @@ struct Caller {
 // call's gRPC context.
 class Call {
  public:
-  // The pointers must outlive the object. `request` is null for a stream of requests.
+  // The pointers must outlive the object. `request` is null for a raw method.
   Call(ServerState* server, const Method& method, const grpc::CallbackServerContext& context,
        const google::protobuf::Message* request);
 

@@ -2,6 +2,7 @@
 
 #include <pthread.h>
 
+#include <algorithm>
 #include <iterator>
 #include <utility>
 
@@ -13,11 +14,21 @@ namespace {
 // Limit of the completions delivered by a thread that has run the core inline.
 constexpr size_t kReleasedCompletionsMax = 16;
 
+// The pause is about as long as the round: gRPC and the kernel take this long for a message.
+constexpr base::Duration kPausePerWriter = std::chrono::microseconds(15);
+constexpr base::Duration kPauseMax = std::chrono::milliseconds(5);
+constexpr size_t kPausingWritersMin = 64;
+
 void Deliver(std::vector<io::Egress::Batch> batches) {
   for (io::Egress::Batch& batch : batches) batch.sink->Deliver(std::move(batch.completions));
 }
 
 }  // namespace
+
+base::Duration PauseAfterRound(size_t writers) {
+  if (writers < kPausingWritersMin) return base::Duration(0);
+  return std::min(static_cast<int64_t>(writers) * kPausePerWriter, kPauseMax);
+}
 
 EgressThread::EgressThread() : thread_([this] { Run(); }) {}
 
@@ -63,34 +74,52 @@ void EgressThread::Release() {
   Deliver(std::move(batches));
   base::MutexLock lock(&mutex_);
   busy_ = false;
-  if (queued() || stopping_) filled_.NotifyOne();
+  if (!batches_.empty() || !next_round_.empty() || stopping_) filled_.NotifyOne();
 }
 
 void EgressThread::Schedule(std::shared_ptr<Writer> writer) {
   base::MutexLock lock(&mutex_);
-  const bool wake = !awaited();
-  writers_.push_back(std::move(writer));
+  const bool wake = !awaited() && next_round_.empty();
+  next_round_.push_back(std::move(writer));
   if (wake) filled_.NotifyOne();
 }
 
 void EgressThread::Run() {
   pthread_setname_np(pthread_self(), "pando-egress");
-  for (;;) {
-    std::vector<Batch> batches;
-    std::vector<std::shared_ptr<Writer>> writers;
-    {
-      base::MutexLock lock(&mutex_);
-      while (busy_ || (!queued() && !stopping_)) filled_.Wait(&mutex_);
-      if (!queued()) return;
-      busy_ = true;
-      batches.swap(batches_);
-      writers.swap(writers_);
+  Clock::time_point pause_end;
+  for (Round round; AwaitWork(pause_end, &round); round.clear()) {
+    Deliver(TakeReplies());
+    for (const std::shared_ptr<Writer>& writer : round) {
+      writer->Pump();
+      Deliver(TakeReplies());
     }
-    Deliver(std::move(batches));
-    for (const std::shared_ptr<Writer>& writer : writers) writer->Pump();
+    if (!round.empty()) pause_end = Clock::now() + PauseAfterRound(round.size());
     base::MutexLock lock(&mutex_);
     busy_ = false;
   }
+}
+
+bool EgressThread::AwaitWork(Clock::time_point pause_end, Round* round) {
+  base::MutexLock lock(&mutex_);
+  for (;;) {
+    while (busy_) filled_.Wait(&mutex_);
+    const base::Duration pause = pause_end - Clock::now();
+    if (pause <= base::Duration(0)) round->swap(next_round_);
+    busy_ = !batches_.empty() || !round->empty();
+    if (busy_) return true;
+    if (!next_round_.empty()) {
+      filled_.WaitFor(&mutex_, pause);
+    } else if (stopping_) {
+      return false;
+    } else {
+      filled_.Wait(&mutex_);
+    }
+  }
+}
+
+std::vector<io::Egress::Batch> EgressThread::TakeReplies() {
+  base::MutexLock lock(&mutex_);
+  return std::exchange(batches_, {});
 }
 
 }  // namespace pando::api

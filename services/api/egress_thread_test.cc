@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <functional>
 #include <future>
 #include <memory>
 #include <thread>
@@ -46,6 +47,12 @@ class Sink : public io::ReplySink {
   std::promise<void> full_;
 };
 
+struct CallingWriter : Writer {
+  explicit CallingWriter(std::function<void()> call) : on_pump(std::move(call)) {}
+  void Pump() override { on_pump(); }
+  std::function<void()> on_pump;
+};
+
 // The replies `first` to `last` of one call.
 std::vector<io::Egress::Batch> Replies(const std::shared_ptr<Sink>& sink, uint64_t first,
                                        uint64_t last) {
@@ -74,6 +81,39 @@ TEST(EgressThread, ReleaseDeliversHeldRepliesOnCallingThread) {
   egress.Release();
   ASSERT_EQ(sink->tags().size(), 1u);
   EXPECT_EQ(sink->thread_of(0), std::this_thread::get_id());
+}
+
+TEST(EgressThread, RepliesOvertakeWaitingWriters) {
+  const auto sink = std::make_shared<Sink>(1);
+  std::promise<size_t> delivered;
+  EgressThread egress;
+  ASSERT_TRUE(egress.Hold());
+  egress.Schedule(std::make_shared<CallingWriter>([&] { egress.Send(Replies(sink, 1, 1)); }));
+  egress.Schedule(
+      std::make_shared<CallingWriter>([&] { delivered.set_value(sink->tags().size()); }));
+  egress.Release();
+  EXPECT_EQ(delivered.get_future().get(), 1u);
+}
+
+TEST(EgressThread, PausesOnlyAfterLargeRoundsAndBriefly) {
+  EXPECT_EQ(PauseAfterRound(63), base::Duration(0));
+  EXPECT_GT(PauseAfterRound(64), base::Duration(0));
+  EXPECT_EQ(PauseAfterRound(100'000), std::chrono::milliseconds(5));
+}
+
+TEST(EgressThread, NextRoundStartsByItselfAfterThePause) {
+  using Clock = std::chrono::steady_clock;
+  constexpr size_t kWriters = 1'000;
+  std::promise<base::Duration> waited;
+  EgressThread egress;
+  ASSERT_TRUE(egress.Hold());
+  for (size_t i = 1; i < kWriters; ++i) egress.Schedule(std::make_shared<CallingWriter>([] {}));
+  egress.Schedule(std::make_shared<CallingWriter>([&] {
+    egress.Schedule(std::make_shared<CallingWriter>(
+        [&, since = Clock::now()] { waited.set_value(Clock::now() - since); }));
+  }));
+  egress.Release();
+  EXPECT_GE(waited.get_future().get(), PauseAfterRound(kWriters));
 }
 
 TEST(EgressThread, AllowsOneHolderAtATime) {

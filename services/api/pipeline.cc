@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "api/errors.h"
+#include "api/raw.h"
 #include "base/check.h"
 #include "model/limits.h"
 
@@ -45,8 +46,12 @@ void PipelineCall::OnReadDone(bool ok) {
     base::MutexLock lock(&mutex_);
     CHECK(reading_);
     reading_ = false;
-    held_ = ok;
-    half_closed_ = !ok;
+    if (!ok) {
+      input_end_ = grpc::Status::OK;
+    } else if (const Error error = ParseMessage(&input_, &message_); !error.ok()) {
+      input_end_ = ToStatus(error);
+    }
+    held_ = !input_end_;
     Proceed(io::Inbox::HandledBy::kCaller);
   }
   // Before gRPC is asked for more input, which makes it send a window update to the client.
@@ -59,6 +64,7 @@ void PipelineCall::OnWriteDone(bool ok) {
   base::MutexLock lock(&mutex_);
   CHECK(writing_);
   writing_ = false;
+  output_.Clear();
   response_bytes_ -= responses_.front().bytes;
   responses_.pop_front();
   if (!ok) broken_ = true;
@@ -101,12 +107,14 @@ void PipelineCall::Proceed(io::Inbox::HandledBy by) {
   if (going_away_) held_ = false;  // the operations were not started, so they can be dropped
   if (held_ && !final_status_) PostHeldMessage(by);
   if (!final_status_ && operations_.empty() && !held_ && phase_ != Phase::kAttaching) {
-    if (half_closed_) EndWith(grpc::Status::OK);
+    if (input_end_) EndWith(*input_end_);
     if (going_away_) EndWith(GoingAway());
   }
   if (!writing_ && !broken_ && !responses_.empty()) {
     writing_ = true;
-    StartWrite(&responses_.front().message);
+    const grpc::Slice bytes = SerializeMessage(responses_.front().message);
+    grpc::ByteBuffer(&bytes, 1).Swap(&output_);
+    StartWrite(&output_);
   }
   if (broken_) EndWith(grpc::Status::CANCELLED);
   if (final_status_ && !writing_ && (responses_.empty() || broken_)) {
@@ -122,10 +130,10 @@ void PipelineCall::Proceed(io::Inbox::HandledBy by) {
 }
 
 void PipelineCall::ReadOn() {
-  if (!final_status_ && !held_ && !reading_ && !half_closed_ && !going_away_ &&
+  if (!final_status_ && !held_ && !reading_ && !input_end_ && !going_away_ &&
       phase_ != Phase::kAttaching && response_bytes_ <= kUnreadBytesMax) {
     reading_ = true;
-    StartRead(&message_);
+    StartRead(&input_);
   }
 }
 
@@ -143,6 +151,7 @@ void PipelineCall::PostHeldMessage(io::Inbox::HandledBy by) {
 
   io::RequestBatch batch;
   batch.bytes = message_.ByteSizeLong();
+  batch.requests.reserve(count);
   std::vector<Operation> operations(count);
   const base::Instant now = server_->options().now();
   for (size_t i = 0; i < count; ++i) {
@@ -289,7 +298,7 @@ void PipelineCall::Answer(const Operation& operation, const io::Completion& comp
   *response->add_results() = std::move(result);
 }
 
-// Returns the last response if it has room for `bytes` and gRPC does not own it, else a new one.
+// Returns the last response if it has room for `bytes` and is not being written, else a new one.
 v1::PipelineResponse* PipelineCall::ResponseFor(size_t bytes) {
   const bool none = responses_.size() == (writing_ ? 1u : 0u);
   // The first message of a Pipeline with a session has no results.

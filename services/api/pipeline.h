@@ -30,7 +30,7 @@
 
 namespace pando::api {
 
-class PipelineCall : public grpc::ServerBidiReactor<v1::PipelineRequest, v1::PipelineResponse>,
+class PipelineCall : public grpc::ServerBidiReactor<grpc::ByteBuffer, grpc::ByteBuffer>,
                      public io::ReplySink,
                      public Writer,
                      public OpenStream,
@@ -83,7 +83,9 @@ class PipelineCall : public grpc::ServerBidiReactor<v1::PipelineRequest, v1::Pip
   const model::LaneId lane_;
 
   base::Mutex mutex_;
-  v1::PipelineRequest message_;  // owned by gRPC while reading_, by this object while held_
+  grpc::ByteBuffer input_;                                // owned by gRPC while reading_
+  grpc::ByteBuffer output_;                               // owned by gRPC while writing_
+  v1::PipelineRequest message_ PANDO_GUARDED_BY(mutex_);  // valid while held_
   Phase phase_ PANDO_GUARDED_BY(mutex_) = Phase::kFirst;
   // Identities of the first header; other fields of the last.
   Caller caller_ PANDO_GUARDED_BY(mutex_);
@@ -92,13 +94,14 @@ class PipelineCall : public grpc::ServerBidiReactor<v1::PipelineRequest, v1::Pip
   bool reading_ PANDO_GUARDED_BY(mutex_) = false;
   bool held_ PANDO_GUARDED_BY(mutex_) = false;
   bool inbox_full_ PANDO_GUARDED_BY(mutex_) = false;
-  bool half_closed_ PANDO_GUARDED_BY(mutex_) = false;
+  // Set when no more messages are read: the status to end with once the earlier ones are answered.
+  std::optional<grpc::Status> input_end_ PANDO_GUARDED_BY(mutex_);
   bool going_away_ PANDO_GUARDED_BY(mutex_) = false;
   std::deque<Operation> operations_ PANDO_GUARDED_BY(mutex_);
   model::Revision last_revision_ PANDO_GUARDED_BY(mutex_);
   bool lane_full_ PANDO_GUARDED_BY(mutex_) = false;  // the core waits for LaneDrained
 
-  // The first is owned by gRPC while writing_.
+  // The first is in output_ while writing_.
   std::deque<Response> responses_ PANDO_GUARDED_BY(mutex_);
   size_t response_bytes_ PANDO_GUARDED_BY(mutex_) = 0;
   bool writing_ PANDO_GUARDED_BY(mutex_) = false;

@@ -395,5 +395,15 @@ TEST_F(KeepAlive, FullInboxOnlyDelaysResponse) {
   EXPECT_EQ(Read().state(), v1::SESSION_STATE_OK);
 }
 
+TEST_F(Pipeline, MalformedMessageEndsStreamAfterEarlierResults) {
+  Write(Gets({1}));
+  v1::PipelineRequest malformed = Gets({2, 3});
+  malformed.mutable_operations(1)->mutable_get()->set_path("/\xff");
+  Write(malformed);
+  AnswerAll(NextRequests());
+  EXPECT_THAT(ReadIds(3), ElementsAre(1));
+  EXPECT_EQ(ReasonIn(stream_->Finish()), "INVALID_ARGUMENT");
+}
+
 }  // namespace
 }  // namespace pando::api

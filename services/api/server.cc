@@ -82,7 +82,7 @@ std::vector<std::string> MethodNames() {
     for (int i = 0; i < descriptor->service_count(); ++i) {
       const google::protobuf::ServiceDescriptor& service = *descriptor->service(i);
       for (int j = 0; j < service.method_count(); ++j) {
-        names.push_back(service.name() + "/" + service.method(j)->name());
+        names.push_back(absl::StrCat(service.name(), "/", service.method(j)->name()));
       }
     }
   }

@@ -12,6 +12,7 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "api/egress_thread.h"
+#include "api/event_cache.h"
 #include "api/server.h"
 #include "base/mutex.h"
 #include "io/inbox.h"
@@ -33,6 +34,7 @@ class ServerState {
   const Options& options() const { return options_; }
   io::Inbox* inbox() const { return inbox_; }
   EgressThread* egress() { return &egress_; }
+  EventCache* event_cache() { return &event_cache_; }
 
   // Returns a unique id for a lane or a stream. Its high byte differs from that of other adapters'
   // ids, because the core handles them together.
@@ -71,6 +73,7 @@ class ServerState {
   absl::flat_hash_map<const OpenStream*, std::weak_ptr<OpenStream>> streams_
       PANDO_GUARDED_BY(mutex_);
   bool stopping_ PANDO_GUARDED_BY(mutex_) = false;
+  EventCache event_cache_;
   EgressThread egress_;  // last, because it must stop first
 };
 

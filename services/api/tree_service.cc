@@ -111,12 +111,12 @@ grpc::ServerWriteReactor<v1::WalkResponse>* TreeService::Walk(grpc::CallbackServ
   return WalkCall::Start(server_, *context, *request);
 }
 
-grpc::ServerWriteReactor<v1::WatchResponse>* TreeService::Watch(
-    grpc::CallbackServerContext* context, const v1::WatchRequest* request) {
+grpc::ServerWriteReactor<grpc::ByteBuffer>* TreeService::Watch(grpc::CallbackServerContext* context,
+                                                               const grpc::ByteBuffer* request) {
   return WatchCall::Start(server_, *context, *request);
 }
 
-grpc::ServerBidiReactor<v1::PipelineRequest, v1::PipelineResponse>* TreeService::Pipeline(
+grpc::ServerBidiReactor<grpc::ByteBuffer, grpc::ByteBuffer>* TreeService::Pipeline(
     grpc::CallbackServerContext* context) {
   return PipelineCall::Start(server_, context);
 }

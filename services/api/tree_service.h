@@ -7,7 +7,24 @@
 
 namespace pando::api {
 
-class TreeService : public v1::TreeService::CallbackService {
+// gRPC generates a mixin for each way to serve a method. This derives from all those given.
+template <class Service, template <class> class... Methods>
+struct WithMethods : Service {};
+template <class Service, template <class> class First, template <class> class... Others>
+struct WithMethods<Service, First, Others...> : First<WithMethods<Service, Others...>> {};
+
+// Two methods are raw. Watch, so that its streams can share the bytes of an event; and Pipeline,
+// because gRPC reports a message that it cannot parse as the end of the stream.
+using TreeMethods = WithMethods<
+    v1::TreeService::Service, v1::TreeService::WithCallbackMethod_Create,
+    v1::TreeService::WithCallbackMethod_Get, v1::TreeService::WithCallbackMethod_Set,
+    v1::TreeService::WithCallbackMethod_Delete, v1::TreeService::WithCallbackMethod_List,
+    v1::TreeService::WithCallbackMethod_Walk, v1::TreeService::WithCallbackMethod_GetAcl,
+    v1::TreeService::WithCallbackMethod_SetAcl, v1::TreeService::WithCallbackMethod_Transact,
+    v1::TreeService::WithCallbackMethod_Sync, v1::TreeService::WithCallbackMethod_WhoAmI,
+    v1::TreeService::WithRawCallbackMethod_Watch, v1::TreeService::WithRawCallbackMethod_Pipeline>;
+
+class TreeService : public TreeMethods {
  public:
   explicit TreeService(ServerState* server) : server_(server) {}
 
@@ -41,9 +58,9 @@ class TreeService : public v1::TreeService::CallbackService {
                                  v1::SyncResponse* response) override;
   grpc::ServerWriteReactor<v1::WalkResponse>* Walk(grpc::CallbackServerContext* context,
                                                    const v1::WalkRequest* request) override;
-  grpc::ServerWriteReactor<v1::WatchResponse>* Watch(grpc::CallbackServerContext* context,
-                                                     const v1::WatchRequest* request) override;
-  grpc::ServerBidiReactor<v1::PipelineRequest, v1::PipelineResponse>* Pipeline(
+  grpc::ServerWriteReactor<grpc::ByteBuffer>* Watch(grpc::CallbackServerContext* context,
+                                                    const grpc::ByteBuffer* request) override;
+  grpc::ServerBidiReactor<grpc::ByteBuffer, grpc::ByteBuffer>* Pipeline(
       grpc::CallbackServerContext* context) override;
 
  private:

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "api/errors.h"
+#include "api/raw.h"
 #include "api/to_proto.h"
 #include "base/check.h"
 #include "model/limits.h"
@@ -16,6 +17,10 @@ namespace {
 // each of those.
 constexpr size_t kHeaderBytesMax = 256;
 constexpr size_t kFramingBytesMax = 8;
+// Limit of the revisions that share a message, measured by StreamBatch::bytes. Far below that of a
+// message, so that only a single revision is ever split.
+constexpr size_t kBatchedBytesMax = 64 * model::kKiB;
+static_assert(kBatchedBytesMax * 16 <= model::kWatchMessageBytesMax);
 
 size_t BytesOf(const model::WalkResult& part) {
   size_t bytes = 0;
@@ -28,13 +33,15 @@ size_t BytesOf(const model::WalkResult& part) {
 }  // namespace
 
 WatchCall* WatchCall::Start(ServerState* server, const grpc::CallbackServerContext& context,
-                            const v1::WatchRequest& request) {
-  const Call call(server, MethodOf("TreeService/Watch"), context, &request);
-  const auto self = std::make_shared<WatchCall>(call);
+                            grpc::ByteBuffer request_bytes) {
+  v1::WatchRequest request;
+  model::Error error = ParseMessage(&request_bytes, &request);
+  const Call call(server, MethodOf("TreeService/Watch"), context, nullptr);
+  const auto self = std::make_shared<WatchCall>(call, request.batch_revisions());
   self->self_ = self;
   Caller caller;
   io::WatchOpen open;
-  model::Error error = call.Authorize(request.header(), &caller);
+  if (error.ok()) error = call.Authorize(request.header(), &caller);
   if (error.ok()) error = FromProto(request, &open);
   {
     base::MutexLock lock(&self->mutex_);
@@ -69,8 +76,16 @@ WatchCall* WatchCall::Start(ServerState* server, const grpc::CallbackServerConte
   return self.get();
 }
 
-WatchCall::WatchCall(const Call& call)
-    : server_(call.server()), call_(call), stream_(server_->NextId()) {}
+WatchCall::WatchCall(const Call& call, bool batch_revisions)
+    : server_(call.server()),
+      call_(call),
+      stream_(server_->NextId()),
+      batch_revisions_(batch_revisions) {}
+
+size_t WatchCall::Item::events() const {
+  const auto* batch = std::get_if<model::StreamBatch>(&body);
+  return batch == nullptr ? 0 : batch->selected.size();
+}
 
 // --- From the core ----------------------------------------------------------------------------
 
@@ -196,11 +211,11 @@ void WatchCall::Proceed() {
   }
   if (writing_) return;
   if (!broken_ && messages_.empty() && !queue_.empty()) {
-    const auto& body = queue_.front().body;
-    if (const auto* batch = std::get_if<model::StreamBatch>(&body)) {
-      Expand(*batch);
+    sending_ = CountSendable();
+    if (const auto* initial = std::get_if<Initial>(&queue_.front().body)) {
+      ExpandInitial(*initial);
     } else {
-      Expand(std::get<Initial>(body));
+      ExpandEvents();
     }
   }
   if (!broken_ && !messages_.empty()) {
@@ -217,16 +232,17 @@ void WatchCall::Proceed() {
   }
 }
 
-// Called when the first item is written, or never will be.
+// Called when the items that are being sent are written, or never will be.
 void WatchCall::Release(bool written) {
-  const Item& item = queue_.front();
-  const auto* batch = std::get_if<model::StreamBatch>(&item.body);
-  if (written && batch != nullptr && server_->options().on_watch_delivery) {
-    server_->options().on_watch_delivery(server_->options().now() - item.taken,
-                                         batch->selected.size());
+  const base::Instant oldest = queue_.front().taken;
+  size_t events = 0;
+  for (; sending_ > 0; --sending_, queue_.pop_front()) {
+    events += queue_.front().events();
+    bytes_ -= queue_.front().bytes;
   }
-  bytes_ -= item.bytes;
-  queue_.pop_front();
+  if (written && events > 0 && server_->options().on_watch_delivery) {
+    server_->options().on_watch_delivery(server_->options().now() - oldest, events);
+  }
   // Waits until half of the queue is free. Otherwise a slow stream would switch between lagging and
   // live with every batch.
   if (refused_ && bytes_ <= model::kOutboxBytesMax / 2) {
@@ -235,52 +251,69 @@ void WatchCall::Release(bool written) {
   }
 }
 
-v1::WatchResponse* WatchCall::AddMessage(model::Revision revision) {
-  v1::WatchResponse* message = &messages_.emplace_back();
-  server_->WriteHeader(revision, {}, message->mutable_header());
-  message->set_progress_revision(static_cast<int64_t>(progress_.value()));
-  return message;
+size_t WatchCall::CountSendable() const {
+  if (!batch_revisions_) return 1;
+  size_t count = 0;
+  size_t bytes = 0;
+  for (const Item& item : queue_) {
+    bytes += item.bytes;
+    if (item.events() == 0 || bytes > kBatchedBytesMax) break;
+    ++count;
+  }
+  return std::max<size_t>(count, 1);
 }
 
-void WatchCall::Expand(const model::StreamBatch& batch) {
-  v1::WatchResponse* message = AddMessage(batch.revision);
+void WatchCall::AddMessage(model::Revision revision, v1::WatchResponse message,
+                           std::vector<grpc::Slice> events) {
+  server_->WriteHeader(revision, {}, message.mutable_header());
+  message.set_progress_revision(static_cast<int64_t>(progress_.value()));
+  std::vector<grpc::Slice> slices = std::move(events);
+  slices.push_back(SerializeMessage(message));
+  messages_.emplace_back(slices.data(), slices.size());
+}
+
+void WatchCall::ExpandEvents() {
+  std::vector<grpc::Slice> events;
   size_t bytes = kHeaderBytesMax;
-  for (const model::StreamBatch::Selected& selected : batch.selected) {
-    v1::WatchEvent event;
-    ToProto(batch.batch->changes[selected.change], selected.with_data, &event);
-    const size_t event_bytes = event.ByteSizeLong() + kFramingBytesMax;
-    if (message->events_size() > 0 && bytes + event_bytes > model::kWatchMessageBytesMax) {
-      message->set_partial(true);
-      message = AddMessage(batch.revision);
-      bytes = kHeaderBytesMax;
+  model::Revision revision;
+  for (size_t i = 0; i < sending_; ++i) {
+    const auto& batch = std::get<model::StreamBatch>(queue_[i].body);
+    revision = batch.revision;
+    for (const model::StreamBatch::Selected& selected : batch.selected) {
+      grpc::Slice event = server_->event_cache()->Serialize(*batch.batch, selected);
+      if (!events.empty() && bytes + event.size() > model::kWatchMessageBytesMax) {
+        v1::WatchResponse message;
+        message.set_partial(true);
+        AddMessage(revision, std::move(message), std::exchange(events, {}));
+        bytes = kHeaderBytesMax;
+      }
+      bytes += event.size();
+      events.push_back(std::move(event));
     }
-    bytes += event_bytes;
-    *message->add_events() = std::move(event);
   }
-  progress_ = std::max(progress_, batch.revision);
-  message->set_progress_revision(static_cast<int64_t>(progress_.value()));
+  progress_ = std::max(progress_, revision);
+  AddMessage(revision, {}, std::move(events));
 }
 
 // The progress revision does not advance before the initial state is complete. A client that
 // disconnects earlier has to start again.
-void WatchCall::Expand(const Initial& initial) {
-  v1::WatchResponse* message = AddMessage(initial.revision);
+void WatchCall::ExpandInitial(const Initial& initial) {
+  v1::WatchResponse message;
   size_t bytes = kHeaderBytesMax;
   for (const model::WalkResult::Node& node : initial.part.nodes) {
     v1::WalkEntry entry;
     ToProto(node, &entry);
     const size_t entry_bytes = entry.ByteSizeLong() + kFramingBytesMax;
-    if (message->initial_nodes_size() > 0 && bytes + entry_bytes > model::kWatchMessageBytesMax) {
-      message = AddMessage(initial.revision);
+    if (message.initial_nodes_size() > 0 && bytes + entry_bytes > model::kWatchMessageBytesMax) {
+      AddMessage(initial.revision, std::exchange(message, {}));
       bytes = kHeaderBytesMax;
     }
     bytes += entry_bytes;
-    *message->add_initial_nodes() = std::move(entry);
+    *message.add_initial_nodes() = std::move(entry);
   }
-  if (!initial.done) return;
-  progress_ = std::max(progress_, initial.revision);
-  message->set_progress_revision(static_cast<int64_t>(progress_.value()));
-  message->set_initial_done(true);
+  if (initial.done) progress_ = std::max(progress_, initial.revision);
+  message.set_initial_done(initial.done);
+  AddMessage(initial.revision, std::move(message));
 }
 
 }  // namespace pando::api

@@ -5,6 +5,9 @@
 //                             │                   revision is split into `partial` messages
 //                             └─ full: returns false; StreamDrained once half of it is written
 //
+// With batch_revisions, the revisions that have gathered in the queue share a message. As in group
+// commit, batches form only under load.
+//
 // The queue holds at most kOutboxBytesMax, measured by StreamBatch::bytes; a single larger batch is
 // accepted when it is empty. Owned by gRPC until OnDone, and by the core until the stream ends
 // there. After OnDone everything written is accepted and dropped. Thread-safe; calls gRPC with its
@@ -28,7 +31,7 @@
 
 namespace pando::api {
 
-class WatchCall : public grpc::ServerWriteReactor<v1::WatchResponse>,
+class WatchCall : public grpc::ServerWriteReactor<grpc::ByteBuffer>,
                   public io::Stream,
                   public io::ReplySink,
                   public Writer,
@@ -36,9 +39,9 @@ class WatchCall : public grpc::ServerWriteReactor<v1::WatchResponse>,
                   public std::enable_shared_from_this<WatchCall> {
  public:
   static WatchCall* Start(ServerState* server, const grpc::CallbackServerContext& context,
-                          const v1::WatchRequest& request);
+                          grpc::ByteBuffer request_bytes);
 
-  explicit WatchCall(const Call& call);
+  WatchCall(const Call& call, bool batch_revisions);
 
   void OnWriteDone(bool ok) override PANDO_EXCLUDES(mutex_);
   void OnCancel() override PANDO_EXCLUDES(mutex_);
@@ -65,6 +68,8 @@ class WatchCall : public grpc::ServerWriteReactor<v1::WatchResponse>,
     std::variant<model::StreamBatch, Initial> body;
     size_t bytes = 0;
     base::Instant taken;
+
+    size_t events() const;
   };
 
   bool TryPush(Item item) PANDO_EXCLUDES(mutex_);
@@ -72,15 +77,20 @@ class WatchCall : public grpc::ServerWriteReactor<v1::WatchResponse>,
   void SchedulePump() PANDO_REQUIRES(mutex_);
   void Proceed() PANDO_REQUIRES(mutex_);
   void EndWith(grpc::Status status, const model::Error& error = {}) PANDO_REQUIRES(mutex_);
-  // Converts one item to messages.
-  void Expand(const model::StreamBatch& batch) PANDO_REQUIRES(mutex_);
-  void Expand(const Initial& initial) PANDO_REQUIRES(mutex_);
-  v1::WatchResponse* AddMessage(model::Revision revision) PANDO_REQUIRES(mutex_);
+  // Returns how many items at the front of the queue are sent together.
+  size_t CountSendable() const PANDO_REQUIRES(mutex_);
+  // Convert the items that are being sent to messages.
+  void ExpandEvents() PANDO_REQUIRES(mutex_);
+  void ExpandInitial(const Initial& initial) PANDO_REQUIRES(mutex_);
+  // Adds a message with the fields of `message`, a header, the progress and `events`.
+  void AddMessage(model::Revision revision, v1::WatchResponse message,
+                  std::vector<grpc::Slice> events = {}) PANDO_REQUIRES(mutex_);
   void Release(bool written) PANDO_REQUIRES(mutex_);
 
   ServerState* const server_;
   const Call call_;
   const model::StreamId stream_;
+  const bool batch_revisions_;
 
   base::Mutex mutex_;
   // Set until the core has checked the request's header.
@@ -90,11 +100,12 @@ class WatchCall : public grpc::ServerWriteReactor<v1::WatchResponse>,
   bool all_once_ PANDO_GUARDED_BY(mutex_) = false;
   bool scheduled_ PANDO_GUARDED_BY(mutex_) = false;  // a call of Pump is scheduled
 
-  std::deque<Item> queue_ PANDO_GUARDED_BY(mutex_);  // messages_, if any, are those of the first
-  size_t bytes_ PANDO_GUARDED_BY(mutex_) = 0;        // size of queue_
-  bool refused_ PANDO_GUARDED_BY(mutex_) = false;    // StreamDrained has to be sent
+  std::deque<Item> queue_ PANDO_GUARDED_BY(mutex_);
+  size_t sending_ PANDO_GUARDED_BY(mutex_) = 0;    // the first so many items are in messages_
+  size_t bytes_ PANDO_GUARDED_BY(mutex_) = 0;      // size of queue_
+  bool refused_ PANDO_GUARDED_BY(mutex_) = false;  // StreamDrained has to be sent
   // The first is owned by gRPC while writing_.
-  std::deque<v1::WatchResponse> messages_ PANDO_GUARDED_BY(mutex_);
+  std::deque<grpc::ByteBuffer> messages_ PANDO_GUARDED_BY(mutex_);
   model::Revision progress_ PANDO_GUARDED_BY(mutex_);
   bool writing_ PANDO_GUARDED_BY(mutex_) = false;
   bool broken_ PANDO_GUARDED_BY(mutex_) = false;

@@ -2,6 +2,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <thread>
+
 #include "api/testing/loopback.h"
 #include "codec/record.h"
 #include "io/store.h"
@@ -63,6 +65,26 @@ class Watch : public Loopback {
     return response;
   }
 
+  // Queues all batches before any is sent. Returns the revisions of the events of each message.
+  std::vector<std::vector<int64_t>> SendBacklog(bool batch_revisions,
+                                                const std::vector<model::StreamBatch>& batches) {
+    v1::WatchRequest request = OneTarget(false);
+    request.set_batch_revisions(batch_revisions);
+    const io::WatchOpen open = Open(request);
+    while (!server_->egress()->Hold()) std::this_thread::yield();
+    for (const model::StreamBatch& batch : batches) EXPECT_TRUE(open.outbox->TryWrite(batch));
+    open.outbox->End({});
+    server_->egress()->Release();
+
+    std::vector<std::vector<int64_t>> messages;
+    for (v1::WatchResponse response; reader_->Read(&response);) {
+      std::vector<int64_t>& revisions = messages.emplace_back();
+      for (const v1::WatchEvent& event : response.events()) revisions.push_back(event.revision());
+      EXPECT_TRUE(revisions.empty() || revisions.back() == response.progress_revision());
+    }
+    return messages;
+  }
+
   grpc::ClientContext context_;
   std::unique_ptr<grpc::ClientReader<v1::WatchResponse>> reader_;
 };
@@ -101,6 +123,14 @@ TEST_F(Watch, BadRequestDoesNotReachTheCore) {
   EXPECT_TRUE(NothingCame());
 }
 
+TEST_F(Watch, MalformedRequestIsInvalid) {
+  v1::WatchRequest request = OneTarget(false);
+  request.mutable_targets(0)->set_path("/\xff");
+  reader_ = tree_->Watch(&context_, request);
+  EXPECT_EQ(ReasonIn(reader_->Finish()), "INVALID_ARGUMENT");
+  EXPECT_TRUE(NothingCame());
+}
+
 TEST_F(Watch, FullInboxReturnsOverloaded) {
   FillInbox();
   reader_ = tree_->Watch(&context_, OneTarget(false));
@@ -131,6 +161,24 @@ TEST_F(Watch, EventsAndProgressArriveInOrder) {
   open.outbox->End({});
   reader_->Finish();
   EXPECT_EQ(delivered_, 3u);
+}
+
+TEST_F(Watch, MessageHasOneRevisionByDefault) {
+  EXPECT_THAT(SendBacklog(false, {Batch(11, {"a", "b"}), Batch(12, {"c"})}),
+              ElementsAre(ElementsAre(11, 11), ElementsAre(12)));
+}
+
+TEST_F(Watch, WaitingRevisionsShareAMessageIfRequested) {
+  EXPECT_THAT(SendBacklog(true, {Mark(10), Batch(11, {"a", "b"}), Batch(12, {"c"})}),
+              ElementsAre(testing::IsEmpty(), ElementsAre(11, 11, 12)));
+  EXPECT_EQ(delivered_, 3u);
+}
+
+TEST_F(Watch, RevisionsThatShareAMessageAreLimitedInSize) {
+  const std::string data(30 * model::kKiB, 'x');
+  EXPECT_THAT(SendBacklog(true, {Batch(1, {data}), Batch(2, {data}), Batch(3, {data}),
+                                 Batch(4, {data, data, data})}),
+              ElementsAre(ElementsAre(1, 2), ElementsAre(3), ElementsAre(4, 4, 4)));
 }
 
 TEST_F(Watch, SplitsLargeRevisionIntoPartialMessages) {

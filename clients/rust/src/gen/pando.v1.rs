@@ -2523,6 +2523,10 @@ pub struct WatchRequest {
     /// Sends the current state of the targets first, as of one revision, then every later change.
     #[prost(bool, tag = "4")]
     pub send_initial: bool,
+    /// Allows a message to have the events of several revisions, all of them complete. This costs both
+    /// sides much less when changes are frequent.
+    #[prost(bool, tag = "5")]
+    pub batch_revisions: bool,
 }
 /// One change of one node. Contains nothing specific to a stream, so that a server can serialise
 /// each event once for all streams.
@@ -2555,7 +2559,7 @@ pub struct WatchResponse {
     /// progress_revision.
     #[prost(message, optional, tag = "1")]
     pub header: ::core::option::Option<ResponseHeader>,
-    /// Events of a single revision.
+    /// Events of a single revision, unless the request had batch_revisions.
     #[prost(message, repeated, tag = "2")]
     pub events: ::prost::alloc::vec::Vec<WatchEvent>,
     /// The next message has more events of the same revision.
@@ -3346,8 +3350,8 @@ pub mod tree_service_client {
         /// message with more than 4,096 operations), INVALID_ARGUMENT (a header that contradicts the
         /// first) or UNAVAILABLE; unanswered operations may have been applied. A client that half-closes
         /// the stream still gets all results. A message that cannot be parsed, for example because a path
-        /// is not UTF-8, has the effect of a half-close: the stream ends with OK. A server under load
-        /// applies back-pressure: it stops reading and refuses nothing.
+        /// is not UTF-8, ends the stream with INVALID_ARGUMENT after the results of the earlier ones. A
+        /// server under load applies back-pressure: it stops reading and refuses nothing.
         /// Retries: after a disconnect, an operation sent with a session and a request id can be sent
         /// again, on a Pipeline to any server or as a separate call, and is applied once.
         pub async fn pipeline(

@@ -2312,9 +2312,12 @@ type WatchRequest struct {
 	// The first revision to report. May be in the future; nothing older is sent. 0: the next change.
 	StartRevision int64 `protobuf:"varint,3,opt,name=start_revision,json=startRevision,proto3" json:"start_revision,omitempty"`
 	// Sends the current state of the targets first, as of one revision, then every later change.
-	SendInitial   bool `protobuf:"varint,4,opt,name=send_initial,json=sendInitial,proto3" json:"send_initial,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	SendInitial bool `protobuf:"varint,4,opt,name=send_initial,json=sendInitial,proto3" json:"send_initial,omitempty"`
+	// Allows a message to have the events of several revisions, all of them complete. This costs both
+	// sides much less when changes are frequent.
+	BatchRevisions bool `protobuf:"varint,5,opt,name=batch_revisions,json=batchRevisions,proto3" json:"batch_revisions,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *WatchRequest) Reset() {
@@ -2371,6 +2374,13 @@ func (x *WatchRequest) GetStartRevision() int64 {
 func (x *WatchRequest) GetSendInitial() bool {
 	if x != nil {
 		return x.SendInitial
+	}
+	return false
+}
+
+func (x *WatchRequest) GetBatchRevisions() bool {
+	if x != nil {
+		return x.BatchRevisions
 	}
 	return false
 }
@@ -2466,7 +2476,7 @@ type WatchResponse struct {
 	// The server's state when it made the message. Do not resume from header.revision; use
 	// progress_revision.
 	Header *ResponseHeader `protobuf:"bytes,1,opt,name=header,proto3" json:"header,omitempty"`
-	// Events of a single revision.
+	// Events of a single revision, unless the request had batch_revisions.
 	Events []*WatchEvent `protobuf:"bytes,2,rep,name=events,proto3" json:"events,omitempty"`
 	// The next message has more events of the same revision.
 	Partial bool `protobuf:"varint,3,opt,name=partial,proto3" json:"partial,omitempty"`
@@ -3478,12 +3488,13 @@ const file_pando_v1_tree_proto_rawDesc = "" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12'\n" +
 	"\x04kind\x18\x02 \x01(\x0e2\x13.pando.v1.WatchKindR\x04kind\x12\x1b\n" +
 	"\twith_data\x18\x03 \x01(\bR\bwithData\x12\x12\n" +
-	"\x04once\x18\x04 \x01(\bR\x04once\"\xba\x01\n" +
+	"\x04once\x18\x04 \x01(\bR\x04once\"\xe3\x01\n" +
 	"\fWatchRequest\x12/\n" +
 	"\x06header\x18\x01 \x01(\v2\x17.pando.v1.RequestHeaderR\x06header\x12/\n" +
 	"\atargets\x18\x02 \x03(\v2\x15.pando.v1.WatchTargetR\atargets\x12%\n" +
 	"\x0estart_revision\x18\x03 \x01(\x03R\rstartRevision\x12!\n" +
-	"\fsend_initial\x18\x04 \x01(\bR\vsendInitial\"\xab\x01\n" +
+	"\fsend_initial\x18\x04 \x01(\bR\vsendInitial\x12'\n" +
+	"\x0fbatch_revisions\x18\x05 \x01(\bR\x0ebatchRevisions\"\xab\x01\n" +
 	"\n" +
 	"WatchEvent\x12\x1a\n" +
 	"\brevision\x18\x01 \x01(\x03R\brevision\x12'\n" +

@@ -152,8 +152,8 @@ type TreeServiceClient interface {
 	// message with more than 4,096 operations), INVALID_ARGUMENT (a header that contradicts the
 	// first) or UNAVAILABLE; unanswered operations may have been applied. A client that half-closes
 	// the stream still gets all results. A message that cannot be parsed, for example because a path
-	// is not UTF-8, has the effect of a half-close: the stream ends with OK. A server under load
-	// applies back-pressure: it stops reading and refuses nothing.
+	// is not UTF-8, ends the stream with INVALID_ARGUMENT after the results of the earlier ones. A
+	// server under load applies back-pressure: it stops reading and refuses nothing.
 	// Retries: after a disconnect, an operation sent with a session and a request id can be sent
 	// again, on a Pipeline to any server or as a separate call, and is applied once.
 	Pipeline(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[PipelineRequest, PipelineResponse], error)
@@ -423,8 +423,8 @@ type TreeServiceServer interface {
 	// message with more than 4,096 operations), INVALID_ARGUMENT (a header that contradicts the
 	// first) or UNAVAILABLE; unanswered operations may have been applied. A client that half-closes
 	// the stream still gets all results. A message that cannot be parsed, for example because a path
-	// is not UTF-8, has the effect of a half-close: the stream ends with OK. A server under load
-	// applies back-pressure: it stops reading and refuses nothing.
+	// is not UTF-8, ends the stream with INVALID_ARGUMENT after the results of the earlier ones. A
+	// server under load applies back-pressure: it stops reading and refuses nothing.
 	// Retries: after a disconnect, an operation sent with a session and a request id can be sent
 	// again, on a Pipeline to any server or as a separate call, and is applied once.
 	Pipeline(grpc.BidiStreamingServer[PipelineRequest, PipelineResponse]) error

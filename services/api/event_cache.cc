@@ -1,0 +1,26 @@
+#include "api/event_cache.h"
+
+#include "api/raw.h"
+#include "api/to_proto.h"
+
+namespace pando::api {
+
+grpc::Slice EventCache::Serialize(const model::ChangeBatch& batch,
+                                  model::StreamBatch::Selected selected) {
+  const Key key(batch.revision, selected.change, selected.with_data);
+  base::MutexLock lock(&mutex_);
+  if (const auto found = events_.find(key); found != events_.end()) return found->second;
+
+  v1::WatchResponse message;
+  ToProto(batch.changes[selected.change], selected.with_data, message.add_events());
+  grpc::Slice event = SerializeMessage(message);
+  events_.emplace(key, event);
+  oldest_first_.push_back(key);
+  bytes_ += event.size();
+  for (; events_.size() > kEventsMax || bytes_ > kBytesMax; oldest_first_.pop_front()) {
+    bytes_ -= events_.extract(oldest_first_.front()).mapped().size();
+  }
+  return event;
+}
+
+}  // namespace pando::api

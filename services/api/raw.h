@@ -1,0 +1,22 @@
+// Messages of raw methods, which gRPC passes on as bytes.
+#ifndef PANDO_API_RAW_H_
+#define PANDO_API_RAW_H_
+
+#include <google/protobuf/message.h>
+#include <grpcpp/support/byte_buffer.h>
+#include <grpcpp/support/slice.h>
+
+#include "model/reply.h"
+
+namespace pando::api {
+
+// Clears `*bytes`. Returns INVALID_ARGUMENT if they are no such message.
+[[nodiscard]] model::Error ParseMessage(grpc::ByteBuffer* bytes, google::protobuf::Message* out);
+
+// Copies of the slice share its memory. Several slices in a row are parsed as one message with the
+// fields of all of them.
+grpc::Slice SerializeMessage(const google::protobuf::Message& message);
+
+}  // namespace pando::api
+
+#endif  // PANDO_API_RAW_H_
