@@ -93,7 +93,7 @@ void NativeWire::Write(std::string* out) {
     while (pending_.operations_size() > pending_count_) {
       pending_.mutable_operations()->RemoveLast();
     }
-    pending_.SerializeToString(&bytes_);
+    CHECK(pending_.SerializeToString(&bytes_));
     channel_.Send(pipeline_, bytes_);
     pending_count_ = 0;
   }
@@ -137,6 +137,7 @@ void NativeWire::Ask(const Operation& operation, Tag tag) {
       return Call("/pando.v1.TreeService/Sync", v1::SyncRequest(), {Step::kOperation, tag});
     case Operation::Kind::kWatch: {
       v1::WatchRequest request;
+      request.set_batch_revisions(true);
       v1::WatchTarget* const target = request.add_targets();
       target->set_path(operation.path());
       target->set_kind(v1::WATCH_KIND_NODE);
@@ -157,7 +158,7 @@ void NativeWire::Ask(const Operation& operation, Tag tag) {
 
 void NativeWire::SendOnPipeline(const Operation& operation, Tag tag) {
   if (pending_count_ == kOperationsPerMessageMax) {
-    pending_.SerializeToString(&bytes_);
+    CHECK(pending_.SerializeToString(&bytes_));
     channel_.Send(pipeline_, bytes_);
     pending_count_ = 0;
   }
@@ -194,7 +195,7 @@ void NativeWire::SendUnary(const Operation& operation, Tag tag) {
 
 void NativeWire::Call(std::string_view method, const google::protobuf::MessageLite& request,
                       Stage stage, const Session* session) {
-  request.SerializeToString(&bytes_);
+  CHECK(request.SerializeToString(&bytes_));
   rpc::Metadata metadata;
   if (session != nullptr) {
     metadata.emplace_back("pando-session-token-bin", absl::Base64Escape(session->token));

@@ -87,6 +87,7 @@ class Following {
 absl::Status FollowChanges(Connection* connection, v1::WatchRequest request,
                            const ChangeFollower& follower) {
   CHECK(!request.send_initial());
+  request.set_batch_revisions(true);
   return Following(connection, std::move(request), follower).Run();
 }
 

@@ -162,7 +162,8 @@ func (w *watches) request(header *pandov1.RequestHeader) *pandov1.WatchRequest {
 	if len(live) == 0 {
 		return nil
 	}
-	request := &pandov1.WatchRequest{Header: header, StartRevision: w.cursor() + 1}
+	request := &pandov1.WatchRequest{
+		Header: header, StartRevision: w.cursor() + 1, BatchRevisions: true}
 	for _, watch := range live {
 		request.Targets = append(request.Targets, watch.targets...)
 	}

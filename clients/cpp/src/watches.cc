@@ -47,6 +47,7 @@ std::optional<v1::WatchRequest> Watches::Request(const v1::RequestHeader& header
   v1::WatchRequest request;
   *request.mutable_header() = header;
   request.set_start_revision(Cursor() + 1);
+  request.set_batch_revisions(true);
   for (const auto& watch : live) {
     request.mutable_targets()->Add(watch->targets.begin(), watch->targets.end());
   }

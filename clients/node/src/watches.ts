@@ -65,6 +65,7 @@ export class Watches implements Home {
       targets: live.flatMap((watch) => watch.targets),
       startRevision: this.#cursor() + 1n,
       sendInitial: false,
+      batchRevisions: true,
     };
   }
 

@@ -248,6 +248,7 @@ impl Watches {
             targets,
             start_revision: state.cursor() + 1,
             send_initial: false,
+            batch_revisions: true,
         })
     }
 

@@ -69,7 +69,8 @@ func (w *watcher) stream(ctx context.Context, on *grpc.ClientConn, stream *histo
 	responses, err := pandov1.NewTreeServiceClient(on).Watch(ctx, &pandov1.WatchRequest{
 		Targets: []*pandov1.WatchTarget{{
 			Path: history.Root, Kind: pandov1.WatchKind_WATCH_KIND_SUBTREE, WithData: true}},
-		StartRevision: stream.Start,
+		StartRevision:  stream.Start,
+		BatchRevisions: w.client%2 == 0, // both ways are checked
 	})
 	if err != nil {
 		return err

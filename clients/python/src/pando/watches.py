@@ -135,6 +135,7 @@ class Watches:
             header=header,
             targets=[target for watch in live for target in watch.targets],
             start_revision=self._cursor() + 1,
+            batch_revisions=True,
         )
 
     def disconnected(self) -> None:

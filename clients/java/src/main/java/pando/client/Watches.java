@@ -84,7 +84,10 @@ final class Watches {
       return Optional.empty();
     }
     WatchRequest.Builder request =
-        WatchRequest.newBuilder().setHeader(header).setStartRevision(cursor() + 1);
+        WatchRequest.newBuilder()
+            .setHeader(header)
+            .setStartRevision(cursor() + 1)
+            .setBatchRevisions(true);
     live().forEach(watch -> request.addAllTargets(watch.targets));
     return Optional.of(request.build());
   }
