@@ -34,6 +34,8 @@ def count(guard, workload):
              "--toggle-collect=pando::guard::Measure*", guard, workload, str(TURNS)],
             check=True, stdout=subprocess.PIPE, text=True)
         instructions = int(SUMMARY.search(out.read_text()).group(1))
+    if instructions == 0:
+        sys.exit("callgrind saw no call of guard::Measure(): was it inlined or renamed?")
     told = json.loads(run.stdout)
     return Cost(instructions / told["operations"], told["allocations"] / told["operations"])
 

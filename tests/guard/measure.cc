@@ -1,9 +1,9 @@
-// In a separate file, so that the function is not inlined and callgrind finds it.
 #include "measure.h"
 
 namespace pando::guard {
 
-void Measure(const Workload& workload, size_t turns) {
+// Not inlined, because callgrind finds it by its name.
+[[gnu::noinline]] void Measure(const Workload& workload, size_t turns) {
   for (size_t i = 0; i < turns; ++i) workload.turn();
 }
 
