@@ -35,6 +35,11 @@ class Pando:
         port = 3 if protocol == "zookeeper" else 0
         return [f"127.0.0.1:{server.ports[port]}" for server in ordered]
 
+    def store_lag(self):
+        """The most revisions that a server has applied and not yet written to LevelDB."""
+        return max(server.metrics()["pando_store_lag_revisions"]
+                   for server in self.ensemble.servers.values())
+
     def close(self):
         self.ensemble.close()
 

@@ -7,7 +7,8 @@ import platform
 import statistics
 from typing import NamedTuple
 
-from . import ensembles, plan, plot
+from . import ensembles, goals, plan, plot
+from .plan import values
 
 DOCS = ensembles.ROOT / "docs"
 PAGE = DOCS / "benchmarks.md"
@@ -33,12 +34,6 @@ COLUMNS = (
     Column("of the load, us", "client_cpu_us_per_operation", 1),
     Column("memory, MiB", "servers_resident_bytes", 0, 1 << 20),
 )
-
-
-def values(results, measurement, contender, field):
-    return [result["report"][field] for result in results
-            if result["measurement"] == measurement and result["contender"] == contender
-            and field in result["report"]]
 
 
 def median(results, measurement, contender, field):
@@ -117,14 +112,18 @@ def commands():
     return "\n".join(rows)
 
 
-def text(results, times, repeats, quick):
+def store_lag(results, half):
+    return cell(values(results, plan.SUSTAINED, goals.PORT, f"store_lag_s_{half}_half"), 1)
+
+
+def text(results, times, repeats, command):
     versions = "; ".join(kind.version() for kind in
                          (ensembles.Pando, ensembles.ZooKeeper, ensembles.Etcd))
     images = "\n\n".join(f"![{name}: throughput against latency](plots/compare-{name}.svg)"
                          for name in plots(results))
     return f"""<!-- not run: it measures for minutes -->
 ```sh
-scripts/bench-compare{' --quick' if quick else ''}
+{command}
 ```
 
 On {datetime.date.today()}: {versions}. The machine:
@@ -135,6 +134,16 @@ every one of them on new servers, which have had sets for {plan.START}. A run wa
 of all servers, and of the load, for one operation (of a watch for one set); memory what the
 servers have at the end of it, together. The latency of a lock is that of a hand-over; events
 count from when the write was sent.
+
+### Goals
+
+Each ratio is between two figures of the same round. The sustained sets run for {times.sustained}.
+Meanwhile, Pando's store lagged by at most {store_lag(results, "first")} s of writes in the first
+half, and by {store_lag(results, "second")} s in the second.
+
+{goals.table(results)}
+
+### All figures
 
 {table(results)}
 
@@ -163,6 +172,6 @@ def replace(begin, part):
     PAGE.write_text(f"{before}{begin}\n{part}{END}{after}")
 
 
-def write(results, times, repeats):
+def write(results, times, repeats, command):
     write_plots({f"compare-{name}": svg for name, svg in plots(results).items()})
-    replace(BEGIN, text(results, times, repeats, times == plan.QUICK))
+    replace(BEGIN, text(results, times, repeats, command))

@@ -29,13 +29,16 @@ GRPC = ("pipeline", "unary", "etcd")
 class Times(NamedTuple):
     warmup: str
     duration: str
+    sustained: str = "60s"  # the duration of SUSTAINED
 
 
-QUICK = Times("300ms", "600ms")
+QUICK = Times("300ms", "600ms", sustained="5s")
 FULL = Times("1s", "4s")
 GROWTH = Times("1s", "3s")
 # Sets before anything is measured: the JVM compiles what it runs often.
 START = "10s"
+# Long enough to include snapshots, compactions and garbage collections.
+SUSTAINED = "set, 30 x 16, sustained"
 
 
 class Measurement(NamedTuple):
@@ -51,7 +54,7 @@ class Measurement(NamedTuple):
 
     def flags_for(self, contender, times):
         return ("--protocol", contender.protocol, *self.load_flags(), "--warmup", times.warmup,
-                "--duration", times.duration)
+                "--duration", times.sustained if self.name == SUSTAINED else times.duration)
 
     def load_flags(self):
         """What they say of the load; the same for all."""
@@ -89,9 +92,19 @@ MEASUREMENTS = (
     Measurement("watch, 1 connection, 50 sets/s", "watch", 1, 1, ("--rate", 50)),
     Measurement("watch, 1,000 watches on 20 connections", "watch", 20, 1, ("--watches", 1_000),
                 protocols=GRPC),
+    Measurement("watch, 1,000 watches on 20 connections, 16 sets in flight", "watch", 20, 16,
+                ("--watches", 1_000), protocols=("pipeline",)),
     Measurement("set, one client at the leader", "set", 1, 1),
     Measurement("set, one client at a follower", "set", 1, 1, skip=1),
     Measurement("get, one client", "get", 1, 1),
+    Measurement(SUSTAINED, "set", 30, 16, protocols=("zookeeper",)),
     Measurement("one server alone: set, 30 x 16", "set", 30, 16, servers=1),
     Measurement("one server alone: set, one client", "set", 1, 1, servers=1),
 )
+
+
+def values(results, measurement, contender, field):
+    """The field of a measurement's reports, round by round."""
+    return [result["report"][field] for result in results
+            if result["measurement"] == measurement and result["contender"] == contender
+            and field in result["report"]]

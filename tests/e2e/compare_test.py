@@ -7,7 +7,7 @@ import xml.etree.ElementTree
 import harness
 
 sys.path.insert(0, str(harness.ROOT / "scripts"))
-from compare import growth, large, page, plan, plot  # noqa: E402
+from compare import goals, growth, large, page, plan, plot  # noqa: E402
 
 
 def result(measurement, contender, per_second, p99=1.0):
@@ -44,6 +44,23 @@ class TableTest(unittest.TestCase):
             self.assertEqual(text.count(begin), 1)
             marks += [text.index(begin), text.index(page.END, text.index(begin))]
         self.assertEqual(marks, sorted(marks))
+
+
+class GoalsTest(unittest.TestCase):
+    def test_median_of_the_rounds_decides_in_the_goals_direction(self):
+        what = "set, 30 x 1"
+        rows = goals.table([result(what, "ZooKeeper", rate, 2) for rate in (100, 200, 400)] +
+                           [result(what, goals.PORT, rate, 3) for rate in (300, 200, 1000)])
+        self.assertEqual([row.split(" | ", 4)[-1] for row in rows.splitlines()[2:]],
+                         ["at least 2 | 2.50 [1.00 to 3.00] | met |",
+                          "at most 0.5 | 1.50 [1.50 to 1.50] | **missed** |"])
+
+    def test_every_goal_is_measured(self):
+        played = {(m.name, contender.name) for m in plan.MEASUREMENTS
+                  for contender in plan.CONTENDERS if contender.protocol in m.protocols}
+        for goal in goals.GOALS:
+            self.assertIn((goal.measurement, goal.who), played)
+            self.assertIn((goal.against_measurement or goal.measurement, goal.against), played)
 
 
 class PlotTest(unittest.TestCase):
