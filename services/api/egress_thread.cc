@@ -56,7 +56,9 @@ void EgressThread::Send(std::vector<Batch> batches) {
 
 bool EgressThread::Hold() {
   base::MutexLock lock(&mutex_);
-  if (awaited()) return false;
+  // Otherwise one holder after another could keep a round from starting.
+  const bool round_due = !next_round_.empty() && Clock::now() >= pause_end_;
+  if (awaited() || round_due) return false;
   busy_ = true;
   return true;
 }
@@ -86,24 +88,23 @@ void EgressThread::Schedule(std::shared_ptr<Writer> writer) {
 
 void EgressThread::Run() {
   pthread_setname_np(pthread_self(), "pando-egress");
-  Clock::time_point pause_end;
-  for (Round round; AwaitWork(pause_end, &round); round.clear()) {
+  for (Round round; AwaitWork(&round); round.clear()) {
     Deliver(TakeReplies());
     for (const std::shared_ptr<Writer>& writer : round) {
       writer->Pump();
       Deliver(TakeReplies());
     }
-    if (!round.empty()) pause_end = Clock::now() + PauseAfterRound(round.size());
     base::MutexLock lock(&mutex_);
+    if (!round.empty()) pause_end_ = Clock::now() + PauseAfterRound(round.size());
     busy_ = false;
   }
 }
 
-bool EgressThread::AwaitWork(Clock::time_point pause_end, Round* round) {
+bool EgressThread::AwaitWork(Round* round) {
   base::MutexLock lock(&mutex_);
   for (;;) {
     while (busy_) filled_.Wait(&mutex_);
-    const base::Duration pause = pause_end - Clock::now();
+    const base::Duration pause = pause_end_ - Clock::now();
     if (pause <= base::Duration(0)) round->swap(next_round_);
     busy_ = !batches_.empty() || !round->empty();
     if (busy_) return true;

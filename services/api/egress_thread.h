@@ -49,7 +49,7 @@ class EgressThread : public io::Egress {
 
   void Run() PANDO_EXCLUDES(mutex_);
   // Waits for replies, or for a round that may start. Returns false when stopped with nothing left.
-  bool AwaitWork(Clock::time_point pause_end, Round* round) PANDO_EXCLUDES(mutex_);
+  bool AwaitWork(Round* round) PANDO_EXCLUDES(mutex_);
   std::vector<Batch> TakeReplies() PANDO_EXCLUDES(mutex_);
   // Whether the thread need not be woken: another thread is delivering and will check the queues
   // again, or a wake-up is pending.
@@ -59,6 +59,7 @@ class EgressThread : public io::Egress {
   base::CondVar filled_;
   std::vector<Batch> batches_ PANDO_GUARDED_BY(mutex_);
   Round next_round_ PANDO_GUARDED_BY(mutex_);
+  Clock::time_point pause_end_ PANDO_GUARDED_BY(mutex_);
   // Set while a thread delivers. Only one may, so that each sink gets its replies in order.
   bool busy_ PANDO_GUARDED_BY(mutex_) = false;
   bool stopping_ PANDO_GUARDED_BY(mutex_) = false;

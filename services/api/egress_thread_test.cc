@@ -116,6 +116,18 @@ TEST(EgressThread, NextRoundStartsByItselfAfterThePause) {
   EXPECT_GE(waited.get_future().get(), PauseAfterRound(kWriters));
 }
 
+TEST(EgressThread, HoldersDoNotStarveWriters) {
+  for (int attempt = 0; attempt < 100; ++attempt) {  // the thread may be quicker than Hold
+    std::promise<void> checked;
+    EgressThread egress;
+    egress.Schedule(std::make_shared<CallingWriter>([&] { checked.get_future().wait(); }));
+    const bool held = egress.Hold();
+    checked.set_value();
+    if (held) egress.Release();
+    ASSERT_FALSE(held);
+  }
+}
+
 TEST(EgressThread, AllowsOneHolderAtATime) {
   EgressThread egress;
   ASSERT_TRUE(egress.Hold());
