@@ -87,6 +87,7 @@ class Pipeline {
   // Returns OK if all operations are done or `failure_` is set, else the error of the stream.
   grpc::Status RunStream(const Server& server, grpc::ClientContext* context) {
     sent_ = 0;
+    first_message_ = true;
     trouble_ = grpc::Status::OK;
     const std::unique_ptr<Rpc> rpc = server.tree->Pipeline(context);
     Step step = Step::kGoOn;
@@ -105,7 +106,8 @@ class Pipeline {
       }
       if (done) {
         rpc->WritesDone();
-      } else {
+      } else if (step == Step::kFailed || !trouble_.ok()) {
+        // Not a stream that has ended by itself: CANCELLED would hide the server's reason.
         context->TryCancel();
       }
     }
@@ -138,6 +140,8 @@ class Pipeline {
       } else {
         connection_.Prepare(request.mutable_header());
       }
+      // The cluster may be learnt from this very stream, but only its first message can name it.
+      if (!std::exchange(first_message_, false)) request.mutable_header()->clear_cluster_id();
       size_t bytes = 0;
       while (sent_ < outstanding_.size() && request.operations_size() < kBatchOperations) {
         const Outstanding& next = outstanding_[sent_];
@@ -194,6 +198,7 @@ class Pipeline {
   std::deque<Outstanding> outstanding_;
   size_t outstanding_bytes_ = 0;
   size_t sent_ = 0;  // number of operations at the front of outstanding_ sent on this stream
+  bool first_message_ = true;  // nothing was sent on this stream
   int64_t last_id_ = 0;
   grpc::Status trouble_;  // temporary error of an operation
   absl::Status failure_;
