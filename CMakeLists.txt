@@ -18,6 +18,11 @@ include(PandoModule)
 set(CMAKE_UNITY_BUILD ON)
 set(CMAKE_UNITY_BUILD_BATCH_SIZE 16)
 
+if(PANDO_GRPC)
+  # It finds the Protobuf that it was built with. A newer one fails if another search came first.
+  find_package(gRPC CONFIG REQUIRED)
+endif()
+
 enable_testing()
 # Of the tests that run servers: tests/e2e/harness.py says why the log's files are small.
 set(PANDO_TEST_ENVIRONMENT "PANDO_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY}"

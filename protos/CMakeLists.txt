@@ -1,7 +1,5 @@
 # pando_protos: the messages and stubs of every .proto below this folder. Included as
 # "pando/v1/tree.grpc.pb.h"; SYSTEM, because generated code does not keep our warnings.
-find_package(Protobuf REQUIRED)
-find_package(gRPC CONFIG REQUIRED)
 find_program(PANDO_GRPC_CPP_PLUGIN grpc_cpp_plugin REQUIRED)
 
 file(GLOB_RECURSE protos CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} *.proto)

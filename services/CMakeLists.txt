@@ -63,9 +63,9 @@ set_source_files_properties(zookeeper/commands.cc PROPERTIES SKIP_UNITY_BUILD_IN
 pando_module(admin   THREADS DEPS base model tls net LIBS prometheus-cpp::core absl::strings)
 if(PANDO_GRPC)
   # pando_protos is defined by protos/, which is added after this directory.
-  find_package(Protobuf REQUIRED)
-  find_package(gRPC CONFIG REQUIRED)
   pando_module(transport DEPS base tls net LIBS gRPC::grpc++)
+  # Newer versions of gRPC deprecate the only way in which 1.51 takes a server's certificate.
+  target_compile_options(pando_transport PRIVATE -Wno-deprecated-declarations)
   pando_module(api DEPS base model codec acl recipe io net transport
                LIBS pando_protos gRPC::grpc++ gRPC::grpc++_reflection OpenSSL::Crypto
                     absl::flat_hash_map)

@@ -1,7 +1,6 @@
 # pando_load: the loads and protocols of `pando bench`, without its command line. Like every client,
 # it can use the public protos, and no modules of services/ except base, jute (ZooKeeper's encoding)
 # and rpc (gRPC).
-find_package(Protobuf REQUIRED)
 
 file(GLOB sources CONFIGURE_DEPENDS *.cc)
 file(GLOB tests CONFIGURE_DEPENDS *_test.cc)

@@ -118,7 +118,7 @@ void EtcdWire::Watch(const Operation& operation, Tag tag) {
   request.mutable_create_request()->set_key(operation.path());
   // With 0, etcd would choose an id.
   request.mutable_create_request()->set_watch_id(static_cast<int64_t>(tag) + 1);
-  request.SerializeToString(&bytes_);
+  CHECK(request.SerializeToString(&bytes_));
   channel_.Send(watches_, bytes_);
 }
 
@@ -136,7 +136,7 @@ void EtcdWire::Revoke(int64_t lease, Stage stage) {
 
 void EtcdWire::Call(std::string_view method, const google::protobuf::MessageLite& request,
                     Stage stage) {
-  request.SerializeToString(&bytes_);
+  CHECK(request.SerializeToString(&bytes_));
   channel_.Start(method, bytes_, stage.cookie());
 }
 

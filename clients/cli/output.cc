@@ -24,11 +24,7 @@ bool IsControl(std::string_view code_point) {
   return first == 0xc2 && static_cast<uint8_t>(code_point[1]) < 0xa0;  // U+0080..9F
 }
 
-std::string Base64(std::string_view bytes) {
-  std::string text;
-  absl::Base64Escape(base::View(bytes), &text);
-  return text;
-}
+std::string Base64(std::string_view bytes) { return absl::Base64Escape(base::View(bytes)); }
 
 // Returns the width in columns, assuming one column per code point.
 size_t Width(std::string_view text) {

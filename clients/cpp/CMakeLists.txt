@@ -20,8 +20,7 @@ endif()
 
 find_package(Threads REQUIRED)
 find_package(absl REQUIRED)
-find_package(Protobuf REQUIRED)
-find_package(gRPC CONFIG REQUIRED)
+find_package(gRPC CONFIG REQUIRED)  # and its Protobuf
 include(GNUInstallDirs)
 include(CMakePackageConfigHelpers)
 

@@ -117,6 +117,10 @@ absl::StatusOr<std::unique_ptr<Server>> Server::Start(Options options, io::Inbox
   builder.AddChannelArgument(GRPC_ARG_MAX_CONNECTION_IDLE_MS, kConnectionIdleMs);
   builder.AddChannelArgument(GRPC_ARG_MAX_CONCURRENT_STREAMS, kStreamsPerConnection);
   builder.AddChannelArgument(GRPC_ARG_MAX_METADATA_SIZE, static_cast<int>(kMetadataBytesMax));
+#ifdef GRPC_ARG_ABSOLUTE_MAX_METADATA_SIZE  // where it exists, the limit above is a soft one
+  builder.AddChannelArgument(GRPC_ARG_ABSOLUTE_MAX_METADATA_SIZE,
+                             static_cast<int>(kMetadataBytesMax));
+#endif
   builder.SetResourceQuota(grpc::ResourceQuota("pando-client").Resize(kReceivedBytesMax));
   builder.SetMaxReceiveMessageSize(static_cast<int>(model::kCommandBytesMax + kReceiveSlackBytes));
   builder.RegisterService(&parts->tree);

@@ -41,6 +41,8 @@ class Listener {
 
   // The port it listens on.
   int port() const { return port_; }
+  // One of its listening sockets; valid until Close.
+  int descriptor() { return places_.front().acceptor.native_handle(); }
 
  private:
   struct Place {

@@ -159,6 +159,7 @@ class Acceptor::Core {
     open_.Add(fd);
     const size_t slot = options_.tls == nullptr ? 0 : options_.tls->handshakes()->Begin(fd, caller);
     AcceptorSlot::NewConnectionParameters parameters;
+    parameters.listener_fd = listener_->descriptor();  // newer versions of gRPC insist on it
     parameters.fd = fd;
     slots_.at(slot)->HandleNewConnection(&parameters);
   }

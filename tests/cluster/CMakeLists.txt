@@ -1,6 +1,5 @@
 # Fault injection in ensembles of real servers, written in Go (README.md). The stubs are generated
 # in gen/, which git ignores. go.mod also pins the versions of the generators.
-find_package(Protobuf REQUIRED)
 find_program(PANDO_GO go)
 if(NOT PANDO_GO)
   add_test(NAME pando_cluster_short COMMAND ${CMAKE_COMMAND} -E echo "Go 1.24 or newer is missing")
