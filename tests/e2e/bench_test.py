@@ -75,15 +75,6 @@ class BenchTest(Reports):
                                        6, "--warmup", "0s", "--duration", "200ms")
                 self.assertEqual(report["events"], 6 * report["operations"])
 
-    def test_one_write_reaches_more_watchers_than_are_served_at_a_time(self):
-        for protocol, port in (("pipeline", 0), ("zookeeper", 3)):
-            report = harness.bench(f"127.0.0.1:{self.one.ports[port]}", "watch", "--protocol",
-                                   protocol, "--connections", 800, "--operations", 1,
-                                   "--warmup", "0s")
-            self.assertEqual(report["events"], 800)
-            # A ping or a periodic sweep would deliver what was forgotten, too, but much later.
-            self.assertLess(report["event_max_ms"], 5000)
-
     def test_runs_the_requested_number_of_operations(self):
         harness.bench(self.one.endpoint, "create", "--root", "/made", "--nodes", 250,
                       "--warmup", "0s")

@@ -65,6 +65,18 @@ class ZooKeeper(harness.TestCase):
         server.pando("set", "/large", "-", input="x" * (1 << 20))
         self.assertEqual(len(client.get("/large")[0]), 1 << 20)
 
+    def test_a_large_fan_out_completes_without_further_traffic(self):
+        server = self.server().start()
+        watchers = [self.client(server, timeout_ms=120_000) for _ in range(IDLE_CONNECTIONS)]
+        for watcher in watchers:
+            watcher.get("/", watch=True)
+        self.client(server).set("/", b"new")
+        began = time.monotonic()
+        for watcher in watchers:
+            self.assertTrue(watcher.read().endswith(zk.text("/")))
+        # The port's periodic work would send forgotten events, too, but only a few each second.
+        self.assertLess(time.monotonic() - began, 5)
+
     def test_an_event_arrives_before_the_new_data(self):
         """The reader uses another server than the writer, and always has reads in flight."""
         ensemble = self.ensemble()
