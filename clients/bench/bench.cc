@@ -55,6 +55,9 @@ absl::Status Check(const BenchOptions& options) {
   if (zookeeper && options.linearizable) {
     return absl::InvalidArgumentError("ZooKeeper has no linearizable reads");
   }
+  if (options.one_shot && !(zookeeper && options.load == Load::kWatch)) {
+    return absl::InvalidArgumentError("--one-shot requires watch and --protocol zookeeper");
+  }
   switch (options.load) {
     case Load::kSession:
       if (zookeeper && options.outstanding > 1) {
@@ -175,8 +178,9 @@ absl::StatusOr<BenchReport> Bench::Measure() {
   std::optional<BenchReport> report;
   if (options_.load == Load::kWatch) {
     Connection* const writer = clients_->all().back();
-    auto tallies = RunWatchLoad(&loop_, clients_->First(options_.connections), options_.watches,
-                                writer, workload, std::move(pump));
+    auto tallies =
+        RunWatchLoad(&loop_, clients_->First(options_.connections),
+                     {options_.watches, options_.one_shot}, writer, workload, std::move(pump));
     if (!tallies.ok()) return tallies.status();
     report.emplace(BenchReport{std::move(tallies->writes), std::move(tallies->events)});
   } else {

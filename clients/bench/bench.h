@@ -31,7 +31,8 @@ struct BenchOptions {
   size_t outstanding = 1;              // maximum number of unanswered operations per connection
   // For kWatch: on all connections together; at least one on each.
   size_t watches = 0;
-  double rate = 0;  // operations per second of an open loop; 0: closed loop
+  bool one_shot = false;  // for kWatch: ZooKeeper's one-shot watches, renewed after each event
+  double rate = 0;        // operations per second of an open loop; 0: closed loop
   base::Duration warmup = std::chrono::seconds(1);
   // Ends at the first of the two limits.
   base::Duration duration = std::chrono::seconds(10);

@@ -59,7 +59,6 @@ class ResponseBarrier : public Wire::Listener {
 
   void OnReady() override { CountOne(); }
   void OnAnswer(Tag, Outcome, std::string_view) override { CountOne(); }
-  void OnEvents(Tag, size_t) override {}
 
  private:
   void CountOne() {

@@ -41,6 +41,7 @@ class Connection : private Wire::Listener {
     listener_->OnAnswer(tag, outcome, why);
   }
   void OnEvents(Tag tag, size_t count) override { listener_->OnEvents(tag, count); }
+  void OnMissed(Tag tag, size_t count) override { listener_->OnMissed(tag, count); }
 
   void AwaitBytes();
   void ReadBytes();

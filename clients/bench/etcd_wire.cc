@@ -72,6 +72,8 @@ void EtcdWire::Ask(const Operation& operation, Tag tag) {
     }
     case Operation::Kind::kWatch:
       return Watch(operation, tag);
+    case Operation::Kind::kOneShotWatch:
+      return listener().OnAnswer(tag, Outcome::kFailed, "not supported by this protocol");
     case Operation::Kind::kCloseSession:
       if (own_lease_ == 0) return listener().OnAnswer(tag, Outcome::kDone, "");
       return Revoke(own_lease_, {Step::kOperation, tag});

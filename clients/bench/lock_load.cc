@@ -54,7 +54,6 @@ class LockLoad::Contender : public Wire::Listener {
   void Flush() { connection_.Flush(); }
 
   void OnReady() override {}
-  void OnEvents(Tag, size_t) override {}
   void OnAnswer(Tag, Outcome outcome, std::string_view why) override {
     if (outcome != Outcome::kDone) {
       return load_.loop_->Fail(

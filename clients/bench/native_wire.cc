@@ -144,6 +144,8 @@ void NativeWire::Ask(const Operation& operation, Tag tag) {
       Call("/pando.v1.TreeService/Watch", request, {Step::kWatch, tag});
       return;
     }
+    case Operation::Kind::kOneShotWatch:
+      return listener().OnAnswer(tag, Outcome::kFailed, "not supported by this protocol");
     case Operation::Kind::kCloseSession:
       if (own_.id == 0) {
         listener().OnAnswer(tag, Outcome::kDone, "");

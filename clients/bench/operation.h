@@ -21,6 +21,7 @@ struct Operation {
     kUnlock,        // releases it
     kSync,          // completes when the server has caught up with all others
     kWatch,         // watches a node permanently; completes when the watch is established
+    kOneShotWatch,  // the same with a one-shot watch, renewed after each event; ZooKeeper only
     kCloseSession,  // closes the connection's session, if it has one; needs no path
   };
 

@@ -30,7 +30,6 @@ class Pump::Lane : public Wire::Listener {
   }
 
   void OnReady() override {}
-  void OnEvents(Tag, size_t) override {}
   void OnAnswer(Tag tag, Outcome outcome, std::string_view why) override {
     Slot& slot = slots_[static_cast<size_t>(tag)];
     if (outcome == Outcome::kExists && pump_.options_.overwrite_existing && !slot.sets) {

@@ -29,6 +29,9 @@ class RecordedListener : public Wire::Listener {
   void OnEvents(Tag tag, size_t count) override {
     told_.push_back(absl::StrCat(static_cast<uint32_t>(tag), " saw ", count));
   }
+  void OnMissed(Tag tag, size_t count) override {
+    told_.push_back(absl::StrCat(static_cast<uint32_t>(tag), " missed ", count));
+  }
 
  private:
   std::vector<std::string> told_;

@@ -20,7 +20,7 @@ class Watches {
   // Starts to count events in `tally`.
   void CountIn(Tally* tally) { tally_ = tally; }
   void OnWrite(base::Instant sent) { sent_.push_back(sent); }
-  // Returns when every watch has received an event for every write.
+  // Returns when every watch knows of every write.
   absl::Status AwaitAll(base::Duration timeout);
 
  private:
@@ -29,6 +29,7 @@ class Watches {
 
   void OnPlaced();
   void OnEvent(uint64_t write);
+  void CountSeen(size_t changes);
   uint64_t missing() const { return sent_.size() * count_ - seen_; }
 
   Loop* const loop_;
@@ -36,7 +37,7 @@ class Watches {
   std::deque<Watcher> watchers_;
   size_t placed_ = 0;
   std::vector<base::Instant> sent_;  // send time of each write
-  uint64_t seen_ = 0;                // events of all watches
+  uint64_t seen_ = 0;                // changes that the watches know of, together
   bool awaits_all_ = false;
   Tally* tally_ = nullptr;
 };
@@ -77,13 +78,17 @@ class Watches::Watcher : public Wire::Listener {
     uint64_t& seen = seen_[static_cast<size_t>(tag)];
     for (size_t i = 0; i < count; ++i) watches_.OnEvent(seen++);
   }
+  void OnMissed(Tag tag, size_t count) override {
+    seen_[static_cast<size_t>(tag)] += count;
+    watches_.CountSeen(count);
+  }
 
  private:
   Watches& watches_;
   Connection& connection_;
   Operation watch_;
   bool synced_ = false;
-  std::vector<uint64_t> seen_;  // events by watch
+  std::vector<uint64_t> seen_;  // changes by watch
 };
 
 Watches::Watches(Loop* loop, const std::vector<Connection*>& connections, size_t count)
@@ -108,7 +113,11 @@ void Watches::OnEvent(uint64_t write) {
     return loop_->Fail(absl::DataLossError("a watch saw more changes than there were writes"));
   }
   tally_->Answer(sent_[write], loop_->now());
-  ++seen_;
+  CountSeen(1);
+}
+
+void Watches::CountSeen(size_t changes) {
+  seen_ += changes;
   if (awaits_all_ && missing() == 0) loop_->Finish();
 }
 
@@ -121,13 +130,13 @@ absl::Status Watches::AwaitAll(base::Duration timeout) {
 }  // namespace
 
 absl::StatusOr<WatchTallies> RunWatchLoad(Loop* loop, const std::vector<Connection*>& watchers,
-                                          size_t watches, Connection* writer,
+                                          WatchOptions watches, Connection* writer,
                                           const Workload& workload, PumpOptions options) {
-  CHECK(watches >= watchers.size());
+  CHECK(watches.count >= watchers.size());
   Operation watch;
   workload.Make(0, &watch);
-  watch.kind = Operation::Kind::kWatch;
-  Watches all(loop, watchers, watches);
+  watch.kind = watches.one_shot ? Operation::Kind::kOneShotWatch : Operation::Kind::kWatch;
+  Watches all(loop, watchers, watches.count);
   PANDO_RETURN_IF_ERROR(all.Place(watch, options.silence_max));
   options.on_sent = [&all](uint64_t, base::Instant now) { all.OnWrite(now); };
   const base::Duration timeout = options.silence_max;

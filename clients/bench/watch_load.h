@@ -2,7 +2,8 @@
 // from sending the write that caused it.
 //
 // Assigns the n-th event of a watch to the n-th write, so writes must be applied in the order in
-// which they are sent. Fails if a watch misses an event.
+// which they are sent. Fails if a watch misses an event, unless it is a one-shot watch that was
+// being renewed.
 #ifndef PANDO_CLIENTS_BENCH_WATCH_LOAD_H_
 #define PANDO_CLIENTS_BENCH_WATCH_LOAD_H_
 
@@ -14,6 +15,11 @@
 
 namespace pando::load {
 
+struct WatchOptions {
+  size_t count = 0;
+  bool one_shot = false;
+};
+
 struct WatchTallies {
   Tally writes;
   Tally events;
@@ -21,7 +27,7 @@ struct WatchTallies {
 
 // `watches` are spread evenly over `watchers`. `options` is for the pump of the writer.
 absl::StatusOr<WatchTallies> RunWatchLoad(Loop* loop, const std::vector<Connection*>& watchers,
-                                          size_t watches, Connection* writer,
+                                          WatchOptions watches, Connection* writer,
                                           const Workload& workload, PumpOptions options);
 
 }  // namespace pando::load

@@ -22,8 +22,10 @@ class Wire {
     virtual void OnReady() = 0;
     // `why`: the reason of a failure, for messages.
     virtual void OnAnswer(Tag tag, Outcome outcome, std::string_view why) = 0;
-    // The node of the kWatch with this tag has changed `count` times.
-    virtual void OnEvents(Tag tag, size_t count) = 0;
+    // The node of the watch with this tag has changed `count` times.
+    virtual void OnEvents(Tag /*tag*/, size_t /*count*/) {}
+    // The node of a kOneShotWatch has changed `count` times between an event and the renewal.
+    virtual void OnMissed(Tag /*tag*/, size_t /*count*/) {}
   };
 
   enum class State : uint8_t {

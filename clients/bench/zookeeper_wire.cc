@@ -104,6 +104,10 @@ void ZooKeeperWire::Ask(const Operation& operation, Tag tag) {
     case Operation::Kind::kWatch:
       watch_ = tag;
       return Request(jute::AddWatch{operation.path(), 0}, Step::kOperation, tag);
+    case Operation::Kind::kOneShotWatch:
+      watch_ = tag;
+      one_shot_ = {operation.path(), std::nullopt};
+      return SetOneShotWatch();
     case Operation::Kind::kCloseSession:
       if (state_ != State::kOpen) return listener().OnAnswer(tag, Outcome::kDone, "");
       return Request(jute::CloseSession{}, Step::kClose, tag);
@@ -116,6 +120,10 @@ void ZooKeeperWire::MakeEphemeral() {
 
 void ZooKeeperWire::ReadQueue() {
   Request(jute::Read{jute::Opcode::kGetChildren, long_.path, false}, Step::kQueue, long_.tag);
+}
+
+void ZooKeeperWire::SetOneShotWatch() {
+  Request(jute::Read{jute::Opcode::kGetData, one_shot_->path, true}, Step::kOneShotWatch, watch_);
 }
 
 absl::Status ZooKeeperWire::Read(std::string_view bytes) {
@@ -185,6 +193,7 @@ void ZooKeeperWire::OnEvent() {
     ReadQueue();
   } else {
     listener().OnEvents(watch_, 1);
+    if (one_shot_) SetOneShotWatch();
   }
 }
 
@@ -196,7 +205,7 @@ void ZooKeeperWire::Continue(const Asked& asked, std::string_view record) {
       // The reply as a whole has no error even if an operation failed.
       std::vector<jute::PartResult> results;
       if (!jute::DecodeResults(record, &results)) {
-        return listener().OnAnswer(asked.tag, Outcome::kFailed, "a reply that makes no sense");
+        return listener().OnAnswer(asked.tag, Outcome::kFailed, "a malformed reply");
       }
       for (const jute::PartResult& result : results) {
         if (result.error != jute::ErrorCode::kOk) {
@@ -210,10 +219,12 @@ void ZooKeeperWire::Continue(const Asked& asked, std::string_view record) {
     case Step::kClose:
       state_ = State::kSessionClosed;
       return listener().OnAnswer(asked.tag, Outcome::kDone, "");
+    case Step::kOneShotWatch:
+      return OnOneShotWatchSet(record);
     case Step::kPlace: {
       jute::Record created;
       if (!jute::DecodeRecord(jute::Opcode::kCreate, record, &created)) {
-        return listener().OnAnswer(asked.tag, Outcome::kFailed, "a reply that makes no sense");
+        return listener().OnAnswer(asked.tag, Outcome::kFailed, "a malformed reply");
       }
       place_ = std::get<jute::PathRecord>(created).path;
       return ReadQueue();
@@ -229,7 +240,7 @@ void ZooKeeperWire::Continue(const Asked& asked, std::string_view record) {
 void ZooKeeperWire::OnQueue(std::string_view record) {
   jute::Record read;
   if (!jute::DecodeRecord(jute::Opcode::kGetChildren, record, &read)) {
-    return listener().OnAnswer(long_.tag, Outcome::kFailed, "a reply that makes no sense");
+    return listener().OnAnswer(long_.tag, Outcome::kFailed, "a malformed reply");
   }
   // The names differ only in their sequence numbers, which have the same length.
   std::optional<std::string> ahead;
@@ -239,6 +250,20 @@ void ZooKeeperWire::OnQueue(std::string_view record) {
   if (!ahead) return listener().OnAnswer(long_.tag, Outcome::kDone, "");
   Request(jute::Read{jute::Opcode::kExists, absl::StrCat(long_.path, "/", *ahead), true},
           Step::kAhead, long_.tag);
+}
+
+void ZooKeeperWire::OnOneShotWatchSet(std::string_view record) {
+  jute::Record read;
+  if (!jute::DecodeRecord(jute::Opcode::kGetData, record, &read)) {
+    return listener().OnAnswer(watch_, Outcome::kFailed, "a malformed reply");
+  }
+  const int64_t version = std::get<jute::DataRecord>(read).stat.version;
+  const std::optional<int64_t> before = std::exchange(one_shot_->version, version);
+  if (!before) return listener().OnAnswer(watch_, Outcome::kDone, "");
+  // The event reported the first of the changes.
+  if (const int64_t missed = version - *before - 1; missed > 0) {
+    listener().OnMissed(watch_, static_cast<size_t>(missed));
+  }
 }
 
 }  // namespace pando::load

@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -32,6 +33,7 @@ class ZooKeeperWire : public Wire {
     kMulti,
     kEphemeral,  // for kSession
     kClose,
+    kOneShotWatch,
     kPlace,  // for kLock: the place was created
     kQueue,  //   the queue was read
     kAhead,  //   the place ahead is watched
@@ -47,10 +49,15 @@ class ZooKeeperWire : public Wire {
     std::string path;
     bool waits_for_event = false;
   };
+  struct OneShotWatch {
+    std::string path;
+    std::optional<int64_t> version;  // of the node when the watch was last set
+  };
 
   void Request(const jute::Request& request, Step step, Tag tag);
   void MakeEphemeral();
   void ReadQueue();
+  void SetOneShotWatch();
   absl::Status OnFrame(std::string_view payload);
   absl::Status OnGreeting(std::string_view payload);
   absl::Status OnReply(std::string_view payload);
@@ -58,6 +65,7 @@ class ZooKeeperWire : public Wire {
   // Continues after a successful step.
   void Continue(const Asked& asked, std::string_view record);
   void OnQueue(std::string_view record);
+  void OnOneShotWatchSet(std::string_view record);
 
   std::string out_;
   std::string in_;  // an incomplete frame
@@ -69,6 +77,7 @@ class ZooKeeperWire : public Wire {
   LongOperation long_;
   std::string place_;  // the node that holds the lock or waits for it
   Tag watch_{};
+  std::optional<OneShotWatch> one_shot_;
 };
 
 }  // namespace pando::load

@@ -239,6 +239,31 @@ TEST_F(ZooKeeperWireTest, ReportsWatchEvents) {
   EXPECT_THAT(told_.Take(), ElementsAre("3 done", "3 saw 1"));
 }
 
+TEST_F(ZooKeeperWireTest, RenewsOneShotWatchAndReportsMissedChanges) {
+  const auto answer_read = [&](int64_t version) {
+    EXPECT_TRUE(SentRequest<jute::Read>().watch);
+    std::string frame;
+    {
+      jute::FrameWriter writer(&frame, jute::ReplyHeader{header_.xid, 1, jute::ErrorCode::kOk});
+      writer.Buffer("data");
+      writer.Stat({.version = version});
+    }
+    Receive(frame);
+  };
+  std::string event;
+  jute::AppendEvent(jute::EventType::kNodeDataChanged, "/w", 9, &event);
+  GreetAndForget();
+  Ask(Operation::Kind::kOneShotWatch, "/w", 3);
+  answer_read(10);
+  EXPECT_THAT(told_.Take(), ElementsAre("3 done"));
+  Receive(event);
+  answer_read(11);
+  EXPECT_THAT(told_.Take(), ElementsAre("3 saw 1"));
+  Receive(event);
+  answer_read(14);
+  EXPECT_THAT(told_.Take(), ElementsAre("3 saw 1", "3 missed 2"));
+}
+
 TEST_F(ZooKeeperWireTest, HeartbeatIsNotAnOperation) {
   wire_.Beat();  // before there is a session to keep alive
   EXPECT_THAT(Sent(), IsEmpty());

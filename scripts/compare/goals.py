@@ -56,6 +56,8 @@ GOALS = (
     Goal("set, one client at a follower", P50, 0.8),
     Goal("get, one client", P50, 0.8),
     Goal("watch, 1,000 connections", EVENTS, 2),
+    Goal("watch, 1,000 connections", EVENTS, 5,
+         against_measurement="watch, 1,000 connections, one-shot"),
     *(Goal("watch, 1,000 connections, 50 sets/s", P50, 1.2, who, who,
            "watch, 1 connection, 50 sets/s") for who in (PORT, PIPELINE)),
     Goal("watch, 1,000 watches on 20 connections", EVENTS, 2, PIPELINE, "etcd"),
@@ -72,8 +74,9 @@ def table(results):
             continue
         ratio = statistics.median(ratios)
         bound = "at least" if goal.figure.more_is_better else "at most"
+        against = ": ".join(filter(None, (goal.against, goal.against_measurement)))
         rows.append(f"| {goal.measurement} | {goal.who} | {goal.figure.name} | "
-                    f"{goal.against_measurement or goal.against} | {bound} {goal.ratio:.2g} | "
+                    f"{against} | {bound} {goal.ratio:.2g} | "
                     f"{ratio:.2f} [{min(ratios):.2f} to {max(ratios):.2f}] | "
                     f"{'met' if goal.is_met(ratio) else '**missed**'} |")
     return "\n".join(rows)

@@ -88,6 +88,8 @@ MEASUREMENTS = (
     Measurement("session with an ephemeral node, 30 x 1", "session", 30, 1),
     Measurement("lock, 10 contenders", "lock", 10, 1),
     Measurement("watch, 1,000 connections", "watch", 1_000, 1),
+    Measurement("watch, 1,000 connections, one-shot", "watch", 1_000, 1, ("--one-shot",),
+                protocols=("zookeeper",)),
     Measurement("watch, 1,000 connections, 50 sets/s", "watch", 1_000, 1, ("--rate", 50)),
     Measurement("watch, 1 connection, 50 sets/s", "watch", 1, 1, ("--rate", 50)),
     Measurement("watch, 1,000 watches on 20 connections", "watch", 20, 1, ("--watches", 1_000),

@@ -75,6 +75,13 @@ class BenchTest(Reports):
                                        6, "--warmup", "0s", "--duration", "200ms")
                 self.assertEqual(report["events"], 6 * report["operations"])
 
+    def test_one_shot_watches_are_renewed_and_miss_changes(self):
+        report = harness.bench(self.endpoint("zookeeper"), "watch", "--protocol", "zookeeper",
+                               "--one-shot", "--connections", 3, "--outstanding", 16,
+                               "--operations", 1000, "--warmup", "0s")
+        self.assertGreater(report["events"], 3)
+        self.assertLess(report["events"], 3 * report["operations"])
+
     def test_runs_the_requested_number_of_operations(self):
         harness.bench(self.one.endpoint, "create", "--root", "/made", "--nodes", 250,
                       "--warmup", "0s")
@@ -113,7 +120,8 @@ class BenchTest(Reports):
                       ("get", "--protocol", "memcached"), ("get", "--server-pid", "x"),
                       ("get", "--tls"), ("get", "--auth", "digest:a:b"),
                       ("lock", "--connections", "1"), ("lock", "--rate", "5"),
-                      ("watch", "--watches", "1"),
+                      ("watch", "--watches", "1"), ("watch", "--one-shot"),
+                      ("get", "--protocol", "zookeeper", "--one-shot"),
                       ("watch", "--protocol", "unary", "--outstanding", "2"),
                       ("watch", "--protocol", "zookeeper", "--watches", "100"),
                       ("session", "--protocol", "zookeeper", "--outstanding", "2"),

@@ -254,6 +254,9 @@ void AddBench(CommandLine* line) {
       ->add_option("--watches", options.watches,
                    "For watch: number of watches on all connections (default: one on each)")
       ->check(CLI::Range(size_t{1}, kOutstandingMax));
+  command->add_flag(
+      "--one-shot", options.one_shot,
+      "For watch with --protocol zookeeper: use one-shot watches, and renew each after its event");
   command
       ->add_option("--root", options.root,
                    "Parent of all nodes (default /bench; for create a new node below it)")
