@@ -84,13 +84,16 @@ Reply Answer(const State& state, const Identities& identities, const model::List
   const tree::Children& children = found.node->directory()->children();
   auto child = list.after < list.prefix ? children.lower_bound(list.prefix)
                                         : children.upper_bound(list.after);
+  const bool names_only = !list.with_stat && !list.with_data;
+  if (list.prefix.empty() && list.after.empty())
+    result.children.reserve(std::min(page, children.size()));
   size_t bytes = 0;
   for (; child != children.end(); ++child) {
     const tree::Node& node = *child->node;
     if (!absl::StartsWith(base::View(node.name()), list.prefix)) break;
-    const codec::NodeRecord record = node.record();
-    const size_t child_bytes = node.name().size() + (list.with_stat ? sizeof(model::Stat) : 0) +
-                               (list.with_data ? model::DataBytes(record.data) : 0);
+    const std::optional<std::string_view> data = list.with_data ? node.record().data : std::nullopt;
+    const size_t child_bytes =
+        node.name().size() + (list.with_stat ? sizeof(model::Stat) : 0) + model::DataBytes(data);
     const bool full = result.children.size() == page ||
                       (!result.children.empty() && bytes + child_bytes > model::kListPageBytesMax);
     if (full) {
@@ -99,10 +102,10 @@ Reply Answer(const State& state, const Identities& identities, const model::List
     }
     bytes += child_bytes;
     model::ListResult::Child& row = result.children.emplace_back();
-    row.name = std::string(node.name());
-    if ((list.with_stat || list.with_data) && !MayRead(state, identities, node)) continue;
+    row.name = node.name();
+    if (names_only || !MayRead(state, identities, node)) continue;
     if (list.with_stat) row.stat = node.stat();
-    if (list.with_data && record.data) row.data = std::string(*record.data);
+    row.data = data;
   }
   reply.result = std::move(result);
   return reply;
