@@ -23,7 +23,9 @@ absl::StatusOr<std::string> ReadFile(Disk* disk, const std::string& path) {
 }
 
 absl::Status WriteZeros(File* file, uint64_t begin, uint64_t end) {
-  constexpr uint64_t kPieceBytes = uint64_t{1} << 20;
+  // Linux caches each piece as one folio, and a later write or sync visits every block of its
+  // folio.
+  constexpr uint64_t kPieceBytes = uint64_t{32} << 10;
   const std::string zeros(std::min(kPieceBytes, end - begin), '\0');
   for (uint64_t at = begin; at < end; at += zeros.size()) {
     const size_t size = std::min<uint64_t>(zeros.size(), end - at);

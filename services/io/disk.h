@@ -24,6 +24,7 @@ class File {
  public:
   virtual ~File() = default;
   // Writes all of `bytes` at `offset`, growing the file as needed. RESOURCE_EXHAUSTED: disk full.
+  // DATA_LOSS: an earlier write has failed, as after an error of Sync().
   [[nodiscard]] virtual absl::Status WriteAt(uint64_t offset, std::string_view bytes) = 0;
   // Appends up to `size` bytes from `offset` to `*out`; fewer only at the end of the file.
   [[nodiscard]] virtual absl::Status ReadAt(uint64_t offset, size_t size, std::string* out) = 0;

@@ -40,6 +40,10 @@ absl::Status SyncFailed(int error, std::string_view call, std::string_view path)
   return absl::DataLossError(status.message());
 }
 
+// The most that a file sends to the device at once. A sync of the WAL queues behind it, so a large
+// file that was written back in one piece would stall every commit.
+constexpr size_t kWritebackBytes = size_t{512} << 10;
+
 class PosixFile : public io::File {
  public:
   // `name` is for messages.
@@ -47,7 +51,9 @@ class PosixFile : public io::File {
 
   absl::Status WriteAt(uint64_t offset, std::string_view bytes) override {
     while (!bytes.empty()) {
-      const ssize_t done = ::pwrite(file_.get(), bytes.data(), bytes.size(), ToOffset(offset));
+      if (dirty_bytes_ == kWritebackBytes) PANDO_RETURN_IF_ERROR(StartWriteback());
+      const size_t size = std::min(bytes.size(), kWritebackBytes - dirty_bytes_);
+      const ssize_t done = ::pwrite(file_.get(), bytes.data(), size, ToOffset(offset));
       if (done < 0) {
         if (errno == EINTR) continue;
         return ErrnoStatus(errno, "write", name_);
@@ -55,6 +61,7 @@ class PosixFile : public io::File {
       CHECK(done > 0);
       bytes.remove_prefix(static_cast<size_t>(done));
       offset += static_cast<uint64_t>(done);
+      dirty_bytes_ += static_cast<size_t>(done);
     }
     return absl::OkStatus();
   }
@@ -83,6 +90,7 @@ class PosixFile : public io::File {
     // Never retried: the kernel reports a lost page to one fdatasync only, and the next one
     // succeeds.
     if (::fdatasync(file_.get()) != 0) return SyncFailed(errno, "fdatasync", name_);
+    dirty_bytes_ = 0;
     return absl::OkStatus();
   }
 
@@ -100,8 +108,20 @@ class PosixFile : public io::File {
   }
 
  private:
+  // Waits for the previous writeback and starts the next. Makes nothing durable.
+  absl::Status StartWriteback() {
+    dirty_bytes_ = 0;
+    constexpr unsigned flags = SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE;
+    // Some sandboxes lack the call.
+    if (::sync_file_range(file_.get(), 0, 0, flags) == 0 || errno == ENOSYS)
+      return absl::OkStatus();
+    // A lost page that is reported here is not reported to the next fdatasync.
+    return SyncFailed(errno, "sync_file_range", name_);
+  }
+
   const std::string name_;
   const Descriptor file_;
+  size_t dirty_bytes_ = 0;  // written since the last writeback or sync
 };
 
 int Flags(io::OpenMode mode) {

@@ -10,6 +10,7 @@
 #include <cerrno>
 #include <fstream>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -51,6 +52,29 @@ TEST_F(PosixDiskTest, ReadsBackWrittenData) {
   ASSERT_TRUE(file->ReadAt(0, 11, &out).ok());
   EXPECT_EQ(out, "> hello pando");
   EXPECT_EQ(*file->Size(), 11u);
+}
+
+// The bytes of a file that wait for writeback. None if the kernel lacks cachestat (before 6.5).
+std::optional<uint64_t> DirtyBytes(const std::string& path) {
+  constexpr int kCachestat = 451;
+  const uint64_t whole_file[2] = {0, 0};
+  struct {
+    uint64_t cached, dirty, writeback, evicted, recently_evicted;
+  } pages{};
+  const Descriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  if (::syscall(kCachestat, file.get(), whole_file, &pages, 0) != 0) return std::nullopt;
+  return pages.dirty * static_cast<uint64_t>(::getpagesize());
+}
+
+TEST_F(PosixDiskTest, WritesLargeFileBackInPieces) {
+  std::string bytes;
+  for (int i = 0; bytes.size() < 8 << 20; ++i) bytes += std::to_string(i);
+  std::unique_ptr<io::File> file = Create("f");
+  ASSERT_TRUE(file->WriteAt(0, bytes).ok());
+  const std::optional<uint64_t> dirty = DirtyBytes(temp_.path() + "/f");
+  EXPECT_TRUE(*io::ReadFile(disk_.get(), "f") == bytes);
+  if (!dirty) GTEST_SKIP() << "the kernel does not count dirty pages";
+  EXPECT_LE(*dirty, 1u << 20);
 }
 
 TEST_F(PosixDiskTest, NewFilesBelongToOwnerOfDataDir) {
