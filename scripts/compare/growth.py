@@ -62,7 +62,7 @@ SWEEPS = (
     Sweep("servers", "servers",
           lambda size, workload, _: Point(size, workload, OUTSTANDING, servers=size),
           (1, 3, 5)),
-    Sweep("connections", "connections, with one operation under way on each", with_connections,
+    Sweep("connections", "connections, with one request in flight on each", with_connections,
           (10, 100, 1_000, 10_000)),
     Sweep("watches", "watches of one node", with_watches,
           (1, 10, 100, 1_000, 10_000, 100_000), ("watch",), "events_per_second",
@@ -108,11 +108,12 @@ def text(results, times, command):
 {command}
 ```
 
-On {datetime.date.today()}: {ensembles.Pando.version()}, on the machine of above, which servers
-and load share. {plan.SERVERS} servers, {plan.NODES:,} nodes of {plan.DATA_BYTES} bytes,
-30 connections with 16 operations under way on each, but for what grows. Every point is one run of
-{times.duration} after {times.warmup} on new servers: a neighbour's noise shows as a dent. Memory is
-that of all servers together.
+Measured on {datetime.date.today()}: {ensembles.Pando.version()}.
+The servers and the load share one machine: {page.machine()}.
+
+Each series varies one parameter of this setup: {plan.SERVERS} servers, {plan.NODES:,} nodes of {plan.DATA_BYTES} bytes, and
+30 connections with 16 requests in flight on each (one, in the series of connections and watches).
+Each point is a single run of {times.duration} after a warm-up of {times.warmup}. Memory is the sum over all servers.
 
 {images}
 

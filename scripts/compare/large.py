@@ -130,9 +130,11 @@ def text(results, nodes, duration, command):
 {command}
 ```
 
-On {datetime.date.today()}: {versions}; three servers each, {nodes:,} nodes of {plan.DATA_BYTES}
-bytes, made and set over ZooKeeper's protocol, on the machine of above. Medians, in brackets the
-lowest and the highest. The sets come at their rate whatever the servers do, for {duration};
+Measured on {datetime.date.today()}: {versions}.
+The servers and the load share one machine: {page.machine()}.
+
+Three servers of each system hold {nodes:,} nodes of {plan.DATA_BYTES} bytes, written over ZooKeeper's protocol.
+Figures are medians, with the lowest and highest in brackets. The sets are an open loop of {duration};
 snapshots are made frequent by `--snapshot-interval=1s` and by `zookeeper.snapCount={4 * RATE}`.
 
 {table(results)}

@@ -126,14 +126,17 @@ def text(results, times, repeats, command):
 {command}
 ```
 
-On {datetime.date.today()}: {versions}. The machine:
-{machine()}; the servers, three but where one alone is named, and the load share it. Each
-figure is the median of {repeats} rounds, in brackets the lowest and the highest; a round plays
-every one of them on new servers, which have had sets for {plan.START}. A run warms up for
-{times.warmup} and measures for {times.duration}. Differences below 15 % are noise. CPU is that
-of all servers, and of the load, for one operation (of a watch for one set); memory what the
-servers have at the end of it, together. The latency of a lock is that of a hand-over; events
-count from when the write was sent.
+Measured on {datetime.date.today()}: {versions}.
+The servers and the load share one machine: {machine()}.
+
+Each figure is the median of {repeats} rounds, with the lowest and highest in brackets. Every round
+starts three new servers of each system (or one, where stated) and warms them up with sets:
+{plan.JVM_START} for ZooKeeper's JVM, {plan.START} for the others. Each run then warms up for {times.warmup} and measures
+for {times.duration}. "30 x 16" means 30 connections with 16 requests in flight on each.
+
+CPU time is per operation (for watches, per set). The servers' CPU time and memory are sums over all
+servers. The latency of a lock is that of a hand-over; the latency of an event counts from sending
+the write.
 
 ### Goals
 

@@ -35,8 +35,9 @@ class Times(NamedTuple):
 QUICK = Times("300ms", "600ms", sustained="5s")
 FULL = Times("1s", "4s")
 GROWTH = Times("1s", "3s")
-# Sets before anything is measured: the JVM compiles what it runs often.
-START = "10s"
+# Sets before anything is measured. The JVM needs longer, to compile its hot paths.
+START = "5s"
+JVM_START = "40s"
 # Long enough to include snapshots, compactions and garbage collections.
 SUSTAINED = "set, 30 x 16, sustained"
 
@@ -66,7 +67,8 @@ class Measurement(NamedTuple):
 def prepare_flags(contender):
     """Of a set that makes all nodes first."""
     return ("--protocol", contender.protocol, "--nodes", NODES, "--data-bytes", DATA_BYTES,
-            "--connections", 30, "--warmup", "0s", "--duration", START)
+            "--connections", 30, "--warmup", "0s",
+            "--duration", JVM_START if contender.system == "ZooKeeper" else START)
 
 
 def sweep(workload):
