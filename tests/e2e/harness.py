@@ -30,7 +30,8 @@ START_S = 30
 STOP_S = 10
 
 # ctest ends a test after 600 s, without a word about where it hung.
-faulthandler.dump_traceback_later(580)
+if "CTEST_INTERACTIVE_DEBUG_MODE" in os.environ:  # set by ctest
+    faulthandler.dump_traceback_later(580)
 
 
 def clean_environment():
