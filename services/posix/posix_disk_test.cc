@@ -10,7 +10,6 @@
 #include <cerrno>
 #include <fstream>
 #include <memory>
-#include <optional>
 #include <string>
 #include <utility>
 
@@ -54,16 +53,13 @@ TEST_F(PosixDiskTest, ReadsBackWrittenData) {
   EXPECT_EQ(*file->Size(), 11u);
 }
 
-// The bytes of a file that wait for writeback. None if the kernel lacks cachestat (before 6.5).
-std::optional<uint64_t> DirtyBytes(const std::string& path) {
-  constexpr int kCachestat = 451;
-  const uint64_t whole_file[2] = {0, 0};
-  struct {
-    uint64_t cached, dirty, writeback, evicted, recently_evicted;
-  } pages{};
-  const Descriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
-  if (::syscall(kCachestat, file.get(), whole_file, &pages, 0) != 0) return std::nullopt;
-  return pages.dirty * static_cast<uint64_t>(::getpagesize());
+// The dirty bytes that this process has discarded before their writeback.
+uint64_t CancelledWriteBytes() {
+  std::ifstream counters("/proc/self/io");
+  std::string name;
+  uint64_t value = 0;
+  while (name != "cancelled_write_bytes:") CHECK(counters >> name >> value);
+  return value;
 }
 
 TEST_F(PosixDiskTest, WritesLargeFileBackInPieces) {
@@ -71,10 +67,10 @@ TEST_F(PosixDiskTest, WritesLargeFileBackInPieces) {
   for (int i = 0; bytes.size() < 8 << 20; ++i) bytes += std::to_string(i);
   std::unique_ptr<io::File> file = Create("f");
   ASSERT_TRUE(file->WriteAt(0, bytes).ok());
-  const std::optional<uint64_t> dirty = DirtyBytes(temp_.path() + "/f");
   EXPECT_TRUE(*io::ReadFile(disk_.get(), "f") == bytes);
-  if (!dirty) GTEST_SKIP() << "the kernel does not count dirty pages";
-  EXPECT_LE(*dirty, 1u << 20);
+  const uint64_t before = CancelledWriteBytes();
+  ASSERT_TRUE(file->Truncate(0).ok());
+  EXPECT_LE(CancelledWriteBytes() - before, 1u << 20);
 }
 
 TEST_F(PosixDiskTest, NewFilesBelongToOwnerOfDataDir) {
