@@ -111,9 +111,11 @@ def text(results, times, command):
 Measured on {datetime.date.today()}: {ensembles.Pando.version()}.
 The servers and the load share one machine: {page.machine()}.
 
-Each series varies one parameter of this setup: {plan.SERVERS} servers, {plan.NODES:,} nodes of {plan.DATA_BYTES} bytes, and
-30 connections with 16 requests in flight on each (one, in the series of connections and watches).
-Each point is a single run of {times.duration} after a warm-up of {times.warmup}. Memory is the sum over all servers.
+Each series varies one parameter of this setup: {plan.SERVERS} servers, {plan.NODES:,} nodes of
+{plan.DATA_BYTES} bytes, and 30 connections with 16 requests in flight on each
+(one, in the series of connections and watches).
+Each point is a single run of {times.duration} after a warm-up of {times.warmup}.
+Memory is the sum over all servers.
 
 {images}
 

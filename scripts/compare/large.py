@@ -133,9 +133,10 @@ def text(results, nodes, duration, command):
 Measured on {datetime.date.today()}: {versions}.
 The servers and the load share one machine: {page.machine()}.
 
-Three servers of each system hold {nodes:,} nodes of {plan.DATA_BYTES} bytes, written over ZooKeeper's protocol.
-Figures are medians, with the lowest and highest in brackets. The sets are an open loop of {duration};
-snapshots are made frequent by `--snapshot-interval=1s` and by `zookeeper.snapCount={4 * RATE}`.
+Three servers of each system hold {nodes:,} nodes of {plan.DATA_BYTES} bytes, written over
+ZooKeeper's protocol. Figures are medians, with the lowest and highest in brackets.
+The sets are an open loop of {duration}; snapshots are made frequent by
+`--snapshot-interval=1s` and by `zookeeper.snapCount={4 * RATE}`.
 
 {table(results)}
 """

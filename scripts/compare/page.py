@@ -131,8 +131,9 @@ The servers and the load share one machine: {machine()}.
 
 Each figure is the median of {repeats} rounds, with the lowest and highest in brackets. Every round
 starts three new servers of each system (or one, where stated) and warms them up with sets:
-{plan.JVM_START} for ZooKeeper's JVM, {plan.START} for the others. Each run then warms up for {times.warmup} and measures
-for {times.duration}. "30 x 16" means 30 connections with 16 requests in flight on each.
+{plan.JVM_START} for ZooKeeper's JVM, {plan.START} for the others. Each run then warms up for
+{times.warmup} and measures for {times.duration}.
+"30 x 16" means 30 connections with 16 requests in flight on each.
 
 CPU time is per operation (for watches, per set). The servers' CPU time and memory are sums over all
 servers. The latency of a lock is that of a hand-over; the latency of an event counts from sending
