@@ -136,7 +136,8 @@ TEST(GrpcPeers, LimitsReconnectsTriggeredByHellos) {
   Server a(1, 0, std::chrono::hours(1), nullptr, /*backoff_min=*/std::chrono::hours(1));
   const auto began = std::chrono::steady_clock::now();
   a.Call({{ServerId(2), "127.0.0.1:" + std::to_string(acceptor.local_endpoint().port())}});
-  for (int i = 0; i < 100; ++i) {
+  constexpr int kCalls = 5;
+  for (int i = 0; calls < kCalls && i < 10'000; ++i) {
     Server caller(2);
     caller.Call({a.address()});
     caller.Next<io::PeerReady>();
@@ -144,7 +145,7 @@ TEST(GrpcPeers, LimitsReconnectsTriggeredByHellos) {
   const auto taken = std::chrono::steady_clock::now() - began;
   context.stop();
   hangs_up.join();
-  EXPECT_GT(calls, 1);
+  EXPECT_GE(calls, kCalls);
   EXPECT_LE(calls, 2 + taken / std::chrono::milliseconds(20));
 }
 
