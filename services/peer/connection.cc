@@ -69,7 +69,7 @@ void Connection::Start() {
 
 void Connection::OnInput() {
   std::string* const input = socket_->input();
-  const bool first = !std::exchange(received_input_, true);
+  const bool first = std::exchange(last_input_, shared_->options.now()) == base::kNever;
   if (first && input->front() == SSL3_RT_HANDSHAKE && shared_->options.tls == nullptr) {
     shared_->options.connection_refusals->Record(net::Refusals::Reason::kTls, caller_,
                                                  "it speaks TLS, and this port does not");

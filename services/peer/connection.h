@@ -62,6 +62,8 @@ class Connection : private rpc::Server::Service {
   void Close();
   // When the connection last had an active call; kNever while it has one.
   base::Instant idle_since() const { return idle_since_; }
+  // When input last arrived; kNever before the first.
+  base::Instant last_input() const { return last_input_; }
   // Whether there was ever a call.
   bool called() const { return called_; }
   bool closed() const { return closed_; }
@@ -118,7 +120,7 @@ class Connection : private rpc::Server::Service {
   std::string out_;
   size_t unfinished_bytes_ = 0;
   base::Instant idle_since_;
-  bool received_input_ = false;  // whether any input has arrived
+  base::Instant last_input_ = base::kNever;
   bool called_ = false;
   bool reading_ = false;  // during server_.Read, when Flush must not write
   bool closing_ = false;  // close once everything is written

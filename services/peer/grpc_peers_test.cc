@@ -149,6 +149,29 @@ TEST(GrpcPeers, LimitsReconnectsTriggeredByHellos) {
   EXPECT_LE(calls, 2 + taken / std::chrono::milliseconds(20));
 }
 
+// Only the clock of b advances, so to b, a appears to hang.
+TEST(GrpcPeers, ClosesChannelOfHungPeer) {
+  constexpr std::chrono::milliseconds kOverOneSweep(1500);
+  Server a(1), b(2);
+  a.Call({b.address()});
+  a.Next<io::PeerReady>();
+  const io::ChannelId channel = b.Next<io::PeerOpened>().channel;
+  for (uint64_t i = 0; i < 3; ++i) {
+    a.Send(b, {Numbered(i)});
+    b.NextNumbers(channel, 1);
+    b.PassTime(std::chrono::seconds(15));
+  }
+  ASSERT_TRUE(b.NothingCame(kOverOneSweep));
+
+  // Repeated, because a ping may arrive before the sweep.
+  for (int i = 0; i < 5; ++i) {
+    b.PassTime(std::chrono::seconds(30));
+    if (!b.NothingCame(kOverOneSweep)) break;
+  }
+  ASSERT_FALSE(b.NothingCame());
+  EXPECT_EQ(b.Next<io::PeerClosed>().channel, channel);
+}
+
 TEST(GrpcPeers, ReportsRefusalWithoutImmediateRetry) {
   Server a(1), b(2);
   a.Call({b.address()});

@@ -17,6 +17,9 @@ using Reason = net::Refusals::Reason;
 // How long a connection may be without an active call. A peer calls as soon as it is connected, and
 // only once.
 constexpr base::Duration kIdleTimeout = std::chrono::seconds(5);
+// How long a connection may be without input. TCP keepalive does not detect a hung peer, whose
+// kernel still responds.
+constexpr base::Duration kInputTimeout = 3 * kPingInterval;
 constexpr std::chrono::seconds kSweepInterval(1);
 
 tls::Context MakeContext(const tls::Material& material) {
@@ -129,7 +132,9 @@ void Listener::Sweep() {
                             absl::ResourceExhaustedError("it said no Hello in time"));
   }
   for (const auto& [id, connection] : connections_) {
-    if (connection->closed() || connection->idle_since() > now - kIdleTimeout) continue;
+    const bool idle = connection->idle_since() <= now - kIdleTimeout;
+    const bool hung = connection->last_input() <= now - kInputTimeout;
+    if (connection->closed() || !(idle || hung)) continue;
     if (connection->called()) {
       connection->Close();
     } else {

@@ -18,6 +18,9 @@
 
 namespace pando::peer {
 
+// How often the calling side of a connection sends a ping.
+inline constexpr base::Duration kPingInterval = std::chrono::seconds(10);
+
 struct Options {
   model::ServerId id;
   std::string listen_address;          // HOST:PORT; port 0 picks a free one

@@ -23,6 +23,7 @@
 #include "base/mutex.h"
 #include "base/status.h"
 #include "base/time.h"
+#include "peer/options.h"
 #include "rpc/client.h"
 #include "tls/material.h"
 #include "tls/openssl.h"
@@ -44,7 +45,7 @@ class OutgoingCall : public std::enable_shared_from_this<OutgoingCall>,
     // handshake and the first response.
     base::Duration connect_timeout = std::chrono::seconds(2);
     // After that, interval of pings, and limit for the response to a ping.
-    base::Duration ping_interval = std::chrono::seconds(10);
+    base::Duration ping_interval = kPingInterval;
   };
   // Called by the thread that runs the context, without a lock held. All but on_end may be null.
   struct Events {

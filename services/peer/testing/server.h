@@ -87,8 +87,8 @@ class Server {
     }
     CHECK(false);
   }
-  bool NothingCame() {
-    Drain(base::Duration(0));
+  bool NothingCame(base::Duration within = {}) {
+    Drain(within);
     return events_.empty();
   }
   // Returns the numbers of the next `count` Numbered messages of a channel.
