@@ -13,6 +13,7 @@ import queue
 import shutil
 import signal
 import socket
+import statistics
 import subprocess
 import tempfile
 import threading
@@ -202,6 +203,20 @@ class Server:
 
     def resident_bytes(self):
         return resident_bytes(self.process.pid)
+
+    def bytes_per_call(self, act, count, batches=5):
+        """Calls act() `count` times, and returns the growth of its memory per call.
+
+        The median of the batches excludes memory that a starting server takes or frees only once.
+        """
+        size = count // batches
+        grown = []
+        for _ in range(batches):
+            before = self.resident_bytes()
+            for _ in range(size):
+                act()
+            grown.append(self.resident_bytes() - before)
+        return statistics.median(grown) / size
 
     @contextlib.contextmanager
     def grows_at_most(self, size):

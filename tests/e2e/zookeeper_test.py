@@ -291,11 +291,8 @@ class ZooKeeper(harness.TestCase):
 
     def test_idle_connections_are_cheap(self):
         server = self.server().start()
-        before = server.resident_bytes()
-        for _ in range(IDLE_CONNECTIONS):
-            self.client(server)
-        taken = server.resident_bytes() - before
-        self.assertLess(taken / IDLE_CONNECTIONS, IDLE_BYTES_MAX)
+        taken = server.bytes_per_call(lambda: self.client(server), IDLE_CONNECTIONS)
+        self.assertLess(taken, IDLE_BYTES_MAX)
 
     def test_frames_may_be_split_anywhere(self):
         """One byte in each packet, and everything in one packet."""
