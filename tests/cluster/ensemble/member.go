@@ -136,7 +136,12 @@ func (m *Member) Pause() error { return m.process.Signal(syscall.SIGSTOP) }
 func (m *Member) Resume() error { return m.process.Signal(syscall.SIGCONT) }
 
 // Wipe deletes its data. REQUIRES: it does not run.
-func (m *Member) Wipe() error { return os.RemoveAll(m.DataDir) }
+func (m *Member) Wipe() error {
+	if m.origin == "" { // it would found an ensemble of its own
+		m.origin = m.ensemble.joinFlag()
+	}
+	return os.RemoveAll(m.DataDir)
+}
 
 // Move gives it another peer address, from its next start on. That start is without
 // --initial-cluster or --join, which would contain the old address.

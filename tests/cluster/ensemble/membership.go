@@ -19,14 +19,18 @@ func (e *Ensemble) Join() (*Member, error) {
 	if err != nil {
 		return nil, err
 	}
+	member.origin = e.joinFlag()
+	e.Members = append(e.Members, member)
+	e.publish()
+	return member, member.Spawn()
+}
+
+func (e *Ensemble) joinFlag() string {
 	var peers []string
 	for _, other := range e.Running() {
 		peers = append(peers, other.PeerAddress())
 	}
-	member.origin = "--join=" + strings.Join(peers, ",")
-	e.Members = append(e.Members, member)
-	e.publish()
-	return member, member.Spawn()
+	return "--join=" + strings.Join(peers, ",")
 }
 
 // Promote makes a learner a voter. It waits until the learner has caught up.

@@ -15,7 +15,17 @@ func TestReplacedLeader(t *testing.T) {
 	onBoth(t, func(r *run) { r.replace(r.leader()) })
 }
 
-func TestMovedMember(t *testing.T) { onBoth(t, (*run).move) }
+func TestMovedMember(t *testing.T) {
+	onBoth(t, func(r *run) { r.move(r.follower()) })
+}
+
+func TestReplacedAfterMove(t *testing.T) {
+	onBoth(t, func(r *run) {
+		member := r.follower()
+		r.move(member)
+		r.replace(member)
+	})
+}
 
 // replace wipes the disk of a member. The member must be refused when it returns with its old id,
 // and its vote must not count. Then a new server with a new id takes its place.
@@ -73,8 +83,7 @@ func (r *run) withoutAsManyAsMayFailBut(counts *ensemble.Member) {
 }
 
 // move restarts a member with another peer address. The others must learn the address from it.
-func (r *run) move() {
-	member := r.follower()
+func (r *run) move(member *ensemble.Member) {
 	r.inject("SIGTERM of server %d, at %s", member.ID, member.PeerAddress())
 	r.must(member.Stop())
 	r.must(member.Move())
