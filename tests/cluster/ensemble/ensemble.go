@@ -31,6 +31,7 @@ type Ensemble struct {
 
 	mutex     sync.Mutex
 	endpoints []client.Endpoint
+	lastID    int // the highest so far; a removed member keeps its data directory
 }
 
 // New prepares an ensemble whose data is in `folder`, without starting any server.
@@ -55,6 +56,7 @@ func New(folder, binaries string, servers int) (*Ensemble, error) {
 }
 
 func (e *Ensemble) newMember(id int) (*Member, error) {
+	e.lastID = max(e.lastID, id)
 	member := &Member{
 		ID:       id,
 		DataDir:  filepath.Join(e.folder, fmt.Sprintf("data-%d", id)),

@@ -15,7 +15,7 @@ const changeTimeout = 30 * time.Second
 
 // Join starts a new server with an empty disk that joins the ensemble. Once ready, it is a learner.
 func (e *Ensemble) Join() (*Member, error) {
-	member, err := e.newMember(e.Members[len(e.Members)-1].ID + 1)
+	member, err := e.newMember(e.lastID + 1)
 	if err != nil {
 		return nil, err
 	}
