@@ -28,10 +28,10 @@ type Ensemble struct {
 	folder, binaries string
 	pool             *client.Pool
 	ports            *pandod.Ports
+	lastID           int // the highest so far; a removed member keeps its data directory
 
 	mutex     sync.Mutex
 	endpoints []client.Endpoint
-	lastID    int // the highest so far; a removed member keeps its data directory
 }
 
 // New prepares an ensemble whose data is in `folder`, without starting any server.
