@@ -26,6 +26,13 @@ constexpr size_t kRecordBytes = size_t{16} << 10;
 // the 5 s that a port gives a new connection.
 constexpr size_t kWaitingMax = 256;
 
+// Frees the CA certificates that the client sent with its own, which take kilobytes each. Without
+// resumption or renegotiation, nothing reads them after the handshake.
+void ReleasePeerChain(SSL* connection) {
+  STACK_OF(X509)* const chain = SSL_get_peer_cert_chain(connection);
+  while (sk_X509_num(chain) > 0) X509_free(sk_X509_pop(chain));
+}
+
 class TlsSocket : public Socket {
  public:
   TlsSocket(tcp::socket socket, SSL_CTX* context, HandshakeThread* handshakes)
@@ -115,7 +122,10 @@ class TlsSocket : public Socket {
     HandshakeResult RunHandshakeStep() {
       ERR_clear_error();
       const int result = SSL_do_handshake(connection.get());
-      if (result == 1) return {};
+      if (result == 1) {
+        ReleasePeerChain(connection.get());
+        return {};
+      }
       const int wants = SSL_get_error(connection.get(), result);
       if (wants == SSL_ERROR_WANT_READ || wants == SSL_ERROR_WANT_WRITE) return {.wants = wants};
       const bool nothing_shown =

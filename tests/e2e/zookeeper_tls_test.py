@@ -13,9 +13,9 @@ import harness
 import zookeeper_client as zk
 from certs import Certs
 
-# Memory of an idle connection. Measured are 29 to 30 KiB, of which OpenSSL uses about 20. The
+# Memory of an idle connection. Measured are 25 KiB, of which OpenSSL uses the most. The
 # budget of 20 KiB is for connections without TLS.
-IDLE_BYTES_MAX = 32 << 10
+IDLE_BYTES_MAX = 28 << 10
 IDLE_CONNECTIONS = 250
 
 
