@@ -97,7 +97,6 @@ class Snapshot : public testing::Test {
     for (;;) {
       const io::TakeResult taken = sink->Take(kMark.revision, records);
       if (taken != io::TakeResult::kFull) return taken;
-      ++full_;
     }
   }
   static std::vector<model::RecordWrite> Chunk(int number) {
@@ -108,15 +107,25 @@ class Snapshot : public testing::Test {
   Received received_;
   Server from_{1};
   Server to_;
-  size_t full_ = 0;
 };
 
 TEST_F(Snapshot, ArrivesCompleteAndInOrder) {
   const auto sink = from_.peers().SendSnapshot(ServerId(2));
   sink->Begin(kMark);
   std::vector<model::RecordWrite> sent;
+  // The sink must fill up while the receiver takes nothing.
+  constexpr int kChunksMax = 800;
+  received_.Pause();
+  int accepted = 0;
+  for (; accepted < kChunksMax; ++accepted) {
+    const auto chunk = Chunk(accepted);
+    if (sink->Take(kMark.revision, chunk) == io::TakeResult::kFull) break;
+    sent.insert(sent.end(), chunk.begin(), chunk.end());
+  }
+  received_.Resume();
+  EXPECT_LT(accepted, kChunksMax);
   for (int i = 0; i < 50; ++i) {
-    const auto chunk = Chunk(i);
+    const auto chunk = Chunk(accepted + i);
     sent.insert(sent.end(), chunk.begin(), chunk.end());
     ASSERT_EQ(Offer(sink.get(), chunk), io::TakeResult::kAccepted);
   }
@@ -127,7 +136,6 @@ TEST_F(Snapshot, ArrivesCompleteAndInOrder) {
   EXPECT_TRUE(received_.finished());
   EXPECT_EQ(received_.mark(), kMark);
   EXPECT_EQ(received_.records(), sent);
-  EXPECT_GT(full_, 0u);  // because one part is sent at a time
 }
 
 TEST_F(Snapshot, TransfersLargestValues) {
