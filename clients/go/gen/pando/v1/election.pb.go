@@ -37,7 +37,9 @@ type CampaignRequest struct {
 	// Maximum time to wait. Absent: until the call's deadline. 0: do not wait.
 	WaitTimeoutMs *int64 `protobuf:"varint,3,opt,name=wait_timeout_ms,json=waitTimeoutMs,proto3,oneof" json:"wait_timeout_ms,omitempty"`
 	// Data that others see of the candidate, such as its address. At most 64 KiB.
-	Data          []byte `protobuf:"bytes,4,opt,name=data,proto3" json:"data,omitempty"`
+	Data []byte `protobuf:"bytes,4,opt,name=data,proto3" json:"data,omitempty"`
+	// See LockRequest.claim_id.
+	ClaimId       int64 `protobuf:"varint,5,opt,name=claim_id,json=claimId,proto3" json:"claim_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -98,6 +100,13 @@ func (x *CampaignRequest) GetData() []byte {
 		return x.Data
 	}
 	return nil
+}
+
+func (x *CampaignRequest) GetClaimId() int64 {
+	if x != nil {
+		return x.ClaimId
+	}
+	return 0
 }
 
 // Confirms that the caller is elected.
@@ -170,8 +179,12 @@ type ResignRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Names the session.
 	Header *RequestHeader `protobuf:"bytes,1,opt,name=header,proto3" json:"header,omitempty"`
-	// The ownership_path that Campaign returned.
+	// The ownership_path that Campaign returned. Empty: `name` and `claim_id` identify the candidacy.
 	OwnershipPath string `protobuf:"bytes,2,opt,name=ownership_path,json=ownershipPath,proto3" json:"ownership_path,omitempty"`
+	// The name passed to Campaign. For a caller that has cancelled the call or lost its response.
+	Name string `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`
+	// The claim_id passed to Campaign.
+	ClaimId       int64 `protobuf:"varint,4,opt,name=claim_id,json=claimId,proto3" json:"claim_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -218,6 +231,20 @@ func (x *ResignRequest) GetOwnershipPath() string {
 		return x.OwnershipPath
 	}
 	return ""
+}
+
+func (x *ResignRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *ResignRequest) GetClaimId() int64 {
+	if x != nil {
+		return x.ClaimId
+	}
+	return 0
 }
 
 // Confirms that the candidacy has ended.
@@ -563,20 +590,23 @@ var File_pando_v1_election_proto protoreflect.FileDescriptor
 
 const file_pando_v1_election_proto_rawDesc = "" +
 	"\n" +
-	"\x17pando/v1/election.proto\x12\bpando.v1\x1a\x15pando/v1/common.proto\"\xab\x01\n" +
+	"\x17pando/v1/election.proto\x12\bpando.v1\x1a\x15pando/v1/common.proto\"\xc6\x01\n" +
 	"\x0fCampaignRequest\x12/\n" +
 	"\x06header\x18\x01 \x01(\v2\x17.pando.v1.RequestHeaderR\x06header\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12+\n" +
 	"\x0fwait_timeout_ms\x18\x03 \x01(\x03H\x00R\rwaitTimeoutMs\x88\x01\x01\x12\x12\n" +
-	"\x04data\x18\x04 \x01(\fR\x04dataB\x12\n" +
+	"\x04data\x18\x04 \x01(\fR\x04data\x12\x19\n" +
+	"\bclaim_id\x18\x05 \x01(\x03R\aclaimIdB\x12\n" +
 	"\x10_wait_timeout_ms\"\x90\x01\n" +
 	"\x10CampaignResponse\x120\n" +
 	"\x06header\x18\x01 \x01(\v2\x18.pando.v1.ResponseHeaderR\x06header\x12%\n" +
 	"\x0eownership_path\x18\x02 \x01(\tR\rownershipPath\x12#\n" +
-	"\rfencing_token\x18\x03 \x01(\x03R\ffencingToken\"g\n" +
+	"\rfencing_token\x18\x03 \x01(\x03R\ffencingToken\"\x96\x01\n" +
 	"\rResignRequest\x12/\n" +
 	"\x06header\x18\x01 \x01(\v2\x17.pando.v1.RequestHeaderR\x06header\x12%\n" +
-	"\x0eownership_path\x18\x02 \x01(\tR\rownershipPath\"B\n" +
+	"\x0eownership_path\x18\x02 \x01(\tR\rownershipPath\x12\x12\n" +
+	"\x04name\x18\x03 \x01(\tR\x04name\x12\x19\n" +
+	"\bclaim_id\x18\x04 \x01(\x03R\aclaimId\"B\n" +
 	"\x0eResignResponse\x120\n" +
 	"\x06header\x18\x01 \x01(\v2\x18.pando.v1.ResponseHeaderR\x06header\"T\n" +
 	"\rLeaderRequest\x12/\n" +

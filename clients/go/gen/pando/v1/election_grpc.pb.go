@@ -40,10 +40,10 @@ type ElectionServiceClient interface {
 	// Enters an election and returns once the caller is elected.
 	// Errors: INVALID_PATH (the name), TOO_LARGE (the data), TIMEOUT (wait_timeout_ms or the deadline
 	// passed; the candidacy has ended, and the error is not retriable), SESSION_EXPIRED,
-	// UNAUTHENTICATED, PERMISSION_DENIED, NO_SPACE.
+	// UNAUTHENTICATED, PERMISSION_DENIED, NO_SPACE, NO_NODE (the candidacy of a claim was deleted).
 	// Ordering: linearizable; candidates are elected in the order of their revisions.
 	// Retries: safe. A session has one candidacy per election. A retry continues it, or returns the
-	// same token if the session is already the leader.
+	// same token if the session is already the leader. See LockService.Lock for claims.
 	Campaign(ctx context.Context, in *CampaignRequest, opts ...grpc.CallOption) (*CampaignResponse, error)
 	// Steps down as leader, or withdraws a candidacy.
 	// Errors: INVALID_PATH, SESSION_EXPIRED, UNAUTHENTICATED, PERMISSION_DENIED (another session's
@@ -129,10 +129,10 @@ type ElectionServiceServer interface {
 	// Enters an election and returns once the caller is elected.
 	// Errors: INVALID_PATH (the name), TOO_LARGE (the data), TIMEOUT (wait_timeout_ms or the deadline
 	// passed; the candidacy has ended, and the error is not retriable), SESSION_EXPIRED,
-	// UNAUTHENTICATED, PERMISSION_DENIED, NO_SPACE.
+	// UNAUTHENTICATED, PERMISSION_DENIED, NO_SPACE, NO_NODE (the candidacy of a claim was deleted).
 	// Ordering: linearizable; candidates are elected in the order of their revisions.
 	// Retries: safe. A session has one candidacy per election. A retry continues it, or returns the
-	// same token if the session is already the leader.
+	// same token if the session is already the leader. See LockService.Lock for claims.
 	Campaign(context.Context, *CampaignRequest) (*CampaignResponse, error)
 	// Steps down as leader, or withdraws a candidacy.
 	// Errors: INVALID_PATH, SESSION_EXPIRED, UNAUTHENTICATED, PERMISSION_DENIED (another session's

@@ -2743,6 +2743,480 @@ func (x *WatchResponse) GetInitialDone() bool {
 	return false
 }
 
+// A watch to add to a WatchMany stream.
+type AddWatch struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Chosen by the client: positive, and not that of another watch of the stream.
+	WatchId int64 `protobuf:"varint,1,opt,name=watch_id,json=watchId,proto3" json:"watch_id,omitempty"`
+	// At least one, at most 10,000.
+	Targets []*WatchTarget `protobuf:"bytes,2,rep,name=targets,proto3" json:"targets,omitempty"`
+	// See WatchRequest.start_revision.
+	StartRevision int64 `protobuf:"varint,3,opt,name=start_revision,json=startRevision,proto3" json:"start_revision,omitempty"`
+	// See WatchRequest.send_initial.
+	SendInitial   bool `protobuf:"varint,4,opt,name=send_initial,json=sendInitial,proto3" json:"send_initial,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AddWatch) Reset() {
+	*x = AddWatch{}
+	mi := &file_pando_v1_tree_proto_msgTypes[31]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AddWatch) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AddWatch) ProtoMessage() {}
+
+func (x *AddWatch) ProtoReflect() protoreflect.Message {
+	mi := &file_pando_v1_tree_proto_msgTypes[31]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AddWatch.ProtoReflect.Descriptor instead.
+func (*AddWatch) Descriptor() ([]byte, []int) {
+	return file_pando_v1_tree_proto_rawDescGZIP(), []int{31}
+}
+
+func (x *AddWatch) GetWatchId() int64 {
+	if x != nil {
+		return x.WatchId
+	}
+	return 0
+}
+
+func (x *AddWatch) GetTargets() []*WatchTarget {
+	if x != nil {
+		return x.Targets
+	}
+	return nil
+}
+
+func (x *AddWatch) GetStartRevision() int64 {
+	if x != nil {
+		return x.StartRevision
+	}
+	return 0
+}
+
+func (x *AddWatch) GetSendInitial() bool {
+	if x != nil {
+		return x.SendInitial
+	}
+	return false
+}
+
+// Changes the watches of a stream. At most 4 MiB; may be empty.
+type WatchManyRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// In the first message, as WatchRequest.header. In later messages absent or the same.
+	Header *RequestHeader `protobuf:"bytes,1,opt,name=header,proto3" json:"header,omitempty"`
+	// Each is answered by an entry in `started` or, if it is refused, in `ended`.
+	Add []*AddWatch `protobuf:"bytes,2,rep,name=add,proto3" json:"add,omitempty"`
+	// Ids of watches to end, after those in `add` are added. Each is answered by an entry in `ended`.
+	// Ids that are not in use are ignored.
+	Cancel []int64 `protobuf:"varint,3,rep,packed,name=cancel,proto3" json:"cancel,omitempty"`
+	// Asks for a message as soon as progress_revision has reached this revision, even without an
+	// event. For a client that holds a response back until the events before it have arrived, and
+	// cannot use its stream_revision because another server sent it. 0: none.
+	ReportRevision int64 `protobuf:"varint,4,opt,name=report_revision,json=reportRevision,proto3" json:"report_revision,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *WatchManyRequest) Reset() {
+	*x = WatchManyRequest{}
+	mi := &file_pando_v1_tree_proto_msgTypes[32]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WatchManyRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WatchManyRequest) ProtoMessage() {}
+
+func (x *WatchManyRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_pando_v1_tree_proto_msgTypes[32]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WatchManyRequest.ProtoReflect.Descriptor instead.
+func (*WatchManyRequest) Descriptor() ([]byte, []int) {
+	return file_pando_v1_tree_proto_rawDescGZIP(), []int{32}
+}
+
+func (x *WatchManyRequest) GetHeader() *RequestHeader {
+	if x != nil {
+		return x.Header
+	}
+	return nil
+}
+
+func (x *WatchManyRequest) GetAdd() []*AddWatch {
+	if x != nil {
+		return x.Add
+	}
+	return nil
+}
+
+func (x *WatchManyRequest) GetCancel() []int64 {
+	if x != nil {
+		return x.Cancel
+	}
+	return nil
+}
+
+func (x *WatchManyRequest) GetReportRevision() int64 {
+	if x != nil {
+		return x.ReportRevision
+	}
+	return 0
+}
+
+// Part of the initial state of a watch with send_initial.
+type WatchInitial struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The watch.
+	WatchId int64 `protobuf:"varint,1,opt,name=watch_id,json=watchId,proto3" json:"watch_id,omitempty"`
+	// See WatchResponse.initial_nodes.
+	Nodes         []*WalkEntry `protobuf:"bytes,2,rep,name=nodes,proto3" json:"nodes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WatchInitial) Reset() {
+	*x = WatchInitial{}
+	mi := &file_pando_v1_tree_proto_msgTypes[33]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WatchInitial) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WatchInitial) ProtoMessage() {}
+
+func (x *WatchInitial) ProtoReflect() protoreflect.Message {
+	mi := &file_pando_v1_tree_proto_msgTypes[33]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WatchInitial.ProtoReflect.Descriptor instead.
+func (*WatchInitial) Descriptor() ([]byte, []int) {
+	return file_pando_v1_tree_proto_rawDescGZIP(), []int{33}
+}
+
+func (x *WatchInitial) GetWatchId() int64 {
+	if x != nil {
+		return x.WatchId
+	}
+	return 0
+}
+
+func (x *WatchInitial) GetNodes() []*WalkEntry {
+	if x != nil {
+		return x.Nodes
+	}
+	return nil
+}
+
+// Confirms that a watch is active and that its initial state, if any, is complete.
+type WatchStarted struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The watch.
+	WatchId int64 `protobuf:"varint,1,opt,name=watch_id,json=watchId,proto3" json:"watch_id,omitempty"`
+	// The revision before the first that will be reported; with send_initial, that of the state.
+	ProgressRevision int64 `protobuf:"varint,2,opt,name=progress_revision,json=progressRevision,proto3" json:"progress_revision,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
+}
+
+func (x *WatchStarted) Reset() {
+	*x = WatchStarted{}
+	mi := &file_pando_v1_tree_proto_msgTypes[34]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WatchStarted) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WatchStarted) ProtoMessage() {}
+
+func (x *WatchStarted) ProtoReflect() protoreflect.Message {
+	mi := &file_pando_v1_tree_proto_msgTypes[34]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WatchStarted.ProtoReflect.Descriptor instead.
+func (*WatchStarted) Descriptor() ([]byte, []int) {
+	return file_pando_v1_tree_proto_rawDescGZIP(), []int{34}
+}
+
+func (x *WatchStarted) GetWatchId() int64 {
+	if x != nil {
+		return x.WatchId
+	}
+	return 0
+}
+
+func (x *WatchStarted) GetProgressRevision() int64 {
+	if x != nil {
+		return x.ProgressRevision
+	}
+	return 0
+}
+
+// The watches that one event is for.
+type WatchMatch struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// At least one, each once.
+	WatchIds      []int64 `protobuf:"varint,1,rep,packed,name=watch_ids,json=watchIds,proto3" json:"watch_ids,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WatchMatch) Reset() {
+	*x = WatchMatch{}
+	mi := &file_pando_v1_tree_proto_msgTypes[35]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WatchMatch) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WatchMatch) ProtoMessage() {}
+
+func (x *WatchMatch) ProtoReflect() protoreflect.Message {
+	mi := &file_pando_v1_tree_proto_msgTypes[35]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WatchMatch.ProtoReflect.Descriptor instead.
+func (*WatchMatch) Descriptor() ([]byte, []int) {
+	return file_pando_v1_tree_proto_rawDescGZIP(), []int{35}
+}
+
+func (x *WatchMatch) GetWatchIds() []int64 {
+	if x != nil {
+		return x.WatchIds
+	}
+	return nil
+}
+
+// The end of a watch. Nothing more is sent for it, and its id may be used again.
+type WatchEnded struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The watch.
+	WatchId int64 `protobuf:"varint,1,opt,name=watch_id,json=watchId,proto3" json:"watch_id,omitempty"`
+	// Absent: it was cancelled, or its last `once` target has had its event. Otherwise INVALID_PATH,
+	// INVALID_ARGUMENT or COMPACTED as for Watch, or OVERLOADED (the server has too many watches).
+	Error         *OperationError `protobuf:"bytes,2,opt,name=error,proto3" json:"error,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *WatchEnded) Reset() {
+	*x = WatchEnded{}
+	mi := &file_pando_v1_tree_proto_msgTypes[36]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WatchEnded) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WatchEnded) ProtoMessage() {}
+
+func (x *WatchEnded) ProtoReflect() protoreflect.Message {
+	mi := &file_pando_v1_tree_proto_msgTypes[36]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WatchEnded.ProtoReflect.Descriptor instead.
+func (*WatchEnded) Descriptor() ([]byte, []int) {
+	return file_pando_v1_tree_proto_rawDescGZIP(), []int{36}
+}
+
+func (x *WatchEnded) GetWatchId() int64 {
+	if x != nil {
+		return x.WatchId
+	}
+	return 0
+}
+
+func (x *WatchEnded) GetError() *OperationError {
+	if x != nil {
+		return x.Error
+	}
+	return nil
+}
+
+// What has happened to the watches of a stream. Process the fields in the order of their numbers.
+// At most 3 MiB. The first response answers the first request, even if that is empty.
+type WatchManyResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The server's state when it made the message.
+	Header *ResponseHeader `protobuf:"bytes,1,opt,name=header,proto3" json:"header,omitempty"`
+	// Parts of initial states. Discard those of a watch that has not started when the stream ends.
+	Initial []*WatchInitial `protobuf:"bytes,2,rep,name=initial,proto3" json:"initial,omitempty"`
+	// Watches that are active from here on.
+	Started []*WatchStarted `protobuf:"bytes,3,rep,name=started,proto3" json:"started,omitempty"`
+	// Events in order of revision. Revisions that gather while the stream is busy share a message. An
+	// event has data if any target that it matches requested it.
+	Events []*WatchEvent `protobuf:"bytes,4,rep,name=events,proto3" json:"events,omitempty"`
+	// One for each event, in the same order.
+	Matches []*WatchMatch `protobuf:"bytes,5,rep,name=matches,proto3" json:"matches,omitempty"`
+	// The next message has more events of the last event's revision.
+	Partial bool `protobuf:"varint,6,opt,name=partial,proto3" json:"partial,omitempty"`
+	// Watches that have ended.
+	Ended []*WatchEnded `protobuf:"bytes,7,rep,name=ended,proto3" json:"ended,omitempty"`
+	// Every watch that has started has been sent all its events up to and including this revision.
+	// Decreases only in a message that starts a watch in the past; the other watches then keep the
+	// progress that they had, and get no event twice.
+	ProgressRevision int64 `protobuf:"varint,8,opt,name=progress_revision,json=progressRevision,proto3" json:"progress_revision,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
+}
+
+func (x *WatchManyResponse) Reset() {
+	*x = WatchManyResponse{}
+	mi := &file_pando_v1_tree_proto_msgTypes[37]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *WatchManyResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*WatchManyResponse) ProtoMessage() {}
+
+func (x *WatchManyResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_pando_v1_tree_proto_msgTypes[37]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use WatchManyResponse.ProtoReflect.Descriptor instead.
+func (*WatchManyResponse) Descriptor() ([]byte, []int) {
+	return file_pando_v1_tree_proto_rawDescGZIP(), []int{37}
+}
+
+func (x *WatchManyResponse) GetHeader() *ResponseHeader {
+	if x != nil {
+		return x.Header
+	}
+	return nil
+}
+
+func (x *WatchManyResponse) GetInitial() []*WatchInitial {
+	if x != nil {
+		return x.Initial
+	}
+	return nil
+}
+
+func (x *WatchManyResponse) GetStarted() []*WatchStarted {
+	if x != nil {
+		return x.Started
+	}
+	return nil
+}
+
+func (x *WatchManyResponse) GetEvents() []*WatchEvent {
+	if x != nil {
+		return x.Events
+	}
+	return nil
+}
+
+func (x *WatchManyResponse) GetMatches() []*WatchMatch {
+	if x != nil {
+		return x.Matches
+	}
+	return nil
+}
+
+func (x *WatchManyResponse) GetPartial() bool {
+	if x != nil {
+		return x.Partial
+	}
+	return false
+}
+
+func (x *WatchManyResponse) GetEnded() []*WatchEnded {
+	if x != nil {
+		return x.Ended
+	}
+	return nil
+}
+
+func (x *WatchManyResponse) GetProgressRevision() int64 {
+	if x != nil {
+		return x.ProgressRevision
+	}
+	return 0
+}
+
 // Request to bring a server up to date.
 type SyncRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -2754,7 +3228,7 @@ type SyncRequest struct {
 
 func (x *SyncRequest) Reset() {
 	*x = SyncRequest{}
-	mi := &file_pando_v1_tree_proto_msgTypes[31]
+	mi := &file_pando_v1_tree_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2766,7 +3240,7 @@ func (x *SyncRequest) String() string {
 func (*SyncRequest) ProtoMessage() {}
 
 func (x *SyncRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_pando_v1_tree_proto_msgTypes[31]
+	mi := &file_pando_v1_tree_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2779,7 +3253,7 @@ func (x *SyncRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncRequest.ProtoReflect.Descriptor instead.
 func (*SyncRequest) Descriptor() ([]byte, []int) {
-	return file_pando_v1_tree_proto_rawDescGZIP(), []int{31}
+	return file_pando_v1_tree_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *SyncRequest) GetHeader() *RequestHeader {
@@ -2801,7 +3275,7 @@ type SyncResponse struct {
 
 func (x *SyncResponse) Reset() {
 	*x = SyncResponse{}
-	mi := &file_pando_v1_tree_proto_msgTypes[32]
+	mi := &file_pando_v1_tree_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2813,7 +3287,7 @@ func (x *SyncResponse) String() string {
 func (*SyncResponse) ProtoMessage() {}
 
 func (x *SyncResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_pando_v1_tree_proto_msgTypes[32]
+	mi := &file_pando_v1_tree_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2826,7 +3300,7 @@ func (x *SyncResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncResponse.ProtoReflect.Descriptor instead.
 func (*SyncResponse) Descriptor() ([]byte, []int) {
-	return file_pando_v1_tree_proto_rawDescGZIP(), []int{32}
+	return file_pando_v1_tree_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *SyncResponse) GetHeader() *ResponseHeader {
@@ -2847,7 +3321,7 @@ type WhoAmIRequest struct {
 
 func (x *WhoAmIRequest) Reset() {
 	*x = WhoAmIRequest{}
-	mi := &file_pando_v1_tree_proto_msgTypes[33]
+	mi := &file_pando_v1_tree_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2859,7 +3333,7 @@ func (x *WhoAmIRequest) String() string {
 func (*WhoAmIRequest) ProtoMessage() {}
 
 func (x *WhoAmIRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_pando_v1_tree_proto_msgTypes[33]
+	mi := &file_pando_v1_tree_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2872,7 +3346,7 @@ func (x *WhoAmIRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WhoAmIRequest.ProtoReflect.Descriptor instead.
 func (*WhoAmIRequest) Descriptor() ([]byte, []int) {
-	return file_pando_v1_tree_proto_rawDescGZIP(), []int{33}
+	return file_pando_v1_tree_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *WhoAmIRequest) GetHeader() *RequestHeader {
@@ -2897,7 +3371,7 @@ type WhoAmIResponse struct {
 
 func (x *WhoAmIResponse) Reset() {
 	*x = WhoAmIResponse{}
-	mi := &file_pando_v1_tree_proto_msgTypes[34]
+	mi := &file_pando_v1_tree_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2909,7 +3383,7 @@ func (x *WhoAmIResponse) String() string {
 func (*WhoAmIResponse) ProtoMessage() {}
 
 func (x *WhoAmIResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_pando_v1_tree_proto_msgTypes[34]
+	mi := &file_pando_v1_tree_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2922,7 +3396,7 @@ func (x *WhoAmIResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WhoAmIResponse.ProtoReflect.Descriptor instead.
 func (*WhoAmIResponse) Descriptor() ([]byte, []int) {
-	return file_pando_v1_tree_proto_rawDescGZIP(), []int{34}
+	return file_pando_v1_tree_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *WhoAmIResponse) GetHeader() *ResponseHeader {
@@ -2971,7 +3445,7 @@ type PipelineOperation struct {
 
 func (x *PipelineOperation) Reset() {
 	*x = PipelineOperation{}
-	mi := &file_pando_v1_tree_proto_msgTypes[35]
+	mi := &file_pando_v1_tree_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2983,7 +3457,7 @@ func (x *PipelineOperation) String() string {
 func (*PipelineOperation) ProtoMessage() {}
 
 func (x *PipelineOperation) ProtoReflect() protoreflect.Message {
-	mi := &file_pando_v1_tree_proto_msgTypes[35]
+	mi := &file_pando_v1_tree_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2996,7 +3470,7 @@ func (x *PipelineOperation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PipelineOperation.ProtoReflect.Descriptor instead.
 func (*PipelineOperation) Descriptor() ([]byte, []int) {
-	return file_pando_v1_tree_proto_rawDescGZIP(), []int{35}
+	return file_pando_v1_tree_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *PipelineOperation) GetRequestId() int64 {
@@ -3176,7 +3650,7 @@ type PipelineRequest struct {
 
 func (x *PipelineRequest) Reset() {
 	*x = PipelineRequest{}
-	mi := &file_pando_v1_tree_proto_msgTypes[36]
+	mi := &file_pando_v1_tree_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3188,7 +3662,7 @@ func (x *PipelineRequest) String() string {
 func (*PipelineRequest) ProtoMessage() {}
 
 func (x *PipelineRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_pando_v1_tree_proto_msgTypes[36]
+	mi := &file_pando_v1_tree_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3201,7 +3675,7 @@ func (x *PipelineRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PipelineRequest.ProtoReflect.Descriptor instead.
 func (*PipelineRequest) Descriptor() ([]byte, []int) {
-	return file_pando_v1_tree_proto_rawDescGZIP(), []int{36}
+	return file_pando_v1_tree_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *PipelineRequest) GetHeader() *RequestHeader {
@@ -3247,7 +3721,7 @@ type PipelineResult struct {
 
 func (x *PipelineResult) Reset() {
 	*x = PipelineResult{}
-	mi := &file_pando_v1_tree_proto_msgTypes[37]
+	mi := &file_pando_v1_tree_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3259,7 +3733,7 @@ func (x *PipelineResult) String() string {
 func (*PipelineResult) ProtoMessage() {}
 
 func (x *PipelineResult) ProtoReflect() protoreflect.Message {
-	mi := &file_pando_v1_tree_proto_msgTypes[37]
+	mi := &file_pando_v1_tree_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3272,7 +3746,7 @@ func (x *PipelineResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PipelineResult.ProtoReflect.Descriptor instead.
 func (*PipelineResult) Descriptor() ([]byte, []int) {
-	return file_pando_v1_tree_proto_rawDescGZIP(), []int{37}
+	return file_pando_v1_tree_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *PipelineResult) GetRequestId() int64 {
@@ -3473,7 +3947,7 @@ type PipelineResponse struct {
 
 func (x *PipelineResponse) Reset() {
 	*x = PipelineResponse{}
-	mi := &file_pando_v1_tree_proto_msgTypes[38]
+	mi := &file_pando_v1_tree_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3485,7 +3959,7 @@ func (x *PipelineResponse) String() string {
 func (*PipelineResponse) ProtoMessage() {}
 
 func (x *PipelineResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_pando_v1_tree_proto_msgTypes[38]
+	mi := &file_pando_v1_tree_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3498,7 +3972,7 @@ func (x *PipelineResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PipelineResponse.ProtoReflect.Descriptor instead.
 func (*PipelineResponse) Descriptor() ([]byte, []int) {
-	return file_pando_v1_tree_proto_rawDescGZIP(), []int{38}
+	return file_pando_v1_tree_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *PipelineResponse) GetHeader() *ResponseHeader {
@@ -3703,7 +4177,39 @@ const file_pando_v1_tree_proto_rawDesc = "" +
 	"\apartial\x18\x03 \x01(\bR\apartial\x12+\n" +
 	"\x11progress_revision\x18\x04 \x01(\x03R\x10progressRevision\x128\n" +
 	"\rinitial_nodes\x18\x05 \x03(\v2\x13.pando.v1.WalkEntryR\finitialNodes\x12!\n" +
-	"\finitial_done\x18\x06 \x01(\bR\vinitialDone\">\n" +
+	"\finitial_done\x18\x06 \x01(\bR\vinitialDone\"\xa0\x01\n" +
+	"\bAddWatch\x12\x19\n" +
+	"\bwatch_id\x18\x01 \x01(\x03R\awatchId\x12/\n" +
+	"\atargets\x18\x02 \x03(\v2\x15.pando.v1.WatchTargetR\atargets\x12%\n" +
+	"\x0estart_revision\x18\x03 \x01(\x03R\rstartRevision\x12!\n" +
+	"\fsend_initial\x18\x04 \x01(\bR\vsendInitial\"\xaa\x01\n" +
+	"\x10WatchManyRequest\x12/\n" +
+	"\x06header\x18\x01 \x01(\v2\x17.pando.v1.RequestHeaderR\x06header\x12$\n" +
+	"\x03add\x18\x02 \x03(\v2\x12.pando.v1.AddWatchR\x03add\x12\x16\n" +
+	"\x06cancel\x18\x03 \x03(\x03R\x06cancel\x12'\n" +
+	"\x0freport_revision\x18\x04 \x01(\x03R\x0ereportRevision\"T\n" +
+	"\fWatchInitial\x12\x19\n" +
+	"\bwatch_id\x18\x01 \x01(\x03R\awatchId\x12)\n" +
+	"\x05nodes\x18\x02 \x03(\v2\x13.pando.v1.WalkEntryR\x05nodes\"V\n" +
+	"\fWatchStarted\x12\x19\n" +
+	"\bwatch_id\x18\x01 \x01(\x03R\awatchId\x12+\n" +
+	"\x11progress_revision\x18\x02 \x01(\x03R\x10progressRevision\")\n" +
+	"\n" +
+	"WatchMatch\x12\x1b\n" +
+	"\twatch_ids\x18\x01 \x03(\x03R\bwatchIds\"W\n" +
+	"\n" +
+	"WatchEnded\x12\x19\n" +
+	"\bwatch_id\x18\x01 \x01(\x03R\awatchId\x12.\n" +
+	"\x05error\x18\x02 \x01(\v2\x18.pando.v1.OperationErrorR\x05error\"\xfa\x02\n" +
+	"\x11WatchManyResponse\x120\n" +
+	"\x06header\x18\x01 \x01(\v2\x18.pando.v1.ResponseHeaderR\x06header\x120\n" +
+	"\ainitial\x18\x02 \x03(\v2\x16.pando.v1.WatchInitialR\ainitial\x120\n" +
+	"\astarted\x18\x03 \x03(\v2\x16.pando.v1.WatchStartedR\astarted\x12,\n" +
+	"\x06events\x18\x04 \x03(\v2\x14.pando.v1.WatchEventR\x06events\x12.\n" +
+	"\amatches\x18\x05 \x03(\v2\x14.pando.v1.WatchMatchR\amatches\x12\x18\n" +
+	"\apartial\x18\x06 \x01(\bR\apartial\x12*\n" +
+	"\x05ended\x18\a \x03(\v2\x14.pando.v1.WatchEndedR\x05ended\x12+\n" +
+	"\x11progress_revision\x18\b \x01(\x03R\x10progressRevision\">\n" +
 	"\vSyncRequest\x12/\n" +
 	"\x06header\x18\x01 \x01(\v2\x17.pando.v1.RequestHeaderR\x06header\"@\n" +
 	"\fSyncResponse\x120\n" +
@@ -3779,7 +4285,7 @@ const file_pando_v1_tree_proto_rawDesc = "" +
 	"\x12EVENT_KIND_CREATED\x10\x01\x12\x16\n" +
 	"\x12EVENT_KIND_DELETED\x10\x02\x12\x1b\n" +
 	"\x17EVENT_KIND_DATA_CHANGED\x10\x03\x12\x1a\n" +
-	"\x16EVENT_KIND_ACL_CHANGED\x10\x042\x93\x06\n" +
+	"\x16EVENT_KIND_ACL_CHANGED\x10\x042\xdd\x06\n" +
 	"\vTreeService\x12;\n" +
 	"\x06Create\x12\x17.pando.v1.CreateRequest\x1a\x18.pando.v1.CreateResponse\x122\n" +
 	"\x03Get\x12\x14.pando.v1.GetRequest\x1a\x15.pando.v1.GetResponse\x122\n" +
@@ -3790,7 +4296,8 @@ const file_pando_v1_tree_proto_rawDesc = "" +
 	"\x06GetAcl\x12\x17.pando.v1.GetAclRequest\x1a\x18.pando.v1.GetAclResponse\x12;\n" +
 	"\x06SetAcl\x12\x17.pando.v1.SetAclRequest\x1a\x18.pando.v1.SetAclResponse\x12A\n" +
 	"\bTransact\x12\x19.pando.v1.TransactRequest\x1a\x1a.pando.v1.TransactResponse\x12:\n" +
-	"\x05Watch\x12\x16.pando.v1.WatchRequest\x1a\x17.pando.v1.WatchResponse0\x01\x125\n" +
+	"\x05Watch\x12\x16.pando.v1.WatchRequest\x1a\x17.pando.v1.WatchResponse0\x01\x12H\n" +
+	"\tWatchMany\x12\x1a.pando.v1.WatchManyRequest\x1a\x1b.pando.v1.WatchManyResponse(\x010\x01\x125\n" +
 	"\x04Sync\x12\x15.pando.v1.SyncRequest\x1a\x16.pando.v1.SyncResponse\x12;\n" +
 	"\x06WhoAmI\x12\x17.pando.v1.WhoAmIRequest\x1a\x18.pando.v1.WhoAmIResponse\x12E\n" +
 	"\bPipeline\x12\x19.pando.v1.PipelineRequest\x1a\x1a.pando.v1.PipelineResponse(\x010\x01B\x14P\x01Z\x10pando/v1;pandov1b\x06proto3"
@@ -3808,7 +4315,7 @@ func file_pando_v1_tree_proto_rawDescGZIP() []byte {
 }
 
 var file_pando_v1_tree_proto_enumTypes = make([]protoimpl.EnumInfo, 4)
-var file_pando_v1_tree_proto_msgTypes = make([]protoimpl.MessageInfo, 39)
+var file_pando_v1_tree_proto_msgTypes = make([]protoimpl.MessageInfo, 46)
 var file_pando_v1_tree_proto_goTypes = []any{
 	(CompareSubject)(0),         // 0: pando.v1.CompareSubject
 	(CompareRelation)(0),        // 1: pando.v1.CompareRelation
@@ -3845,57 +4352,64 @@ var file_pando_v1_tree_proto_goTypes = []any{
 	(*WatchRequest)(nil),        // 32: pando.v1.WatchRequest
 	(*WatchEvent)(nil),          // 33: pando.v1.WatchEvent
 	(*WatchResponse)(nil),       // 34: pando.v1.WatchResponse
-	(*SyncRequest)(nil),         // 35: pando.v1.SyncRequest
-	(*SyncResponse)(nil),        // 36: pando.v1.SyncResponse
-	(*WhoAmIRequest)(nil),       // 37: pando.v1.WhoAmIRequest
-	(*WhoAmIResponse)(nil),      // 38: pando.v1.WhoAmIResponse
-	(*PipelineOperation)(nil),   // 39: pando.v1.PipelineOperation
-	(*PipelineRequest)(nil),     // 40: pando.v1.PipelineRequest
-	(*PipelineResult)(nil),      // 41: pando.v1.PipelineResult
-	(*PipelineResponse)(nil),    // 42: pando.v1.PipelineResponse
-	(*RequestHeader)(nil),       // 43: pando.v1.RequestHeader
-	(NodeKind)(0),               // 44: pando.v1.NodeKind
-	(*AclEntry)(nil),            // 45: pando.v1.AclEntry
-	(*ResponseHeader)(nil),      // 46: pando.v1.ResponseHeader
-	(*Stat)(nil),                // 47: pando.v1.Stat
-	(*Identity)(nil),            // 48: pando.v1.Identity
-	(*OperationError)(nil),      // 49: pando.v1.OperationError
+	(*AddWatch)(nil),            // 35: pando.v1.AddWatch
+	(*WatchManyRequest)(nil),    // 36: pando.v1.WatchManyRequest
+	(*WatchInitial)(nil),        // 37: pando.v1.WatchInitial
+	(*WatchStarted)(nil),        // 38: pando.v1.WatchStarted
+	(*WatchMatch)(nil),          // 39: pando.v1.WatchMatch
+	(*WatchEnded)(nil),          // 40: pando.v1.WatchEnded
+	(*WatchManyResponse)(nil),   // 41: pando.v1.WatchManyResponse
+	(*SyncRequest)(nil),         // 42: pando.v1.SyncRequest
+	(*SyncResponse)(nil),        // 43: pando.v1.SyncResponse
+	(*WhoAmIRequest)(nil),       // 44: pando.v1.WhoAmIRequest
+	(*WhoAmIResponse)(nil),      // 45: pando.v1.WhoAmIResponse
+	(*PipelineOperation)(nil),   // 46: pando.v1.PipelineOperation
+	(*PipelineRequest)(nil),     // 47: pando.v1.PipelineRequest
+	(*PipelineResult)(nil),      // 48: pando.v1.PipelineResult
+	(*PipelineResponse)(nil),    // 49: pando.v1.PipelineResponse
+	(*RequestHeader)(nil),       // 50: pando.v1.RequestHeader
+	(NodeKind)(0),               // 51: pando.v1.NodeKind
+	(*AclEntry)(nil),            // 52: pando.v1.AclEntry
+	(*ResponseHeader)(nil),      // 53: pando.v1.ResponseHeader
+	(*Stat)(nil),                // 54: pando.v1.Stat
+	(*OperationError)(nil),      // 55: pando.v1.OperationError
+	(*Identity)(nil),            // 56: pando.v1.Identity
 }
 var file_pando_v1_tree_proto_depIdxs = []int32{
-	43,  // 0: pando.v1.CreateRequest.header:type_name -> pando.v1.RequestHeader
-	44,  // 1: pando.v1.CreateRequest.kind:type_name -> pando.v1.NodeKind
-	45,  // 2: pando.v1.CreateRequest.acl:type_name -> pando.v1.AclEntry
-	46,  // 3: pando.v1.CreateResponse.header:type_name -> pando.v1.ResponseHeader
-	47,  // 4: pando.v1.CreateResponse.stat:type_name -> pando.v1.Stat
-	43,  // 5: pando.v1.GetRequest.header:type_name -> pando.v1.RequestHeader
-	46,  // 6: pando.v1.GetResponse.header:type_name -> pando.v1.ResponseHeader
-	47,  // 7: pando.v1.GetResponse.stat:type_name -> pando.v1.Stat
-	43,  // 8: pando.v1.SetRequest.header:type_name -> pando.v1.RequestHeader
-	46,  // 9: pando.v1.SetResponse.header:type_name -> pando.v1.ResponseHeader
-	47,  // 10: pando.v1.SetResponse.stat:type_name -> pando.v1.Stat
-	43,  // 11: pando.v1.DeleteRequest.header:type_name -> pando.v1.RequestHeader
-	46,  // 12: pando.v1.DeleteResponse.header:type_name -> pando.v1.ResponseHeader
-	43,  // 13: pando.v1.ListRequest.header:type_name -> pando.v1.RequestHeader
-	47,  // 14: pando.v1.ListEntry.stat:type_name -> pando.v1.Stat
-	46,  // 15: pando.v1.ListResponse.header:type_name -> pando.v1.ResponseHeader
+	50,  // 0: pando.v1.CreateRequest.header:type_name -> pando.v1.RequestHeader
+	51,  // 1: pando.v1.CreateRequest.kind:type_name -> pando.v1.NodeKind
+	52,  // 2: pando.v1.CreateRequest.acl:type_name -> pando.v1.AclEntry
+	53,  // 3: pando.v1.CreateResponse.header:type_name -> pando.v1.ResponseHeader
+	54,  // 4: pando.v1.CreateResponse.stat:type_name -> pando.v1.Stat
+	50,  // 5: pando.v1.GetRequest.header:type_name -> pando.v1.RequestHeader
+	53,  // 6: pando.v1.GetResponse.header:type_name -> pando.v1.ResponseHeader
+	54,  // 7: pando.v1.GetResponse.stat:type_name -> pando.v1.Stat
+	50,  // 8: pando.v1.SetRequest.header:type_name -> pando.v1.RequestHeader
+	53,  // 9: pando.v1.SetResponse.header:type_name -> pando.v1.ResponseHeader
+	54,  // 10: pando.v1.SetResponse.stat:type_name -> pando.v1.Stat
+	50,  // 11: pando.v1.DeleteRequest.header:type_name -> pando.v1.RequestHeader
+	53,  // 12: pando.v1.DeleteResponse.header:type_name -> pando.v1.ResponseHeader
+	50,  // 13: pando.v1.ListRequest.header:type_name -> pando.v1.RequestHeader
+	54,  // 14: pando.v1.ListEntry.stat:type_name -> pando.v1.Stat
+	53,  // 15: pando.v1.ListResponse.header:type_name -> pando.v1.ResponseHeader
 	13,  // 16: pando.v1.ListResponse.entries:type_name -> pando.v1.ListEntry
-	47,  // 17: pando.v1.ListResponse.stat:type_name -> pando.v1.Stat
-	43,  // 18: pando.v1.WalkRequest.header:type_name -> pando.v1.RequestHeader
-	47,  // 19: pando.v1.WalkEntry.stat:type_name -> pando.v1.Stat
-	45,  // 20: pando.v1.WalkEntry.acl:type_name -> pando.v1.AclEntry
-	46,  // 21: pando.v1.WalkResponse.header:type_name -> pando.v1.ResponseHeader
+	54,  // 17: pando.v1.ListResponse.stat:type_name -> pando.v1.Stat
+	50,  // 18: pando.v1.WalkRequest.header:type_name -> pando.v1.RequestHeader
+	54,  // 19: pando.v1.WalkEntry.stat:type_name -> pando.v1.Stat
+	52,  // 20: pando.v1.WalkEntry.acl:type_name -> pando.v1.AclEntry
+	53,  // 21: pando.v1.WalkResponse.header:type_name -> pando.v1.ResponseHeader
 	16,  // 22: pando.v1.WalkResponse.entries:type_name -> pando.v1.WalkEntry
-	43,  // 23: pando.v1.GetAclRequest.header:type_name -> pando.v1.RequestHeader
-	46,  // 24: pando.v1.GetAclResponse.header:type_name -> pando.v1.ResponseHeader
-	45,  // 25: pando.v1.GetAclResponse.acl:type_name -> pando.v1.AclEntry
-	47,  // 26: pando.v1.GetAclResponse.stat:type_name -> pando.v1.Stat
-	43,  // 27: pando.v1.SetAclRequest.header:type_name -> pando.v1.RequestHeader
-	45,  // 28: pando.v1.SetAclRequest.acl:type_name -> pando.v1.AclEntry
-	46,  // 29: pando.v1.SetAclResponse.header:type_name -> pando.v1.ResponseHeader
-	47,  // 30: pando.v1.SetAclResponse.stat:type_name -> pando.v1.Stat
+	50,  // 23: pando.v1.GetAclRequest.header:type_name -> pando.v1.RequestHeader
+	53,  // 24: pando.v1.GetAclResponse.header:type_name -> pando.v1.ResponseHeader
+	52,  // 25: pando.v1.GetAclResponse.acl:type_name -> pando.v1.AclEntry
+	54,  // 26: pando.v1.GetAclResponse.stat:type_name -> pando.v1.Stat
+	50,  // 27: pando.v1.SetAclRequest.header:type_name -> pando.v1.RequestHeader
+	52,  // 28: pando.v1.SetAclRequest.acl:type_name -> pando.v1.AclEntry
+	53,  // 29: pando.v1.SetAclResponse.header:type_name -> pando.v1.ResponseHeader
+	54,  // 30: pando.v1.SetAclResponse.stat:type_name -> pando.v1.Stat
 	0,   // 31: pando.v1.Compare.subject:type_name -> pando.v1.CompareSubject
 	1,   // 32: pando.v1.Compare.relation:type_name -> pando.v1.CompareRelation
-	47,  // 33: pando.v1.ImportStatResult.stat:type_name -> pando.v1.Stat
+	54,  // 33: pando.v1.ImportStatResult.stat:type_name -> pando.v1.Stat
 	4,   // 34: pando.v1.TransactOperation.create:type_name -> pando.v1.CreateRequest
 	8,   // 35: pando.v1.TransactOperation.set:type_name -> pando.v1.SetRequest
 	10,  // 36: pando.v1.TransactOperation.delete:type_name -> pando.v1.DeleteRequest
@@ -3903,7 +4417,7 @@ var file_pando_v1_tree_proto_depIdxs = []int32{
 	23,  // 38: pando.v1.TransactOperation.check:type_name -> pando.v1.CheckOperation
 	6,   // 39: pando.v1.TransactOperation.get:type_name -> pando.v1.GetRequest
 	25,  // 40: pando.v1.TransactOperation.import_stat:type_name -> pando.v1.ImportStatOperation
-	43,  // 41: pando.v1.TransactRequest.header:type_name -> pando.v1.RequestHeader
+	50,  // 41: pando.v1.TransactRequest.header:type_name -> pando.v1.RequestHeader
 	22,  // 42: pando.v1.TransactRequest.compares:type_name -> pando.v1.Compare
 	27,  // 43: pando.v1.TransactRequest.then_operations:type_name -> pando.v1.TransactOperation
 	27,  // 44: pando.v1.TransactRequest.else_operations:type_name -> pando.v1.TransactOperation
@@ -3914,75 +4428,88 @@ var file_pando_v1_tree_proto_depIdxs = []int32{
 	24,  // 49: pando.v1.TransactResult.check:type_name -> pando.v1.CheckResult
 	7,   // 50: pando.v1.TransactResult.get:type_name -> pando.v1.GetResponse
 	26,  // 51: pando.v1.TransactResult.import_stat:type_name -> pando.v1.ImportStatResult
-	46,  // 52: pando.v1.TransactResponse.header:type_name -> pando.v1.ResponseHeader
+	53,  // 52: pando.v1.TransactResponse.header:type_name -> pando.v1.ResponseHeader
 	29,  // 53: pando.v1.TransactResponse.results:type_name -> pando.v1.TransactResult
 	2,   // 54: pando.v1.WatchTarget.kind:type_name -> pando.v1.WatchKind
-	43,  // 55: pando.v1.WatchRequest.header:type_name -> pando.v1.RequestHeader
+	50,  // 55: pando.v1.WatchRequest.header:type_name -> pando.v1.RequestHeader
 	31,  // 56: pando.v1.WatchRequest.targets:type_name -> pando.v1.WatchTarget
 	3,   // 57: pando.v1.WatchEvent.kind:type_name -> pando.v1.EventKind
-	47,  // 58: pando.v1.WatchEvent.stat:type_name -> pando.v1.Stat
-	46,  // 59: pando.v1.WatchResponse.header:type_name -> pando.v1.ResponseHeader
+	54,  // 58: pando.v1.WatchEvent.stat:type_name -> pando.v1.Stat
+	53,  // 59: pando.v1.WatchResponse.header:type_name -> pando.v1.ResponseHeader
 	33,  // 60: pando.v1.WatchResponse.events:type_name -> pando.v1.WatchEvent
 	16,  // 61: pando.v1.WatchResponse.initial_nodes:type_name -> pando.v1.WalkEntry
-	43,  // 62: pando.v1.SyncRequest.header:type_name -> pando.v1.RequestHeader
-	46,  // 63: pando.v1.SyncResponse.header:type_name -> pando.v1.ResponseHeader
-	43,  // 64: pando.v1.WhoAmIRequest.header:type_name -> pando.v1.RequestHeader
-	46,  // 65: pando.v1.WhoAmIResponse.header:type_name -> pando.v1.ResponseHeader
-	48,  // 66: pando.v1.WhoAmIResponse.identities:type_name -> pando.v1.Identity
-	4,   // 67: pando.v1.PipelineOperation.create:type_name -> pando.v1.CreateRequest
-	6,   // 68: pando.v1.PipelineOperation.get:type_name -> pando.v1.GetRequest
-	8,   // 69: pando.v1.PipelineOperation.set:type_name -> pando.v1.SetRequest
-	10,  // 70: pando.v1.PipelineOperation.delete:type_name -> pando.v1.DeleteRequest
-	12,  // 71: pando.v1.PipelineOperation.list:type_name -> pando.v1.ListRequest
-	18,  // 72: pando.v1.PipelineOperation.get_acl:type_name -> pando.v1.GetAclRequest
-	20,  // 73: pando.v1.PipelineOperation.set_acl:type_name -> pando.v1.SetAclRequest
-	28,  // 74: pando.v1.PipelineOperation.transact:type_name -> pando.v1.TransactRequest
-	35,  // 75: pando.v1.PipelineOperation.sync:type_name -> pando.v1.SyncRequest
-	43,  // 76: pando.v1.PipelineRequest.header:type_name -> pando.v1.RequestHeader
-	39,  // 77: pando.v1.PipelineRequest.operations:type_name -> pando.v1.PipelineOperation
-	49,  // 78: pando.v1.PipelineResult.error:type_name -> pando.v1.OperationError
-	5,   // 79: pando.v1.PipelineResult.create:type_name -> pando.v1.CreateResponse
-	7,   // 80: pando.v1.PipelineResult.get:type_name -> pando.v1.GetResponse
-	9,   // 81: pando.v1.PipelineResult.set:type_name -> pando.v1.SetResponse
-	11,  // 82: pando.v1.PipelineResult.delete:type_name -> pando.v1.DeleteResponse
-	14,  // 83: pando.v1.PipelineResult.list:type_name -> pando.v1.ListResponse
-	19,  // 84: pando.v1.PipelineResult.get_acl:type_name -> pando.v1.GetAclResponse
-	21,  // 85: pando.v1.PipelineResult.set_acl:type_name -> pando.v1.SetAclResponse
-	30,  // 86: pando.v1.PipelineResult.transact:type_name -> pando.v1.TransactResponse
-	36,  // 87: pando.v1.PipelineResult.sync:type_name -> pando.v1.SyncResponse
-	46,  // 88: pando.v1.PipelineResponse.header:type_name -> pando.v1.ResponseHeader
-	41,  // 89: pando.v1.PipelineResponse.results:type_name -> pando.v1.PipelineResult
-	4,   // 90: pando.v1.TreeService.Create:input_type -> pando.v1.CreateRequest
-	6,   // 91: pando.v1.TreeService.Get:input_type -> pando.v1.GetRequest
-	8,   // 92: pando.v1.TreeService.Set:input_type -> pando.v1.SetRequest
-	10,  // 93: pando.v1.TreeService.Delete:input_type -> pando.v1.DeleteRequest
-	12,  // 94: pando.v1.TreeService.List:input_type -> pando.v1.ListRequest
-	15,  // 95: pando.v1.TreeService.Walk:input_type -> pando.v1.WalkRequest
-	18,  // 96: pando.v1.TreeService.GetAcl:input_type -> pando.v1.GetAclRequest
-	20,  // 97: pando.v1.TreeService.SetAcl:input_type -> pando.v1.SetAclRequest
-	28,  // 98: pando.v1.TreeService.Transact:input_type -> pando.v1.TransactRequest
-	32,  // 99: pando.v1.TreeService.Watch:input_type -> pando.v1.WatchRequest
-	35,  // 100: pando.v1.TreeService.Sync:input_type -> pando.v1.SyncRequest
-	37,  // 101: pando.v1.TreeService.WhoAmI:input_type -> pando.v1.WhoAmIRequest
-	40,  // 102: pando.v1.TreeService.Pipeline:input_type -> pando.v1.PipelineRequest
-	5,   // 103: pando.v1.TreeService.Create:output_type -> pando.v1.CreateResponse
-	7,   // 104: pando.v1.TreeService.Get:output_type -> pando.v1.GetResponse
-	9,   // 105: pando.v1.TreeService.Set:output_type -> pando.v1.SetResponse
-	11,  // 106: pando.v1.TreeService.Delete:output_type -> pando.v1.DeleteResponse
-	14,  // 107: pando.v1.TreeService.List:output_type -> pando.v1.ListResponse
-	17,  // 108: pando.v1.TreeService.Walk:output_type -> pando.v1.WalkResponse
-	19,  // 109: pando.v1.TreeService.GetAcl:output_type -> pando.v1.GetAclResponse
-	21,  // 110: pando.v1.TreeService.SetAcl:output_type -> pando.v1.SetAclResponse
-	30,  // 111: pando.v1.TreeService.Transact:output_type -> pando.v1.TransactResponse
-	34,  // 112: pando.v1.TreeService.Watch:output_type -> pando.v1.WatchResponse
-	36,  // 113: pando.v1.TreeService.Sync:output_type -> pando.v1.SyncResponse
-	38,  // 114: pando.v1.TreeService.WhoAmI:output_type -> pando.v1.WhoAmIResponse
-	42,  // 115: pando.v1.TreeService.Pipeline:output_type -> pando.v1.PipelineResponse
-	103, // [103:116] is the sub-list for method output_type
-	90,  // [90:103] is the sub-list for method input_type
-	90,  // [90:90] is the sub-list for extension type_name
-	90,  // [90:90] is the sub-list for extension extendee
-	0,   // [0:90] is the sub-list for field type_name
+	31,  // 62: pando.v1.AddWatch.targets:type_name -> pando.v1.WatchTarget
+	50,  // 63: pando.v1.WatchManyRequest.header:type_name -> pando.v1.RequestHeader
+	35,  // 64: pando.v1.WatchManyRequest.add:type_name -> pando.v1.AddWatch
+	16,  // 65: pando.v1.WatchInitial.nodes:type_name -> pando.v1.WalkEntry
+	55,  // 66: pando.v1.WatchEnded.error:type_name -> pando.v1.OperationError
+	53,  // 67: pando.v1.WatchManyResponse.header:type_name -> pando.v1.ResponseHeader
+	37,  // 68: pando.v1.WatchManyResponse.initial:type_name -> pando.v1.WatchInitial
+	38,  // 69: pando.v1.WatchManyResponse.started:type_name -> pando.v1.WatchStarted
+	33,  // 70: pando.v1.WatchManyResponse.events:type_name -> pando.v1.WatchEvent
+	39,  // 71: pando.v1.WatchManyResponse.matches:type_name -> pando.v1.WatchMatch
+	40,  // 72: pando.v1.WatchManyResponse.ended:type_name -> pando.v1.WatchEnded
+	50,  // 73: pando.v1.SyncRequest.header:type_name -> pando.v1.RequestHeader
+	53,  // 74: pando.v1.SyncResponse.header:type_name -> pando.v1.ResponseHeader
+	50,  // 75: pando.v1.WhoAmIRequest.header:type_name -> pando.v1.RequestHeader
+	53,  // 76: pando.v1.WhoAmIResponse.header:type_name -> pando.v1.ResponseHeader
+	56,  // 77: pando.v1.WhoAmIResponse.identities:type_name -> pando.v1.Identity
+	4,   // 78: pando.v1.PipelineOperation.create:type_name -> pando.v1.CreateRequest
+	6,   // 79: pando.v1.PipelineOperation.get:type_name -> pando.v1.GetRequest
+	8,   // 80: pando.v1.PipelineOperation.set:type_name -> pando.v1.SetRequest
+	10,  // 81: pando.v1.PipelineOperation.delete:type_name -> pando.v1.DeleteRequest
+	12,  // 82: pando.v1.PipelineOperation.list:type_name -> pando.v1.ListRequest
+	18,  // 83: pando.v1.PipelineOperation.get_acl:type_name -> pando.v1.GetAclRequest
+	20,  // 84: pando.v1.PipelineOperation.set_acl:type_name -> pando.v1.SetAclRequest
+	28,  // 85: pando.v1.PipelineOperation.transact:type_name -> pando.v1.TransactRequest
+	42,  // 86: pando.v1.PipelineOperation.sync:type_name -> pando.v1.SyncRequest
+	50,  // 87: pando.v1.PipelineRequest.header:type_name -> pando.v1.RequestHeader
+	46,  // 88: pando.v1.PipelineRequest.operations:type_name -> pando.v1.PipelineOperation
+	55,  // 89: pando.v1.PipelineResult.error:type_name -> pando.v1.OperationError
+	5,   // 90: pando.v1.PipelineResult.create:type_name -> pando.v1.CreateResponse
+	7,   // 91: pando.v1.PipelineResult.get:type_name -> pando.v1.GetResponse
+	9,   // 92: pando.v1.PipelineResult.set:type_name -> pando.v1.SetResponse
+	11,  // 93: pando.v1.PipelineResult.delete:type_name -> pando.v1.DeleteResponse
+	14,  // 94: pando.v1.PipelineResult.list:type_name -> pando.v1.ListResponse
+	19,  // 95: pando.v1.PipelineResult.get_acl:type_name -> pando.v1.GetAclResponse
+	21,  // 96: pando.v1.PipelineResult.set_acl:type_name -> pando.v1.SetAclResponse
+	30,  // 97: pando.v1.PipelineResult.transact:type_name -> pando.v1.TransactResponse
+	43,  // 98: pando.v1.PipelineResult.sync:type_name -> pando.v1.SyncResponse
+	53,  // 99: pando.v1.PipelineResponse.header:type_name -> pando.v1.ResponseHeader
+	48,  // 100: pando.v1.PipelineResponse.results:type_name -> pando.v1.PipelineResult
+	4,   // 101: pando.v1.TreeService.Create:input_type -> pando.v1.CreateRequest
+	6,   // 102: pando.v1.TreeService.Get:input_type -> pando.v1.GetRequest
+	8,   // 103: pando.v1.TreeService.Set:input_type -> pando.v1.SetRequest
+	10,  // 104: pando.v1.TreeService.Delete:input_type -> pando.v1.DeleteRequest
+	12,  // 105: pando.v1.TreeService.List:input_type -> pando.v1.ListRequest
+	15,  // 106: pando.v1.TreeService.Walk:input_type -> pando.v1.WalkRequest
+	18,  // 107: pando.v1.TreeService.GetAcl:input_type -> pando.v1.GetAclRequest
+	20,  // 108: pando.v1.TreeService.SetAcl:input_type -> pando.v1.SetAclRequest
+	28,  // 109: pando.v1.TreeService.Transact:input_type -> pando.v1.TransactRequest
+	32,  // 110: pando.v1.TreeService.Watch:input_type -> pando.v1.WatchRequest
+	36,  // 111: pando.v1.TreeService.WatchMany:input_type -> pando.v1.WatchManyRequest
+	42,  // 112: pando.v1.TreeService.Sync:input_type -> pando.v1.SyncRequest
+	44,  // 113: pando.v1.TreeService.WhoAmI:input_type -> pando.v1.WhoAmIRequest
+	47,  // 114: pando.v1.TreeService.Pipeline:input_type -> pando.v1.PipelineRequest
+	5,   // 115: pando.v1.TreeService.Create:output_type -> pando.v1.CreateResponse
+	7,   // 116: pando.v1.TreeService.Get:output_type -> pando.v1.GetResponse
+	9,   // 117: pando.v1.TreeService.Set:output_type -> pando.v1.SetResponse
+	11,  // 118: pando.v1.TreeService.Delete:output_type -> pando.v1.DeleteResponse
+	14,  // 119: pando.v1.TreeService.List:output_type -> pando.v1.ListResponse
+	17,  // 120: pando.v1.TreeService.Walk:output_type -> pando.v1.WalkResponse
+	19,  // 121: pando.v1.TreeService.GetAcl:output_type -> pando.v1.GetAclResponse
+	21,  // 122: pando.v1.TreeService.SetAcl:output_type -> pando.v1.SetAclResponse
+	30,  // 123: pando.v1.TreeService.Transact:output_type -> pando.v1.TransactResponse
+	34,  // 124: pando.v1.TreeService.Watch:output_type -> pando.v1.WatchResponse
+	41,  // 125: pando.v1.TreeService.WatchMany:output_type -> pando.v1.WatchManyResponse
+	43,  // 126: pando.v1.TreeService.Sync:output_type -> pando.v1.SyncResponse
+	45,  // 127: pando.v1.TreeService.WhoAmI:output_type -> pando.v1.WhoAmIResponse
+	49,  // 128: pando.v1.TreeService.Pipeline:output_type -> pando.v1.PipelineResponse
+	115, // [115:129] is the sub-list for method output_type
+	101, // [101:115] is the sub-list for method input_type
+	101, // [101:101] is the sub-list for extension type_name
+	101, // [101:101] is the sub-list for extension extendee
+	0,   // [0:101] is the sub-list for field type_name
 }
 
 func init() { file_pando_v1_tree_proto_init() }
@@ -4020,7 +4547,7 @@ func file_pando_v1_tree_proto_init() {
 		(*TransactResult_ImportStat)(nil),
 	}
 	file_pando_v1_tree_proto_msgTypes[29].OneofWrappers = []any{}
-	file_pando_v1_tree_proto_msgTypes[35].OneofWrappers = []any{
+	file_pando_v1_tree_proto_msgTypes[42].OneofWrappers = []any{
 		(*PipelineOperation_Create)(nil),
 		(*PipelineOperation_Get)(nil),
 		(*PipelineOperation_Set)(nil),
@@ -4031,7 +4558,7 @@ func file_pando_v1_tree_proto_init() {
 		(*PipelineOperation_Transact)(nil),
 		(*PipelineOperation_Sync)(nil),
 	}
-	file_pando_v1_tree_proto_msgTypes[37].OneofWrappers = []any{
+	file_pando_v1_tree_proto_msgTypes[44].OneofWrappers = []any{
 		(*PipelineResult_Error)(nil),
 		(*PipelineResult_Create)(nil),
 		(*PipelineResult_Get)(nil),
@@ -4049,7 +4576,7 @@ func file_pando_v1_tree_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_pando_v1_tree_proto_rawDesc), len(file_pando_v1_tree_proto_rawDesc)),
 			NumEnums:      4,
-			NumMessages:   39,
+			NumMessages:   46,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -32,19 +32,20 @@ import (
 const _ = grpc.SupportPackageIsVersion9
 
 const (
-	TreeService_Create_FullMethodName   = "/pando.v1.TreeService/Create"
-	TreeService_Get_FullMethodName      = "/pando.v1.TreeService/Get"
-	TreeService_Set_FullMethodName      = "/pando.v1.TreeService/Set"
-	TreeService_Delete_FullMethodName   = "/pando.v1.TreeService/Delete"
-	TreeService_List_FullMethodName     = "/pando.v1.TreeService/List"
-	TreeService_Walk_FullMethodName     = "/pando.v1.TreeService/Walk"
-	TreeService_GetAcl_FullMethodName   = "/pando.v1.TreeService/GetAcl"
-	TreeService_SetAcl_FullMethodName   = "/pando.v1.TreeService/SetAcl"
-	TreeService_Transact_FullMethodName = "/pando.v1.TreeService/Transact"
-	TreeService_Watch_FullMethodName    = "/pando.v1.TreeService/Watch"
-	TreeService_Sync_FullMethodName     = "/pando.v1.TreeService/Sync"
-	TreeService_WhoAmI_FullMethodName   = "/pando.v1.TreeService/WhoAmI"
-	TreeService_Pipeline_FullMethodName = "/pando.v1.TreeService/Pipeline"
+	TreeService_Create_FullMethodName    = "/pando.v1.TreeService/Create"
+	TreeService_Get_FullMethodName       = "/pando.v1.TreeService/Get"
+	TreeService_Set_FullMethodName       = "/pando.v1.TreeService/Set"
+	TreeService_Delete_FullMethodName    = "/pando.v1.TreeService/Delete"
+	TreeService_List_FullMethodName      = "/pando.v1.TreeService/List"
+	TreeService_Walk_FullMethodName      = "/pando.v1.TreeService/Walk"
+	TreeService_GetAcl_FullMethodName    = "/pando.v1.TreeService/GetAcl"
+	TreeService_SetAcl_FullMethodName    = "/pando.v1.TreeService/SetAcl"
+	TreeService_Transact_FullMethodName  = "/pando.v1.TreeService/Transact"
+	TreeService_Watch_FullMethodName     = "/pando.v1.TreeService/Watch"
+	TreeService_WatchMany_FullMethodName = "/pando.v1.TreeService/WatchMany"
+	TreeService_Sync_FullMethodName      = "/pando.v1.TreeService/Sync"
+	TreeService_WhoAmI_FullMethodName    = "/pando.v1.TreeService/WhoAmI"
+	TreeService_Pipeline_FullMethodName  = "/pando.v1.TreeService/Pipeline"
 )
 
 // TreeServiceClient is the client API for TreeService service.
@@ -127,6 +128,20 @@ type TreeServiceClient interface {
 	// Ordering: by revision; within a revision, in the order in which the changes were made.
 	// Retries: always safe.
 	Watch(ctx context.Context, in *WatchRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[WatchResponse], error)
+	// Runs many watches on one stream, which the client adds and cancels while it is open. Each watch
+	// has the guarantees of Watch. A change is sent once, with the ids of the watches it matches.
+	//
+	// After a disconnect, the client adds its watches again on any server, each with start_revision
+	// one above the highest progress_revision that it has seen for that watch. While a watch is sent
+	// its initial state or past changes, the events of the others wait.
+	//
+	// Errors: one watch ends with an entry in `ended`, and the stream continues. The stream itself
+	// ends with INVALID_ARGUMENT (a header that contradicts the first, or a watch_id that is not
+	// positive or is in use), NO_LEADER or UNAVAILABLE (resume on another server). If the client
+	// half-closes it, it ends once it has no watch left.
+	// Ordering: for each watch as for Watch. Requests take effect in order.
+	// Retries: always safe.
+	WatchMany(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[WatchManyRequest, WatchManyResponse], error)
 	// Returns once this server has applied every write that was committed on any server when the
 	// request arrived.
 	// Errors: NO_LEADER.
@@ -285,6 +300,19 @@ func (c *treeServiceClient) Watch(ctx context.Context, in *WatchRequest, opts ..
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type TreeService_WatchClient = grpc.ServerStreamingClient[WatchResponse]
 
+func (c *treeServiceClient) WatchMany(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[WatchManyRequest, WatchManyResponse], error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	stream, err := c.cc.NewStream(ctx, &TreeService_ServiceDesc.Streams[2], TreeService_WatchMany_FullMethodName, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	x := &grpc.GenericClientStream[WatchManyRequest, WatchManyResponse]{ClientStream: stream}
+	return x, nil
+}
+
+// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
+type TreeService_WatchManyClient = grpc.BidiStreamingClient[WatchManyRequest, WatchManyResponse]
+
 func (c *treeServiceClient) Sync(ctx context.Context, in *SyncRequest, opts ...grpc.CallOption) (*SyncResponse, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(SyncResponse)
@@ -307,7 +335,7 @@ func (c *treeServiceClient) WhoAmI(ctx context.Context, in *WhoAmIRequest, opts 
 
 func (c *treeServiceClient) Pipeline(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[PipelineRequest, PipelineResponse], error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
-	stream, err := c.cc.NewStream(ctx, &TreeService_ServiceDesc.Streams[2], TreeService_Pipeline_FullMethodName, cOpts...)
+	stream, err := c.cc.NewStream(ctx, &TreeService_ServiceDesc.Streams[3], TreeService_Pipeline_FullMethodName, cOpts...)
 	if err != nil {
 		return nil, err
 	}
@@ -398,6 +426,20 @@ type TreeServiceServer interface {
 	// Ordering: by revision; within a revision, in the order in which the changes were made.
 	// Retries: always safe.
 	Watch(*WatchRequest, grpc.ServerStreamingServer[WatchResponse]) error
+	// Runs many watches on one stream, which the client adds and cancels while it is open. Each watch
+	// has the guarantees of Watch. A change is sent once, with the ids of the watches it matches.
+	//
+	// After a disconnect, the client adds its watches again on any server, each with start_revision
+	// one above the highest progress_revision that it has seen for that watch. While a watch is sent
+	// its initial state or past changes, the events of the others wait.
+	//
+	// Errors: one watch ends with an entry in `ended`, and the stream continues. The stream itself
+	// ends with INVALID_ARGUMENT (a header that contradicts the first, or a watch_id that is not
+	// positive or is in use), NO_LEADER or UNAVAILABLE (resume on another server). If the client
+	// half-closes it, it ends once it has no watch left.
+	// Ordering: for each watch as for Watch. Requests take effect in order.
+	// Retries: always safe.
+	WatchMany(grpc.BidiStreamingServer[WatchManyRequest, WatchManyResponse]) error
 	// Returns once this server has applied every write that was committed on any server when the
 	// request arrived.
 	// Errors: NO_LEADER.
@@ -467,6 +509,9 @@ func (UnimplementedTreeServiceServer) Transact(context.Context, *TransactRequest
 }
 func (UnimplementedTreeServiceServer) Watch(*WatchRequest, grpc.ServerStreamingServer[WatchResponse]) error {
 	return status.Error(codes.Unimplemented, "method Watch not implemented")
+}
+func (UnimplementedTreeServiceServer) WatchMany(grpc.BidiStreamingServer[WatchManyRequest, WatchManyResponse]) error {
+	return status.Error(codes.Unimplemented, "method WatchMany not implemented")
 }
 func (UnimplementedTreeServiceServer) Sync(context.Context, *SyncRequest) (*SyncResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method Sync not implemented")
@@ -664,6 +709,13 @@ func _TreeService_Watch_Handler(srv interface{}, stream grpc.ServerStream) error
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type TreeService_WatchServer = grpc.ServerStreamingServer[WatchResponse]
 
+func _TreeService_WatchMany_Handler(srv interface{}, stream grpc.ServerStream) error {
+	return srv.(TreeServiceServer).WatchMany(&grpc.GenericServerStream[WatchManyRequest, WatchManyResponse]{ServerStream: stream})
+}
+
+// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
+type TreeService_WatchManyServer = grpc.BidiStreamingServer[WatchManyRequest, WatchManyResponse]
+
 func _TreeService_Sync_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(SyncRequest)
 	if err := dec(in); err != nil {
@@ -765,6 +817,12 @@ var TreeService_ServiceDesc = grpc.ServiceDesc{
 			StreamName:    "Watch",
 			Handler:       _TreeService_Watch_Handler,
 			ServerStreams: true,
+		},
+		{
+			StreamName:    "WatchMany",
+			Handler:       _TreeService_WatchMany_Handler,
+			ServerStreams: true,
+			ClientStreams: true,
 		},
 		{
 			StreamName:    "Pipeline",
