@@ -14,6 +14,17 @@ are those of PANDO_BIN (build/release/bin).
   mute ENDPOINT          {}                     drops replies; requests pass
   silence ENDPOINT       {}                     drops everything; connections stay open
   cut ENDPOINT           {}                     closes all connections; new ones work again
+  sustain ENDPOINT       {"sessions": [...]}    keeps the sessions that were opened through it alive:
+                         after `silence`, a client loses its session while its nodes still exist
+  abandon ENDPOINT       {}                     stops that
+  watches ID             {"streams": 1, "targets": 3}   the open watch streams of the server
+  balancer               {"endpoint": ...}      HAProxy, which sends each call to the next server
+  balancer apart         {"endpoint": ...}      the same, but Pipelines go to the leader, watch
+                         streams to a follower and all other calls to the other follower
+  forgetful              {"endpoint": ..., "direct": ...}   a server of another ensemble that keeps
+                         few changes: a front for it, and its own endpoint
+  compact ENDPOINT       {}                     writes to /filler of the server behind that front,
+                         until watches from any earlier revision fail with COMPACTED
   silent                 {"endpoint": ...}      accepts connections and never answers
   nobody                 {"endpoint": ...}      nothing listens there
   stranger               {"endpoint": ...}      a server of another ensemble
@@ -40,9 +51,12 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent))
 
 import harness  # noqa: E402
 import key_forms  # noqa: E402
-from harness import certs, proxies  # noqa: E402
+from balancer import Balancer  # noqa: E402
+from harness import certs  # noqa: E402
+from session_front import SessionFront  # noqa: E402
 
 _PR_SET_PDEATHSIG = 1
+_FILLER_MIB = 20  # more than the changes that a server keeps in memory
 
 
 def die_with_parent():
@@ -67,6 +81,7 @@ class Commands:
         self._ensemble = Ensemble(folder, *flags)
         self._fronts = {}
         self._others = []
+        self._forgetful = {}
 
     def begin(self):
         self._ensemble.start().leader()
@@ -92,9 +107,7 @@ class Commands:
         self._server(server).process.send_signal(signal.SIGCONT)
 
     def front(self, server):
-        front = proxies.Front(self._server(server).ports[0])
-        self._fronts[front.endpoint] = front
-        return {"endpoint": front.endpoint}
+        return {"endpoint": self._front_for(self._server(server))}
 
     def mute(self, endpoint):
         self._fronts[endpoint].mute()
@@ -104,6 +117,42 @@ class Commands:
 
     def cut(self, endpoint):
         self._fronts[endpoint].cut()
+
+    def sustain(self, endpoint):
+        return {"sessions": self._fronts[endpoint].sustain()}
+
+    def abandon(self, endpoint):
+        self._fronts[endpoint].abandon()
+
+    def watches(self, server):
+        metrics = self._server(server).metrics()
+        return {name: int(metrics[f"pando_watch_{name}"]) for name in ("streams", "targets")}
+
+    def balancer(self, how="each"):
+        leader = self._ensemble.leader()
+        servers = [leader.endpoint, *(one.endpoint for one in self._ensemble.followers())]
+        # Each list starts at another server, so that a client's first streams are apart, too.
+        turns = [servers[i:] + servers[:i] for i in range(3)]
+        pipelines, watches, others = {"each": turns, "apart": [turn[:1] for turn in turns]}[how]
+        self._others.append(Balancer(self._folder, pipelines=pipelines, watches=watches,
+                                     others=others, preexec_fn=die_with_parent))
+        return {"endpoint": self._others[-1].endpoint}
+
+    def forgetful(self):
+        server = self._other_server()
+        server.flags += ["--changes-bytes=64KiB", "--store-interval=5ms"]
+        endpoint = self._front_for(server.start())
+        self._forgetful[endpoint] = server
+        return {"endpoint": endpoint, "direct": server.endpoint}
+
+    def compact(self, endpoint):
+        server = self._forgetful[endpoint]
+        value = server.folder / "filler"
+        value.write_bytes(bytes(1 << 20))
+        server.pando("create", "/filler", check=False)
+        for _ in range(_FILLER_MIB):
+            server.pando("set", "/filler", "--file", value)
+        harness.wait_until(lambda: server.metrics()["pando_store_lag_revisions"] == 0, 20, "stored")
 
     def silent(self):
         self._others.append(harness.SilentListener())
@@ -133,6 +182,11 @@ class Commands:
 
     def http(self):
         return {"endpoint": f"127.0.0.1:{self._server(1).ports[2]}"}
+
+    def _front_for(self, server):
+        front = SessionFront(server.ports[0])
+        self._fronts[front.endpoint] = front
+        return front.endpoint
 
     def _other_server(self):
         folder = self._folder / f"other-{len(self._others)}"
