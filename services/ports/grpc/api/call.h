@@ -14,6 +14,7 @@
 
 #include "api/from_proto.h"
 #include "api/method.h"
+#include "api/reactor.h"
 #include "api/server_state.h"
 #include "base/time.h"
 #include "model/acl.h"
