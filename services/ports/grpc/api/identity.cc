@@ -23,6 +23,7 @@ using model::Error;
 using model::Reason;
 
 constexpr char kAuth[] = "pando-auth";
+constexpr char kBinaryAuth[] = "pando-auth-bin";
 constexpr char kSessionToken[] = "pando-session-token-bin";
 
 Error Unauthenticated(std::string detail) {
@@ -109,16 +110,15 @@ Error IdentitiesOf(const grpc::CallbackServerContext& context, ServerState* serv
     if (in_java) out->push_back(*std::move(in_java));
   }
   bool super = false;
-  const auto [begin, end] = context.client_metadata().equal_range(kAuth);
-  for (auto it = begin; it != end; ++it) {
+  for (const auto& [key, value] : context.client_metadata()) {
+    if (key != kAuth && key != kBinaryAuth) continue;
     if (out->size() == model::kIdentitiesMax) {
       return Unauthenticated(absl::StrCat("too many credentials: a caller may have at most ",
                                           model::kIdentitiesMax, " identities"));
     }
     model::Identity identity;
     bool is_super = false;
-    Error error =
-        LogIn(server->options(), {it->second.data(), it->second.size()}, &identity, &is_super);
+    Error error = LogIn(server->options(), {value.data(), value.size()}, &identity, &is_super);
     if (!error.ok()) return error;
     super = super || is_super;
     out->push_back(std::move(identity));

@@ -2,6 +2,7 @@
 //
 //   pando-auth: digest:user:password      repeatable
 //   pando-auth: sasl:user:password        the same, for a user of --sasl-users
+//   pando-auth-bin: …                     either of them, in bytes that need not be ASCII
 //   pando-session-token-bin: 16 bytes     with a call that names a session
 #ifndef PANDO_API_IDENTITY_H_
 #define PANDO_API_IDENTITY_H_
