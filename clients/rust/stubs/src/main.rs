@@ -2,22 +2,91 @@
 //! repository's root.
 //!
 //! Not a build.rs, so that users of the crate need neither protoc nor the protos.
+//!
+//! A new field breaks Rust programs that write out a whole struct, or match all of a oneof. So
+//! `pando::v1` lacks the fields of `ADDED_FIELDS`, and `pando::v1::latest` has a second version of
+//! each message and service that they change.
 
-use std::path::PathBuf;
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+
+use tonic_prost_build::{configure, Config, FileDescriptorSet};
+
+/// The fields that messages of release 0.1.0 have gained.
+const ADDED_FIELDS: &[(&str, &[&str])] = &[
+    ("CampaignRequest", &["claim_id"]),
+    ("DescribeResponse", &["other_holders", "holders_count"]),
+    ("LockPlace", &["mode", "permits"]),
+    ("LockRequest", &["mode", "permits", "claim_id"]),
+    ("ResignRequest", &["name", "claim_id"]),
+    ("TransactOperation", &["import_stat"]),
+    ("TransactResult", &["import_stat"]),
+    ("UnlockRequest", &["name", "claim_id"]),
+];
+
+fn full_name(name: &str) -> String {
+    format!(".pando.v1.{name}")
+}
+
+fn without_added_fields(mut protos: FileDescriptorSet) -> FileDescriptorSet {
+    for message in protos.file.iter_mut().flat_map(|file| &mut file.message_type) {
+        if let Some((_, added)) = ADDED_FIELDS.iter().find(|(name, _)| *name == message.name()) {
+            message.field.retain(|field| !added.contains(&field.name()));
+        }
+    }
+    protos
+}
+
+/// Returns the full names of the messages that have an added field, or contain one that has.
+fn changed_messages(protos: &FileDescriptorSet) -> BTreeSet<String> {
+    let mut changed: BTreeSet<_> = ADDED_FIELDS.iter().map(|(name, _)| full_name(name)).collect();
+    loop {
+        let before = changed.len();
+        for message in protos.file.iter().flat_map(|file| &file.message_type) {
+            if message.field.iter().any(|field| changed.contains(field.type_name())) {
+                changed.insert(full_name(message.name()));
+            }
+        }
+        if changed.len() == before {
+            return changed;
+        }
+    }
+}
+
+/// Generates the changed messages and their services, which take all other types from `v1`.
+fn generate_latest(mut protos: FileDescriptorSet, out: &Path) -> std::io::Result<()> {
+    let changed = changed_messages(&protos);
+    let mut generator = configure().build_server(false).out_dir(out);
+    for file in &mut protos.file {
+        let messages = file.message_type.iter().map(|message| message.name());
+        for name in messages.chain(file.enum_type.iter().map(|one| one.name())) {
+            if !changed.contains(&full_name(name)) {
+                generator = generator.extern_path(full_name(name), format!("crate::v1::{name}"));
+            }
+        }
+        let mut methods = file.service.iter().flat_map(|service| &service.method);
+        if !methods
+            .any(|rpc| changed.contains(rpc.input_type()) || changed.contains(rpc.output_type()))
+        {
+            file.service.clear();
+        }
+    }
+    generator.compile_fds(protos)?;
+    std::fs::rename(out.join("pando.v1.rs"), out.join("pando.v1.latest.rs"))
+}
 
 fn main() -> Result<(), Box<dyn std::error::Error>> {
-    let out = std::env::args().nth(1).ok_or("usage: stubs OUT")?;
-    let mut protos = Vec::new();
+    let out = PathBuf::from(std::env::args().nth(1).ok_or("usage: stubs OUT")?);
+    let mut paths = Vec::new();
     for entry in std::fs::read_dir("protos/pando/v1")? {
         let path: PathBuf = entry?.path();
         if path.extension().is_some_and(|extension| extension == "proto") {
-            protos.push(path);
+            paths.push(path);
         }
     }
-    protos.sort();
-    tonic_prost_build::configure()
-        .build_server(false)
-        .out_dir(out)
-        .compile_protos(&protos, &[PathBuf::from("protos")])?;
+    paths.sort();
+    let protos = Config::new().load_fds(&paths, &["protos"])?;
+    generate_latest(protos.clone(), &out)?;
+    configure().build_server(false).out_dir(out).compile_fds(without_added_fields(protos))?;
     Ok(())
 }
