@@ -14,8 +14,8 @@ are those of PANDO_BIN (build/release/bin).
   mute ENDPOINT          {}                     drops replies; requests pass
   silence ENDPOINT       {}                     drops everything; connections stay open
   cut ENDPOINT           {}                     closes all connections; new ones work again
-  sustain ENDPOINT       {"sessions": [...]}    keeps the sessions that were opened through it alive:
-                         after `silence`, a client loses its session while its nodes still exist
+  sustain ENDPOINT       {"sessions": [...]}    keeps the sessions that were opened through it
+                         alive: after `silence`, a client loses its session but not its nodes
   abandon ENDPOINT       {}                     stops that
   watches ID             {"streams": 1, "targets": 3}   the open watch streams of the server
   balancer               {"endpoint": ...}      HAProxy, which sends each call to the next server

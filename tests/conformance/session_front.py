@@ -8,6 +8,7 @@ from harness import http2, protobuf, proxies
 
 RECORDED_BYTES_MAX = 1 << 16
 HEARTBEAT_S = 0.2
+KEEP_ALIVE = "/pando.v1.SessionService/KeepAlive"
 
 
 class SessionFront(proxies.Front):
@@ -46,7 +47,7 @@ class SessionFront(proxies.Front):
             for session, token in tokens.items():
                 metadata = {"pando-session-token-bin": base64.b64encode(token).decode()}
                 with contextlib.suppress(OSError), http2.Call(
-                        self._port, "/pando.v1.SessionService/KeepAlive", metadata=metadata) as call:
+                        self._port, KEEP_ALIVE, metadata=metadata) as call:
                     call.send(protobuf.field(b"\x10" + protobuf.varint(session)))
                     call.half_close()
                     call.read_to_end()
