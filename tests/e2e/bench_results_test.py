@@ -44,7 +44,7 @@ class PagesTest(unittest.TestCase):
 
     def test_every_planned_measurement_is_saved(self):
         planned = [(one.name, contender.name) for one in plan.MEASUREMENTS
-                   for contender in plan.CONTENDERS if contender.protocol in one.protocols]
+                   for contender in plan.CONTENDERS if contender.takes(one)]
         self.assertCountEqual(planned, {(row.what, row.who) for row in self.saved.of("compare")})
         planned = [(sweep.what(point.workload, point.size), who) for sweep in growth.SWEEPS
                    for protocol, who in growth.PROTOCOLS.items()

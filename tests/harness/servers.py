@@ -29,10 +29,12 @@ def need(program, package):
         sys.exit(f"{program} is missing: apt-get install {package}")
 
 
-def zookeeper_jars():
-    """Returns the folder with ZooKeeper's jars, downloaded from Maven Central the first time."""
+def zookeeper_jars(release=None):
+    """Returns the folder with ZooKeeper's jars, downloaded from Maven Central the first time.
+
+    Without a `release`, it is the one whose answers the tests have recorded."""
     pom = COMPAT / "zookeeper" / "pom.xml"
-    folder = BUILD / "zookeeper"
+    folder = BUILD / (f"zookeeper-jars-{release}" if release else "zookeeper")
     copy = folder / "pom.xml"  # written last, to mark the folder as complete
     if copy.exists() and copy.read_text() == pom.read_text():
         return folder
@@ -40,6 +42,7 @@ def zookeeper_jars():
     need("mvn", "maven")
     shutil.rmtree(folder, ignore_errors=True)
     subprocess.run(["mvn", "-q", "-B", "-f", str(pom), "dependency:copy-dependencies",
+                    *([f"-Dzookeeper.version={release}"] if release else []),
                     f"-DoutputDirectory={folder}"], check=True)
     shutil.copy(pom, copy)
     return folder
@@ -77,6 +80,7 @@ class ZooKeeper(Processes):
     AdminServers. The last `observers` servers do not vote."""
 
     name = "ZooKeeper"
+    RELEASE = None
     CONFIG = """\
 tickTime=2000
 initLimit=10
@@ -126,7 +130,7 @@ maxSessionTimeout={maximum}
 
     def start(self):
         """Starts the servers that are not running, and waits until all serve."""
-        jars = zookeeper_jars()
+        jars = zookeeper_jars(self.RELEASE)
         options = [f"-D{name}={value}" for name, value in self.PROPERTIES.items()]
         for i, address in enumerate(self.addresses, 1):
             if address in self.processes:
@@ -143,9 +147,9 @@ maxSessionTimeout={maximum}
     def endpoints(self, _):
         return sorted(self.addresses, key=lambda one: "Mode: follower" in four_letters(one, "srvr"))
 
-    @staticmethod
-    def version():
-        jar = next(zookeeper_jars().glob("zookeeper-[0-9]*.jar"))
+    @classmethod
+    def version(cls):
+        jar = next(zookeeper_jars(cls.RELEASE).glob("zookeeper-[0-9]*.jar"))
         java = subprocess.run(["java", "-version"], capture_output=True, text=True, check=True)
         return f"ZooKeeper {jar.stem.split('-')[1]} on {java.stderr.splitlines()[0]}, -Xmx1g"
 
@@ -245,8 +249,8 @@ class Etcd(Processes):
     def endpoints(self, _):
         return sorted(self.addresses, key=lambda address: not self.leads(address))
 
-    @staticmethod
-    def version():
-        done = subprocess.run([Etcd.PROGRAM, "--version"], capture_output=True, text=True,
+    @classmethod
+    def version(cls):
+        done = subprocess.run([cls.PROGRAM, "--version"], capture_output=True, text=True,
                               check=True)
         return "etcd " + done.stdout.split("Version: ")[1].splitlines()[0]

@@ -6,11 +6,14 @@
   <artifactId>zookeeper-jars</artifactId>
   <version>1</version>
   <packaging>pom</packaging>
+  <properties>
+    <zookeeper.version>3.9.5</zookeeper.version>
+  </properties>
   <dependencies>
     <dependency>
       <groupId>org.apache.zookeeper</groupId>
       <artifactId>zookeeper</artifactId>
-      <version>3.9.5</version>
+      <version>${zookeeper.version}</version>
     </dependency>
     <!-- The server needs these at run time, and declares them as provided. -->
     <dependency>

@@ -1,11 +1,12 @@
-"""Pando, ZooKeeper and etcd side by side (45 minutes).
+"""Pando, ZooKeeper and etcd side by side (15 minutes).
 
-Starts servers of each in turn, puts the loads of plan.py on them with `pando bench`, and does all
-of that three times, so that whatever the machine does besides hits everybody. Needs Java and Maven
-(ZooKeeper's jars come from Maven Central) and etcd (Debian: etcd-server).
+Starts servers of each, and puts each load of plan.py on them by turns with `pando bench`, three
+times, so that whatever the machine does besides hits everybody. Needs Java, Maven and Go:
+ZooKeeper's jars come from Maven Central, and etcd is built from its module.
 """
 
 import concurrent.futures
+import contextlib
 
 from . import plan, systems
 
@@ -50,12 +51,16 @@ def run(options, results):
         raise SystemExit(f"no measurement has any of {options.only} in its name")
     times = plan.QUICK if options.quick else plan.FULL
     times = times._replace(duration=options.duration or times.duration)
-    for contender in plan.CONTENDERS * options.repeat:
-        kind = next(kind for kind in SYSTEMS if kind.name == contender.system)
-        own = [one for one in measurements if contender.protocol in one.protocols]
-        for count in dict.fromkeys(measurement.servers for measurement in own):
-            with systems.running(kind, count=count) as system:
-                systems.load(system, contender.protocol, "set",
-                             *plan.prepare_flags(contender, times))
-                for measurement in (one for one in own if one.servers == count):
-                    play(system, contender, measurement, times, results)
+    for count in dict.fromkeys(measurement.servers for measurement in measurements):
+        own = [measurement for measurement in measurements if measurement.servers == count]
+        contenders = [one for one in plan.CONTENDERS if any(one.takes(load) for load in own)]
+        with contextlib.ExitStack() as stack:
+            running = {kind.name: stack.enter_context(systems.running(kind, count=count))
+                       for kind in SYSTEMS if any(one.system == kind.name for one in contenders)}
+            for one in {one.system: one for one in contenders}.values():
+                systems.load(running[one.system], one.protocol, "set",
+                             *plan.prepare_flags(one, times))
+            for measurement in own:
+                for one in contenders * options.repeat:
+                    if one.takes(measurement):
+                        play(running[one.system], one, measurement, times, results)

@@ -12,6 +12,9 @@ class Contender(NamedTuple):
     system: str    # whose servers
     protocol: str  # of `pando bench`
 
+    def takes(self, measurement):
+        return self.protocol in measurement.protocols
+
 
 CONTENDERS = (
     Contender("Pando, Pipeline", "Pando", "pipeline"),

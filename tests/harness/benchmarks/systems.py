@@ -5,16 +5,35 @@ import multiprocessing
 import os
 import pathlib
 import platform
+import subprocess
 import tempfile
 
 import harness
 from harness import servers
 
-Pando, Etcd = servers.Pando, servers.Etcd
+Pando = servers.Pando
 
 
 class ZooKeeper(servers.ZooKeeper):
+    RELEASE = "3.9.6"
     PROPERTIES = {**servers.ZooKeeper.PROPERTIES, "zookeeper.forceSync": "yes"}
+
+
+class Etcd(servers.Etcd):
+    """Built from its Go module the first time, because Debian's is years behind."""
+
+    RELEASE = "3.7.4"
+    PROGRAM = str(harness.ROOT / "build" / "tools" / f"etcd-{RELEASE}")
+
+    def __init__(self, folder, count=3):
+        if not os.path.exists(self.PROGRAM):
+            # `go install` refuses a module that has replace directives.
+            package = "go.etcd.io/etcd/server/v3"
+            with scratch() as module:
+                for words in (("mod", "init", "etcd"), ("get", f"{package}@v{self.RELEASE}"),
+                              ("build", "-o", self.PROGRAM, package)):
+                    subprocess.run(["go", *words], cwd=module, check=True)
+        super().__init__(folder, count)
 
 
 @contextlib.contextmanager
