@@ -25,6 +25,8 @@ set_source_files_properties(commands/command.cc PROPERTIES
 
 # It reads ZooKeeper's files.
 target_link_libraries(pando_cli PUBLIC pando_migration)
+# It opens connections to ZooKeeper, and to find out what listens at an address.
+target_link_libraries(pando_cli PUBLIC pando_net)
 
 add_executable(pando main.cc)
 target_link_libraries(pando PRIVATE pando_cli pando_warnings)

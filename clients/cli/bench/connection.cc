@@ -14,24 +14,27 @@ Connection::Connection(Loop* loop, tcp::endpoint endpoint, std::string server,
       endpoint_(std::move(endpoint)),
       server_(std::move(server)),
       wire_(make_wire(this)),
-      socket_(loop->context()) {}
+      dialer_(&loop->context()),
+      socket_(&loop->context()) {}
 
 void Connection::Fail(std::string_view what) {
   loop_->Fail(absl::UnavailableError(absl::StrCat(server_, ": ", base::View(what))));
 }
 
+void Connection::OnBroken(const absl::Status& why) {
+  // The server may close the connection after the last response.
+  if (wire_->state() == Wire::State::kOpen) Fail(absl::StrCat("broke: ", why.message()));
+}
+
 void Connection::Connect() {
-  asio::error_code ignored;
-  socket_.close(ignored);
+  socket_.Close();
   connected_ = false;
   blocked_ = false;
   out_.clear();
-  socket_.async_connect(endpoint_, [this](const asio::error_code& error) {
-    if (error == asio::error::operation_aborted) return;
-    if (error) return Fail(absl::StrCat("cannot connect: ", error.message()));
+  dialer_.Dial(endpoint_, [this](const net::DialError& error, tcp::socket socket) {
+    if (error) return Fail(absl::StrCat("cannot connect: ", error.text));
     connected_ = true;
-    socket_.set_option(tcp::no_delay(true));
-    socket_.non_blocking(true);
+    socket_.Open(std::move(socket));
     wire_->Open();
     Flush();
     AwaitBytes();
@@ -51,16 +54,12 @@ void Connection::Flush() {
   if (!connected_) return;
   wire_->Write(&out_);
   if (blocked_ || out_.empty()) return;
-  asio::error_code error;
-  out_.erase(0, socket_.write_some(asio::buffer(out_), error));
-  if (error && error != asio::error::would_block) {
-    // The server may close the connection after the last response.
-    if (wire_->state() == Wire::State::kOpen) Fail(absl::StrCat("broke: ", error.message()));
-    return;
-  }
+  const absl::StatusOr<size_t> count = socket_.WriteSome(out_);
+  if (!count.ok()) return OnBroken(count.status());
+  out_.erase(0, *count);
   if (out_.empty()) return;
   blocked_ = true;
-  socket_.async_wait(tcp::socket::wait_write, [this](const asio::error_code& failed) {
+  socket_.AwaitRoom([this](const asio::error_code& failed) {
     if (failed) return;
     blocked_ = false;
     Flush();
@@ -68,19 +67,15 @@ void Connection::Flush() {
 }
 
 void Connection::AwaitBytes() {
-  socket_.async_wait(tcp::socket::wait_read, [this](const asio::error_code& error) {
+  socket_.AwaitInput([this](const asio::error_code& error) {
     if (!error) ReadBytes();
   });
 }
 
 void Connection::ReadBytes() {
-  asio::error_code error;
-  const size_t count = socket_.read_some(asio::buffer(loop_->buffer()), error);
-  if (error && error != asio::error::would_block) {
-    if (wire_->state() == Wire::State::kOpen) Fail(absl::StrCat("broke: ", error.message()));
-    return;
-  }
-  const absl::Status read = wire_->Read({loop_->buffer().data(), count});
+  const absl::StatusOr<size_t> count = socket_.ReadSome(loop_->buffer());
+  if (!count.ok()) return OnBroken(count.status());
+  const absl::Status read = wire_->Read({loop_->buffer().data(), *count});
   if (!read.ok()) return Fail(std::string(read.message()));
   Flush();
   if (connected_) AwaitBytes();

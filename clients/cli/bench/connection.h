@@ -13,6 +13,8 @@
 
 #include "bench/loop.h"
 #include "bench/wire.h"
+#include "net/client_socket.h"
+#include "net/dialer.h"
 
 namespace pando::load {
 
@@ -45,6 +47,7 @@ class Connection : private Wire::Listener {
 
   void AwaitBytes();
   void ReadBytes();
+  void OnBroken(const absl::Status& why);
   void Fail(std::string_view what);
 
   Loop* const loop_;
@@ -52,7 +55,8 @@ class Connection : private Wire::Listener {
   const std::string server_;
   const std::unique_ptr<Wire> wire_;
   Wire::Listener* listener_ = nullptr;
-  asio::ip::tcp::socket socket_;
+  net::Dialer dialer_;
+  net::ClientSocket socket_;
   bool connected_ = false;
   std::string out_;
   bool blocked_ = false;  // the socket's send buffer is full

@@ -7,7 +7,6 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "base/check.h"
-#include "base/host_port.h"
 #include "jute/encode_request.h"
 #include "jute/frame.h"
 
@@ -59,7 +58,6 @@ ZooKeeperClient::~ZooKeeperClient() {
     Error ignored;
     // Sends what it can without blocking. A session that is not closed expires later.
     const std::lock_guard lock(mutex_);
-    socket_.non_blocking(true, ignored);
     if (!is_writing_) socket_.write_some(asio::buffer(outgoing_), ignored);
     context_.stop();
   });
@@ -101,26 +99,18 @@ void ZooKeeperClient::Emit(Event event, size_t bytes) {
 }
 
 void ZooKeeperClient::Dial() {
-  const base::HostPort address = base::SplitHostPort(server());
   timer_.expires_after(kDialMax);
   timer_.async_wait(ForThisConnection([this](const Error& error) {
     if (!error) Reconnect("it does not answer");
   }));
-  resolver_.async_resolve(
-      address.host, address.port,
-      ForThisConnection([this](const Error& error, const tcp::resolver::results_type& found) {
-        if (error) return Reconnect(error.message());
-        asio::async_connect(socket_, found,
-                            ForThisConnection([this](const Error& refused, const tcp::endpoint&) {
-                              if (refused) return Reconnect(refused.message());
-                              SendConnectRequest();
-                            }));
-      }));
+  dialer_.Dial({.address = server()}, [this](const net::DialError& error, tcp::socket socket) {
+    if (error) return Reconnect(error.code.message());
+    socket_ = std::move(socket);
+    SendConnectRequest();
+  });
 }
 
 void ZooKeeperClient::SendConnectRequest() {
-  Error ignored;
-  socket_.set_option(tcp::no_delay(true), ignored);
   jute::ConnectRequest greeting;
   greeting.last_zxid_seen = last_zxid_;
   greeting.timeout_ms = kSessionTimeoutMs;
@@ -267,7 +257,7 @@ void ZooKeeperClient::Reconnect(const std::string& reason) {
   ++connection_;
   Error ignored;
   socket_.close(ignored);
-  resolver_.cancel();
+  dialer_.Cancel();
   const std::string at = server();
   bool was_open = false;
   greeted_ = reading_ = is_writing_ = false;

@@ -26,6 +26,7 @@
 #include "cli/mirror/doorbell.h"
 #include "jute/decode_reply.h"
 #include "jute/records.h"
+#include "net/dialer.h"
 
 namespace pando::cli {
 
@@ -101,7 +102,7 @@ class ZooKeeperClient {
 
   // --- Used by thread_ only ---
   asio::io_context context_;
-  asio::ip::tcp::resolver resolver_{context_};
+  net::Dialer dialer_{&context_};
   asio::ip::tcp::socket socket_{context_};
   // Limits the time to connect, then triggers pings, then ends the pause before the next server.
   asio::steady_timer timer_{context_};

@@ -1,25 +1,13 @@
 #include "peer/outgoing_call.h"
 
-#include <netinet/tcp.h>
-#include <openssl/err.h>
-#include <sys/socket.h>
-
 #include <array>
-#include <atomic>
-#include <cerrno>
-#include <cstring>
-#include <system_error>
-#include <thread>
 #include <utility>
 
-#include "absl/strings/numbers.h"
-#include "absl/strings/str_cat.h"
 #include "base/check.h"
+#include "base/host_port.h"
 #include "model/limits.h"
 #include "net/keepalive.h"
 #include "protocol/wire.h"
-#include "tls/client_connection.h"
-#include "tls/verify_error.h"
 
 namespace pando::peer {
 namespace {
@@ -29,7 +17,6 @@ using Error = asio::error_code;
 
 // A peer's only response is a refusal.
 constexpr size_t kAnswerBytesMax = 64 * model::kKiB;
-constexpr size_t kLookupsMax = 64;
 constexpr size_t kReadBytes = 16 * model::kKiB;
 constexpr size_t kWriteBytes = 256 * model::kKiB;
 
@@ -37,42 +24,14 @@ absl::Status Broken(std::string_view why) { return absl::UnavailableError(base::
 
 absl::Status Cancelled() { return absl::CancelledError("this server closed the connection"); }
 
-// Resolves a name on a detached thread, because that takes long when name servers do not respond.
-// The number of threads is limited: callers that say Hello are called back at the name that they
-// give, and could otherwise exhaust the threads.
-void LookUp(std::shared_ptr<asio::io_context> context, base::HostPort to,
-            std::function<void(const Error&, std::vector<tcp::endpoint>)> done) {
-  static std::atomic<size_t> under_way = 0;
-  const auto give_up = [&] {
-    --under_way;
-    asio::post(*context, [=] { done(asio::error::try_again, {}); });
-  };
-  if (++under_way > kLookupsMax) return give_up();
-  try {
-    std::thread([context, work = asio::make_work_guard(*context), to, done]() mutable {
-      const auto until_posted = std::move(work);
-      asio::io_context own;
-      Error error;
-      std::vector<tcp::endpoint> endpoints;
-      for (const auto& entry : tcp::resolver(own).resolve(to.host, to.port, error)) {
-        endpoints.push_back(entry.endpoint());
-      }
-      --under_way;
-      asio::post(*context, [=] { done(error, endpoints); });
-    }).detach();
-  } catch (const std::system_error&) {  // the process may start no more threads
-    give_up();
-  }
-}
-
 }  // namespace
 
 OutgoingCall::OutgoingCall(std::shared_ptr<asio::io_context> context, Options options)
-    : context_(context),
+    : executor_(context->get_executor()),
       options_(std::move(options)),
-      to_(base::SplitHostPort(options_.address)),
-      socket_(*context),
+      dialer_(context.get()),
       timer_(*context),
+      socket_(context.get()),
       client_(this, {.scheme = options_.tls == nullptr ? "http" : "https",
                      .message_bytes_max = kAnswerBytesMax}),
       call_(client_.StartStream(options_.method, 0)) {}
@@ -82,10 +41,10 @@ OutgoingCall::OutgoingCall(std::shared_ptr<asio::io_context> context, Options op
 void OutgoingCall::Start(Events events, std::string_view first) {
   CHECK(events.on_end != nullptr);
   Send(first);
-  asio::post(socket_.get_executor(), [self = shared_from_this(), events = std::move(events)] {
+  asio::post(executor_, [self = shared_from_this(), events = std::move(events)] {
     self->events_ = events;
     if (self->over()) return self->End(Cancelled());
-    self->Resolve();
+    self->Dial();
   });
 }
 
@@ -124,117 +83,36 @@ size_t OutgoingCall::unsent_bytes() const {
 
 // --- Connecting -------------------------------------------------------------------------------
 
-void OutgoingCall::Resolve() {
-  // An empty host would be resolved to this machine.
-  if (to_.host.empty()) return End(Broken("the address has no host"));
-  uint32_t port = 0;
-  if (!absl::SimpleAtoi(to_.port, &port) || port > UINT16_MAX) {
-    return End(Broken("the address has no valid port"));
-  }
-  const auto self = shared_from_this();
-  Error error;
-  const auto address = asio::ip::make_address(to_.host, error);
-  if (!error) {
-    untried_ = {tcp::endpoint(address, static_cast<uint16_t>(port))};
-    return Connect();
-  }
-  resolving_ = true;
-  if (options_.known.last_known()) SetTimer(options_.lookup_timeout, &OutgoingCall::TryLastKnown);
-  LookUp(context_.lock(), to_, [self](const Error& failed, const Endpoints& endpoints) {
-    if (!self->ended()) self->OnResolved(failed, endpoints);
-  });
+void OutgoingCall::Dial() {
+  dialer_.Dial(
+      {.address = options_.address,
+       .connect_timeout = options_.connect_timeout,
+       .fallback = options_.known.last_known(),
+       .lookup_timeout = options_.lookup_timeout,
+       .order = [this](net::Endpoints found) { return options_.known.Order(std::move(found)); }},
+      [self = shared_from_this()](const net::DialError& error, tcp::socket socket) {
+        if (error) return self->End(Broken(error.text));
+        self->OnConnected(std::move(socket));
+      });
 }
 
-void OutgoingCall::OnResolved(const Error& failed, Endpoints endpoints) {
-  resolving_ = false;
-  if (failed) {
-    why_ = absl::StrCat(to_.host, ": cannot resolve the host name: ", failed.message());
-    if (options_.known.last_known()) endpoints = {*options_.known.last_known()};
-  }
-  untried_ = options_.known.Order(std::move(endpoints));
-  if (!connecting_) Connect();
-}
-
-void OutgoingCall::TryLastKnown() {
-  untried_ = {*options_.known.last_known()};
-  Connect();
-}
-
-void OutgoingCall::Connect() {
-  connecting_ = !untried_.empty();
-  if (!connecting_) {
-    if (!resolving_) End(Broken(why_));
-    return;
-  }
-  endpoint_ = untried_.front();
-  untried_.erase(untried_.begin());
-  SetTimer(options_.connect_timeout, &OutgoingCall::OnConnectTimeout);
-  Error ignored;
-  socket_.close(ignored);
-  socket_.async_connect(endpoint_, [self = shared_from_this()](const Error& error) {
-    if (self->ended()) return;
-    if (!error && self->socket_.is_open()) return self->OnConnected();
-    const bool late = !error || error == asio::error::operation_aborted;
-    self->why_ = late ? "the attempt to connect timed out" : error.message();
-    self->Connect();
-  });
-}
-
-void OutgoingCall::OnConnectTimeout() {
-  Error ignored;
-  socket_.close(ignored);
-}
-
-void OutgoingCall::SetTimer(base::Duration wait, void (OutgoingCall::*on_expiry)()) {
-  timer_.expires_after(wait);
-  timer_.async_wait([self = shared_from_this(), on_expiry](const Error& error) {
-    const bool anew = self->timer_.expiry() > asio::steady_timer::clock_type::now();
-    if (!error && !anew && !self->ended()) (self.get()->*on_expiry)();
-  });
-}
-
-void OutgoingCall::OnConnected() {
-  connected_ = true;
-  Error ignored;
-  socket_.set_option(tcp::no_delay(true), ignored);
-  socket_.native_non_blocking(true, ignored);
-  net::EnableKeepalive(socket_.native_handle());
-  SetTimer(options_.connect_timeout, &OutgoingCall::OnPingTimer);
+void OutgoingCall::OnConnected(tcp::socket socket) {
+  connected_to_ = dialer_.endpoint();
+  net::EnableKeepalive(socket.native_handle());
+  socket_.Open(std::move(socket));
+  SetPingTimer(options_.connect_timeout);
   if (options_.tls == nullptr) return OnOpen();
-  {
-    const base::MutexLock lock(&mutex_);
-    tls_ = tls::MakeClientConnection(*options_.tls, to_.host);
-    CHECK(SSL_set_fd(tls_.get(), socket_.native_handle()) == 1);
-  }
-  Handshake();
-}
-
-void OutgoingCall::Handshake() {
-  int result = SSL_ERROR_NONE;
-  std::string why;
-  {
-    const base::MutexLock lock(&mutex_);
-    ERR_clear_error();
-    result = SSL_get_error(tls_.get(), SSL_do_handshake(tls_.get()));
-    const std::string error = tls::TakeError();
-    why = tls::VerifyErrorOf(tls_.get());
-    if (why.empty()) why = absl::StrCat("the TLS handshake failed: ", error);
-  }
-  if (result == SSL_ERROR_NONE) return OnOpen();
-  if (result != SSL_ERROR_WANT_READ && result != SSL_ERROR_WANT_WRITE) {
-    return End(absl::UnauthenticatedError(why));
-  }
-  const auto awaited =
-      result == SSL_ERROR_WANT_READ ? tcp::socket::wait_read : tcp::socket::wait_write;
-  socket_.async_wait(awaited, [self = shared_from_this()](const Error& error) {
-    if (!error && !self->ended()) self->Handshake();
-  });
+  socket_.StartTls(*options_.tls, base::SplitHostPort(options_.address).host,
+                   [self = shared_from_this()](const absl::Status& shaken) {
+                     if (!shaken.ok()) return self->End(shaken);
+                     self->OnOpen();
+                   });
 }
 
 void OutgoingCall::OnOpen() {
   {
     const base::MutexLock lock(&mutex_);
-    fd_ = socket_.native_handle();
+    open_ = true;
     WriteOut();
   }
   WaitToRead();
@@ -243,7 +121,7 @@ void OutgoingCall::OnOpen() {
 // --- The open connection ----------------------------------------------------------------------
 
 void OutgoingCall::WaitToRead() {
-  socket_.async_wait(tcp::socket::wait_read, [self = shared_from_this()](const Error& error) {
+  socket_.AwaitInput([self = shared_from_this()](const Error& error) {
     if (!error && !self->ended()) self->OnReadable();
   });
 }
@@ -256,7 +134,7 @@ void OutgoingCall::OnReadable() {
   {
     const base::MutexLock lock(&mutex_);
     std::array<char, kReadBytes> buffer;
-    const absl::StatusOr<size_t> count = ReadSome(buffer.data(), buffer.size());
+    const absl::StatusOr<size_t> count = socket_.ReadSome(buffer);
     broken = count.status();
     if (count.ok() && *count > 0) {
       received_since_ping_ = true;
@@ -287,7 +165,14 @@ void OutgoingCall::OnPingTimer() {
     client_.Ping();
     WriteOut();
   }
-  SetTimer(options_.ping_interval, &OutgoingCall::OnPingTimer);
+  SetPingTimer(options_.ping_interval);
+}
+
+void OutgoingCall::SetPingTimer(base::Duration wait) {
+  timer_.expires_after(wait);
+  timer_.async_wait([self = shared_from_this()](const Error& error) {
+    if (!error && !self->ended()) self->OnPingTimer();
+  });
 }
 
 void OutgoingCall::OnMetadata(uint64_t, std::string_view name, std::string_view) {
@@ -304,10 +189,10 @@ void OutgoingCall::OnEnd(uint64_t, const absl::Status& status) {
 }
 
 void OutgoingCall::WriteOut() {
-  while (fd_ >= 0 && !over_ && !waits_to_write_) {
+  while (open_ && !over_ && !waits_to_write_) {
     if (out_.empty()) client_.Write(&out_, kWriteBytes);
     if (out_.empty()) return;
-    const absl::StatusOr<size_t> count = WriteSome(out_);
+    const absl::StatusOr<size_t> count = socket_.WriteSome(out_);
     if (!count.ok()) {
       over_ = true;
       return EndLater(count.status());
@@ -315,13 +200,13 @@ void OutgoingCall::WriteOut() {
     out_.erase(0, *count);
     if (*count > 0) continue;
     waits_to_write_ = true;
-    asio::post(socket_.get_executor(), [self = shared_from_this()] { self->WaitToWrite(); });
+    asio::post(executor_, [self = shared_from_this()] { self->WaitToWrite(); });
   }
 }
 
 void OutgoingCall::WaitToWrite() {
   if (ended()) return;
-  socket_.async_wait(tcp::socket::wait_write, [self = shared_from_this()](const Error& error) {
+  socket_.AwaitRoom([self = shared_from_this()](const Error& error) {
     if (error) return;
     // The line is slow, and a ping would wait behind the queued data.
     self->received_since_ping_ = true;
@@ -331,42 +216,10 @@ void OutgoingCall::WaitToWrite() {
   });
 }
 
-absl::StatusOr<size_t> OutgoingCall::ReadSome(char* buffer, size_t room) {
-  if (fd_ < 0) return 0;
-  if (tls_ != nullptr) {
-    ERR_clear_error();
-    return TlsResult(SSL_read(tls_.get(), buffer, static_cast<int>(room)));
-  }
-  const ssize_t count = recv(fd_, buffer, room, MSG_DONTWAIT);
-  if (count > 0) return static_cast<size_t>(count);
-  if (count == 0) return Broken("the peer closed the connection");
-  if (errno == EAGAIN || errno == EINTR) return 0;
-  return Broken(std::strerror(errno));
-}
-
-absl::StatusOr<size_t> OutgoingCall::WriteSome(std::string_view bytes) {
-  if (tls_ != nullptr) {
-    ERR_clear_error();
-    return TlsResult(SSL_write(tls_.get(), bytes.data(), static_cast<int>(bytes.size())));
-  }
-  const ssize_t count = send(fd_, bytes.data(), bytes.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
-  if (count >= 0) return static_cast<size_t>(count);
-  if (errno == EAGAIN || errno == EINTR) return 0;
-  return Broken(std::strerror(errno));
-}
-
-absl::StatusOr<size_t> OutgoingCall::TlsResult(int result) {
-  if (result > 0) return static_cast<size_t>(result);
-  const int error = SSL_get_error(tls_.get(), result);
-  if (error == SSL_ERROR_WANT_READ || error == SSL_ERROR_WANT_WRITE) return 0;
-  const std::string why = tls::TakeError();
-  return Broken(why.empty() ? "the peer closed the connection" : why);
-}
-
 // --- The end ----------------------------------------------------------------------------------
 
 void OutgoingCall::EndLater(absl::Status status) {
-  asio::post(socket_.get_executor(),
+  asio::post(executor_,
              [self = shared_from_this(), status = std::move(status)] { self->End(status); });
 }
 
@@ -375,10 +228,10 @@ void OutgoingCall::End(const absl::Status& status) {
   {
     const base::MutexLock lock(&mutex_);
     over_ = true;
-    fd_ = -1;
+    open_ = false;
   }
-  Error ignored;
-  socket_.close(ignored);
+  dialer_.Cancel();
+  socket_.Close();
   timer_.cancel();
   const Events events = std::exchange(events_, {});
   events.on_end(status);

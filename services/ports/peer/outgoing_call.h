@@ -19,15 +19,15 @@
 #include <string_view>
 #include <vector>
 
-#include "base/host_port.h"
 #include "base/mutex.h"
 #include "base/status.h"
 #include "base/time.h"
+#include "net/client_socket.h"
+#include "net/dialer.h"
 #include "peer/options.h"
 #include "peer/peer_addresses.h"
 #include "rpc/client.h"
 #include "tls/material.h"
-#include "tls/openssl.h"
 
 namespace pando::peer {
 
@@ -68,15 +68,11 @@ class OutgoingCall : public std::enable_shared_from_this<OutgoingCall>,
   // Ends the call with CANCELLED.
   void Cancel() PANDO_EXCLUDES(mutex_);
   // The address that has accepted the connection, if any. Called on the context's thread.
-  std::optional<asio::ip::tcp::endpoint> connected_to() const {
-    return connected_ ? std::optional(endpoint_) : std::nullopt;
-  }
+  std::optional<asio::ip::tcp::endpoint> connected_to() const { return connected_to_; }
   // Bytes that the socket has not taken yet.
   size_t unsent_bytes() const PANDO_EXCLUDES(mutex_);
 
  private:
-  using Endpoints = std::vector<asio::ip::tcp::endpoint>;
-
   // Called by client_.Read.
   void OnMetadata(uint64_t cookie, std::string_view name, std::string_view value) override
       PANDO_REQUIRES(mutex_);
@@ -85,17 +81,10 @@ class OutgoingCall : public std::enable_shared_from_this<OutgoingCall>,
 
   // Called on the context's thread.
   bool ended() const { return events_.on_end == nullptr; }
-  void Resolve();
-  void OnResolved(const asio::error_code& failed, Endpoints endpoints);
-  void TryLastKnown();
-  // Tries the endpoints in turn, each with its own time limit.
-  void Connect();
-  void OnConnected();
-  // Calls `on_expiry` after `wait`, unless SetTimer is called again before that.
-  void SetTimer(base::Duration wait, void (OutgoingCall::*on_expiry)());
-  void OnConnectTimeout();
+  void Dial();
+  void OnConnected(asio::ip::tcp::socket socket);
+  void SetPingTimer(base::Duration wait);
   void OnPingTimer() PANDO_EXCLUDES(mutex_);
-  void Handshake() PANDO_EXCLUDES(mutex_);
   void OnOpen() PANDO_EXCLUDES(mutex_);
   void WaitToRead();
   void OnReadable() PANDO_EXCLUDES(mutex_);
@@ -106,31 +95,21 @@ class OutgoingCall : public std::enable_shared_from_this<OutgoingCall>,
   bool over() const PANDO_EXCLUDES(mutex_);
   void EndLater(absl::Status status);
   void WriteOut() PANDO_REQUIRES(mutex_);
-  // Both do not block. They return 0 if there is nothing to read or no room to write, and an error
-  // if the connection is over.
-  absl::StatusOr<size_t> ReadSome(char* buffer, size_t room) PANDO_REQUIRES(mutex_);
-  absl::StatusOr<size_t> WriteSome(std::string_view bytes) PANDO_REQUIRES(mutex_);
-  absl::StatusOr<size_t> TlsResult(int result) PANDO_REQUIRES(mutex_);
 
-  const std::weak_ptr<asio::io_context> context_;
+  const asio::io_context::executor_type executor_;
   const Options options_;
-  const base::HostPort to_;
 
   // Used by the context's thread only.
   Events events_;  // set between Start and the end of the call
-  bool resolving_ = false;
-  bool connecting_ = false;  // or connected
-  bool connected_ = false;
-  Endpoints untried_;
-  asio::ip::tcp::endpoint endpoint_;  // the one that was tried last
-  std::string why_;                   // why it failed
-  asio::ip::tcp::socket socket_;
+  net::Dialer dialer_;
+  std::optional<asio::ip::tcp::endpoint> connected_to_;
   asio::steady_timer timer_;
   bool received_since_ping_ = false;  // whether the peer has sent anything since the last ping
 
   mutable base::Mutex mutex_;
-  tls::Connection tls_ PANDO_GUARDED_BY(mutex_);
-  int fd_ PANDO_GUARDED_BY(mutex_) = -1;  // the socket's descriptor, while the call may use it
+  // Any thread reads and writes it under mutex_ while open_; all else is the context's thread's.
+  net::ClientSocket socket_;
+  bool open_ PANDO_GUARDED_BY(mutex_) = false;
   bool finished_ PANDO_GUARDED_BY(mutex_) = false;  // no more messages follow
   bool over_ PANDO_GUARDED_BY(mutex_) = false;      // nothing more is sent
   bool waits_to_write_ PANDO_GUARDED_BY(mutex_) = false;
