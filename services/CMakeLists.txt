@@ -57,7 +57,7 @@ find_package(Snappy CONFIG REQUIRED)
 pando_module(ports/zookeeper/migration DEPS base model codec acl quota
              LIBS absl::flat_hash_map absl::strings ZLIB::ZLIB Snappy::snappy TEST_DEPS machine)
 find_package(nlohmann_json REQUIRED)
-pando_module(ports/zookeeper THREADS DEPS base model acl io jute sasl tls net
+pando_module(ports/zookeeper THREADS DEPS base model acl recipe io jute sasl tls net
              LIBS absl::btree absl::flat_hash_map absl::strings nlohmann_json::nlohmann_json)
 # Its functions have the same names as those in four_letter.cc.
 set_source_files_properties(ports/zookeeper/commands.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
