@@ -33,12 +33,6 @@ def cluster(number):
     return f'{{"cluster_id":"{number:016x}","leader_id":0,"members":[]}}\n'
 
 
-def status(*rows):
-    """Rows of (id, role, answers) as `pando -o raw status` prints them."""
-    return "".join(f"{i}\t{role}\t7\t100\t0\t4096\t0.1.0\tyes\t{answers}\tpando-{i}:7400\n"
-                   for i, role, answers in rows)
-
-
 def members(*rows):
     return "".join(f"{i}\t{role}\tab12\tpando-{i}:7400\tpando-{i}:7401\tpando-{i}:7402\n"
                    for i, role in rows)
@@ -88,7 +82,7 @@ class Start(Script):
         super().setUp()
         self.data = self.folder / "volume/data"
         self.answer("pandod")
-        self.answer(f"getent ahosts {KNOWN_HOST}")
+        self.answer("plan-start 4", "join\n")
 
     def started_with(self, pod, **environment):
         code, output, calls = self.run_script(POD_NAME=pod, PANDO_DATA_DIR=str(self.data),
@@ -98,81 +92,32 @@ class Start(Script):
         self.assertEqual(words[:3], ["pandod", "--id", pod.rsplit("-", 1)[1]])
         return words[3]
 
-    def test_initial_servers_form_the_ensemble(self):
-        self.assertEqual(self.started_with("my-pando-3"), self.FORMS)
+    def test_the_plan_chooses_the_flags(self):
+        for plan, flags in (("form", self.FORMS), ("join", self.JOINS)):
+            self.answer("plan-start 3", plan + "\n")
+            self.assertEqual(self.started_with("my-pando-3"), flags)
 
-    def test_an_initial_server_joins_an_ensemble_that_serves(self):
-        self.answer("health")
-        self.assertEqual(self.started_with("pando-3"), self.JOINS)
-
-    def test_later_servers_join(self):
-        self.assertEqual(self.started_with("pando-4"), self.JOINS)
-
-    def test_a_server_that_has_begun_to_join_does_not_form_an_ensemble_later(self):
-        self.answer("health")
-        self.started_with("pando-1", INITIAL_REPLICAS="1")
-        (self.folder / "answer.health").unlink()
-        self.assertEqual(self.started_with("pando-1", INITIAL_REPLICAS="1"), self.JOINS)
-
-    def siblings(self, **answers):
-        """The pods that exist, and what their servers respond; None: nothing."""
-        for name, answer in answers.items():
-            pod = name.replace("_", "-")
-            self.answer(f"getent ahosts {pod}")
-            if answer is not None:
-                self.answer(f"--endpoints {pod}", answer)
-
-    def test_a_single_initial_server_without_siblings_forms_the_ensemble(self):
-        self.assertEqual(self.started_with("pando-1", INITIAL_REPLICAS="1"), self.FORMS)
-
-    def test_a_single_initial_server_forms_the_ensemble_that_its_siblings_wait_for(self):
-        self.siblings(pando_2=cluster(0), pando_3=cluster(0))
-        self.assertEqual(self.started_with("pando-1", INITIAL_REPLICAS="1"), self.FORMS)
-
-    def test_a_single_initial_server_without_its_volume_joins_its_siblings(self):
-        """Even if they have no leader, and some of them do not respond."""
-        self.siblings(pando_2=None, pando_3=cluster(7))
-        self.assertEqual(self.started_with("pando-1", INITIAL_REPLICAS="1"), self.JOINS)
-
-    def test_a_single_initial_server_waits_for_a_sibling_that_does_not_respond(self):
-        self.siblings(pando_2=None)
-        (self.folder / "late").write_text(cluster(7))
-        # Each query of DNS takes a moment, after which server 2 responds.
-        (self.bin / "getent").write_text("""#!/bin/sh
-            echo "getent $*" >> "$STATE/calls"
-            if [ "$(grep -c pando-2 "$STATE/calls")" -gt 2 ]; then
-              cp "$STATE/late" "$STATE/answer.--endpoints_pando-2"
-            fi
-            case "$2" in kubernetes* | pando-2*) exit 0 ;; esac
-            exit 2
-        """)
-        self.assertEqual(self.started_with("pando-1", INITIAL_REPLICAS="1"), self.JOINS)
-
-    def test_an_emptied_directory_or_a_new_file_system_has_no_data(self):
-        self.siblings(pando_2=cluster(7))
-        for folder in (self.data, self.data / "lost+found"):
-            folder.mkdir(parents=True, exist_ok=True)
-            self.assertEqual(self.started_with("pando-1", INITIAL_REPLICAS="1"), self.JOINS)
-            (self.data / "joins").rmdir()
+    def test_without_a_plan_only_a_server_with_data_starts(self):
+        code, _, calls = self.run_script(POD_NAME="pando-1", PANDO_DATA_DIR=str(self.data))
+        self.assertEqual((code, [call.split()[0] for call in calls]), (1, ["pando"]))
+        self.data.mkdir(parents=True)
+        (self.data / "identity").touch()
+        self.assertEqual(self.started_with("pando-1"), self.JOINS)
 
     def test_further_flags_reach_the_server_as_they_are(self):
         (self.bin / "pandod").write_text('#!/bin/sh\nprintf "%s\\n" "$@"')
         flags = ["--admin-identity", "x509:CN=a b;$(id) `id` '*'"]
+        self.answer("plan-start 1", "form\n")
         for pod in ("pando-1", "pando-4"):
             _, output, _ = self.run_script("start", *flags, POD_NAME=pod,
                                            PANDO_DATA_DIR=str(self.data))
             self.assertEqual(output.splitlines()[4:], flags)
 
-    def test_a_single_initial_server_with_data_does_not_wait(self):
-        (self.data / "wal").mkdir(parents=True)
-        self.siblings(pando_2=None)
-        self.assertEqual(self.started_with("pando-1", INITIAL_REPLICAS="1"), self.FORMS)
-
     def test_a_removed_server_starts_without_its_data(self):
         (self.data / "removed").mkdir(parents=True)
         (self.data / "wal").touch()
         self.assertEqual(self.started_with("pando-4"), self.JOINS)
-        self.assertEqual([file.name for file in self.data.parent.rglob("*")], ["data", "joins"])
+        self.assertEqual([file.name for file in self.data.parent.rglob("*")], [])
 
     def test_a_member_keeps_its_data(self):
         self.data.mkdir(parents=True)
@@ -198,38 +143,30 @@ class PreStop(Script):
         return (self.folder / "removed").exists()
 
     def test_a_leader_transfers_the_leadership(self):
-        self.answer("status", status((1, "FOLLOWER", "yes"), (2, "LEADER", "yes")))
+        self.answer("member role 2", "LEADER\n")
         self.answer("leader transfer")
         code, _, calls = self.run_script()
         self.assertEqual(code, 0)
         self.assertIn("leader transfer", calls[-1])
 
     def test_a_follower_does_nothing(self):
-        self.answer("status", status((1, "LEADER", "yes"), (2, "FOLLOWER", "yes")))
+        self.answer("member role 2", "FOLLOWER\n")
         code, _, calls = self.run_script()
         self.assertEqual(code, 0)
         self.assertEqual(len(calls), 1)
 
     def test_a_removed_server_marks_its_data(self):
-        self.answer("-o raw status", status((1, "LEADER", "yes"), (3, "FOLLOWER", "yes")))
-        self.answer("-o json status", cluster(7))
-        listed = (f"--endpoints pando:7400 --cluster {7:016x} --timeout 5s --linearizable "
-                  "-o raw member ls")
-        for others, marked in (((1, 2, 3), False), ((1, 3, 22), True)):
-            self.answer(listed, members(*((i, "VOTER") for i in others)))
-            self.assertEqual(self.run_script()[0], 0)
-            self.assertEqual(self.is_marked(), marked)
+        self.answer("member role 2 --confirm-with pando:7400", "REMOVED\n")
+        self.assertEqual(self.run_script()[0], 0)
+        self.assertTrue(self.is_marked())
 
     def test_an_isolated_server_keeps_its_data(self):
-        self.answer("-o json status", cluster(7))
         self.assertEqual(self.run_script()[0], 0)
         self.assertFalse(self.is_marked())
 
     def test_a_failure_does_not_prevent_the_stop(self):
-        self.answer("status", status((2, "LEADER", "yes")))
+        self.answer("member role 2", "LEADER\n")
         self.assertEqual(self.run_script()[0], 0)  # the transfer fails
-        (self.folder / "answer.status").unlink()
-        self.assertEqual(self.run_script()[0], 0)
 
 
 class Resize(Script):
@@ -379,7 +316,7 @@ class Smoke(Script):
         self.answer("create")
         self.answer("rm")
         self.answer("get", "written")
-        self.answer("member ls", members((1, "VOTER"), (2, "VOTER"), (3, "VOTER")))
+        self.answer("member check-voters 3")
 
     def test_success(self):
         self.assertEqual(self.run_script()[0], 0)
@@ -389,8 +326,7 @@ class Smoke(Script):
         self.assertEqual(self.run_script()[0], 1)
 
     def test_a_server_that_does_not_vote_is_a_failure(self):
-        self.answer("member ls", members((1, "VOTER"), (2, "VOTER"), (3, "LEARNER")))
-        self.assertEqual(self.run_script()[0], 1)
+        self.assertNotEqual(self.run_script(REPLICAS="4")[0], 0)
 
 
 class Entrypoint(Script):

@@ -6,6 +6,7 @@
 #include "base/host_name.h"
 #include "base/status.h"
 #include "cli/commands/command.h"
+#include "cli/commands/member_lifecycle.h"
 #include "cli/quorum.h"
 #include "cli/server_error.h"
 
@@ -192,6 +193,7 @@ void AddMember(CommandLine* line) {
                    "Exit status 0 if the servers can be restarted one by one, from COUNT down to 1",
                    [line, id] { return MemberCheckRestart(line->globals, *id); }),
         id.get(), "COUNT", "Number of servers");
+  AddMemberLifecycle(line, member);
 }
 
 }  // namespace pando::cli

@@ -7,6 +7,5 @@ if [ "$read_back" != written ]; then
   echo "$node was created with the data 'written', but a read returned '$read_back'"
   exit 1
 fi
-voters=$(pando -o raw member ls | awk -F '\t' '$2 == "VOTER" { ++n } END { print n + 0 }')
-echo "wrote, read and removed $node; $voters of $REPLICAS servers vote"
-[ "$voters" = "$REPLICAS" ]
+pando member check-voters "$REPLICAS"
+echo "wrote, read and removed $node; $REPLICAS of $REPLICAS servers vote"
