@@ -4,20 +4,17 @@
 #include <optional>
 #include <utility>
 
-#include "absl/strings/str_format.h"
 #include "base/check.h"
-#include "base/status.h"
 #include "model/limits.h"
 #include "model/path.h"
 #include "model/usage.h"
+#include "recipe/contender.h"
 
 namespace pando::recipe {
 namespace {
 
 using model::Compare;
 using model::Reason;
-
-constexpr std::string_view kPrefix = "session-";
 
 // Data held during a listing. Above this, the data that is not wanted is dropped.
 constexpr size_t kHeldBytesMax = 4 * model::kPlacesShownBytesMax;
@@ -30,15 +27,22 @@ Compare OwnedBy(const std::string& path, model::SessionId session) {
 
 }  // namespace
 
-std::string PlacePath(std::string_view name, model::SessionId session) {
-  return model::JoinPath(name, absl::StrFormat("%s%016x", base::View(kPrefix), session.value()));
+size_t CountHolders(const std::vector<Place>& places) {
+  if (places.empty()) return 0;
+  const Mode mode = places.front().mode;
+  if (mode.kind == Mode::Kind::kExclusive) return 1;
+  const size_t max =
+      mode.kind == Mode::Kind::kShared ? places.size() : static_cast<size_t>(mode.permits);
+  size_t count = 1;
+  while (count < std::min(max, places.size()) && places[count].mode == mode) ++count;
+  return count;
 }
 
-model::Transaction Join(std::string_view name, model::SessionId session,
-                        const model::NodeBytes& data, const model::Acl& acl) {
-  const std::string path = PlacePath(name, session);
+model::Transaction Join(std::string_view name, const Claim& claim, const model::NodeBytes& data,
+                        const model::Acl& acl) {
+  const std::string path = PlacePath(name, claim);
   model::Transaction join;
-  join.compares = {OwnedBy(path, session)};
+  join.compares = {OwnedBy(path, claim.session)};
   join.then_operations = {model::Set{.path = path, .data = data}};
   join.else_operations = {model::Create{.path = path,
                                         .data = data,
@@ -53,9 +57,13 @@ model::Stat JoinedStat(const model::TransactionResult& result) {
   return result.results[0].stat;
 }
 
-model::Transaction Leave(const std::string& path, model::SessionId session, int64_t version) {
+model::Transaction Leave(const std::string& path, model::SessionId session, model::Revision token,
+                         int64_t version) {
   model::Transaction leave;
   leave.compares = {OwnedBy(path, session),
+                    {.path = path,
+                     .subject = Compare::Subject::kCreateRevision,
+                     .number = static_cast<int64_t>(token.value())},
                     {.path = path, .subject = Compare::Subject::kVersion, .number = version}};
   leave.then_operations = {model::Delete{.path = path}};
   return leave;
@@ -86,13 +94,20 @@ model::Error ReleasedError(const std::string& path, const model::Reply& reply) {
 
 Listing::Listing(std::string name, Data data) : name_(std::move(name)), data_(data) {}
 
+Listing Listing::WithContenders(std::string name) {
+  Listing listing(std::move(name));
+  listing.with_contenders_ = true;
+  return listing;
+}
+
 model::List Listing::NextPage() const {
   model::List list{.path = name_,
                    .page_size = model::kListPageMax,
                    .after = after_,
-                   .prefix = std::string(kPrefix),
+                   .prefix = std::string(with_contenders_ ? "" : kPlacePrefix),
                    .with_stat = true,
                    .with_data = data_ == Data::kOfFirst};
+  if (leases_ == Leases::kReading) list.path = model::JoinPath(name_, kLeasesName);
   if (reads_head_) {
     list.page_size = 1;
     list.prefix = model::LastName(places_.front().path);
@@ -108,15 +123,20 @@ bool Listing::IsError(const model::Reply& reply) {
 bool Listing::Add(model::Reply reply) {
   CHECK(!IsError(reply));
   if (reply.error.reason == Reason::kNoNode) {
-    Restart();
+    if (leases_ != Leases::kReading) Restart();
     return true;
   }
   auto* page = std::get_if<model::ListResult>(&reply.result);
   CHECK(page != nullptr);
   if (reads_head_) return AddHead(page);
-  AddPlaces(page);
+  if (with_contenders_) AddContenders(*page);
+  if (leases_ != Leases::kReading) AddPlaces(page);
   after_ = std::move(page->next_after);
   if (!after_.empty()) return false;
+  if (leases_ == Leases::kFound) {
+    leases_ = Leases::kReading;
+    return false;
+  }
   reads_head_ = data_ == Data::kOfHead && !places_.empty();
   return !reads_head_;
 }
@@ -128,17 +148,32 @@ void Listing::Restart() {
   reads_head_ = false;
 }
 
+void Listing::AddContenders(const model::ListResult& page) {
+  const std::string parent = NextPage().path;
+  for (const model::ListResult::Child& child : page.children) {
+    if (!child.stat) continue;
+    if (leases_ == Leases::kNone && child.name == kLeasesName) leases_ = Leases::kFound;
+    if (oldest_contender_ && oldest_contender_->created <= child.stat->create_revision) continue;
+    std::string path = model::JoinPath(parent, child.name);
+    if (QueueOfContender(path, static_cast<bool>(child.stat->ephemeral_owner)) == name_) {
+      oldest_contender_ = Contender{std::move(path), child.stat->create_revision};
+    }
+  }
+}
+
 void Listing::AddPlaces(model::ListResult* page) {
   for (model::ListResult::Child& child : page->children) {
     // Nodes that are not ephemeral are not places, whatever their names. A child whose stat this
     // client may not read is skipped too.
     if (!child.stat || !child.stat->ephemeral_owner) continue;
+    if (!child.name.starts_with(kPlacePrefix)) continue;
     places_.push_back({.session = child.stat->ephemeral_owner,
                        .path = model::JoinPath(name_, child.name),
                        .token = child.stat->create_revision,
                        .since = child.stat->ctime,
                        .data_bytes = static_cast<size_t>(child.stat->data_length),
-                       .data = std::move(child.data)});
+                       .data = std::move(child.data),
+                       .mode = ModeOfPlace(child.name)});
     held_bytes_ += model::DataBytes(places_.back().data);
   }
   if (page->next_after.empty() || held_bytes_ > kHeldBytesMax) SortAndDrop();

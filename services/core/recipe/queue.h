@@ -1,9 +1,9 @@
 // A queue: places under one node, first come, first served. Locks and elections are queues: the
-// session at the head holds the lock, or is the leader.
+// places at the front hold the lock, and the one at the head is the leader.
 //
-//   /name/session-00000000000000ab   the place of session 0xab: an ephemeral node of that session
+//   /name/session-00000000000000ab   a place (claim.h): an ephemeral node of session 0xab
 //
-// The revision that created a place is both its order in the queue and its fencing token. A session
+// The revision that created a place is both its order in the queue and its fencing token. A claim
 // has at most one place in a queue. Each call that takes or keeps the place raises its version, so
 // that a call that gives up cannot remove the place that a later call relies on.
 #ifndef PANDO_RECIPE_QUEUE_H_
@@ -11,6 +11,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -22,6 +23,7 @@
 #include "model/node.h"
 #include "model/query.h"
 #include "model/reply.h"
+#include "recipe/claim.h"
 
 namespace pando::recipe {
 
@@ -32,18 +34,21 @@ struct Place {
   base::WallTime since;   // by the clock of the leader at the time
   size_t data_bytes = 0;  // the size of its data, whether that was read or not
   model::NodeBytes data;
+  Mode mode;
 };
 
-std::string PlacePath(std::string_view name, model::SessionId session);
+// How many of `places`, from the head on, hold the lock.
+size_t CountHolders(const std::vector<Place>& places);
 
-// Takes a place for the session, or keeps the one it has. `acl` is the place's ACL; empty means
+// Takes a place for the claim, or keeps the one it has. `acl` is the place's ACL; empty means
 // open.
-model::Transaction Join(std::string_view name, model::SessionId session,
-                        const model::NodeBytes& data, const model::Acl& acl);
+model::Transaction Join(std::string_view name, const Claim& claim, const model::NodeBytes& data,
+                        const model::Acl& acl);
 // The stat of the place, from the result of Join().
 model::Stat JoinedStat(const model::TransactionResult& result);
 // Gives the place up unless a later Join() has kept it. Succeeds if the place does not exist.
-model::Transaction Leave(const std::string& path, model::SessionId session, int64_t version);
+model::Transaction Leave(const std::string& path, model::SessionId session, model::Revision token,
+                         int64_t version);
 // Gives the place up, whichever call took it.
 model::Transaction Release(const std::string& path, model::SessionId session);
 // The error of a Release(): OK also if the place did not exist; PERMISSION_DENIED if it belongs to
@@ -57,7 +62,15 @@ class Listing {
   // at most kPlacesShownBytesMax.
   enum class Data : uint8_t { kNone, kOfHead, kOfFirst };
 
+  // A node of another client library's recipe (contender.h).
+  struct Contender {
+    std::string path;
+    model::Revision created;
+  };
+
   explicit Listing(std::string name, Data data = Data::kNone);
+  // A listing without data that also looks for contenders, and so reads all children.
+  static Listing WithContenders(std::string name);
 
   model::List NextPage() const;
   // Adds a page. REQUIRES: !IsError(reply). NO_NODE is an empty queue: nobody has joined it yet.
@@ -67,21 +80,28 @@ class Listing {
   static bool IsError(const model::Reply& reply);
   // All places, head first.
   std::vector<Place> TakePlaces();
+  const std::optional<Contender>& oldest_contender() const { return oldest_contender_; }
 
  private:
   void Restart();
   void AddPlaces(model::ListResult* page);
+  void AddContenders(const model::ListResult& page);
   bool AddHead(model::ListResult* page);
   // Sorts the places, and drops the data beyond kPlacesShownBytesMax.
   void SortAndDrop();
 
-  const std::string name_;
-  const Data data_;
+  std::string name_;
+  Data data_;
   std::string after_;
   std::vector<Place> places_;  // head first after the last page
   size_t held_bytes_ = 0;      // of data in places_, at most
   // All places are known, and the next page is the head alone, with its data.
   bool reads_head_ = false;
+
+  enum class Leases : uint8_t { kNone, kFound, kReading };  // the child kLeasesName
+  bool with_contenders_ = false;
+  Leases leases_ = Leases::kNone;
+  std::optional<Contender> oldest_contender_;
 };
 
 }  // namespace pando::recipe

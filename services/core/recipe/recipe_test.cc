@@ -1,4 +1,4 @@
-// Tests queues on a real Machine. Each session's Waiter is stepped by the test, in any order.
+// Tests queues of exclusive places without claim ids.
 #include <map>
 #include <memory>
 #include <optional>
@@ -7,86 +7,15 @@
 
 #include "base/rng.h"
 #include "gtest/gtest.h"
-#include "machine/machine.h"
 #include "model/limits.h"
 #include "recipe/queue.h"
+#include "recipe/testing/fixture.h"
 #include "recipe/waiter.h"
 
 namespace pando::recipe {
 namespace {
 
 using model::Reason;
-
-constexpr char kName[] = "/locks/a";
-
-class RecipeTest : public testing::Test {
- protected:
-  RecipeTest() { Do(model::Bootstrap{model::ClusterId(5)}); }
-
-  model::Reply Do(model::CommandBody body, model::SessionId session = {}) {
-    model::Command command;
-    command.session = session;
-    command.body = std::move(body);
-    return machine_.Apply(model::Revision(++revision_), command).reply;
-  }
-  model::SessionId Open() {
-    const model::Reply reply =
-        Do(model::OpenSession{.timeout_ms = 10'000, .token_hash = std::string(32, 'x')});
-    EXPECT_TRUE(reply.ok());
-    return std::get<model::SessionResult>(reply.result).session;
-  }
-
-  // One call of Lock.
-  struct Caller {
-    model::SessionId session;
-    Waiter waiter;
-    Waiter::Step step;
-    // Null unless the call is in that state.
-    const Waiter::Done* done() const { return std::get_if<Waiter::Done>(&step); }
-    const Waiter::Watch* watch() const { return std::get_if<Waiter::Watch>(&step); }
-  };
-  std::unique_ptr<Caller> Call(model::SessionId session) {
-    auto caller = std::make_unique<Caller>(Caller{
-        session, Waiter(kName, session, "who", [](const model::Acl& queue) { return queue; }),
-        Waiter::Done{}});
-    caller->step = caller->waiter.Start();
-    return caller;
-  }
-  // Executes the caller's next step. Returns false if it has to wait or is done.
-  bool Step(Caller* caller) {
-    if (const auto* write = std::get_if<Waiter::Write>(&caller->step)) {
-      caller->step = caller->waiter.OnReply(Do(write->transaction, caller->session));
-    } else if (const auto* read = std::get_if<Waiter::Read>(&caller->step)) {
-      caller->step = caller->waiter.OnReply(
-          machine_.Query({.identities = {{"super", ""}}, .body = read->query}));
-    } else if (caller->watch() != nullptr && IsGone(*caller->watch())) {
-      caller->step = caller->waiter.OnDeleted();
-    } else {
-      return false;
-    }
-    return true;
-  }
-  void Run(Caller* caller) {
-    while (Step(caller)) continue;
-  }
-  bool IsGone(const Waiter::Watch& watch) {
-    for (const model::WatchTarget& target : watch.targets) {
-      if (!machine_.Query({.body = model::Get{.path = target.path}}).ok()) return true;
-    }
-    return false;
-  }
-  std::vector<Place> Places(Listing::Data data = Listing::Data::kOfFirst) {
-    Listing listing(kName, data);
-    while (!listing.Add(machine_.Query({.body = listing.NextPage()}))) continue;
-    return listing.TakePlaces();
-  }
-  model::Error Unlock(const std::string& path, model::SessionId session) {
-    return ReleasedError(path, Do(Release(path, session), session));
-  }
-
-  machine::Machine machine_;
-  uint64_t revision_ = 0;
-};
 
 TEST_F(RecipeTest, LockPassesToTheNextWaiter) {
   const auto ann = Call(Open());
@@ -224,7 +153,7 @@ TEST_F(RecipeTest, ListingIncludesOnlyRequestedData) {
   static constexpr size_t kPlaces = 12;
   for (size_t i = 0; i < kPlaces; ++i) {
     const model::SessionId session = Open();
-    Do(Join(kName, session, data, {}), session);
+    Do(Join(kName, {.session = session}, data, {}), session);
   }
   const auto with_data = [this](Listing::Data wanted) {
     size_t count = 0;

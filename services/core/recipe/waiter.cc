@@ -1,99 +1,198 @@
 #include "recipe/waiter.h"
 
 #include <algorithm>
+#include <iterator>
+#include <optional>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "base/check.h"
+#include "model/path.h"
 
 namespace pando::recipe {
 namespace {
 
 using model::Reason;
+using PlaceIterator = std::vector<Place>::const_iterator;
 
 Waiter::Done Failed(model::Error error) {
-  if (error.reason == Reason::kTimeout) error.reason = Reason::kNoLeader;
+  // For both, the caller repeats the call.
+  if (error.reason == Reason::kTimeout || error.reason == Reason::kSessionMoved) {
+    error.reason = Reason::kNoLeader;
+  }
   return {.place = {}, .error = std::move(error)};
+}
+
+// The first semaphore in the queue sets the number. A later one with another number is on its way
+// out, and must not cause those behind it to be refused.
+model::Error CheckPermits(const std::string& name, PlaceIterator head, PlaceIterator own) {
+  if (own->mode.kind != Mode::Kind::kSemaphore) return {};
+  const auto first = std::find_if(
+      head, own, [](const Place& place) { return place.mode.kind == Mode::Kind::kSemaphore; });
+  if (first->mode == own->mode) return {};
+  return {
+      .reason = Reason::kInvalidArgument,
+      .path = name,
+      .detail = absl::StrCat("the semaphore is in use with ", first->mode.permits, " permits, not ",
+                             own->mode.permits, ": all its callers must give the same number")};
+}
+
+model::Error InUseByContender(const std::string& name, const std::string& contender) {
+  return {.reason = Reason::kInvalidArgument,
+          .path = name,
+          .detail = absl::StrCat("a recipe of Curator or kazoo uses this path (", contender,
+                                 "), and would ignore this caller: use that recipe, or another "
+                                 "path")};
+}
+
+// What `own`, which does not hold the lock, has to wait for.
+Waiter::Watch WatchFor(const std::string& name, PlaceIterator head, PlaceIterator own) {
+  const auto excludes = [own](const Place& place) {
+    return own->mode.kind == Mode::Kind::kExclusive || place.mode != own->mode;
+  };
+  const auto end = std::make_reverse_iterator(head);
+  const auto last = std::find_if(std::make_reverse_iterator(own), end, excludes);
+  if (last != end) {
+    return {.targets = {{.path = last->path}, {.path = own->path}}, .token = own->token};
+  }
+  // Any place ahead may free a permit. Counting them costs less than a listing after each.
+  CHECK(own->mode.kind == Mode::Kind::kSemaphore);
+  return {.targets = {{.path = name, .kind = model::WatchTarget::Kind::kChildren}},
+          .token = own->token,
+          .ahead = static_cast<size_t>(own - head - own->mode.permits + 1)};
 }
 
 }  // namespace
 
-Waiter::Waiter(std::string name, model::SessionId session, model::NodeBytes data,
-               AclOfPlace acl_of_place)
+bool Waiter::Watch::Wakes(const model::Change& change) {
+  if (change.kind != model::ChangeKind::kDeleted || change.stat.create_revision > token ||
+      !model::LastName(change.path).starts_with(kPlacePrefix)) {
+    return false;
+  }
+  if (change.stat.create_revision == token) return true;
+  if (ahead > 0) --ahead;
+  return ahead == 0;
+}
+
+Waiter::Waiter(std::string name, const Claim& claim, model::NodeBytes data, AclOfPlace acl_of_place)
     : name_(std::move(name)),
-      session_(session),
+      claim_(claim),
       data_(std::move(data)),
       acl_of_place_(std::move(acl_of_place)),
-      path_(PlacePath(name_, session)),
+      path_(PlacePath(name_, claim)),
       listing_(name_) {}
 
-// Linearizable, because a server that lags may not know yet that the queue is protected.
+// Linearizable, because a server that lags may not know yet that the queue is protected, or where
+// the session is attached.
 Waiter::Step Waiter::Start() {
   phase_ = Phase::kReadingAcl;
   return Read{model::GetAcl{name_}, /*linearizable=*/true};
 }
 
-Waiter::Step Waiter::Join(const model::Acl& queue) {
-  phase_ = Phase::kJoining;
-  return Write{recipe::Join(name_, session_, data_, acl_of_place_(queue))};
-}
-
-Waiter::Step Waiter::List() {
-  phase_ = Phase::kListing;
-  return Read{listing_.NextPage()};
-}
-
 Waiter::Step Waiter::OnReply(const model::Reply& reply) {
+  const bool reads = phase_ == Phase::kReadingAcl || phase_ == Phase::kListing;
+  if (reads ? Listing::IsError(reply) : !reply.ok()) return Failed(reply.error);
   switch (phase_) {
-    case Phase::kReadingAcl: {
-      if (Listing::IsError(reply)) return Failed(reply.error);
-      const auto* result = std::get_if<model::AclResult>(&reply.result);
-      return Join(result != nullptr ? result->acl : model::OpenAcl());
-    }
-    case Phase::kJoining: {
-      if (!reply.ok()) return Failed(reply.error);
-      const auto* result = std::get_if<model::TransactionResult>(&reply.result);
-      CHECK(result != nullptr);
-      const model::Stat stat = JoinedStat(*result);
-      token_ = stat.create_revision;
-      version_ = stat.version;
-      return List();
-    }
+    case Phase::kReadingAcl:
+      return OnAcl(reply);
+    case Phase::kReadingAttachment:
+      if (cancelled_) return Done{.place = {}, .error = TimedOut()};
+      return Join(std::get<model::SessionResult>(reply.result).attachment);
+    case Phase::kJoining:
+      return OnJoined(reply);
     case Phase::kListing:
-      if (Listing::IsError(reply)) return Failed(reply.error);
-      return listing_.Add(reply) ? Decide(reply.revision) : List();
+      if (!listed_at_) listed_at_ = reply.revision;
+      return listing_.Add(reply) ? Decide() : Read{listing_.NextPage()};
     case Phase::kLeaving:
-      if (!reply.ok()) return Failed(reply.error);
-      return Done{
-          .place = {},
-          .error = {
-              .reason = Reason::kTimeout,
-              .path = path_,
-              .detail =
-                  "timed out while waiting behind other sessions; the caller has left the queue"}};
+      return Done{.place = {}, .error = left_with_};
+    case Phase::kCheckingSession:
+      return Failed({.reason = Reason::kNoNode,
+                     .path = path_,
+                     .detail = "the place was deleted while it waited: call again with a new "
+                               "claim_id"});
     case Phase::kWatching:
       break;
   }
   CHECK(false);
 }
 
-Waiter::Step Waiter::Decide(model::Revision revision) {
+Waiter::Step Waiter::OnAcl(const model::Reply& reply) {
+  const auto* result = std::get_if<model::AclResult>(&reply.result);
+  acl_ = acl_of_place_(result != nullptr ? result->acl : model::OpenAcl());
+  if (claim_.id == 0) return Join({});
+  phase_ = Phase::kReadingAttachment;
+  return Renew{};
+}
+
+Waiter::Step Waiter::Join(model::Attachment attachment) {
+  phase_ = Phase::kJoining;
+  return Write{recipe::Join(name_, claim_, data_, acl_), attachment};
+}
+
+Waiter::Step Waiter::OnJoined(const model::Reply& reply) {
+  const auto& result = std::get<model::TransactionResult>(reply.result);
+  const model::Stat stat = JoinedStat(result);
+  token_ = stat.create_revision;
+  version_ = stat.version;
+  may_have_contenders_ = true;
+  // A retry may have overtaken this call's join, and may hold the lock by now.
+  if (cancelled_ && claim_.id != 0 && result.compared_true) {
+    return Done{.place = {}, .error = TimedOut()};
+  }
+  return List();
+}
+
+Waiter::Step Waiter::List() {
+  phase_ = Phase::kListing;
+  listing_ = may_have_contenders_ ? Listing::WithContenders(name_) : Listing(name_);
+  listed_at_ = {};
+  return Read{listing_.NextPage()};
+}
+
+Waiter::Step Waiter::Decide() {
+  if (cancelled_) return Leave(TimedOut());
   const std::vector<Place> places = listing_.TakePlaces();
   const auto own = std::find_if(places.begin(), places.end(),
                                 [this](const Place& place) { return place.token == token_; });
-  // The place is gone. If that is because the session has ended, Join() fails with that error.
-  if (own == places.end() && !cancelled_) return Start();
-  if (own == places.begin() && !cancelled_) return Done{.place = *own, .error = {}};
-  if (timed_out_) {
-    phase_ = Phase::kLeaving;
-    return Write{Leave(path_, session_, version_)};
+  if (own == places.end()) {
+    // If the place is gone because the session has ended, a join or a renewal fails with that.
+    if (claim_.id == 0) return Start();
+    phase_ = Phase::kCheckingSession;
+    return Renew{};
   }
+  if (model::Error error = CheckPermits(name_, places.begin(), own); !error.ok()) {
+    return Leave(std::move(error));
+  }
+  const bool holds = static_cast<size_t>(own - places.begin()) < CountHolders(places);
+  const std::optional<Listing::Contender>& contender = listing_.oldest_contender();
+  may_have_contenders_ = contender && contender->created <= token_;
+  // A contender behind the head is about to withdraw, which a waiter can wait for.
+  if (contender && contender->created <= (holds ? token_ : places.front().token)) {
+    return Leave(InUseByContender(name_, contender->path));
+  }
+  if (holds) return Done{.place = *own, .error = {}};
+  if (timed_out_) return Leave(TimedOut());
   phase_ = Phase::kWatching;
-  return Watch{{{.path = std::prev(own)->path}, {.path = path_}}, revision + 1};
+  Watch watch = WatchFor(name_, places.begin(), own);
+  watch.from = listed_at_ + 1;
+  return watch;
 }
 
 Waiter::Step Waiter::OnDeleted() {
   CHECK(phase_ == Phase::kWatching);
   return List();
+}
+
+Waiter::Step Waiter::Leave(model::Error error) {
+  phase_ = Phase::kLeaving;
+  left_with_ = std::move(error);
+  return Write{recipe::Leave(path_, claim_.session, token_, version_), {}};
+}
+
+model::Error Waiter::TimedOut() const {
+  return {.reason = Reason::kTimeout,
+          .path = path_,
+          .detail = "timed out while waiting behind other sessions; the caller has left the queue"};
 }
 
 }  // namespace pando::recipe

@@ -1,30 +1,38 @@
-// Waiter: the steps by which one caller gets to the head of a queue (queue.h). Performs no I/O: the
+// Waiter: the steps by which one caller gets the lock of a queue (queue.h). Performs no I/O: the
 // owner executes each Step and reports its outcome.
 //
-//   read the queue's ACL ──► join ──► list all places ──► at the head? ──► done
-//              ▲                             ▲               │ no: watch the place ahead, and its
-//              own │ own place is gone           └── changed ────┤
+//   read the queue's ACL ──► join ──► list all places ──► may it hold? ──► done
+//              ▲                             ▲               │ no: watch places ahead, and its own
+//              │ own place is gone           └── deleted ────┤
 //              └─────────────────────────────────────────────┘ timed out: leave ──► TIMEOUT
 //
 // TIMEOUT always means that the place is given up. If the ensemble does not execute a step in time,
 // the error is NO_LEADER, and the place may exist.
 //
-// New places go to the end, so nobody can join ahead of a waiter; and when a place is given up,
-// only the next waiter in the queue is notified.
+// A claim with an id joins only once: if its place is gone, the error is NO_NODE. Its join is valid
+// only for the session's attachment of that time. So a join that a server sends late, after the
+// client has moved on and released the claim elsewhere, has no effect.
+//
+// New places go to the end, so nobody can join ahead of a waiter; and a release wakes only the
+// waiters that can go on, or the next exclusive one.
 #ifndef PANDO_RECIPE_WAITER_H_
 #define PANDO_RECIPE_WAITER_H_
 
+#include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <string>
 #include <variant>
 #include <vector>
 
 #include "model/acl.h"
+#include "model/change.h"
 #include "model/command.h"
 #include "model/ids.h"
 #include "model/query.h"
 #include "model/reply.h"
 #include "model/watch.h"
+#include "recipe/claim.h"
 #include "recipe/queue.h"
 
 namespace pando::recipe {
@@ -34,58 +42,86 @@ class Waiter {
   // Execute this transaction with the caller's permissions, then call OnReply().
   struct Write {
     model::Transaction transaction;
+    model::Attachment attachment;  // none: any
   };
   // Execute this read regardless of the caller's permissions, then call OnReply().
   struct Read {
     model::QueryBody query;
     bool linearizable = false;
   };
-  // Call OnDeleted() once one of these nodes is deleted, at revision `from` or later.
+  // Renew the caller's session, then call OnReply() with the SessionResult.
+  struct Renew {};
+  // Pass the changes of the targets from revision `from` on to Wakes(). Call OnDeleted() once it
+  // returns true, or if changes were missed.
   struct Watch {
     std::vector<model::WatchTarget> targets;
     model::Revision from;
+    model::Revision token;  // of the waiter's own place
+    size_t ahead = 1;       // how many places ahead have yet to go
+
+    bool Wakes(const model::Change& change);
   };
-  // The end: the place at the head, or the error.
+  // The end: the place that holds the lock, or the error.
   struct Done {
     Place place;
     model::Error error;
   };
-  using Step = std::variant<Write, Read, Watch, Done>;
+  using Step = std::variant<Write, Read, Renew, Watch, Done>;
 
   // Returns the ACL of the place, given that of the queue's node: the open one if it is missing.
   using AclOfPlace = std::function<model::Acl(const model::Acl& queue)>;
 
-  Waiter(std::string name, model::SessionId session, model::NodeBytes data,
-         AclOfPlace acl_of_place);
+  // REQUIRES: CheckClaim(claim) is OK.
+  Waiter(std::string name, const Claim& claim, model::NodeBytes data, AclOfPlace acl_of_place);
 
   Step Start();
   Step OnReply(const model::Reply& reply);
   Step OnDeleted();
-  // Stops waiting: the waiter is done at once if it is at the head, and leaves the queue otherwise.
+  // Stops waiting: the waiter is done at once if it holds the lock, and leaves the queue otherwise.
   // Takes effect at the next OnReply() or OnDeleted(); if the last step was a Watch, call
   // OnDeleted().
   void OnTimeout() { timed_out_ = true; }
   // The same for a caller that has gone: also leaves the queue from its head.
   void Cancel() { timed_out_ = cancelled_ = true; }
 
- private:
-  enum class Phase : uint8_t { kReadingAcl, kJoining, kListing, kWatching, kLeaving };
+  const Claim& claim() const { return claim_; }
 
-  Step Join(const model::Acl& queue);
+ private:
+  enum class Phase : uint8_t {
+    kReadingAcl,
+    kReadingAttachment,
+    kJoining,
+    kListing,
+    kWatching,
+    kLeaving,
+    kCheckingSession
+  };
+
+  Step OnAcl(const model::Reply& reply);
+  Step Join(model::Attachment attachment);
+  Step OnJoined(const model::Reply& reply);
   Step List();
-  Step Decide(model::Revision revision);
+  Step Decide();
+  // Gives the place up, and ends with `error`.
+  Step Leave(model::Error error);
+  model::Error TimedOut() const;
 
   const std::string name_;
-  const model::SessionId session_;
+  const Claim claim_;
   const model::NodeBytes data_;
   const AclOfPlace acl_of_place_;
   const std::string path_;
   bool timed_out_ = false;
   bool cancelled_ = false;
   Phase phase_ = Phase::kReadingAcl;
+  model::Acl acl_;  // of the place
   model::Revision token_;
   int64_t version_ = 0;
   Listing listing_;
+  model::Revision listed_at_;  // the revision of the listing's first page
+  // Contenders that are older than the place can only go, so once there is none, that is final.
+  bool may_have_contenders_ = true;
+  model::Error left_with_;
 };
 
 }  // namespace pando::recipe

@@ -16,23 +16,20 @@ ElectionService::ElectionService(ServerState* server) : Service(server) {
   Add(MethodOf("ElectionService/Observe"), &ElectionService::Observe);
 }
 
-grpc::ServerUnaryReactor* ElectionService::Campaign(grpc::CallbackServerContext* context,
-                                                    const v1::CampaignRequest* request,
-                                                    v1::CampaignResponse* response) {
+UnaryReactor* ElectionService::Campaign(CallContext* context, const v1::CampaignRequest* request,
+                                        v1::CampaignResponse* response) {
   return WaitCall::Start(Call(server_, MethodOf("ElectionService/Campaign"), *context, request),
-                         *request, response);
+                         *request, recipe::Mode(), response);
 }
 
-grpc::ServerUnaryReactor* ElectionService::Resign(grpc::CallbackServerContext* context,
-                                                  const v1::ResignRequest* request,
-                                                  v1::ResignResponse* response) {
-  return StartRelease(Call(server_, MethodOf("ElectionService/Resign"), *context, request),
-                      *request, response);
+UnaryReactor* ElectionService::Resign(CallContext* context, const v1::ResignRequest* request,
+                                      v1::ResignResponse* response) {
+  return ReleaseCall::Start(Call(server_, MethodOf("ElectionService/Resign"), *context, request),
+                            *request, response);
 }
 
-grpc::ServerUnaryReactor* ElectionService::Leader(grpc::CallbackServerContext* context,
-                                                  const v1::LeaderRequest* request,
-                                                  v1::LeaderResponse* response) {
+UnaryReactor* ElectionService::Leader(CallContext* context, const v1::LeaderRequest* request,
+                                      v1::LeaderResponse* response) {
   const auto write = [server = server_, response](model::Revision revision,
                                                   const std::vector<recipe::Place>& places) {
     server->WriteHeader(revision, {}, response->mutable_header());
@@ -44,8 +41,8 @@ grpc::ServerUnaryReactor* ElectionService::Leader(grpc::CallbackServerContext* c
                            write);
 }
 
-grpc::ServerWriteReactor<v1::ObserveResponse>* ElectionService::Observe(
-    grpc::CallbackServerContext* context, const v1::ObserveRequest* request) {
+WriteReactor<v1::ObserveResponse>* ElectionService::Observe(CallContext* context,
+                                                            const v1::ObserveRequest* request) {
   return ObserveCall::Start(server_, *context, *request);
 }
 

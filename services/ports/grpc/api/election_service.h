@@ -12,15 +12,14 @@ class ElectionService : public Service {
   explicit ElectionService(ServerState* server);
 
  private:
-  grpc::ServerUnaryReactor* Campaign(grpc::CallbackServerContext* context,
-                                     const v1::CampaignRequest* request,
-                                     v1::CampaignResponse* response);
-  grpc::ServerUnaryReactor* Resign(grpc::CallbackServerContext* context,
-                                   const v1::ResignRequest* request, v1::ResignResponse* response);
-  grpc::ServerUnaryReactor* Leader(grpc::CallbackServerContext* context,
-                                   const v1::LeaderRequest* request, v1::LeaderResponse* response);
-  grpc::ServerWriteReactor<v1::ObserveResponse>* Observe(grpc::CallbackServerContext* context,
-                                                         const v1::ObserveRequest* request);
+  UnaryReactor* Campaign(CallContext* context, const v1::CampaignRequest* request,
+                         v1::CampaignResponse* response);
+  UnaryReactor* Resign(CallContext* context, const v1::ResignRequest* request,
+                       v1::ResignResponse* response);
+  UnaryReactor* Leader(CallContext* context, const v1::LeaderRequest* request,
+                       v1::LeaderResponse* response);
+  WriteReactor<v1::ObserveResponse>* Observe(CallContext* context,
+                                             const v1::ObserveRequest* request);
 };
 
 }  // namespace pando::api

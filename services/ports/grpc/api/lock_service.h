@@ -12,13 +12,12 @@ class LockService : public Service {
   explicit LockService(ServerState* server);
 
  private:
-  grpc::ServerUnaryReactor* Lock(grpc::CallbackServerContext* context,
-                                 const v1::LockRequest* request, v1::LockResponse* response);
-  grpc::ServerUnaryReactor* Unlock(grpc::CallbackServerContext* context,
-                                   const v1::UnlockRequest* request, v1::UnlockResponse* response);
-  grpc::ServerUnaryReactor* Describe(grpc::CallbackServerContext* context,
-                                     const v1::DescribeRequest* request,
-                                     v1::DescribeResponse* response);
+  UnaryReactor* Lock(CallContext* context, const v1::LockRequest* request,
+                     v1::LockResponse* response);
+  UnaryReactor* Unlock(CallContext* context, const v1::UnlockRequest* request,
+                       v1::UnlockResponse* response);
+  UnaryReactor* Describe(CallContext* context, const v1::DescribeRequest* request,
+                         v1::DescribeResponse* response);
 };
 
 }  // namespace pando::api

@@ -18,7 +18,7 @@ void ToProto(const recipe::Place& in, v1::ElectionLeader* out) {
   if (in.data) out->set_data(*in.data);
 }
 
-ObserveCall* ObserveCall::Start(ServerState* server, const grpc::CallbackServerContext& context,
+ObserveCall* ObserveCall::Start(ServerState* server, const CallContext& context,
                                 const v1::ObserveRequest& request) {
   const Call call(server, MethodOf("ElectionService/Observe"), context, &request);
   const auto self = std::make_shared<ObserveCall>(call, request.name());
@@ -149,7 +149,7 @@ void ObserveCall::Proceed() {
   if (finished_ || writing_) return;
   if (final_status_) {
     finished_ = true;
-    ServerWriteReactor::Finish(*final_status_);
+    WriteReactor::Finish(*final_status_);
     return;
   }
   if (listing_ || !changed_) return;

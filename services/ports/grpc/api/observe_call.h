@@ -7,8 +7,6 @@
 #ifndef PANDO_API_OBSERVE_CALL_H_
 #define PANDO_API_OBSERVE_CALL_H_
 
-#include <grpcpp/support/server_callback.h>
-
 #include <memory>
 #include <optional>
 #include <string>
@@ -25,14 +23,14 @@ namespace pando::api {
 
 void ToProto(const recipe::Place& in, v1::ElectionLeader* out);
 
-class ObserveCall : public grpc::ServerWriteReactor<v1::ObserveResponse>,
+class ObserveCall : public WriteReactor<v1::ObserveResponse>,
                     public io::ReplySink,
                     public io::Stream,
                     public Writer,
                     public OpenStream,
                     public std::enable_shared_from_this<ObserveCall> {
  public:
-  static ObserveCall* Start(ServerState* server, const grpc::CallbackServerContext& context,
+  static ObserveCall* Start(ServerState* server, const CallContext& context,
                             const v1::ObserveRequest& request);
 
   ObserveCall(const Call& call, const std::string& name);

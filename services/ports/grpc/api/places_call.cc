@@ -10,9 +10,9 @@ namespace pando::api {
 using model::Error;
 using model::Reason;
 
-grpc::ServerUnaryReactor* PlacesCall::Start(const Call& call, const v1::RequestHeader& header,
-                                            const std::string& name, recipe::Listing::Data data,
-                                            WriteResponse write) {
+UnaryReactor* PlacesCall::Start(const Call& call, const v1::RequestHeader& header,
+                                const std::string& name, recipe::Listing::Data data,
+                                WriteResponse write) {
   const auto self =
       std::make_shared<PlacesCall>(call, recipe::Listing(name, data), std::move(write));
   self->self_ = self;

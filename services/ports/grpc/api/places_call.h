@@ -3,8 +3,6 @@
 #ifndef PANDO_API_PLACES_CALL_H_
 #define PANDO_API_PLACES_CALL_H_
 
-#include <grpcpp/support/server_callback.h>
-
 #include <cstddef>
 #include <functional>
 #include <memory>
@@ -19,7 +17,7 @@
 namespace pando::api {
 
 // Thread-safe.
-class PlacesCall : public grpc::ServerUnaryReactor,
+class PlacesCall : public UnaryReactor,
                    public io::ReplySink,
                    public std::enable_shared_from_this<PlacesCall> {
  public:
@@ -27,9 +25,9 @@ class PlacesCall : public grpc::ServerUnaryReactor,
   // place is the head of the queue.
   using WriteResponse = std::function<size_t(model::Revision, const std::vector<recipe::Place>&)>;
 
-  static grpc::ServerUnaryReactor* Start(const Call& call, const v1::RequestHeader& header,
-                                         const std::string& name, recipe::Listing::Data data,
-                                         WriteResponse write);
+  static UnaryReactor* Start(const Call& call, const v1::RequestHeader& header,
+                             const std::string& name, recipe::Listing::Data data,
+                             WriteResponse write);
 
   PlacesCall(const Call& call, recipe::Listing listing, WriteResponse write);
 

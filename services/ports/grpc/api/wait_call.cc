@@ -18,16 +18,19 @@ using model::Reason;
 
 }  // namespace
 
-// Receives the events of one watch. The first event ends it.
+// Receives the events of one watch. The first that wakes the waiter ends it.
 class WaitCall::OneShotWatch : public io::Stream,
                                public Writer,
                                public std::enable_shared_from_this<OneShotWatch> {
  public:
-  OneShotWatch(std::weak_ptr<WaitCall> call, EgressThread* egress, model::StreamId stream)
-      : call_(std::move(call)), egress_(egress), stream_(stream) {}
+  OneShotWatch(std::weak_ptr<WaitCall> call, EgressThread* egress, model::StreamId stream,
+               recipe::Waiter::Watch watch)
+      : call_(std::move(call)), egress_(egress), stream_(stream), watch_(std::move(watch)) {}
 
   bool TryWrite(model::StreamBatch batch) override {
-    if (!batch.selected.empty()) Fire({});
+    for (const model::StreamBatch::Selected& selected : batch.selected) {
+      if (watch_.Wakes(batch.batch->changes[selected.change])) Fire({});
+    }
     return true;
   }
   bool TryWriteInitial(model::Revision, model::WalkResult) override { return true; }
@@ -60,14 +63,14 @@ class WaitCall::OneShotWatch : public io::Stream,
   const std::weak_ptr<WaitCall> call_;
   EgressThread* const egress_;
   const model::StreamId stream_;
+  recipe::Waiter::Watch watch_;  // used only by the core
   base::Mutex mutex_;
   std::optional<Error> result_ PANDO_GUARDED_BY(mutex_);
 };
 
-grpc::ServerUnaryReactor* WaitCall::Start(const Call& call, const v1::RequestHeader& header,
-                                          const std::string& name, const std::string& data,
-                                          std::optional<int64_t> wait_timeout_ms,
-                                          WriteResponse write) {
+UnaryReactor* WaitCall::Start(const Call& call, const v1::RequestHeader& header,
+                              const std::string& name, recipe::Claim claim, const std::string& data,
+                              std::optional<int64_t> wait_timeout_ms, WriteResponse write) {
   const auto self = std::make_shared<WaitCall>(call, std::move(write));
   self->self_ = self;
   {
@@ -76,7 +79,9 @@ grpc::ServerUnaryReactor* WaitCall::Start(const Call& call, const v1::RequestHea
     if (error.ok() && !self->caller_.header.session) {
       error = SessionRequired();
     }
+    claim.session = self->caller_.header.session;
     if (error.ok()) error = CheckPath(name);
+    if (error.ok()) error = recipe::CheckClaim(claim);
     if (error.ok() && wait_timeout_ms && *wait_timeout_ms < 0) {
       error = InvalidArgument("wait_timeout_ms is negative");
     }
@@ -96,7 +101,7 @@ grpc::ServerUnaryReactor* WaitCall::Start(const Call& call, const v1::RequestHea
     // A retry must take a place again, and not get the reply to the first attempt. The request
     // therefore has no id.
     self->caller_.header.request = {};
-    self->waiter_.emplace(name, self->caller_.header.session, data,
+    self->waiter_.emplace(name, claim, data,
                           [identities = self->caller_.identities](const model::Acl& queue) {
                             return acl::AclOfPlace(queue, identities);
                           });
@@ -167,11 +172,11 @@ void WaitCall::OnCancel() {
   call_.RecordCancelled();
   const bool watching = static_cast<bool>(stream_);
   FinishWith(grpc::Status::CANCELLED);
-  if (server_->options().now() < due_) {
+  // If the client's own clock ended the call, that is a timeout, too.
+  if (waiter_->claim().id == 0 && server_->options().now() < due_) {
     waiter_.reset();
     return;
   }
-  // The client's own clock ended the call. That is a timeout, too, so the place is released.
   waiter_->Cancel();
   if (watching) Execute(waiter_->OnDeleted());
 }
@@ -197,7 +202,12 @@ void WaitCall::OnDone() {
 
 void WaitCall::Execute(recipe::Waiter::Step step) {
   if (auto* write = std::get_if<recipe::Waiter::Write>(&step)) {
-    Post(MakeCommand(*server_, caller_, base::kNever, std::move(write->transaction)));
+    io::Request request =
+        MakeCommand(*server_, caller_, base::kNever, std::move(write->transaction));
+    std::get<model::Command>(request.body).attachment = write->attachment;
+    Post(std::move(request));
+  } else if (std::holds_alternative<recipe::Waiter::Renew>(step)) {
+    Post({.token_hash = caller_.token_hash, .body = io::KeepAlive{caller_.header.session}});
   } else if (auto* read = std::get_if<recipe::Waiter::Read>(&step)) {
     io::Request request{.body = model::Query{{acl::kSuper}, {}, std::move(read->query)}};
     if (read->linearizable) request.consistency = io::Consistency::kLinearizable;
@@ -226,10 +236,11 @@ void WaitCall::Watch(recipe::Waiter::Watch watch) {
   stream_ = model::StreamId(server_->NextId());
   io::WatchOpen open;
   open.stream = stream_;
-  open.outbox = std::make_shared<OneShotWatch>(weak_from_this(), server_->egress(), stream_);
   open.identities = {acl::kSuper};
-  open.targets = std::move(watch.targets);
+  open.targets = watch.targets;
   open.start_revision = watch.from;
+  open.outbox = std::make_shared<OneShotWatch>(weak_from_this(), server_->egress(), stream_,
+                                               std::move(watch));
   server_->inbox()->Post(std::move(open));
 }
 

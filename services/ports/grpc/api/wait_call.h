@@ -1,16 +1,12 @@
-// WaitCall: a call that waits until its session is at the head of a queue (recipe/waiter.h). Used
-// by Lock and Campaign.
+// WaitCall: a call that waits until its place in a queue holds the lock (recipe/waiter.h). Used by
+// Lock and Campaign.
 //
-// Posts one request to the inbox at a time, and watches the queue in between. If the client
-// disconnects, its place is kept, because it may already be waiting at another server. If the wait
-// times out, its place is released, also if the client's own clock ended the call before that was
-// done: the waiter then outlives the call. Thread-safe; calls gRPC with its lock held, as
-// PipelineCall does.
+// Posts one request to the inbox at a time, and watches the queue in between. If the wait times
+// out, or the client cancels a claim with an id, the place is released: the waiter then outlives
+// the call. Without such an id, the place of a client that disconnects is kept, because it may be
+// waiting at another server. Thread-safe; calls gRPC with its lock held, as PipelineCall does.
 #ifndef PANDO_API_WAIT_CALL_H_
 #define PANDO_API_WAIT_CALL_H_
-
-#include <grpcpp/alarm.h>
-#include <grpcpp/support/server_callback.h>
 
 #include <chrono>
 #include <cstddef>
@@ -30,7 +26,7 @@
 
 namespace pando::api {
 
-class WaitCall : public grpc::ServerUnaryReactor,
+class WaitCall : public UnaryReactor,
                  public io::ReplySink,
                  public OpenStream,
                  public std::enable_shared_from_this<WaitCall> {
@@ -39,8 +35,8 @@ class WaitCall : public grpc::ServerUnaryReactor,
 
   // Starts the call for a LockRequest or a CampaignRequest.
   template <class Request, class Response>
-  static grpc::ServerUnaryReactor* Start(const Call& call, const Request& request,
-                                         Response* response) {
+  static UnaryReactor* Start(const Call& call, const Request& request, recipe::Mode mode,
+                             Response* response) {
     auto write = [server = call.server(), response](model::Revision revision,
                                                     const recipe::Place& place) {
       server->WriteHeader(revision, {}, response->mutable_header());
@@ -48,7 +44,8 @@ class WaitCall : public grpc::ServerUnaryReactor,
       response->set_fencing_token(static_cast<int64_t>(place.token.value()));
     };
     return Start(
-        call, request.header(), request.name(), request.data(),
+        call, request.header(), request.name(), {.id = request.claim_id(), .mode = mode},
+        request.data(),
         request.has_wait_timeout_ms() ? std::optional(request.wait_timeout_ms()) : std::nullopt,
         std::move(write));
   }
@@ -64,10 +61,9 @@ class WaitCall : public grpc::ServerUnaryReactor,
  private:
   class OneShotWatch;
 
-  static grpc::ServerUnaryReactor* Start(const Call& call, const v1::RequestHeader& header,
-                                         const std::string& name, const std::string& data,
-                                         std::optional<int64_t> wait_timeout_ms,
-                                         WriteResponse write);
+  static UnaryReactor* Start(const Call& call, const v1::RequestHeader& header,
+                             const std::string& name, recipe::Claim claim, const std::string& data,
+                             std::optional<int64_t> wait_timeout_ms, WriteResponse write);
 
   void OnWatchFired(model::StreamId stream, const model::Error& error) PANDO_EXCLUDES(mutex_);
   void OnTimeout() PANDO_EXCLUDES(mutex_);
@@ -94,7 +90,7 @@ class WaitCall : public grpc::ServerUnaryReactor,
   // The watch's stream; none while there is no watch.
   model::StreamId stream_ PANDO_GUARDED_BY(mutex_);
   model::Revision revision_ PANDO_GUARDED_BY(mutex_);  // revision of the last reply
-  grpc::Alarm alarm_;
+  Alarm alarm_;
   bool finished_ PANDO_GUARDED_BY(mutex_) = false;
 
   std::shared_ptr<WaitCall> self_;  // until OnDone

@@ -124,7 +124,7 @@ TEST_F(Lock, LeavesQueueAfterDeadline) {
     const auto& transaction = BodyOf<model::Transaction>(leave.requests[0]);
     ASSERT_EQ(transaction.then_operations.size(), 1u);
     EXPECT_EQ(std::get<model::Delete>(transaction.then_operations[0]).path,
-              recipe::PlacePath(kName, kSession));
+              recipe::PlacePath(kName, {.session = kSession}));
     Answer(leave, {Ok(101, {})});
   }
 }
@@ -139,6 +139,45 @@ TEST_F(Lock, CancelledCallKeepsPlaceInQueue) {
   server_->Shutdown(seconds(0));
   server_.reset();  // delivers the reply
   EXPECT_TRUE(NothingCame());
+}
+
+TEST_F(Lock, CancelledClaimLeavesOnceItsFencedJoinIsApplied) {
+  v1::LockRequest request = MakeRequest();
+  request.set_claim_id(3);
+  auto status = CallLock(request);
+  Answer(NextJoin(), {OkSession(6, {.session = kSession, .attachment = model::Attachment(6)})});
+  const io::RequestBatch join = NextRequests();
+  EXPECT_EQ(std::get<model::Command>(join.requests[0].body).attachment, model::Attachment(6));
+  context_.TryCancel();
+  EXPECT_EQ(status.get().error_code(), grpc::CANCELLED);
+  WaitUntilCounted("LockService/Lock CANCELLED");
+  Answer(join, {Joined(7)});
+  Answer(NextRequests(), {Queue({7})});
+  const io::RequestBatch leave = NextRequests();
+  const auto& transaction = BodyOf<model::Transaction>(leave.requests[0]);
+  EXPECT_EQ(std::get<model::Delete>(transaction.then_operations.at(0)).path,
+            recipe::PlacePath(kName, {.session = kSession, .id = 3}));
+  Answer(leave, {Ok(101, {})});
+}
+
+TEST_F(Lock, RefusesClaimsThatMakeNoSense) {
+  struct Case {
+    int mode;
+    int32_t permits;
+    int64_t claim_id;
+  };
+  for (const Case& one : {Case{9, 0, 1}, Case{v1::LOCK_MODE_SHARED, 0, 0},
+                          Case{v1::LOCK_MODE_SHARED, 2, 1}, Case{v1::LOCK_MODE_EXCLUSIVE, 0, -1},
+                          Case{v1::LOCK_MODE_SEMAPHORE, 0, 1}, Case{v1::LOCK_MODE_SEMAPHORE, -1, 1},
+                          Case{v1::LOCK_MODE_SEMAPHORE, recipe::kPermitsMax + 1, 1}}) {
+    v1::LockRequest request = MakeRequest();
+    request.set_mode(static_cast<v1::LockMode>(one.mode));
+    request.set_permits(one.permits);
+    request.set_claim_id(one.claim_id);
+    grpc::ClientContext context;
+    EXPECT_EQ(ReasonIn(v1::LockService::NewStub(channel_)->Lock(&context, request, &locked_)),
+              "INVALID_ARGUMENT");
+  }
 }
 
 // Clients repeat calls whose errors are retriable, and would wait for as long again.

@@ -1,0 +1,51 @@
+#include "recipe/releaser.h"
+
+#include <utility>
+
+#include "base/check.h"
+#include "model/path.h"
+#include "recipe/claim.h"
+#include "recipe/queue.h"
+
+namespace pando::recipe {
+
+Releaser::Releaser(std::string path, model::SessionId session)
+    : session_(session), paths_{std::move(path)} {}
+
+Releaser::Releaser(std::string_view name, model::SessionId session, int64_t claim_id)
+    : session_(session),
+      exclusive_path_(PlacePath(name, {.session = session, .id = claim_id})),
+      must_list_(true) {
+  CHECK(claim_id > 0);
+}
+
+Releaser::Step Releaser::Start() {
+  if (!paths_.empty()) return Release(paths_.back(), session_);
+  if (!std::exchange(must_list_, false)) return model::Error();
+  return model::List{.path = std::string(model::ParentPath(exclusive_path_)),
+                     .prefix = std::string(model::LastName(exclusive_path_))};
+}
+
+Releaser::Step Releaser::OnReply(const model::Reply& reply) {
+  if (paths_.empty()) return OnListed(reply);
+  if (model::Error error = ReleasedError(paths_.back(), reply); !error.ok()) return error;
+  paths_.pop_back();
+  has_written_ = true;
+  return Start();
+}
+
+Releaser::Step Releaser::OnListed(const model::Reply& reply) {
+  if (Listing::IsError(reply)) return reply.error;
+  if (const auto* page = std::get_if<model::ListResult>(&reply.result)) {
+    for (const model::ListResult::Child& child : page->children) {
+      paths_.push_back(model::JoinPath(model::ParentPath(exclusive_path_), child.name));
+    }
+  }
+  if (paths_.empty() && !has_written_) {
+    paths_ = {exclusive_path_};
+    must_list_ = true;
+  }
+  return Start();
+}
+
+}  // namespace pando::recipe

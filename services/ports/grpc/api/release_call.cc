@@ -1,0 +1,89 @@
+#include "api/release_call.h"
+
+#include <utility>
+#include <variant>
+
+#include "acl/permission.h"
+#include "api/errors.h"
+#include "base/check.h"
+#include "recipe/claim.h"
+
+namespace pando::api {
+
+UnaryReactor* ReleaseCall::Start(const Call& call, const v1::RequestHeader& header,
+                                 const std::string& path, const std::string& name, int64_t claim_id,
+                                 v1::ResponseHeader* response) {
+  const auto self = std::make_shared<ReleaseCall>(call, response);
+  self->self_ = self;
+  base::MutexLock lock(&self->mutex_);
+  model::Error error = call.Authorize(header, &self->caller_);
+  const recipe::Claim claim{.session = self->caller_.header.session, .id = claim_id};
+  if (error.ok() && !claim.session) error = SessionRequired();
+  if (error.ok()) error = CheckPath(path.empty() ? name : path);
+  if (error.ok()) error = recipe::CheckClaim(claim);
+  if (!error.ok()) {
+    self->End(error);
+    return self.get();
+  }
+  if (!path.empty()) {
+    self->releaser_.emplace(path, claim.session);
+  } else if (claim_id == 0) {
+    self->releaser_.emplace(recipe::PlacePath(name, claim), claim.session);
+  } else {
+    // An id stands for one write, and this may take two. A claim is safe to release again anyway.
+    self->caller_.header.request = {};
+    self->releaser_.emplace(name, claim.session, claim_id);
+  }
+  self->Execute(self->releaser_->Start());
+  return self.get();
+}
+
+ReleaseCall::ReleaseCall(const Call& call, v1::ResponseHeader* response)
+    : server_(call.server()),
+      call_(call),
+      deadline_(call.Deadline()),
+      request_bytes_(call.request()->ByteSizeLong()),
+      response_(response) {}
+
+void ReleaseCall::Deliver(std::vector<io::Completion> completions) {
+  CHECK(completions.size() == 1);
+  base::MutexLock lock(&mutex_);
+  CHECK(releaser_);
+  const io::Completion& completion = completions.front();
+  if (!finished_) {
+    server_->WriteHeader(completion.reply.revision, completion.stream_revision, response_);
+  }
+  Execute(releaser_->OnReply(completion.reply));
+}
+
+void ReleaseCall::Execute(recipe::Releaser::Step step) {
+  if (const auto* error = std::get_if<model::Error>(&step)) return End(*error);
+  io::RequestBatch batch;
+  batch.sink = shared_from_this();
+  batch.bytes = request_bytes_;
+  if (auto* list = std::get_if<model::List>(&step)) {
+    batch.requests.push_back(
+        {.deadline = deadline_, .body = model::Query{{acl::kSuper}, {}, std::move(*list)}});
+  } else {
+    batch.requests.push_back(
+        MakeCommand(*server_, caller_, deadline_, std::get<model::Transaction>(std::move(step))));
+  }
+  if (!server_->inbox()->TryPost(std::move(batch))) End({.reason = model::Reason::kOverloaded});
+}
+
+void ReleaseCall::OnCancel() {
+  base::MutexLock lock(&mutex_);
+  if (std::exchange(finished_, true)) return;
+  call_.RecordCancelled();
+  Finish(grpc::Status::CANCELLED);
+}
+
+void ReleaseCall::OnDone() { self_.reset(); }
+
+void ReleaseCall::End(const model::Error& error) {
+  if (std::exchange(finished_, true)) return;
+  call_.RecordResult(error);
+  Finish(error.ok() ? grpc::Status::OK : ToStatus(error));
+}
+
+}  // namespace pando::api
