@@ -149,7 +149,7 @@ void ObserveCall::Proceed() {
   if (finished_ || writing_) return;
   if (final_status_) {
     finished_ = true;
-    WriteReactor::Finish(*final_status_);
+    Finish(*final_status_);
     return;
   }
   if (listing_ || !changed_) return;
