@@ -9,6 +9,7 @@ import sys
 import tempfile
 import threading
 
+import harness
 from harness import servers
 import zkcli
 
@@ -33,11 +34,15 @@ def recipes(ensemble):
     with socketserver.ThreadingTCPServer(("127.0.0.1", 0), Control) as control:
         control.ensemble = ensemble
         threading.Thread(target=control.serve_forever, daemon=True).start()
+        # With PANDO_ENDPOINTS, the recipes are also tested beside Pando's own locks.
+        own = isinstance(ensemble, servers.Pando)
+        environment = ensemble.ensemble.environment() if own else harness.clean_environment()
         done = subprocess.run(
             ["mvn", "-q", "-B", "-f", str(servers.COMPAT / "java" / "pom.xml"), "test",
              f"-DbuildDirectory={servers.BUILD / 'java'}",
              f"-Dservers={','.join(ensemble.addresses)}",
-             f"-Dcontrol={control.server_address[1]}"], check=False)
+             f"-Dpando={harness.PANDO}", f"-Dcontrol={control.server_address[1]}"],
+            check=False, env=environment)
         control.shutdown()
     return done.returncode == 0
 

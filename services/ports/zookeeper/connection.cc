@@ -13,6 +13,7 @@
 #include "jute/frame.h"
 #include "model/limits.h"
 #include "model/zookeeper.h"
+#include "recipe/contender.h"
 #include "zookeeper/answer.h"
 #include "zookeeper/errors.h"
 #include "zookeeper/keeper.h"
@@ -232,6 +233,7 @@ void Connection::OnFrame(std::string_view payload) {
   entry.bytes = payload.size() + core_requests.size() * IdentityBytes();
   if (core_requests.size() == 1) {
     Submit(std::move(core_requests.front()));
+    LookAtQueueOfContender(&entry.request);
   } else if (!core_requests.empty()) {
     unsubmitted_parts_ = std::move(core_requests);
     SubmitParts();
@@ -281,6 +283,43 @@ void Connection::SubmitReconfigurationStep() {
     query->attachment = attachment_;
   }
   SubmitInternal(std::move(request));
+}
+
+// --- Contenders -------------------------------------------------------------------------------
+
+void Connection::LookAtQueueOfContender(PendingRequest* pending) {
+  const auto* command = std::get_if<model::Command>(&batch_.requests.back().body);
+  const auto* create = command == nullptr ? nullptr : std::get_if<model::Create>(&command->body);
+  std::optional<io::Request> look = create == nullptr ? std::nullopt : LookAtQueue(*create);
+  if (!look) return;
+  look->tag = id_.value();
+  batch_.requests.push_back(*std::move(look));
+  ++unanswered_;
+  ++pending->answers;
+}
+
+void Connection::WithdrawIfBehind(const model::Reply& queue, Opcode type, model::Reply* created) {
+  if (!created->ok()) return;
+  const auto& node = std::get<model::OperationResult>(created->result);
+  if (!recipe::HasOlderPlace(queue, node.stat.create_revision)) return;
+  SubmitInternal(Withdraw(node.path, node.stat.create_revision));
+  withdrawals_.push_back(completions_ + unanswered_);
+  Flush();
+  // The protocol has no text for an error, so the audit log has the cause.
+  host_->Denied({NameOf(type), acl::NamesOf(identities_), node.path, "PATH_HAS_PANDO_LOCK"});
+  created->error = {.reason = model::Reason::kInvalidArgument};
+}
+
+void Connection::OnWithdrawn(const model::Reply& reply) {
+  withdrawals_.erase(withdrawals_.begin());
+  if (!reply.ok()) {
+    return Abort(
+        absl::StrCat("its node in the queue of a lock cannot be deleted: ", reply.error.detail));
+  }
+  if (phase_ == Phase::kReadingParts && unanswered_ == 0) {
+    SubmitParts();
+    Flush();
+  }
 }
 
 // --- To the core and back ---------------------------------------------------------------------
@@ -341,11 +380,15 @@ void Connection::OnCompletion(io::Completion&& completion) {
   if (ended()) return;
   CHECK(unanswered_ > 0);
   --unanswered_;
+  ++completions_;
   if (completion.lane_full) {
     lane_full_ = true;
     SetBytesInFlight(bytes_in_flight_);
   }
   if (phase_ < Phase::kOpen) return OnHandshakeReply(completion.reply);
+  if (!withdrawals_.empty() && withdrawals_.front() == completions_) {
+    return OnWithdrawn(completion.reply);
+  }
   CHECK(!outstanding_.empty());
   if (!completion.reply.ok() && EndsWith(completion.reply.error)) return;
   Outstanding& entry = outstanding_.front();
@@ -368,7 +411,14 @@ void Connection::OnCompletion(io::Completion&& completion) {
     TakePart(entry.request, std::move(completion.reply));
     return Advance();
   }
-  CHECK(entry.request.answers == 0);
+  if (entry.request.answers > 0) {
+    entry.created = std::make_unique<model::Reply>(std::move(completion.reply));
+    return;
+  }
+  if (entry.created) {
+    WithdrawIfBehind(completion.reply, entry.request.type, entry.created.get());
+    completion.reply = std::move(*entry.created);
+  }
   const Outstanding answered = std::move(entry);
   if (answered.request.own_node && completion.reply.ok()) {
     completion.reply.result = OwnNode(*answered.request.own_node);

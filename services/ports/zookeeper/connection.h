@@ -40,6 +40,7 @@
 #include "model/ids.h"
 #include "model/limits.h"
 #include "sasl/exchange.h"
+#include "zookeeper/contenders.h"
 #include "zookeeper/denial.h"
 #include "zookeeper/lease.h"
 #include "zookeeper/overview.h"
@@ -127,7 +128,7 @@ class Connection {
   // Returns a KeepAlive if one is due. It is posted without a lane, and OnRenewal takes its reply.
   std::optional<io::Request> TakeRenewal(base::Instant now);
   void OnRenewal(const model::Reply& reply, base::Instant now);
-  // False while output() must wait for a renewal.
+  // False while output() must wait for a renewal, or for a contender to be withdrawn.
   bool MayWrite(base::Instant now) const;
 
   // Returns the client's next SASL token, once. Nothing is read until OnSaslStep has its result.
@@ -181,13 +182,14 @@ class Connection {
 
  private:
   enum class Phase : uint8_t {
-    kHandshake,        // nothing received
-    kWord,             // received a four-letter word that is not answered yet
-    kCheckingNodes,    // looks for ZooKeeper's predefined nodes
-    kCreating,         // creates them
-    kSyncing,          // waits until this server is up to date, before it resumes a session
-    kAttaching,        // opens or resumes a session
-    kCheckingSession,  // checks a session against this server's state only, in read-only mode
+    kHandshake,           // nothing received
+    kWord,                // received a four-letter word that is not answered yet
+    kCheckingNodes,       // looks for ZooKeeper's predefined nodes
+    kCreating,            // creates them
+    kSyncing,             // waits until this server is up to date, before it resumes a session
+    kAttaching,           // opens or resumes a session
+    kCheckingContenders,  // of a resumed session (contenders.h)
+    kCheckingSession,     // checks a session against this server's state only, in read-only mode
     kOpen,
     kReconfiguring,   // changes the membership; reads nothing until that is done
     kAuthenticating,  // waits for the result of a SASL token; reads nothing
@@ -199,6 +201,12 @@ class Connection {
     PendingRequest request;
     base::Instant began;
     size_t bytes = 0;  // its part of bytes_in_flight_
+    // For the create of a contender: its reply, while the look at its queue is outstanding.
+    std::unique_ptr<model::Reply> created;
+  };
+  struct Resumption {
+    model::Reply attached;
+    ContenderCheck check;
   };
   // The last request of a SASL exchange that is under way.
   struct SaslRequest {
@@ -217,6 +225,7 @@ class Connection {
   void RequestSession();
   void OnHandshakeReply(const model::Reply& reply);
   void Attach();
+  void CheckContenders();
   void Open(const model::Reply& reply);
   void HandshakeReadOnly();
   void OpenReadOnly();
@@ -250,6 +259,11 @@ class Connection {
   void SubmitReconfigurationStep();
   void Submit(CoreRequest&& core_request);
   void SubmitParts();
+  // Adds the look at the queue if the request that was submitted last creates a contender.
+  void LookAtQueueOfContender(PendingRequest* pending);
+  // Turns `created` into a failure, and deletes the node, if `queue` has an older place.
+  void WithdrawIfBehind(const model::Reply& queue, jute::Opcode type, model::Reply* created);
+  void OnWithdrawn(const model::Reply& reply);
   // Ends the connection if `error` is none that the client may be told. Returns true if it did.
   bool EndsWith(const model::Error& error);
   // Ends the connection without a reply to its oldest request, whose outcome is unknown.
@@ -300,6 +314,7 @@ class Connection {
   base::Instant pings_overtake_at_ = base::kNever;
 
   std::unique_ptr<Reconfiguration> reconfiguration_;  // set in kReconfiguring
+  std::unique_ptr<Resumption> resumption_;            // set in kCheckingContenders
   io::RequestBatch batch_;                            // requests not posted yet
   std::vector<CoreRequest> unsubmitted_parts_;        // not empty in kReadingParts
   bool post_blocked_ = false;
@@ -307,7 +322,9 @@ class Connection {
   size_t bytes_in_flight_ = 0;  // of outstanding_
   size_t port_bytes_ = 0;       // this connection's share of PortState::bytes_in_flight
   std::deque<Outstanding> outstanding_;
-  size_t unanswered_ = 0;  // requests posted and not answered by the core
+  size_t unanswered_ = 0;              // requests posted and not answered by the core
+  uint64_t completions_ = 0;           // answers of the core so far
+  std::vector<uint64_t> withdrawals_;  // the numbers of the answers that no request waits for
   std::string output_;
   size_t large_output_bytes_ = 0;
   size_t large_parts_bytes_ = 0;  // of the oldest multiRead

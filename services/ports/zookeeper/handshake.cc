@@ -124,7 +124,8 @@ void Connection::OnHandshakeReply(const model::Reply& reply) {
   }
   // Without room for the nodes, the session is opened all the same. The next client tries again.
   const bool no_room = phase_ == Phase::kCreating && CodeOf(reason) == ErrorCode::kQuotaExceeded;
-  if (!reply.ok() && !no_room) {
+  const bool no_queue = phase_ == Phase::kCheckingContenders && reason == model::Reason::kNoNode;
+  if (!reply.ok() && !no_room && !no_queue) {
     return Abort(absl::StrCat("its session cannot be opened: ", reply.error.detail, " (",
                               model::ReasonName(reason), ")"));
   }
@@ -143,6 +144,13 @@ void Connection::OnHandshakeReply(const model::Reply& reply) {
     Attach();
   } else if (phase_ == Phase::kCheckingSession) {
     OpenReadOnly();
+  } else if (phase_ == Phase::kCheckingContenders) {
+    resumption_->check.Take(reply);
+    CheckContenders();
+  } else if (connect_request_.session_id != 0) {
+    const model::SessionId session = std::get<model::SessionResult>(reply.result).session;
+    resumption_ = std::make_unique<Resumption>(Resumption{reply, {session, kOutstandingMax}});
+    CheckContenders();
   } else {
     Open(reply);
   }
@@ -158,6 +166,14 @@ void Connection::Attach() {
   request.token_hash = token_hash_;
   request.body = std::move(command);
   SubmitInternal(std::move(request));
+}
+
+void Connection::CheckContenders() {
+  phase_ = Phase::kCheckingContenders;
+  if (std::optional<io::Request> next = resumption_->check.Next()) {
+    return SubmitInternal(*std::move(next));
+  }
+  Open(std::exchange(resumption_, nullptr)->attached);
 }
 
 void Connection::Open(const model::Reply& reply) {

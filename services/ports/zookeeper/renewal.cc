@@ -24,7 +24,7 @@ void Connection::OnActivity(base::Instant now) {
 }
 
 bool Connection::MayWrite(base::Instant now) const {
-  return !lease_ || ended() || lease_->AllowsOutput(now);
+  return !lease_ || ended() || (withdrawals_.empty() && lease_->AllowsOutput(now));
 }
 
 void Connection::CheckDeadlines(base::Instant now) {

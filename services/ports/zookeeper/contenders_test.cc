@@ -1,0 +1,77 @@
+#include "zookeeper/contenders.h"
+
+#include <gtest/gtest.h>
+
+#include <string>
+#include <vector>
+
+#include "zookeeper/testing/connection_fixture.h"
+
+namespace pando::zookeeper {
+namespace {
+
+constexpr const char* kContender = "/a/x-lock-0000000001";
+
+class Contenders : public ConnectionTest {
+ protected:
+  void Contend(int32_t xid) { Send(xid, jute::Create{.path = "/a/x-lock-", .flags = 3}); }
+  static model::Stat Ephemeral(uint64_t created) {
+    return {.create_revision = model::Revision(created), .ephemeral_owner = model::SessionId(1)};
+  }
+  static model::Reply Created(uint64_t revision) {
+    return {.result = model::OperationResult{.path = kContender, .stat = Ephemeral(revision)}};
+  }
+  static model::Reply PlaceSince(uint64_t revision) {
+    return {.result = model::ListResult{
+                .children = {{.name = "session-0000000000000001", .stat = Ephemeral(revision)}}}};
+  }
+  std::string Withdrawn(size_t at) {
+    return std::get<model::Delete>(AskedCommand<model::Transaction>(at).then_operations.at(0)).path;
+  }
+};
+
+TEST_F(Contenders, StayAheadOfALaterPlace) {
+  Open();
+  Contend(1);
+  Answer(Created(20), 20);
+  EXPECT_TRUE(Receive().empty());
+  Answer(PlaceSince(21), 21);
+  EXPECT_EQ(Receive().at(0).error, ErrorCode::kOk);
+  EXPECT_TRUE(asked_.empty());
+}
+
+TEST_F(Contenders, BehindAPlaceFailOnceTheyAreWithdrawn) {
+  Open();
+  Contend(1);
+  Get(2, "/b");
+  Answer(Created(20), 20);
+  Answer(PlaceSince(19), 20);
+  EXPECT_EQ(Withdrawn(1), kContender);
+  Get(3, "/c");
+  Answer(Node(5), 20);
+  EXPECT_FALSE(connection_.MayWrite(now_));
+  Answer(model::Reply(), 21);
+  EXPECT_TRUE(connection_.MayWrite(now_));
+  Answer(Reason::kNoNode, 21);
+  std::vector<ErrorCode> errors;
+  for (const Frame& frame : Receive()) errors.push_back(frame.error);
+  EXPECT_EQ(errors, (std::vector{ErrorCode::kBadArguments, ErrorCode::kOk, ErrorCode::kNoNode}));
+}
+
+TEST_F(Contenders, AreCheckedBeforeASessionIsResumed) {
+  state_.prepared = true;
+  Handshake(kSession);
+  Answer(model::Reply(), 30);
+  AnswerSession(31);
+  Answer({.result = model::NamesResult{.names = {kContender, "/b/y-latch-0000000001", "/c"}}}, 31);
+  Answer({.result = model::StatsResult{{Ephemeral(20), Ephemeral(15)}}}, 31);
+  Answer(PlaceSince(19), 31);
+  Answer(PlaceSince(19), 31);
+  EXPECT_EQ(Withdrawn(0), kContender);
+  EXPECT_EQ(attached_, 0);
+  Answer(model::Reply(), 32);
+  EXPECT_EQ(attached_, 1);
+}
+
+}  // namespace
+}  // namespace pando::zookeeper

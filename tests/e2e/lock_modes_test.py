@@ -1,0 +1,141 @@
+"""Tests shared locks, semaphores and claims through bare calls to three servers."""
+
+import base64
+import unittest
+
+import harness
+from harness import http2, protobuf, zookeeper_client
+
+NAME = "/locks/a"
+EXCLUSIVE, SHARED, SEMAPHORE = 1, 2, 3
+EPHEMERAL = 2
+BAD_ARGUMENTS = -8
+
+
+def encode(fields):
+    """Encodes {number: int, str or bytes}."""
+    return b"".join(
+        protobuf.varint(number << 3) + protobuf.varint(value) if isinstance(value, int) else
+        protobuf.field(value if isinstance(value, bytes) else value.encode(), number)
+        for number, value in fields.items())
+
+
+def decode(message):
+    """Returns {number: [values]} of a message that has only numbers and byte strings."""
+    fields = {}
+    while message:
+        tag, message = protobuf.read_varint(message)
+        value, message = protobuf.read_varint(message)
+        if tag & 7 == 2:
+            value, message = message[:value], message[value:]
+        fields.setdefault(tag >> 3, []).append(value)
+    return fields
+
+
+class Refused(Exception):
+    pass
+
+
+def response(call):
+    with call:
+        data = call.read_to_end()
+    if not data:
+        raise Refused(call.header_blocks.decode(errors="replace"))
+    return decode(data[5:])
+
+
+class LockModes(harness.TestCase):
+    def setUp(self):
+        super().setUp()
+        self.ensemble = harness.Ensemble(self.folder).start()
+        self.addCleanup(self.ensemble.close)
+        self.metadata, self.header = {}, b""
+        opened = response(self.call("SessionService/Open", {2: 60_000}))
+        self.metadata = {"pando-session-token-bin": base64.b64encode(opened[3][0]).decode()}
+        self.header = encode({2: opened[2][0]})
+
+    def call(self, method, fields, at=1):
+        call = http2.Call(self.ensemble.servers[at].ports[0], f"/pando.v1.{method}",
+                          metadata=self.metadata)
+        self.addCleanup(call.socket.close)
+        call.send(encode({1: self.header, **fields}))
+        call.half_close()
+        return call
+
+    def lock(self, claim, mode=EXCLUSIVE, permits=0, at=None):
+        return self.call("LockService/Lock", {2: NAME, 5: mode, 6: permits, 7: claim},
+                         at or claim % 3 + 1)
+
+    def unlock(self, claim):
+        response(self.call("LockService/Unlock", {3: NAME, 4: claim}, (claim + 1) % 3 + 1))
+
+    def describe(self):
+        return response(self.call("LockService/Describe", {2: NAME}))
+
+    def expect(self, holders, waiting):
+        def counts():
+            fields = self.describe()
+            return fields.get(6, [0])[0], fields.get(4, [0])[0]
+
+        harness.wait_until(lambda: counts() == (holders, waiting), 20, f"{holders}, {waiting}")
+
+    def test_readers_and_a_writer(self):
+        tokens = [response(self.lock(claim, SHARED))[3][0] for claim in (1, 2)]
+        writer = self.lock(3)
+        self.expect(2, 1)
+        reader = self.lock(4, SHARED)
+        self.expect(2, 2)
+        shown = self.describe()
+        modes = [[decode(place)[6][0] for place in shown[field]] for field in (2, 5, 3)]
+        self.assertEqual(modes, [[SHARED], [SHARED], [EXCLUSIVE, SHARED]])
+        self.unlock(2)
+        self.unlock(1)
+        self.assertGreater(response(writer)[3][0], max(tokens))
+        self.expect(1, 1)
+        self.unlock(3)
+        response(reader)
+
+    def test_permits_and_claims_that_end(self):
+        for claim in (1, 2):
+            response(self.lock(claim, SEMAPHORE, 2))
+        with self.assertRaisesRegex(Refused, "in use with 2 permits, not 5"):
+            response(self.lock(3, SEMAPHORE, 5))
+        calls = []
+        for claim in (4, 5, 6):
+            calls.append(self.lock(claim, SEMAPHORE, 2))
+            self.expect(2, len(calls))
+        cancelled, deleted, last = calls
+        cancelled.socket.close()
+        self.expect(2, 2)
+        self.unlock(5)
+        with self.assertRaisesRegex(Refused, "the place was deleted"):
+            response(deleted)
+        self.unlock(2)
+        granted = response(last)
+        self.assertEqual(response(self.lock(6, SEMAPHORE, 2, at=2))[3], granted[3], "a retry")
+        self.unlock(2)
+        self.expect(2, 0)
+
+    def test_contender_is_withdrawn_when_its_session_is_resumed(self):
+        # The port refuses a contender. One that the gRPC API creates stands for a create whose reply
+        # was lost.
+        response(self.lock(1))
+        client = zookeeper_client.Client(self.ensemble.servers[1])
+        self.addCleanup(client.close)
+        _, session, password = client.connect()
+        with self.assertRaises(zookeeper_client.Failed) as failed:
+            client.create(f"{NAME}/x-lock-", flags=3)
+        self.assertEqual(failed.exception.code, BAD_ARGUMENTS)
+        self.assertEqual(len(client.children(NAME)), 1)
+        self.metadata = {"pando-session-token-bin": base64.b64encode(password).decode()}
+        self.header = encode({2: session})
+        response(self.call("TreeService/Create", {2: f"{NAME}/x-lock-0000000009", 4: EPHEMERAL}))
+        self.assertEqual(len(client.children(NAME)), 2)
+        resumed = zookeeper_client.Client(self.ensemble.servers[2])
+        self.addCleanup(resumed.close)
+        resumed.connect(session, password)
+        self.assertEqual(len(resumed.children(NAME)), 1)
+
+
+if __name__ == "__main__":
+    unittest.main()
