@@ -12,6 +12,7 @@
 #include "io/client.h"
 #include "io/install.h"
 #include "io/log.h"
+#include "io/multiplexed_stream.h"
 #include "io/peers.h"
 #include "io/store.h"
 #include "model/change.h"
@@ -38,10 +39,11 @@ struct StreamDrained {
   model::StreamId stream;
 };
 
-// A scan has written the state of the stream's targets at `revision` to its Outbox.
+// A scan has written the state of a watch's targets at `revision` to the stream's Outbox.
 struct InitialSent {
   model::StreamId stream;
   model::Revision revision;
+  std::shared_ptr<const model::Error> error;  // for a multiplexed stream: the scan was aborted
 };
 
 // --- From the disk thread ---------------------------------------------------------------------
@@ -138,11 +140,11 @@ struct Shutdown {
   base::Instant answer_by = base::kNever;
 };
 
-using Event =
-    std::variant<RequestBatch, LaneClosed, LaneDrained, WatchOpen, WatchClose, StreamDrained,
-                 InitialSent, Persisted, EntriesRead, DiskSpace, Stored, SnapshotTaken, ChangesRead,
-                 PeerOpened, PeerMessages, PeerClosed, PeerReady, PeerRefused, SnapshotSent,
-                 SnapshotReceived, Installed, JobDone, Shutdown>;
+using Event = std::variant<RequestBatch, LaneClosed, LaneDrained, WatchOpen, WatchClose,
+                           StreamDrained, InitialSent, MultiplexedOpen, WatchUpdate, Persisted,
+                           EntriesRead, DiskSpace, Stored, SnapshotTaken, ChangesRead, PeerOpened,
+                           PeerMessages, PeerClosed, PeerReady, PeerRefused, SnapshotSent,
+                           SnapshotReceived, Installed, JobDone, Shutdown>;
 
 }  // namespace pando::io
 

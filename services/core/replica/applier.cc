@@ -64,7 +64,7 @@ uint64_t Applier::CostOf(const model::Command& command) const {
   if (std::holds_alternative<model::Set>(command.body)) return 1;
   const uint64_t cost = ctx_.state.machine().CostOf(command);
   // The worker does not write to the streams, so it is of no help with a single change.
-  return cost + (cost > 1 ? (cost - 1) * ctx_.state.streams().size() / kMatchesPerCost : 0);
+  return cost + (cost > 1 ? (cost - 1) * ctx_.state.streams().fan_out() / kMatchesPerCost : 0);
 }
 
 // Returns false if the entry was not applied.
@@ -87,7 +87,7 @@ bool Applier::ApplyNext() {
       const raft::EntryRef taken = TakeNextEntry();
       Finish(*taken, ctx_.state.machine().Apply(taken->index, command), &command);
       ctx_.budget.Spend(cost + taken->payload.size() / model::kKiB +
-                        ctx_.state.streams().size() / TurnBudget::kCostBetweenReadings);
+                        ctx_.state.streams().fan_out() / TurnBudget::kCostBetweenReadings);
       return true;
     }
     case model::EntryKind::kMembership: {

@@ -74,13 +74,8 @@ size_t Weight(const Row& row) { return sizeof(Row) + row.path.size() + model::Da
 // Joins each node record with its directory, which follows it in the order of keys.
 class Sink : public io::ScanSink {
  public:
-  Sink(InitialState state, model::StreamId stream, std::shared_ptr<io::Stream> outbox,
-       std::function<void(io::Event)> post)
-      : state_(std::move(state)),
-        readable_(state_.identities()),
-        stream_(stream),
-        outbox_(std::move(outbox)),
-        post_(std::move(post)) {}
+  Sink(InitialState state, InitialState::Receiver receiver)
+      : state_(std::move(state)), readable_(state_.identities()), receiver_(std::move(receiver)) {}
 
   io::TakeResult Take(model::Revision revision,
                       const std::vector<model::RecordWrite>& records) override {
@@ -105,7 +100,7 @@ class Sink : public io::ScanSink {
         node = record;
       }
     }
-    if (!part.nodes.empty() && !outbox_->TryWriteInitial(revision, std::move(part))) {
+    if (!part.nodes.empty() && !receiver_.try_write(revision, std::move(part))) {
       return io::TakeResult::kFull;
     }
     node_ = std::move(node);
@@ -114,17 +109,15 @@ class Sink : public io::ScanSink {
 
   void Finish(model::Revision revision, absl::Status status) override {
     if (!status.ok()) {
-      outbox_->End({.reason = status.code() == absl::StatusCode::kDeadlineExceeded
-                                  ? model::Reason::kTimeout
-                                  : model::Reason::kOverloaded,
-                    .detail = std::string(status.message())});
-      post_(io::WatchClose{stream_});
+      receiver_.abort({.reason = status.code() == absl::StatusCode::kDeadlineExceeded
+                                     ? model::Reason::kTimeout
+                                     : model::Reason::kOverloaded,
+                       .detail = std::string(status.message())});
       return;
     }
     model::WalkResult rest;
     Add(node_, nullptr, &rest);
-    outbox_->WriteInitialDone(revision, std::move(rest));
-    post_(io::InitialSent{stream_, revision});
+    receiver_.finish(revision, std::move(rest));
   }
 
  private:
@@ -147,9 +140,7 @@ class Sink : public io::ScanSink {
   const InitialState state_;
   acl::ReadFilter readable_;
   absl::btree_set<std::string> parents_;  // the readable ones among the parents of covered children
-  const model::StreamId stream_;
-  const std::shared_ptr<io::Stream> outbox_;
-  const std::function<void(io::Event)> post_;
+  const InitialState::Receiver receiver_;
   std::optional<model::RecordWrite> node_;  // used by the scan thread only
 };
 
@@ -217,10 +208,8 @@ std::vector<io::Scan::Range> InitialState::Ranges() const {
   return merged;
 }
 
-std::shared_ptr<io::ScanSink> InitialState::MakeScanSink(
-    model::StreamId stream, std::shared_ptr<io::Stream> outbox,
-    std::function<void(io::Event)> post) const {
-  return std::make_shared<Sink>(*this, stream, std::move(outbox), std::move(post));
+std::shared_ptr<io::ScanSink> InitialState::MakeScanSink(Receiver receiver) const {
+  return std::make_shared<Sink>(*this, std::move(receiver));
 }
 
 std::optional<bool> InitialState::Find(std::string_view path, Kind kind) const {

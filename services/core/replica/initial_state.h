@@ -1,4 +1,4 @@
-// InitialState: the nodes that a stream's targets cover at the time when it opens (send_initial).
+// InitialState: the nodes that a watch's targets cover at the time when it starts (send_initial).
 //
 // A node that several targets cover is sent once, with its data if one of them wants data. NODE
 // covers the node, CHILDREN its direct children, SUBTREE the node and everything below it.
@@ -13,8 +13,6 @@
 #include <string_view>
 #include <vector>
 
-#include "io/client.h"
-#include "io/event.h"
 #include "io/store.h"
 #include "machine/machine.h"
 #include "model/acl.h"
@@ -36,11 +34,16 @@ class InitialState {
   // all ACLs, and include the parents of covered children.
   std::vector<io::Scan::Range> Ranges() const;
 
-  // Returns a sink that writes the covered nodes from a scan of Ranges() to the stream's Outbox and
-  // then posts InitialSent. If the scan is aborted, the sink ends the stream.
-  std::shared_ptr<io::ScanSink> MakeScanSink(model::StreamId stream,
-                                             std::shared_ptr<io::Stream> outbox,
-                                             std::function<void(io::Event)> post) const;
+  // Where the nodes of a scan go. Called by the scan thread.
+  struct Receiver {
+    // Returns false if it took nothing; the nodes are then offered again.
+    std::function<bool(model::Revision, model::WalkResult part)> try_write;
+    // One of these two is the last call. `rest` is at most one node.
+    std::function<void(model::Revision, model::WalkResult rest)> finish;
+    std::function<void(model::Error)> abort;
+  };
+  // Returns a sink that passes on the covered nodes from a scan of Ranges().
+  std::shared_ptr<io::ScanSink> MakeScanSink(Receiver receiver) const;
 
   const std::vector<model::Identity>& identities() const { return identities_; }
   // Returns true if a target covers the children of `path`.

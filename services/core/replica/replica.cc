@@ -83,10 +83,10 @@ void Replica::Dispatch(io::Event& event) {
           [&](io::LaneDrained& drained) { ctx_.lanes.Drained(drained.lane); },
           [&](io::WatchOpen& open) { watches_.Open(open); },
           [&](io::WatchClose& close) { watches_.Close(close.stream); },
-          [&](io::StreamDrained& drained) { ctx_.state.streams().Drained(drained.stream); },
-          [&](io::InitialSent& sent) {
-            ctx_.state.streams().InitialDone(sent.stream, sent.revision);
-          },
+          [&](io::StreamDrained& drained) { watches_.Drained(drained.stream); },
+          [&](io::InitialSent& sent) { watches_.OnInitialSent(sent); },
+          [&](io::MultiplexedOpen& open) { watches_.Open(open); },
+          [&](io::WatchUpdate& update) { watches_.updates().Add(std::move(update)); },
           [&](io::Persisted& persisted) {
             ctx_.raft.Persisted(ctx_.now, persisted.id);
             founding_.OnPersisted(persisted.id);
@@ -252,6 +252,7 @@ void Replica::Flush(base::Instant now, base::WallTime wall) {
   UpdateServing();
   if (!ctx_.state.lent()) {
     admin_requests_.AnswerFinished();
+    watches_.updates().Work();
     ctx_.state.streams().SetLeader(bool{ctx_.raft.leader()}, ctx_.now);
     ctx_.state.streams().Tick(ctx_.now);
   }

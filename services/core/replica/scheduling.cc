@@ -15,6 +15,8 @@ namespace pando::replica {
 bool Replica::NeedsState(const io::Event& event) const {
   return std::visit(base::Overloaded{
                         [this](const io::WatchOpen& open) { return !watches_.Refuses(open); },
+                        [this](const io::MultiplexedOpen&) { return !ctx_.serving.stale(); },
+                        [](const io::WatchUpdate&) { return true; },
                         [](const io::WatchClose&) { return true; },
                         [](const io::StreamDrained&) { return true; },
                         [](const io::InitialSent&) { return true; },
@@ -39,7 +41,7 @@ void Replica::WorkOffBacklog() {
 bool Replica::HasWorkLeft() const {
   if (ctx_.state.lent()) return false;
   return ctx_.lanes.has_output() || !postponed_.empty() || backlog().requests > 0 ||
-         !reads_.queue().empty() || applier_.MayApply();
+         !reads_.queue().empty() || applier_.MayApply() || watches_.HasWork();
 }
 
 // Long commands and long queries take turns.

@@ -5,7 +5,6 @@
 #include <utility>
 #include <vector>
 
-#include "base/check.h"
 #include "model/limits.h"
 #include "replica/initial_state.h"
 
@@ -34,14 +33,48 @@ void WatchOutboxes::SendInitial(const io::WatchOpen& open) {
     ctx_.state.streams().InitialDone(open.stream, ctx_.state.applied());
     return;
   }
+  const auto try_write = [outbox = open.outbox](model::Revision revision, model::WalkResult part) {
+    return outbox->TryWriteInitial(revision, std::move(part));
+  };
+  const auto finish = [outbox = open.outbox, stream = open.stream, post = ctx_.adapters.post](
+                          model::Revision revision, model::WalkResult rest) {
+    outbox->WriteInitialDone(revision, std::move(rest));
+    post(io::InitialSent{stream, revision});
+  };
+  const auto abort = [outbox = open.outbox, stream = open.stream,
+                      post = ctx_.adapters.post](model::Error error) {
+    outbox->End(std::move(error));
+    post(io::WatchClose{stream});
+  };
   ctx_.adapters.store->StartScan(
-      {.ranges = initial.Ranges(),
-       .sink = initial.MakeScanSink(open.stream, open.outbox, ctx_.adapters.post)});
+      {.ranges = initial.Ranges(), .sink = initial.MakeScanSink({try_write, finish, abort})});
+}
+
+void WatchOutboxes::Open(const io::MultiplexedOpen& open) {
+  model::Error error = ctx_.serving.stale() ? ctx_.NotServing()
+                                            : ctx_.state.streams().AddMultiplexed(
+                                                  open.stream, open.session, open.identities);
+  if (error.ok()) return updates_.Open(open);
+  open.outbox->End(std::move(error));
+}
+
+void WatchOutboxes::Drained(model::StreamId stream) {
+  ctx_.state.streams().Drained(stream);
+  updates_.Drained(stream);
+}
+
+void WatchOutboxes::OnInitialSent(const io::InitialSent& sent) {
+  if (outboxes_.contains(sent.stream)) {
+    ctx_.state.streams().InitialDone(sent.stream, sent.revision);
+  } else {
+    updates_.OnInitialSent(sent);
+  }
 }
 
 void WatchOutboxes::Close(model::StreamId stream) {
   ctx_.state.streams().Close(stream);
   outboxes_.erase(stream);
+  updates_.Close(stream);
 }
 
 void WatchOutboxes::EndAll() {
@@ -55,6 +88,7 @@ void WatchOutboxes::EndAll() {
     std::exchange(outboxes_.at(id).stream, nullptr)->End(ctx_.NotServing());
     wrote_streams_ = true;
   }
+  updates_.EndAll(ctx_.NotServing());
 }
 
 bool WatchOutboxes::TryWrite(model::StreamId stream, model::StreamBatch batch) {
@@ -63,9 +97,17 @@ bool WatchOutboxes::TryWrite(model::StreamId stream, model::StreamBatch batch) {
   return outbox.stream != nullptr && outbox.stream->TryWrite(std::move(batch));
 }
 
+bool WatchOutboxes::TryWriteOutput(model::StreamId stream, model::WatchOutput output) {
+  return updates_.TryWrite(stream, std::move(output));
+}
+
+bool WatchOutboxes::WriteOutput(model::StreamId stream, model::WatchOutput output) {
+  return updates_.Write(stream, std::move(output));
+}
+
 void WatchOutboxes::End(model::StreamId stream, model::Error error) {
   const auto found = outboxes_.find(stream);
-  CHECK(found != outboxes_.end());
+  if (found == outboxes_.end()) return updates_.End(stream, std::move(error));
   wrote_streams_ = true;
   if (found->second.stream != nullptr) found->second.stream->End(std::move(error));
   outboxes_.erase(found);

@@ -12,6 +12,7 @@
 #include "io/event.h"
 #include "model/ids.h"
 #include "replica/context.h"
+#include "replica/watch_updates.h"
 #include "watch/streams.h"
 
 namespace pando::replica {
@@ -19,19 +20,26 @@ namespace pando::replica {
 class WatchOutboxes : public watch::Streams::Sink {
  public:
   // Does not use `ctx` yet, so that it can be constructed first.
-  explicit WatchOutboxes(Context* ctx) : ctx_(*ctx) {}
+  explicit WatchOutboxes(Context* ctx) : ctx_(*ctx), updates_(ctx) {}
 
   bool Refuses(const io::WatchOpen& open) const {
     return ctx_.serving.stale() && !open.is_internal;
   }
   void Open(const io::WatchOpen& open);
+  void Open(const io::MultiplexedOpen& open);
   void Close(model::StreamId stream);
+  void Drained(model::StreamId stream);
+  void OnInitialSent(const io::InitialSent& sent);
+  WatchUpdates& updates() { return updates_; }
+  bool HasWork() const { return updates_.HasWork(); }
   // Ends the streams of clients, because this server does not serve. The state may be lent.
   void EndAll();
   // Returns true if a stream was written to since the last call.
   bool TakeWritten() { return std::exchange(wrote_streams_, false); }
 
   bool TryWrite(model::StreamId stream, model::StreamBatch batch) override;
+  bool TryWriteOutput(model::StreamId stream, model::WatchOutput output) override;
+  bool WriteOutput(model::StreamId stream, model::WatchOutput output) override;
   void End(model::StreamId stream, model::Error error) override;
   void ReadChanges(model::Revision from) override;
 
@@ -45,6 +53,7 @@ class WatchOutboxes : public watch::Streams::Sink {
 
   Context& ctx_;
   absl::flat_hash_map<model::StreamId, Outbox> outboxes_;
+  WatchUpdates updates_;  // has the Outboxes of multiplexed streams
   bool wrote_streams_ = false;
 };
 

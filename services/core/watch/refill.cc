@@ -9,6 +9,21 @@
 #include "watch/streams.h"
 
 namespace pando::watch {
+namespace {
+
+// So many targets that match a change cost as much of the budget as the change itself.
+constexpr size_t kTargetsPerChange = 8;
+
+bool HasLoss(const Stream& stream) { return stream.multiplexing && stream.multiplexing->loss; }
+
+// Returns the number of the stream's first target that has not had `revision` before a rewind.
+uint64_t FirstTargetNeeding(Stream& stream, model::Revision revision) {
+  if (stream.multiplexing == nullptr) return 0;
+  stream.multiplexing->rewinds.Pass(revision - 1);
+  return stream.multiplexing->rewinds.first_behind();
+}
+
+}  // namespace
 
 void Streams::Drained(model::StreamId id) {
   Stream* stream = Find(id);
@@ -37,7 +52,13 @@ void Streams::Restart(model::Revision revision) {
     }
   }
   if (Is(model::Mutant::kEventsSkipped)) return;
-  for (Stream* stream : cut_off) End(*stream, Compacted());
+  for (Stream* stream : cut_off) Lose(*stream, Compacted());
+}
+
+void Streams::Lose(Stream& stream, model::Error error) {
+  if (stream.multiplexing == nullptr) return End(stream, std::move(error));
+  stream.multiplexing->loss = {.error = std::make_shared<model::Error>(std::move(error))};
+  if (stream.phase == Phase::kLive || stream.phase == Phase::kReading) ScheduleRefill(stream);
 }
 
 void Streams::ChangesRead(model::Revision from, model::Revision through,
@@ -67,7 +88,7 @@ void Streams::ChangesRead(model::Revision from, model::Revision through,
 // Queues a stream that is not blocked for its next refill.
 void Streams::ScheduleRefill(Stream& stream) {
   CHECK(stream.cursor <= applied_);
-  if (stream.cursor + 1 < window_.run().from) {
+  if (stream.cursor + 1 < window_.run().from && !HasLoss(stream)) {
     SetPhase(stream, Phase::kReading);
   } else {
     SetPhase(stream, Phase::kQueued);
@@ -86,7 +107,7 @@ void Streams::RefillFromDisk() {
     if (RefillStream(stream, chunk_, &budget) != RefillResult::kStopped) ScheduleRefill(stream);
   }
   while (!readers_.empty() && readers_.begin()->first < oldest()) {
-    End(*Find(readers_.begin()->second), Compacted());
+    Lose(*Find(readers_.begin()->second), Compacted());
   }
   if (reading_ || readers_.empty()) return;
   // Read in ascending order, then start from the lowest again, so that every stream gets its turn.
@@ -103,6 +124,10 @@ void Streams::RefillFromWindow() {
     queue_.pop_front();
     if (stream == nullptr) continue;
     CHECK(stream->phase == Phase::kQueued);
+    if (HasLoss(*stream)) {
+      if (EndLostWatches(*stream, &budget) != RefillResult::kStopped) ScheduleRefill(*stream);
+      continue;
+    }
     if (stream->cursor + 1 < window_.run().from) {
       ScheduleRefill(*stream);  // the window was trimmed past it
       continue;
@@ -130,16 +155,18 @@ Streams::RefillResult Streams::RefillStream(Stream& stream, const ChangeRun& run
   for (size_t i = run.FirstFrom(stream.cursor + 1); i < run.batches.size(); ++i) {
     if (*budget == 0) return RefillResult::kBudgetExhausted;
     const ChangeBatchPtr& batch = run.batches[i];
-    *budget -= std::min(*budget, batch->changes.size());
+    const TargetIndex::Place first{stream.id, FirstTargetNeeding(stream, batch->revision)};
+    size_t visited = 0;
     for (uint32_t c = 0; c < batch->changes.size(); ++c) {
-      index_.Find(batch->changes[c], &found_);
+      FindTargets(batch->changes[c]);
       for (const TargetIndex::Targets* targets : found_) {
-        for (auto it = targets->lower_bound({stream.id, 0});
-             it != targets->end() && it->first.stream == stream.id; ++it) {
-          Select(stream, it->first.target, c, batch->changes[c]);
+        for (auto it = targets->lower_bound(first);
+             it != targets->end() && it->first.stream == stream.id; ++it, ++visited) {
+          Select(*it->second, it->first.target, c, batch->changes[c]);
         }
       }
     }
+    *budget -= std::min(*budget, batch->changes.size() + visited / kTargetsPerChange);
     if (stream.selected.empty()) {
       Advance(stream, batch->revision);
     } else if (Write(stream, batch) != WriteResult::kAccepted) {

@@ -4,11 +4,19 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
+#include <optional>
+#include <utility>
 #include <vector>
 
+#include "absl/container/btree_map.h"
 #include "model/acl.h"
 #include "model/ids.h"
+#include "model/reply.h"
 #include "model/watch.h"
+#include "model/watch_output.h"
+#include "watch/match_lists.h"
+#include "watch/rewinds.h"
 
 namespace pando::watch {
 
@@ -18,6 +26,7 @@ namespace pando::watch {
 //    Add                   → initial; live if it starts now or in the future; queued or reading
 //    initial, InitialDone  → queued or reading
 //    live, write refused   → blocked           the Outbox is full
+//    live, AddWatch        → queued or reading if the watch starts in the past
 //    blocked, Drained      → queued or reading
 //    reading               → queued or reading; blocked if refused; ended if compacted
 //    queued                → live at the applied revision; blocked if refused
@@ -29,31 +38,71 @@ enum class Phase : uint8_t {
   kReading,  // needs changes that are only in the change log on disk
 };
 
-struct Stream {
+struct Stream;
+
+struct Watch {
   struct Target {
     model::WatchTarget watch;
     // Its event has been written (then it is in no index), or is in the current batch.
     bool ended = false;
   };
 
-  model::StreamId id;
-  model::SessionId session;
-  std::vector<model::Identity> identities;
+  Stream* stream = nullptr;
+  model::WatchId id;  // none unless the stream is multiplexed
+  // A stream numbers its targets in the order in which they are added. This is that of targets[0].
+  uint64_t number = 0;
+  model::Revision after;  // it wants no change up to this revision
   std::vector<Target> targets;
   size_t targets_left = 0;   // targets that have not ended
-  bool is_internal = false;  // Streams::Open
+  uint64_t last_change = 0;  // the last one selected for it, as counted by Streams
+};
+
+// The state that only a multiplexed stream has.
+struct Multiplexing {
+  // The watches that need changes before error->oldest are being ended, in the order of their ids.
+  struct Loss {
+    std::shared_ptr<const model::Error> error;
+    model::WatchId done;  // the last watch visited
+  };
+
+  explicit Multiplexing(size_t matches_max) : matches(matches_max) {}
+
+  Rewinds rewinds;
+  MatchLists matches;  // for the current batch
+  std::optional<Loss> loss;
+  // Progress is written for each revision in this range. None: no report is outstanding.
+  model::Revision report_from;
+  model::Revision report_through;
+  bool ends_when_empty = false;
+};
+
+struct Stream {
+  model::StreamId id;
+  model::SessionId session;
   Phase phase = Phase::kInitial;
+  bool is_internal = false;                    // Streams::Open
+  std::unique_ptr<Multiplexing> multiplexing;  // null: it has exactly one watch
 
   // Everything up to this revision has been written or does not concern the stream. It is in the
-  // future if the stream's start is. While a stream is live, it is not advanced by revisions that
-  // do not concern the stream.
+  // future if the start of a stream that is not multiplexed is. While a stream is live, it is not
+  // advanced by revisions that do not concern the stream.
   model::Revision cursor;
   // The revision that the client knows: of the last event, progress mark or initial state.
   model::Revision last_sent;
 
   // For the current batch.
   model::StreamBatch::Selection selected;
-  std::vector<uint32_t> ending;  // `once` targets that have their event in it
+  std::vector<std::pair<Watch*, uint32_t>> ending;  // `once` targets that have their event in it
+  // For the current change, which all watches share: whether the client may read its node and the
+  // parent.
+  uint64_t last_change = 0;
+  std::optional<bool> may_read;
+  std::optional<bool> may_read_parent;
+
+  std::vector<model::Identity> identities;
+  absl::btree_map<model::WatchId, std::unique_ptr<Watch>> watches;
+  uint64_t next_number = 0;  // Watch::number
+  size_t targets = 0;        // that are in the index
 };
 
 }  // namespace pando::watch

@@ -24,6 +24,19 @@ model::Error InvalidArgument(std::string detail) {
   return {.reason = Reason::kInvalidArgument, .detail = std::move(detail)};
 }
 
+model::Error TooManyMatches(model::Revision revision) {
+  return {.reason = Reason::kCompacted,
+          .detail = absl::StrCat("the changes of revision ", revision.value(),
+                                 " match too many watches of this stream: read the state again"),
+          .oldest = revision + 1};
+}
+
+// `known` keeps the answer for the stream's other targets.
+bool MayRead(const Stream& stream, const model::Acl& acl, std::optional<bool>* known) {
+  if (!known->has_value()) *known = acl::Allows(acl, model::kRead, stream.identities);
+  return **known;
+}
+
 }  // namespace
 
 Streams::Streams(Sink* sink, model::Revision applied, model::Revision oldest_change,
@@ -44,57 +57,97 @@ Streams::~Streams() = default;
 
 // --- The life cycle of a stream ---------------------------------------------------------------
 
-model::Error Streams::Check(const Open& open) const {
-  if (streams_.size() >= limits_.streams_max) {
-    return {.reason = Reason::kOverloaded, .detail = "this server has too many watch streams"};
-  }
-  if (open.targets.empty()) return InvalidArgument("a watch needs at least one target");
-  if (open.targets.size() > model::kTargetsPerStreamMax) {
+model::Error Streams::CheckRoomForStream() const {
+  if (streams_.size() < limits_.streams_max) return {};
+  return {.reason = Reason::kOverloaded, .detail = "this server has too many watch streams"};
+}
+
+model::Error Streams::Check(const std::vector<model::WatchTarget>& targets,
+                            model::Revision start_revision, bool send_initial) const {
+  if (targets.empty()) return InvalidArgument("a watch needs at least one target");
+  if (targets.size() > model::kTargetsPerStreamMax) {
     return InvalidArgument(
         absl::StrCat("a watch has at most ", model::kTargetsPerStreamMax, " targets"));
   }
-  if (open.send_initial && open.start_revision) {
+  if (send_initial && start_revision) {
     return InvalidArgument("send_initial cannot be combined with a start revision");
   }
-  for (const model::WatchTarget& target : open.targets) {
+  for (const model::WatchTarget& target : targets) {
     if (const absl::Status status = model::ValidatePath(target.path); !status.ok()) {
       return {.reason = Reason::kInvalidPath,
               .path = target.path,
               .detail = std::string(status.message())};
     }
   }
-  if (open.start_revision && open.start_revision < oldest()) return Compacted();
+  if (start_revision && start_revision < oldest()) return Compacted();
   return {};
 }
 
-model::Error Streams::Add(Open open) {
-  CHECK(open.id);
-  CHECK(Find(open.id) == nullptr);
-  if (model::Error error = Check(open); !error.ok()) return error;
+Stream& Streams::NewStream(model::StreamId id, model::SessionId session,
+                           std::vector<model::Identity> identities, bool is_internal) {
+  CHECK(id);
+  const auto [place, added] = streams_.emplace(id, std::make_unique<Stream>());
+  CHECK(added);
+  Stream& stream = *place->second;
+  stream.id = id;
+  stream.session = session;
+  stream.identities = std::move(identities);
+  stream.is_internal = is_internal;
+  if (is_internal) ++internal_streams_;
+  if (session) {
+    Session& counts = sessions_[session];
+    ++counts.streams;
+    ++counts.lagging;  // every stream begins in kInitial, which counts as lagging
+  }
+  return stream;
+}
 
-  auto added = std::make_unique<Stream>();
-  Stream& stream = *added;
-  stream.id = open.id;
-  stream.session = open.session;
-  stream.identities = std::move(open.identities);
-  stream.targets_left = open.targets.size();
-  stream.is_internal = open.is_internal;
-  if (stream.is_internal) {
-    ++internal_streams_;
-  } else {
-    targets_ += open.targets.size();
+Watch& Streams::NewWatch(Stream& stream, model::WatchId id,
+                         std::vector<model::WatchTarget> targets) {
+  const auto [place, added] = stream.watches.emplace(id, std::make_unique<Watch>());
+  CHECK(added);
+  Watch& watch = *place->second;
+  watch.stream = &stream;
+  watch.id = id;
+  watch.number = stream.next_number;
+  watch.targets_left = targets.size();
+  watch.targets.reserve(targets.size());
+  for (model::WatchTarget& target : targets) {
+    index_.Insert(target, {stream.id, stream.next_number++}, &watch);
+    watch.targets.push_back({.watch = std::move(target)});
   }
-  for (model::WatchTarget& target : open.targets) {
-    const auto place = static_cast<uint32_t>(stream.targets.size());
-    index_.Insert(target, {stream.id, place}, &stream);
-    stream.targets.push_back({.watch = std::move(target)});
+  stream.targets += targets.size();
+  if (!stream.is_internal) targets_ += targets.size();
+  return watch;
+}
+
+size_t Streams::RemoveWatch(Stream& stream, model::WatchId id) {
+  const size_t targets = Unindex(*stream.watches.at(id));
+  Uncount(stream, targets);
+  stream.watches.erase(id);
+  return targets;
+}
+
+size_t Streams::Unindex(const Watch& watch) {
+  for (size_t i = 0; i < watch.targets.size(); ++i) {
+    const Watch::Target& target = watch.targets[i];
+    if (!target.ended) index_.Erase(target.watch, {watch.stream->id, watch.number + i});
   }
-  streams_.emplace(stream.id, std::move(added));
-  if (stream.session) {
-    Session& session = sessions_[stream.session];
-    ++session.streams;
-    ++session.lagging;  // every stream begins in kInitial, which counts as lagging
-  }
+  return watch.targets_left;
+}
+
+void Streams::Uncount(Stream& stream, size_t targets) {
+  CHECK(stream.targets >= targets);
+  stream.targets -= targets;
+  if (!stream.is_internal) targets_ -= targets;
+}
+
+model::Error Streams::Add(Open open) {
+  model::Error error = CheckRoomForStream();
+  if (error.ok()) error = Check(open.targets, open.start_revision, open.send_initial);
+  if (!error.ok()) return error;
+  Stream& stream = NewStream(open.id, open.session, std::move(open.identities), open.is_internal);
+  NewWatch(stream, {}, std::move(open.targets));
 
   if (open.send_initial) return {};
   if (!open.start_revision) {
@@ -159,22 +212,30 @@ void Streams::End(Stream& stream, model::Error error) {
   ended_.erase(ended_.begin());
 }
 
+bool Streams::EndIfEmpty(Stream& stream) {
+  if (!stream.watches.empty()) return false;
+  if (stream.multiplexing != nullptr && !stream.multiplexing->ends_when_empty) return false;
+  End(stream, {});
+  return true;
+}
+
 void Streams::EndAll(const model::Error& error) {
   while (!streams_.empty()) End(*streams_.begin()->second, error);
 }
 
 void Streams::Remove(Stream& stream) {
   SetPhase(stream, Phase::kLive);  // removes it from readers_ and from the lagging count
-  for (uint32_t i = 0; i < stream.targets.size(); ++i) {
-    if (!stream.targets[i].ended) index_.Erase(stream.targets[i].watch, {stream.id, i});
-  }
-  if (stream.is_internal) {
-    --internal_streams_;
+  if (stream.is_internal) --internal_streams_;
+  Uncount(stream, stream.targets);
+  const auto found = streams_.find(stream.id);
+  if (stream.multiplexing == nullptr) {
+    for (const auto& [id, watch] : stream.watches) Unindex(*watch);
   } else {
-    CHECK(targets_ >= stream.targets_left);
-    targets_ -= stream.targets_left;
+    reports_.erase({stream.multiplexing->report_from, stream.id});
+    stream.phase = Phase::kBlocked;  // so that Match passes over its watches
+    removed_.push_back(std::move(found->second));
   }
-  streams_.erase(model::StreamId(stream.id));
+  streams_.erase(found);
 }
 
 void Streams::RemoveFromSession(model::SessionId id) {
@@ -226,9 +287,11 @@ void Streams::Publish(model::Revision revision, std::shared_ptr<const model::Cha
   applied_ = revision;
   window_.Append(revision, batch);
   window_.Trim(stored_);
-  if (batch == nullptr) return;
-  if (matched_ != revision) Match(revision, batch);
-  for (Stream* stream : touched_) Write(*stream, batch);
+  if (batch != nullptr) {
+    if (matched_ != revision) Match(revision, batch);
+    for (Stream* stream : touched_) Write(*stream, batch);
+  }
+  if (!reports_.empty()) WriteReports();
 }
 
 void Streams::Match(model::Revision revision, const ChangeBatchPtr& batch) {
@@ -236,41 +299,57 @@ void Streams::Match(model::Revision revision, const ChangeBatchPtr& batch) {
   touched_.clear();
   if (batch == nullptr) return;
   for (uint32_t i = 0; i < batch->changes.size(); ++i) {
-    index_.Find(batch->changes[i], &found_);
+    FindTargets(batch->changes[i]);
     for (const TargetIndex::Targets* targets : found_) {
-      for (const auto& [place, stream] : *targets) {
+      for (const auto& [place, watch] : *targets) {
+        Stream* const stream = watch->stream;
         if (stream->phase != Phase::kLive || stream->cursor >= revision) continue;
         const bool first = stream->selected.empty();
-        Select(*stream, place.target, i, batch->changes[i]);
+        Select(*watch, place.target, i, batch->changes[i]);
         if (first && !stream->selected.empty()) touched_.push_back(stream);
       }
     }
   }
 }
 
-// Selects the change for the stream's part of the current batch, if the client may see it by this
-// target.
-void Streams::Select(Stream& stream, uint32_t target_index, uint32_t change_index,
-                     const model::Change& change) {
-  Stream::Target& target = stream.targets[target_index];
-  if (target.ended) return;
-  const bool of_children = target.watch.kind == model::WatchTarget::Kind::kChildren;
-  const auto may_read = [&stream](const model::Acl& acl) {
-    return acl::Allows(acl, model::kRead, stream.identities);
-  };
-  if (!may_read(of_children ? *change.parent_acl : *change.acl)) return;
-  // The parent's ACL decides who sees the names of children, the child's own ACL who sees its data.
-  const bool with_data = target.watch.with_data && (!of_children || may_read(*change.acl));
+// Sets found_ to the targets of the change, which becomes the current one.
+void Streams::FindTargets(const model::Change& change) {
+  ++change_;
+  index_.Find(change, &found_);
+}
 
+// Selects the current change for the stream's part of the current batch, if the client may see it
+// by the target with this number.
+void Streams::Select(Watch& watch, uint64_t number, uint32_t change_index,
+                     const model::Change& change) {
+  const auto index = static_cast<uint32_t>(number - watch.number);
+  Watch::Target& target = watch.targets[index];
+  if (target.ended || watch.after >= change.revision) return;
+  Stream& stream = *watch.stream;
+  if (std::exchange(stream.last_change, change_) != change_) {
+    stream.may_read = stream.may_read_parent = std::nullopt;
+  }
+  // The parent's ACL decides who sees the names of children, the child's own ACL who sees its data.
+  const bool visible = target.watch.kind == model::WatchTarget::Kind::kChildren
+                           ? MayRead(stream, *change.parent_acl, &stream.may_read_parent)
+                           : MayRead(stream, *change.acl, &stream.may_read);
+  if (!visible) return;
+
+  MatchLists* const matches = stream.multiplexing ? &stream.multiplexing->matches : nullptr;
   if (stream.selected.empty() || stream.selected.back().change != change_index) {
-    stream.selected.push_back({.change = change_index, .with_data = with_data});
-  } else {
-    stream.selected.back().with_data |= with_data;
+    stream.selected.push_back({.change = change_index});
+    if (matches != nullptr) matches->BeginEvent();
   }
-  if (target.watch.once) {
-    target.ended = true;
-    stream.ending.push_back(target_index);
+  if (target.watch.with_data && MayRead(stream, *change.acl, &stream.may_read)) {
+    stream.selected.back().with_data = true;
   }
+  if (matches != nullptr && std::exchange(watch.last_change, change_) != change_) {
+    matches->Add(watch.id);
+  }
+  if (!target.watch.once) return;
+  target.ended = true;
+  stream.ending.emplace_back(&watch, index);
+  if (--watch.targets_left == 0 && matches != nullptr) matches->End(watch.id);
 }
 
 Streams::WriteResult Streams::Write(Stream& stream, const ChangeBatchPtr& batch) {
@@ -278,14 +357,27 @@ Streams::WriteResult Streams::Write(Stream& stream, const ChangeBatchPtr& batch)
   CHECK(revision > stream.last_sent);
   CHECK(revision > stream.cursor);
   CHECK(!stream.selected.empty());
-  const bool taken = sink_->TryWrite(
-      stream.id,
-      {.revision = revision, .batch = batch, .selected = std::exchange(stream.selected, {})});
-  const std::vector<uint32_t> ending = std::exchange(stream.ending, {});
+  model::StreamBatch selected{revision, batch, std::exchange(stream.selected, {})};
+  bool sendable = true;
+  bool taken = false;
+  if (stream.multiplexing == nullptr) {
+    taken = sink_->TryWrite(stream.id, std::move(selected));
+  } else {
+    model::WatchEvents events{.batch = std::move(selected)};
+    sendable = stream.multiplexing->matches.MoveTo(&events);
+    taken = sendable && sink_->TryWriteOutput(stream.id, std::move(events));
+  }
   if (!taken) {
-    for (const uint32_t i : ending) stream.targets[i].ended = false;
+    for (const auto& [watch, index] : std::exchange(stream.ending, {})) {
+      watch->targets[index].ended = false;
+      ++watch->targets_left;
+    }
     Advance(stream, revision - 1);
     SetPhase(stream, Phase::kBlocked);
+    if (!sendable) {
+      Lose(stream, TooManyMatches(revision));
+      ScheduleRefill(stream);  // no Drained follows
+    }
     return WriteResult::kRefused;
   }
   Advance(stream, revision);
@@ -294,18 +386,31 @@ Streams::WriteResult Streams::Write(Stream& stream, const ChangeBatchPtr& batch)
     Session& session = sessions_.at(stream.session);
     session.due = std::max(session.due, revision);
   }
-  for (const uint32_t i : ending) index_.Erase(stream.targets[i].watch, {stream.id, i});
-  stream.targets_left -= ending.size();
-  if (!stream.is_internal) targets_ -= ending.size();
-  if (stream.targets_left > 0) return WriteResult::kAccepted;
-  End(stream, {});
-  return WriteResult::kEnded;
+  if (stream.ending.empty()) return WriteResult::kAccepted;
+  RemoveEndingTargets(stream);
+  return EndIfEmpty(stream) ? WriteResult::kEnded : WriteResult::kAccepted;
+}
+
+void Streams::RemoveEndingTargets(Stream& stream) {
+  Uncount(stream, stream.ending.size());
+  std::vector<model::WatchId> ended;
+  for (const auto& [watch, index] : std::exchange(stream.ending, {})) {
+    model::WatchTarget& target = watch->targets[index].watch;
+    index_.Erase(target, {stream.id, watch->number + index});
+    std::string().swap(target.path);  // the limit of path bytes does not count it any more
+    if (watch->targets_left == 0) ended.push_back(watch->id);
+  }
+  for (const model::WatchId id : ended) stream.watches.erase(id);
 }
 
 // Returns false if the mark was refused; the stream then lags.
 bool Streams::WriteMark(Stream& stream) {
   CHECK(applied_ > stream.last_sent);
-  if (!sink_->TryWrite(stream.id, {.revision = applied_, .batch = nullptr, .selected = {}})) {
+  const bool taken =
+      stream.multiplexing != nullptr
+          ? sink_->TryWriteOutput(stream.id, model::WatchProgress{applied_})
+          : sink_->TryWrite(stream.id, {.revision = applied_, .batch = nullptr, .selected = {}});
+  if (!taken) {
     SetPhase(stream, Phase::kBlocked);
     return false;
   }
@@ -367,9 +472,11 @@ void Streams::Tick(base::Instant now) {
   RefillFromDisk();
   RefillFromWindow();
   WriteMarks(now);
+  if (!removed_.empty()) FreeRemoved();
 }
 
 base::Instant Streams::NextDeadline() const {
+  if (!removed_.empty()) return now_;
   if (streams_.empty()) return base::kNever;
   if (shut_down_ || MustRefill()) return now_;
   if (leader_known_) return next_marks_;

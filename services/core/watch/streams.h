@@ -5,12 +5,17 @@
 // is full lags: nothing is buffered for it. When it drains, it is refilled from its cursor on, with
 // changes from the window in memory or, if they are older, from the change log on disk.
 //
+// A multiplexed stream has any number of watches, which are added and cancelled while it is open,
+// and each of which has this guarantee. They share the cursor: a watch that starts in the past
+// moves it back, and the others get nothing until it has reached them again.
+//
 // Owned by the replica; core thread only, except for Match. The Sink is called from within calls to
 // this class and must not call it back. Work that the call itself does not bound is done by Tick in
 // parts; until it is finished, NextDeadline returns the present.
 #ifndef PANDO_WATCH_STREAMS_H_
 #define PANDO_WATCH_STREAMS_H_
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -28,6 +33,7 @@
 #include "model/limits.h"
 #include "model/reply.h"
 #include "model/watch.h"
+#include "model/watch_output.h"
 #include "watch/change_run.h"
 #include "watch/stream.h"
 #include "watch/target_index.h"
@@ -40,6 +46,13 @@ struct Limits {
   // Limit of changes that one Tick examines for lagging streams, in the window and in the change
   // log each.
   size_t refill_changes_per_tick = 4'096;
+  // A watch is not added to a multiplexed stream if all streams together would have more targets,
+  // or more bytes in their paths.
+  size_t targets_max = 2'000'000;
+  size_t path_bytes_max = 256 * model::kMiB;
+  // Limit of the watch ids in the events of one revision for one stream (MatchLists). Beyond it,
+  // the stream's watches end with COMPACTED, so that their client reads the state again.
+  size_t matches_per_revision_max = 4'000'000;
 };
 
 class Streams {
@@ -50,6 +63,10 @@ class Streams {
     // Returns false if the Outbox is full: nothing was taken, and Drained follows when there is
     // space.
     virtual bool TryWrite(model::StreamId stream, model::StreamBatch batch) = 0;
+    // The same for a multiplexed stream.
+    virtual bool TryWriteOutput(model::StreamId stream, model::WatchOutput output) = 0;
+    // Always takes the output. Returns false if the Outbox is full now; Drained follows.
+    virtual bool WriteOutput(model::StreamId stream, model::WatchOutput output) = 0;
     // The last call for this stream. kOk: its last target has ended, or the server is shutting
     // down.
     virtual void End(model::StreamId stream, model::Error error) = 0;
@@ -82,6 +99,26 @@ class Streams {
   // everything: until then ReplyBarrier includes the stream. Unknown streams are ignored.
   void Close(model::StreamId stream);
 
+  // Adds a multiplexed stream without watches, and writes nothing yet. Errors: OVERLOADED.
+  [[nodiscard]] model::Error AddMultiplexed(model::StreamId stream, model::SessionId session,
+                                            std::vector<model::Identity> identities);
+  // Returns the error with which AddWatch would refuse a watch: those of Add.
+  [[nodiscard]] model::Error CheckWatch(const std::vector<model::WatchTarget>& targets,
+                                        model::Revision start_revision, bool send_initial) const;
+  // The next six REQUIRE a multiplexed stream that has neither ended nor been closed. They write
+  // to a full Outbox too, so the caller must wait for room.
+  bool HasWatch(model::StreamId stream, model::WatchId watch) const;
+  // Writes WatchStarted, or WatchEnded if the watch is refused. REQUIRES: !HasWatch.
+  void AddWatch(model::StreamId stream, model::WatchId watch,
+                std::vector<model::WatchTarget> targets, model::Revision start_revision);
+  // Writes WatchEnded, unless the watch is unknown. Returns how many targets it had.
+  size_t CancelWatch(model::StreamId stream, model::WatchId watch);
+  // Writes the stream's progress as soon as it has reached `revision`, which may be none.
+  void Report(model::StreamId stream, model::Revision revision);
+  // Ends the stream with kOk once it has no watch. No watch may be added or cancelled afterwards.
+  void EndWhenEmpty(model::StreamId stream);
+  void Abort(model::StreamId stream, model::Error error);
+
   // Publishes the changes of the next revision, or null if it has none. REQUIRES: revisions
   // strictly increase.
   void Publish(model::Revision revision, std::shared_ptr<const model::ChangeBatch> batch);
@@ -104,7 +141,7 @@ class Streams {
   void Stored(model::Revision revision, model::Revision oldest_change);
 
   // The state was replaced by that of `revision`, and the changes in between are not known. Streams
-  // that need them end with COMPACTED.
+  // that need them end with COMPACTED; of a multiplexed stream, the watches that need them.
   void Restart(model::Revision revision);
 
   // Until the first call, no leader is known.
@@ -129,6 +166,8 @@ class Streams {
   // Count clients' streams only.
   size_t size() const { return streams_.size() - internal_streams_; }
   size_t targets() const { return targets_; }
+  // An estimate from above of the watches that one change matches.
+  size_t fan_out() const { return std::max(size(), index_.duplicates()); }
 
  private:
   struct Session {
@@ -137,13 +176,25 @@ class Streams {
     model::Revision due;  // revision of the newest event written
   };
   enum class WriteResult { kAccepted, kRefused, kEnded };
-  // kCaughtUp: the whole run was written; kStopped: the stream is blocked or has ended.
+  // kCaughtUp: the whole run was written; kStopped: the stream waits for more than budget, or has
+  // ended.
   enum class RefillResult { kCaughtUp, kBudgetExhausted, kStopped };
 
   // streams.cc: the life cycle of a stream
-  model::Error Check(const Open& open) const;
+  model::Error CheckRoomForStream() const;
+  model::Error Check(const std::vector<model::WatchTarget>& targets, model::Revision start_revision,
+                     bool send_initial) const;
+  Stream& NewStream(model::StreamId id, model::SessionId session,
+                    std::vector<model::Identity> identities, bool is_internal);
+  Watch& NewWatch(Stream& stream, model::WatchId id, std::vector<model::WatchTarget> targets);
+  // Both return the number of targets that the watch had left.
+  size_t RemoveWatch(Stream& stream, model::WatchId id);
+  size_t Unindex(const Watch& watch);
+  void Uncount(Stream& stream, size_t targets);
   Stream* Find(model::StreamId id);
   void End(Stream& stream, model::Error error);
+  // Returns true if the stream has ended.
+  bool EndIfEmpty(Stream& stream);
   void EndAll(const model::Error& error);
   void Remove(Stream& stream);
   void RemoveFromSession(model::SessionId session);
@@ -155,13 +206,23 @@ class Streams {
   model::Error Compacted() const;
 
   // streams.cc: writing to a stream
-  void Select(Stream& stream, uint32_t target, uint32_t change_index, const model::Change& change);
+  void FindTargets(const model::Change& change);
+  void Select(Watch& watch, uint64_t target, uint32_t change_index, const model::Change& change);
   WriteResult Write(Stream& stream, const ChangeBatchPtr& batch);
+  void RemoveEndingTargets(Stream& stream);
   bool WriteMark(Stream& stream);
   void WriteMarks(base::Instant now);
   void WriteNextPartOfMarks();
 
+  // multiplexed.cc
+  void Rewind(Stream& stream, model::Revision revision);
+  void WriteReports();
+  RefillResult EndLostWatches(Stream& stream, size_t* budget);
+  void FreeRemoved();
+
   // refill.cc
+  // The stream cannot be sent the changes before error.oldest.
+  void Lose(Stream& stream, model::Error error);
   void ScheduleRefill(Stream& stream);
   void RefillFromDisk();
   void RefillFromWindow();
@@ -182,6 +243,10 @@ class Streams {
   absl::flat_hash_map<model::SessionId, Session> sessions_;
   // Streams that were ended but not closed. Beyond streams_max, the oldest are forgotten.
   absl::btree_map<model::StreamId, model::SessionId> ended_;
+  // Multiplexed streams that are gone, and whose watches are still in the index.
+  std::deque<std::unique_ptr<Stream>> removed_;
+  // Streams by their Multiplexing::report_from.
+  absl::btree_set<std::pair<model::Revision, model::StreamId>> reports_;
   TargetIndex index_;
   size_t targets_ = 0;           // of clients' streams; without those that have ended
   size_t internal_streams_ = 0;  // number of such streams
@@ -205,6 +270,7 @@ class Streams {
   std::vector<const TargetIndex::Targets*> found_;
   std::vector<Stream*> touched_;  // by the changes of matched_
   model::Revision matched_;
+  uint64_t change_ = 0;  // counts the calls of FindTargets
 };
 
 }  // namespace pando::watch

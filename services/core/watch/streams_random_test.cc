@@ -196,6 +196,8 @@ class World : public Streams::Sink {
     client.received.push_back(std::move(batch));
     return true;
   }
+  bool TryWriteOutput(StreamId, model::WatchOutput) override { return false; }
+  bool WriteOutput(StreamId, model::WatchOutput) override { return false; }
   void End(StreamId id, model::Error error) override {
     Client& client = clients_.at(id);
     EXPECT_TRUE(client.open()) << id;

@@ -8,20 +8,29 @@
 
 namespace pando::watch {
 
-void TargetIndex::Insert(const model::WatchTarget& target, Place place, Stream* stream) {
+void TargetIndex::Insert(const model::WatchTarget& target, Place place, Watch* watch) {
   ByPath& by_path = OfKind(target.kind);
   by_path.path_bytes_max = std::max(by_path.path_bytes_max, target.path.size());
-  const bool added = by_path.targets[target.path].emplace(place, stream).second;
+  Targets& targets = by_path.shards[ShardOf(HashOf(target.path))][target.path];
+  if (targets.empty()) ++by_path.paths;
+  const bool added = targets.emplace(place, watch).second;
   CHECK(added);
+  ++size_;
+  path_bytes_ += target.path.size();
 }
 
 void TargetIndex::Erase(const model::WatchTarget& target, Place place) {
   ByPath& by_path = OfKind(target.kind);
-  const auto found = by_path.targets.find(target.path);
-  CHECK(found != by_path.targets.end());
+  Shard& shard = by_path.shards[ShardOf(HashOf(target.path))];
+  const auto found = shard.find(target.path);
+  CHECK(found != shard.end());
   CHECK(found->second.erase(place) == 1);
-  if (found->second.empty()) by_path.targets.erase(found);
-  if (by_path.targets.empty()) by_path.path_bytes_max = 0;
+  --size_;
+  path_bytes_ -= target.path.size();
+  if (!found->second.empty()) return;
+  shard.erase(found);
+  if (shard.empty()) shard.rehash(0);  // frees its memory
+  if (--by_path.paths == 0) by_path.path_bytes_max = 0;
 }
 
 void TargetIndex::Find(const model::Change& change, std::vector<const Targets*>* found) const {
@@ -30,10 +39,10 @@ void TargetIndex::Find(const model::Change& change, std::vector<const Targets*>*
   const bool of_children =
       change.kind == model::ChangeKind::kCreated || change.kind == model::ChangeKind::kDeleted;
   // The root is not a child, although ParentPath returns the root for it.
-  if (of_children && !children_.targets.empty() && change.path != "/") {
+  if (of_children && children_.paths > 0 && change.path != "/") {
     FindAt(children_, model::ParentPath(change.path), found);
   }
-  if (subtrees_.targets.empty()) return;
+  if (subtrees_.paths == 0) return;
   std::string_view ancestor = change.path;
   FindAt(subtrees_, ancestor, found);
   while (ancestor != "/") {
@@ -41,6 +50,8 @@ void TargetIndex::Find(const model::Change& change, std::vector<const Targets*>*
     FindAt(subtrees_, ancestor, found);
   }
 }
+
+size_t TargetIndex::HashOf(std::string_view path) { return Shard::hasher()(base::View(path)); }
 
 TargetIndex::ByPath& TargetIndex::OfKind(model::WatchTarget::Kind kind) {
   switch (kind) {
@@ -58,8 +69,10 @@ TargetIndex::ByPath& TargetIndex::OfKind(model::WatchTarget::Kind kind) {
 void TargetIndex::FindAt(const ByPath& by_path, std::string_view path,
                          std::vector<const Targets*>* found) {
   if (path.size() > by_path.path_bytes_max) return;
-  const auto at = by_path.targets.find(base::View(path));
-  if (at != by_path.targets.end()) found->push_back(&at->second);
+  const size_t hash = HashOf(path);
+  const Shard& shard = by_path.shards[ShardOf(hash)];
+  const auto at = shard.find(base::View(path), hash);
+  if (at != shard.end()) found->push_back(&at->second);
 }
 
 }  // namespace pando::watch

@@ -5,6 +5,7 @@
 #ifndef PANDO_WATCH_TARGET_INDEX_H_
 #define PANDO_WATCH_TARGET_INDEX_H_
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -19,20 +20,20 @@
 
 namespace pando::watch {
 
-struct Stream;
+struct Watch;
 
 class TargetIndex {
  public:
   struct Place {
     model::StreamId stream;
-    uint32_t target = 0;  // index into the stream's targets
+    uint64_t target = 0;  // its number in the stream
     friend auto operator<=>(const Place&, const Place&) = default;
   };
   // Ordered by stream and target: the order of writes must be deterministic, so not by address.
-  using Targets = absl::btree_map<Place, Stream*>;
+  using Targets = absl::btree_map<Place, Watch*>;
 
   // REQUIRES: the target has not been inserted yet.
-  void Insert(const model::WatchTarget& target, Place place, Stream* stream);
+  void Insert(const model::WatchTarget& target, Place place, Watch* watch);
   // REQUIRES: the target has been inserted.
   void Erase(const model::WatchTarget& target, Place place);
 
@@ -40,14 +41,25 @@ class TargetIndex {
   // The lists are valid until the next Insert or Erase.
   void Find(const model::Change& change, std::vector<const Targets*>* found) const;
 
+  size_t path_bytes() const { return path_bytes_; }
+  // The number of targets that have the path and the kind of an earlier one.
+  size_t duplicates() const { return size_ - nodes_.paths - children_.paths - subtrees_.paths; }
+
  private:
+  // One hash table of a million paths would stop the core for a tenth of a second when it grows.
+  static constexpr int kShardBits = 6;
+  using Shard = absl::flat_hash_map<std::string, Targets>;
+
   struct ByPath {
-    absl::flat_hash_map<std::string, Targets> targets;
-    // No path in `targets` is longer, so a longer one need not be hashed. Targets are mostly near
+    std::array<Shard, size_t{1} << kShardBits> shards;
+    size_t paths = 0;
+    // No path in `shards` is longer, so a longer one need not be hashed. Targets are mostly near
     // the root, like that of the ZooKeeper port, and one command may change 100,000 nodes.
     size_t path_bytes_max = 0;
   };
 
+  static size_t HashOf(std::string_view path);
+  static size_t ShardOf(size_t hash) { return hash >> (8 * sizeof(size_t) - kShardBits); }
   ByPath& OfKind(model::WatchTarget::Kind kind);
   static void FindAt(const ByPath& by_path, std::string_view path,
                      std::vector<const Targets*>* found);
@@ -55,6 +67,8 @@ class TargetIndex {
   ByPath nodes_;
   ByPath children_;
   ByPath subtrees_;
+  size_t size_ = 0;
+  size_t path_bytes_ = 0;
 };
 
 }  // namespace pando::watch

@@ -8,6 +8,7 @@
 #include <memory>
 #include <string>
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -70,6 +71,37 @@ inline WatchTarget WithData(WatchTarget target) {
 inline WatchTarget Once(WatchTarget target) {
   target.once = true;
   return target;
+}
+
+// The output of a multiplexed stream, as a line.
+inline std::string Describe(const model::WatchProgress& progress) {
+  return absl::StrCat("mark ", progress.revision.value());
+}
+inline std::string Describe(const model::WatchInitial&) { return "initial"; }
+inline std::string Describe(const model::WatchStarted& started) {
+  return absl::StrCat("started #", started.watch.value(), " after ", started.after.value(), " at ",
+                      started.progress.value());
+}
+inline std::string Describe(const model::WatchEnded& ended) {
+  std::string line = absl::StrCat("ended #", ended.watch.value());
+  if (ended.error == nullptr) return line;
+  absl::StrAppend(&line, " ", model::ReasonName(ended.error->reason));
+  if (ended.error->oldest) absl::StrAppend(&line, " ", ended.error->oldest.value());
+  return line;
+}
+inline std::string Describe(const model::WatchEvents& events) {
+  std::string line = absl::StrCat(events.batch.revision.value());
+  for (size_t i = 0; i < events.matches.size(); ++i) {
+    const model::StreamBatch::Selected selected = events.batch.selected.at(i);
+    const Change& change = events.batch.batch->changes.at(selected.change);
+    absl::StrAppend(&line, " ", change.path);
+    if (selected.with_data) absl::StrAppend(&line, "=", change.data.value_or("null"));
+    for (size_t id = events.matches[i].begin; id < events.matches[i].end; ++id) {
+      absl::StrAppend(&line, " #", events.ids.at(id).value());
+    }
+  }
+  for (const model::WatchId id : events.ended) absl::StrAppend(&line, " ends #", id.value());
+  return line;
 }
 
 class StreamsTest : public testing::Test, public Streams::Sink {
@@ -151,15 +183,20 @@ class StreamsTest : public testing::Test, public Streams::Sink {
   // Returns what the stream was sent since the last call.
   std::vector<std::string> Take(StreamId id) { return std::exchange(sent_[id], {}); }
 
+  bool TakeRoom(StreamId id) {
+    const auto room = room_.find(id);
+    if (room == room_.end()) return true;
+    if (room->second == 0) {
+      ++refused_;
+      return false;
+    }
+    --room->second;
+    return true;
+  }
+
   // Streams::Sink
   bool TryWrite(StreamId id, model::StreamBatch batch) override {
-    if (const auto room = room_.find(id); room != room_.end()) {
-      if (room->second == 0) {
-        ++refused_;
-        return false;
-      }
-      --room->second;
-    }
+    if (!TakeRoom(id)) return false;
     if (batch.batch == nullptr) {
       EXPECT_TRUE(batch.selected.empty());
       sent_[id].push_back(absl::StrCat("mark ", batch.revision.value()));
@@ -175,6 +212,15 @@ class StreamsTest : public testing::Test, public Streams::Sink {
     }
     sent_[id].push_back(line);
     return true;
+  }
+  bool TryWriteOutput(StreamId id, model::WatchOutput output) override {
+    if (!TakeRoom(id)) return false;
+    sent_[id].push_back(std::visit([](const auto& one) { return Describe(one); }, output));
+    return true;
+  }
+  bool WriteOutput(StreamId id, model::WatchOutput output) override {
+    sent_[id].push_back(std::visit([](const auto& one) { return Describe(one); }, output));
+    return TakeRoom(id);
   }
   void End(StreamId id, model::Error error) override {
     std::string line = absl::StrCat("end ", model::ReasonName(error.reason));

@@ -339,7 +339,10 @@ Error FromProto(const v1::WalkRequest& in, model::Walk* out) {
   return {};
 }
 
-Error FromProto(const v1::WatchRequest& in, io::WatchOpen* out) {
+namespace {
+
+template <class Request>
+Error WatchFromProto(const Request& in, io::WatchOpen* out) {
   if (in.targets().empty()) return InvalidArgument("a watch needs at least one target");
   if (static_cast<size_t>(in.targets_size()) > model::kTargetsPerStreamMax) {
     return InvalidArgument(
@@ -367,6 +370,11 @@ Error FromProto(const v1::WatchRequest& in, io::WatchOpen* out) {
   out->send_initial = in.send_initial();
   return {};
 }
+
+}  // namespace
+
+Error FromProto(const v1::WatchRequest& in, io::WatchOpen* out) { return WatchFromProto(in, out); }
+Error FromProto(const v1::AddWatch& in, io::WatchOpen* out) { return WatchFromProto(in, out); }
 
 Error FromProto(const v1::PipelineOperation& in, size_t value_bytes_max,
                 std::variant<model::CommandBody, model::QueryBody>* out) {

@@ -52,6 +52,7 @@ struct Header {
 
 // Sets all fields except stream, outbox, session and identities.
 [[nodiscard]] model::Error FromProto(const v1::WatchRequest& in, io::WatchOpen* out);
+[[nodiscard]] model::Error FromProto(const v1::AddWatch& in, io::WatchOpen* out);
 
 // Calls the FromProto of these types, whether it has a limit for data or not.
 template <class In, class Out>

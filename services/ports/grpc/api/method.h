@@ -31,6 +31,7 @@ inline constexpr Method kMethods[] = {
     {"TreeService/SetAcl", Access::kNode},
     {"TreeService/Transact", Access::kNode},
     {"TreeService/Watch", Access::kNode},
+    {"TreeService/WatchMany", Access::kNode},
     {"TreeService/Sync", Access::kAnyone},
     {"TreeService/WhoAmI", Access::kAnyone},
     {"TreeService/Pipeline", Access::kNode},

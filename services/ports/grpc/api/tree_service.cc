@@ -9,6 +9,7 @@
 #include "api/unary.h"
 #include "api/walk.h"
 #include "api/watch.h"
+#include "api/watch_many.h"
 #include "codec/page_token.h"
 
 namespace pando::api {
@@ -30,6 +31,7 @@ TreeService::TreeService(ServerState* server) : Service(server) {
   Add(MethodOf("TreeService/SetAcl"), &TreeService::SetAcl);
   Add(MethodOf("TreeService/Transact"), &TreeService::Transact);
   Add(MethodOf("TreeService/Watch"), &TreeService::Watch);
+  Add(MethodOf("TreeService/WatchMany"), &TreeService::WatchMany);
   Add(MethodOf("TreeService/Sync"), &TreeService::Sync);
   Add(MethodOf("TreeService/WhoAmI"), &TreeService::WhoAmI);
   Add(MethodOf("TreeService/Pipeline"), &TreeService::Pipeline);
@@ -130,6 +132,10 @@ grpc::ServerWriteReactor<v1::WalkResponse>* TreeService::Walk(grpc::CallbackServ
 grpc::ServerWriteReactor<grpc::ByteBuffer>* TreeService::Watch(grpc::CallbackServerContext* context,
                                                                const grpc::ByteBuffer* request) {
   return WatchCall::Start(server_, *context, *request);
+}
+
+BidiReactor<grpc::ByteBuffer>* TreeService::WatchMany(CallContext* context) {
+  return WatchManyCall::Start(server_, context);
 }
 
 grpc::ServerBidiReactor<grpc::ByteBuffer, grpc::ByteBuffer>* TreeService::Pipeline(

@@ -38,6 +38,7 @@ class TreeService : public Service {
   // Watch writes bytes, so that its streams can share those of an event.
   grpc::ServerWriteReactor<grpc::ByteBuffer>* Watch(grpc::CallbackServerContext* context,
                                                     const grpc::ByteBuffer* request);
+  BidiReactor<grpc::ByteBuffer>* WatchMany(CallContext* context);
   grpc::ServerBidiReactor<grpc::ByteBuffer, grpc::ByteBuffer>* Pipeline(
       grpc::CallbackServerContext* context);
 };

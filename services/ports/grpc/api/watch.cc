@@ -8,7 +8,7 @@
 #include "api/to_proto.h"
 #include "base/check.h"
 #include "model/limits.h"
-#include "model/usage.h"
+#include "model/watch_output.h"
 
 namespace pando::api {
 namespace {
@@ -22,17 +22,9 @@ constexpr size_t kFramingBytesMax = 8;
 constexpr size_t kBatchedBytesMax = 64 * model::kKiB;
 static_assert(kBatchedBytesMax * 16 <= model::kWatchMessageBytesMax);
 
-size_t BytesOf(const model::WalkResult& part) {
-  size_t bytes = 0;
-  for (const model::WalkResult::Node& node : part.nodes) {
-    bytes += sizeof(node) + node.path.size() + model::DataBytes(node.data);
-  }
-  return bytes;
-}
-
 }  // namespace
 
-WatchCall* WatchCall::Start(ServerState* server, const grpc::CallbackServerContext& context,
+WatchCall* WatchCall::Start(ServerState* server, const CallContext& context,
                             grpc::ByteBuffer request_bytes) {
   v1::WatchRequest request;
   model::Error error = ParseMessage(&request_bytes, &request);
@@ -108,12 +100,12 @@ bool WatchCall::TryWrite(model::StreamBatch batch) {
 }
 
 bool WatchCall::TryWriteInitial(model::Revision revision, model::WalkResult part) {
-  const size_t bytes = BytesOf(part);
+  const size_t bytes = model::BytesOf(part);
   return TryPush({.body = Initial{revision, std::move(part)}, .bytes = bytes});
 }
 
 void WatchCall::WriteInitialDone(model::Revision revision, model::WalkResult rest) {
-  const size_t bytes = BytesOf(rest);
+  const size_t bytes = model::BytesOf(rest);
   base::MutexLock lock(&mutex_);
   Push({.body = Initial{revision, std::move(rest), true}, .bytes = bytes});
 }

@@ -15,8 +15,6 @@
 #ifndef PANDO_API_WATCH_H_
 #define PANDO_API_WATCH_H_
 
-#include <grpcpp/support/server_callback.h>
-
 #include <cstddef>
 #include <deque>
 #include <memory>
@@ -31,14 +29,14 @@
 
 namespace pando::api {
 
-class WatchCall : public grpc::ServerWriteReactor<grpc::ByteBuffer>,
+class WatchCall : public WriteReactor<grpc::ByteBuffer>,
                   public io::Stream,
                   public io::ReplySink,
                   public Writer,
                   public OpenStream,
                   public std::enable_shared_from_this<WatchCall> {
  public:
-  static WatchCall* Start(ServerState* server, const grpc::CallbackServerContext& context,
+  static WatchCall* Start(ServerState* server, const CallContext& context,
                           grpc::ByteBuffer request_bytes);
 
   WatchCall(const Call& call, bool batch_revisions);

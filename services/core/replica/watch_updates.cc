@@ -1,0 +1,190 @@
+#include "replica/watch_updates.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "replica/initial_state.h"
+
+namespace pando::replica {
+namespace {
+
+// Steps of one stream before the next has its turn.
+constexpr size_t kStepsInARowMax = 256;
+
+}  // namespace
+
+void WatchUpdates::Open(const io::MultiplexedOpen& open) {
+  clients_[open.stream] = {.outbox = open.outbox, .identities = open.identities};
+}
+
+void WatchUpdates::Add(io::WatchUpdate update) {
+  const model::StreamId id = update.stream;
+  Client* client = Find(id);
+  if (client == nullptr) return;
+  if (update.bytes > kSmallUpdateBytesMax &&
+      waiting_bytes_ + update.bytes > kWaitingUpdateBytesMax) {
+    return ctx_.state.streams().Abort(
+        id, {.reason = model::Reason::kOverloaded,
+             .detail = "too many watches wait to be added on this server: try again later"});
+  }
+  waiting_bytes_ += update.bytes;
+  client->updates.push_back(std::move(update));
+  Wake(id, *client);
+}
+
+void WatchUpdates::Drained(model::StreamId id) {
+  Client* client = Find(id);
+  if (client == nullptr) return;
+  client->full = false;
+  Wake(id, *client);
+}
+
+// The stream may have gone past the scan's revision. The watch then starts in the past.
+void WatchUpdates::OnInitialSent(const io::InitialSent& sent) {
+  Client* client = Find(sent.stream);
+  if (client == nullptr) return;
+  io::WatchUpdate::Add add = *std::exchange(client->scanned, std::nullopt);
+  if (sent.error != nullptr) {
+    Write(sent.stream, model::WatchEnded{add.watch, sent.error});
+  } else {
+    ctx_.budget.Spend(add.targets.size());
+    ctx_.state.streams().AddWatch(sent.stream, add.watch, std::move(add.targets),
+                                  sent.revision + 1);
+  }
+  Wake(sent.stream, *client);
+}
+
+void WatchUpdates::Close(model::StreamId id) {
+  const Client* client = Find(id);
+  if (client == nullptr) return;
+  for (const io::WatchUpdate& update : client->updates) waiting_bytes_ -= update.bytes;
+  clients_.erase(id);
+}
+
+WatchUpdates::Client* WatchUpdates::Find(model::StreamId id) {
+  const auto found = clients_.find(id);
+  return found == clients_.end() ? nullptr : &found->second;
+}
+
+void WatchUpdates::Wake(model::StreamId id, Client& client) {
+  if (client.MayStep() && !std::exchange(client.ready, true)) ready_.push_back(id);
+}
+
+// --- Updates ----------------------------------------------------------------------------------
+
+void WatchUpdates::Work() {
+  if (ready_.empty()) return;
+  ctx_.budget.Renew();
+  while (!ready_.empty() && !ctx_.budget.spent()) {
+    const model::StreamId id = ready_.front();
+    ready_.pop_front();
+    Client* client = Find(id);
+    for (size_t i = 0; i < kStepsInARowMax; ++i, client = Find(id)) {
+      if (client == nullptr || !client->MayStep() || ctx_.budget.spent()) break;
+      ctx_.budget.Spend(1);
+      Step(id, *client);
+    }
+    if (client == nullptr) continue;
+    client->ready = false;
+    Wake(id, *client);
+  }
+}
+
+void WatchUpdates::Step(model::StreamId id, Client& client) {
+  io::WatchUpdate& update = client.updates.front();
+  const size_t step = client.steps_done++;
+  if (step < update.add.size()) return AddWatch(id, client, std::move(update.add[step]));
+  const size_t cancel = step - update.add.size();
+  if (cancel == update.cancel.size()) return FinishUpdate(id, client);
+  ctx_.budget.Spend(ctx_.state.streams().CancelWatch(id, update.cancel[cancel]));
+}
+
+void WatchUpdates::AddWatch(model::StreamId id, Client& client, io::WatchUpdate::Add add) {
+  watch::Streams& streams = ctx_.state.streams();
+  if (streams.HasWatch(id, add.watch)) {
+    return streams.Abort(id, {.reason = model::Reason::kInvalidArgument,
+                              .detail = absl::StrCat("watch_id ", add.watch.value(),
+                                                     " is in use on this stream: choose another")});
+  }
+  ctx_.budget.Spend(add.targets.size());
+  if (add.refused == nullptr && add.send_initial) {
+    model::Error error = streams.CheckWatch(add.targets, add.start_revision, add.send_initial);
+    if (error.ok()) return SendInitial(id, client, std::move(add));
+    add.refused = std::make_shared<model::Error>(std::move(error));
+  }
+  if (add.refused == nullptr) {
+    streams.AddWatch(id, add.watch, std::move(add.targets), add.start_revision);
+  } else {
+    Write(id, model::WatchEnded{add.watch, std::move(add.refused)});
+  }
+}
+
+void WatchUpdates::SendInitial(model::StreamId id, Client& client, io::WatchUpdate::Add add) {
+  const InitialState initial(add.targets, client.identities);
+  std::optional<model::WalkResult> all = initial.FromMemory(ctx_.state.machine());
+  ctx_.budget.Spend(model::kWalkInTurnNodesMax);
+  if (all) {
+    if (!all->nodes.empty()) Write(id, model::WatchInitial{add.watch, *std::move(all)});
+    return ctx_.state.streams().AddWatch(id, add.watch, std::move(add.targets), {});
+  }
+  const auto try_write = [outbox = client.outbox, watch = add.watch](model::Revision,
+                                                                     model::WalkResult part) {
+    return outbox->TryWrite(model::WatchInitial{watch, std::move(part)});
+  };
+  const auto finish = [outbox = client.outbox, watch = add.watch, id, post = ctx_.adapters.post](
+                          model::Revision revision, model::WalkResult rest) {
+    if (!rest.nodes.empty()) outbox->Write(model::WatchInitial{watch, std::move(rest)});
+    post(io::InitialSent{id, revision});
+  };
+  const auto abort = [id, post = ctx_.adapters.post](model::Error error) {
+    post(io::InitialSent{id, {}, std::make_shared<model::Error>(std::move(error))});
+  };
+  client.scanned = std::move(add);
+  ctx_.adapters.store->StartScan(
+      {.ranges = initial.Ranges(), .sink = initial.MakeScanSink({try_write, finish, abort})});
+}
+
+void WatchUpdates::FinishUpdate(model::StreamId id, Client& client) {
+  const io::WatchUpdate update = std::move(client.updates.front());
+  client.updates.pop_front();
+  client.steps_done = 0;
+  waiting_bytes_ -= update.bytes;
+  // The first update is answered even if it asks for nothing.
+  if (!std::exchange(client.answered, true) && update.add.empty()) {
+    ctx_.state.streams().Report(id, {});
+  }
+  if (update.report) ctx_.state.streams().Report(id, update.report);
+  client.outbox->UpdateDone();
+  if (update.is_last) ctx_.state.streams().EndWhenEmpty(id);
+}
+
+// --- Outboxes ---------------------------------------------------------------------------------
+
+bool WatchUpdates::TryWrite(model::StreamId id, model::WatchOutput output) {
+  const Client* client = Find(id);
+  return client != nullptr && client->outbox->TryWrite(std::move(output));
+}
+
+bool WatchUpdates::Write(model::StreamId id, model::WatchOutput output) {
+  Client* client = Find(id);
+  if (client == nullptr) return false;
+  const bool has_room = client->outbox->Write(std::move(output));
+  client->full |= !has_room;
+  return has_room;
+}
+
+void WatchUpdates::End(model::StreamId id, model::Error error) {
+  if (const Client* client = Find(id); client != nullptr) client->outbox->End(std::move(error));
+  Close(id);
+}
+
+void WatchUpdates::EndAll(const model::Error& error) {
+  std::vector<model::StreamId> ids;
+  ids.reserve(clients_.size());
+  for (const auto& [id, client] : clients_) ids.push_back(id);
+  std::sort(ids.begin(), ids.end());  // must not depend on hash order
+  for (const model::StreamId id : ids) End(id, error);
+}
+
+}  // namespace pando::replica

@@ -1,0 +1,160 @@
+// Multiplexed streams: how their watches are added, cancelled and lost.
+#include <algorithm>
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "base/check.h"
+#include "watch/streams.h"
+
+namespace pando::watch {
+
+model::Error Streams::AddMultiplexed(model::StreamId id, model::SessionId session,
+                                     std::vector<model::Identity> identities) {
+  if (model::Error error = CheckRoomForStream(); !error.ok()) return error;
+  Stream& stream = NewStream(id, session, std::move(identities), /*is_internal=*/false);
+  stream.multiplexing = std::make_unique<Multiplexing>(limits_.matches_per_revision_max);
+  Advance(stream, applied_);
+  SetPhase(stream, Phase::kLive);
+  return {};
+}
+
+bool Streams::HasWatch(model::StreamId stream, model::WatchId watch) const {
+  return streams_.at(stream)->watches.contains(watch);
+}
+
+model::Error Streams::CheckWatch(const std::vector<model::WatchTarget>& targets,
+                                 model::Revision start_revision, bool send_initial) const {
+  if (model::Error error = Check(targets, start_revision, send_initial); !error.ok()) return error;
+  size_t path_bytes = index_.path_bytes();
+  for (const model::WatchTarget& target : targets) path_bytes += target.path.size();
+  if (targets_ + targets.size() <= limits_.targets_max && path_bytes <= limits_.path_bytes_max) {
+    return {};
+  }
+  return {.reason = model::Reason::kOverloaded,
+          .detail = absl::StrCat("this server has too many watches: at most ", limits_.targets_max,
+                                 " targets with ", limits_.path_bytes_max,
+                                 " bytes of paths; cancel some, or use another server")};
+}
+
+void Streams::AddWatch(model::StreamId id, model::WatchId watch,
+                       std::vector<model::WatchTarget> targets, model::Revision start_revision) {
+  Stream& stream = *streams_.at(id);
+  const std::optional<Multiplexing::Loss>& loss = stream.multiplexing->loss;
+  model::Error error = CheckWatch(targets, start_revision, /*send_initial=*/false);
+  if (error.ok() && loss && start_revision && start_revision < loss->error->oldest) {
+    error = *loss->error;
+  }
+  if (!error.ok()) {
+    sink_->WriteOutput(id, model::WatchEnded{watch, std::make_shared<model::Error>(error)});
+    return;
+  }
+  const model::Revision after = start_revision ? start_revision - 1 : applied_;
+  if (stream.phase == Phase::kLive) Advance(stream, applied_);
+  if (after < stream.cursor) Rewind(stream, after);
+  NewWatch(stream, watch, std::move(targets)).after = after;
+  stream.last_sent = stream.cursor;
+  sink_->WriteOutput(id, model::WatchStarted{watch, after, stream.cursor});
+}
+
+void Streams::Rewind(Stream& stream, model::Revision revision) {
+  const bool waits = stream.phase == Phase::kBlocked || stream.phase == Phase::kQueued;
+  if (!waits) SetPhase(stream, Phase::kBlocked);  // readers_ is ordered by the cursor
+  stream.multiplexing->rewinds.Push(stream.next_number, stream.cursor);
+  stream.cursor = revision;
+  if (!waits) ScheduleRefill(stream);
+}
+
+size_t Streams::CancelWatch(model::StreamId id, model::WatchId watch) {
+  Stream& stream = *streams_.at(id);
+  if (!stream.watches.contains(watch)) return 0;
+  const size_t targets = RemoveWatch(stream, watch);
+  sink_->WriteOutput(id, model::WatchEnded{watch, nullptr});
+  return targets;
+}
+
+void Streams::EndWhenEmpty(model::StreamId id) {
+  Stream& stream = *streams_.at(id);
+  stream.multiplexing->ends_when_empty = true;
+  EndIfEmpty(stream);
+}
+
+void Streams::Abort(model::StreamId id, model::Error error) {
+  End(*streams_.at(id), std::move(error));
+}
+
+// --- Reports of progress ----------------------------------------------------------------------
+
+// Outstanding reports are kept as one range, so that a client cannot pile them up.
+void Streams::Report(model::StreamId id, model::Revision revision) {
+  Stream& stream = *streams_.at(id);
+  if (stream.phase == Phase::kLive) Advance(stream, applied_);
+  if (revision <= stream.cursor) {
+    stream.last_sent = stream.cursor;
+    sink_->WriteOutput(id, model::WatchProgress{stream.cursor});
+    return;
+  }
+  Multiplexing& state = *stream.multiplexing;
+  reports_.erase({state.report_from, id});
+  state.report_from = state.report_from ? std::min(state.report_from, revision) : revision;
+  state.report_through = std::max(state.report_through, revision);
+  reports_.emplace(state.report_from, id);
+}
+
+// A stream that lags needs no mark here: it gets one when it has caught up.
+void Streams::WriteReports() {
+  while (!reports_.empty() && reports_.begin()->first <= applied_) {
+    Stream& stream = *streams_.at(reports_.begin()->second);
+    reports_.erase(reports_.begin());
+    if (stream.phase == Phase::kLive && stream.last_sent < applied_) WriteMark(stream);
+    Multiplexing& state = *stream.multiplexing;
+    if (state.report_through > applied_) {
+      state.report_from = applied_ + 1;
+      reports_.emplace(state.report_from, stream.id);
+    } else {
+      state.report_from = state.report_through = {};
+    }
+  }
+}
+
+// --- Work in parts ----------------------------------------------------------------------------
+
+// Ends the watches that need lost changes, and then moves the cursor past these.
+Streams::RefillResult Streams::EndLostWatches(Stream& stream, size_t* budget) {
+  Multiplexing& state = *stream.multiplexing;
+  const model::Revision last_lost = state.loss->error->oldest - 1;
+  CHECK(stream.cursor < last_lost);
+  for (--*budget;;) {
+    const auto next = stream.watches.upper_bound(state.loss->done);
+    if (next == stream.watches.end()) break;
+    if (*budget == 0) return RefillResult::kBudgetExhausted;
+    --*budget;
+    const Watch& watch = *next->second;
+    const model::WatchId id = state.loss->done = watch.id;
+    if (std::max(watch.after, state.rewinds.Through(watch.number)) >= last_lost) continue;
+    *budget -= std::min(*budget, RemoveWatch(stream, id));
+    if (!sink_->WriteOutput(stream.id, model::WatchEnded{id, state.loss->error})) {
+      SetPhase(stream, Phase::kBlocked);
+      return RefillResult::kStopped;
+    }
+  }
+  state.loss.reset();
+  Advance(stream, last_lost);
+  return EndIfEmpty(stream) ? RefillResult::kStopped : RefillResult::kCaughtUp;
+}
+
+void Streams::FreeRemoved() {
+  size_t budget = limits_.refill_changes_per_tick;
+  while (!removed_.empty() && budget > 0) {
+    Stream& stream = *removed_.front();
+    if (stream.watches.empty()) {
+      removed_.pop_front();
+      continue;
+    }
+    budget -= std::min(budget, Unindex(*stream.watches.begin()->second));
+    stream.watches.erase(stream.watches.begin());
+  }
+}
+
+}  // namespace pando::watch

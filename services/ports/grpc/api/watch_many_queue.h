@@ -1,0 +1,77 @@
+// WatchManyQueue: the output that waits for one WatchMany stream, and how it becomes messages.
+//
+// Output that has gathered shares a message, as long as the client, which processes a message field
+// by field, still sees it in its order. Output that is too large for one message is split. Not
+// thread-safe.
+#ifndef PANDO_API_WATCH_MANY_QUEUE_H_
+#define PANDO_API_WATCH_MANY_QUEUE_H_
+
+#include <grpcpp/support/slice.h>
+
+#include <cstddef>
+#include <deque>
+#include <vector>
+
+#include "api/event_cache.h"
+#include "base/time.h"
+#include "model/ids.h"
+#include "model/watch_output.h"
+
+namespace pando::api {
+
+class WatchManyQueue {
+ public:
+  struct Message {
+    std::vector<grpc::Slice> slices;  // a WatchManyResponse without its header
+    model::Revision revision;         // for the header: the highest that the stream has seen
+    size_t events = 0;                // an event counts once for each of its watches
+    base::Instant oldest;             // when the first of them was pushed
+  };
+
+  // `cache` must outlive the queue.
+  explicit WatchManyQueue(EventCache* cache) : cache_(cache) {}
+
+  // Returns the memory that `output` is charged with.
+  static size_t BytesOf(const model::WatchOutput& output);
+
+  void Push(model::WatchOutput output, size_t bytes, base::Instant now);
+  // Removes the next message's output. The message has at most kWatchMessageBytesMax, with room
+  // for a header. REQUIRES: !empty().
+  Message Pop();
+  void Clear();
+
+  bool empty() const { return items_.empty(); }
+  size_t bytes() const { return bytes_; }
+
+ private:
+  class Builder;
+  struct Item {
+    model::WatchOutput output;
+    size_t bytes = 0;
+    base::Instant pushed;
+  };
+  // How much of the first item earlier messages had.
+  struct Position {
+    size_t element = 0;  // a node; or an event, and after these a watch that ends with them
+    size_t id = 0;       // of the event's watches
+  };
+
+  // Each returns false if the message is complete without all of the output.
+  bool Add(const model::WatchProgress& progress, Builder* message);
+  bool Add(const model::WatchInitial& initial, Builder* message);
+  bool Add(const model::WatchStarted& started, Builder* message);
+  bool Add(const model::WatchEvents& events, Builder* message);
+  bool Add(const model::WatchEnded& ended, Builder* message);
+  bool AddNextEvent(const model::WatchEvents& events, Builder* message);
+
+  EventCache* const cache_;
+  std::deque<Item> items_;
+  size_t bytes_ = 0;
+  Position sent_;
+  model::Revision progress_;
+  model::Revision highest_;
+};
+
+}  // namespace pando::api
+
+#endif  // PANDO_API_WATCH_MANY_QUEUE_H_

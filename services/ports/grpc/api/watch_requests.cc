@@ -1,0 +1,54 @@
+#include "api/watch_requests.h"
+
+#include <cstdint>
+#include <memory>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "api/errors.h"
+#include "api/from_proto.h"
+
+namespace pando::api {
+namespace {
+
+size_t MemoryOf(const io::WatchUpdate::Add& add) {
+  size_t bytes = sizeof(add);
+  for (const model::WatchTarget& target : add.targets) bytes += sizeof(target) + target.path.size();
+  if (add.refused == nullptr) return bytes;
+  return bytes + sizeof(model::Error) + add.refused->path.size() + add.refused->detail.size();
+}
+
+io::WatchUpdate::Add ToAdd(const v1::AddWatch& in) {
+  io::WatchUpdate::Add add{.watch = model::WatchId(static_cast<uint64_t>(in.watch_id()))};
+  io::WatchOpen open;
+  if (model::Error error = FromProto(in, &open); !error.ok()) {
+    add.refused = std::make_shared<model::Error>(std::move(error));
+    return add;
+  }
+  add.targets = std::move(open.targets);
+  add.start_revision = open.start_revision;
+  add.send_initial = open.send_initial;
+  return add;
+}
+
+}  // namespace
+
+model::Error FromProto(const v1::WatchManyRequest& in, io::WatchUpdate* out) {
+  if (in.report_revision() < 0) return InvalidArgument("report_revision is negative");
+  out->report = model::Revision(static_cast<uint64_t>(in.report_revision()));
+  out->bytes = sizeof(*out);
+  out->add.reserve(static_cast<size_t>(in.add_size()));
+  for (const v1::AddWatch& add : in.add()) {
+    if (add.watch_id() <= 0) {
+      return InvalidArgument(absl::StrCat("watch_id ", add.watch_id(), " is not positive"));
+    }
+    out->bytes += MemoryOf(out->add.emplace_back(ToAdd(add)));
+  }
+  for (const int64_t id : in.cancel()) {
+    if (id > 0) out->cancel.emplace_back(static_cast<uint64_t>(id));  // others are not in use
+  }
+  out->bytes += out->cancel.size() * sizeof(model::WatchId);
+  return {};
+}
+
+}  // namespace pando::api
