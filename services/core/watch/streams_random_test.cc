@@ -10,12 +10,14 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "base/rng.h"
 #include "gtest/gtest.h"
 #include "watch/streams.h"
+#include "watch/testing/expected_events.h"
 
 namespace pando::watch {
 namespace {
@@ -48,104 +50,28 @@ struct Tally {
   size_t no_leader = 0;
   size_t initial = 0;
   size_t to_the_end = 0;
+  size_t rewinds = 0;
+  size_t shared_events = 0;  // for several watches of a stream
+  size_t compacted_alone = 0;
 };
 
-struct Client {
-  StreamId id;
+// A multiplexed stream. Each of its watches is a Client, whose id is that of the watch.
+struct Multiplexer {
   SessionId session;
   std::vector<model::Identity> identities;
-  std::vector<WatchTarget> targets;
-  // First revision that the client must get; none while its initial state is being sent.
-  Revision start;
-  Revision opened_at;
-
-  std::vector<StreamBatch> received;
-  std::optional<model::Error> end;
-  bool closed = false;
-  bool may_lag = false;  // its Outbox was full, or its start was in the past
+  bool open = true;
   size_t room = 0;
   bool refused = false;  // and not drained since
-
-  bool open() const { return !closed && !end; }
-  Revision last_revision() const { return received.empty() ? start - 1 : received.back().revision; }
+  Revision progress;
+  Revision report;  // the highest asked for
 };
-
-// The events of one revision that a client must get.
-struct Expected {
-  Revision revision;
-  std::vector<StreamBatch::Selected> selected;
-};
-struct Projection {
-  std::vector<Expected> events;
-  std::optional<Revision> last;  // the revision in which the last `once` target ends
-};
-
-// --- The expected events, computed simply -------------------------------------------------------
-
-bool CanRead(const model::Acl& acl, const Client& client) {
-  for (const model::AclEntry& entry : acl) {
-    if (!(entry.permissions & model::kRead)) continue;
-    if (entry.identity == model::Identity{"world", "anyone"}) return true;
-    for (const model::Identity& identity : client.identities) {
-      if (identity == entry.identity) return true;
-    }
-  }
-  return false;
-}
-
-bool Matches(const WatchTarget& target, const Change& change) {
-  const std::string below = target.path == "/" ? "/" : target.path + "/";
-  const bool is_below = change.path.size() > below.size() && change.path.rfind(below, 0) == 0;
-  switch (target.kind) {
-    case WatchTarget::Kind::kNode:
-      return change.path == target.path;
-    case WatchTarget::Kind::kSubtree:
-      return change.path == target.path || is_below;
-    case WatchTarget::Kind::kChildren:
-      return is_below && change.path.find('/', below.size()) == std::string::npos &&
-             (change.kind == ChangeKind::kCreated || change.kind == ChangeKind::kDeleted);
-  }
-  return false;
-}
-
-Projection Project(const Client& client,
-                   const std::vector<std::shared_ptr<const ChangeBatch>>& history) {
-  Projection projection;
-  std::vector<WatchTarget> targets = client.targets;
-  for (const auto& batch : history) {
-    if (batch->revision < client.start) continue;
-    Expected expected{batch->revision, {}};
-    for (uint32_t i = 0; i < batch->changes.size(); ++i) {
-      const Change& change = batch->changes[i];
-      bool matched = false;
-      bool with_data = false;
-      for (auto target = targets.begin(); target != targets.end();) {
-        const bool children = target->kind == WatchTarget::Kind::kChildren;
-        if (!Matches(*target, change) ||
-            !CanRead(children ? *change.parent_acl : *change.acl, client)) {
-          ++target;
-          continue;
-        }
-        matched = true;
-        if (target->with_data && CanRead(*change.acl, client)) with_data = true;
-        target = target->once ? targets.erase(target) : target + 1;
-      }
-      if (matched) expected.selected.push_back({i, with_data});
-    }
-    if (expected.selected.empty()) continue;
-    projection.events.push_back(expected);
-    if (!targets.empty()) continue;
-    projection.last = batch->revision;
-    break;
-  }
-  return projection;
-}
 
 // --- The simulated environment --------------------------------------------------------------
 
 class World : public Streams::Sink {
  public:
-  World(uint64_t seed, Tally* tally) : rng_(seed), tally_(tally) {
+  World(uint64_t seed, bool multiplexes, Tally* tally)
+      : rng_(seed), multiplexes_(multiplexes), tally_(tally) {
     acls_ = {
         std::make_shared<const model::Acl>(model::OpenAcl()),
         std::make_shared<const model::Acl>(model::OpenAcl()),
@@ -196,9 +122,21 @@ class World : public Streams::Sink {
     client.received.push_back(std::move(batch));
     return true;
   }
-  bool TryWriteOutput(StreamId, model::WatchOutput) override { return false; }
-  bool WriteOutput(StreamId, model::WatchOutput) override { return false; }
+  bool TryWriteOutput(StreamId id, model::WatchOutput output) override {
+    if (!TakeRoom(id)) return false;
+    std::visit([&](const auto& one) { Receive(id, one); }, output);
+    return true;
+  }
+  bool WriteOutput(StreamId id, model::WatchOutput output) override {
+    std::visit([&](const auto& one) { Receive(id, one); }, output);
+    return TakeRoom(id);
+  }
   void End(StreamId id, model::Error error) override {
+    if (multiplexers_.contains(id)) {
+      EXPECT_TRUE(std::exchange(multiplexers_.at(id).open, false)) << id;
+      for (Client* watch : WatchesOf(id)) watch->end = error;
+      return;
+    }
     Client& client = clients_.at(id);
     EXPECT_TRUE(client.open()) << id;
     client.end = std::move(error);
@@ -211,6 +149,71 @@ class World : public Streams::Sink {
   }
 
  private:
+  // --- The client of a multiplexed stream
+
+  bool TakeRoom(StreamId id) {
+    Multiplexer& stream = multiplexers_.at(id);
+    EXPECT_TRUE(stream.open) << id;
+    stream.refused |= stream.room == 0 || rng_.Chance(random_refusals_);
+    if (!stream.refused) --stream.room;
+    return !stream.refused;
+  }
+  std::vector<Client*> WatchesOf(StreamId stream) {
+    std::vector<Client*> watches;
+    for (auto& [id, client] : clients_) {
+      if (client.multiplexer == stream && client.open()) watches.push_back(&client);
+    }
+    return watches;
+  }
+  Client& ClientOf(StreamId stream, model::WatchId watch) {
+    Client& client = clients_.at(StreamId(watch.value()));
+    EXPECT_EQ(client.multiplexer, stream);
+    EXPECT_TRUE(client.open()) << client.id;
+    return client;
+  }
+
+  void Receive(StreamId, const model::WatchInitial&) { ADD_FAILURE(); }
+  void Receive(StreamId stream, const model::WatchProgress& progress) {
+    EXPECT_GE(progress.revision, multiplexers_.at(stream).progress) << stream;
+    EXPECT_LE(progress.revision, applied_) << stream;
+    multiplexers_.at(stream).progress = progress.revision;
+    for (Client* watch : WatchesOf(stream)) {
+      if (watch->last_revision() < progress.revision)
+        watch->received.push_back({progress.revision});
+    }
+  }
+  void Receive(StreamId stream, const model::WatchStarted& started) {
+    EXPECT_EQ(started.after + 1, ClientOf(stream, started.watch).start);
+    Revision& progress = multiplexers_.at(stream).progress;
+    if (started.progress < progress) ++tally_->rewinds;
+    progress = std::min(progress, started.after);
+    Receive(stream, model::WatchProgress{started.progress});
+  }
+  void Receive(StreamId stream, const model::WatchEnded& ended) {
+    Client& client = ClientOf(stream, ended.watch);
+    client.closed = ended.error == nullptr;
+    if (ended.error == nullptr) return;
+    client.end = *ended.error;
+    if (!WatchesOf(stream).empty()) ++tally_->compacted_alone;
+  }
+  void Receive(StreamId stream, const model::WatchEvents& events) {
+    const StreamBatch& all = events.batch;
+    std::map<model::WatchId, StreamBatch::Selection> selections;
+    for (size_t i = 0; i < all.selected.size(); ++i) {
+      const model::WatchEvents::Match match = events.matches.at(i);
+      EXPECT_LT(match.begin, match.end);
+      if (match.end - match.begin > 1) ++tally_->shared_events;
+      for (size_t id = match.begin; id < match.end; ++id) {
+        selections[events.ids.at(id)].push_back(all.selected[i]);
+      }
+    }
+    for (const auto& [watch, selected] : selections) {
+      ClientOf(stream, watch).received.push_back({all.revision, all.batch, selected});
+    }
+    for (const model::WatchId watch : events.ended) ClientOf(stream, watch).end.emplace();
+    Receive(stream, model::WatchProgress{all.revision});
+  }
+
   // --- The history of the tree
 
   std::string RandomPath() {
@@ -275,8 +278,10 @@ class World : public Streams::Sink {
   // --- Random steps
 
   void Step() {
-    const uint64_t dice = rng_.Below(100);
-    if (dice < 35) {
+    const uint64_t dice = rng_.Below(multiplexes_ ? 140 : 100);
+    if (dice >= 100) {
+      StepOfMultiplexer();
+    } else if (dice < 35) {
       // Commit first: when Publish writes events, TryWrite and CheckDue need them in the history.
       const std::shared_ptr<const ChangeBatch> batch = Commit();
       streams_->Publish(applied_, batch);
@@ -347,7 +352,7 @@ class World : public Streams::Sink {
     streams_->ChangesRead(from, through, log_oldest_, std::move(batches));
   }
 
-  void OpenStream() {
+  Streams::Open RandomOpen() {
     Streams::Open open;
     open.id = StreamId(++last_stream_);
     open.session = SessionId(rng_.Below(4));
@@ -364,7 +369,11 @@ class World : public Streams::Sink {
     if (!open.send_initial && rng_.Chance(700)) {
       open.start_revision = Revision(rng_.Between(1, applied_.value() + 5));
     }
+    return open;
+  }
 
+  void OpenStream() {
+    Streams::Open open = RandomOpen();
     Client& client = clients_[open.id];
     client.id = open.id;
     client.session = open.session;
@@ -386,10 +395,60 @@ class World : public Streams::Sink {
     clients_.erase(StreamId(last_stream_));
   }
 
+  void StepOfMultiplexer() {
+    std::vector<StreamId> open;
+    for (const auto& [id, stream] : multiplexers_) {
+      if (stream.open) open.push_back(id);
+    }
+    if (open.size() < 2) {
+      const Streams::Open some = RandomOpen();
+      multiplexers_[some.id] = {.session = some.session, .identities = some.identities};
+      ASSERT_TRUE(streams_->AddMultiplexed(some.id, some.session, some.identities).ok());
+      return;
+    }
+    const StreamId id = open[rng_.Below(open.size())];
+    Multiplexer& stream = multiplexers_.at(id);
+    const std::vector<Client*> watches = WatchesOf(id);
+    const uint64_t dice = rng_.Below(100);
+    if (dice < 25) {
+      AddWatch(id);
+    } else if (dice < 32 && !watches.empty()) {
+      const Client* watch = watches[rng_.Below(watches.size())];
+      streams_->CancelWatch(id, model::WatchId(watch->id.value()));
+      EXPECT_TRUE(watch->closed);
+    } else if (dice < 40) {
+      const Revision revision(rng_.Between(1, applied_.value() + 5));
+      stream.report = std::max(stream.report, revision);
+      streams_->Report(id, revision);
+    } else if (dice == 40) {
+      streams_->Close(id);
+      stream.open = false;
+      for (auto& [other, client] : clients_) client.closed |= client.multiplexer == id;
+    } else {
+      stream.room = rng_.Below(30);
+      if (std::exchange(stream.refused, false)) streams_->Drained(id);
+    }
+  }
+
+  void AddWatch(StreamId stream) {
+    Streams::Open open = RandomOpen();
+    if (rng_.Chance(500))
+      open.start_revision = applied_ + 1 - rng_.Below(std::min<uint64_t>(applied_.value() + 1, 20));
+    clients_[open.id] = {.id = open.id,
+                         .multiplexer = stream,
+                         .session = multiplexers_.at(stream).session,
+                         .identities = multiplexers_.at(stream).identities,
+                         .targets = open.targets,
+                         .start = open.start_revision ? open.start_revision : applied_ + 1,
+                         .may_lag = true};
+    streams_->AddWatch(stream, model::WatchId(open.id.value()), open.targets, open.start_revision);
+  }
+
+  // Returns a client with a stream of its own.
   Client* Pick() {
     std::vector<Client*> open;
     for (auto& [id, client] : clients_) {
-      if (client.open()) open.push_back(&client);
+      if (client.open() && !client.multiplexer) open.push_back(&client);
     }
     return open.empty() ? nullptr : open[rng_.Below(open.size())];
   }
@@ -427,10 +486,20 @@ class World : public Streams::Sink {
         busy = true;
         streams_->Drained(id);
       }
+      for (auto& [id, stream] : multiplexers_) {
+        stream.room = 1000;
+        if (!stream.open || !std::exchange(stream.refused, false)) continue;
+        busy = true;
+        streams_->Drained(id);
+      }
       AnswerRead();
       Tick(milliseconds(0));
     }
     EXPECT_FALSE(busy);
+    for (const auto& [id, stream] : multiplexers_) {
+      if (!stream.open || stream.report > applied_) continue;
+      EXPECT_GE(stream.progress, stream.report) << id;
+    }
     // Two rounds of marks: closing a stream may shift another one into the next round.
     for (int i = 0; i < 2; ++i) Tick(seconds(1));
   }
@@ -443,9 +512,10 @@ class World : public Streams::Sink {
     for (const auto& [id, client] : clients_) {
       CheckReceived(client);
       if (!client.open()) continue;
-      ++open;
+      if (!client.multiplexer) ++open;
       targets += TargetsLeft(client);
     }
+    for (const auto& [id, stream] : multiplexers_) open += stream.open ? 1 : 0;
     EXPECT_EQ(streams_->size(), open);
     EXPECT_EQ(streams_->targets(), targets);
   }
@@ -479,6 +549,10 @@ class World : public Streams::Sink {
         ASSERT_EQ(got.selected.size(), want.selected.size()) << client.id << " " << got.revision;
         for (size_t i = 0; i < want.selected.size(); ++i) {
           ASSERT_EQ(got.selected[i].change, want.selected[i].change) << client.id;
+          // Another watch of the stream may have asked for the data.
+          const Change& change = got.batch->changes[got.selected[i].change];
+          if (client.multiplexer && got.selected[i].with_data && CanRead(*change.acl, client))
+            continue;
           ASSERT_EQ(got.selected[i].with_data, want.selected[i].with_data) << client.id;
         }
       }
@@ -545,6 +619,7 @@ class World : public Streams::Sink {
   }
 
   base::Rng rng_;
+  const bool multiplexes_;
   Tally* const tally_;
   base::Instant now_{seconds(1000)};
   std::vector<AclPtr> acls_;
@@ -555,6 +630,7 @@ class World : public Streams::Sink {
   Revision log_oldest_;
   std::optional<Revision> reading_;
   std::map<StreamId, Client> clients_;
+  std::map<StreamId, Multiplexer> multiplexers_;
   uint64_t last_stream_ = 0;
   uint64_t random_refusals_ = 50;
   std::optional<base::Instant> leaderless_since_;
@@ -566,7 +642,7 @@ TEST(StreamsRandomTest, EveryStreamGetsExactlyItsChanges) {
   Tally tally;
   for (uint64_t seed = 1; seed <= 150; ++seed) {
     SCOPED_TRACE(absl::StrCat("seed ", seed));
-    World(seed, &tally).Run(600);
+    World(seed, /*multiplexes=*/false, &tally).Run(600);
     if (HasFailure()) return;
   }
   // All cases must have occurred often enough for the test to mean something.
@@ -580,6 +656,18 @@ TEST(StreamsRandomTest, EveryStreamGetsExactlyItsChanges) {
   EXPECT_GT(tally.no_leader, 10u);
   EXPECT_GT(tally.initial, 500u);
   EXPECT_GT(tally.to_the_end, 1'000u);
+}
+
+TEST(StreamsRandomTest, EveryWatchOfAMultiplexedStreamGetsExactlyItsChanges) {
+  Tally tally;
+  for (uint64_t seed = 1; seed <= 60; ++seed) {
+    SCOPED_TRACE(absl::StrCat("seed ", seed));
+    World(seed, /*multiplexes=*/true, &tally).Run(700);
+    if (HasFailure()) return;
+  }
+  EXPECT_GT(tally.rewinds, 500u);
+  EXPECT_GT(tally.shared_events, 1'000u);
+  EXPECT_GT(tally.compacted_alone, 200u);
 }
 
 }  // namespace
