@@ -25,6 +25,8 @@ class MultiplexedStream {
   virtual bool TryWrite(model::WatchOutput output) = 0;
   // Always takes the output. Returns false if the Outbox is full now; StreamDrained follows.
   virtual bool Write(model::WatchOutput output) = 0;
+  // The client waits for the stream's progress to reach `revision`: do not hold output back.
+  virtual void Hurry(model::Revision revision) = 0;
   // The oldest WatchUpdate has been answered completely.
   virtual void UpdateDone() = 0;
   // Ends the stream with `error` after everything that was written. kOk: the server shuts down, or

@@ -106,7 +106,7 @@ model::Error Context::NotServing() const {
 void Context::Answer(const Responder& responder, model::SessionId session, model::Reply&& reply) {
   // While the state is lent only keep-alives are answered, which show no nodes.
   const model::Revision due =
-      session && !state.lent() ? state.streams().ReplyBarrier(session) : model::Revision();
+      session && !state.lent() ? state.streams().BeforeReply(session) : model::Revision();
   lanes.Answer(responder, std::move(reply), due);
 }
 

@@ -105,6 +105,10 @@ bool WatchOutboxes::WriteOutput(model::StreamId stream, model::WatchOutput outpu
   return updates_.Write(stream, std::move(output));
 }
 
+void WatchOutboxes::Hurry(model::StreamId stream, model::Revision revision) {
+  updates_.Hurry(stream, revision);
+}
+
 void WatchOutboxes::End(model::StreamId stream, model::Error error) {
   const auto found = outboxes_.find(stream);
   if (found == outboxes_.end()) return updates_.End(stream, std::move(error));

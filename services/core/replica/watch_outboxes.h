@@ -40,6 +40,7 @@ class WatchOutboxes : public watch::Streams::Sink {
   bool TryWrite(model::StreamId stream, model::StreamBatch batch) override;
   bool TryWriteOutput(model::StreamId stream, model::WatchOutput output) override;
   bool WriteOutput(model::StreamId stream, model::WatchOutput output) override;
+  void Hurry(model::StreamId stream, model::Revision revision) override;
   void End(model::StreamId stream, model::Error error) override;
   void ReadChanges(model::Revision from) override;
 

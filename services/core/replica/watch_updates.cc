@@ -174,6 +174,10 @@ bool WatchUpdates::Write(model::StreamId id, model::WatchOutput output) {
   return has_room;
 }
 
+void WatchUpdates::Hurry(model::StreamId id, model::Revision revision) {
+  if (const Client* client = Find(id); client != nullptr) client->outbox->Hurry(revision);
+}
+
 void WatchUpdates::End(model::StreamId id, model::Error error) {
   if (const Client* client = Find(id); client != nullptr) client->outbox->End(std::move(error));
   Close(id);

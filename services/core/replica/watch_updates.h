@@ -50,6 +50,7 @@ class WatchUpdates {
   // For watch::Streams::Sink. A stream that EndAll has ended counts as full.
   bool TryWrite(model::StreamId id, model::WatchOutput output);
   bool Write(model::StreamId id, model::WatchOutput output);
+  void Hurry(model::StreamId id, model::Revision revision);
   void End(model::StreamId id, model::Error error);
   // Does not use the state, which may be lent.
   void EndAll(const model::Error& error);

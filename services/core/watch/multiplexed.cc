@@ -15,6 +15,7 @@ model::Error Streams::AddMultiplexed(model::StreamId id, model::SessionId sessio
   if (model::Error error = CheckRoomForStream(); !error.ok()) return error;
   Stream& stream = NewStream(id, session, std::move(identities), /*is_internal=*/false);
   stream.multiplexing = std::make_unique<Multiplexing>(limits_.matches_per_revision_max);
+  if (session) multiplexed_.emplace(session, id);
   Advance(stream, applied_);
   SetPhase(stream, Phase::kLive);
   return {};
@@ -90,6 +91,7 @@ void Streams::Abort(model::StreamId id, model::Error error) {
 void Streams::Report(model::StreamId id, model::Revision revision) {
   Stream& stream = *streams_.at(id);
   if (stream.phase == Phase::kLive) Advance(stream, applied_);
+  sink_->Hurry(id, std::max(revision, stream.cursor));
   if (revision <= stream.cursor) {
     stream.last_sent = stream.cursor;
     sink_->WriteOutput(id, model::WatchProgress{stream.cursor});
@@ -100,6 +102,16 @@ void Streams::Report(model::StreamId id, model::Revision revision) {
   state.report_from = state.report_from ? std::min(state.report_from, revision) : revision;
   state.report_through = std::max(state.report_through, revision);
   reports_.emplace(state.report_from, id);
+}
+
+model::Revision Streams::BeforeReply(model::SessionId session) {
+  const model::Revision barrier = ReplyBarrier(session);
+  if (!barrier || std::exchange(sessions_.at(session).hurried, barrier) == barrier) return barrier;
+  for (auto it = multiplexed_.lower_bound({session, {}});
+       it != multiplexed_.end() && it->first == session; ++it) {
+    sink_->Hurry(it->second, barrier);
+  }
+  return barrier;
 }
 
 // A stream that lags needs no mark here: it gets one when it has caught up.

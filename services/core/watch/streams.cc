@@ -231,6 +231,7 @@ void Streams::Remove(Stream& stream) {
   if (stream.multiplexing == nullptr) {
     for (const auto& [id, watch] : stream.watches) Unindex(*watch);
   } else {
+    multiplexed_.erase({stream.session, stream.id});
     reports_.erase({stream.multiplexing->report_from, stream.id});
     stream.phase = Phase::kBlocked;  // so that Match passes over its watches
     removed_.push_back(std::move(found->second));

@@ -67,6 +67,8 @@ class Streams {
     virtual bool TryWriteOutput(model::StreamId stream, model::WatchOutput output) = 0;
     // Always takes the output. Returns false if the Outbox is full now; Drained follows.
     virtual bool WriteOutput(model::StreamId stream, model::WatchOutput output) = 0;
+    // The client of a multiplexed stream waits for its progress to reach `revision`.
+    virtual void Hurry(model::StreamId /*stream*/, model::Revision /*revision*/) {}
     // The last call for this stream. kOk: its last target has ended, or the server is shutting
     // down.
     virtual void End(model::StreamId stream, model::Error error) = 0;
@@ -162,6 +164,8 @@ class Streams {
   // sent its initial state. None if the session has no streams or they had no events. Events of a
   // closed stream may count until the session's last stream is closed.
   model::Revision ReplyBarrier(model::SessionId session) const;
+  // Returns the same for a reply that is being sent, and hurries the session's multiplexed streams.
+  model::Revision BeforeReply(model::SessionId session);
 
   // Count clients' streams only.
   size_t size() const { return streams_.size() - internal_streams_; }
@@ -173,7 +177,8 @@ class Streams {
   struct Session {
     size_t streams = 0;  // not closed, including those that Streams ended
     size_t lagging = 0;
-    model::Revision due;  // revision of the newest event written
+    model::Revision due;      // revision of the newest event written
+    model::Revision hurried;  // the last barrier that its streams were told
   };
   enum class WriteResult { kAccepted, kRefused, kEnded };
   // kCaughtUp: the whole run was written; kStopped: the stream waits for more than budget, or has
@@ -245,6 +250,8 @@ class Streams {
   absl::btree_map<model::StreamId, model::SessionId> ended_;
   // Multiplexed streams that are gone, and whose watches are still in the index.
   std::deque<std::unique_ptr<Stream>> removed_;
+  // Multiplexed streams that have a session.
+  absl::btree_set<std::pair<model::SessionId, model::StreamId>> multiplexed_;
   // Streams by their Multiplexing::report_from.
   absl::btree_set<std::pair<model::Revision, model::StreamId>> reports_;
   TargetIndex index_;

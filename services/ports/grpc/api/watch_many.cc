@@ -144,6 +144,11 @@ void WatchManyCall::Push(model::WatchOutput output, size_t bytes) {
   if (!writing_) SchedulePump();
 }
 
+void WatchManyCall::Hurry(model::Revision) {
+  base::MutexLock lock(&mutex_);
+  if (!writing_ && !queue_.empty()) SchedulePump();
+}
+
 void WatchManyCall::UpdateDone() {
   base::MutexLock lock(&mutex_);
   in_flight_bytes_ -= in_flight_.front();

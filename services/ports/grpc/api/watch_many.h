@@ -47,6 +47,7 @@ class WatchManyCall : public BidiReactor<grpc::ByteBuffer>,
 
   bool TryWrite(model::WatchOutput output) override PANDO_EXCLUDES(mutex_);
   bool Write(model::WatchOutput output) override PANDO_EXCLUDES(mutex_);
+  void Hurry(model::Revision revision) override PANDO_EXCLUDES(mutex_);
   void UpdateDone() override PANDO_EXCLUDES(mutex_);
   void End(model::Error error) override PANDO_EXCLUDES(mutex_);
 
