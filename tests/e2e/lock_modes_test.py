@@ -117,8 +117,8 @@ class LockModes(harness.TestCase):
         self.expect(2, 0)
 
     def test_contender_is_withdrawn_when_its_session_is_resumed(self):
-        # The port refuses a contender. One that the gRPC API creates stands for a create whose reply
-        # was lost.
+        # The port refuses a contender. One that the gRPC API creates stands for a create whose
+        # reply was lost.
         response(self.lock(1))
         client = zookeeper_client.Client(self.ensemble.servers[1])
         self.addCleanup(client.close)
