@@ -6,11 +6,13 @@
 #   make format    lay out C++ and Go
 #   make package   a .deb and a tarball
 #   make clients   the CLI, and the stubs and packages of other languages
+#   make mashup    the example application of examples/mashup
 #   make bench     the benchmarks of Pando alone (ARGS=… go to scripts/bench)
 #   make compare   Pando beside ZooKeeper and etcd, into docs/benchmarks.md; over an hour
-SUITES := check sanitize sim fuzz cluster upgrade-test test-clients compat convert-test kerberos-test apps \
-  alerts-test package-test image-test kubernetes-test
-.PHONY: run test test-all examples-test deploy-test package bench compare programs release clients format lint clean $(SUITES)
+SUITES := check sanitize sim fuzz cluster upgrade-test test-clients client-packages-test compat convert-test kerberos-test \
+  apps mashup-test alerts-test package-test image-test kubernetes-test
+.PHONY: run test test-all examples-test deploy-test package bench compare programs release clients mashup format lint clean \
+  $(SUITES)
 
 JOBS ?= $(shell nproc)
 RELEASE := build/release
@@ -99,6 +101,18 @@ clients:
 test-clients: release
 	@scripts/install-deps checks java
 	@scripts/test-clients
+
+client-packages-test: programs
+	@scripts/install-deps tests java ruby
+	@status=0; for test in tests/packages/*_test.py; do scripts/python $$test || status=1; done; exit $$status
+
+mashup: programs
+	@examples/mashup/install
+	@build/mashup/python/bin/python -B examples/mashup/run.py $(ARGS)
+
+mashup-test: programs
+	@scripts/install-deps browser
+	@tests/mashup/run
 
 sim:
 	@scripts/install-deps tests
