@@ -1,7 +1,7 @@
 # Compiler and linker settings that hold for every target of Pando, and for no third-party code.
 #
-# The linker is the system's. Debian 12's mold (1.10) takes a second less for a binary, and one in a
-# thousand does not start: where a page begins just behind the thread-local variables, its
+# What ships is linked by the system's linker. Debian 12's mold (1.10) takes a second less for a binary,
+# and one in a thousand does not start: where a page begins just behind the thread-local variables, its
 # PT_GNU_RELRO begins on a page that is not mapped (rui314/mold#1151).
 
 find_program(PANDO_CCACHE ccache)
@@ -13,6 +13,19 @@ endif()
 if(PANDO_SANITIZE)
   add_compile_options(-fsanitize=${PANDO_SANITIZE} -fno-sanitize-recover=all)
   add_link_options(-fsanitize=${PANDO_SANITIZE})
+endif()
+
+# TSan does not support the memory fences that Asio uses. Asio's locks already provide the ordering.
+if(PANDO_SANITIZE MATCHES thread)
+  add_compile_definitions(ASIO_DISABLE_FENCED_BLOCK)
+endif()
+
+if(PANDO_PRECOMPILE)
+  # Some libraries ask for -pthread, and precompiled headers must agree with all their users.
+  add_compile_options(-pthread "SHELL:-Xclang -fno-pch-timestamp")
+  if(PANDO_CCACHE)
+    set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_SLOPPINESS=pch_defines,time_macros ${PANDO_CCACHE})
+  endif()
 endif()
 
 if(PANDO_FUZZ)
@@ -29,9 +42,7 @@ target_compile_options(pando_warnings INTERFACE
   $<$<CXX_COMPILER_ID:Clang>:-Wthread-safety>
   # GCC 12 reports members of std::variant alternatives as maybe uninitialized after inlining.
   $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
-# A warning is an error only where CI would have seen it: not with another compiler, and not in the whole
-# server under a sanitizer.
-if((PANDO_SANITIZE AND PANDO_GRPC) OR
-   NOT "${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}" MATCHES "^(GNU 12|Clang 14)\\.")
+# A warning is an error only where CI would have seen it: not with another compiler.
+if(NOT "${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}" MATCHES "^(GNU 12|Clang 14)\\.")
   target_compile_options(pando_warnings INTERFACE -Wno-error)
 endif()

@@ -2,6 +2,10 @@
 # are built with libFuzzer (`make fuzz`). Otherwise each target is a test that runs its corpus, which
 # includes the inputs of earlier findings.
 file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*_fuzz.cc)
+# It bounds the cost of commands, and needs a copy of the state machine; machine_fuzz finds their errors.
+if(PANDO_SANITIZE AND NOT PANDO_FUZZ)
+  list(FILTER sources EXCLUDE REGEX "/machine_cost_fuzz\\.cc$")
+endif()
 add_custom_target(fuzz_targets)
 foreach(source ${sources})
   cmake_path(GET source STEM target)
@@ -38,4 +42,6 @@ if(TARGET cli_text_fuzz)
     ${CMAKE_SOURCE_DIR}/clients/cli/txn_parser.cc ${CMAKE_SOURCE_DIR}/clients/cli/txn_words.cc)
   target_include_directories(cli_text_fuzz PRIVATE ${CMAKE_SOURCE_DIR}/clients)
 endif()
-include(machine_cost.cmake)
+if(TARGET machine_cost_fuzz)
+  include(machine_cost.cmake)
+endif()
