@@ -16,6 +16,9 @@ import tempfile
 from checks.compile_commands import JOBS, ROOT, Unit, units
 
 ENTRY_POINT = re.compile(r"\bint (main|LLVMFuzzerTestOneInput)\(")
+COMPILER_ERROR = "[clang-diagnostic-error]"
+DIAGNOSTIC_START = re.compile(r"^(?=(?:/\S+:\d+:\d+: )?(?:error|warning): )", re.MULTILINE)
+PLACE = re.compile(r"^(/\S+):\d+:\d+: ", re.MULTILINE)
 
 
 def unit_of(file: pathlib.Path, all_units: list[Unit]) -> Unit:
@@ -38,25 +41,56 @@ def batch_of(file: pathlib.Path) -> tuple[str, ...]:
     if ENTRY_POINT.search(file.read_text()):
         return parts
     is_test = file.stem.endswith(("_test", "_bench")) or "testing" in parts
-    return (*parts[: 1 if parts[0] == "services" else 2], "tests" if is_test else "library")
+    return ("tests" if is_test or "tests" in parts else "library",)
+
+
+def end_of(path: str | pathlib.Path) -> str:
+    """Identifies a file. Headers are reached through links named after their folder."""
+    return "/" + "/".join(pathlib.Path(path).parts[-2:])
+
+
+def sort_out(output: str, files: list[pathlib.Path]) -> tuple[list[pathlib.Path], str]:
+    """The files that do not compile beside the others, and the findings in those that do.
+
+    All files, if an error cannot be put down to one, or has ended the compilation.
+    """
+    by_end = {end_of(file): file for file in files}
+    broken = set()
+    found = []
+    for diagnostic in filter(None, DIAGNOSTIC_START.split(output)):
+        # Where it is, and where its notes are.
+        places = (by_end.get(end_of(path)) for path in PLACE.findall(diagnostic))
+        file = next(filter(None, places), None)
+        if COMPILER_ERROR not in diagnostic:
+            found.append((file, diagnostic))
+        elif file is None or "file not found" in diagnostic:
+            return files, ""
+        else:
+            broken.add(end_of(file))
+    return ([file for file in files if end_of(file) in broken],
+            "".join(text for file, text in found if file is None or end_of(file) not in broken))
 
 
 def run(files: list[pathlib.Path], all_units: list[Unit]) -> str:
     """What clang-tidy finds in the files; empty if nothing."""
     flags = dict.fromkeys(flag for file in files for flag in unit_of(file, all_units).flags)
-    # It matches the end of a path. Headers are reached through links named after their folder.
-    ours = [{"name": "/" + "/".join(file.parts[-2:])} for file in files]
+    ours = [{"name": end_of(file)} for file in files]
     with tempfile.NamedTemporaryFile("w", suffix=".cc") as unit:
         unit.writelines(f'#include "{file}"\n' for file in files)
         unit.flush()
         done = subprocess.run(
             ["clang-tidy-14", "--quiet", f"--config-file={ROOT / '.clang-tidy'}",
-             f"--line-filter={json.dumps(ours)}", unit.name, "--", "-w", *flags],
+             f"--line-filter={json.dumps(ours)}", unit.name, "--", "-w", "-ferror-limit=0",
+             *flags],
             text=True, capture_output=True)
     if done.returncode == 0:
         return ""
-    if "[clang-diagnostic-error]" in done.stdout and len(files) > 1:
-        # Two of them may define the same name.
+    if COMPILER_ERROR in done.stdout and len(files) > 1:
+        # Two of them may define the same name. Another run takes as long as this one unless it has
+        # far fewer files.
+        broken, found = sort_out(done.stdout, files)
+        if len(broken) < len(files):
+            return found + run(broken, all_units)
         half = len(files) // 2
         return run(files[:half], all_units) + run(files[half:], all_units)
     return done.stdout or done.stderr or f"clang-tidy-14 ended with status {done.returncode}\n"
