@@ -48,6 +48,26 @@ TEST(Wire, EveryTruncationFails) {
   }
 }
 
+TEST(Wire, ReadsVarintsOfEveryLengthWhateverFollows) {
+  for (int bits = 0; bits < 64; ++bits) {
+    for (const uint64_t number :
+         {uint64_t{1} << bits, ~uint64_t{0} >> bits, uint64_t{0xa5c396e1d2b4f078} >> bits}) {
+      for (const std::string& after : {std::string(9, '\0'), std::string(9, '\xff')}) {
+        std::string bytes;
+        Writer(&bytes).Varint(number);
+        Reader reader(bytes += after);
+        EXPECT_EQ(reader.Varint(), number);
+        EXPECT_EQ(reader.Rest(), after);
+      }
+    }
+    const std::string padded =
+        std::string(static_cast<size_t>(1 + bits / 8), '\x81') + std::string(9, '\0');
+    Reader reader(padded);
+    reader.Varint();
+    EXPECT_FALSE(reader.ok()) << bits;
+  }
+}
+
 TEST(Wire, AcceptsOnlyShortestVarint) {
   for (const std::string& bytes :
        {std::string("\x80\x00", 2), std::string(10, '\xff'), std::string(9, '\xff') + '\x02'}) {

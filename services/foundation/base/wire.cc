@@ -10,13 +10,12 @@ namespace pando::base {
 constexpr size_t kVarintBytesMax = 10;
 static_assert(std::endian::native == std::endian::little, "Fixed32 and Fixed64 copy memory");
 
-void Writer::Varint(uint64_t value) {
-  for (; value >= 0x80; value >>= 7) Byte(static_cast<uint8_t>(value | 0x80));
-  Byte(static_cast<uint8_t>(value));
-}
-
-void Writer::Signed(int64_t value) {
-  Varint((static_cast<uint64_t>(value) << 1) ^ static_cast<uint64_t>(value >> 63));
+void Writer::LongVarint(uint64_t value) {
+  char bytes[kVarintBytesMax];
+  size_t size = 0;
+  for (; value >= 0x80; value >>= 7) bytes[size++] = static_cast<char>(value | 0x80);
+  bytes[size++] = static_cast<char>(value);
+  out_->append(bytes, size);
 }
 
 void Writer::Fixed32(uint32_t value) {
@@ -36,23 +35,26 @@ void Writer::Bytes(std::string_view value) {
   out_->append(value);
 }
 
-uint8_t Reader::Byte() {
-  if (rest_.empty()) {
-    Fail();
-    return 0;
-  }
-  const uint8_t value = static_cast<uint8_t>(rest_[0]);
-  rest_.remove_prefix(1);
-  return value;
-}
-
 bool Reader::Bool() {
   const uint8_t value = Byte();
   if (value > 1) Fail();
   return ok_ && value == 1;
 }
 
-uint64_t Reader::Varint() {
+uint64_t Reader::LongVarint() {
+  // Up to eight bytes are decoded together, without a loop whose end would be mispredicted.
+  if (uint64_t word = 0; rest_.size() >= sizeof word) {
+    std::memcpy(&word, rest_.data(), sizeof word);
+    const uint64_t ends = ~word & 0x8080808080808080;
+    const size_t last = static_cast<size_t>(std::countr_zero(ends)) / 8;
+    if (ends != 0 && rest_[last] != 0) {
+      word &= ends ^ (ends - 1);
+      word = (word & 0x007f007f007f007f) | (word & 0x7f007f007f007f00) >> 1;
+      word = (word & 0x00003fff00003fff) | (word & 0x3fff00003fff0000) >> 2;
+      rest_.remove_prefix(last + 1);
+      return (word & 0x000000000fffffff) | (word & 0x0fffffff00000000) >> 4;
+    }
+  }
   const size_t size_max = std::min(rest_.size(), kVarintBytesMax);
   uint64_t value = 0;
   for (size_t i = 0; i < size_max; ++i) {
@@ -67,11 +69,6 @@ uint64_t Reader::Varint() {
   }
   Fail();
   return 0;
-}
-
-int64_t Reader::Signed() {
-  const uint64_t value = Varint();
-  return static_cast<int64_t>((value >> 1) ^ (~(value & 1) + 1));
 }
 
 uint32_t Reader::Fixed32() {
@@ -106,8 +103,6 @@ std::string_view Reader::Raw(size_t size) {
   rest_.remove_prefix(size);
   return bytes;
 }
-
-std::string_view Reader::Rest() { return Raw(rest_.size()); }
 
 size_t Reader::Count(size_t bytes_each) {
   const uint64_t count = Varint();

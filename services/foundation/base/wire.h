@@ -22,9 +22,14 @@ class Writer {
 
   void Byte(uint8_t value) { out_->push_back(static_cast<char>(value)); }
   void Bool(bool value) { Byte(value ? 1 : 0); }
-  void Varint(uint64_t value);
+  void Varint(uint64_t value) {
+    if (value >= 0x80) return LongVarint(value);
+    Byte(static_cast<uint8_t>(value));
+  }
   // A zigzag varint: short for small numbers of either sign.
-  void Signed(int64_t value);
+  void Signed(int64_t value) {
+    Varint((static_cast<uint64_t>(value) << 1) ^ static_cast<uint64_t>(value >> 63));
+  }
   void Fixed32(uint32_t value);
   void Fixed64(uint64_t value);
   void Bytes(std::string_view value);
@@ -32,6 +37,8 @@ class Writer {
   void Raw(std::string_view value) { out_->append(value); }
 
  private:
+  void LongVarint(uint64_t value);
+
   std::string* out_;
 };
 
@@ -40,16 +47,33 @@ class Reader {
   // Reads from `bytes`, which must outlive the reader and the views it returns.
   explicit Reader(std::string_view bytes) : rest_(bytes) {}
 
-  uint8_t Byte();
+  uint8_t Byte() {
+    if (rest_.empty()) {
+      Fail();
+      return 0;
+    }
+    const auto value = static_cast<uint8_t>(rest_[0]);
+    rest_.remove_prefix(1);
+    return value;
+  }
   bool Bool();
-  uint64_t Varint();
-  int64_t Signed();
+  uint64_t Varint() {
+    return !rest_.empty() && static_cast<uint8_t>(rest_[0]) < 0x80 ? Byte() : LongVarint();
+  }
+  int64_t Signed() {
+    const uint64_t value = Varint();
+    return static_cast<int64_t>((value >> 1) ^ (~(value & 1) + 1));
+  }
   uint32_t Fixed32();
   uint64_t Fixed64();
   std::string_view Bytes();
   std::string_view Raw(size_t size);
   // All remaining bytes.
-  std::string_view Rest();
+  std::string_view Rest() {
+    const std::string_view bytes = rest_;
+    rest_.remove_prefix(bytes.size());
+    return bytes;
+  }
 
   // Reads the number of elements that follow, each of at least `bytes_each` bytes. Fails if the
   // remaining bytes cannot hold that many, before a caller reserves memory for them.
@@ -65,6 +89,8 @@ class Reader {
   bool done() const { return ok_ && rest_.empty(); }
 
  private:
+  uint64_t LongVarint();
+
   std::string_view rest_;
   bool ok_ = true;
 };

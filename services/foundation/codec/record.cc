@@ -31,7 +31,7 @@ std::string_view KeyParent(std::string_view path) {
 std::string Key(RecordKind kind) { return std::string(1, static_cast<char>(kind)); }
 
 void AppendBigEndian(uint64_t value, std::string* key) {
-  for (int shift = 56; shift >= 0; shift -= 8) key->push_back(static_cast<char>(value >> shift));
+  Writer(key).Fixed64(__builtin_bswap64(value));
 }
 
 uint64_t BigEndian(std::string_view bytes) {
@@ -62,11 +62,10 @@ bool IsModified(const NodeRecord& node) {
 // --- Keys -------------------------------------------------------------------------------------
 
 std::string NodeKey(std::string_view path) {
-  std::string key = Key(RecordKind::kNode);
-  key.reserve(path.size() + 2);
-  if (path != "/") key.append(KeyParent(model::ParentPath(path)));
-  key.push_back('\0');
-  key.append(model::LastName(path));
+  // The kind, then the path with a zero byte in place of its last slash.
+  std::string key(1 + path.size(), static_cast<char>(RecordKind::kNode));
+  path.copy(key.data() + 1, path.size());
+  key[path.size() - model::LastName(path).size()] = '\0';
   return key;
 }
 
