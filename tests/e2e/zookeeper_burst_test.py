@@ -5,8 +5,9 @@ import struct
 import threading
 import unittest
 
+from harness import proxies
 from harness import zookeeper_client as zk
-from zookeeper_serving_test import Case
+from zookeeper_case import Case
 
 
 class Bursts(Case):
@@ -32,6 +33,16 @@ class Bursts(Case):
 
     def test_pipelined_writes_are_slowed_and_all_succeed(self):
         self.run_bursts(self.ensemble().start().running(), clients=20, count=500, size=10_000)
+
+    def test_burst_over_a_network_of_100_megabits_costs_no_election(self):
+        ensemble = self.ensemble()
+        network = proxies.Network(ensemble, bytes_per_second=100_000_000 // 8)
+        self.addCleanup(network.close)
+        servers = ensemble.start().running()
+        elections = [server.metrics()["pando_raft_elections_total"] for server in servers]
+        self.run_bursts(servers, clients=21, count=200, size=10_000)
+        self.assertEqual([server.metrics()["pando_raft_elections_total"] for server in servers],
+                         elections)
 
 
 if __name__ == "__main__":

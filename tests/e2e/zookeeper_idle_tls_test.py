@@ -2,9 +2,9 @@
 
 import unittest
 
-from zookeeper_tls_test import TlsTest
+from zookeeper_case import TlsTest
 
-IDLE_BYTES_MAX = 28 << 10
+IDLE_BYTES_MAX = 28 << 10  # most of it is OpenSSL's
 IDLE_CONNECTIONS = 250
 
 

@@ -11,6 +11,7 @@ import unittest
 import harness
 from harness import proxies
 from harness import zookeeper_client as zk
+from zookeeper_case import Case
 
 NOT_SERVING = "This ZooKeeper instance is not currently serving requests"
 PING_XID = -2
@@ -20,19 +21,6 @@ def say(server, word):
     with contextlib.closing(zk.Client(server)) as client:
         client.socket.sendall(word.encode())
         return b"".join(iter(lambda: client.socket.recv(4096), b"")).decode()
-
-
-class Case(harness.TestCase):
-    def ensemble(self, *flags):
-        ensemble = harness.Ensemble(self.folder, "--zookeeper-words=*", *flags)
-        self.addCleanup(ensemble.close)
-        return ensemble
-
-    def client(self, server, timeout_ms=60_000, **more):
-        client = zk.Client(server, 60)
-        self.addCleanup(client.close)
-        client.opened = client.connect(timeout_ms=timeout_ms, **more)
-        return client
 
 
 class CutOff(Case):

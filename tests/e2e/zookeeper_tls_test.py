@@ -2,7 +2,6 @@
 
 import json
 import shutil
-import socket
 import ssl
 import struct
 import time
@@ -12,49 +11,7 @@ import warnings
 import harness
 from harness import zookeeper_client as zk
 from harness.certs import Certs
-
-# Memory of an idle connection. Measured are 25 KiB, of which OpenSSL uses the most. The
-# budget of 20 KiB is for connections without TLS.
-
-
-class TlsTest(harness.TestCase):
-    def setUp(self):
-        super().setUp()
-        self.certs = Certs(self.folder / "certs", clients=("alice", "bob"))
-        self.port = harness.free_ports(1)[0]
-
-    def start(self, *flags, mutual=True):
-        server = self.server(*self.certs.server_flags(mutual=mutual),
-                             f"--listen-zookeeper-tls=127.0.0.1:{self.port}", *flags)
-        server.https = ssl._create_unverified_context()
-        return server.start()
-
-    def stranger(self, server, tls, timeout_s=20):
-        client = zk.Client(server, timeout_s, tls, self.port if tls else None)
-        self.addCleanup(client.close)
-        return client
-
-    def client(self, server, tls, **more):
-        client = self.stranger(server, tls)
-        client.opened = client.connect(**more)
-        return client
-
-    def connect(self, port=None):
-        """Returns a connection that sends nothing."""
-        connection = socket.create_connection(("127.0.0.1", port or self.port), 20)
-        self.addCleanup(connection.close)
-        return connection
-
-    def assert_logged(self, server, *words):
-        def logged():
-            return any(all(word in line for word in words)
-                       for line in server.log_path.read_text().splitlines())
-
-        harness.wait_until(logged, 10, f"{words} in the log:\n{server.log()}")
-
-    def refused(self, server, reason, port="zookeeper-tls"):
-        name = f'pando_connections_refused_total{{port="{port}",reason="{reason}"}}'
-        return server.metrics()[name]
+from zookeeper_case import TlsTest
 
 
 class Allowed(TlsTest):

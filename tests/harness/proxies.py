@@ -5,6 +5,7 @@ import os
 import pathlib
 import socket
 import threading
+import time
 
 _CHUNK = 1 << 16
 
@@ -25,9 +26,10 @@ class Front:
     """Forwards bytes in both directions, with a thread for each direction of a connection.
 
     `link` is called with the local port of each caller. It returns a function that says whether
-    that connection's bytes pass at the moment."""
+    that connection's bytes pass at the moment. `bytes_per_second` limits each direction."""
 
-    def __init__(self, port, link=lambda port: lambda: True):
+    def __init__(self, port, link=lambda port: lambda: True, bytes_per_second=None):
+        self._bytes_per_second = bytes_per_second
         self._link = link
         self._target = ("127.0.0.1", port)
         self._listener = socket.create_server(("127.0.0.1", 0), backlog=100)
@@ -91,6 +93,8 @@ class Front:
             while chunk := source.recv(_CHUNK):
                 if passes.is_set() and is_up():
                     sink.sendall(chunk)
+                if self._bytes_per_second:
+                    time.sleep(len(chunk) / self._bytes_per_second)
         except OSError:
             pass
         for one in (source, sink):
@@ -117,11 +121,12 @@ class Network:
 
     The traffic to and from the server in `cut_off` is dropped without a trace."""
 
-    def __init__(self, ensemble):
+    def __init__(self, ensemble, bytes_per_second=None):
         self.cut_off = None
         self._ensemble = ensemble
         self._fronts = {
-            server.id: Front(server.ports[1], lambda port, callee=server: self._link(callee, port))
+            server.id: Front(server.ports[1], lambda port, callee=server: self._link(callee, port),
+                             bytes_per_second)
             for server in ensemble.servers.values()}
         members = ",".join(f"{member}={front.endpoint}" for member, front in self._fronts.items())
         for server in ensemble.servers.values():

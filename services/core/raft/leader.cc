@@ -109,6 +109,7 @@ void Raft::On(model::ServerId from, const AppendReply& reply) {
   }
   // Only a follower with another history has more than its leader.
   if (reply.match > log_.last()) return;
+  follower.window.Acknowledged(now_, reply.match.value(), config_.queue_delay_max());
   if (follower.Acknowledged(reply.match)) TryCommit();
 }
 
@@ -267,6 +268,7 @@ void Raft::SendAppendsTo(model::ServerId to, Progress& follower) {
   const bool takes = follower.HasRoom() || (leader_no_space_ && !follower.stalled);
   while (follower.MaySend() && takes && !follower.waits_for_disk) {
     if (!probe && follower.next() > log_.last()) return;
+    if (follower.in_flight_bytes() >= follower.window.bytes()) return;
     const model::Revision previous = follower.next() - 1;
     const std::optional<model::Term> previous_term = log_.TermAt(previous);
     if (!previous_term) {
@@ -305,6 +307,7 @@ void Raft::SendEntries(model::ServerId to, Progress& follower, model::Revision p
   size_t bytes = 0;
   for (const EntryRef& entry : entries) bytes += entry->bytes();
   follower.Sent(previous + entries.size(), bytes, std::get<Leader>(state_).last_round);
+  follower.window.Sent(now_, (previous + entries.size()).value(), follower.in_flight_bytes());
   follower.sent_committed = committed_;
   Send(to, AppendRequest{.term = term_,
                          .previous = previous,

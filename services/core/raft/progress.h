@@ -18,6 +18,7 @@
 
 #include "base/time.h"
 #include "model/ids.h"
+#include "raft/send_window.h"
 
 namespace pando::raft {
 
@@ -33,6 +34,8 @@ class Progress {
   model::Revision match() const { return match_; }
   // The next entry to send.
   model::Revision next() const { return next_; }
+
+  size_t in_flight_bytes() const { return in_flight_bytes_; }
 
   // Returns true if an AppendRequest may be sent.
   bool MaySend() const;
@@ -69,6 +72,7 @@ class Progress {
   bool no_space = false;           // reported by the follower: its disk is full
   bool stalled = false;            // reported by the follower: it accepts no entries at all
   bool waits_for_disk = false;     // the entries that it needs are being read
+  SendWindow window;
 
  private:
   struct InFlight {

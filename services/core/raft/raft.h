@@ -71,6 +71,9 @@ struct Config {
   size_t append_bytes_max = model::kAppendBytesMax;
   // A leader accepts no commands while it has this much that is not committed.
   size_t uncommitted_bytes_max = model::kUncommittedBytesMax;
+
+  // How long other messages may queue behind the entries or commands for a peer; see SendWindow.
+  base::Duration queue_delay_max() const { return election_min / 4; }
 };
 
 // The durable state at the start.
