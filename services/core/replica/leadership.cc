@@ -85,15 +85,33 @@ base::Instant Leadership::NextDeadline() const {
 // --- Proposing --------------------------------------------------------------------------------
 
 void Leadership::ProposePending(Pending* pending) {
+  // The disk's thread of a lone server forms the batches.
+  if (ctx_.raft.membership().members.size() > 1 &&
+      group_commit_.Waits(ctx_.now, ctx_.raft.committed(), forwarded_commands_ + pending->unsent(),
+                          forwarded_bytes_ + pending->bytes() - pending->sent_bytes())) {
+    return;
+  }
+  const model::Revision before = ctx_.raft.last_index();
+  for (const Forwarded& one : forwarded_) ProposeForwarded(one.source, one.forward);
+  forwarded_.clear();
+  forwarded_commands_ = forwarded_bytes_ = 0;
   while (PendingCommand* next = pending->NextToSend()) {
-    if (!Propose(&next->command)) return;
+    if (!Propose(&next->command)) break;
     pending->Sent();
   }
+  if (ctx_.raft.last_index() > before) group_commit_.Proposed(ctx_.now, ctx_.raft.last_index());
+}
+
+void Leadership::On(const io::PeerHello& from, io::Forward forward) {
+  if (forward.commands.empty()) return;
+  forwarded_commands_ += forward.commands.size();
+  for (const std::string& command : forward.commands) forwarded_bytes_ += command.size();
+  forwarded_.push_back({{from.storage, from.start}, std::move(forward)});
 }
 
 // Accepts commands in the order of their numbers, without gaps or repetitions. The machine checks
 // this again; here it only keeps repetitions out of the log.
-void Leadership::On(const io::PeerHello& from, const io::Forward& forward) {
+void Leadership::ProposeForwarded(const model::Source& from, const io::Forward& forward) {
   auto& [start, next] = taken_[from.storage];
   if (start > from.start) return;
   if (start < from.start) {
@@ -107,8 +125,7 @@ void Leadership::On(const io::PeerHello& from, const io::Forward& forward) {
     if (number == next) {
       model::Command command;
       if (!codec::DecodeCommand(bytes, &command)) return;
-      const bool own = command.source == model::Source{from.storage, from.start};
-      if (!own || command.number != number) return;
+      if (command.source != from || command.number != number) return;
       // If the command is refused, its number must still be used up.
       // An overload is no reason: the sender stops numbering commands when it hears of it.
       if (ctx_.raft.leader_no_space() &&

@@ -6,8 +6,10 @@
 #ifndef PANDO_REPLICA_LEADERSHIP_H_
 #define PANDO_REPLICA_LEADERSHIP_H_
 
+#include <cstddef>
 #include <cstdint>
 #include <utility>
+#include <vector>
 
 #include "absl/container/btree_map.h"
 #include "base/time.h"
@@ -18,6 +20,7 @@
 #include "raft/raft.h"
 #include "replica/container_horizon.h"
 #include "replica/context.h"
+#include "replica/group_commit.h"
 #include "replica/membership_changes.h"
 #include "replica/peer_directory.h"
 #include "replica/pending.h"
@@ -41,15 +44,21 @@ class Leadership {
   void Tick();
   base::Instant NextDeadline() const;
 
-  // Proposes this server's own commands.
+  // Proposes the forwarded commands and this server's own, unless they wait for a larger batch.
   void ProposePending(Pending* pending);
-  void On(const io::PeerHello& from, const io::Forward& forward);
+  void On(const io::PeerHello& from, io::Forward forward);
   void OnExpiryRead() { expiry_confirmed_ = std::exchange(expiry_round_, false); }
 
   session::Leases& leases() { return leases_; }
   MembershipChanges& membership_changes() { return membership_changes_; }
 
  private:
+  struct Forwarded {
+    model::Source source;
+    io::Forward forward;
+  };
+
+  void ProposeForwarded(const model::Source& from, const io::Forward& forward);
   bool ProposeOwn(model::CommandBody body);
   bool Propose(model::Command* command);
   void RaiseVersion();
@@ -66,6 +75,10 @@ class Leadership {
   bool expiry_confirmed_ = false;  // kExpiryRead was granted
   // The next number that is accepted from each source.
   absl::btree_map<model::StorageId, std::pair<model::StartCount, model::SourceNumber>> taken_;
+  GroupCommit group_commit_;
+  std::vector<Forwarded> forwarded_;  // not proposed yet
+  size_t forwarded_commands_ = 0;     // in forwarded_
+  size_t forwarded_bytes_ = 0;
   uint32_t proposed_version_ = 0;
   base::Instant next_reap_;
   ContainerHorizon container_horizon_;

@@ -56,6 +56,8 @@ class Pending {
   void SendAgain();
   // The size of the commands that were sent, and must not be sent again so far.
   size_t sent_bytes() const { return sent_bytes_; }
+  // The number of the others.
+  size_t unsent() const { return commands_.size() - (next_ - first_); }
   // Returns the oldest command; null if there is none.
   const PendingCommand* oldest() const { return commands_.empty() ? nullptr : &commands_.front(); }
 

@@ -139,7 +139,7 @@ void Replica::Dispatch(const io::PeerHello& from, io::PeerMessage& message) {
   std::visit(base::Overloaded{
                  [&](raft::Message& one) { OnRaftMessage(from, std::move(one)); },
                  [&](io::Forward& forward) {
-                   if (leads_sender()) leadership_->On(from, forward);
+                   if (leads_sender()) leadership_->On(from, std::move(forward));
                  },
                  [&](io::RenewRequest& request) { sessions_.On(from, request); },
                  [&](io::RenewReply& reply) { sessions_.On(from, reply); },
