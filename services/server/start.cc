@@ -120,6 +120,7 @@ absl::StatusOr<Opened> OpenDataDir(const Config& config,
   absl::StatusOr<std::unique_ptr<posix::Lock>> lock = posix::Lock::Acquire(*opened.disk);
   if (!lock.ok()) return lock.status();
   opened.lock = *std::move(lock);
+  opened.disk->ReclaimGradually();
 
   absl::StatusOr<store::DataDir> data_dir =
       store::DataDir::Open(opened.disk.get(), config.id, model::StorageId(posix::RandomNumber()));
