@@ -90,6 +90,8 @@ void Sessions::OnApplied(const model::Command& command, const model::Reply& repl
     if (leadership_ == nullptr) return;
     leadership_->leases().Grant(opened.session, std::chrono::milliseconds(opened.timeout_ms),
                                 ctx_.now);
+  } else if (const auto* attach = std::get_if<model::AttachSession>(&command.body)) {
+    ctx_.state.UpdateSession(attach->session);
   } else if (const auto* reattach = std::get_if<model::ReattachSession>(&command.body)) {
     ctx_.state.UpdateSession(reattach->session);
     if (leadership_ == nullptr) return;
