@@ -37,7 +37,8 @@ void MatchLists::FinishEvent() {
 
 bool MatchLists::MoveTo(model::WatchEvents* out) {
   FinishEvent();
-  out->matches = std::exchange(matches_, {});
+  out->matches = std::move(matches_);
+  matches_.clear();
   out->ended = std::exchange(ended_, {});
   out->ids = ids_;
   ids_.clear();
