@@ -6,7 +6,7 @@ import asyncio
 import itertools
 import time
 from collections.abc import Callable, Iterator
-from typing import Any
+from typing import Any, TypeVar
 
 import pytest
 from ensemble import Ensemble
@@ -14,6 +14,11 @@ from ensemble import Ensemble
 import pando
 from pando._loop import shared_loop
 from pando.v1 import lock_pb2
+
+Value = TypeVar("Value")
+
+# Seconds after which a test stops waiting for an event, and fails.
+PATIENCE = 30
 
 _NAMES = itertools.count(1)
 
@@ -61,3 +66,23 @@ def root(connect: Connect) -> str:
 def lock(session: pando.Session, name: str, timeout: float = 30) -> lock_pb2.LockResponse:
     request = lock_pb2.LockRequest(name=name)
     return session.call("/pando.v1.LockService/Lock", request, lock_pb2.LockResponse, timeout)
+
+
+def describe(session: pando.Session, name: str) -> lock_pb2.DescribeResponse:
+    request = lock_pb2.DescribeRequest(name=name)
+    return session.call("/pando.v1.LockService/Describe", request, lock_pb2.DescribeResponse)
+
+
+def eventually(condition: Callable[[], Value | None]) -> Value:
+    """Returns the first true value of `condition`."""
+    deadline = time.monotonic() + PATIENCE
+    while not (value := condition()):
+        assert time.monotonic() < deadline, "the condition stays false"
+        time.sleep(0.01)
+    return value
+
+
+def lose(ensemble: Ensemble, front: str, session: pando.Session) -> None:
+    """Silences the session's front until it is lost. `cut` lets its successor connect."""
+    ensemble.fault("silence", front)
+    eventually(lambda: session.state is pando.SessionEvent.LOST)

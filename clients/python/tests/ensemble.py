@@ -21,6 +21,7 @@ class Ensemble:
         )
         self._down: set[int] = set()
         self._paused: set[int] = set()
+        self._fronts: list[str] = []
         self.endpoints: list[str] = self._answer()["endpoints"]
 
     def close(self) -> None:
@@ -29,7 +30,9 @@ class Ensemble:
         self._process.wait(30)
 
     def heal(self) -> None:
-        """Resumes and restarts servers until all three run."""
+        """Resumes and restarts servers until all three run, and ends what fronts have kept open."""
+        while self._fronts:
+            self.fault("cut", self._fronts.pop())
         for server in list(self._paused):
             self.resume(server)
         for server in list(self._down):
@@ -69,10 +72,23 @@ class Ensemble:
         return sorted(self.endpoints, key=lambda endpoint: endpoint != self.endpoint(server))
 
     def front(self, server: int) -> str:
-        return str(self._ask(f"front {server}")["endpoint"])
+        self._fronts.append(self._ask(f"front {server}")["endpoint"])
+        return self._fronts[-1]
 
     def fault(self, name: str, front: str) -> None:
         self._ask(f"{name} {front}")
+
+    def watches(self, server: int) -> dict[str, Any]:
+        """Returns the numbers of the server's watch "streams" and "targets"."""
+        return self._ask(f"watches {server}")
+
+    def balancer(self, how: str) -> str:
+        return str(self._ask(f"balancer {how}")["endpoint"])
+
+    def forgetful(self) -> tuple[str, str]:
+        """Starts a server for the fault "compact". Returns a front and its own endpoint."""
+        answer = self._ask("forgetful")
+        return answer["endpoint"], answer["direct"]
 
     def other(self, kind: str) -> str:
         """Returns an endpoint outside the ensemble: silent, nobody, stranger or http."""

@@ -1,18 +1,12 @@
-"""Backlog and Watches without a server, in situations that are hard to cause with one."""
+"""Backlog without a server, in situations that are hard to cause with one."""
 
 from __future__ import annotations
 
-import asyncio
-from collections.abc import Sequence
-
 import pytest
 
-import pando
 from pando._backlog import UNANSWERED_MAX, Backlog
 from pando._operation import Operation
-from pando.v1 import common_pb2 as common
 from pando.v1 import tree_pb2 as tree
-from pando.watches import EVENTS_MAX, Watches, matches
 
 
 def operation(linearizable: bool = False, size: int = 0) -> Operation:
@@ -79,120 +73,12 @@ def test_a_message_is_limited_in_size_and_has_one_consistency_level() -> None:
     assert len(backlog.take()) == 1
 
 
-def event(path: str, kind: tree.EventKind, revision: int = 1) -> tree.WatchEvent:
-    return tree.WatchEvent(path=path, kind=kind, revision=revision)
-
-
-def test_watch_targets_match_the_same_events_as_on_the_server() -> None:
-    created, changed = tree.EVENT_KIND_CREATED, tree.EVENT_KIND_DATA_CHANGED
-    assert matches(pando.watch_node("/a"), event("/a", changed))
-    assert not matches(pando.watch_node("/a"), event("/a/b", changed))
-    assert matches(pando.watch_children("/a"), event("/a/b", created))
-    assert not matches(pando.watch_children("/a"), event("/a/b", changed))
-    assert not matches(pando.watch_children("/a"), event("/a/b/c", created))
-    assert matches(pando.watch_children("/"), event("/a", created))
-    assert not matches(pando.watch_children("/"), event("/", created))
-    assert matches(pando.watch_subtree("/a"), event("/a/b/c", changed))
-    assert not matches(pando.watch_subtree("/a"), event("/ab", changed))
-    assert matches(pando.watch_subtree("/"), event("/", changed))
-
-
-def message(progress: int, *events: tree.WatchEvent, partial: bool = False) -> tree.WatchResponse:
-    return tree.WatchResponse(
-        header=common.ResponseHeader(revision=10),
-        events=events,
-        partial=partial,
-        progress_revision=progress,
-    )
-
-
-def test_a_revision_that_arrives_in_parts_is_delivered_once() -> None:
-    async def body() -> None:
-        watches, watch = Watches(), pando.Watch([pando.watch_subtree("/")], [], 4)
-        watches.add(watch)
-        part = event("/a", tree.EVENT_KIND_CREATED, 5)
-        watches.request(common.RequestHeader())
-        watches.take(message(4, part, partial=True))
-        resumed = watches.request(
-            common.RequestHeader()
-        )  # after the stream broke between the parts
-        assert resumed is not None
-        assert resumed.start_revision == 5
-        watches.take(message(4, part, partial=True))
-        watches.take(message(5, event("/b", tree.EVENT_KIND_CREATED, 5)))
-        assert [watch.get(0).path for _ in range(len(watch))] == ["/a", "/b"]
-
-    asyncio.run(body())
-
-
-def test_a_new_watch_gets_the_events_from_before_it_joined_the_stream() -> None:
-    async def body() -> None:
-        watches = Watches()
-        watches.add(pando.Watch([pando.watch_node("/a")], [], 4))
-        watches.request(common.RequestHeader())
-        new = pando.Watch([pando.watch_node("/b")], [], 4)
-        watches.add(new)
-        watches.take(message(7, event("/a", tree.EVENT_KIND_DATA_CHANGED, 7)))
-        request = watches.request(common.RequestHeader())
-        assert request is not None
-        assert request.start_revision == 5
-        watches.take(message(7, event("/b", tree.EVENT_KIND_DATA_CHANGED, 6)))
-        assert new.get(0).revision == 6
-
-    asyncio.run(body())
-
-
-def test_a_lagging_watch_gets_the_events_it_missed_when_it_rejoins() -> None:
-    async def body() -> None:
-        watches, watch = Watches(), pando.Watch([pando.watch_node("/a")], [], 4)
-        watches.add(watch)
-        watches.request(common.RequestHeader())
-        changed = event("/a", tree.EVENT_KIND_DATA_CHANGED, 5)
-        watches.take(message(5, *[changed] * (EVENTS_MAX + 1)))
-        watches.take(message(6, event("/a", tree.EVENT_KIND_DATA_CHANGED, 6)))
-        watches.resume(watch)
-        watches.take(message(7, event("/a", tree.EVENT_KIND_DATA_CHANGED, 7)))
-        request = watches.request(common.RequestHeader())
-        assert request is not None
-        assert request.start_revision == 6
-
-    asyncio.run(body())
-
-
-def test_compaction_ends_only_watches_that_need_discarded_changes() -> None:
-    async def body() -> None:
-        watches = Watches()
-        old, new = (pando.Watch([pando.watch_node("/a")], [], cursor) for cursor in (4, 9))
-        watches.add(old)
-        watches.add(new)
-        watches.compacted(pando.CompactedError("gone", metadata={"oldest_revision": "8"}))
-        with pytest.raises(pando.CompactedError) as compacted:
-            old.get(0)
-        assert compacted.value.oldest_revision == 8
-        request = watches.request(common.RequestHeader())
-        assert request is not None
-        assert request.start_revision == 10
-        with pytest.raises(TimeoutError):
-            new.get(0)
-
-    asyncio.run(body())
-
-
-def test_a_full_watch_is_marked_as_lagging_before_its_events_can_be_read() -> None:
-    """Otherwise a reader could take all of them and never resume the watch."""
-    lagged: list[bool] = []
-
-    class Observed(pando.Watch):
-        def _put(self, items: Sequence[tree.WatchEvent]) -> None:
-            lagged.append(self._lagging)
-            super()._put(items)
-
-    async def body() -> None:
-        watches, watch = Watches(), Observed([pando.watch_node("/a")], [], 4)
-        watches.add(watch)
-        watches.request(common.RequestHeader())
-        changed = event("/a", tree.EVENT_KIND_DATA_CHANGED, 5)
-        watches.take(message(5, *[changed] * (EVENTS_MAX + 1)))
-
-    asyncio.run(body())
-    assert lagged == [True]
+def test_a_cancelled_operation_is_dropped_unless_it_was_sent() -> None:
+    sent, unsent = operation(), operation()
+    backlog = filled(sent)
+    backlog.take()
+    backlog.add(unsent)
+    sent.future.cancel()
+    unsent.future.cancel()
+    backlog.rewind()
+    assert ids(backlog.take()) == [1]

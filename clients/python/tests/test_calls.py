@@ -10,19 +10,13 @@ from concurrent.futures import Future, ThreadPoolExecutor
 from typing import Any
 
 import pytest
-from conftest import Connect, lock
+from conftest import Connect, describe, lock
 from ensemble import Ensemble
 
 import pando
 from pando import SessionEvent
 from pando._backlog import Backlog
-from pando.v1 import lock_pb2
 from pando.v1 import tree_pb2 as tree
-
-
-def describe(session: pando.Session, name: str) -> lock_pb2.DescribeResponse:
-    request = lock_pb2.DescribeRequest(name=name)
-    return session.call("/pando.v1.LockService/Describe", request, lock_pb2.DescribeResponse)
 
 
 def test_a_lock_call_that_times_out_leaves_the_queue(connect: Connect, root: str) -> None:

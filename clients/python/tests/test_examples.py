@@ -1,4 +1,4 @@
-"""The seven programs of examples/python."""
+"""The programs of examples/python."""
 
 from __future__ import annotations
 

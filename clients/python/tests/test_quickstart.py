@@ -1,4 +1,4 @@
-"""The quickstart in README.md."""
+"""The programs in README.md."""
 
 from __future__ import annotations
 
@@ -11,14 +11,20 @@ import sys
 from ensemble import Ensemble
 
 README = pathlib.Path(__file__).resolve().parents[1] / "README.md"
+OUTPUTS = [
+    "somebody was faster: /app/color\nchildren: ['color']\nevent: /app/color\n",
+    "written under the lock: True\nlost: False\nleader: b'host-1:8080'\n"
+    "members: {'host-1': b'10.0.0.1:80'}\nsize: b'3' CREATED\n",
+    "job: b'sweep'\n",
+]
 
 
 def test_quickstart(ensemble: Ensemble) -> None:
     blocks = re.findall(r"^```python\n(.*?)^```", README.read_text(), re.DOTALL | re.MULTILINE)
-    assert len(blocks) == 1
     assert len(blocks[0].splitlines()) <= 20
     environment = {**os.environ, "PANDO_ENDPOINTS": ",".join(ensemble.endpoints)}
-    out = subprocess.check_output(
-        [sys.executable, "-c", blocks[0]], env=environment, text=True, timeout=30
-    )
-    assert out == "somebody was faster: /app/color\nchildren: ['color']\nevent: /app/color\n"
+    for block, expected in zip(blocks, OUTPUTS, strict=True):
+        out = subprocess.check_output(
+            [sys.executable, "-c", block], env=environment, text=True, timeout=30
+        )
+        assert out == expected

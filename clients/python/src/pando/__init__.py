@@ -1,6 +1,9 @@
-"""The Pando client for Python. Start with connect(); see README.md."""
+"""The Pando client for Python. Start with connect() or aio.connect(); see README.md."""
 
+from pando import aio
 from pando._core import SessionEvent
+from pando.cache import Discovery, TreeCache
+from pando.changes import Change, ChangeKind, Changes, Node, Snapshot
 from pando.errors import (
     BadVersionError,
     BehindError,
@@ -23,38 +26,54 @@ from pando.errors import (
     UnavailableError,
     WrongClusterError,
 )
-from pando.feed import Feed
+from pando.feed import ClosableFeed, Feed
+from pando.lock import Leadership, Lock
 from pando.options import Options, Tls
+from pando.registration import Registration
 from pando.session import Session, connect
+from pando.transaction import Transaction
 from pando.watches import Watch, watch_children, watch_node, watch_subtree
 
 __all__ = [
     "BadVersionError",
     "BehindError",
+    "Change",
+    "ChangeKind",
+    "Changes",
+    "ClosableFeed",
     "CompactedError",
+    "Discovery",
     "Feed",
     "InvalidError",
+    "Leadership",
+    "Lock",
     "NoLeaderError",
     "NoNodeError",
     "NoParentError",
     "NoSpaceError",
+    "Node",
     "NodeExistsError",
     "NotEmptyError",
     "Options",
     "OverloadedError",
     "PandoError",
     "PermissionDeniedError",
+    "Registration",
     "Session",
     "SessionClosedError",
     "SessionEvent",
     "SessionLostError",
     "SessionMovedError",
+    "Snapshot",
     "TimedOutError",
     "Tls",
+    "Transaction",
+    "TreeCache",
     "UnauthenticatedError",
     "UnavailableError",
     "Watch",
     "WrongClusterError",
+    "aio",
     "connect",
     "watch_children",
     "watch_node",

@@ -43,7 +43,9 @@ class Backlog:
         size = 0
         while self._waiting and len(self._unanswered) < UNANSWERED_MAX:
             operation = self._waiting[0]
-            if operation.done:  # timed out
+            if not operation.sent and operation.future.cancelled():
+                operation.done = True
+            if operation.done:  # timed out or cancelled
                 self._waiting.popleft()
                 continue
             size += operation.size

@@ -9,7 +9,9 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import enum
-from collections.abc import Awaitable, Callable
+import itertools
+import time
+from collections.abc import Awaitable, Callable, Iterator
 from typing import Any, TypeVar
 
 import grpc
@@ -17,23 +19,24 @@ import grpc.aio
 
 from pando._backlog import OPERATION_BYTES_MAX, Backlog
 from pando._deadlines import Deadlines
-from pando._link import Link, answered, next_message
+from pando._link import Link, answered
 from pando._loop import SESSION_TASK
 from pando._operation import Operation
+from pando._subscriptions import Subscription, Subscriptions
 from pando.errors import (
-    InvalidError,
     OverloadedError,
     PandoError,
     SessionClosedError,
     SessionLostError,
     TimedOutError,
     UnavailableError,
+    _timed_out,
+    _too_large,
 )
 from pando.options import Options
 from pando.v1 import common_pb2 as common
 from pando.v1 import session_pb2, session_pb2_grpc, tree_pb2_grpc
 from pando.v1 import tree_pb2 as tree
-from pando.watches import Watch, Watches
 
 Answer = TypeVar("Answer")
 
@@ -76,9 +79,11 @@ class Core:
         self._revision = 0
         self._backlog = Backlog()
         self._deadlines = Deadlines(_expire)
-        self._watches = Watches()
+        self.subscriptions = Subscriptions()
+        self.claim_ids = itertools.count(1)
         self._life: asyncio.Task[Any] | None = None
         self._lease: asyncio.Timeout | None = None
+        self._lease_end = 0.0
         self._link: Link | None = None
         self._linked = asyncio.Event()
         self._waiting_calls = 0
@@ -86,9 +91,20 @@ class Core:
         self._closing = False
         self.session_id = 0
         self.timeout = options.session_timeout
-        self.metadata: list[tuple[str, str | bytes]] = [
-            ("pando-auth", identity) for identity in options.identities
-        ]
+        self.metadata: list[tuple[str, str | bytes]] = list(map(_credential, options.identities))
+
+    @property
+    def end(self) -> PandoError | None:
+        """The error with which the session has ended."""
+        return self._end
+
+    @property
+    def is_guaranteed(self) -> bool:
+        """Whether the ensemble cannot have ended the session. Thread-safe.
+
+        Reads the clock, because after a pause of the process the caller may run before the loop.
+        """
+        return self._end is None and not self._closing and time.monotonic() < self._lease_end
 
     # --- Life cycle ---------------------------------------------------------------------------
 
@@ -188,7 +204,7 @@ class Core:
         self._link = link
         self._linked.set()
         try:
-            return await link.serve(self._backlog, self._watches)
+            return await link.serve(self._backlog, self.subscriptions)
         finally:
             self._link = None
             self._linked.clear()
@@ -226,7 +242,7 @@ class Core:
         self._deadlines.stop()
         for operation in list(self._backlog):
             operation.fail(_of_operation(end, operation))
-        self._watches.end(None if closed else end)
+        self.subscriptions.end(end)
         self._linked.set()
 
     # --- Lease, for the links -----------------------------------------------------------------
@@ -245,6 +261,7 @@ class Core:
     def renew(self, until: float) -> None:
         assert self._lease is not None
         self._lease.reschedule(until)
+        self._lease_end = time.monotonic() + until - asyncio.get_running_loop().time()
 
     # --- Calls --------------------------------------------------------------------------------
 
@@ -253,20 +270,17 @@ class Core:
             operation.fail(_of_operation(self._end, operation))
             return
         if operation.size > OPERATION_BYTES_MAX:
-            operation.fail(_too_large(operation.size))
+            operation.fail(_too_large(operation.size, OPERATION_BYTES_MAX))
             return
         self._backlog.add(operation)
         self._deadlines.add(operation)
-
-    def wake(self) -> None:
-        """Must be called after submitting operations."""
         if self._link is not None:
             self._link.wake()
 
     async def call(
         self,
         body: Callable[[grpc.aio.Channel], Awaitable[Answer]],
-        seconds: float,
+        seconds: float | None,
     ) -> Answer:
         """Runs `body`, which must be safe to repeat, until a server has answered it."""
         last: PandoError | None = None
@@ -274,9 +288,10 @@ class Core:
             async with asyncio.timeout(seconds):
                 while True:
                     await self._linked.wait()
-                    if self._link is None:
-                        assert self._end is not None
+                    if self._end is not None:
                         raise self._end
+                    if self._link is None:
+                        continue
                     try:
                         return await body(self._link.channel)
                     except PandoError as error:
@@ -289,21 +304,18 @@ class Core:
                     await asyncio.sleep(_CALL_PAUSE)
         except TimeoutError:
             why = f": {last}" if last else ""
-            raise TimedOutError(
-                f"not answered within {seconds} s{why}",
-                "TIMEOUT",
-                grpc.StatusCode.DEADLINE_EXCEEDED,
-            ) from None
+            raise _timed_out(f"not answered within {seconds} s{why}") from None
 
     async def unary(
         self,
         method: str,
         request: Any,
         response_type: Any,
-        seconds: float,
+        seconds: float | None,
+        before_attempt: Callable[[], None] = lambda: None,
     ) -> Any:
         loop = asyncio.get_running_loop()
-        deadline = loop.time() + seconds
+        deadline = None if seconds is None else loop.time() + seconds
 
         async def body(channel: grpc.aio.Channel) -> Any:
             call: Any = channel.unary_unary(
@@ -312,16 +324,23 @@ class Core:
                 response_deserializer=response_type.FromString,
             )
             request.header.MergeFrom(self.header())
+            before_attempt()
             # The server must know the deadline: a caller whose wait for a lock times out there
             # leaves the queue, and one whose call is cancelled keeps its place.
-            timeout = deadline - loop.time()
+            timeout = None if deadline is None else deadline - loop.time()
             response = await answered(call(request, metadata=self.metadata, timeout=timeout))
-            await self._watches.precede(response.header)
+            await self.subscriptions.precede(response.header)
             self.heard(response.header)
             return response
 
-        if method not in _WAITING_METHODS:
+        if (size := request.ByteSize()) > OPERATION_BYTES_MAX:
+            raise _too_large(size, OPERATION_BYTES_MAX)
+        with self.waiting_call() if method in _WAITING_METHODS else contextlib.nullcontext():
             return await self.call(body, seconds)
+
+    @contextlib.contextmanager
+    def waiting_call(self) -> Iterator[None]:
+        """Counts a call that occupies a stream for as long as other clients like."""
         if self._waiting_calls >= _WAITING_CALLS_MAX:
             raise OverloadedError(
                 f"{_WAITING_CALLS_MAX} calls of this session wait for locks or elections",
@@ -331,7 +350,7 @@ class Core:
             )
         self._waiting_calls += 1
         try:
-            return await self.call(body, seconds)
+            yield
         finally:
             self._waiting_calls -= 1
 
@@ -344,39 +363,44 @@ class Core:
             call = stub.Walk(request, metadata=self.metadata)
             revision, entries = 0, []
             while (part := await answered(call.read())) is not grpc.aio.EOF:
-                await self._watches.precede(part.header)
+                await self.subscriptions.precede(part.header)
                 revision = part.revision
                 entries.extend(part.entries)
             return revision, entries
 
         return await self.call(body, seconds)
 
-    async def watch(self, request: tree.WatchRequest, seconds: float) -> Watch:
-        """Starts a watch on its own stream, so that an error affects only this watch."""
+    async def subscribe(self, subscription: Subscription, seconds: float | None) -> None:
+        """Returns once the watch has started. Otherwise, it is removed."""
+        self.subscriptions.add(subscription, self._revision)
+        try:
+            async with asyncio.timeout(seconds):
+                error = await subscription.opened
+        except BaseException as stop:
+            self.subscriptions.remove(subscription)
+            if isinstance(stop, TimeoutError):
+                raise _timed_out(f"the watch did not start within {seconds} s") from None
+            raise
+        if error is not None:
+            raise error
 
-        async def body(channel: grpc.aio.Channel) -> Watch:
-            stub = tree_pb2_grpc.TreeServiceStub(channel)
-            request.header.CopyFrom(self.header())
-            request.header.session_id = 0  # replies do not wait for the events of this stream
-            call = stub.Watch(request, metadata=self.metadata)
-            initial: list[tree.WalkEntry] = []
-            try:
-                while True:
-                    first = await next_message(call)
-                    initial.extend(first.initial_nodes)
-                    if first.initial_done or not request.send_initial:
-                        self.heard(first.header)
-                        # With a start in the past, the first message may already have events.
-                        cursor = request.start_revision - 1
-                        if request.start_revision == 0:
-                            cursor = first.progress_revision
-                        return Watch(request.targets, initial, cursor)
-            finally:
-                call.cancel()
 
-        watch = await self.call(body, seconds)
-        self._watches.add(watch)
-        return watch
+async def finish_within(task: asyncio.Task[PandoError | None], seconds: float, what: str) -> None:
+    """Raises the error that the task returns. If it takes too long, the task goes on."""
+    await asyncio.wait([task], timeout=seconds)
+    if not task.done():
+        error = _timed_out(f"{what} was not answered within {seconds} s, and goes on")
+        error.metadata["maybe_applied"] = "true"
+        raise error
+    if (failure := task.result()) is not None:
+        raise failure
+
+
+def _credential(identity: str) -> tuple[str, str | bytes]:
+    """Returns its metadata. Only a binary one can have more than printable ASCII."""
+    if identity.isascii() and identity.isprintable():
+        return "pando-auth", identity
+    return "pando-auth-bin", identity.encode()
 
 
 def _is_final(error: PandoError) -> bool:
@@ -395,24 +419,12 @@ def _may_try_again(error: PandoError) -> bool:
     )
 
 
-def _too_large(size: int) -> PandoError:
-    return InvalidError(
-        f"a request of {size} bytes is over the limit of {OPERATION_BYTES_MAX}",
-        "TOO_LARGE",
-        grpc.StatusCode.INVALID_ARGUMENT,
-    )
-
-
 def _lost(message: str) -> SessionLostError:
     return SessionLostError(message, "SESSION_EXPIRED", grpc.StatusCode.FAILED_PRECONDITION)
 
 
 def _expire(operation: Operation) -> None:
-    error = TimedOutError(
-        f"not answered within {operation.timeout} s",
-        "TIMEOUT",
-        grpc.StatusCode.DEADLINE_EXCEEDED,
-    )
+    error = _timed_out(f"not answered within {operation.timeout} s")
     operation.fail(_of_operation(error, operation))
 
 

@@ -1,4 +1,4 @@
-"""Link: the connection of a session to one server: a Pipeline, a KeepAlive and a Watch stream.
+"""Link: the connection of a session to one server: a Pipeline, a KeepAlive and a WatchMany.
 
 It ends when the first of them fails, and the session connects to the next server. Used by the event
 loop's thread only.
@@ -7,6 +7,7 @@ loop's thread only.
 from __future__ import annotations
 
 import asyncio
+import contextlib
 from collections.abc import Sequence
 from typing import Any, Protocol
 
@@ -15,18 +16,18 @@ import grpc.aio
 
 from pando._backlog import Backlog
 from pando._operation import Operation
+from pando._subscriptions import Subscriptions
 from pando.errors import (
-    CompactedError,
     PandoError,
     SessionLostError,
     UnavailableError,
+    _upgrade_needed,
     call_error,
     operation_error,
 )
 from pando.v1 import common_pb2 as common
 from pando.v1 import session_pb2, session_pb2_grpc, tree_pb2_grpc
 from pando.v1 import tree_pb2 as tree
-from pando.watches import Watches
 
 # A KeepAlive is sent every third of the session's timeout. A server that does not answer within
 # another sixth is abandoned, which leaves half of the timeout to find the next one.
@@ -109,7 +110,7 @@ class Link:
         """Must be called after adding to the backlog."""
         self._wake.set()
 
-    async def serve(self, backlog: Backlog, watches: Watches) -> PandoError:
+    async def serve(self, backlog: Backlog, watches: Subscriptions) -> PandoError:
         """Serves the session until a stream fails, and returns the error."""
         # Not a TaskGroup: in Python 3.11, a failed one leaves its task marked as being cancelled.
         parts = [
@@ -149,7 +150,7 @@ class Link:
             )
             await answered(self._pipeline.write(request))
 
-    async def _receive(self, backlog: Backlog, watches: Watches) -> None:
+    async def _receive(self, backlog: Backlog, watches: Subscriptions) -> None:
         while True:
             response = await next_message(self._pipeline)
             await watches.precede(response.header)
@@ -214,31 +215,35 @@ class Link:
                 raise UnavailableError("the server knows no leader")
             await asyncio.sleep(_NO_LEADER_PAUSE)
 
-    # --- Watch --------------------------------------------------------------------------------
+    # --- WatchMany ----------------------------------------------------------------------------
 
-    async def _watch(self, watches: Watches) -> None:
-        """Keeps a stream open for the current watches."""
+    async def _watch(self, watches: Subscriptions) -> None:
+        """Opens the stream when there is a watch, and reads it."""
         while True:
-            request = watches.request(self._lease.header())
-            if request is None:
+            while not watches.needs_stream:
+                watches.changed.clear()
                 await watches.changed.wait()
-                continue
-            changed = asyncio.create_task(watches.changed.wait())
-            reading = asyncio.create_task(self._read_watch(request, watches))
+            call = self._tree.WatchMany(metadata=self._lease.metadata)
+            writing = asyncio.create_task(self._write_watches(call, watches))
             try:
-                await asyncio.wait((changed, reading), return_when=asyncio.FIRST_COMPLETED)
-                if reading.done():
-                    reading.result()
-            except CompactedError as error:
-                watches.compacted(error)
+                while True:
+                    response = await next_message(call)
+                    self._lease.heard(response.header)
+                    watches.take(response)
+            except PandoError as error:
+                if error.code is not grpc.StatusCode.UNIMPLEMENTED:
+                    raise
+                watches.fail_all(_upgrade_needed("the watches"))
             finally:
-                await _stop((changed, reading))
                 watches.disconnected()
+                call.cancel()
+                await _stop([writing])
 
-    async def _read_watch(self, request: tree.WatchRequest, watches: Watches) -> None:
-        call = self._tree.Watch(request, metadata=self._lease.metadata)
-        try:
+    async def _write_watches(self, call: Any, watches: Subscriptions) -> None:
+        with contextlib.suppress(PandoError):  # the reader gets the stream's error
+            await answered(call.write(tree.WatchManyRequest(header=self._lease.header())))
             while True:
-                watches.take(await next_message(call))
-        finally:
-            call.cancel()
+                watches.changed.clear()
+                while (request := watches.next_request()) is not None:
+                    await answered(call.write(request))
+                await watches.changed.wait()

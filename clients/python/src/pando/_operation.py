@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 import contextlib
+from collections.abc import Sequence
 from concurrent.futures import Future, InvalidStateError
 from typing import Any, TypeAlias
 
+from pando.v1 import common_pb2 as common
 from pando.v1 import tree_pb2 as tree
 
 Request: TypeAlias = (
@@ -49,10 +51,18 @@ class Operation:
         "timeout",
     )
 
-    def __init__(self, request: Request, timeout: float, linearizable: bool) -> None:
+    def __init__(
+        self,
+        request: Request,
+        timeout: float,
+        linearizable: bool,
+        default_acl: Sequence[common.AclEntry] = (),
+    ) -> None:
         field = _FIELDS[type(request)]
         self.message = tree.PipelineOperation()
         getattr(self.message, field).CopyFrom(request)
+        if default_acl:
+            _set_missing_acls(self.message, default_acl)
         self.size = self.message.ByteSize()
         self.is_write = field not in _READS
         self.linearizable = linearizable
@@ -72,3 +82,11 @@ class Operation:
             self.done = True
             with contextlib.suppress(InvalidStateError):
                 self.future.set_exception(error)
+
+
+def _set_missing_acls(message: tree.PipelineOperation, acl: Sequence[common.AclEntry]) -> None:
+    operations: list[tree.PipelineOperation | tree.TransactOperation] = [message]
+    operations += [*message.transact.then_operations, *message.transact.else_operations]
+    for operation in operations:
+        if operation.HasField("create") and not operation.create.acl:
+            operation.create.acl.extend(acl)

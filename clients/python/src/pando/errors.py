@@ -45,6 +45,17 @@ class PandoError(Exception):
         """The path of the node that caused the error, or empty."""
         return self.metadata.get("path", "")
 
+    @property
+    def branch(self) -> str:
+        """In a transaction, the branch of the operation that failed: "then" or "else"."""
+        return self.metadata.get("branch", "")
+
+    @property
+    def failed_operation(self) -> int | None:
+        """In a transaction, the index of the operation that failed, within its branch."""
+        index = self.metadata.get("failed_operation")
+        return None if index is None else int(index)
+
 
 class UnavailableError(PandoError):
     """No server answered."""
@@ -188,3 +199,23 @@ def call_error(error: grpc.aio.AioRpcError) -> PandoError:
     if error.code() in (grpc.StatusCode.UNIMPLEMENTED, grpc.StatusCode.INVALID_ARGUMENT):
         return PandoError(error.details() or "refused", "", error.code())
     return UnavailableError(error.details() or error.code().name, "", error.code())
+
+
+def _timed_out(message: str) -> TimedOutError:
+    return TimedOutError(message, "TIMEOUT", grpc.StatusCode.DEADLINE_EXCEEDED)
+
+
+def _too_large(size: int, limit: int) -> InvalidError:
+    return InvalidError(
+        f"a request of {size} bytes is over the limit of {limit}",
+        "TOO_LARGE",
+        grpc.StatusCode.INVALID_ARGUMENT,
+    )
+
+
+def _upgrade_needed(what: str) -> PandoError:
+    return PandoError(
+        f"the server is too old for {what} of this client: upgrade the servers first",
+        "",
+        grpc.StatusCode.UNIMPLEMENTED,
+    )

@@ -10,6 +10,7 @@ import grpc
 import grpc.aio
 
 from pando import _pem
+from pando._values import Acl, to_acl
 
 # The largest message of the API has 4 MiB.
 _MESSAGE_BYTES_MAX = 8 << 20
@@ -73,9 +74,14 @@ class Options:
     tls: Tls | None = None
     # Credentials, such as "digest:user:password".
     identities: Sequence[str] = field(default=(), repr=False)
+    # The ACL of nodes that are created without one, such as "auth::cdrwa". Empty: open to all.
+    default_acl: Acl = field(default=(), repr=False)
 
     def __post_init__(self) -> None:
         object.__setattr__(self, "endpoints", _split_endpoints(self.endpoints))
+        object.__setattr__(self, "default_acl", tuple(to_acl(self.default_acl)))
+        if isinstance(self.identities, str):
+            object.__setattr__(self, "identities", (self.identities,) if self.identities else ())
         if self.tls is not None and bool(self.tls.certificate) != bool(self.tls.key):
             raise ValueError("tls: the certificate and the key must be given together")
         for name in (

@@ -1,30 +1,32 @@
-"""Session: the public API. Thread-safe."""
+"""Session: the blocking API. Thread-safe."""
 
 from __future__ import annotations
 
-import asyncio
-import threading
-import weakref
-from collections import deque
-from collections.abc import Sequence
+import functools
+from collections.abc import Callable, Coroutine, Sequence
 from concurrent.futures import Future
 from types import TracebackType
-from typing import Any, TypeVar, overload
+from typing import Any, Concatenate, ParamSpec, TypeVar, overload
 
-from pando._core import Core, SessionEvent
-from pando._loop import check_may_block, is_inherited, shared_loop
-from pando._operation import Operation, Request
-from pando.errors import NoNodeError, PandoError, SessionClosedError
-from pando.feed import Feed
+from pando._bridge import wait
+from pando._calls import BaseSession, Calls
+from pando._client import Client
+from pando._core import SessionEvent
+from pando._loop import check_may_block
+from pando._operation import Request
+from pando._values import Acl, Data
+from pando.cache import Discovery, TreeCache
+from pando.feed import ClosableFeed, Feed
+from pando.lock import Leadership, Lock
 from pando.options import Options, Tls
-from pando.v1 import common_pb2 as common
+from pando.registration import Registration
+from pando.transaction import Transaction
+from pando.v1 import election_pb2
 from pando.v1 import tree_pb2 as tree
 from pando.watches import Watch
 
 Answer = TypeVar("Answer")
-
-# The event loop enforces the timeouts. This limits the wait for a loop that is itself blocked.
-_LOOP_GRACE = 5.0
+Arguments = ParamSpec("Arguments")
 
 
 def connect(
@@ -37,6 +39,7 @@ def connect(
     cluster_id: int = 0,
     tls: Tls | None = None,
     identities: Sequence[str] = (),
+    default_acl: Acl = (),
 ) -> Session:
     """Opens a session on the first endpoint that answers. For the arguments, see Options.
 
@@ -54,11 +57,39 @@ def connect(
             cluster_id=cluster_id,
             tls=tls,
             identities=identities,
+            default_acl=default_acl,
         )
     )
 
 
-class Session:
+class _BlockingCalls(Calls):
+    async def _wait(self, future: Future[Answer]) -> Answer:
+        return wait(future)
+
+
+def _run(call: Coroutine[Any, Any, Answer]) -> Answer:
+    """Runs a coroutine of _BlockingCalls, which ends in its first step."""
+    try:
+        check_may_block()
+        call.send(None)
+    except StopIteration as end:
+        return end.value
+    finally:
+        call.close()
+    raise AssertionError("a blocking call has suspended")
+
+
+def _blocking(
+    method: Callable[Concatenate[Calls, Arguments], Coroutine[Any, Any, Answer]],
+) -> Callable[Concatenate[Session, Arguments], Answer]:
+    @functools.wraps(method)
+    def blocking(self: Session, /, *args: Arguments.args, **kwargs: Arguments.kwargs) -> Answer:
+        return _run(method(self._calls, *args, **kwargs))
+
+    return blocking
+
+
+class Session(BaseSession):
     """A session with the ensemble, attached to one server at a time. Thread-safe.
 
     Calls wait while there is no server. After their timeout (by default operation_timeout) they
@@ -69,62 +100,39 @@ class Session:
 
     def __init__(self, options: Options) -> None:
         check_may_block()
-        self._options = options
-        self._loop = shared_loop()
-        self._core = Core(options, self._emit)
-        self._submitted: deque[Operation] = deque()
-        self._woken = False
-        # Weak, so that a feed lives only as long as the program uses it.
-        self._feeds: weakref.WeakSet[Feed[SessionEvent]] = weakref.WeakSet()
-        self._latest: list[SessionEvent] = []  # empty until the session is open
-        self._feeds_lock = threading.Lock()
-        opened: Future[None] = Future()
-        self._life = asyncio.run_coroutine_threadsafe(self._live(opened), self._loop)
+        self._wrap(Client(options))
         try:
-            opened.result()
+            wait(self._client.opened)
         except BaseException:
             self.close()
             raise
 
+    def _wrap(self, client: Client) -> Session:
+        self._client, self._calls = client, _BlockingCalls(client)
+        return self
+
     # --- Session ------------------------------------------------------------------------------
-
-    @property
-    def id(self) -> int:
-        return self._core.session_id
-
-    @property
-    def timeout(self) -> float:
-        """The session timeout in seconds, as granted by the ensemble."""
-        return self._core.timeout
-
-    @property
-    def state(self) -> SessionEvent:
-        """The latest event."""
-        with self._feeds_lock:
-            return self._latest[0]
 
     def events(self) -> Feed[SessionEvent]:
         """Returns a feed of events that begins with the latest one and ends with the session."""
-        feed: Feed[SessionEvent] = Feed()
-        with self._feeds_lock:
-            feed._put(self._latest)
-            if self._life.done():
-                feed._end()
-            else:
-                self._feeds.add(feed)
-        return feed
+        return self._client.events()
+
+    def current(self, *, timeout: float | None = None) -> Session:
+        """Returns this session or, once it is lost, the successor that its objects continue on.
+
+        Waits until a successor is open, by default without limit. It is closed with this session.
+        """
+        client = _run(self._calls._current(timeout))
+        return self if client is self._client else Session.__new__(Session)._wrap(client)
 
     def close(self) -> None:
-        """Ends the session and deletes its ephemeral nodes.
+        """Ends the session, its objects and its successor, and deletes their ephemeral nodes.
 
         If no server is connected, the ensemble does so after the session timeout. In a forked
         process, an inherited session is left alone.
         """
-        if is_inherited(self._loop):
-            return
         check_may_block()
-        asyncio.run_coroutine_threadsafe(self._core.close(), self._loop).result()
-        self._life.result()
+        wait(self._client.close())
 
     def __enter__(self) -> Session:
         return self
@@ -139,150 +147,21 @@ class Session:
 
     # --- Tree ---------------------------------------------------------------------------------
 
-    def create(
-        self,
-        path: str,
-        data: bytes | None = None,
-        *,
-        kind: common.NodeKind = common.NODE_KIND_PERSISTENT,
-        sequential: bool = False,
-        ttl_ms: int = 0,
-        acl: Sequence[common.AclEntry] = (),
-        create_parents: bool = False,
-        if_not_exists: bool = False,
-        timeout: float | None = None,
-    ) -> tree.CreateResponse:
-        """Creates a node. The response has its actual path, which differs if `sequential`."""
-        request = tree.CreateRequest(
-            path=path,
-            data=data,
-            kind=kind,
-            sequential=sequential,
-            ttl_ms=ttl_ms,
-            acl=acl,
-            create_parents=create_parents,
-            if_not_exists=if_not_exists,
-        )
-        return self._ask(request, timeout)
+    create = _blocking(Calls.create)
+    get = _blocking(Calls.get)
+    exists = _blocking(Calls.exists)
+    set = _blocking(Calls.set)
+    delete = _blocking(Calls.delete)
+    children = _blocking(Calls.children)
+    walk = _blocking(Calls.walk)
+    get_acl = _blocking(Calls.get_acl)
+    set_acl = _blocking(Calls.set_acl)
+    transact = _blocking(Calls.transact)
+    sync = _blocking(Calls.sync)
 
-    def get(
-        self, path: str, *, linearizable: bool = False, timeout: float | None = None
-    ) -> tree.GetResponse:
-        """Returns a node's data and Stat, no older than what the session has seen before."""
-        return self._ask(tree.GetRequest(path=path), timeout, linearizable)
-
-    def exists(
-        self, path: str, *, linearizable: bool = False, timeout: float | None = None
-    ) -> bool:
-        """Returns whether the node exists."""
-        try:
-            self._ask(tree.GetRequest(path=path, without_data=True), timeout, linearizable)
-        except NoNodeError:
-            return False
-        return True
-
-    def set(
-        self,
-        path: str,
-        data: bytes | None,
-        *,
-        expected_version: int | None = None,
-        timeout: float | None = None,
-    ) -> tree.SetResponse:
-        """Replaces a node's data, if it has the expected version."""
-        request = tree.SetRequest(path=path, data=data, expected_version=expected_version)
-        return self._ask(request, timeout)
-
-    def delete(
-        self,
-        path: str,
-        *,
-        expected_version: int | None = None,
-        recursive: bool = False,
-        timeout: float | None = None,
-    ) -> tree.DeleteResponse:
-        """Deletes a node, if it has the expected version; with `recursive`, its subtree."""
-        request = tree.DeleteRequest(
-            path=path, expected_version=expected_version, recursive=recursive
-        )
-        return self._ask(request, timeout)
-
-    def children(
-        self,
-        path: str,
-        *,
-        prefix: str = "",
-        with_stat: bool = False,
-        with_data: bool = False,
-        linearizable: bool = False,
-        timeout: float | None = None,
-    ) -> list[tree.ListEntry]:
-        """Returns all children, ordered by name. Reads them page by page."""
-        entries: list[tree.ListEntry] = []
-        request = tree.ListRequest(
-            path=path, prefix=prefix, with_stat=with_stat, with_data=with_data
-        )
-        while True:
-            page = self._ask(request, timeout, linearizable)
-            entries.extend(page.entries)
-            if not page.next_page_token:
-                return entries
-            request.page_token = page.next_page_token
-
-    def walk(
-        self,
-        path: str,
-        *,
-        max_depth: int = 0,
-        without_data: bool = False,
-        with_acl: bool = False,
-        timeout: float | None = None,
-    ) -> tuple[int, Sequence[tree.WalkEntry]]:
-        """Returns a subtree as of one revision, with that revision. Parents precede children."""
-        request = tree.WalkRequest(
-            path=path, max_depth=max_depth, without_data=without_data, with_acl=with_acl
-        )
-        return self._await(lambda wait: self._core.walk(request, wait), timeout)
-
-    def get_acl(self, path: str, *, timeout: float | None = None) -> tree.GetAclResponse:
-        """Returns a node's ACL."""
-        return self._ask(tree.GetAclRequest(path=path), timeout)
-
-    def set_acl(
-        self,
-        path: str,
-        acl: Sequence[common.AclEntry],
-        *,
-        expected_acl_version: int | None = None,
-        recursive: bool = False,
-        timeout: float | None = None,
-    ) -> tree.SetAclResponse:
-        """Replaces a node's ACL, if that has the expected version; with `recursive`, all below."""
-        request = tree.SetAclRequest(
-            path=path, acl=acl, expected_acl_version=expected_acl_version, recursive=recursive
-        )
-        return self._ask(request, timeout)
-
-    def transact(
-        self,
-        then_operations: Sequence[tree.TransactOperation] = (),
-        *,
-        compares: Sequence[tree.Compare] = (),
-        else_operations: Sequence[tree.TransactOperation] = (),
-        timeout: float | None = None,
-    ) -> tree.TransactResponse:
-        """Applies all `then_operations` if every compare is true, else all `else_operations`.
-
-        If an operation fails, none is applied.
-        """
-        request = tree.TransactRequest(
-            compares=compares, then_operations=then_operations, else_operations=else_operations
-        )
-        return self._ask(request, timeout)
-
-    def sync(self, *, timeout: float | None = None) -> None:
-        """After this, reads of the session show every write committed before the call."""
-        self._ask(tree.SyncRequest(), timeout)
+    def transaction(self) -> Transaction:
+        """Returns a builder: transaction().when(…).set(…).otherwise().get(…).commit()."""
+        return Transaction(self._client)
 
     def watch(
         self,
@@ -297,12 +176,59 @@ class Session:
         Watch.initial has the state that the events follow. Calls of this session return only once
         all earlier events can be taken from their watches.
         """
-        if any(target.once for target in targets):
-            raise ValueError("once is not supported: close() the watch instead")
-        request = tree.WatchRequest(
-            targets=targets, start_revision=start_revision, send_initial=send_initial
-        )
-        return self._await(lambda wait: self._core.watch(request, wait), timeout)
+        return _run(self._calls._watch(targets, start_revision, send_initial, timeout))
+
+    # --- Locks and elections ------------------------------------------------------------------
+
+    def lock(
+        self,
+        path: str,
+        *,
+        shared: bool = False,
+        permits: int | None = None,
+        data: Data = None,
+        timeout: float | None = None,
+    ) -> Lock:
+        """Acquires a lock: exclusive, shared with other shared holders, or one of `permits`.
+
+        Waits without limit, or raises TimedOutError after `timeout`; 0 tries once. Each call has
+        its own place in the queue, so threads exclude each other, and the lock is not reentrant.
+        """
+        return Lock(_run(self._calls._lock(path, shared, permits, data, timeout)))
+
+    def campaign(self, path: str, data: Data = None, *, timeout: float | None = None) -> Leadership:
+        """Enters an election, and returns once elected. Waits as lock() does."""
+        return Leadership(_run(self._calls._campaign(path, data, timeout)))
+
+    leader = _blocking(Calls.leader)
+
+    def observe(
+        self, path: str, *, timeout: float | None = None
+    ) -> ClosableFeed[election_pb2.ElectionLeader | None]:
+        """Returns a feed of the leader of an election: the current one, then each change.
+
+        None means that nobody leads. The feed continues after a lost session.
+        """
+        return _run(self._calls._observe(path, timeout)).leaders
+
+    # --- Registrations and caches -------------------------------------------------------------
+
+    def register(
+        self, path: str, data: Data = None, *, acl: Acl = (), timeout: float | None = None
+    ) -> Registration:
+        """Creates an ephemeral node, with its parents, that comes back after a lost session.
+
+        Raises NodeExistsError if the path is taken.
+        """
+        return Registration(_run(self._calls._register(path, data, acl, timeout)))
+
+    def discover(self, path: str, *, timeout: float | None = None) -> Discovery:
+        """Returns a local copy of a node's children. The node need not exist."""
+        return Discovery(_run(self._calls._mirror(path, timeout)))
+
+    def cache(self, path: str, *, timeout: float | None = None) -> TreeCache:
+        """Returns a local copy of a subtree, once it is read. The node need not exist."""
+        return TreeCache(_run(self._calls._mirror(path, timeout)))
 
     # --- General calls ------------------------------------------------------------------------
 
@@ -329,75 +255,6 @@ class Session:
         run on a thread that all sessions share, and must not block: blocking calls of a session
         raise RuntimeError there.
         """
-        wait = self._options.operation_timeout if timeout is None else timeout
-        operation = Operation(request, wait, linearizable)
-        if is_inherited(self._loop):
-            operation.fail(_inherited())
-            return operation.future
-        self._submitted.append(operation)
-        if not self._woken:
-            self._woken = True
-            self._loop.call_soon_threadsafe(self._take_submitted)
-        return operation.future
+        return self._client.submit(request, timeout, linearizable)
 
-    def call(
-        self,
-        method: str,
-        request: Any,
-        response_type: type[Answer],
-        timeout: float | None = None,
-    ) -> Answer:
-        """Calls a unary rpc of another service, such as "/pando.v1.LockService/Lock".
-
-        The call is retried until a server answers it, which is safe for every rpc outside
-        TreeService. At most 500 calls to Lock and Campaign can wait; others raise OverloadedError.
-        """
-        result: Answer = self._await(
-            lambda wait: self._core.unary(method, request, response_type, wait), timeout
-        )
-        return result
-
-    # --- Event loop ---------------------------------------------------------------------------
-
-    def _ask(self, request: Request, timeout: float | None, linearizable: bool = False) -> Any:
-        check_may_block()
-        return self.submit(request, timeout, linearizable).result()
-
-    def _await(self, body: Any, timeout: float | None) -> Any:
-        if is_inherited(self._loop):
-            raise _inherited()
-        check_may_block()
-        wait = self._options.operation_timeout if timeout is None else timeout
-        future = asyncio.run_coroutine_threadsafe(body(wait), self._loop)
-        return future.result(wait + _LOOP_GRACE)
-
-    async def _live(self, opened: Future[None]) -> None:
-        def tell(error: PandoError | None) -> None:
-            if error is None:
-                opened.set_result(None)
-            else:
-                opened.set_exception(error)
-
-        try:
-            await self._core.run(tell)
-        finally:
-            with self._feeds_lock:
-                for feed in self._feeds:
-                    feed._end()
-                self._feeds.clear()
-
-    def _take_submitted(self) -> None:
-        self._woken = False
-        while self._submitted:
-            self._core.submit(self._submitted.popleft())
-        self._core.wake()
-
-    def _emit(self, event: SessionEvent) -> None:
-        with self._feeds_lock:
-            self._latest = [event]
-            for feed in self._feeds:
-                feed._put([event])
-
-
-def _inherited() -> PandoError:
-    return SessionClosedError("the session belongs to the process that this one was forked from")
+    call = _blocking(Calls.call)

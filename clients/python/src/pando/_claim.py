@@ -1,0 +1,188 @@
+"""Claim: one acquisition of a lock or of a leadership, from the wait to the release."""
+
+from __future__ import annotations
+
+import asyncio
+import math
+import re
+from concurrent.futures import Future
+from dataclasses import dataclass
+from typing import Any, Self
+
+import grpc
+
+from pando._bridge import Resource, background, wait_async
+from pando._client import Client
+from pando._core import finish_within
+from pando._node_watch import NodeWatch
+from pando.errors import (
+    NoNodeError,
+    NoSpaceError,
+    PandoError,
+    SessionClosedError,
+    SessionLostError,
+    TimedOutError,
+    _timed_out,
+    _upgrade_needed,
+)
+from pando.v1 import election_pb2, lock_pb2
+from pando.v1 import tree_pb2 as tree
+
+# Seconds between two attempts to release.
+_RELEASE_PAUSE = 0.2
+# The place that a server of 0.1.0 makes. It ignores claims and modes.
+_UNCLAIMED_PLACE = re.compile(r"/session-[0-9a-f]{16}$")
+
+
+@dataclass(frozen=True)
+class _Service:
+    noun: str
+    acquire: str
+    acquire_response: Any
+    release: str
+    release_request: Any
+    release_response: Any
+
+
+_SERVICES = {
+    lock_pb2.LockRequest: _Service(
+        "lock",
+        "/pando.v1.LockService/Lock",
+        lock_pb2.LockResponse,
+        "/pando.v1.LockService/Unlock",
+        lock_pb2.UnlockRequest,
+        lock_pb2.UnlockResponse,
+    ),
+    election_pb2.CampaignRequest: _Service(
+        "leadership",
+        "/pando.v1.ElectionService/Campaign",
+        election_pb2.CampaignResponse,
+        "/pando.v1.ElectionService/Resign",
+        election_pb2.ResignRequest,
+        election_pb2.ResignResponse,
+    ),
+}
+
+
+class Claim(Resource):
+    """Its coroutines run on the event loop. Any thread may read its public attributes."""
+
+    def __init__(
+        self, client: Client, request: lock_pb2.LockRequest | election_pb2.CampaignRequest
+    ) -> None:
+        self.client = client
+        self.ownership_path = ""
+        self.fencing_token = 0
+        self.lost: Future[None] = Future()
+        self._core = client.core
+        self._request = request
+        self._service = _SERVICES[type(request)]
+        self._node: NodeWatch | None = None
+        self._releasing: asyncio.Task[PandoError | None] | None = None
+
+    @property
+    def held(self) -> bool:
+        return self._releasing is None and not self.lost.done() and self._core.is_guaranteed
+
+    @property
+    def guard(self) -> tree.Compare:
+        return tree.Compare(
+            path=self.ownership_path,
+            subject=tree.COMPARE_SUBJECT_CREATE_REVISION,
+            relation=tree.COMPARE_RELATION_EQUAL,
+            number=self.fencing_token,
+        )
+
+    async def acquire(self, timeout: float | None) -> Self:
+        try:
+            granted = await self._wait_in_queue(math.inf if timeout is None else timeout)
+            self.ownership_path, self.fencing_token = granted.ownership_path, granted.fencing_token
+            if _UNCLAIMED_PLACE.search(self.ownership_path):
+                await self.release(self.client.seconds(None))
+                raise _upgrade_needed(f"a {self._service.noun}")
+            self._node = NodeWatch(self._core, self.ownership_path, self._check_node)
+            await self._node.open(None if timeout is None else self.client.seconds(None))
+        except BaseException:
+            self._start_release()
+            raise
+        return self
+
+    async def release(self, seconds: float) -> None:
+        releasing = self._start_release()
+        if not self.lost.done():
+            await finish_within(releasing, seconds, f"the release of {self._request.name}")
+
+    async def proclaim(self, data: bytes | None, seconds: float) -> None:
+        write = tree.TransactOperation(set=tree.SetRequest(path=self.ownership_path, data=data))
+        request = tree.TransactRequest(compares=[self.guard], then_operations=[write])
+        if not (await wait_async(self.client.submit(request, seconds))).compared_true:
+            raise NoNodeError(
+                f"the leadership of {self._request.name} has ended",
+                "NO_NODE",
+                grpc.StatusCode.NOT_FOUND,
+                {"path": self.ownership_path},
+            )
+
+    def _abandon(self) -> None:
+        self.client.post(self._start_release)
+
+    async def _wait_in_queue(self, timeout: float) -> Any:
+        now, options = asyncio.get_running_loop().time, self.client.options
+        request, service = self._request, self._service
+        deadline = now() + timeout
+        # The server ends the wait. The margin is for its answer.
+        limit = deadline + (options.attempt_timeout if timeout > 0 else options.operation_timeout)
+
+        def set_wait() -> None:
+            if deadline < math.inf:
+                request.wait_timeout_ms = max(math.ceil((deadline - now()) * 1000), 0)
+
+        while True:
+            request.claim_id = next(self._core.claim_ids)
+            seconds = limit - now() if limit < math.inf else None
+            try:
+                return await self._core.unary(
+                    service.acquire, request, service.acquire_response, seconds, set_wait
+                )
+            except NoNodeError:  # somebody has deleted its place
+                continue
+            except TimedOutError:
+                if now() >= deadline:
+                    message = f"did not get the {service.noun} {request.name} within {timeout} s"
+                    raise _timed_out(message) from None
+                background(self._give_up_place(request.claim_id))
+
+    def _check_node(self) -> None:
+        assert self._node is not None
+        stat = self._node.stat
+        if self._node.error or stat is None or stat.create_revision != self.fencing_token:
+            self.lost.set_result(None)
+            # If only the watch has failed, the place is still there and keeps the others waiting.
+            self._start_release()
+
+    def _start_release(self) -> asyncio.Task[PandoError | None]:
+        if self._releasing is None:
+            self._releasing = background(self._give_up_place(self._request.claim_id))
+            if self._node is not None:
+                self._node.close()
+        return self._releasing
+
+    async def _give_up_place(self, claim_id: int) -> PandoError | None:
+        """Repeats the call until it is answered or the session has ended. Returns its error."""
+        service = self._service
+        if self.ownership_path:
+            request = service.release_request(ownership_path=self.ownership_path)
+        else:
+            request = service.release_request(name=self._request.name, claim_id=claim_id)
+        seconds = self.client.seconds(None)
+        while True:
+            try:
+                await self._core.unary(service.release, request, service.release_response, seconds)
+            except (TimedOutError, NoSpaceError):
+                await asyncio.sleep(_RELEASE_PAUSE)
+                continue
+            except (SessionLostError, SessionClosedError):
+                pass
+            except PandoError as error:
+                return error
+            return None

@@ -1,0 +1,54 @@
+"""Observer: follows the leader of an election."""
+
+from __future__ import annotations
+
+import grpc.aio
+
+from pando._client import Client
+from pando._link import next_message
+from pando._survivor import Survivor
+from pando.feed import ClosableFeed
+from pando.v1 import election_pb2 as election
+from pando.v1 import election_pb2_grpc
+
+# Of more unread leaders than this, the oldest are dropped.
+_UNREAD_MAX = 10_000
+
+
+class Observer(Survivor):
+    def __init__(self, client: Client, path: str) -> None:
+        super().__init__(client, f"the observer of {path}")
+        self.leaders: ClosableFeed[election.ElectionLeader | None] = ClosableFeed(_UNREAD_MAX)
+        self.leaders._on_close = self._abandon
+        self._request = election.ObserveRequest(name=path)
+        self._last: election.ObserveResponse | None = None
+
+    async def _follow(self, client: Client) -> None:
+        core = client.core
+
+        async def read(channel: grpc.aio.Channel) -> None:
+            self._request.header.CopyFrom(core.header())
+            stub = election_pb2_grpc.ElectionServiceStub(channel)
+            call = stub.Observe(self._request, metadata=core.metadata)
+            try:
+                while True:
+                    response = await next_message(call)
+                    core.heard(response.header)
+                    self._take(response)
+            finally:
+                call.cancel()
+
+        with core.waiting_call():
+            await core.call(read, None)
+
+    def _take(self, response: election.ObserveResponse) -> None:
+        last = self._last
+        if last is not None and response.header.revision < last.header.revision:
+            return
+        self._last = response
+        if last is None or response.leader != last.leader:
+            self.leaders._put([response.leader if response.HasField("leader") else None])
+        self._ready.set()
+
+    def _ended(self) -> None:
+        self.leaders._end(self.error)

@@ -1,0 +1,152 @@
+"""Registrar: keeps the ephemeral node of a Registration in existence."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import math
+
+from pando._bridge import background, wait_async
+from pando._client import Client
+from pando._core import finish_within
+from pando._node_watch import NodeWatch
+from pando._survivor import Survivor
+from pando.errors import (
+    NodeExistsError,
+    PandoError,
+    SessionClosedError,
+    SessionLostError,
+)
+from pando.transaction import BaseTransaction
+from pando.v1 import common_pb2 as common
+from pando.v1 import tree_pb2 as tree
+
+# Seconds between attempts while the path has a node that the session may not read, or watch.
+_UNSEEN_NODE_PAUSE = 1.0
+
+
+class Registrar(Survivor):
+    def __init__(
+        self, client: Client, path: str, data: bytes | None, acl: list[common.AclEntry]
+    ) -> None:
+        super().__init__(client, f"the registration of {path}")
+        self.path = path
+        self._data = data
+        self._acl = acl
+        self._node: NodeWatch | None = None
+        # The session and the create_revision of the last node that it made.
+        self._owner = client
+        self._created = 0
+        # One write at a time, so that each knows the outcome of the one before.
+        self._writing = asyncio.Lock()
+        self._removal: asyncio.Task[PandoError | None] | None = None
+
+    @property
+    def registered(self) -> bool:
+        """Thread-safe."""
+        node = self._node
+        stat = node.stat if node is not None else None
+        is_own = stat is not None and stat.create_revision == self._created
+        return is_own and self._owner.core.is_guaranteed
+
+    async def set_data(self, data: bytes | None, seconds: float) -> None:
+        if self._task is None or self._task.done() or self._removal is not None:
+            raise self.error or SessionClosedError(f"{self._description} is closed")
+        await finish_within(background(self._write(data)), seconds, f"the write of {self.path}")
+
+    async def remove(self, seconds: float) -> None:
+        removal = self._start_removal()
+        # Without a session there is nobody to ask, and the node expires with the lost one.
+        if self.client.lineage.latest.core.end is None:
+            await finish_within(removal, seconds, f"the deletion of {self.path}")
+
+    def _abandon(self) -> None:
+        self.client.post(self._start_removal)
+
+    async def _follow(self, client: Client) -> None:
+        changed = asyncio.Event()
+        node = self._node = NodeWatch(client.core, self.path, changed.set)
+        try:
+            await node.open(None)
+            while node.error is None:
+                changed.clear()
+                is_settled = await self._register(client, node)
+                with contextlib.suppress(TimeoutError):
+                    async with asyncio.timeout(None if is_settled else _UNSEEN_NODE_PAUSE):
+                        await changed.wait()
+            raise node.error
+        finally:
+            self._node = None
+            node.close()
+
+    async def _register(self, client: Client, node: NodeWatch) -> bool:
+        """Makes the node if it may. Returns False if only another attempt can tell more."""
+        owner = node.stat.ephemeral_owner if node.stat is not None else None
+        is_left_over = owner in client.lineage.ended_ids
+        if owner is not None and not is_left_over and self._ready.is_set():
+            return True  # its own, or that of another, who must go first
+        async with self._writing:
+            transaction = BaseTransaction(client)
+            if is_left_over:
+                transaction.when(self._equals(tree.COMPARE_SUBJECT_EPHEMERAL_OWNER, owner or 0))
+                self._create(transaction.delete(self.path)).otherwise()
+            try:
+                response = await _commit(self._create(transaction))
+            except NodeExistsError:
+                if not self._ready.is_set():
+                    raise
+                return False
+            stat = response.results[-1].create.stat
+            self._owner, self._created = client, stat.create_revision
+        if node.revision < stat.create_revision:  # its ACL hides it from the watch
+            node.stat = stat
+        self._ready.set()
+        return True
+
+    async def _write(self, data: bytes | None) -> PandoError | None:
+        async with self._writing:
+            try:
+                await _commit(self._if_own(self._owner).set(self.path, data))
+            except (SessionLostError, SessionClosedError):
+                pass  # the next node gets the data
+            except PandoError as error:
+                return error
+            self._data = data
+        return None
+
+    def _start_removal(self) -> asyncio.Task[PandoError | None]:
+        if self._removal is None:
+            self._removal = background(self._delete())
+        return self._removal
+
+    async def _delete(self) -> PandoError | None:
+        async with self._writing:
+            await self.close()
+        client = self.client.lineage.latest
+        try:
+            if self._created:
+                await _commit(self._if_own(client).delete(self.path))
+        except (SessionLostError, SessionClosedError):
+            pass  # the node goes with its session
+        except PandoError as error:
+            return error
+        return None
+
+    def _create(self, transaction: BaseTransaction) -> BaseTransaction:
+        kind = common.NODE_KIND_EPHEMERAL
+        return transaction.create(
+            self.path, self._data, kind=kind, acl=self._acl, create_parents=True
+        )
+
+    def _if_own(self, client: Client) -> BaseTransaction:
+        is_own = self._equals(tree.COMPARE_SUBJECT_CREATE_REVISION, self._created)
+        return BaseTransaction(client).when(is_own)
+
+    def _equals(self, subject: tree.CompareSubject, number: int) -> tree.Compare:
+        relation = tree.COMPARE_RELATION_EQUAL
+        return tree.Compare(path=self.path, subject=subject, relation=relation, number=number)
+
+
+async def _commit(transaction: BaseTransaction) -> tree.TransactResponse:
+    """Has no timeout, so the outcome is unknown only if the session ends."""
+    return await wait_async(transaction._commit(math.inf))

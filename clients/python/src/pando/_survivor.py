@@ -1,0 +1,102 @@
+"""Survivor: the base of the objects that continue on the successor of a lost session."""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+from typing import Self
+
+from pando._bridge import Resource
+from pando._client import Client
+from pando.errors import (
+    CompactedError,
+    NoSpaceError,
+    PandoError,
+    SessionClosedError,
+    SessionLostError,
+    TimedOutError,
+    UnavailableError,
+    _timed_out,
+)
+
+_log = logging.getLogger("pando")
+
+# Seconds before an object tries again on the same session.
+_RETRY_PAUSE = 0.1
+_PASSING = (CompactedError, SessionClosedError, SessionLostError, TimedOutError, UnavailableError)
+
+
+class Survivor(Resource):
+    """Runs _follow() on one session after another. Its coroutines run on the event loop."""
+
+    def __init__(self, client: Client, description: str) -> None:
+        self.client = client  # the session on which it was made
+        self.error: PandoError | None = None  # what has ended it, unless it was closed
+        self._description = description
+        self._ready = asyncio.Event()  # set by _follow() once the object can be used
+        self._task: asyncio.Task[None] | None = None
+        self._last_error: PandoError | None = None
+
+    async def open(self, seconds: float) -> Self:
+        if self.client.core.end is not None:
+            raise self.client.core.end
+        self._task = self.client.lineage.run(self._run())
+        self._task.add_done_callback(lambda _: self._finish())
+        try:
+            async with asyncio.timeout(seconds):
+                await self._ready.wait()
+        except TimeoutError:
+            self._abandon()
+            why = f": {self._last_error}" if self._last_error else ""
+            raise _timed_out(f"{self._description} was not ready within {seconds} s{why}") from None
+        except asyncio.CancelledError:
+            self._abandon()
+            raise
+        if self._task.done():
+            raise self.error or SessionClosedError("the session was closed")
+        return self
+
+    async def close(self) -> None:
+        assert self._task is not None
+        self._task.cancel()
+        await asyncio.wait([self._task])
+
+    async def _follow(self, client: Client) -> None:
+        """Does the object's work on one session, until it raises PandoError."""
+        raise NotImplementedError
+
+    def _ended(self) -> None:
+        """Called once, when the object is closed or has failed."""
+
+    def _abandon(self) -> None:
+        self.client.clean_up(self.close())
+
+    async def _run(self) -> None:
+        while True:
+            client = await self.client.lineage.current()
+            try:
+                await self._follow(client)
+            except PandoError as error:
+                if not self._may_pass(error):
+                    raise
+                self._last_error = error
+            if client.core.end is None:
+                await asyncio.sleep(_RETRY_PAUSE)
+
+    def _may_pass(self, error: PandoError) -> bool:
+        if isinstance(error, NoSpaceError):
+            return self._ready.is_set()
+        return error.retriable or isinstance(error, _PASSING)
+
+    def _finish(self) -> None:
+        assert self._task is not None
+        error = None if self._task.cancelled() else self._task.exception()
+        if isinstance(error, PandoError):
+            self.error = error
+        elif error is not None:
+            self.error = PandoError(f"an internal error of the client: {error!r}")
+            self.error.__cause__ = error
+        if self.error is not None and self._ready.is_set():
+            _log.error("%s has ended: %s", self._description, self.error)
+        self._ended()
+        self._ready.set()
