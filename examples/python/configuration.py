@@ -8,33 +8,28 @@ import os
 import sys
 
 import pando
-from pando.v1 import tree_pb2 as tree
 
 ROOT = "/configuration"
 
 
 def change(session: pando.Session, settings: list[str]) -> None:
-    operations = []
+    transaction = session.transaction()
     for setting in settings:
         key, value = setting.split("=", 1)
-        session.create(f"{ROOT}/{key}", if_not_exists=True)
-        request = tree.SetRequest(path=f"{ROOT}/{key}", data=value.encode())
-        operations.append(tree.TransactOperation(set=request))
-    session.transact(operations)
+        path = f"{ROOT}/{key}"
+        transaction.create(path, create_parents=True, if_not_exists=True).set(path, value)
+    transaction.commit()
 
 
 def follow(session: pando.Session) -> None:
-    # The current state, and then every later change: none is missed in between.
-    watch = session.watch(pando.watch_subtree(ROOT, with_data=True), send_initial=True)
-    for node in watch.initial[1:]:
-        print(node.path.removeprefix(ROOT + "/"), "=", node.data.decode(), flush=True)
-    for event in watch:
-        if event.kind == tree.EVENT_KIND_DATA_CHANGED:
-            print(event.path.removeprefix(ROOT + "/"), "=", event.data.decode(), flush=True)
+    # A service reads its settings with cache.get(), which never shows half a transaction.
+    with session.cache(ROOT) as cache:
+        for change in cache.changes(initial=True):
+            if change.new is not None and change.new.has_data:
+                print(change.name, "=", change.new.data.decode(), flush=True)
 
 
 with pando.connect(os.environ["PANDO_ENDPOINTS"]) as session:
-    session.create(ROOT, if_not_exists=True)
     if sys.argv[1] == "set":
         change(session, sys.argv[2:])
     else:

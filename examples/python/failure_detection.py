@@ -8,22 +8,21 @@ import os
 import sys
 
 import pando
-from pando.v1 import common_pb2, tree_pb2
+from pando.v1 import tree_pb2
 
 ROOT = "/alive"
 
 
 def live(session: pando.Session, name: str) -> None:
     # Deleted with the session: at once if it is closed, otherwise after its timeout.
-    path = f"{ROOT}/{name}"
-    session.create(path, kind=common_pb2.NODE_KIND_EPHEMERAL)
-    sys.stdin.read()
-    session.set(path, b"bye")
+    with session.register(f"{ROOT}/{name}") as registration:
+        sys.stdin.read()
+        registration.set_data("bye")
 
 
 def watch_processes(session: pando.Session) -> None:
     polite: set[str] = set()
-    watch = session.watch(pando.watch_subtree(ROOT, with_data=True))
+    watch = session.watch(pando.watch_subtree(ROOT))
     print("watching", flush=True)
     for event in watch:
         name = event.path.removeprefix(ROOT + "/")

@@ -8,21 +8,20 @@ import os
 import sys
 
 import pando
-from pando.v1 import common_pb2, tree_pb2
+from pando.v1 import tree_pb2
 
 ROOT = "/monitoring"
 
 
 def report(session: pando.Session, name: str) -> None:
-    path = f"{ROOT}/{name}"
-    session.create(path, b"0", kind=common_pb2.NODE_KIND_EPHEMERAL)
-    for line in sys.stdin:
-        session.set(path, line.strip().encode())
+    with session.register(f"{ROOT}/{name}", "0") as registration:
+        for line in sys.stdin:
+            registration.set_data(line.strip())
 
 
 def watch_loads(session: pando.Session, limit: int) -> None:
     loads: dict[str, int] = {}
-    watch = session.watch(pando.watch_subtree(ROOT, with_data=True))
+    watch = session.watch(pando.watch_subtree(ROOT))
     print("watching", flush=True)
     for event in watch:
         name = event.path.removeprefix(ROOT + "/")

@@ -13,10 +13,10 @@ ROOT = "/sharing"
 with pando.connect(os.environ["PANDO_ENDPOINTS"]) as session:
     if sys.argv[1] == "put":
         key, value = sys.argv[2:]
+        path = f"{ROOT}/{key}"
         session.create(ROOT, if_not_exists=True)
-        made = session.create(f"{ROOT}/{key}", value.encode(), if_not_exists=True)
-        if made.existed:
-            session.set(f"{ROOT}/{key}", value.encode())
+        update = session.transaction().when_exists(path).set(path, value)
+        update.otherwise().create(path, value).commit()
     else:
         # A linearizable read sees every committed write, whichever server the client uses.
         print(session.get(f"{ROOT}/{sys.argv[2]}", linearizable=True).data.decode())

@@ -14,7 +14,7 @@ path, bookmark = sys.argv[1], pathlib.Path(sys.argv[2])
 
 with pando.connect(os.environ["PANDO_ENDPOINTS"]) as session:
     start = int(bookmark.read_text()) + 1 if bookmark.exists() else 0
-    target = pando.watch_subtree(path, with_data=True)
+    target = pando.watch_subtree(path)
     try:
         watch = session.watch(target, start_revision=start)
     except pando.CompactedError:
