@@ -53,6 +53,7 @@ class LockModes(harness.TestCase):
         opened = response(self.call("SessionService/Open", {2: 60_000}))
         self.metadata = {"pando-session-token-bin": base64.b64encode(opened[3][0]).decode()}
         self.header = encode({2: opened[2][0]})
+        response(self.call("SessionService/Attach", {}))  # as a client's Pipeline does
 
     def call(self, method, fields, at=1):
         call = http2.Call(self.ensemble.servers[at].ports[0], f"/pando.v1.{method}",
