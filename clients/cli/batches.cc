@@ -28,7 +28,7 @@ using Nodes = std::vector<SurveyedNode>;
 
 // A request is small, but the servers copy or free the data of its node. This bounds the data of
 // the unanswered requests, and so the time that other clients wait behind them.
-constexpr size_t kPendingBytesMax = 8 << 20;
+constexpr size_t kBatchesPendingBytesMax = 8 << 20;
 // What a node of unknown size counts for.
 constexpr size_t kUnreadableBytes = 256 << 10;
 // Each round deletes all that it finds, so further ones are needed only while others create nodes.
@@ -51,7 +51,7 @@ absl::Status RunBatches(Connection* connection, const Nodes& nodes, const Batche
   size_t pending_bytes = 0;
   PipelineTraffic traffic;
   traffic.next = [&]() -> std::optional<v1::PipelineOperation> {
-    if (sent == nodes.size() || pending_bytes >= kPendingBytesMax) return std::nullopt;
+    if (sent == nodes.size() || pending_bytes >= kBatchesPendingBytesMax) return std::nullopt;
     v1::PipelineOperation operation;
     batches.fill(nodes[sent], &operation);
     pending_bytes += weight(nodes[sent++]);

@@ -12,7 +12,7 @@
 namespace pando::cli {
 namespace {
 
-constexpr size_t kToldAtMost = 10;
+constexpr size_t kSkippedToldMax = 10;
 
 std::string Escaped(std::string_view path) {
   // If a path is not valid text, all its non-ASCII bytes are escaped.
@@ -47,11 +47,12 @@ std::string SkippedPaths::Report() const {
 
 absl::Status SkippedPaths::WriteReport(const std::string& file) const {
   if (!file.empty()) return WriteRegularFile(file, Report());
-  for (size_t i = 0; i < all_.size() && i < kToldAtMost; ++i) {
+  for (size_t i = 0; i < all_.size() && i < kSkippedToldMax; ++i) {
     Note(absl::StrCat("skipped ", Escaped(all_[i].path), ": ", all_[i].reason));
   }
-  if (all_.size() > kToldAtMost) {
-    Note(absl::StrCat("and ", all_.size() - kToldAtMost, " more; --report FILE lists them all"));
+  if (all_.size() > kSkippedToldMax) {
+    Note(
+        absl::StrCat("and ", all_.size() - kSkippedToldMax, " more; --report FILE lists them all"));
   }
   return absl::OkStatus();
 }

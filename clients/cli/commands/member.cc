@@ -13,16 +13,17 @@
 namespace pando::cli {
 namespace {
 
-using Stub = v1::ClusterService::Stub;
+using ClusterStub = v1::ClusterService::Stub;
 using Members = google::protobuf::RepeatedPtrField<v1::Member>;
 
-constexpr std::string_view kRolePrefix = "MEMBER_ROLE_";
+constexpr std::string_view kMemberRolePrefix = "MEMBER_ROLE_";
 // The limit of pandod's --id.
 constexpr int64_t kIdMax = 65'535;
 
 std::string RoleName(v1::MemberRole role) {
   const std::string name = v1::MemberRole_Name(role);
-  return name.empty() ? absl::StrCat(static_cast<int>(role)) : name.substr(kRolePrefix.size());
+  return name.empty() ? absl::StrCat(static_cast<int>(role))
+                      : name.substr(kMemberRolePrefix.size());
 }
 
 // The id is 0 until the server has connected for the first time.
@@ -50,8 +51,8 @@ void PrintMembers(const Members& members, Format format) {
 
 absl::Status ListMembers(Connection* connection, const Globals& globals) {
   v1::ListMembersResponse response;
-  PANDO_RETURN_IF_ERROR(
-      connection->Call(CallKind::kRead, &Stub::ListMembers, v1::ListMembersRequest(), &response));
+  PANDO_RETURN_IF_ERROR(connection->Call(CallKind::kRead, &ClusterStub::ListMembers,
+                                         v1::ListMembersRequest(), &response));
   PrintMembers(response.members(), globals.FormatOr(Format::kTable));
   return absl::OkStatus();
 }
@@ -71,8 +72,8 @@ std::string HowToStart(int64_t id, const std::string& peer, const Members& membe
 // start.
 absl::Status CheckPeer(Connection* connection, int64_t id, const std::string& peer) {
   v1::ListMembersResponse response;
-  PANDO_RETURN_IF_ERROR(
-      connection->Call(CallKind::kRead, &Stub::ListMembers, v1::ListMembersRequest(), &response));
+  PANDO_RETURN_IF_ERROR(connection->Call(CallKind::kRead, &ClusterStub::ListMembers,
+                                         v1::ListMembersRequest(), &response));
   for (const v1::Member& member : response.members()) {
     if (member.id() == id || !base::SameAddress(member.addresses().peer(), peer)) continue;
     return absl::FailedPreconditionError(
@@ -89,7 +90,7 @@ absl::Status MemberAdd(const Globals& globals, int64_t id, const std::string& pe
   request.mutable_addresses()->set_peer(peer);
   v1::AddMemberResponse response;
   PANDO_RETURN_IF_ERROR(
-      connection.Call(CallKind::kRepeatableWrite, &Stub::AddMember, request, &response));
+      connection.Call(CallKind::kRepeatableWrite, &ClusterStub::AddMember, request, &response));
   const Format format = globals.FormatOr(Format::kTable);
   PrintMembers(response.members(), format);
   if (format == Format::kTable) Note(HowToStart(id, peer, response.members()));
@@ -102,7 +103,7 @@ absl::Status MemberPromote(const Globals& globals, int64_t id) {
   request.set_id(id);
   v1::PromoteMemberResponse response;
   PANDO_RETURN_IF_ERROR(
-      connection.Call(CallKind::kRepeatableWrite, &Stub::PromoteMember, request, &response));
+      connection.Call(CallKind::kRepeatableWrite, &ClusterStub::PromoteMember, request, &response));
   PrintMembers(response.members(), globals.FormatOr(Format::kTable));
   return absl::OkStatus();
 }

@@ -12,7 +12,7 @@ using Clock = std::chrono::steady_clock;
 using std::chrono::milliseconds;
 
 // How often `stopped` is called while the loop is idle.
-constexpr milliseconds kAskEvery{50};
+constexpr milliseconds kMirrorAskEvery{50};
 
 // Computes how many nodes to check again, so that each is checked once per `round`.
 class Pace {
@@ -56,7 +56,7 @@ absl::Status RunMirrorLoop(Mirror* mirror, const MirrorLoop& loop) {
       continue;
     }
     if (following && !finishing) mirror->RecheckSome(pace.Due(mirror->known()));
-    if (!*read && !*written) loop.bell->Wait(kAskEvery);
+    if (!*read && !*written) loop.bell->Wait(kMirrorAskEvery);
   }
   return absl::OkStatus();
 }
