@@ -2,11 +2,13 @@
 #
 #   cmake -S clients/cpp -B build && cmake --build build && cmake --install build --prefix …
 #
-# Other projects then use find_package(PandoClient) and link PandoClient::client. The package includes
-# the stubs, which it generates from protos/. Inside Pando's own build, which also runs its tests, it
+# Other projects then use find_package(PandoClient) and link PandoClient::client; FetchContent
+# works, too. The package includes the stubs, which it generates from protos/.
+# Inside Pando's own build, which also runs its tests, it
 # uses the existing stubs.
 cmake_minimum_required(VERSION 3.23)
-project(PandoClient VERSION 0.1.0 LANGUAGES CXX)
+project(PandoClient VERSION 0.1.0 LANGUAGES CXX
+  DESCRIPTION "Client for Pando: sessions, watches, locks, elections, registrations and caches")
 
 set(PANDO_PROTOS_DIR ${CMAKE_CURRENT_SOURCE_DIR}/../../protos CACHE PATH "Where pando/v1/*.proto are")
 option(PANDO_CLIENT_TESTS "Build the tests, which need GoogleTest and nlohmann_json" OFF)
@@ -31,6 +33,7 @@ add_library(pando_client ${sources})
 add_library(PandoClient::client ALIAS pando_client)
 # Before 1.0, a minor version may change the API.
 set_target_properties(pando_client PROPERTIES EXPORT_NAME client POSITION_INDEPENDENT_CODE ON
+  UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 16  # gRPC's headers are most of what there is to compile
   VERSION ${PROJECT_VERSION} SOVERSION ${PROJECT_VERSION_MAJOR}.${PROJECT_VERSION_MINOR})
 target_compile_features(pando_client PUBLIC cxx_std_20)
 target_compile_options(pando_client PRIVATE -Wall -Wextra -Wconversion -Wno-missing-field-initializers)
@@ -45,7 +48,7 @@ if(TARGET OpenSSL::Crypto)
   target_compile_definitions(pando_client PRIVATE PANDO_CLIENT_OPENSSL)
   target_link_libraries(pando_client PRIVATE OpenSSL::Crypto)
 endif()
-if(PROJECT_IS_TOP_LEVEL)
+if(NOT TARGET pando_protos)
   include(cmake/Stubs.cmake)
   target_sources(pando_client PRIVATE $<TARGET_OBJECTS:pando_client_stubs>)
   add_dependencies(pando_client pando_client_stubs)
@@ -68,6 +71,7 @@ endif()
 set(package_dir ${CMAKE_INSTALL_LIBDIR}/cmake/PandoClient)
 install(TARGETS pando_client EXPORT PandoClientTargets)
 install(EXPORT PandoClientTargets NAMESPACE PandoClient:: DESTINATION ${package_dir})
+install(FILES LICENSE README.md DESTINATION ${CMAKE_INSTALL_DOCDIR})
 install(DIRECTORY include/ DESTINATION ${CMAKE_INSTALL_INCLUDEDIR})
 install(DIRECTORY ${stubs_dir}/pando/v1 DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/pando
   FILES_MATCHING PATTERN *.h)

@@ -1,10 +1,14 @@
 // System management: a configuration that services follow.
 //
 //   configuration set KEY=VALUE… (all at once, or none) | configuration follow
+#include <unistd.h>
+
 #include <cstdio>
 #include <string>
 
 #include "connect.h"
+#include "pando/client/transaction.h"
+#include "pando/client/tree_cache.h"
 
 using pando::client::Session;
 
@@ -13,7 +17,7 @@ namespace v1 = pando::v1;
 const std::string kRoot = "/configuration";
 
 void Change(Session* session, char** settings) {
-  v1::TransactRequest transaction;
+  pando::client::Transaction transaction;
   for (; *settings != nullptr; ++settings) {
     const std::pair<std::string, std::string> setting =
         absl::StrSplit(*settings, absl::MaxSplits('=', 1));
@@ -22,28 +26,19 @@ void Change(Session* session, char** settings) {
     create.set_create_parents(true);
     create.set_if_not_exists(true);
     Must(session->Create(create));
-    v1::SetRequest* const set = transaction.add_then_operations()->mutable_set();
-    set->set_path(create.path());
-    set->set_data(setting.second);
+    transaction.Set(create.path(), setting.second);
   }
   Must(session->Transact(transaction));
 }
 
-void Say(const std::string& path, const std::string& value) {
-  std::printf("%s = %s\n", NameIn(kRoot, path).c_str(), value.c_str());
-}
-
 void Follow(Session* session) {
+  const auto cache = Must(session->Cache(kRoot));
   // First as it stands, then every change after that: nothing is between the two.
-  const auto watch =
-      Must(session->Watch({pando::client::WatchSubtree(kRoot)}, {.send_initial = true}));
-  for (const v1::WalkEntry& node : watch->initial()) {
-    if (node.path() != kRoot) Say(node.path(), node.data());
-  }
-  for (;;) {
-    const v1::WatchEvent event = Must(watch->Next());
-    if (event.kind() == v1::EVENT_KIND_DATA_CHANGED) Say(event.path(), event.data());
-  }
+  cache->Listen([](const pando::client::TreeChange& change) {
+    if (!change.after || !change.after->data) return;
+    std::printf("%s = %s\n", NameIn(kRoot, change.path()).c_str(), change.after->data->c_str());
+  });
+  pause();
 }
 
 int main(int, char** argv) {

@@ -13,12 +13,18 @@
 #include "absl/strings/str_split.h"
 #include "pando/client/session.h"
 
-// The value, or the end of the program; its session then ends by itself.
+// Ends the program after an error; its session then ends by itself.
+inline void Must(const absl::Status& status) {
+  if (status.ok()) return;
+  std::fprintf(stderr, "%s\n", std::string(status.message()).c_str());
+  std::_Exit(1);
+}
+
+// The value, or the end of the program.
 template <class Value>
 Value Must(absl::StatusOr<Value> value) {
-  if (value.ok()) return *std::move(value);
-  std::fprintf(stderr, "%s\n", std::string(value.status().message()).c_str());
-  std::_Exit(1);
+  Must(value.status());
+  return *std::move(value);
 }
 
 // Opens a session on the servers of PANDO_ENDPOINTS. Ephemeral nodes of a program that was killed

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "connect.h"
+#include "pando/client/registration.h"
 
 using pando::client::Session;
 
@@ -15,16 +16,9 @@ const std::string kRoot = "/alive";
 
 void Live(Session* session, const std::string& name) {
   // It goes when the session does: at once if that is closed, else after its timeout.
-  v1::CreateRequest create;
-  create.set_path(kRoot + "/" + name);
-  create.set_create_parents(true);
-  create.set_kind(v1::NODE_KIND_EPHEMERAL);
-  Must(session->Create(create));
+  const auto node = Must(session->Register(kRoot + "/" + name));
   WaitForEnd();
-  v1::SetRequest bye;
-  bye.set_path(create.path());
-  bye.set_data("bye");
-  Must(session->Set(bye));
+  Must(node->SetData("bye"));
 }
 
 void Tell(Session* session) {

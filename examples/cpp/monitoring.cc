@@ -7,6 +7,7 @@
 #include <string>
 
 #include "connect.h"
+#include "pando/client/registration.h"
 
 using pando::client::Session;
 
@@ -15,15 +16,8 @@ namespace v1 = pando::v1;
 const std::string kRoot = "/monitoring";
 
 void Report(Session* session, const std::string& name) {
-  v1::CreateRequest create;
-  create.set_path(kRoot + "/" + name);
-  create.set_data("0");
-  create.set_create_parents(true);
-  create.set_kind(v1::NODE_KIND_EPHEMERAL);
-  Must(session->Create(create));
-  v1::SetRequest set;
-  set.set_path(create.path());
-  while (std::getline(std::cin, *set.mutable_data())) Must(session->Set(set));
+  const auto node = Must(session->Register(kRoot + "/" + name, "0"));
+  for (std::string load; std::getline(std::cin, load);) Must(node->SetData(load));
 }
 
 void Tell(Session* session, int limit) {

@@ -14,7 +14,7 @@ Backlog::Operations Backlog::Take() {
   Operations taken;
   size_t bytes = 0;
   if (message_ends_.size() >= kMessagesMax) return taken;
-  while (!waiting_.empty() && unanswered_.size() < kUnansweredMax) {
+  while (!waiting_.empty() && unanswered_.size() < unanswered_max_) {
     const std::shared_ptr<Operation>& operation = waiting_.front();
     if (!operation->ended) {  // else its caller has given up
       bytes += operation->message.ByteSizeLong();

@@ -30,7 +30,12 @@ class Backlog final {
   // While this many messages are unanswered, new operations gather in the next one: batching.
   static constexpr size_t kMessagesMax = 4;
 
+  // Without a session, a server keeps no responses. This many fit one message.
+  static constexpr size_t kSessionlessUnansweredMax = 4096;
+
   using Operations = std::vector<std::shared_ptr<Operation>>;
+
+  explicit Backlog(size_t unanswered_max = kUnansweredMax) : unanswered_max_(unanswered_max) {}
 
   // Assigns the request id.
   void Add(std::shared_ptr<Operation> operation);
@@ -38,6 +43,7 @@ class Backlog final {
   // Returns the operations of the next message. They have the same consistency, because it is a
   // property of the message. Empty if no operation is waiting or too many are unanswered.
   Operations Take();
+  bool empty() const { return waiting_.empty() && unanswered_.empty(); }
   // All operations with lower request ids are done.
   int64_t first_outstanding() const;
 
@@ -53,6 +59,7 @@ class Backlog final {
   Operations Outstanding() const;
 
  private:
+  const size_t unanswered_max_;
   std::deque<std::shared_ptr<Operation>> waiting_;
   std::deque<std::shared_ptr<Operation>> unanswered_;
   // The last request id of each message that is not completely answered.

@@ -1,10 +1,13 @@
-// The methods of Session that use the Pipeline.
+// Also has the methods of Session that use the Pipeline.
+#include "calls.h"
+
 #include <utility>
 
 #include "core.h"
 #include "errors.h"
 #include "operation.h"
 #include "pando/client/session.h"
+#include "tries.h"
 
 namespace pando::client {
 namespace {
@@ -51,6 +54,7 @@ void Ask(Core* core, const Method<Request, Response>& method, Request request,
                         absl::StatusOr<v1::PipelineResult*> result,
                         const v1::ResponseHeader& header) mutable {
     if (!result.ok()) return done(result.status());
+    if ((*result)->has_error()) return done(OperationFailure((*result)->error()));
     Response answer = std::move(*((*result)->*response)());
     *answer.mutable_header() = header;
     done(std::move(answer));
@@ -58,13 +62,61 @@ void Ask(Core* core, const Method<Request, Response>& method, Request request,
   core->Submit(std::move(operation));
 }
 
+void AddDefaultAcl(const Core& core, v1::CreateRequest* request) {
+  if (request->acl().empty()) *request->mutable_acl() = core.default_acl();
+}
+
 }  // namespace
+
+void SubmitStat(Core* core, const std::string& path, Callback<v1::GetResponse> done,
+                const CallOptions& options) {
+  v1::GetRequest request;
+  request.set_path(path);
+  request.set_without_data(true);
+  Ask(core, kGet, std::move(request), std::move(done), options);
+}
+
+void SubmitCreate(Core* core, v1::CreateRequest request, Callback<v1::CreateResponse> done,
+                  const CallOptions& options) {
+  AddDefaultAcl(*core, &request);
+  Ask(core, kCreate, std::move(request), std::move(done), options);
+}
+
+void SubmitTransact(Core* core, v1::TransactRequest request, Callback<v1::TransactResponse> done,
+                    const CallOptions& options) {
+  for (auto* branch : {request.mutable_then_operations(), request.mutable_else_operations()}) {
+    for (v1::TransactOperation& operation : *branch) {
+      if (operation.has_create()) AddDefaultAcl(*core, operation.mutable_create());
+    }
+  }
+  Ask(core, kTransact, std::move(request), std::move(done), options);
+}
+
+void RunUnary(Core* core, std::shared_ptr<internal::UnaryCall> call, RepeatedCall::Done done,
+              const CallOptions& options) {
+  const bool waits = call->waits();
+  const auto try_once = [call = std::move(call), linearizable = options.linearizable](
+                            Link* link, Loop::Clock::time_point deadline, Tried tried) {
+    return TryUnary(call, linearizable, link, deadline, std::move(tried));
+  };
+  core->Run(std::make_shared<RepeatedCall>(core->TimeoutOf(options.timeout), try_once,
+                                           std::move(done), waits));
+}
+
+void StartWatch(Core* core, std::shared_ptr<Subscription> watch, std::chrono::milliseconds timeout,
+                RepeatedCall::Done done) {
+  const auto try_once = [watch = std::move(watch)](Link* link, Loop::Clock::time_point,
+                                                   Tried tried) {
+    return TryWatch(watch, link, std::move(tried));
+  };
+  core->Run(std::make_shared<RepeatedCall>(timeout, try_once, std::move(done)));
+}
 
 // --- Asynchronous calls --------------------------------------------------------------------------
 
 void Session::AsyncCreate(v1::CreateRequest request, Callback<v1::CreateResponse> done,
                           CallOptions options) {
-  Ask(core_.get(), kCreate, std::move(request), std::move(done), options);
+  SubmitCreate(core_.get(), std::move(request), std::move(done), options);
 }
 
 void Session::AsyncGet(v1::GetRequest request, Callback<v1::GetResponse> done,
@@ -99,7 +151,7 @@ void Session::AsyncSetAcl(v1::SetAclRequest request, Callback<v1::SetAclResponse
 
 void Session::AsyncTransact(v1::TransactRequest request, Callback<v1::TransactResponse> done,
                             CallOptions options) {
-  Ask(core_.get(), kTransact, std::move(request), std::move(done), options);
+  SubmitTransact(core_.get(), std::move(request), std::move(done), options);
 }
 
 void Session::AsyncSync(Callback<v1::SyncResponse> done, CallOptions options) {

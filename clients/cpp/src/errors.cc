@@ -113,6 +113,14 @@ absl::Status Closed() {
   return MakeError(Reason::kClosed, absl::StatusCode::kCancelled, "it was closed");
 }
 
+absl::Status Invalid(const std::string& message) {
+  return MakeError(Reason::kInvalidArgument, absl::StatusCode::kInvalidArgument, message);
+}
+
+absl::Status TooLarge(const std::string& message) {
+  return MakeError(Reason::kTooLarge, absl::StatusCode::kInvalidArgument, message);
+}
+
 absl::Status TimedOut(std::chrono::milliseconds timeout, const absl::Status& last) {
   return MakeError(
       Reason::kTimeout, absl::StatusCode::kDeadlineExceeded,
@@ -152,6 +160,10 @@ absl::Status CallFailure(const grpc::Status& status) {
     default:
       return NoServer(status.error_message());
   }
+}
+
+absl::Status StreamError(const absl::Status& why) {
+  return why.ok() ? NoServer("the server is going away") : why;
 }
 
 absl::Status WithMaybeApplied(const absl::Status& error) {

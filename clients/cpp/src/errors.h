@@ -22,6 +22,8 @@ absl::Status MakeError(Reason reason, absl::StatusCode code, const std::string& 
 absl::Status NoServer(const std::string& message);
 absl::Status Lost(const std::string& message);
 absl::Status Closed();
+absl::Status Invalid(const std::string& message);
+absl::Status TooLarge(const std::string& message);
 // `last`: error of the last attempt; OK if there was none.
 absl::Status TimedOut(std::chrono::milliseconds timeout, const absl::Status& last = {});
 
@@ -30,6 +32,9 @@ absl::Status OperationFailure(const v1::OperationError& error);
 // Converts the error of a call: the server's error, or kNoServer if there is none.
 // REQUIRES: !status.ok().
 absl::Status CallFailure(const grpc::Status& status);
+
+// Returns why a stream has ended. A server that shuts down ends its streams with OK.
+absl::Status StreamError(const absl::Status& why);
 
 // Marks the error of a write that a server may have received.
 absl::Status WithMaybeApplied(const absl::Status& error);

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "pando/client/internal/channel.h"
+
 namespace pando::client {
 
 Lease::Lease(Loop* loop, const Options& options, Loop::Task expired)
@@ -21,7 +23,7 @@ v1::RequestHeader Lease::Header() const {
 }
 
 void Lease::Sign(grpc::ClientContext* context) const {
-  for (const std::string& identity : identities_) context->AddMetadata("pando-auth", identity);
+  internal::AddIdentities(identities_, context);
   if (!token_.empty()) context->AddMetadata("pando-session-token-bin", token_);
 }
 
@@ -35,10 +37,18 @@ void Lease::Opened(const v1::OpenResponse& response) {
 void Lease::OnResponseHeader(const v1::ResponseHeader& header) {
   // A server whose ensemble is not formed yet has no cluster id.
   if (header.cluster_id() != 0) cluster_id_ = header.cluster_id();
-  revision_ = std::max(revision_, header.revision());
+  Advance(header.revision());
+}
+
+void Lease::Advance(int64_t revision) { revision_ = std::max(revision_, revision); }
+
+std::chrono::milliseconds Lease::time_left() const {
+  return std::max(std::chrono::floor<std::chrono::milliseconds>(until_.load() - Loop::Clock::now()),
+                  std::chrono::milliseconds(0));
 }
 
 void Lease::Renew(Loop::Clock::time_point sent, std::chrono::milliseconds left) {
+  until_ = sent + left;
   expiry_ = loop_->At(sent + left, [this] { expired_(); });
 }
 

@@ -1,11 +1,12 @@
 // Lease: the session's id, the newest revision it has seen, and the time until which it is certain
 // to be alive. Used by the session's thread only, except id() and timeout(), which are constant
-// once the session is open.
+// once the session is open, and time_left().
 #ifndef PANDO_CLIENTS_CPP_SRC_LEASE_H_
 #define PANDO_CLIENTS_CPP_SRC_LEASE_H_
 
 #include <grpcpp/client_context.h>
 
+#include <atomic>
 #include <chrono>
 #include <cstdint>
 #include <string>
@@ -24,6 +25,9 @@ class Lease final {
 
   int64_t id() const { return id_; }
   std::chrono::milliseconds timeout() const { return timeout_; }
+  std::chrono::milliseconds time_left() const;
+  uint64_t cluster_id() const { return cluster_id_; }
+  int64_t revision() const { return revision_; }
 
   // Returns a header with the session and the newest revision it has seen.
   v1::RequestHeader Header() const;
@@ -32,6 +36,8 @@ class Lease final {
 
   void Opened(const v1::OpenResponse& response);
   void OnResponseHeader(const v1::ResponseHeader& header);
+  // Later reads see at least this revision.
+  void Advance(int64_t revision);
   // A server has confirmed the session for `left` from the time `sent`.
   void Renew(Loop::Clock::time_point sent, std::chrono::milliseconds left);
   void End() { expiry_.Cancel(); }
@@ -41,6 +47,7 @@ class Lease final {
   const std::vector<std::string> identities_;
   Loop::Task expired_;
   Loop::Timer expiry_;
+  std::atomic<Loop::Clock::time_point> until_;
   uint64_t cluster_id_;
   int64_t revision_ = 0;
   int64_t id_ = 0;

@@ -3,15 +3,6 @@
 #include <utility>
 
 namespace pando::client {
-namespace {
-
-// A server that shuts down ends its streams with OK.
-absl::Status StreamError(const absl::Status& why) {
-  return why.ok() ? NoServer("the server is going away") : why;
-}
-
-}  // namespace
-
 Link::Link(std::shared_ptr<grpc::Channel> channel, Loop* loop, Lease* lease, Backlog* backlog,
            Watches* watches, Handlers handlers)
     : channel_(std::move(channel)),
@@ -32,6 +23,7 @@ void Link::Attach() {
                                const v1::ResponseHeader header = response.header();
                                Hold(header, [this, response = std::move(response)]() mutable {
                                  absl::Status answered = pipeline_->Answer(std::move(response));
+                                 if (pipeline_->has_answered()) MarkUseful();
                                  if (!answered.ok()) return Fail(std::move(answered));
                                  pipeline_->Send();
                                });
@@ -41,8 +33,9 @@ void Link::Attach() {
 
 void Link::Serve() {
   serving_ = true;
+  if (lease_->id() == 0) return Wake();
   beat_.emplace(channel_, loop_, lease_, [this](absl::Status why) { Fail(StreamError(why)); });
-  Rewatch();
+  SendWatches();
   pipeline_->Serve();
 }
 
@@ -52,28 +45,49 @@ void Link::Fail(absl::Status why) {
   if (beat_) beat_->Cancel();
   if (watch_) watch_->Cancel();
   watches_->Disconnected();
+  held_.clear();
   handlers_.ended(std::move(why));
 }
 
-void Link::Wake() { pipeline_->Send(); }
+void Link::Wake() {
+  if (pipeline_) return pipeline_->Send();
+  if (backlog_->empty()) return;
+  Attach();
+  pipeline_->Serve();
+}
 
-void Link::Rewatch() {
+void Link::SendWatches() {
   if (ended_ || !serving_) return;
-  if (watch_) std::exchange(watch_, nullptr)->Cancel();
-  const std::optional<v1::WatchRequest> request = watches_->Request(lease_->Header());
+  if (watch_ == nullptr) {
+    if (watches_->empty()) return;
+    watch_ = std::make_shared<WatchStream>(
+        loop_, WatchStream::Handlers{.message =
+                                         [this](v1::WatchManyResponse message) {
+                                           // A read after an event sees its change, on any server.
+                                           lease_->OnResponseHeader(message.header());
+                                           watches_->Take(std::move(message));
+                                         },
+                                     .end = [this](absl::Status why) { WatchEnded(why); },
+                                     .writable = [this] { SendWatches(); }});
+    watch_greeted_ = false;
+    lease_->Sign(watch_->context());
+    watch_->Start(
+        v1::TreeService::Stub(channel_).PrepareAsyncWatchMany(watch_->context(), loop_->queue()));
+  }
+  if (!watch_->is_writable()) return;
+  std::optional<v1::WatchManyRequest> request = watches_->NextRequest();
   if (!request) return;
-  watch_ =
-      Watch(*request,
-            {.message = [this](v1::WatchResponse response) { watches_->Take(std::move(response)); },
-             .end = [this](absl::Status why) { WatchEnded(StreamError(why)); }});
+  if (!std::exchange(watch_greeted_, true)) *request->mutable_header() = lease_->Header();
+  watch_->Write(*request);
 }
 
 void Link::WatchEnded(const absl::Status& why) {
-  if (ReasonOf(why) == Reason::kCompacted) {
-    watches_->Compacted(why);
-  } else {
-    Fail(why);
-  }
+  if (ReasonOf(why) != Reason::kUnimplemented) return Fail(StreamError(why));
+  watch_ = nullptr;
+  watches_->End(
+      MakeError(Reason::kUnimplemented, why.code(),
+                "this server is too old for this client's watches: upgrade the servers first"));
+  Release();
 }
 
 void Link::Hold(const v1::ResponseHeader& header, Loop::Task callback) {
@@ -87,15 +101,7 @@ void Link::Release() {
     held_.pop_front();
     first.callback();
   }
-}
-
-std::shared_ptr<Link::WatchStream> Link::Watch(const v1::WatchRequest& request,
-                                               WatchStream::Handlers handlers) {
-  auto stream = std::make_shared<WatchStream>(loop_, std::move(handlers));
-  lease_->Sign(stream->context());
-  stream->Start(v1::TreeService::Stub(channel_).PrepareAsyncWatch(stream->context(), request,
-                                                                  loop_->queue()));
-  return stream;
+  SendWatches();
 }
 
 }  // namespace pando::client

@@ -1,6 +1,6 @@
 // Link: the connection to the server that a session is attached to: a Pipeline, a KeepAlive and a
-// Watch stream. It ends as soon as one of them fails. The session then creates a link to the next
-// server.
+// WatchMany stream. It ends as soon as one of them fails. The session then creates a link to the
+// next server. Without a session there is no KeepAlive, and the Pipeline is opened on demand.
 //
 // Used by the session's thread only. Must not be destroyed in one of its handlers.
 #ifndef PANDO_CLIENTS_CPP_SRC_LINK_H_
@@ -28,8 +28,6 @@ namespace pando::client {
 
 class Link final {
  public:
-  using WatchStream = Stream<grpc::ClientAsyncReader<v1::WatchResponse>, v1::WatchResponse>;
-
   struct Handlers {
     absl::AnyInvocable<void()> attached;
     absl::AnyInvocable<void(absl::Status why)> ended;  // once
@@ -39,7 +37,7 @@ class Link final {
        Watches* watches, Handlers handlers);
   ~Link();
 
-  // Moves the session to this server.
+  // Opens the Pipeline, which moves the session to this server.
   void Attach();
   // Starts heartbeats, watches and operations.
   void Serve();
@@ -48,27 +46,32 @@ class Link final {
 
   // Called when the backlog has a new operation.
   void Wake();
-  // Replaces the Watch stream by one with the current targets.
-  void Rewatch();
+  // Called when the watches have changed: sends their requests, and releases held responses.
+  void Release();
   // Runs `callback` once all events that precede a response with this header have been delivered.
   // Keeps the order of the responses. Never runs it if the link ends first.
   void Hold(const v1::ResponseHeader& header, Loop::Task callback);
-  // Called when events were delivered, which may release held responses.
-  void Release();
 
   // For calls outside the Pipeline.
   const std::shared_ptr<grpc::Channel>& channel() const { return channel_; }
   Loop* loop() const { return loop_; }
   Lease* lease() const { return lease_; }
-  std::shared_ptr<WatchStream> Watch(const v1::WatchRequest& request,
-                                     WatchStream::Handlers handlers);
+  Watches* watches() const { return watches_; }
+  // The server has served a request, as opposed to only accepting the connection.
+  void MarkUseful() { useful_ = true; }
+  bool was_useful() const { return useful_; }
 
  private:
+  using WatchStream =
+      Stream<grpc::ClientAsyncReaderWriter<v1::WatchManyRequest, v1::WatchManyResponse>,
+             v1::WatchManyResponse>;
+
   struct Held {
     v1::ResponseHeader header;
     Loop::Task callback;
   };
 
+  void SendWatches();
   void WatchEnded(const absl::Status& why);
 
   const std::shared_ptr<grpc::Channel> channel_;
@@ -81,6 +84,8 @@ class Link final {
   std::optional<Beat> beat_;
   std::shared_ptr<WatchStream> watch_;
   std::deque<Held> held_;
+  bool watch_greeted_ = false;  // its first message was sent
+  bool useful_ = false;
   bool serving_ = false;
   bool ended_ = false;
 };

@@ -1,91 +1,85 @@
 #include "pando/client/lock.h"
 
-#include <algorithm>
 #include <utility>
 
+#include "calls.h"
+#include "claim.h"
 #include "errors.h"
+#include "pando/client/transaction.h"
 #include "pando/v1/election.grpc.pb.h"
-#include "pando/v1/lock.grpc.pb.h"
 
 namespace pando::client {
-namespace {
 
-// Waits for the head of a queue. The server measures the wait, because it has to release the place
-// when the time is over.
-template <class Place, class Method, class Request>
-absl::StatusOr<Place> Wait(Session* session, Method method, Request request, std::string name,
-                           std::chrono::milliseconds wait, std::string data) {
-  wait = std::min(wait, kTimeoutMax);
-  request.set_name(std::move(name));
-  request.set_wait_timeout_ms(wait.count());
-  request.set_data(std::move(data));
-  auto place = session->Call(method, std::move(request),
-                             {.timeout = wait + session->options().operation_timeout});
-  if (place.ok()) return *std::move(place);
-  // A TIMEOUT from the server means that the place was released. After one from this client, the
-  // place may still exist.
-  const bool is_ours = ReasonOf(place.status()) == Reason::kTimeout && !IsRetriable(place.status());
-  return is_ours ? WithMaybeApplied(place.status()) : place.status();
+absl::StatusOr<std::unique_ptr<Lock>> Session::Lock(std::string path, LockMode mode,
+                                                    WaitOptions options) {
+  auto claim = std::make_shared<Claim>(core_, std::move(path), mode, std::move(options));
+  if (absl::Status status = claim->Acquire(); !status.ok()) return status;
+  return std::unique_ptr<client::Lock>(new client::Lock(std::move(claim)));
 }
 
-}  // namespace
+absl::StatusOr<std::unique_ptr<Leadership>> Session::Campaign(std::string path,
+                                                              WaitOptions options) {
+  auto claim = std::make_shared<Claim>(core_, std::move(path), std::nullopt, std::move(options));
+  if (absl::Status status = claim->Acquire(); !status.ok()) return status;
+  return std::unique_ptr<Leadership>(new Leadership(std::move(claim)));
+}
+
+absl::StatusOr<std::optional<v1::ElectionLeader>> Session::Leader(std::string path,
+                                                                  CallOptions options) {
+  v1::LeaderRequest request;
+  request.set_name(std::move(path));
+  auto response = Call(&v1::ElectionService::Stub::PrepareAsyncLeader, std::move(request), options);
+  if (!response.ok()) return response.status();
+  std::optional<v1::ElectionLeader> leader;
+  if (response->has_leader()) leader = std::move(*response->mutable_leader());
+  return leader;
+}
+
+Held::~Held() { claim_->ReleaseAsync(); }
+
+const std::string& Held::ownership_path() const { return claim_->ownership_path(); }
+
+int64_t Held::fencing_token() const { return claim_->fencing_token(); }
 
 v1::Compare Held::Guard() const {
-  v1::Compare compare;
-  compare.set_path(ownership_path_);
-  compare.set_subject(v1::COMPARE_SUBJECT_CREATE_REVISION);
-  compare.set_relation(v1::COMPARE_RELATION_EQUAL);
-  compare.set_number(fencing_token_);
-  return compare;
+  return CompareOf(ownership_path(), v1::COMPARE_SUBJECT_CREATE_REVISION,
+                   v1::COMPARE_RELATION_EQUAL, fencing_token());
 }
 
-template <class Stub, class Request, class Response>
-absl::Status Held::LeaveQueue(internal::UnaryMethod<Stub, Request, Response> leave) {
-  if (left_queue_) return absl::OkStatus();
-  Request request;
-  request.set_ownership_path(ownership_path_);
-  absl::Status status = session_->Call(leave, std::move(request)).status();
-  left_queue_ = status.ok();
-  return status;
-}
+bool Held::is_held() const { return claim_->is_held(); }
 
-template <class Stub, class Request, class Response>
-void Held::LeaveQueueAsync(internal::UnaryMethod<Stub, Request, Response> leave) {
-  if (left_queue_) return;
-  Request request;
-  request.set_ownership_path(ownership_path_);
-  session_->AsyncCall(leave, std::move(request),
-                      Callback<Response>([](const absl::StatusOr<Response>&) {}));
-}
+std::stop_token Held::lost() const { return claim_->lost(); }
+
+absl::Status Held::loss() const { return claim_->loss(); }
 
 absl::StatusOr<std::unique_ptr<Lock>> Lock::Take(Session* session, std::string name,
                                                  std::chrono::milliseconds wait, std::string data) {
-  const absl::StatusOr<v1::LockResponse> place =
-      Wait<v1::LockResponse>(session, &v1::LockService::Stub::PrepareAsyncLock, v1::LockRequest(),
-                             std::move(name), wait, std::move(data));
-  if (!place.ok()) return place.status();
-  return std::unique_ptr<Lock>(new Lock(session, place->ownership_path(), place->fencing_token()));
+  return session->Lock(std::move(name), LockMode::Exclusive(),
+                       {.data = std::move(data), .timeout = wait});
 }
 
-Lock::~Lock() { LeaveQueueAsync(&v1::LockService::Stub::PrepareAsyncUnlock); }
-
-absl::Status Lock::Release() { return LeaveQueue(&v1::LockService::Stub::PrepareAsyncUnlock); }
+absl::Status Lock::Release() { return claim_->Release(); }
 
 absl::StatusOr<std::unique_ptr<Leadership>> Leadership::Campaign(Session* session, std::string name,
                                                                  std::chrono::milliseconds wait,
                                                                  std::string data) {
-  const absl::StatusOr<v1::CampaignResponse> place =
-      Wait<v1::CampaignResponse>(session, &v1::ElectionService::Stub::PrepareAsyncCampaign,
-                                 v1::CampaignRequest(), std::move(name), wait, std::move(data));
-  if (!place.ok()) return place.status();
-  return std::unique_ptr<Leadership>(
-      new Leadership(session, place->ownership_path(), place->fencing_token()));
+  return session->Campaign(std::move(name), {.data = std::move(data), .timeout = wait});
 }
 
-Leadership::~Leadership() { LeaveQueueAsync(&v1::ElectionService::Stub::PrepareAsyncResign); }
-
-absl::Status Leadership::Resign() {
-  return LeaveQueue(&v1::ElectionService::Stub::PrepareAsyncResign);
+absl::Status Leadership::Proclaim(std::string data) {
+  v1::TransactRequest request = Transaction().If(Guard()).Set(ownership_path(), std::move(data));
+  Core* const core = claim_->core();
+  // The call has its own timeout.
+  return core->Await(kTimeoutMax, [core, request = std::move(request)](Core::Done done) mutable {
+    const auto answered =
+        [done = std::move(done)](const absl::StatusOr<v1::TransactResponse>& response) {
+          if (!response.ok() || response->compared_true()) return done(response.status());
+          done(MakeError(Reason::kNoNode, absl::StatusCode::kNotFound, "the leadership has ended"));
+        };
+    SubmitTransact(core, std::move(request), answered, {});
+  });
 }
+
+absl::Status Leadership::Resign() { return claim_->Release(); }
 
 }  // namespace pando::client

@@ -18,7 +18,8 @@
 namespace pando::client {
 
 struct Operation {
-  // The result, which may be moved from, and the header that a unary response would have.
+  // The result, which may be moved from and may be an error, and the header that a unary response
+  // would have.
   using Done =
       absl::AnyInvocable<void(absl::StatusOr<v1::PipelineResult*>, const v1::ResponseHeader&)>;
 
@@ -38,7 +39,7 @@ struct Operation {
   void Finish(v1::PipelineResult* result, const v1::ResponseHeader& header) {
     if (Ends()) done(result, header);
   }
-  // A server has refused the operation.
+  // The operation cannot be sent.
   void Refuse(const absl::Status& error) {
     if (Ends()) done(error, v1::ResponseHeader());
   }

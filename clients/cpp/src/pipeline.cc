@@ -25,6 +25,8 @@ bool ShouldResend(const absl::Status& error) {
 Pipeline::Pipeline(const std::shared_ptr<grpc::Channel>& channel, Loop* loop, Lease* lease,
                    Backlog* backlog, Handlers handlers)
     : lease_(lease), backlog_(backlog), handlers_(std::move(handlers)) {
+  // Without a session there is nothing to attach.
+  greeted_ = attached_ = lease_->id() == 0;
   using Call = grpc::ClientAsyncReaderWriter<v1::PipelineRequest, v1::PipelineResponse>;
   using PipelineStream = Stream<Call, v1::PipelineResponse>;
   stream_ = std::make_shared<PipelineStream>(
@@ -54,7 +56,12 @@ void Pipeline::Send() {
   const Backlog::Operations operations = backlog_->Take();
   if (operations.empty()) return;
   *request.mutable_header() = lease_->Header();
-  request.mutable_header()->set_first_outstanding_request_id(backlog_->first_outstanding());
+  if (lease_->id() != 0) {
+    request.mutable_header()->set_first_outstanding_request_id(backlog_->first_outstanding());
+  } else if (std::exchange(has_sent_, true)) {
+    // The cluster may be learnt from this very stream, but only its first message can name it.
+    request.mutable_header()->clear_cluster_id();
+  }
   if (operations.front()->linearizable) {
     request.mutable_header()->set_consistency(v1::CONSISTENCY_LINEARIZABLE);
   }
@@ -84,19 +91,19 @@ absl::Status Pipeline::Answer(v1::PipelineResponse response) {
     if (operation == nullptr) {
       return NoServer(absl::StrCat("answer ", result.request_id(), " is out of order"));
     }
-    if (!result.has_error()) {
-      v1::ResponseHeader header = response.header();
-      header.set_revision(result.revision());
-      operation->Finish(&result, header);
-      continue;
+    if (result.has_error()) {
+      if (absl::Status error = OperationFailure(result.error()); ShouldResend(error)) {
+        backlog_->Keep(operation);
+        // Without a session, operations are idempotent. So those behind it are repeated, too.
+        if (lease_->id() == 0) return error;
+        again = std::move(error);
+        continue;
+      }
     }
-    const absl::Status error = OperationFailure(result.error());
-    if (ShouldResend(error)) {
-      backlog_->Keep(operation);
-      again = error;
-    } else {
-      operation->Refuse(error);
-    }
+    has_answered_ = true;
+    v1::ResponseHeader header = response.header();
+    header.set_revision(result.revision());
+    operation->Finish(&result, header);
   }
   return again;
 }

@@ -42,6 +42,7 @@ class Pipeline final {
   // Passes the results to their callers. Returns an error if the server cannot process operations
   // at present, or violates the protocol.
   absl::Status Answer(v1::PipelineResponse response);
+  bool has_answered() const { return has_answered_; }
   void Cancel();
 
  private:
@@ -56,6 +57,8 @@ class Pipeline final {
   bool greeted_ = false;   // the first message was sent
   bool attached_ = false;  // the first message was answered
   bool serving_ = false;
+  bool has_sent_ = false;      // operations
+  bool has_answered_ = false;  // a caller has got its result
 };
 
 }  // namespace pando::client

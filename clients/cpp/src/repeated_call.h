@@ -12,11 +12,15 @@
 #include "absl/status/status.h"
 #include "link.h"
 #include "loop.h"
+#include "pando/client/options.h"
 
 namespace pando::client {
 
 class RepeatedCall final : public std::enable_shared_from_this<RepeatedCall> {
  public:
+  // The timeout of a call without a limit.
+  static constexpr std::chrono::milliseconds kEndless = 100 * kTimeoutMax;
+
   using Done = absl::AnyInvocable<void(absl::Status)>;
   // Cancels an attempt.
   using Cancel = absl::AnyInvocable<void()>;

@@ -9,17 +9,15 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
+#include "calls.h"
 #include "core.h"
 #include "errors.h"
+#include "pando/client/acl.h"
 #include "pem.h"
 #include "tries.h"
 
 namespace pando::client {
 namespace {
-
-absl::Status Invalid(const std::string& message) {
-  return MakeError(Reason::kInvalidArgument, absl::StatusCode::kInvalidArgument, message);
-}
 
 // Returns the items of all lists, without the blanks around them.
 std::vector<std::string> SplitEndpoints(const std::vector<std::string>& lists) {
@@ -46,14 +44,13 @@ absl::Status Check(const Options& options) {
       return Invalid("a timeout must be from 1 ms to one year");
     }
   }
-  // gRPC aborts the program if its metadata has other characters.
-  const auto is_printable = [](char c) { return c >= ' ' && c <= '~'; };
+  const auto is_control = [](char c) { return absl::ascii_iscntrl(static_cast<unsigned char>(c)); };
   for (const std::string& identity : options.identities) {
-    if (!std::all_of(identity.begin(), identity.end(), is_printable)) {
-      return Invalid("an identity can have printable ASCII characters only");
+    if (std::any_of(identity.begin(), identity.end(), is_control)) {
+      return Invalid("an identity has a control character, such as a line end");
     }
   }
-  return absl::OkStatus();
+  return ParseAcl(options.default_acl).status();
 }
 
 }  // namespace
@@ -90,6 +87,8 @@ int64_t Session::id() const { return core_->id(); }
 
 std::chrono::milliseconds Session::timeout() const { return core_->timeout(); }
 
+std::chrono::milliseconds Session::time_left() const { return core_->time_left(); }
+
 const Options& Session::options() const { return core_->options(); }
 
 std::shared_ptr<Feed<SessionEvent>> Session::Events() { return core_->events().NewFeed(); }
@@ -101,21 +100,11 @@ void Session::Close() {
   if (!core_->IsCurrent()) future.wait();
 }
 
-absl::Status Session::MayBlock() const {
-  if (!core_->IsCurrent()) return absl::OkStatus();
-  return absl::FailedPreconditionError(
-      "a blocking call on the session's own thread would never end; use its asynchronous form");
-}
+absl::Status Session::MayBlock() const { return core_->MayBlock(); }
 
 void Session::Run(std::shared_ptr<internal::UnaryCall> call,
                   absl::AnyInvocable<void(absl::Status)> done, CallOptions options) {
-  const bool waits = call->waits();
-  const auto try_once = [call = std::move(call), linearizable = options.linearizable](
-                            Link* link, Loop::Clock::time_point deadline, Tried tried) {
-    return TryUnary(call, linearizable, link, deadline, std::move(tried));
-  };
-  core_->Run(std::make_shared<RepeatedCall>(core_->TimeoutOf(options.timeout), try_once,
-                                            std::move(done), waits));
+  RunUnary(core_.get(), std::move(call), std::move(done), options);
 }
 
 void Session::AsyncWalk(v1::WalkRequest request, Callback<Subtree> done, CallOptions options) {
@@ -143,23 +132,18 @@ void Session::AsyncWatch(std::vector<v1::WatchTarget> targets,
       done(Invalid("once is not supported: close the watch instead"));
     });
   }
-  v1::WatchRequest request;
-  request.mutable_targets()->Add(targets.begin(), targets.end());
+  v1::AddWatch request;
+  for (v1::WatchTarget& target : targets) *request.add_targets() = std::move(target);
   request.set_start_revision(options.start_revision);
   request.set_send_initial(options.send_initial);
-  const auto subscription = std::make_shared<Subscription>();
-  subscription->targets = std::move(targets);
+  const auto subscription = std::make_shared<Subscription>(std::move(request));
   subscription->on_ready.Set(std::move(options.on_ready));
-  const auto try_once = [core = core_.get(), subscription, request = std::move(request)](
-                            Link* link, Loop::Clock::time_point, Tried tried) {
-    return TryWatch(core, subscription, request, link, std::move(tried));
-  };
-  core_->Run(std::make_shared<RepeatedCall>(
-      core_->TimeoutOf(options.timeout), try_once,
+  StartWatch(
+      core_.get(), subscription, core_->TimeoutOf(options.timeout),
       [core = core_, subscription, done = std::move(done)](const absl::Status& status) mutable {
         if (!status.ok()) return done(status);
         done(std::make_unique<client::Watch>(std::move(core), subscription));
-      }));
+      });
 }
 
 }  // namespace pando::client

@@ -3,15 +3,33 @@
 #include <algorithm>
 #include <string>
 
-#include "absl/strings/match.h"
-#include "absl/strings/str_cat.h"
-
 namespace pando::client {
 
-bool Subscription::Wants(const v1::WatchEvent& event) const {
-  return event.revision() > cursor &&
-         std::any_of(targets.begin(), targets.end(),
-                     [&](const v1::WatchTarget& target) { return Matches(target, event); });
+Subscription::Subscription(v1::AddWatch add) : request(std::move(add)) {
+  for (const v1::WatchTarget& target : request.targets())
+    with_data_count_ += target.with_data() ? 1 : 0;
+  if (with_data_count_ == static_cast<size_t>(request.targets_size())) return;
+  for (const v1::WatchTarget& target : request.targets()) {
+    if (target.with_data()) with_data_.emplace(target.kind(), target.path());
+  }
+}
+
+bool Subscription::WantsData(const v1::WatchEvent& event) const {
+  if (with_data_.empty()) return with_data_count_ > 0;
+  const auto parent_of = [](const std::string& path) {
+    return path.substr(0, std::max<size_t>(path.rfind('/'), 1));
+  };
+  std::string path = event.path();
+  if (with_data_.contains({v1::WATCH_KIND_NODE, path})) return true;
+  if (event.kind() == v1::EVENT_KIND_CREATED &&
+      with_data_.contains({v1::WATCH_KIND_CHILDREN, parent_of(path)})) {
+    return true;
+  }
+  while (!with_data_.contains({v1::WATCH_KIND_SUBTREE, path})) {
+    if (path.size() <= 1 || path[0] != '/') return false;
+    path = parent_of(path);
+  }
+  return true;
 }
 
 void ReadyCallback::Run() {
@@ -25,17 +43,11 @@ void ReadyCallback::Drop() {
   callback_ = nullptr;
 }
 
-bool Matches(const v1::WatchTarget& target, const v1::WatchEvent& event) {
-  const std::string& path = event.path();
-  if (target.kind() == v1::WATCH_KIND_CHILDREN) {
-    const bool comes_or_goes =
-        event.kind() == v1::EVENT_KIND_CREATED || event.kind() == v1::EVENT_KIND_DELETED;
-    const std::string parent = path.substr(0, std::max<size_t>(path.rfind('/'), 1));
-    return comes_or_goes && path != "/" && parent == target.path();
-  }
-  if (path == target.path()) return true;
-  const std::string below = target.path() == "/" ? "/" : absl::StrCat(target.path(), "/");
-  return target.kind() == v1::WATCH_KIND_SUBTREE && absl::StartsWith(path, below);
+std::shared_ptr<Subscription> Subscribe(v1::WatchTarget target, bool send_initial) {
+  v1::AddWatch add;
+  *add.add_targets() = std::move(target);
+  add.set_send_initial(send_initial);
+  return std::make_shared<Subscription>(std::move(add));
 }
 
 }  // namespace pando::client

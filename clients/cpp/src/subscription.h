@@ -6,10 +6,14 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <mutex>
+#include <set>
+#include <string>
 #include <utility>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "pando/client/feed.h"
 #include "pando/v1/tree.pb.h"
 
@@ -34,11 +38,22 @@ struct Subscription {
   // A watch with more unread events lags: it leaves the stream until half of them are read.
   static constexpr size_t kEventsMax = 10'000;
 
-  // Returns true if the event matches and is new to this watch. For the session's thread.
-  bool Wants(const v1::WatchEvent& event) const;
+  enum class State {
+    kOff,       // not started, or ended
+    kStarting,  // waits for its first `started`
+    kActive,
+    kResuming,  // has a cursor, and waits for `started`
+    kPaused,    // lags
+  };
 
-  // Constant once the subscription is shared with other threads.
-  std::vector<v1::WatchTarget> targets;
+  // `add`: without a watch_id.
+  explicit Subscription(v1::AddWatch add);
+
+  // Returns true if a target that matches the event has asked for its data.
+  bool WantsData(const v1::WatchEvent& event) const;
+
+  const v1::AddWatch request;
+  // Constant once the watch has started.
   std::vector<v1::WalkEntry> initial;
   int64_t start_revision = 0;
   // Thread-safe.
@@ -46,12 +61,28 @@ struct Subscription {
   ReadyCallback on_ready;
   // Set by the session's thread, read by threads that read events.
   std::atomic<bool> lagging{false};
-  // Events up to this revision were delivered. Used by the session's thread only.
+
+  // --- For the session's thread ---
+  // For watches of this package: called instead of filling `events`. Gets whole revisions.
+  std::function<void(std::vector<v1::WatchEvent>)> on_events;
+  // Called if a watch that has started is ended by an error or with its session.
+  std::function<void(const absl::Status&)> on_end;
+  std::function<void(absl::Status)> on_start;  // while kStarting
+  State state = State::kOff;
+  bool closed = false;
+  int64_t id = 0;  // on the current stream; 0: none
+  // Events up to this revision were delivered; while kActive, also those up to the stream's
+  // progress. While kStarting: the newest revision that the session has seen.
   int64_t cursor = 0;
+
+ private:
+  size_t with_data_count_ = 0;
+  // The targets with data, if there are others.
+  std::set<std::pair<v1::WatchKind, std::string>> with_data_;
 };
 
-// Matches in the same way as the server.
-bool Matches(const v1::WatchTarget& target, const v1::WatchEvent& event);
+// Returns a subscription to one target, from now on.
+std::shared_ptr<Subscription> Subscribe(v1::WatchTarget target, bool send_initial);
 
 }  // namespace pando::client
 

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "errors.h"
+#include "pando/v1/election.grpc.pb.h"
 #include "pando/v1/tree.grpc.pb.h"
 #include "stream.h"
 
@@ -76,54 +77,6 @@ class WalkTry final : public std::enable_shared_from_this<WalkTry> {
   bool cancelled_ = false;
 };
 
-class WatchTry final : public std::enable_shared_from_this<WatchTry> {
- public:
-  WatchTry(Core* core, std::shared_ptr<Subscription> watch, Link* link, Tried tried)
-      : core_(core), watch_(std::move(watch)), link_(link), tried_(std::move(tried)) {}
-
-  void Begin(v1::WatchRequest request) {
-    *request.mutable_header() = link_->lease()->Header();
-    // Not with the session's id, or its responses would wait for the events of this stream.
-    request.mutable_header()->clear_session_id();
-    start_revision_ = request.start_revision();
-    send_initial_ = request.send_initial();
-    watch_->initial.clear();
-    stream_ = link_->Watch(
-        request,
-        {.message = [self = shared_from_this()](v1::WatchResponse first) { self->Take(first); },
-         .end =
-             [self = shared_from_this()](absl::Status why) {
-               self->stream_ = nullptr;
-               self->tried_(why.ok() ? NoServer("the server is going away") : std::move(why));
-             }});
-  }
-
-  void Cancel() {
-    if (stream_) std::exchange(stream_, nullptr)->Cancel();
-  }
-
- private:
-  void Take(v1::WatchResponse& first) {
-    link_->lease()->OnResponseHeader(first.header());
-    std::move(first.mutable_initial_nodes()->begin(), first.mutable_initial_nodes()->end(),
-              std::back_inserter(watch_->initial));
-    if (send_initial_ && !first.initial_done()) return;
-    Cancel();
-    // With a start in the past, the first message may already have events.
-    watch_->start_revision = start_revision_ == 0 ? first.progress_revision() + 1 : start_revision_;
-    watch_->cursor = watch_->start_revision - 1;
-    tried_(core_->Watch(watch_));
-  }
-
-  Core* const core_;
-  const std::shared_ptr<Subscription> watch_;
-  Link* const link_;
-  const Tried tried_;
-  std::shared_ptr<Link::WatchStream> stream_;
-  int64_t start_revision_ = 0;
-  bool send_initial_ = false;
-};
-
 }  // namespace
 
 RepeatedCall::Cancel TryUnary(const std::shared_ptr<internal::UnaryCall>& call, bool linearizable,
@@ -160,11 +113,38 @@ RepeatedCall::Cancel TryWalk(const std::shared_ptr<Subtree>& subtree, v1::WalkRe
   return [one] { one->Cancel(); };
 }
 
-RepeatedCall::Cancel TryWatch(Core* core, const std::shared_ptr<Subscription>& watch,
-                              v1::WatchRequest request, Link* link, Tried tried) {
-  const auto one = std::make_shared<WatchTry>(core, watch, link, std::move(tried));
-  one->Begin(std::move(request));
-  return [one] { one->Cancel(); };
+RepeatedCall::Cancel TryWatch(const std::shared_ptr<Subscription>& watch, Link* link, Tried tried) {
+  Watches* const watches = link->watches();
+  const absl::Status added = watches->Add(watch, link->lease()->revision(), tried);
+  if (added.ok()) return [watches, watch] { watches->Remove(watch); };
+  tried(added);
+  return nullptr;
+}
+
+RepeatedCall::Try ObserveTries(v1::ObserveRequest request,
+                               std::shared_ptr<std::optional<v1::ObserveResponse>> last,
+                               std::function<void(const v1::ObserveResponse&)> on_change) {
+  const auto take = [last = std::move(last),
+                     on_change = std::move(on_change)](v1::ObserveResponse now) {
+    if (*last) {
+      const v1::ElectionLeader& known = (*last)->leader();
+      const bool is_same = now.leader().fencing_token() == known.fencing_token() &&
+                           now.leader().data() == known.data();
+      if (is_same || now.header().revision() < (*last)->header().revision())
+        return absl::OkStatus();
+    }
+    on_change(last->emplace(std::move(now)));
+    return absl::OkStatus();
+  };
+  return [request = std::move(request), take](Link* link, Loop::Clock::time_point, Tried tried) {
+    v1::ObserveRequest next = request;
+    *next.mutable_header() = link->lease()->Header();
+    next.mutable_header()->set_consistency(request.header().consistency());
+    // With the session's id, this server's responses would wait for the events of this stream.
+    next.mutable_header()->clear_session_id();
+    return TryStream(&v1::ElectionService::Stub::PrepareAsyncObserve, next, link, take,
+                     std::move(tried));
+  };
 }
 
 }  // namespace pando::client

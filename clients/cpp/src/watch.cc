@@ -9,26 +9,24 @@
 namespace pando::client {
 namespace {
 
-v1::WatchTarget Target(std::string path, v1::WatchKind kind, bool with_data) {
+v1::WatchTarget Target(std::string path, v1::WatchKind kind) {
   v1::WatchTarget target;
   target.set_path(std::move(path));
   target.set_kind(kind);
-  target.set_with_data(with_data);
+  target.set_with_data(true);
   return target;
 }
 
 }  // namespace
 
-v1::WatchTarget WatchNode(std::string path) {
-  return Target(std::move(path), v1::WATCH_KIND_NODE, true);
-}
+v1::WatchTarget WatchNode(std::string path) { return Target(std::move(path), v1::WATCH_KIND_NODE); }
 
 v1::WatchTarget WatchChildren(std::string path) {
-  return Target(std::move(path), v1::WATCH_KIND_CHILDREN, false);
+  return Target(std::move(path), v1::WATCH_KIND_CHILDREN);
 }
 
 v1::WatchTarget WatchSubtree(std::string path) {
-  return Target(std::move(path), v1::WATCH_KIND_SUBTREE, true);
+  return Target(std::move(path), v1::WATCH_KIND_SUBTREE);
 }
 
 Watch::Watch(std::shared_ptr<Core> core, std::shared_ptr<Subscription> subscription)

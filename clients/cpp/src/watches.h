@@ -1,9 +1,7 @@
-// Watches: all watches of a session, on one stream.
+// Watches: all watches of a session, and what their one WatchMany stream has to send. No I/O.
 //
-// A response's stream_revision says up to which revision the session's streams must have delivered
-// their events first. With several streams, those without an event at that revision would confirm
-// it only with their next progress message. Each watch has its own cursor. The stream resumes from
-// the lowest one, and each watch ignores events up to its own.
+//   Add ──► starting ──► active ◄──► resuming    the stream broke: added again after its cursor
+//                          └─► paused ──┘        too many unread events, until half are read
 //
 // Used by the session's thread only.
 #ifndef PANDO_CLIENTS_CPP_SRC_WATCHES_H_
@@ -11,9 +9,12 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <limits>
+#include <functional>
 #include <memory>
 #include <optional>
+#include <set>
+#include <unordered_map>
+#include <utility>
 #include <vector>
 
 #include "absl/functional/any_invocable.h"
@@ -25,45 +26,78 @@ namespace pando::client {
 
 class Watches final {
  public:
-  static constexpr size_t kTargetsMax = 10'000;
+  // A server ends a stream whose message exceeds 4 MiB, including a header of less than 1 KiB.
+  static constexpr size_t kWatchBytesMax = (4 << 20) - (1 << 10);
+  // Smaller watches share a message up to this size.
+  static constexpr size_t kMessageBytesMax = 1 << 20;
+  static constexpr size_t kCancelsMax = 50'000;  // in one message
 
-  using Task = absl::AnyInvocable<void()>;
-  // `changed` is called when the stream has to be reopened with other targets, `moved` when events
-  // were delivered, which may release held responses.
-  Watches(Task changed, Task moved) : changed_(std::move(changed)), moved_(std::move(moved)) {}
+  // `changed` is called when there may be a request to send, or a held response to release.
+  explicit Watches(absl::AnyInvocable<void()> changed) : changed_(std::move(changed)) {}
 
-  // kTooLarge: the session would have too many targets.
-  absl::Status Add(std::shared_ptr<Subscription> watch);
+  // `seen`: the watch starts no earlier than this revision, unless it has a start_revision. Calls
+  // `started` later, unless the watch is removed first or the result is an error.
+  absl::Status Add(const std::shared_ptr<Subscription>& watch, int64_t seen,
+                   std::function<void(absl::Status)> started);
+  // Takes the watch off the stream.
   void Remove(const std::shared_ptr<Subscription>& watch);
+  // Removes the watch for good.
+  void Close(const std::shared_ptr<Subscription>& watch);
   // Returns a watch that no longer lags to the stream.
   void Resume(const std::shared_ptr<Subscription>& watch);
-
-  // Returns the request of a new stream; nullopt if there is nothing to watch.
-  std::optional<v1::WatchRequest> Request(const v1::RequestHeader& header);
-  void Disconnected();
-  // Delivers the events of a message to the watches that match them.
-  void Take(v1::WatchResponse response);
-  // Ends the watches that need changes older than the error's oldest revision.
-  void Compacted(const absl::Status& error);
-
-  // Returns true if all events that precede a response with this header were delivered.
-  bool HasDelivered(const v1::ResponseHeader& header) const;
-
   // Ends all watches with `end`.
   void End(const absl::Status& end);
 
+  // --- The stream ---
+  bool empty() const { return by_id_.empty(); }
+  // Returns the next message to send, without a header; nullopt if there is none.
+  std::optional<v1::WatchManyRequest> NextRequest();
+  void Take(v1::WatchManyResponse message);
+  // The next request is for a new stream.
+  void Disconnected();
+
+  // Returns true if all events that precede a response with this header were delivered. If not, the
+  // next request may ask the server for its progress.
+  bool HasDelivered(const v1::ResponseHeader& header);
+
  private:
-  static constexpr int64_t kNever = std::numeric_limits<int64_t>::max();
+  using State = Subscription::State;
 
-  std::vector<std::shared_ptr<Subscription>> Live() const;
-  int64_t Cursor() const;
-  void Change();
+  struct Matched {
+    v1::WatchEvent event;
+    v1::WatchMatch match;
+  };
 
-  Task changed_;
-  Task moved_;
-  std::vector<std::shared_ptr<Subscription>> all_;
-  std::vector<v1::WatchEvent> partial_;
-  int64_t opened_at_ = kNever;
+  std::shared_ptr<Subscription> Find(int64_t id) const;
+  void Enqueue(const std::shared_ptr<Subscription>& watch, State state);
+  // Takes the watch off the stream, and keeps its cursor.
+  void Detach(const std::shared_ptr<Subscription>& watch);
+  void SetState(Subscription* watch, State state);
+  void Start(const v1::WatchStarted& started, const v1::ResponseHeader& header);
+  // Delivers the first `count` received events, and raises the stream's progress.
+  void Deliver(size_t count, int64_t progress);
+  void EndOne(const std::shared_ptr<Subscription>& watch, const absl::Status& end);
+
+  absl::AnyInvocable<void()> changed_;
+  std::unordered_map<int64_t, std::shared_ptr<Subscription>> by_id_;
+  std::set<std::shared_ptr<Subscription>> paused_;
+  size_t active_count_ = 0;
+  size_t resuming_count_ = 0;
+  int64_t last_id_ = 0;
+  int64_t last_sent_id_ = 0;  // watches are sent in the order of their ids
+
+  struct StreamState {
+    bool used = false;
+    int64_t server_id = 0;
+    int64_t progress = 0;
+    // The server's revision when a watch last started in the past. The stream_revision of a
+    // response does not cover that watch's events up to it.
+    int64_t caught_up_at = 0;
+    int64_t report = 0;  // the progress that is awaited; 0: none
+    bool report_sent = false;
+    std::vector<int64_t> cancels;
+    std::vector<Matched> received;  // between messages: the parts of an incomplete revision
+  } stream_;
 };
 
 }  // namespace pando::client

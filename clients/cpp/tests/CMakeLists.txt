@@ -6,10 +6,13 @@ find_package(nlohmann_json REQUIRED)
 add_executable(pando_client_test
   backlog_test.cc
   budgets_test.cc
+  caches_test.cc
+  calls_test.cc
   endpoints_test.cc
   ensemble.cc
   faults_test.cc
   idle.cc
+  lock_scenarios_test.cc
   lock_test.cc
   main.cc
   packages_test.cc

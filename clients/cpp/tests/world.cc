@@ -1,6 +1,7 @@
 #include "world.h"
 
 #include <algorithm>
+#include <thread>
 #include <utility>
 
 namespace pando::client {
@@ -75,12 +76,26 @@ bool Until(Feed<SessionEvent>* events, SessionEvent event, milliseconds timeout)
   }
 }
 
+bool Eventually(const std::function<bool()>& condition) {
+  for (const Clock::time_point end = Clock::now() + seconds(20); !condition();) {
+    if (Clock::now() > end) return false;
+    std::this_thread::sleep_for(milliseconds(5));
+  }
+  return true;
+}
+
 void Takes(milliseconds least, milliseconds most, const std::function<void()>& body) {
   const Clock::time_point began = Clock::now();
   body();
   const auto took = std::chrono::duration_cast<milliseconds>(Clock::now() - began);
   EXPECT_GE(took.count(), least.count());
   EXPECT_LE(took.count(), most.count());
+}
+
+v1::DeleteRequest DeleteOf(const std::string& path) {
+  v1::DeleteRequest request;
+  request.set_path(path);
+  return request;
 }
 
 v1::GetRequest GetOf(const std::string& path) {

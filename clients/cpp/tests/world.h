@@ -76,9 +76,13 @@ MATCHER_P(FailedWith, reason, "") {
 // Waits for `event`. Returns false if it does not occur within `timeout`.
 bool Until(Feed<SessionEvent>* events, SessionEvent event, milliseconds timeout);
 
+// Waits until `condition` is true. Returns false if it is not within 20 s.
+bool Eventually(const std::function<bool()>& condition);
+
 // Runs `body`, and checks how long it takes.
 void Takes(milliseconds least, milliseconds most, const std::function<void()>& body);
 
+v1::DeleteRequest DeleteOf(const std::string& path);
 v1::GetRequest GetOf(const std::string& path);
 v1::SetRequest SetOf(const std::string& path, const std::string& data = "");
 

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <stop_token>
 #include <string>
 #include <vector>
 
@@ -51,12 +52,42 @@ struct Options {
   // Called on the session's thread for each event. Must not block. To wait for events on another
   // thread, use Session::Events.
   std::function<void(SessionEvent)> on_event;
+  // ACL of the nodes that are created without one, as in acl.h: {"auth::cdrwa", "world:anyone:r"}.
+  // Empty: all permissions for everyone.
+  std::vector<std::string> default_acl = {};
+  // With `tls`: called on the session's thread before each connection, for certificates that are
+  // renewed. If it returns nullopt, or texts that cannot be used, the last good ones are used.
+  std::function<std::optional<Tls>()> reload_tls = {};
 };
 
 // Options of one call.
 struct CallOptions {
   std::optional<std::chrono::milliseconds> timeout;  // nullopt: Options::operation_timeout
   bool linearizable = false;  // the read sees every write committed before it, on any server
+};
+
+// Options of the wait for a lock or an election.
+struct WaitOptions {
+  std::string data = {};  // shown to other clients, such as this one's address
+  // nullopt: no limit. 0: try once. While the session is looking for another server, the wait can
+  // take operation_timeout longer.
+  std::optional<std::chrono::milliseconds> timeout = {};
+  std::stop_token stop = {};  // cancels the wait
+  // The place in the queue is the session's only one: the session's threads do not exclude each
+  // other. For exclusive locks and elections. Servers of version 0.1.0 know no other kind.
+  bool per_session = false;
+};
+
+// Who else may hold a lock at the same time.
+struct LockMode {
+  static LockMode Exclusive() { return {}; }
+  // Other shared holders.
+  static LockMode Shared() { return {.shared = true}; }
+  // A semaphore: up to `count` holders, from 1 to 1,000. All must name the same number.
+  static LockMode Permits(int count) { return {.permits = count}; }
+
+  bool shared = false;
+  std::optional<int> permits = {};
 };
 
 }  // namespace pando::client

@@ -14,6 +14,8 @@
 #include <cstdint>
 #include <future>
 #include <memory>
+#include <optional>
+#include <string>
 #include <thread>
 #include <utility>
 #include <vector>
@@ -26,9 +28,17 @@
 #include "pando/client/internal/unary.h"
 #include "pando/client/options.h"
 #include "pando/client/watch.h"
+#include "pando/v1/election.pb.h"
 #include "pando/v1/tree.pb.h"
 
 namespace pando::client {
+
+class Discovery;
+class Leadership;
+class Lock;
+class Observer;
+class Registration;
+class TreeCache;
 
 // Called once, on the session's thread.
 template <class Response>
@@ -58,10 +68,13 @@ class Session final {
   int64_t id() const;
   // The timeout that the servers granted.
   std::chrono::milliseconds timeout() const;
+  // How long the session is certain to last if no server confirms it again; 0 once it has ended.
+  std::chrono::milliseconds time_left() const;
   // Returns a feed of the session's events, starting with the latest. It ends with the session.
   std::shared_ptr<Feed<SessionEvent>> Events();
   // Ends the session and deletes its ephemeral nodes. Waits at most a second for the answer, and
-  // not at all on the session's thread. Without a server, the session expires later.
+  // not at all on the session's thread. Without a server, the session expires later. Also
+  // closes the session's observers, registrations and caches, even after LOST.
   void Close();
 
   // --- The tree: blocking calls ------------------------------------------------------------------
@@ -118,6 +131,34 @@ class Session final {
                                                        WatchOptions options = {});
   void AsyncWatch(std::vector<v1::WatchTarget> targets,
                   Callback<std::unique_ptr<client::Watch>> done, WatchOptions options = {});
+
+  // --- Locks and elections: lock.h, observer.h ---------------------------------------------------
+
+  // Waits for the lock at the node `path`, and returns it. Each call has its own place in the
+  // queue: two threads exclude each other, and a lock is not reentrant. After any error the place
+  // is given up. kTimeout: options.timeout has passed. kClosed: options.stop was requested.
+  // kOverloaded: 500 calls of this session wait already.
+  absl::StatusOr<std::unique_ptr<client::Lock>> Lock(std::string path, LockMode mode = {},
+                                                     WaitOptions options = {});
+  // Joins the election at the node `path`, and returns once elected. Errors are those of Lock.
+  absl::StatusOr<std::unique_ptr<Leadership>> Campaign(std::string path, WaitOptions options = {});
+  // Returns the leader of an election; nullopt if it has none.
+  absl::StatusOr<std::optional<v1::ElectionLeader>> Leader(std::string path,
+                                                           CallOptions options = {});
+  // Follows the leader of an election.
+  absl::StatusOr<std::unique_ptr<Observer>> Observe(std::string path, CallOptions options = {});
+
+  // --- Registrations and caches: registration.h, discovery.h, tree_cache.h -----------------------
+  // Like an observer, they outlive a lost session: they continue on its successor, a session with
+  // the same options that they share.
+
+  // Creates an ephemeral node, with its parents, and keeps it there. kNodeExists: it is taken.
+  absl::StatusOr<std::unique_ptr<Registration>> Register(std::string path, std::string data = "",
+                                                         CallOptions options = {});
+  // Follows the children of `path`, which need not exist.
+  absl::StatusOr<std::unique_ptr<Discovery>> Discover(std::string path, CallOptions options = {});
+  // Returns a copy of the subtree at `path`, which need not exist.
+  absl::StatusOr<std::unique_ptr<TreeCache>> Cache(std::string path, CallOptions options = {});
 
   // --- Other services ----------------------------------------------------------------------------
 

@@ -19,6 +19,7 @@ namespace pando::client {
 class Core;
 struct Subscription;
 
+// Targets whose events have the node's data.
 // All changes of one node.
 v1::WatchTarget WatchNode(std::string path);
 // Creations and deletions of direct children.

@@ -1,0 +1,41 @@
+// Observer: the current leader of an election, then each change, also over a failover and a lost
+// session. It never goes back and repeats nothing. Session::Observe returns it.
+#ifndef PANDO_CLIENTS_CPP_INCLUDE_PANDO_CLIENT_OBSERVER_H_
+#define PANDO_CLIENTS_CPP_INCLUDE_PANDO_CLIENT_OBSERVER_H_
+
+#include <chrono>
+#include <memory>
+#include <optional>
+#include <utility>
+
+#include "absl/status/statusor.h"
+#include "pando/client/session.h"
+#include "pando/v1/election.pb.h"
+
+namespace pando::client {
+
+// Keeps the newest 10,000 unread changes. Thread-safe. May outlive its session.
+class Observer final {
+ public:
+  ~Observer();  // calls Close
+  Observer(const Observer&) = delete;
+  Observer& operator=(const Observer&) = delete;
+
+  // Waits for the next leader; nullopt: there is none. After the last, returns why the observer
+  // ended: kClosed after Close.
+  absl::StatusOr<std::optional<v1::ElectionLeader>> Next();
+  // The same with a timeout, after which it returns DEADLINE_EXCEEDED without a reason.
+  absl::StatusOr<std::optional<v1::ElectionLeader>> Next(std::chrono::milliseconds timeout);
+  void Close();
+
+ private:
+  friend class Session;
+  class State;
+  explicit Observer(std::shared_ptr<State> state) : state_(std::move(state)) {}
+
+  const std::shared_ptr<State> state_;
+};
+
+}  // namespace pando::client
+
+#endif  // PANDO_CLIENTS_CPP_INCLUDE_PANDO_CLIENT_OBSERVER_H_

@@ -1,0 +1,36 @@
+// The calls that the objects of this package make. Thread-safe. `done` is called on the session's
+// thread, and never before the function has returned.
+#ifndef PANDO_CLIENTS_CPP_SRC_CALLS_H_
+#define PANDO_CLIENTS_CPP_SRC_CALLS_H_
+
+#include <chrono>
+#include <memory>
+#include <string>
+
+#include "core.h"
+#include "pando/client/internal/unary.h"
+#include "pando/client/session.h"
+#include "pando/v1/tree.pb.h"
+#include "repeated_call.h"
+#include "subscription.h"
+
+namespace pando::client {
+
+// Reads only the Stat.
+void SubmitStat(Core* core, const std::string& path, Callback<v1::GetResponse> done,
+                const CallOptions& options);
+// These give the session's default ACL to new nodes that have none.
+void SubmitCreate(Core* core, v1::CreateRequest request, Callback<v1::CreateResponse> done,
+                  const CallOptions& options);
+void SubmitTransact(Core* core, v1::TransactRequest request, Callback<v1::TransactResponse> done,
+                    const CallOptions& options);
+
+void RunUnary(Core* core, std::shared_ptr<internal::UnaryCall> call, RepeatedCall::Done done,
+              const CallOptions& options);
+// Calls `done` once the watch has started, before its first events.
+void StartWatch(Core* core, std::shared_ptr<Subscription> watch, std::chrono::milliseconds timeout,
+                RepeatedCall::Done done);
+
+}  // namespace pando::client
+
+#endif  // PANDO_CLIENTS_CPP_SRC_CALLS_H_

@@ -1,0 +1,244 @@
+#include "claim.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "calls.h"
+#include "errors.h"
+#include "pando/v1/election.grpc.pb.h"
+#include "pando/v1/lock.grpc.pb.h"
+#include "tries.h"
+#include "utf8.h"
+
+namespace pando::client {
+namespace {
+
+// How often a holder reads its node if it cannot watch it.
+constexpr std::chrono::milliseconds kPollInterval{500};
+
+// Returns true for a path that ends in "session-" and 16 hexadecimal digits.
+bool IsPlaceOfSession(const std::string& path) {
+  constexpr size_t kDigits = 16;
+  if (path.size() < kDigits) return false;
+  const auto is_digit = [](char c) { return absl::ascii_isxdigit(static_cast<unsigned char>(c)); };
+  return absl::EndsWith(path.substr(0, path.size() - kDigits), "/session-") &&
+         std::all_of(path.end() - kDigits, path.end(), is_digit);
+}
+
+}  // namespace
+
+Claim::Claim(std::shared_ptr<Core> core, std::string name, std::optional<LockMode> mode,
+             WaitOptions options)
+    : core_(std::move(core)), name_(std::move(name)), mode_(mode), options_(std::move(options)) {}
+
+// --- Thread-safe ---------------------------------------------------------------------------------
+
+absl::Status Claim::Acquire() {
+  if (absl::Status status = core_->MayBlock(); !status.ok()) return status;
+  if (options_.timeout && options_.timeout->count() < 0) return Invalid("the timeout is negative");
+  if (mode_ && mode_->shared && mode_->permits) return Invalid("a shared lock has no permits");
+  if (options_.per_session && mode_ && (mode_->shared || mode_->permits)) {
+    return Invalid("per_session is for exclusive locks only");
+  }
+  if (!IsUtf8(name_)) return Invalid("the path is not UTF-8");
+  const auto cancelled =
+      MakeError(Reason::kClosed, absl::StatusCode::kCancelled, "the wait was cancelled");
+  if (options_.stop.stop_requested()) return cancelled;
+  if (options_.timeout) deadline_ = Loop::Clock::now() + std::min(*options_.timeout, kTimeoutMax);
+  core_->Post([self = shared_from_this()] { self->Wait(); });
+  const std::stop_callback cancel(options_.stop, [&] { acquired_.Set(cancelled); });
+  const absl::Status status = acquired_.Wait();
+  if (!status.ok()) ReleaseAsync();
+  return status;
+}
+
+absl::Status Claim::Release() {
+  if (absl::Status status = core_->MayBlock(); !status.ok()) return status;
+  const bool was_lost = lost_.stop_requested();
+  released_ = true;
+  const absl::Status status =
+      core_->Await(core_->TimeoutOf(std::nullopt),
+                   [self = shared_from_this()](Core::Done done) { self->Leave(std::move(done)); });
+  return was_lost || core_->has_ended() ? absl::OkStatus() : status;
+}
+
+void Claim::ReleaseAsync() {
+  released_ = true;
+  core_->Post([self = shared_from_this()] { self->Leave([](const absl::Status&) {}); });
+}
+
+// --- Waiting -------------------------------------------------------------------------------------
+
+void Claim::Wait() {
+  if (!options_.per_session) id_ = core_->NewClaimId();
+  ownership_path_.clear();
+  if (!mode_) return Wait(&v1::ElectionService::Stub::PrepareAsyncCampaign, v1::CampaignRequest());
+  v1::LockRequest request;
+  if (mode_->shared) request.set_mode(v1::LOCK_MODE_SHARED);
+  if (mode_->permits) {
+    request.set_mode(v1::LOCK_MODE_SEMAPHORE);
+    request.set_permits(*mode_->permits);
+  }
+  Wait(&v1::LockService::Stub::PrepareAsyncLock, std::move(request));
+}
+
+template <class Stub, class Request, class Response>
+void Claim::Wait(internal::UnaryMethod<Stub, Request, Response> method, Request request) {
+  request.set_name(name_);
+  request.set_data(options_.data);
+  request.set_claim_id(id_);
+  const auto time_left = [deadline = deadline_] {
+    const auto left = std::chrono::ceil<std::chrono::milliseconds>(*deadline - Loop::Clock::now());
+    return std::max(left, std::chrono::milliseconds(0));
+  };
+  const auto place = std::make_shared<Response>();
+  // The server measures the wait, so that a lock that is free is granted even with a timeout of 0.
+  auto try_once = [method, request, place, time_left, limited = deadline_.has_value()](
+                      Link* link, Loop::Clock::time_point, Tried tried) mutable {
+    if (limited) request.set_wait_timeout_ms(time_left().count());
+    const auto call =
+        std::make_shared<internal::UnaryCallOf<Stub, Request, Response>>(method, request);
+    return TryUnary(call, /*linearizable=*/false, link, std::nullopt,
+                    [call, place, tried = std::move(tried)](absl::Status status) {
+                      *place = std::move(call->response());
+                      tried(std::move(status));
+                    });
+  };
+  const auto done = [self = shared_from_this(), place](const absl::Status& status) {
+    if (self->stopped_) return;
+    if (status.ok()) return self->Granted(place->ownership_path(), place->fencing_token());
+    if (ReasonOf(status) == Reason::kNoNode) return self->Wait();
+    self->Fail(status);
+  };
+  const auto call = std::make_shared<RepeatedCall>(
+      deadline_ ? time_left() + core_->TimeoutOf(std::nullopt) : RepeatedCall::kEndless,
+      std::move(try_once), done,
+      /*waits=*/true);
+  wait_ = call;
+  core_->Run(call);
+}
+
+void Claim::Granted(const std::string& ownership_path, int64_t fencing_token) {
+  ownership_path_ = ownership_path;
+  fencing_token_ = fencing_token;
+  if (id_ != 0 && IsPlaceOfSession(ownership_path_)) {
+    return Fail(
+        MakeError(Reason::kUnimplemented, absl::StatusCode::kUnimplemented,
+                  "this server is too old for this kind of lock: upgrade the servers first"));
+  }
+  Watch();
+}
+
+// --- Holding -------------------------------------------------------------------------------------
+
+void Claim::Watch() {
+  if (stopped_) return;
+  v1::WatchTarget target = WatchNode(ownership_path_);
+  target.set_with_data(false);
+  watch_ = Subscribe(std::move(target), /*send_initial=*/true);
+  // Stop and Gone drop the watch, and so these references.
+  const auto is_current = [self = shared_from_this(), watch = watch_.get()] {
+    return self->watch_.get() == watch;
+  };
+  watch_->on_events = [this, is_current](const std::vector<v1::WatchEvent>& events) {
+    for (const v1::WatchEvent& event : events) {
+      if (event.kind() == v1::EVENT_KIND_DELETED && is_current()) Gone();
+    }
+  };
+  watch_->on_end = [this, is_current](const absl::Status& why) {
+    if (!is_current()) return;
+    if (ReasonOf(why) == Reason::kCompacted) return Watch();
+    Poll();
+  };
+  StartWatch(core_.get(), watch_, kTimeoutMax,
+             [this, is_current, watch = watch_](const absl::Status& status) {
+               if (!is_current()) return;
+               // The initial state also lacks a node that the session may not read.
+               if (!status.ok() || watch->initial.empty()) return Poll();
+               if (watch->initial.front().stat().create_revision() != fencing_token_) return Gone();
+               Confirmed();
+             });
+}
+
+void Claim::Poll() {
+  if (core_->has_ended()) return Fail(core_->end());
+  core_->Unwatch(std::exchange(watch_, nullptr));
+  const auto read = [self = shared_from_this()](const absl::StatusOr<v1::GetResponse>& node) {
+    if (self->stopped_) return;
+    if (node.ok() ? node->stat().create_revision() != self->fencing_token_
+                  : ReasonOf(node.status()) == Reason::kNoNode) {
+      return self->Gone();
+    }
+    if (self->core_->has_ended()) return self->Fail(self->core_->end());
+    self->Confirmed();
+    self->core_->After(kPollInterval, [self] { self->Watch(); });
+  };
+  SubmitStat(core_.get(), ownership_path_, read, {});
+}
+
+void Claim::Confirmed() {
+  if (!std::exchange(was_held_, true)) acquired_.Set(absl::OkStatus());
+}
+
+void Claim::Gone() {
+  if (was_held_) {
+    return Fail(MakeError(Reason::kNoNode, absl::StatusCode::kNotFound,
+                          "its node " + ownership_path_ + " was deleted",
+                          {{"path", ownership_path_}}));
+  }
+  if (watch_) core_->Unwatch(std::exchange(watch_, nullptr));
+  Wait();
+}
+
+void Claim::Fail(const absl::Status& why) {
+  Stop();
+  if (!was_held_) return acquired_.Set(why);
+  if (released_) return;
+  loss_ = why;
+  lost_.request_stop();
+}
+
+// --- Leaving -------------------------------------------------------------------------------------
+
+void Claim::Stop() {
+  stopped_ = true;
+  if (watch_) core_->Unwatch(std::exchange(watch_, nullptr));
+  // Posted, because the call may not have begun yet.
+  if (auto call = wait_.lock()) core_->Post([call = std::move(call)] { call->End(Closed()); });
+}
+
+void Claim::Leave(Core::Done done) {
+  Stop();
+  if (has_left_) return done(absl::OkStatus());
+  if (mode_) return Leave(&v1::LockService::Stub::PrepareAsyncUnlock, std::move(done));
+  Leave(&v1::ElectionService::Stub::PrepareAsyncResign, std::move(done));
+}
+
+template <class Stub, class Request, class Response>
+void Claim::Leave(internal::UnaryMethod<Stub, Request, Response> method, Core::Done done) {
+  Request request;
+  if (ownership_path_.empty()) {
+    request.set_name(name_);
+    request.set_claim_id(id_);
+  } else {
+    request.set_ownership_path(ownership_path_);
+  }
+  RunUnary(
+      core_.get(),
+      std::make_shared<internal::UnaryCallOf<Stub, Request, Response>>(method, std::move(request)),
+      [self = shared_from_this(), done = std::move(done)](const absl::Status& status) {
+        const Reason reason = ReasonOf(status);
+        if (reason == Reason::kTimeout || reason == Reason::kNoSpace) {
+          return self->core_->After(kPollInterval, [self, done] { self->Leave(done); });
+        }
+        if (status.ok()) self->has_left_ = true;
+        done(status);
+      },
+      {.timeout = kTimeoutMax});
+}
+
+}  // namespace pando::client

@@ -1,0 +1,85 @@
+#include "pando/client/observer.h"
+
+#include <cstddef>
+#include <string>
+
+#include "core.h"
+#include "errors.h"
+#include "pando/client/feed.h"
+#include "succession.h"
+#include "tries.h"
+#include "utf8.h"
+
+namespace pando::client {
+
+class Observer::State final : public Survivor {
+ public:
+  State(std::shared_ptr<Core> core, v1::ObserveRequest request)
+      : Survivor(std::move(core)), request_(std::move(request)) {}
+
+  Feed<std::optional<v1::ElectionLeader>>& leaders() { return leaders_; }
+
+ private:
+  static constexpr size_t kUnreadMax = 10'000;
+
+  void OnBegin() override {
+    const auto call = std::make_shared<RepeatedCall>(
+        RepeatedCall::kEndless,
+        ObserveTries(request_, last_,
+                     [self = Share(this)](const v1::ObserveResponse& now) { self->Take(now); }),
+        [self = Share(this)](const absl::Status& why) {
+          if (!self->is_idle()) self->End(why);
+        },
+        /*waits=*/true);
+    call_ = call;
+    session()->Run(call);
+  }
+
+  void OnEnd(const absl::Status& why) override {
+    leaders_.End(why);
+    // Posted, because the call may not have begun yet.
+    if (auto call = call_.lock())
+      session()->Post([call = std::move(call)] { call->End(Closed()); });
+  }
+
+  void Take(const v1::ObserveResponse& now) {
+    if (leaders_.size() >= kUnreadMax) leaders_.Next(std::chrono::milliseconds(0)).IgnoreError();
+    leaders_.Put({now.has_leader() ? std::optional(now.leader()) : std::nullopt});
+    Opened();
+  }
+
+  const v1::ObserveRequest request_;
+  const std::shared_ptr<std::optional<v1::ObserveResponse>> last_ =
+      std::make_shared<std::optional<v1::ObserveResponse>>();
+  std::weak_ptr<RepeatedCall> call_;
+  Feed<std::optional<v1::ElectionLeader>> leaders_;
+};
+
+absl::StatusOr<std::unique_ptr<Observer>> Session::Observe(std::string path, CallOptions options) {
+  if (!IsUtf8(path)) return Invalid("the path is not UTF-8");
+  v1::ObserveRequest request;
+  request.set_name(std::move(path));
+  if (options.linearizable) request.mutable_header()->set_consistency(v1::CONSISTENCY_LINEARIZABLE);
+  std::unique_ptr<Observer> observer(
+      new Observer(std::make_shared<Observer::State>(core_, std::move(request))));
+  if (absl::Status status = observer->state_->Open(options.timeout); !status.ok()) return status;
+  return observer;
+}
+
+Observer::~Observer() { Close(); }
+
+absl::StatusOr<std::optional<v1::ElectionLeader>> Observer::Next() {
+  return state_->leaders().Next();
+}
+
+absl::StatusOr<std::optional<v1::ElectionLeader>> Observer::Next(
+    std::chrono::milliseconds timeout) {
+  return state_->leaders().Next(timeout);
+}
+
+void Observer::Close() {
+  state_->leaders().End(Closed());
+  state_->Close();
+}
+
+}  // namespace pando::client

@@ -1,0 +1,246 @@
+#include "pando/client/registration.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <mutex>
+#include <set>
+#include <vector>
+
+#include "calls.h"
+#include "core.h"
+#include "errors.h"
+#include "pando/client/transaction.h"
+#include "succession.h"
+
+namespace pando::client {
+
+// Works in rounds, one at a time. A round reads the node, and makes the one write that it needs. An
+// event of the node, new data or a new session causes another round.
+class Registration::State final : public Survivor {
+ public:
+  State(std::shared_ptr<Core> core, std::string path, std::string data)
+      : Survivor(std::move(core)),
+        path_(std::move(path)),
+        data_(data),
+        accepted_data_(std::move(data)) {}
+
+  // --- Thread-safe ---
+
+  const std::string& path() const { return path_; }
+
+  bool is_registered() const {
+    const std::lock_guard lock(mutex_);
+    return registered_in_ != nullptr && !registered_in_->has_ended();
+  }
+
+  absl::Status SetData(std::string data) {
+    return original()->Await(original()->TimeoutOf(std::nullopt),
+                             [self = Share(this), data = std::move(data)](Core::Done done) mutable {
+                               if (self->has_ended()) return done(Closed());
+                               self->data_ = std::move(data);
+                               self->data_is_new_ = true;
+                               if (self->is_idle()) return done(absl::OkStatus());
+                               self->next_callers_.push_back(std::move(done));
+                               self->Check();
+                             });
+  }
+
+  absl::Status CloseAndWait() {
+    const absl::Status status = original()->Await(original()->TimeoutOf(std::nullopt),
+                                                  [self = Share(this)](Core::Done done) {
+                                                    self->closer_ = std::move(done);
+                                                    self->End(Closed());
+                                                    self->closer_ = nullptr;
+                                                  });
+    // The node ends with its session.
+    const Reason reason = ReasonOf(status);
+    return reason == Reason::kClosed || reason == Reason::kSessionExpired ? absl::OkStatus()
+                                                                          : status;
+  }
+
+ private:
+  void OnBegin() override { Watch(); }
+
+  void OnEnd(const absl::Status&) override {
+    SetRegistered(false);
+    next_callers_.clear();
+    if (watch_) session()->Unwatch(std::exchange(watch_, nullptr));
+    // The Pipeline puts these behind a create that is not answered yet.
+    for (const int64_t owner : owners_) {
+      const auto deleted = [done = owner == *owners_.rbegin() ? closer_ : nullptr](
+                               const absl::StatusOr<v1::TransactResponse>& response) {
+        if (done) done(response.status());
+      };
+      SubmitTransact(session().get(), Transaction().If(OwnerIs(owner)).Delete(path_), deleted,
+                     {.timeout = kTimeoutMax});
+    }
+  }
+
+  void Watch() {
+    if (is_idle()) return;
+    v1::WatchTarget target = WatchNode(path_);
+    target.set_with_data(false);
+    watch_ = Subscribe(std::move(target), /*send_initial=*/false);
+    watch_->on_events = [self = Share(this)](const std::vector<v1::WatchEvent>& events) {
+      const auto is_delete = [](const v1::WatchEvent& event) {
+        return event.kind() == v1::EVENT_KIND_DELETED;
+      };
+      if (std::any_of(events.begin(), events.end(), is_delete)) self->SetRegistered(false);
+      self->Check();
+    };
+    const auto again = [self = Share(this)](const absl::Status& why) {
+      if (self->is_idle()) return;
+      if (!self->is_open()) return self->End(why);
+      self->Check();
+      self->session()->After(kRetryPause, [self] { self->Watch(); });
+    };
+    watch_->on_end = again;
+    StartWatch(session().get(), watch_, kTimeoutMax,
+               [self = Share(this), again](const absl::Status& status) {
+                 if (!status.ok()) return again(status);
+                 self->Check();
+               });
+  }
+
+  // Starts a round, now or after the current one.
+  void Check() {
+    needs_round_ = true;
+    if (is_idle() || std::exchange(in_round_, true)) return;
+    needs_round_ = false;
+    callers_ = std::exchange(next_callers_, {});
+    SubmitStat(
+        session().get(), path_,
+        [self = Share(this)](const absl::StatusOr<v1::GetResponse>& node) { self->OnRead(node); },
+        {.linearizable = true});
+  }
+
+  void OnRead(const absl::StatusOr<v1::GetResponse>& node) {
+    if (is_idle()) return EndRound(absl::OkStatus());
+    const int64_t id = session()->id();
+    const Reason reason = ReasonOf(node.status());
+    if (reason == Reason::kNoNode) return Create();
+    if (!node.ok() && reason != Reason::kPermissionDenied) return EndRound(node.status());
+    // A node that it may not read is its own if it has created one in this session.
+    const int64_t owner = node.ok() ? node->stat().ephemeral_owner() : id;
+    if (!owners_.contains(owner)) {
+      SetRegistered(false);
+      if (is_open()) return EndRound(node.status());
+      return EndRound(MakeError(Reason::kNodeExists, absl::StatusCode::kAlreadyExists,
+                                path_ + " exists already (NODE_EXISTS)", {{"path", path_}}));
+    }
+    if (owner != id) return Write(Transaction().If(OwnerIs(owner)).Delete(path_).Create(NewNode()));
+    if (data_is_new_) return Write(Transaction().If(OwnerIs(id)).Set(path_, data_));
+    SetRegistered(true);
+    EndRound(absl::OkStatus());
+  }
+
+  void Create() {
+    SetRegistered(false);
+    // The nodes of earlier sessions are gone.
+    owners_.clear();
+    Write(Transaction().If(NodeIsMissing(path_)).Create(NewNode()));
+  }
+
+  void Write(v1::TransactRequest request) {
+    const int64_t id = session()->id();
+    const bool is_first = owners_.insert(id).second;
+    data_is_new_ = false;
+    // The write has the data of those who have called since the round began, too.
+    for (Core::Done& done : std::exchange(next_callers_, {})) callers_.push_back(std::move(done));
+    const auto written = [self = Share(this), id, is_first,
+                          data = data_](const absl::StatusOr<v1::TransactResponse>& response) {
+      if (response.ok() && response->compared_true()) {
+        self->accepted_data_ = data;
+        self->owners_ = {id};
+        if (!self->has_ended()) self->SetRegistered(true);
+        return self->EndRound(absl::OkStatus());
+      }
+      if (is_first && !MaybeApplied(response.status())) self->owners_.erase(id);
+      if (response.ok()) {
+        // The node has changed since it was read. The callers wait for the next round.
+        self->next_callers_.insert(self->next_callers_.end(), self->callers_.begin(),
+                                   self->callers_.end());
+        self->callers_.clear();
+        self->data_is_new_ = self->needs_round_ = true;
+        self->in_round_ = false;
+        return self->Check();
+      }
+      const bool refused = ReasonOf(response.status()) != Reason::kTimeout && !self->is_idle();
+      if (refused && !self->data_is_new_) self->data_ = self->accepted_data_;
+      if (!refused) self->data_is_new_ = true;
+      self->EndRound(response.status());
+    };
+    SubmitTransact(session().get(), std::move(request), written, {});
+  }
+
+  void EndRound(const absl::Status& status) {
+    in_round_ = false;
+    if (is_idle()) {
+      // The data is kept for the next session.
+      for (auto* callers : {&callers_, &next_callers_}) {
+        for (const Core::Done& done : std::exchange(*callers, {}))
+          done(has_ended() ? Closed() : absl::OkStatus());
+      }
+      return;
+    }
+    for (const Core::Done& done : std::exchange(callers_, {})) done(status);
+    if (!is_open() && !status.ok() && ReasonOf(status) != Reason::kTimeout) return End(status);
+    if (is_registered()) Opened();
+    if (needs_round_) return Check();
+    if (!status.ok()) session()->After(kRetryPause, [self = Share(this)] { self->Check(); });
+  }
+
+  v1::CreateRequest NewNode() const {
+    v1::CreateRequest request;
+    request.set_path(path_);
+    request.set_data(data_);
+    request.set_kind(v1::NODE_KIND_EPHEMERAL);
+    request.set_create_parents(true);
+    return request;
+  }
+
+  v1::Compare OwnerIs(int64_t owner) const {
+    return CompareOf(path_, v1::COMPARE_SUBJECT_EPHEMERAL_OWNER, v1::COMPARE_RELATION_EQUAL, owner);
+  }
+
+  void SetRegistered(bool registered) {
+    const std::lock_guard lock(mutex_);
+    registered_in_ = registered ? session() : nullptr;
+  }
+
+  const std::string path_;
+  std::string data_;
+  std::string accepted_data_;  // what a server has taken last
+  bool data_is_new_ = false;   // the node may lack data_
+  std::set<int64_t> owners_;   // the sessions in which it may have created the node
+  std::shared_ptr<Subscription> watch_;
+  bool in_round_ = false;
+  bool needs_round_ = false;
+  std::vector<Core::Done> callers_;       // of SetData, answered by the current round
+  std::vector<Core::Done> next_callers_;  // answered by the next
+  Core::Done closer_;                     // the caller of Close, during End
+
+  mutable std::mutex mutex_;
+  std::shared_ptr<Core> registered_in_;  // guarded by mutex_; null: not registered
+};
+
+absl::StatusOr<std::unique_ptr<Registration>> Session::Register(std::string path, std::string data,
+                                                                CallOptions options) {
+  std::unique_ptr<Registration> registration(new Registration(
+      std::make_shared<Registration::State>(core_, std::move(path), std::move(data))));
+  if (absl::Status status = registration->state_->Open(options.timeout); !status.ok())
+    return status;
+  return registration;
+}
+
+Registration::~Registration() { state_->Close(); }
+
+const std::string& Registration::path() const { return state_->path(); }
+
+bool Registration::is_registered() const { return state_->is_registered(); }
+
+absl::Status Registration::SetData(std::string data) { return state_->SetData(std::move(data)); }
+
+absl::Status Registration::Close() { return state_->CloseAndWait(); }
+
+}  // namespace pando::client

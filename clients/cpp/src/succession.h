@@ -1,0 +1,92 @@
+// Succession: gives the objects that outlive a lost session one session after another. The
+// successors run on the thread of the original session, which runs until that is destroyed.
+//
+// Used by the session's thread only, except where marked.
+#ifndef PANDO_CLIENTS_CPP_SRC_SUCCESSION_H_
+#define PANDO_CLIENTS_CPP_SRC_SUCCESSION_H_
+
+#include <chrono>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <set>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "loop.h"
+#include "outcome.h"
+
+namespace pando::client {
+
+class Core;
+
+// An object that continues on the successor of a lost session.
+class Survivor : public std::enable_shared_from_this<Survivor> {
+ public:
+  // Pause before an attempt that has failed is repeated.
+  static constexpr std::chrono::milliseconds kRetryPause{500};
+
+  explicit Survivor(std::shared_ptr<Core> original) : original_(std::move(original)) {}
+  virtual ~Survivor() = default;
+
+  // Thread-safe. Starts the object, and waits for Opened or End.
+  absl::Status Open(std::optional<std::chrono::milliseconds> timeout);
+  // Thread-safe. Ends the object soon.
+  void Close();
+
+  void Begin(std::shared_ptr<Core> session);
+  // Ends the object for good. Only the first call has an effect.
+  void End(const absl::Status& why);
+
+ protected:
+  // Starts to work on session(). When that is lost, all its calls fail before the next OnBegin.
+  virtual void OnBegin() = 0;
+  virtual void OnEnd(const absl::Status& why) = 0;
+
+  void Opened();
+  bool is_open() const { return is_open_; }
+  bool has_ended() const { return has_ended_; }
+  // True if there is nothing to do: the object has ended, or it waits for a successor.
+  bool is_idle() const;
+  // Null before the first OnBegin.
+  const std::shared_ptr<Core>& session() const { return session_; }
+  const std::shared_ptr<Core>& original() const { return original_; }
+  template <class Derived>
+  std::shared_ptr<Derived> Share(Derived* self) {
+    return {shared_from_this(), self};
+  }
+
+ private:
+  const std::shared_ptr<Core> original_;
+  std::shared_ptr<Core> session_;
+  Outcome opened_;
+  bool is_open_ = false;
+  bool has_ended_ = false;
+};
+
+class Succession final {
+ public:
+  Succession(Core* original, Loop* loop) : original_(original), loop_(loop) {}
+
+  // Begins `survivor` on the original session, or ends it if that has ended.
+  void Add(const std::shared_ptr<Survivor>& survivor);
+  void Remove(const std::shared_ptr<Survivor>& survivor) { survivors_.erase(survivor); }
+  // The current session is lost: opens the next, if anything needs it.
+  void Replace();
+  // Ends the survivors and closes the successor, then calls `over`.
+  void Close(Loop::Task over);
+
+ private:
+  void Open();
+
+  Core* const original_;
+  Loop* const loop_;
+  std::set<std::shared_ptr<Survivor>> survivors_;
+  std::shared_ptr<Core> successor_;  // null: there was none yet
+  Loop::Timer next_;                 // the next attempt to open one
+  bool closed_ = false;
+};
+
+}  // namespace pando::client
+
+#endif  // PANDO_CLIENTS_CPP_SRC_SUCCESSION_H_
