@@ -1,4 +1,4 @@
-# pando: the command line. Like every client, it can use the public protos, and no modules of services/
+# pando: the command line. Like every client, it can use the public protos and clients/cpp, and no modules of services/
 # except base, model (rules of paths), codec (format of backups), acl and quota (their rules), tls
 # (certificates) and jute (ZooKeeper's encoding). The implementation of `pando bench` is in bench/.
 find_package(nlohmann_json REQUIRED)
@@ -18,7 +18,7 @@ file(CREATE_LINK ${CMAKE_CURRENT_SOURCE_DIR} ${include_root}/cli SYMBOLIC)
 add_library(pando_cli STATIC ${sources})
 target_include_directories(pando_cli PUBLIC ${include_root})
 target_link_libraries(pando_cli
-  PUBLIC pando_base pando_model pando_codec pando_acl pando_quota pando_tls pando_jute pando_protos gRPC::grpc++ OpenSSL::Crypto CLI11::CLI11 nlohmann_json::nlohmann_json
+  PUBLIC pando_client pando_base pando_model pando_codec pando_acl pando_quota pando_tls pando_jute pando_protos gRPC::grpc++ OpenSSL::Crypto CLI11::CLI11 nlohmann_json::nlohmann_json
   PRIVATE pando_load pando_warnings)
 set_source_files_properties(commands/command.cc PROPERTIES
   COMPILE_DEFINITIONS PANDO_VERSION="${PROJECT_VERSION}")

@@ -6,8 +6,7 @@
 #include "absl/strings/str_join.h"
 #include "acl/digest.h"
 #include "acl/scheme.h"
-#include "base/status.h"
-#include "base/utf8.h"
+#include "pando/client/acl.h"
 
 namespace pando::cli {
 namespace {
@@ -18,33 +17,12 @@ constexpr std::pair<char, uint32_t> kLetters[] = {{'c', model::kCreate},
                                                   {'w', model::kWrite},
                                                   {'a', model::kAdmin}};
 
-uint32_t PermissionOf(char letter) {
-  for (const auto& [of, permission] : kLetters) {
-    if (of == letter) return permission;
-  }
-  return 0;
-}
-
 }  // namespace
 
 absl::StatusOr<model::AclEntry> ParseAclEntry(std::string_view text) {
-  const size_t first = text.find(':');
-  const size_t last = text.rfind(':');
-  const auto wrong = [text](std::string_view why) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("'", base::View(text), "' is not an ACL entry: ", base::View(why)));
-  };
-  if (first == last) return wrong("expected SCHEME:ID:PERMISSIONS, like world:anyone:r");
-  if (!base::IsUtf8(text)) return wrong("it is not UTF-8");
-  model::AclEntry entry;
-  entry.identity.scheme = text.substr(0, first);
-  entry.identity.id = text.substr(first + 1, last - first - 1);
-  for (const char letter : text.substr(last + 1)) {
-    const uint32_t permission = PermissionOf(letter);
-    if (permission == 0) return wrong("permissions are letters of cdrwa");
-    entry.permissions |= permission;
-  }
-  if (entry.permissions == 0) return wrong("it gives no permission; end it with letters of cdrwa");
+  const absl::StatusOr<AclEntries> parsed = client::ParseAcl({std::string(text)});
+  if (!parsed.ok()) return absl::InvalidArgumentError(parsed.status().message());
+  const model::AclEntry entry = ToModel(*parsed).front();
   if (entry.identity.scheme == acl::kDigestScheme && !acl::IsDigest(entry.identity.id)) {
     return absl::InvalidArgumentError(
         "not an ACL entry: digest needs USER:HASH, where `pando acl digest USER` prints the hash "

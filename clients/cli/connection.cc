@@ -13,6 +13,7 @@
 #include "cli/diagnosis.h"
 #include "cli/health.h"
 #include "cli/output.h"
+#include "pando/client/internal/channel.h"
 
 namespace pando::cli {
 namespace {
@@ -25,31 +26,6 @@ constexpr milliseconds kConnectMax{1'000};
 constexpr milliseconds kDiagnosisMax{300};
 constexpr milliseconds kPauseMin{20};
 constexpr milliseconds kPauseMax{500};
-// Pings on idle connections, and the time limit for their answers.
-constexpr int kKeepaliveMs = 10'000;
-constexpr int kKeepaliveTimeoutMs = 5'000;
-// Larger than any message of the API, which has at most 4 MiB.
-constexpr int kMessageBytesMax = 8 << 20;
-
-std::shared_ptr<grpc::Channel> OpenChannel(const std::string& endpoint, const TlsOptions& tls,
-                                           const tls::Material& material) {
-  grpc::ChannelArguments arguments;
-  const std::shared_ptr<grpc::ChannelCredentials> credentials =
-      MakeCredentials(tls, material, &arguments);
-  // Each attempt uses a new channel, which must not inherit the backoff of the previous one.
-  arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
-  // Only this class decides what to retry. gRPC's transparent retries remain, because they only
-  // repeat requests that no server has received.
-  arguments.SetInt(GRPC_ARG_SERVICE_CONFIG_DISABLE_RESOLUTION, 1);
-  // http_proxy is meant for web sites.
-  arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
-  arguments.SetInt(GRPC_ARG_KEEPALIVE_TIME_MS, kKeepaliveMs);
-  arguments.SetInt(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, kKeepaliveTimeoutMs);
-  arguments.SetInt(GRPC_ARG_HTTP2_MAX_PINGS_WITHOUT_DATA, 0);
-  arguments.SetMaxReceiveMessageSize(kMessageBytesMax);
-  // Without the scheme, gRPC takes a host named "unix" or "dns" for one.
-  return grpc::CreateCustomChannel("dns:///" + endpoint, credentials, arguments);
-}
 
 // gRPC's deadlines use the wall clock.
 std::chrono::system_clock::time_point WallDeadline(Connection::Clock::time_point deadline) {
@@ -81,7 +57,6 @@ Server::Server(std::string at, std::shared_ptr<grpc::Channel> to)
     : endpoint(std::move(at)),
       channel(std::move(to)),
       tree(v1::TreeService::NewStub(channel)),
-      session(v1::SessionService::NewStub(channel)),
       cluster(v1::ClusterService::NewStub(channel)) {}
 
 Connection::Connection(ConnectionOptions options)
@@ -112,9 +87,7 @@ absl::Status Connection::Call(CallKind kind, const Body& body) {
   for (;;) {
     if (const absl::Status connected = Connect(); !connected.ok()) return said.value_or(connected);
     grpc::ClientContext context;
-    for (const std::string& credential : options_.credentials) {
-      context.AddMetadata("pando-auth", credential);
-    }
+    client::internal::AddIdentities(options_.credentials, &context);
     const Clock::time_point started = Clock::now();
     if (kind != CallKind::kStream) {
       // Leaves time for the other endpoints if this server does not respond.
@@ -152,6 +125,85 @@ absl::Status Connection::Call(CallKind kind, const Body& body) {
   }
 }
 
+absl::StatusOr<std::unique_ptr<client::Session>> Connection::OpenSession(milliseconds timeout) {
+  absl::StatusOr<client::Options> options = ClientOptions();
+  if (!options.ok()) return options.status();
+  options->session_timeout = std::clamp(timeout, milliseconds(1), client::kTimeoutMax);
+  absl::StatusOr<std::unique_ptr<client::Session>> session =
+      client::Session::Connect(*std::move(options));
+  if (!session.ok()) return Failure(session.status());
+  return session;
+}
+
+absl::Status Connection::CloseSession(client::Session* session) const {
+  const absl::Status closed =
+      session->Call(&v1::SessionService::Stub::PrepareAsyncClose, v1::CloseRequest()).status();
+  const client::Reason reason = client::ReasonOf(closed);
+  if (reason == client::Reason::kTimeout) return NoServerError();
+  // The Pipeline may report the end of the session before the response comes.
+  const bool is_over = reason == client::Reason::kSessionExpired &&
+                       client::MetadataOf(closed, "unconfirmed").empty();
+  return is_over ? absl::OkStatus() : Failure(closed);
+}
+
+absl::StatusOr<client::internal::Sessionless*> Connection::Client() {
+  if (client_ == nullptr) {
+    absl::StatusOr<client::Options> options = ClientOptions();
+    if (!options.ok()) return options.status();
+    client_ = std::make_unique<client::internal::Sessionless>(*std::move(options));
+  }
+  return client_.get();
+}
+
+absl::Status Connection::Follow(
+    const std::function<void(client::internal::Sessionless*, client::internal::Sessionless::OnEnd)>&
+        start) {
+  PANDO_RETURN_IF_ERROR(Client().status());
+  const auto ended = std::make_shared<client::Feed<bool>>();
+  start(client_.get(), [ended](absl::Status why) { ended->End(std::move(why)); });
+  return Failure(ended->Next().status());
+}
+
+absl::Status Connection::Failure(const absl::Status& status) const {
+  const client::Reason reason = client::ReasonOf(status);
+  if (reason == client::Reason::kNone) return status;
+  const bool unanswered =
+      reason == client::Reason::kNoServer || !client::MetadataOf(status, "unconfirmed").empty();
+  if (!unanswered || client::MaybeApplied(status)) {
+    return FinalStatus(ErrorOf(status), client::MaybeApplied(status));
+  }
+  return NoServerError(std::string(status.message()));
+}
+
+absl::StatusOr<client::Options> Connection::ClientOptions() {
+  // A call, so that a wrong port, cluster or credential is explained as for every other command.
+  v1::WhoAmIResponse identities;
+  PANDO_RETURN_IF_ERROR(
+      Call(CallKind::kRead, [&](const Server& server, grpc::ClientContext* context) {
+        v1::WhoAmIRequest request;
+        Prepare(request.mutable_header());
+        return server.tree->WhoAmI(context, request, &identities);
+      }));
+  OnResponseHeader(identities.header());
+  server_ = nullptr;
+  const milliseconds timeout = std::clamp(options_.timeout, milliseconds(1), client::kTimeoutMax);
+  client::Options options{.endpoints = options_.endpoints,
+                          .connect_timeout = timeout,
+                          .operation_timeout = timeout,
+                          .attempt_timeout = options_.endpoints.size() == 1 ? timeout : kConnectMax,
+                          .cluster_id = options_.cluster,
+                          .tls = ToClientTls(options_.tls, *material_),
+                          .identities = options_.credentials};
+  std::rotate(options.endpoints.begin(),
+              options.endpoints.begin() + static_cast<ptrdiff_t>(current_),
+              options.endpoints.end());
+  options.reload_tls = [files = options_.tls]() -> std::optional<client::Tls> {
+    const absl::StatusOr<tls::Material> material = LoadTlsFiles(files);
+    return material.ok() ? ToClientTls(files, *material) : std::nullopt;
+  };
+  return options;
+}
+
 absl::Status Connection::Connect() {
   for (bool first = true; server_ == nullptr; first = false) {
     // While a certificate is being renewed, the old one is still good.
@@ -180,8 +232,9 @@ void Connection::TryEndpoints() {
     const Clock::duration left = (deadline() - now) / (server_ == nullptr ? 1 : 2);
     const Clock::time_point until =
         now + (count == 1 ? left : std::min<Clock::duration>(left, kConnectMax));
-    const std::shared_ptr<grpc::Channel> channel =
-        OpenChannel(options_.endpoints[index], options_.tls, *material_);
+    const std::shared_ptr<grpc::Channel> channel = client::internal::OpenChannel(
+        options_.endpoints[index], ToClientTls(options_.tls, *material_),
+        std::max(options_.timeout, kConnectMax), /*has_session=*/false);
     if (!WaitForConnected(channel.get(), until)) continue;
     const Fitness fitness =
         count > 1 && options_.prefer_serving ? FitnessOf(channel.get(), until) : Fitness::kServing;
@@ -214,10 +267,10 @@ absl::Status Connection::CheckWaitingMayHelp() const {
   return of_tls ? absl::FailedPreconditionError(text) : absl::UnavailableError(text);
 }
 
-absl::Status Connection::NoServerError() const {
+absl::Status Connection::NoServerError(const std::string& cause) const {
   std::string text = absl::StrCat("no server answered at ", absl::StrJoin(options_.endpoints, ", "),
                                   " for ", options_.timeout.count(), " ms");
-  // A command that holds a lock must give up on time.
+  if (!cause.empty()) absl::StrAppend(&text, "; ", cause);
   if (!was_connected_) {
     for (const std::string& endpoint : options_.endpoints) {
       const Obstacle obstacle =

@@ -1,4 +1,6 @@
-// Connection: makes calls to an ensemble, on one of its servers at a time.
+// Connection: finds a server of an ensemble, says why if there is none, and makes single calls
+// without a session. Sessions, watches and Pipelines are those of the C++ client, which it starts
+// on the server that it has found.
 //
 // If a server cannot be reached, does not respond, cannot serve or belongs to another cluster, the
 // call is tried on the next endpoint, in a cycle. It fails once the timeout has passed since it
@@ -30,8 +32,11 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "cli/server_error.h"
 #include "cli/tls/options.h"
+#include "pando/client/internal/sessionless.h"
+#include "pando/client/session.h"
 #include "pando/v1/cluster.grpc.pb.h"
 #include "pando/v1/session.grpc.pb.h"
 #include "pando/v1/tree.grpc.pb.h"
@@ -45,7 +50,6 @@ struct Server {
   std::string endpoint;
   std::shared_ptr<grpc::Channel> channel;
   std::unique_ptr<v1::TreeService::Stub> tree;
-  std::unique_ptr<v1::SessionService::Stub> session;
   std::unique_ptr<v1::ClusterService::Stub> cluster;
 };
 
@@ -98,6 +102,20 @@ class Connection {
     });
   }
 
+  // Opens a session, whose errors are for Failure.
+  absl::StatusOr<std::unique_ptr<client::Session>> OpenSession(std::chrono::milliseconds timeout);
+  // Closes it like Session::Close, but waits for a server, and says if there is none.
+  absl::Status CloseSession(client::Session* session) const;
+  // Returns the client for what needs no session; the same until StopClient. Its reads see what
+  // this connection has seen so far.
+  absl::StatusOr<client::internal::Sessionless*> Client();
+  void StopClient() { client_ = nullptr; }
+  // Starts a stream of Client, and waits until it has ended.
+  absl::Status Follow(const std::function<void(client::internal::Sessionless*,
+                                               client::internal::Sessionless::OnEnd)>& start);
+  // Converts a status of the C++ client to the codes of exit_code.h. Leaves others as they are.
+  absl::Status Failure(const absl::Status& status) const;
+
   // For bodies: fill in the header of a request, and process the header of a response.
   void Prepare(v1::RequestHeader* header) const { header->set_cluster_id(options_.cluster); }
   void PrepareRead(v1::RequestHeader* header) const;
@@ -111,6 +129,8 @@ class Connection {
   const ConnectionOptions& options() const { return options_; }
 
  private:
+  // Finds a server, and returns options for the C++ client that begin with it.
+  absl::StatusOr<client::Options> ClientOptions();
   // Sets `server_` to a connected server. UNAVAILABLE: none was found within the timeout.
   absl::Status Connect();
   // Tries each endpoint once, and sets `server_` if one answers.
@@ -119,7 +139,7 @@ class Connection {
   // FAILED_PRECONDITION: TLS prevents the connection.
   absl::Status CheckWaitingMayHelp() const;
   // Returns the error for a search that has timed out.
-  absl::Status NoServerError() const;
+  absl::Status NoServerError(const std::string& cause = "") const;
   // Waits until the channel is connected or has failed, but not after `until`.
   static bool WaitForConnected(grpc::Channel* channel, Clock::time_point until);
   // Abandons the current server. The next attempt uses the next endpoint.
@@ -136,6 +156,8 @@ class Connection {
   ServerError refusal_;
   std::atomic<Clock::time_point> alive_;
   std::chrono::milliseconds pause_{0};
+  // Last, because its callbacks may call Failure.
+  std::unique_ptr<client::internal::Sessionless> client_;
 };
 
 }  // namespace pando::cli

@@ -1,91 +1,54 @@
 #include "cli/held_place.h"
 
-#include <algorithm>
-#include <atomic>
 #include <csignal>
-#include <optional>
+#include <future>
+#include <memory>
+#include <stop_token>
 #include <thread>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "base/mutex.h"
 #include "base/status.h"
 #include "cli/child.h"
 #include "cli/exit_code.h"
-#include "cli/held_session.h"
 #include "cli/signals.h"
+#include "pando/client/lock.h"
 
 namespace pando::cli {
 namespace {
 
 using std::chrono::milliseconds;
 
-// Waits for the lock on a separate thread and connection, because the caller has to keep the
-// session alive meanwhile.
-class LockWaiter {
- public:
-  LockWaiter(const Globals& globals, const HeldSession& session, const TakePlace& take)
-      : connection_(globals.Connect()),
-        thread_(
-            [this, id = session.id(), token = session.token(), &take] { Run(id, token, take); }) {}
-  ~LockWaiter() {
-    Cancel();
-    thread_.join();
-  }
+// How often signals and the lock are checked.
+constexpr milliseconds kHoldCheckInterval{20};
 
-  // Ends the wait soon.
-  void Cancel() {
-    base::MutexLock lock(&mutex_);
-    cancelled_ = true;
-    if (context_ != nullptr) context_->TryCancel();
+// Waits for the head of the queue, until a signal comes.
+absl::StatusOr<std::shared_ptr<client::Held>> TakePlace(client::Session* session,
+                                                        HoldOptions* options, Signals* signals) {
+  std::stop_source stop;
+  options->wait.stop = stop.get_token();
+  auto taken =
+      std::async(std::launch::async, [&]() -> absl::StatusOr<std::shared_ptr<client::Held>> {
+        if (options->mode) return session->Lock(options->name, *options->mode, options->wait);
+        return session->Campaign(options->name, options->wait);
+      });
+  while (taken.wait_for(kHoldCheckInterval) == std::future_status::timeout) {
+    if (signals->Stopped()) stop.request_stop();
   }
-  bool done() const { return done_; }
-  // REQUIRES: done.
-  const absl::Status& status() const { return status_; }
-  const Held& held() const { return held_; }
+  if (!signals->Stopped()) return taken.get();
+  return absl::CancelledError("interrupted while waiting; the program was not started");
+}
 
- private:
-  void Run(int64_t session, const std::string& token, const TakePlace& take) {
-    status_ = connection_.Call(
-        CallKind::kStream, [&](const Server& server, grpc::ClientContext* context) {
-          if (!Begin(context))
-            return grpc::Status(grpc::StatusCode::FAILED_PRECONDITION, "stopped");
-          v1::RequestHeader header;
-          connection_.Prepare(&header);
-          header.set_session_id(session);
-          context->AddMetadata("pando-session-token-bin", token);
-          const grpc::Status status = take(server, context, header, &held_);
-          Begin(nullptr);
-          return status;
-        });
-    done_ = true;
-  }
-  // Sets the call that Cancel cancels. Returns false if Cancel was called.
-  bool Begin(grpc::ClientContext* context) {
-    base::MutexLock lock(&mutex_);
-    context_ = context;
-    return !cancelled_;
-  }
-
-  Connection connection_;
-  base::Mutex mutex_;
-  grpc::ClientContext* context_ PANDO_GUARDED_BY(mutex_) = nullptr;
-  bool cancelled_ PANDO_GUARDED_BY(mutex_) = false;
-  Held held_;
-  absl::Status status_;
-  std::atomic<bool> done_{false};
-  std::thread thread_;  // last, because it uses the other members
-};
-
-absl::StatusOr<Child> StartProgram(const std::vector<std::string>& program, const Held& held) {
+absl::StatusOr<Child> StartProgram(const std::vector<std::string>& program,
+                                   const client::Held& held) {
   const std::string binary = FindProgram(program.front());
   if (binary.empty()) {
     return absl::InvalidArgumentError(absl::StrCat("program not found: ", program.front()));
   }
   return Child::Start({.binary = binary,
                        .arguments = {program.begin() + 1, program.end()},
-                       .environment = {absl::StrCat("PANDO_OWNERSHIP_PATH=", held.ownership_path),
-                                       absl::StrCat("PANDO_FENCING_TOKEN=", held.fencing_token)},
+                       .environment = {absl::StrCat("PANDO_OWNERSHIP_PATH=", held.ownership_path()),
+                                       absl::StrCat("PANDO_FENCING_TOKEN=", held.fencing_token())},
                        .in_foreground = true});
 }
 
@@ -100,50 +63,46 @@ void Stop(Child* child, milliseconds grace) {
   child->WaitForEnd();
 }
 
+absl::Status LossOf(const std::string& what) {
+  return absl::FailedPreconditionError(absl::StrCat("the lock or leadership is lost", what));
+}
+
+// Returns why the program has to stop; "" if it may go on. It gets TERM when a third of the
+// session's timeout is left and KILL a quarter later: before the session can expire.
+std::string WhyStop(const client::Session& session, const client::Held& held) {
+  if (!held.loss().ok()) return Describe(ErrorOf(held.loss()));
+  if (session.time_left() > session.timeout() / 3 || !held.is_held()) return "";
+  return absl::StrCat("no server has confirmed the session for ",
+                      (session.timeout() * 2 / 3).count(), " ms");
+}
+
 }  // namespace
 
-absl::Status RunHolding(const Globals& globals, const HoldOptions& options, const TakePlace& take) {
+absl::Status RunHolding(const Globals& globals, HoldOptions options) {
   Signals signals;
-  // A heartbeat is due after a third of the session's timeout, fails after another third, and the
-  // program is killed after another quarter: before the session expires.
-  Globals beating = globals;
-  beating.timeout =
-      std::min(globals.timeout.value_or(Globals::kTimeout), options.session_timeout / 3);
-  Connection connection = beating.Connect();
-  HeldSession session(&connection);
-  PANDO_RETURN_IF_ERROR(session.Open(options.session_timeout));
+  Connection connection = globals.Connect();
+  const auto opened = connection.OpenSession(options.session_timeout);
+  if (!opened.ok()) return opened.status();
+  client::Session& session = **opened;
 
-  LockWaiter waiter(globals, session, take);
-  std::optional<Child> child;
-  absl::Status problem;
-  bool told = false;
-  const absl::Status alive = session.KeepAlive([&] {
-    const bool stopped = signals.Stopped();
-    if (!child && stopped) {
-      problem = absl::CancelledError("interrupted while waiting; the program was not started");
-      return true;
+  const absl::StatusOr<std::shared_ptr<client::Held>> held =
+      TakePlace(&session, &options, &signals);
+  if (client::ReasonOf(held.status()) == client::Reason::kSessionExpired) {
+    return LossOf(absl::StrCat(": ", Describe(ErrorOf(held.status()))));
+  }
+  if (!held.ok()) return connection.Failure(held.status());
+  absl::StatusOr<Child> child = StartProgram(options.program, **held);
+  if (!child.ok()) return child.status();
+
+  for (bool told = false; !child->End(); signals.Wait(kHoldCheckInterval)) {
+    if (const std::string why = WhyStop(session, **held); !why.empty()) {
+      Stop(&*child, session.timeout() / 4);
+      return LossOf(absl::StrCat(", and the program was stopped: ", why));
     }
-    if (!child && waiter.done()) {
-      problem = waiter.status();
-      if (!problem.ok()) return true;
-      absl::StatusOr<Child> started = StartProgram(options.program, waiter.held());
-      problem = started.status();
-      if (!problem.ok()) return true;
-      child = *std::move(started);
-    }
-    if (child && stopped && !std::exchange(told, true)) child->Send(SIGTERM);
-    return child && child->End().has_value();
-  });
-  if (!alive.ok()) {
-    if (child) Stop(&*child, session.timeout() / 4);
-    return absl::FailedPreconditionError(absl::StrCat(
-        "the lock or leadership is lost", child ? ", and the program was stopped: " : ": ",
-        base::View(std::string_view(alive.message().data(), alive.message().size()))));
+    if (signals.Stopped() && !std::exchange(told, true)) child->Send(SIGTERM);
   }
   // This also releases the lock.
-  const absl::Status closed = session.Close();
-  if (!problem.ok()) return problem;
-  PANDO_RETURN_IF_ERROR(closed);
+  PANDO_RETURN_IF_ERROR(connection.CloseSession(&session));
   return StatusFromWaitStatus(child->WaitForEnd());
 }
 

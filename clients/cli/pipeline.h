@@ -1,4 +1,4 @@
-// RunPipeline: sends many operations in order over one Pipeline stream.
+// RunPipeline: sends many operations in order over the Pipeline of the C++ client.
 #ifndef PANDO_CLIENTS_CLI_PIPELINE_H_
 #define PANDO_CLIENTS_CLI_PIPELINE_H_
 
@@ -23,7 +23,7 @@ struct PipelineTraffic {
   bool reads = false;
 };
 
-// Returns when there are no more operations and all are answered. At most 2,048 operations with 16
+// Returns when there are no more operations and all are answered. At most 4,096 operations with 16
 // MiB are unanswered at a time. If the stream breaks, or an operation fails with a temporary error
 // (no leader, overload), all unanswered operations are sent again, in order. So an operation may be
 // applied twice, and must be idempotent.

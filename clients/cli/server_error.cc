@@ -4,6 +4,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
 #include "base/check.h"
 #include "pando/internal/v1/error.pb.h"
 
@@ -94,6 +95,22 @@ ServerError ErrorOf(const v1::OperationError& operation_error) {
                               : name.substr(kReasonPrefix.size());
   error.message = operation_error.message();
   error.metadata.insert(operation_error.metadata().begin(), operation_error.metadata().end());
+  return error;
+}
+
+ServerError ErrorOf(const absl::Status& status) {
+  ServerError error;
+  error.code = static_cast<grpc::StatusCode>(status.code());
+  internal::v1::ErrorInfo info;
+  const auto payload = status.GetPayload(std::string(kErrorInfoType));
+  // These reasons are the client's own.
+  if (payload && info.ParseFromString(std::string(*payload)) && info.reason() != "NO_SERVER" &&
+      info.reason() != "UNIMPLEMENTED") {
+    error.reason = info.reason();
+  }
+  error.metadata.insert(info.metadata().begin(), info.metadata().end());
+  error.message =
+      std::string(absl::StripSuffix(status.message(), absl::StrCat(" (", error.reason, ")")));
   return error;
 }
 

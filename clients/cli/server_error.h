@@ -25,6 +25,8 @@ struct ServerError {
 // REQUIRES: !status.ok().
 ServerError ErrorOf(const grpc::Status& status);
 ServerError ErrorOf(const v1::OperationError& error);
+// Of an error of the C++ client.
+ServerError ErrorOf(const absl::Status& status);
 
 enum class ErrorClass {
   kRefused,    // final: another attempt would fail, too

@@ -639,7 +639,7 @@ class General(CliTest):
         self.assertIn(str(self.folder), complete("pando", "import", str(self.folder)[:-1]))
         self.assertIn("--merge", complete("pando", "import", "zookeeper", "--"))
         self.assertEqual(complete("pando", "import", str(self.folder), "/a"), ["/apples"])
-        self.assertEqual(complete("pando", "member", "r"), ["rm"])
+        self.assertEqual(complete("pando", "member", "r"), ["rm", "role"])
         self.assertEqual(complete("pando", "member", "rm", ""), ["1"])
         self.assertEqual(complete("pando", "leader", "transfer", ""), ["1"])
         self.assertEqual(complete("pando", "snapshot", "s"), ["save"])

@@ -123,6 +123,38 @@ class LockTest(harness.TestCase):
         self.assertLess(stopped_ns, int(another.lines.next(30)))
         another.end()
 
+    def test_program_stops_when_its_node_is_deleted(self):
+        for command in ("lock", "elect"):
+            one = self.holder(command, f"/{command}", script=(
+                "trap 'echo stopped; exit 0' TERM; echo $PANDO_OWNERSHIP_PATH; "
+                "while :; do sleep 0.05; done"))
+            path = one.lines.next(20).strip()
+            self.ensemble.pando("rm", *([path] if command == "lock" else ["-r", "/elect"]))
+            self.assertEqual(one.lines.next(20), "stopped\n")
+            self.assertEqual(one.process.wait(20), REFUSED)
+            self.assertRegex(one.process.stderr.read(), rf"is lost.*{path}")
+
+    def test_shared_lock_and_permits_have_several_holders(self):
+        for name, mode, last_mode in (("/shared", ["--shared"], []),
+                                      ("/two", ["--permits", "2"], ["--permits", "2"])):
+            holders = [self.holder("lock", name, *mode) for _ in range(2)]
+            tokens = sorted(holder.token() for holder in holders)
+            last = self.holder("lock", name, *last_mode)
+            self.await_waiting(1, name)
+            shown = self.show(name)
+            self.assertEqual([place["fencing_token"] for place in shown["holders"]], tokens)
+            self.assertEqual(shown["holders_count"], 2)
+            table = self.ensemble.pando("lock", name, "--show").stdout
+            self.assertEqual(re.findall("holds|waits", table), ["holds", "holds", "waits"])
+            self.assertEqual([holder.end() for holder in holders], [0, 0])
+            last.token()
+        for status, words in ((REFUSED, ["--permits", "3"]), (USAGE, ["--permits", "0"]),
+                              (USAGE, ["--permits", "1001"]),
+                              (USAGE, ["--permits", "2", "--shared"])):
+            done = self.ensemble.pando("lock", "/two", *words, "--", "true", check=False)
+            self.assertEqual(done.returncode, status, done.stderr)
+            self.assertIn("permits", done.stderr)
+
     def test_wait_option_limits_the_waiting_time(self):
         self.holder().token()
         for wait in ("0s", "300ms"):

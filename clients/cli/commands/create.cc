@@ -4,11 +4,12 @@
 #include "base/status.h"
 #include "cli/commands/command.h"
 #include "cli/commands/data_argument.h"
-#include "cli/held_session.h"
 #include "cli/signals.h"
 
 namespace pando::cli {
 namespace {
+
+constexpr std::chrono::milliseconds kSessionCheckInterval{100};
 
 struct CreateOptions {
   std::string path;
@@ -50,27 +51,23 @@ void PrintCreated(const v1::CreateResponse& response, Format format) {
 absl::Status CreateAndHold(const Globals& globals, const v1::CreateRequest& request) {
   Signals signals;
   Connection connection = globals.Connect();
-  HeldSession session(&connection);
-  PANDO_RETURN_IF_ERROR(session.Open(globals.timeout.value_or(Globals::kTimeout)));
-  v1::CreateResponse response;
-  // Idempotent, because it has a session and a request id.
-  const absl::Status created = connection.Call(
-      CallKind::kRepeatableWrite, [&](const Server& server, grpc::ClientContext* context) {
-        v1::CreateRequest signed_request = request;
-        session.Sign(signed_request.mutable_header(), context, /*request_id=*/1);
-        return server.tree->Create(context, signed_request, &response);
-      });
-  if (!created.ok()) {
-    // Errors of Close are irrelevant here, because the session expires anyway.
-    session.Close().IgnoreError();
-    return created;
-  }
-  PrintCreated(response, globals.FormatOr(Format::kTable));
+  const auto opened = connection.OpenSession(globals.timeout.value_or(Globals::kTimeout));
+  if (!opened.ok()) return opened.status();
+  client::Session& session = **opened;
+  const absl::StatusOr<v1::CreateResponse> created = session.Create(request);
+  if (!created.ok()) return connection.Failure(created.status());
+  PrintCreated(*created, globals.FormatOr(Format::kTable));
   if (!FlushOutput()) return absl::InternalError("cannot write to the standard output");
   Note(absl::StrCat("session ", session.id(),
                     " owns the node; Ctrl-C closes the session and deletes the node"));
-  PANDO_RETURN_IF_ERROR(session.KeepAlive([&] { return signals.Stopped(); }));
-  return session.Close();
+  while (!signals.Stopped()) {
+    if (session.time_left().count() == 0) {
+      // Calls fail with the reason for the end of the session.
+      PANDO_RETURN_IF_ERROR(connection.Failure(session.Sync().status()));
+    }
+    signals.Wait(kSessionCheckInterval);
+  }
+  return connection.CloseSession(&session);
 }
 
 absl::Status Create(const Globals& globals, const CreateOptions& options) {

@@ -18,53 +18,38 @@ using std::chrono::milliseconds;
 // The servers raise shorter timeouts to this.
 constexpr milliseconds kSessionTimeoutMin{model::kSessionTimeoutMsMin};
 
+constexpr int kLockPermitsMax = 1'000;
+
 struct QueueOptions {
   std::string name;
   std::string data;
   std::optional<milliseconds> wait;
   std::optional<milliseconds> session_timeout;
+  bool shared = false;
+  std::optional<int> permits;
   bool show = false;
   bool observe = false;
   std::vector<std::string> program;
 };
 
-// The fields that Lock and Campaign have in common. `waited`: how long earlier attempts took.
-template <class Request>
-Request RequestOf(const QueueOptions& options, milliseconds waited) {
-  Request request;
-  request.set_name(options.name);
-  request.set_data(options.data);
-  if (options.wait) {
-    request.set_wait_timeout_ms(std::max(*options.wait - waited, milliseconds(0)).count());
-  }
-  return request;
-}
-
-template <class Stub, class Request, class Response>
+// `mode`: nullopt for an election.
 absl::Status Hold(const Globals& globals, const QueueOptions& options,
-                  grpc::Status (Stub::*method)(grpc::ClientContext*, const Request&, Response*)) {
+                  std::optional<client::LockMode> mode) {
   if (options.program.empty()) {
     return absl::InvalidArgumentError("name the program to run after --");
   }
   if (options.session_timeout && *options.session_timeout < kSessionTimeoutMin) {
     return absl::InvalidArgumentError("--session-timeout must be 1s or more");
   }
-  std::optional<Connection::Clock::time_point> began;
-  const TakePlace take = [&](const Server& server, grpc::ClientContext* context,
-                             const v1::RequestHeader& header, Held* held) {
-    const auto now = Connection::Clock::now();
-    if (!began) began = now;
-    Request request =
-        RequestOf<Request>(options, std::chrono::duration_cast<milliseconds>(now - *began));
-    *request.mutable_header() = header;
-    Response response;
-    const grpc::Status status = (Stub(server.channel).*method)(context, request, &response);
-    if (status.ok()) *held = {response.ownership_path(), response.fencing_token()};
-    return status;
-  };
-  HoldOptions hold{.program = options.program};
+  // The session takes only this place, which a server of version 0.1.0 can give, too.
+  const bool per_session = !options.shared && !options.permits;
+  HoldOptions hold{
+      .name = options.name,
+      .mode = mode,
+      .wait = {.data = options.data, .timeout = options.wait, .per_session = per_session},
+      .program = options.program};
   if (options.session_timeout) hold.session_timeout = *options.session_timeout;
-  return RunHolding(globals, hold, take);
+  return RunHolding(globals, std::move(hold));
 }
 
 // --- Output -----------------------------------------------------------------------------------
@@ -88,11 +73,18 @@ absl::Status ShowLock(const Globals& globals, const QueueOptions& options) {
   PANDO_RETURN_IF_ERROR(
       connection.Call(CallKind::kRead, &v1::LockService::Stub::Describe, request, &response));
   if (globals.FormatOr(Format::kTable) == Format::kJson) {
+    Json holders = Json::array();
+    if (response.has_holder()) holders.push_back(PlaceJson(response.holder()));
+    for (const v1::LockPlace& place : response.other_holders()) holders.push_back(PlaceJson(place));
     Json waiting = Json::array();
     for (const v1::LockPlace& place : response.waiting()) waiting.push_back(PlaceJson(place));
     Print(Line({{"holder", response.has_holder() ? PlaceJson(response.holder()) : Json()},
                 {"waiting", waiting},
-                {"waiting_count", response.waiting_count()}}) +
+                {"waiting_count", response.waiting_count()},
+                {"holders", holders},
+                // A server of version 0.1.0 does not count them.
+                {"holders_count",
+                 std::max(response.holders_count(), static_cast<int64_t>(holders.size()))}}) +
           "\n");
     return absl::OkStatus();
   }
@@ -107,6 +99,7 @@ absl::Status ShowLock(const Globals& globals, const QueueOptions& options) {
     return absl::OkStatus();
   }
   add("holds", response.holder());
+  for (const v1::LockPlace& place : response.other_holders()) add("holds", place);
   for (const v1::LockPlace& place : response.waiting()) add("waits", place);
   Print(table.Render(globals.FormatOr(Format::kTable)));
   return absl::OkStatus();
@@ -140,21 +133,17 @@ absl::Status ShowLeader(const Globals& globals, const QueueOptions& options) {
 absl::Status ObserveLeader(const Globals& globals, const QueueOptions& options) {
   Connection connection = globals.Connect();
   const Format format = globals.FormatOr(Format::kTable);
-  return connection.Call(
-      CallKind::kStream, [&](const Server& server, grpc::ClientContext* context) {
-        v1::ObserveRequest request;
-        request.set_name(options.name);
-        connection.PrepareRead(request.mutable_header());
-        const auto stream = v1::ElectionService::Stub(server.channel).Observe(context, request);
-        v1::ObserveResponse response;
-        while (stream->Read(&response)) {
-          connection.OnResponseHeader(response.header());
-          connection.ResetTimeout();
-          PrintLeader(response, format);
-          FlushOutput();
-        }
-        return stream->Finish();
-      });
+  v1::ObserveRequest request;
+  request.set_name(options.name);
+  connection.PrepareRead(request.mutable_header());
+  const auto print = [format](const v1::ObserveResponse& response) {
+    PrintLeader(response, format);
+    FlushOutput();
+  };
+  return connection.Follow([&](auto* streams, auto on_end) {
+    streams->Advance(request.header().min_revision());
+    streams->Observe(request, print, std::move(on_end));
+  });
 }
 
 // --- Command lines ----------------------------------------------------------------------------
@@ -178,7 +167,7 @@ CLI::App* AddQueue(CommandLine* line, const std::string& name, const std::string
       "tokens. This"
       "\ncommand exits with the program's exit status. If the connection is lost, the program is "
       "stopped"
-      "\nbefore another client can take over.");
+      "\nbefore another client can take over. It is also stopped if its node is deleted.");
   return command;
 }
 
@@ -189,9 +178,19 @@ void AddLock(CommandLine* line) {
   CLI::App* command =
       AddQueue(line, "lock", "Run a program while holding a lock", options, [line, options] {
         if (options->show) return ShowLock(line->globals, *options);
-        return Hold(line->globals, *options, &v1::LockService::Stub::Lock);
+        return Hold(line->globals, *options,
+                    client::LockMode{.shared = options->shared, .permits = options->permits});
       });
-  command->add_flag("--show", options->show, "Only show the holder and the waiting clients");
+  CLI::Option* shared = command->add_flag("--shared", options->shared,
+                                          "Hold the lock together with others that use --shared");
+  command
+      ->add_option_function<int>(
+          "--permits", [options](int count) { options->permits = count; },
+          "Let up to N programs hold the lock; all must give the same N")
+      ->check(CLI::Range(1, kLockPermitsMax))
+      ->type_name("N")
+      ->excludes(shared);
+  command->add_flag("--show", options->show, "Only show the holders and the waiting clients");
 }
 
 void AddElect(CommandLine* line) {
@@ -200,7 +199,7 @@ void AddElect(CommandLine* line) {
       AddQueue(line, "elect", "Run a program while leading an election", options, [line, options] {
         if (options->show) return ShowLeader(line->globals, *options);
         if (options->observe) return ObserveLeader(line->globals, *options);
-        return Hold(line->globals, *options, &v1::ElectionService::Stub::Campaign);
+        return Hold(line->globals, *options, std::nullopt);
       });
   command->add_flag("--show", options->show, "Only show the leader: token, session, data");
   command->add_flag("--observe", options->observe, "Print the leader, and every change of leader");

@@ -2,8 +2,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "base/status.h"
 #include "cli/commands/command.h"
-#include "cli/follow.h"
 #include "cli/shell.h"
 
 namespace pando::cli {
@@ -78,19 +78,24 @@ absl::Status RunFor(const v1::WatchEvent& event, const std::string& command) {
 absl::Status Watch(const Globals& globals, const WatchOptions& options) {
   Connection connection = globals.Connect();
   const Format format = globals.FormatOr(Format::kTable);
-  bool printed = true;
-  ChangeFollower follower;
-  follower.on_event = [&](const v1::WatchEvent& event) {
-    if (!options.exec.empty()) return RunFor(event, options.exec);
-    if (!printed) return absl::InternalError("cannot write to the standard output");
-    PrintLines(EventLine(event, format) + "\n", format);
-    return absl::OkStatus();
+  const auto take = [&](const v1::WatchResponse& message) {
+    for (const v1::WatchEvent& event : message.events()) {
+      if (options.exec.empty()) {
+        PrintLines(EventLine(event, format) + "\n", format);
+      } else {
+        PANDO_RETURN_IF_ERROR(RunFor(event, options.exec));
+      }
+    }
+    return FlushOutput() ? absl::OkStatus()
+                         : absl::InternalError("cannot write to the standard output");
   };
-  follower.on_idle = [&] { printed = FlushOutput(); };
-  follower.on_resume = [](int64_t revision) {
+  const auto resumed = [](int64_t revision) {
     Note(absl::StrCat("the connection was lost; continuing after revision ", revision));
   };
-  return FollowChanges(&connection, RequestOf(options), follower);
+  return connection.Follow([&](auto* streams, auto on_end) {
+    streams->Watch(RequestOf(options), {.on_message = take, .on_resume = resumed},
+                   std::move(on_end));
+  });
 }
 
 }  // namespace

@@ -25,51 +25,39 @@ void PutStat(const v1::Stat& stat, Answer* answer) {
 }  // namespace
 
 PandoSource::PandoSource(ConnectionOptions options, std::string top, Doorbell* bell)
-    : top_(std::move(top)), bell_(*bell), reads_(options), watch_(std::move(options)) {
-  thread_ = std::thread([this] { Watch(); });
-}
+    : top_(std::move(top)), bell_(*bell), reads_(options), watch_(std::move(options)) {}
 
-PandoSource::~PandoSource() {
-  stop_.Stop();
-  thread_.join();
-}
-
-void PandoSource::Watch() {
+absl::Status PandoSource::Watch() {
+  const absl::StatusOr<client::internal::Sessionless*> streams = watch_.Client();
+  if (!streams.ok()) return streams.status();
   v1::WatchRequest request;
   v1::WatchTarget& target = *request.add_targets();
   target.set_path(top_);
   target.set_kind(v1::WATCH_KIND_SUBTREE);
-  ChangeFollower follower;
-  follower.stop = &stop_;
-  follower.on_event = [this](const v1::WatchEvent& event) {
+  const auto take = [this](const v1::WatchResponse& message) {
     const std::lock_guard lock(mutex_);
-    changed_.push_back(event.path());
-    revision_ = event.revision();
+    for (const v1::WatchEvent& event : message.events()) {
+      changed_.push_back(event.path());
+      revision_ = event.revision();
+    }
+    progress_ = message.progress_revision();
+    in_place_ = true;
+    advanced_.notify_one();
+    bell_.Ring();
     return absl::OkStatus();
   };
-  follower.on_progress = [this](int64_t revision) {
+  (*streams)->Watch(std::move(request), {.on_message = take}, [this](const absl::Status& why) {
+    if (client::ReasonOf(why) == client::Reason::kClosed) return;
     const std::lock_guard lock(mutex_);
-    progress_ = revision;
+    ended_ = watch_.Failure(why);
     advanced_.notify_one();
-  };
-  follower.on_idle = [this] {
-    {
-      const std::lock_guard lock(mutex_);
-      in_place_ = true;
-    }
     bell_.Ring();
-  };
-  follower.on_resume = [](int64_t) {};
-  const absl::Status ended = FollowChanges(&watch_, std::move(request), follower);
-  {
-    const std::lock_guard lock(mutex_);
-    ended_ = ended;
-    advanced_.notify_one();
-  }
-  bell_.Ring();
+  });
+  return absl::OkStatus();
 }
 
 absl::StatusOr<bool> PandoSource::Exchange(Mirror* mirror) {
+  if (!std::exchange(watching_, true)) PANDO_RETURN_IF_ERROR(Watch());
   paused_ = false;
   const bool any = TakeChanges(mirror);
   {

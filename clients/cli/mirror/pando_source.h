@@ -1,8 +1,8 @@
 // PandoSource: a tree in Pando as the source of a Mirror.
 //
-// A thread watches the subtree. If its server dies, the watch resumes on another one. Changed nodes
-// are read from a server that has applied the change. An answer that is ahead of the watch waits
-// for it.
+// The C++ client watches the subtree. If its server dies, the watch resumes on another one. Changed
+// nodes are read from a server that has applied the change. An answer that is ahead of the watch
+// waits for it.
 #ifndef PANDO_CLIENTS_CLI_MIRROR_PANDO_SOURCE_H_
 #define PANDO_CLIENTS_CLI_MIRROR_PANDO_SOURCE_H_
 
@@ -12,13 +12,11 @@
 #include <mutex>
 #include <optional>
 #include <string>
-#include <thread>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "cli/connection.h"
-#include "cli/follow.h"
 #include "cli/mirror/doorbell.h"
 #include "cli/mirror/mirror.h"
 #include "pando/v1/tree.pb.h"
@@ -29,7 +27,6 @@ class PandoSource {
  public:
   // `bell` rings when the watch has events. It must outlive this object.
   PandoSource(ConnectionOptions options, std::string top, Doorbell* bell);
-  ~PandoSource();
   PandoSource(const PandoSource&) = delete;
   PandoSource& operator=(const PandoSource&) = delete;
 
@@ -45,7 +42,7 @@ class PandoSource {
     bool last = true;  // the last operation of its question
   };
 
-  void Watch();
+  absl::Status Watch();
   bool TakeChanges(Mirror* mirror);
   // Waits until the watch has reached `revision`, and passes its events to the mirror.
   absl::Status CatchUp(int64_t revision, Mirror* mirror);
@@ -56,8 +53,7 @@ class PandoSource {
   const std::string top_;
   Doorbell& bell_;
   Connection reads_;
-  Connection watch_;  // used by thread_
-  FollowStop stop_;
+  bool watching_ = false;
 
   // --- Pending questions ---
   std::deque<v1::PipelineOperation> follow_ups_;  // sent before new questions
@@ -79,7 +75,7 @@ class PandoSource {
   absl::Status ended_;      // error that ended the watch; OK while it runs
   bool connected_ = false;  // Connected was called; used by the thread that calls Exchange
 
-  std::thread thread_;
+  Connection watch_;  // last, because the callbacks of its client use the other members
 };
 
 }  // namespace pando::cli

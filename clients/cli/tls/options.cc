@@ -11,14 +11,12 @@ absl::StatusOr<tls::Material> LoadTlsFiles(const TlsOptions& options) {
   return material;
 }
 
-std::shared_ptr<grpc::ChannelCredentials> MakeCredentials(const TlsOptions& options,
-                                                          const tls::Material& material,
-                                                          grpc::ChannelArguments* arguments) {
-  if (!options.on()) return grpc::InsecureChannelCredentials();
-  if (!options.server_name.empty()) arguments->SetSslTargetNameOverride(options.server_name);
-  return grpc::SslCredentials({.pem_root_certs = material.ca_pem,
-                               .pem_private_key = material.key_pem,
-                               .pem_cert_chain = material.certificate_pem});
+std::optional<client::Tls> ToClientTls(const TlsOptions& options, const tls::Material& material) {
+  if (!options.on()) return std::nullopt;
+  return client::Tls{.ca = material.ca_pem,
+                     .certificate = material.certificate_pem,
+                     .key = material.key_pem,
+                     .server_name = options.server_name};
 }
 
 }  // namespace pando::cli

@@ -2,14 +2,12 @@
 #ifndef PANDO_CLIENTS_CLI_TLS_OPTIONS_H_
 #define PANDO_CLIENTS_CLI_TLS_OPTIONS_H_
 
-#include <grpcpp/security/credentials.h>
-#include <grpcpp/support/channel_arguments.h>
-
-#include <memory>
+#include <optional>
 #include <string>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "pando/client/options.h"
 #include "tls/material.h"
 
 namespace pando::cli {
@@ -26,10 +24,8 @@ struct TlsOptions {
 // used, or there is a certificate without a key, or a key without a certificate.
 absl::StatusOr<tls::Material> LoadTlsFiles(const TlsOptions& options);
 
-// Returns credentials for a channel. `material`: from LoadTlsFiles.
-std::shared_ptr<grpc::ChannelCredentials> MakeCredentials(const TlsOptions& options,
-                                                          const tls::Material& material,
-                                                          grpc::ChannelArguments* arguments);
+// Returns nullopt without TLS. `material`: from LoadTlsFiles.
+std::optional<client::Tls> ToClientTls(const TlsOptions& options, const tls::Material& material);
 
 }  // namespace pando::cli
 
