@@ -1,4 +1,4 @@
-import { invalid } from "./errors.js";
+import { invalid, type PandoError } from "./errors.js";
 import type { Operation } from "./operation.js";
 import { Queue } from "./queue.js";
 
@@ -13,6 +13,11 @@ export const OPERATION_BYTES_MAX = (4 << 20) - 1024;
  * itself accepts any number of messages at once.
  */
 export const MESSAGES_MAX = 4;
+
+export function tooLarge(bytes: number): PandoError {
+  const text = `a request of ${bytes} bytes is over the limit of ${OPERATION_BYTES_MAX}`;
+  return invalid(text, "TOO_LARGE");
+}
 
 /**
  * The unanswered operations of a session, in order of their request ids.
@@ -33,10 +38,8 @@ export class Backlog {
   /** Fails the operation with TOO_LARGE if no message can hold it. */
   add(operation: Operation): void {
     operation.number(this.#lastRequestId + 1n);
-    const bytes = operation.encoded.length;
-    if (bytes > OPERATION_BYTES_MAX) {
-      const text = `a request of ${bytes} bytes is over the limit of ${OPERATION_BYTES_MAX}`;
-      operation.fail(invalid(text, "TOO_LARGE"));
+    if (operation.encoded.length > OPERATION_BYTES_MAX) {
+      operation.fail(tooLarge(operation.encoded.length));
       return;
     }
     this.#lastRequestId++;

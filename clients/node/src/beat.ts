@@ -15,12 +15,14 @@ const PATIENCES_PER_TIMEOUT = 6;
 // A server that knows no leader is asked again after the pause, and abandoned after the maximum.
 const NO_LEADER_PAUSE_MS = 200;
 const NO_LEADER_MAX_MS = 1000;
+const MOVED_PAUSE_MS = 20;
 
 /** Keeps the session alive on one server, and reports when that fails. */
 export class Beat {
   readonly #lease: Lease;
   readonly #fail: (why: PandoError) => void;
-  readonly #stream: Stream<KeepAliveRequest, KeepAliveResponse>;
+  readonly #connection: Connection;
+  #stream: Stream<KeepAliveRequest, KeepAliveResponse>;
   /** For the next message, or the time limit of an answer. */
   #timer: NodeJS.Timeout | undefined;
   #sentAt = 0;
@@ -29,18 +31,37 @@ export class Beat {
   constructor(connection: Connection, lease: Lease, fail: (why: PandoError) => void) {
     this.#lease = lease;
     this.#fail = fail;
-    this.#stream = new Stream(
-      connection,
-      SessionServiceService.keepAlive,
-      (response) => this.#answered(response),
-      (error) => fail(error ?? unavailable("the server is going away")),
-    );
+    this.#connection = connection;
+    this.#stream = this.#open();
     this.#send();
   }
 
   cancel(): void {
     clearTimeout(this.#timer);
     this.#stream.cancel();
+  }
+
+  #open(): Stream<KeepAliveRequest, KeepAliveResponse> {
+    return new Stream(
+      this.#connection,
+      SessionServiceService.keepAlive,
+      (response) => this.#answered(response),
+      (error) => this.#ended(error ?? unavailable("the server is going away")),
+    );
+  }
+
+  #ended(error: PandoError): void {
+    if (error.reason !== "SESSION_MOVED") {
+      this.#fail(error);
+      return;
+    }
+    // Behind a proxy, another server has learnt of this link's own Pipeline. If the session has
+    // really moved, the Pipeline ends, too.
+    clearTimeout(this.#timer);
+    this.#timer = setTimeout(() => {
+      this.#stream = this.#open();
+      this.#send();
+    }, MOVED_PAUSE_MS);
   }
 
   #send(): void {

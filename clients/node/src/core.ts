@@ -1,4 +1,6 @@
+import { applyDefaultAcl } from "./acl.js";
 import { Backlog } from "./backlog.js";
+import { StreamBudget } from "./budget.js";
 import { Endpoints } from "./endpoints.js";
 import {
   asPandoError,
@@ -16,13 +18,14 @@ import {
 import { Feed } from "./feed.js";
 import { RequestHeader, type ResponseHeader } from "./gen/pando/v1/common.js";
 import { SessionServiceService } from "./gen/pando/v1/session.js";
-import type { WalkEntry, WatchRequest } from "./gen/pando/v1/tree.js";
+import { WatchRequest, type WatchTarget } from "./gen/pando/v1/tree.js";
 import type { Lease } from "./lease.js";
 import { Link } from "./link.js";
-import type { Operation } from "./operation.js";
-import type { Settings } from "./options.js";
+import { type Answer, type Body, Operation } from "./operation.js";
+import { positive, type Settings } from "./options.js";
 import { Connection } from "./stream.js";
-import { Watch } from "./watch.js";
+import { abortable, after, FOREVER, isEndless, onAbort, pause } from "./timers.js";
+import type { Watch } from "./watch.js";
 import { Watches } from "./watches.js";
 
 /**
@@ -56,6 +59,7 @@ export class Core implements Lease {
   state: SessionEvent | undefined;
 
   readonly #backlog = new Backlog();
+  readonly #streams = new StreamBudget();
   readonly #watches: Watches;
   readonly #endpoints: Endpoints;
   readonly #feeds = new Set<Feed<SessionEvent>>();
@@ -64,18 +68,21 @@ export class Core implements Lease {
   #lease: NodeJS.Timeout | undefined; // ends the session
   #link: Link | undefined;
   #clusterId: bigint;
-  #revision = 0n;
+  #revision: bigint;
+  #lastClaim = 0n;
   #token: Buffer | undefined;
   #woken = false;
   #closing = false;
 
-  constructor(settings: Settings) {
+  /** A successor stays in the ensemble of its `predecessor`, and never sees older state. */
+  constructor(settings: Settings, predecessor?: Core) {
     this.settings = settings;
     this.timeoutMs = settings.sessionTimeoutMs;
-    this.#clusterId = settings.clusterId;
+    this.#clusterId = predecessor?.header().clusterId ?? settings.clusterId;
+    this.#revision = predecessor?.header().minRevision ?? 0n;
     this.#endpoints = new Endpoints(settings.endpoints);
     this.#watches = new Watches(
-      () => this.#link?.rewatch(),
+      () => this.#wake(),
       () => this.#link?.release(),
     );
   }
@@ -93,6 +100,11 @@ export class Core implements Lease {
     });
   }
 
+  /** Whether the session is lost, closed, or about to be closed. */
+  get isOver(): boolean {
+    return this.#closing || this.#end !== undefined;
+  }
+
   /** Returns a feed of events that begins with the latest one. */
   events(): Feed<SessionEvent> {
     const feed = new Feed<SessionEvent>(() => this.#feeds.delete(feed));
@@ -107,7 +119,7 @@ export class Core implements Lease {
 
   /** Ends the session. Without a server to tell, the ensemble ends it after its timeout. */
   async close(): Promise<void> {
-    if (this.#closing || this.#end !== undefined) {
+    if (this.isOver) {
       return;
     }
     this.#closing = true;
@@ -239,7 +251,7 @@ export class Core implements Lease {
     for (const operation of this.#backlog.clear()) {
       operation.abandon(end);
     }
-    this.#watches.end(end instanceof SessionClosedError ? undefined : end);
+    this.#watches.end(end);
     this.#tellWaiting();
   }
 
@@ -277,36 +289,49 @@ export class Core implements Lease {
 
   // --- Calls ----------------------------------------------------------------------------------
 
-  submit(operation: Operation): void {
-    if (this.#end !== undefined) {
+  /** Runs an operation on the Pipeline. Creates without an ACL get the default one. */
+  ask<K extends Body["$case"]>(
+    body: Extract<Body, { $case: K }>,
+    timeoutMs: number,
+    linearizable = false,
+  ): Promise<Answer<K>> {
+    applyDefaultAcl(body, this.settings.defaultAcl);
+    const operation = new Operation(body, linearizable, timeoutMs, () => timedOut(timeoutMs));
+    if (this.#end === undefined) {
+      this.#backlog.add(operation);
+      this.#wake();
+    } else {
       operation.abandon(this.#end);
-      return;
     }
-    this.#backlog.add(operation);
-    if (!this.#woken) {
-      this.#woken = true;
-      // Calls made in the same turn of the event loop share a message.
-      queueMicrotask(() => {
-        this.#woken = false;
-        this.#link?.wake();
-      });
-    }
+    return operation.answer as Promise<Answer<K>>;
+  }
+
+  /** Returns the timeout of a call with these options. */
+  timeoutOf(options: { timeoutMs?: number }): number {
+    return positive(options.timeoutMs ?? this.settings.operationTimeoutMs);
+  }
+
+  /** Returns a claim id that the session has not used. */
+  nextClaim(): bigint {
+    return ++this.#lastClaim;
   }
 
   /**
    * Runs `body`, which must be safe to repeat, until a server has answered it. A server that waits
    * must know the deadline: a caller whose wait for a lock times out there leaves the queue, and
-   * one whose call is cancelled keeps its place.
+   * one whose call is cancelled keeps its place. `waits`: the call waits for other clients.
    */
   async call<A>(
     timeoutMs: number,
-    body: (link: Link, signal: AbortSignal, deadline: Date) => Promise<A>,
+    body: (link: Link, signal: AbortSignal, deadline: Date | undefined) => Promise<A>,
+    { signal, waits }: { signal?: AbortSignal; waits?: boolean } = {},
   ): Promise<A> {
-    const deadline = new Date(Date.now() + timeoutMs);
+    const deadline = isEndless(timeoutMs) ? undefined : new Date(Date.now() + timeoutMs);
     let last: PandoError | undefined;
     const given = new AbortController();
-    const timer = setTimeout(() => given.abort(timedOut(timeoutMs, last)), timeoutMs);
-    try {
+    const timer = after(timeoutMs, () => given.abort(timedOut(timeoutMs, last)));
+    const forget = onAbort(signal, (reason) => given.abort(reason));
+    const repeat = async () => {
       for (;;) {
         const link = await this.#linked(given.signal);
         try {
@@ -324,58 +349,52 @@ export class Core implements Lease {
         }
         await pause(CALL_PAUSE_MS, given.signal);
       }
+    };
+    try {
+      return await (waits
+        ? this.#streams.waiting(repeat)
+        : this.#streams.short(repeat, given.signal));
     } finally {
       clearTimeout(timer);
+      forget();
     }
   }
 
-  /** Starts a watch on its own stream, so that an error affects only this watch. */
-  watch(request: WatchRequest, timeoutMs: number): Promise<Watch> {
-    return this.call(timeoutMs, (link, signal) => this.#beginWatch(link, request, signal));
+  /** Returns a watch once it has started. The signal cancels only the start. */
+  async watch(request: WatchRequest, timeoutMs: number, signal?: AbortSignal): Promise<Watch> {
+    this.#over.signal.throwIfAborted();
+    const { started, cancel } = this.#watches.add(request, this.#revision);
+    const timer = after(timeoutMs, () => cancel(timedOut(timeoutMs)));
+    const forget = onAbort(signal, cancel);
+    try {
+      return await started;
+    } finally {
+      clearTimeout(timer);
+      forget();
+    }
   }
 
-  #beginWatch(link: Link, request: WatchRequest, signal: AbortSignal): Promise<Watch> {
-    return new Promise((resolve, reject) => {
-      const initial: WalkEntry[] = [];
-      // Without the session, because replies do not wait for the events of this stream.
-      const header = { ...this.header(), sessionId: 0n };
-      const stream = link.watch(
-        { ...request, header },
-        (response) => {
-          this.heard(response.header);
-          initial.push(...response.initialNodes);
-          if (response.initialDone || !request.sendInitial) {
-            stream.cancel();
-            forget();
-            // With a start in the past, the first message may already have events.
-            const started = request.startRevision !== 0n;
-            const cursor = started ? request.startRevision - 1n : response.progressRevision;
-            const watch = new Watch(this.#watches, request.targets, initial, cursor);
-            this.#watches.add(watch);
-            resolve(watch);
-          }
-        },
-        (error) => {
-          forget();
-          reject(error);
-        },
-      );
-      const giveUp = (why: unknown) => {
-        stream.cancel();
-        reject(why);
-      };
-      const forget = link.onEnd(giveUp);
-      signal.addEventListener("abort", () => giveUp(signal.reason));
-    });
+  /** Watches one target, starting with its state, and waits without a limit. */
+  watchState(target: WatchTarget, signal: AbortSignal | undefined): Promise<Watch> {
+    const request = WatchRequest.fromPartial({ targets: [target], sendInitial: true });
+    return this.watch(request, FOREVER, signal);
+  }
+
+  #wake(): void {
+    if (!this.#woken) {
+      this.#woken = true;
+      // Calls made in the same turn of the event loop share a message.
+      queueMicrotask(() => {
+        this.#woken = false;
+        this.#link?.wake();
+      });
+    }
   }
 
   async #linked(signal: AbortSignal): Promise<Link> {
     while (this.#link === undefined) {
       this.#over.signal.throwIfAborted();
-      await new Promise<void>((resolve, reject) => {
-        this.#waiting.push(resolve);
-        signal.addEventListener("abort", () => reject(signal.reason), { once: true });
-      });
+      await abortable(new Promise<void>((resolve) => this.#waiting.push(resolve)), signal);
     }
     return this.#link;
   }
@@ -396,20 +415,4 @@ function mayTryAgain(thrown: unknown): thrown is PandoError {
     !(thrown instanceof TimedOutError) &&
     (thrown.retriable || thrown instanceof UnavailableError)
   );
-}
-
-/** Throws the signal's reason if the signal aborts first. */
-function pause(ms: number, signal: AbortSignal): Promise<void> {
-  return new Promise((resolve, reject) => {
-    signal.throwIfAborted();
-    const aborted = () => {
-      clearTimeout(timer);
-      reject(signal.reason);
-    };
-    const timer = setTimeout(() => {
-      signal.removeEventListener("abort", aborted);
-      resolve();
-    }, ms);
-    signal.addEventListener("abort", aborted, { once: true });
-  });
 }

@@ -123,6 +123,16 @@ export function overloaded(text: string): PandoError {
   return make(text, "OVERLOADED", status.RESOURCE_EXHAUSTED, { retriable: "true" });
 }
 
+export function noNode(text: string, path: string): PandoError {
+  return make(text, "NO_NODE", status.NOT_FOUND, { path });
+}
+
+/** Returns the error for a feature that the server is too old for. */
+export function outdated(feature: string): PandoError {
+  const text = `the server does not support ${feature} of this client: upgrade the servers first`;
+  return make(text, "UNIMPLEMENTED", status.UNIMPLEMENTED);
+}
+
 export function timedOut(timeoutMs: number, last?: PandoError): PandoError {
   const why = last === undefined ? "" : `: ${last.message}`;
   return make(`not answered within ${timeoutMs} ms${why}`, "TIMEOUT", status.DEADLINE_EXCEEDED);
@@ -159,6 +169,17 @@ function errorInfo(metadata: Metadata): ErrorInfo | undefined {
 export function isFinal(error: PandoError): boolean {
   const another = ["NO_SERVER", "WRONG_CLUSTER", "SESSION_MOVED", "UNIMPLEMENTED"];
   return !another.includes(error.reason) && !error.retriable;
+}
+
+/** Whether an object that outlives its session can start again after this exception. */
+export function isRecoverable(thrown: unknown): boolean {
+  return (
+    thrown instanceof SessionLostError ||
+    thrown instanceof CompactedError ||
+    thrown instanceof UnavailableError ||
+    thrown instanceof TimedOutError ||
+    (thrown instanceof PandoError && thrown.retriable)
+  );
 }
 
 /** Returns the same error with `maybeApplied`. */

@@ -54,6 +54,14 @@ export class Feed<T> implements AsyncIterable<T> {
     }
   }
 
+  /** @internal As take(), but returns all present items, or none instead of undefined. */
+  async takeAll(timeoutMs?: number): Promise<T[]> {
+    const first = await this.take(timeoutMs);
+    const all = first === undefined ? [] : [first, ...this.#items.clear()];
+    this.taken();
+    return all;
+  }
+
   /** @internal */
   put(items: readonly T[]): void {
     if (!this.#ended) {

@@ -1,5 +1,11 @@
 /** The Pando client for Node. Start with connect(). */
+
+export type { Acl } from "./acl.js";
+export { TreeCache } from "./cache.js";
+export { Claim, type WaitOptions } from "./claim.js";
 export type { SessionEvent } from "./core.js";
+export { Discovery, type MemberChange } from "./discovery.js";
+export { Leadership } from "./election.js";
 export {
   BadVersionError,
   CompactedError,
@@ -19,6 +25,11 @@ export {
   WrongClusterError,
 } from "./errors.js";
 export { Feed } from "./feed.js";
+export { Lock, type LockOptions } from "./lock.js";
 export type { Options, Tls } from "./options.js";
-export { type CallOptions, connect, type Data, type ReadOptions, Session } from "./session.js";
+export { Registration } from "./registration.js";
+export type { CallOptions, CreateOptions, Data, ReadOptions } from "./requests.js";
+export { connect, Session } from "./session.js";
+export type { CachedNode, Change } from "./subtree.js";
+export { Transaction } from "./transaction.js";
 export { children, node, subtree, Watch } from "./watch.js";

@@ -1,12 +1,17 @@
 import type { Backlog } from "./backlog.js";
 import { Beat } from "./beat.js";
-import { CompactedError, type PandoError, unavailable } from "./errors.js";
+import { outdated, type PandoError, unavailable } from "./errors.js";
 import type { ResponseHeader } from "./gen/pando/v1/common.js";
-import { TreeServiceService, type WatchRequest, type WatchResponse } from "./gen/pando/v1/tree.js";
+import {
+  TreeServiceService,
+  type WatchManyRequest,
+  type WatchManyResponse,
+} from "./gen/pando/v1/tree.js";
 import type { Lease } from "./lease.js";
 import { Pipeline } from "./pipeline.js";
 import { Queue } from "./queue.js";
 import { type Connection, type Method, Stream } from "./stream.js";
+import { abortable, onAbort } from "./timers.js";
 import type { Watches } from "./watches.js";
 
 interface Held {
@@ -16,7 +21,7 @@ interface Held {
 }
 
 /**
- * The connection of a session to one server: a Pipeline, a KeepAlive and a Watch stream. It ends
+ * The connection of a session to one server: a Pipeline, a KeepAlive and a WatchMany stream. It ends
  * when the first of them fails, and the session connects to the next server.
  */
 export class Link {
@@ -31,7 +36,7 @@ export class Link {
   #end: ((why: PandoError) => void) | undefined;
   #pipeline: Pipeline | undefined;
   #beat: Beat | undefined;
-  #watch: Stream<WatchRequest, WatchResponse> | undefined;
+  #watch: Stream<WatchManyRequest, WatchManyResponse> | undefined;
 
   constructor(connection: Connection, lease: Lease, watches: Watches) {
     this.#connection = connection;
@@ -50,42 +55,50 @@ export class Link {
 
   serve(): void {
     this.#beat = new Beat(this.#connection, this.#lease, (why) => this.fail(why));
-    this.rewatch();
+    this.wake();
     this.#pipeline?.serve();
   }
 
-  /** Must be called after adding to the backlog. */
+  /** Sends what the backlog and the watches have to send. */
   wake(): void {
+    // First the watches: replies need no extra report if the server knows them already.
+    while (this.#end !== undefined) {
+      const request = this.#watches.request();
+      if (request === undefined) {
+        break;
+      }
+      if (this.#watch === undefined) {
+        request.header = this.#lease.header();
+        this.#watch = this.#openWatch();
+      }
+      this.#watch.send(request);
+    }
     this.#pipeline?.send();
   }
 
-  /** Replaces the Watch stream by one for the current watches. */
-  rewatch(): void {
-    this.#watch?.cancel();
-    this.#watch = undefined;
-    const request = this.#end && this.#watches.request(this.#lease.header());
-    if (request !== undefined) {
-      this.#watch = this.watch(
-        request,
-        (response) => this.#watches.take(response),
-        (error) => this.#watchFailed(error),
-      );
-    }
-  }
-
-  /** Opens another Watch stream. */
-  watch(
-    request: WatchRequest,
-    message: (response: WatchResponse) => void,
-    ended: (error: PandoError) => void,
-  ): Stream<WatchRequest, WatchResponse> {
-    this.#mustLast();
-    const stream = new Stream(this.#connection, TreeServiceService.watch, message, (error) =>
-      ended(error ?? unavailable("the server is going away")),
-    );
-    stream.send(request);
-    stream.finish();
-    return stream;
+  /** Calls `message` for each response of a call. Resolves when the server ends the call. */
+  read<Q, A>(
+    method: Method<Q, A>,
+    request: Q,
+    message: (received: A) => void,
+    signal: AbortSignal,
+    deadline?: Date,
+  ): Promise<void> {
+    return new Promise((resolve, reject) => {
+      this.#mustLast();
+      signal.throwIfAborted();
+      const end = (why?: unknown) => {
+        stream.cancel();
+        this.#onEnd.delete(end);
+        forget();
+        why === undefined ? resolve() : reject(why);
+      };
+      const stream = new Stream(this.#connection, method, message, end, deadline);
+      this.#onEnd.add(end);
+      const forget = onAbort(signal, end);
+      stream.send(request);
+      stream.finish();
+    });
   }
 
   /** Ends the link. */
@@ -109,53 +122,21 @@ export class Link {
     end(why);
   }
 
-  /** Calls `cancel` when the link ends. Returns a function that revokes this. */
-  onEnd(cancel: (why: PandoError) => void): () => void {
-    this.#onEnd.add(cancel);
-    return () => this.#onEnd.delete(cancel);
-  }
-
   /** Returns all responses of a call, once the events that precede them are delivered. */
-  call<Q, A extends { header?: ResponseHeader | undefined }>(
+  async call<Q, A extends { header?: ResponseHeader | undefined }>(
     method: Method<Q, A>,
     request: Q,
     signal: AbortSignal,
     deadline?: Date,
   ): Promise<A[]> {
-    return new Promise((resolve, reject) => {
+    const answers: A[] = [];
+    await this.read(method, request, (answer) => answers.push(answer), signal, deadline);
+    for (const { header } of answers) {
       this.#mustLast();
-      signal.throwIfAborted();
-      const answers: A[] = [];
-      const stream = new Stream<Q, A>(
-        this.#connection,
-        method,
-        (answer) => this.hold(answer.header, () => answers.push(answer), cancel),
-        (error) => {
-          if (error !== undefined) {
-            cancel(error);
-          } else {
-            // After its responses.
-            this.hold(undefined, () => finish(() => resolve(answers)), cancel);
-          }
-        },
-        deadline,
-      );
-      const aborted = () => cancel(signal.reason);
-      const forget = this.onEnd(cancel);
-      signal.addEventListener("abort", aborted);
-      stream.send(request);
-      stream.finish();
-
-      const finish = (settle: () => void) => {
-        forget();
-        signal.removeEventListener("abort", aborted);
-        settle();
-      };
-      function cancel(why: PandoError): void {
-        stream.cancel();
-        finish(() => reject(why));
-      }
-    });
+      await abortable(new Promise<void>((told, lost) => this.hold(header, told, lost)), signal);
+      this.#lease.heard(header);
+    }
+    return answers;
   }
 
   /**
@@ -188,11 +169,22 @@ export class Link {
     }
   }
 
-  #watchFailed(error: PandoError): void {
-    if (error instanceof CompactedError) {
-      this.#watches.compacted(error);
-    } else {
-      this.fail(error);
-    }
+  #openWatch(): Stream<WatchManyRequest, WatchManyResponse> {
+    return new Stream(
+      this.#connection,
+      TreeServiceService.watchMany,
+      (response) => {
+        this.#lease.heard(response.header);
+        this.#watches.take(response);
+      },
+      (error) => {
+        if (error?.reason === "UNIMPLEMENTED") {
+          this.#watch = undefined;
+          this.#watches.end(outdated("the watches"));
+        } else {
+          this.fail(error ?? unavailable("the server is going away"));
+        }
+      },
+    );
   }
 }

@@ -1,8 +1,9 @@
 import { maybeApplied, type PandoError } from "./errors.js";
 import type { ResponseHeader } from "./gen/pando/v1/common.js";
 import { PipelineOperation, type PipelineResult } from "./gen/pando/v1/tree.js";
+import { after } from "./timers.js";
 
-type Body = NonNullable<PipelineOperation["operation"]>;
+export type Body = NonNullable<PipelineOperation["operation"]>;
 type Kind = Body["$case"];
 /** The response to a request of this kind. */
 export type Answer<K extends Kind> = Extract<
@@ -25,7 +26,7 @@ export class Operation {
   done = false;
 
   readonly #body: Body;
-  readonly #timer: NodeJS.Timeout;
+  readonly #timer: NodeJS.Timeout | undefined;
   #resolve: (value: NonNullable<PipelineResult["result"]>["value"]) => void = () => {};
   #reject: (error: PandoError) => void = () => {};
 
@@ -37,7 +38,7 @@ export class Operation {
       this.#resolve = resolve;
       this.#reject = reject;
     });
-    this.#timer = setTimeout(() => this.abandon(late()), timeoutMs);
+    this.#timer = after(timeoutMs, () => this.abandon(late()));
   }
 
   number(requestId: bigint): void {

@@ -1,4 +1,6 @@
 import { type ChannelCredentials, type ClientOptions, credentials } from "@grpc/grpc-js";
+import { type Acl, aclEntries } from "./acl.js";
+import type { AclEntry } from "./gen/pando/v1/common.js";
 import { checkPair, cleanPem } from "./pem.js";
 
 /** TLS options. Certificates and the key are PEM texts. */
@@ -30,6 +32,8 @@ export interface Options {
   tls?: Tls;
   /** Credentials, such as "digest:user:password". */
   identities?: readonly string[];
+  /** The ACL of nodes that are created without one. Default: all permissions for everyone. */
+  defaultAcl?: Acl;
 }
 
 // The largest message of the API has 4 MiB.
@@ -44,6 +48,7 @@ export class Settings {
   readonly attemptTimeoutMs: number;
   readonly clusterId: bigint;
   readonly identities: readonly string[];
+  readonly defaultAcl: AclEntry[];
   readonly credentials: ChannelCredentials;
   readonly channel: ClientOptions;
 
@@ -55,6 +60,7 @@ export class Settings {
     this.attemptTimeoutMs = positive(options.attemptTimeoutMs ?? 1_000);
     this.clusterId = options.clusterId ?? 0n;
     this.identities = [...(options.identities ?? [])];
+    this.defaultAcl = aclEntries(options.defaultAcl);
     this.credentials = credentialsOf(options.tls);
     this.channel = channelOptions(options.tls);
   }

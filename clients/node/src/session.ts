@@ -1,11 +1,15 @@
+import { type Acl, aclEntries } from "./acl.js";
+import { TreeCache } from "./cache.js";
+import type { WaitOptions } from "./claim.js";
 import { Core, type SessionEvent } from "./core.js";
-import { invalid, NoNodeError, overloaded, timedOut } from "./errors.js";
+import { Discovery } from "./discovery.js";
+import { campaign, type Leadership, observe } from "./election.js";
+import { invalid, NoNodeError } from "./errors.js";
 import type { Feed } from "./feed.js";
 import { Consistency, type RequestHeader, type ResponseHeader } from "./gen/pando/v1/common.js";
-import { ElectionServiceService } from "./gen/pando/v1/election.js";
+import { type ElectionLeader, ElectionServiceService } from "./gen/pando/v1/election.js";
 import { LockServiceService } from "./gen/pando/v1/lock.js";
 import {
-  CreateRequest,
   type CreateResponse,
   DeleteRequest,
   type DeleteResponse,
@@ -15,7 +19,6 @@ import {
   type GetResponse,
   type ListEntry,
   ListRequest,
-  type PipelineOperation,
   SetAclRequest,
   type SetAclResponse,
   SetRequest,
@@ -29,39 +32,30 @@ import {
   WatchRequest,
   type WatchTarget,
 } from "./gen/pando/v1/tree.js";
-import { type Answer, Operation } from "./operation.js";
-import { type Options, positive, Settings } from "./options.js";
+import { acquire, type Lock, type LockOptions } from "./lock.js";
+import type { Answer, Body } from "./operation.js";
+import { type Options, Settings } from "./options.js";
+import { Registration } from "./registration.js";
+import {
+  bytes,
+  type CallOptions,
+  type CreateOptions,
+  createRequest,
+  type Data,
+  type Fields,
+  type ReadOptions,
+  type Without,
+} from "./requests.js";
 import type { Method } from "./stream.js";
+import { Successors } from "./successors.js";
+import { Transaction } from "./transaction.js";
 import type { Watch } from "./watch.js";
 
-/** Options of every call. */
-export interface CallOptions {
-  /** Default: operationTimeoutMs. */
-  timeoutMs?: number;
-}
-
-/** Options of reads. */
-export interface ReadOptions extends CallOptions {
-  /** Whether the read must see every write committed before the call. */
-  linearizable?: boolean;
-}
-
-/** Any of a message's fields. */
-type Fields<M> = M extends { fromPartial(fields: infer F): unknown } ? NonNullable<F> : never;
-type Without<T, K extends string> = Omit<T, K | "header">;
-
-/** A node's data. A string is stored as UTF-8. Null and empty data are different. */
-export type Data = Uint8Array | string | null;
-
-type Body = NonNullable<PipelineOperation["operation"]>;
-
-// Calls that wait at the server for other clients. Without a limit, they could use all 1,000
-// streams of the connection, and the Unlock that they wait for would be queued behind them.
+// Calls that wait at the server for other clients.
 const WAITING_METHODS: readonly string[] = [
   LockServiceService.lock.path,
   ElectionServiceService.campaign.path,
 ];
-const WAITING_CALLS_MAX = 500;
 
 /**
  * Opens a session on the first endpoint that answers. Endpoints are HOST:PORT, tried in their
@@ -90,11 +84,12 @@ export async function connect(
  */
 export class Session {
   readonly #core: Core;
-  #waitingCalls = 0;
+  readonly #successors: Successors;
 
   /** @internal */
   constructor(core: Core) {
     this.#core = core;
+    this.#successors = new Successors(core);
   }
 
   // --- Session --------------------------------------------------------------------------------
@@ -123,10 +118,11 @@ export class Session {
 
   /**
    * Ends the session and deletes its ephemeral nodes. If no server is connected, the ensemble does
-   * so after the session timeout.
+   * so after the session timeout. Also closes its registrations, caches and observers, which
+   * otherwise outlive a lost session.
    */
-  close(): Promise<void> {
-    return this.#core.close();
+  async close(): Promise<void> {
+    await Promise.all([this.#successors.close(), this.#core.close()]);
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -136,12 +132,12 @@ export class Session {
   // --- Tree -----------------------------------------------------------------------------------
 
   /** Creates a node. The response has its actual path, which differs if `sequential`. */
-  create(
+  async create(
     path: string,
     data?: Data,
-    options: CallOptions & Without<Fields<typeof CreateRequest>, "path" | "data"> = {},
+    options: CallOptions & CreateOptions = {},
   ): Promise<CreateResponse> {
-    const value = CreateRequest.fromPartial({ ...options, path, data: bytes(data) });
+    const value = createRequest(path, data, options);
     return this.#ask({ $case: "create", value }, options);
   }
 
@@ -204,7 +200,7 @@ export class Session {
     options: ReadOptions & Without<Fields<typeof WalkRequest>, "path"> = {},
   ): Promise<{ revision: bigint; entries: WalkEntry[] }> {
     const request = WalkRequest.fromPartial({ ...options, path });
-    const parts = await this.#core.call(this.#timeout(options), (link, signal) =>
+    const parts = await this.#core.call(this.#core.timeoutOf(options), (link, signal) =>
       link.call(TreeServiceService.walk, { ...request, header: this.#header(options) }, signal),
     );
     return {
@@ -218,12 +214,12 @@ export class Session {
   }
 
   /** Replaces a node's ACL, if that has the expected version. */
-  setAcl(
+  async setAcl(
     path: string,
-    acl: Fields<typeof SetAclRequest>["acl"],
+    acl: Acl | undefined,
     options: CallOptions & Without<Fields<typeof SetAclRequest>, "path" | "acl"> = {},
   ): Promise<SetAclResponse> {
-    const value = SetAclRequest.fromPartial({ ...options, path, acl });
+    const value = SetAclRequest.fromPartial({ ...options, path, acl: aclEntries(acl) });
     return this.#ask({ $case: "setAcl", value }, options);
   }
 
@@ -237,6 +233,11 @@ export class Session {
   ): Promise<TransactResponse> {
     const value = TransactRequest.fromPartial(request);
     return this.#ask({ $case: "transact", value }, options);
+  }
+
+  /** Returns a builder for a transaction. Its commit() runs it. */
+  transaction(): Transaction {
+    return new Transaction(this.#core);
   }
 
   /** After this, reads of the session show every write committed before the call. */
@@ -259,7 +260,7 @@ export class Session {
       throw invalid("once is not supported: close() the watch instead", "INVALID_ARGUMENT");
     }
     const request = WatchRequest.fromPartial({ ...options, targets: all });
-    return this.#core.watch(request, this.#timeout(options));
+    return this.#core.watch(request, this.#core.timeoutOf(options));
   }
 
   /**
@@ -271,49 +272,81 @@ export class Session {
     Q extends { header?: RequestHeader | undefined },
     A extends { header?: ResponseHeader | undefined },
   >(method: Method<Q, A>, request: Omit<Q, "header">, options: ReadOptions = {}): Promise<A> {
-    const call = () =>
-      this.#core.call(this.#timeout(options), (link, signal, deadline) =>
+    const [answer] = await this.#core.call(
+      this.#core.timeoutOf(options),
+      (link, signal, deadline) =>
         link.call(method, { ...request, header: this.#header(options) } as Q, signal, deadline),
-      );
-    const waits = WAITING_METHODS.includes(method.path);
-    const [answer] = await (waits ? this.#limited(call) : call());
+      { waits: WAITING_METHODS.includes(method.path) },
+    );
     return answer as A;
   }
 
-  async #limited<T>(call: () => Promise<T>): Promise<T> {
-    if (this.#waitingCalls >= WAITING_CALLS_MAX) {
-      throw overloaded(`${WAITING_CALLS_MAX} calls of this session wait for locks or elections`);
-    }
-    this.#waitingCalls++;
-    try {
-      return await call();
-    } finally {
-      this.#waitingCalls--;
-    }
+  // --- Locks, elections, registrations and caches ---------------------------------------------
+
+  /**
+   * Acquires a lock, and waits for it without a limit unless `timeoutMs` or `signal` sets one. Each
+   * call has its own place in the queue, so a lock is not reentrant.
+   */
+  lock(path: string, options: LockOptions = {}): Promise<Lock> {
+    return acquire(this.#core, path, options);
+  }
+
+  /** Enters an election, and returns when this candidate is the leader. Waits as lock() does. */
+  campaign(path: string, data?: Data, options: WaitOptions = {}): Promise<Leadership> {
+    return campaign(this.#core, path, data, options);
+  }
+
+  /** Returns the leader of an election, or null if there is none. */
+  async leader(path: string, options: ReadOptions = {}): Promise<ElectionLeader | null> {
+    return (await this.call(ElectionServiceService.leader, { name: path }, options)).leader ?? null;
+  }
+
+  /**
+   * Returns a feed of the leader of an election, and then of each change: another leader, new data,
+   * or null for no leader. It continues after the session is lost, until either is closed. It keeps
+   * the latest 256 unread changes.
+   */
+  observe(path: string): Feed<ElectionLeader | null> {
+    return observe(this.#successors, path);
+  }
+
+  /**
+   * Creates an ephemeral node, with its parents, that comes back after it is deleted or the session
+   * is lost. Throws NodeExistsError if the path is taken.
+   */
+  register(
+    path: string,
+    data?: Data,
+    options: CallOptions & { acl?: Acl } = {},
+  ): Promise<Registration> {
+    return Registration.open(
+      this.#successors,
+      path,
+      data,
+      options.acl,
+      this.#core.timeoutOf(options),
+    );
+  }
+
+  /** Returns the children of a node, such as registrations, and keeps them up to date. */
+  async discover(path: string, options: CallOptions = {}): Promise<Discovery> {
+    return new Discovery(await this.cache(path, options));
+  }
+
+  /** Returns a copy of a subtree that is kept up to date. The node need not exist. */
+  cache(path: string, options: CallOptions = {}): Promise<TreeCache> {
+    return TreeCache.open(this.#successors, path, this.#core.timeoutOf(options));
   }
 
   #ask<K extends Body["$case"]>(
     body: Extract<Body, { $case: K }>,
     options: ReadOptions,
   ): Promise<Answer<K>> {
-    const timeoutMs = this.#timeout(options);
-    const operation = new Operation(body, options.linearizable ?? false, timeoutMs, () =>
-      timedOut(timeoutMs),
-    );
-    this.#core.submit(operation);
-    return operation.answer as Promise<Answer<K>>;
-  }
-
-  #timeout(options: CallOptions): number {
-    return positive(options.timeoutMs ?? this.#core.settings.operationTimeoutMs);
+    return this.#core.ask(body, this.#core.timeoutOf(options), options.linearizable);
   }
 
   #header(options: ReadOptions): RequestHeader {
     const consistency = options.linearizable ? Consistency.LINEARIZABLE : Consistency.UNSPECIFIED;
     return { ...this.#core.header(), consistency };
   }
-}
-
-function bytes(data: Data | undefined): Buffer | undefined {
-  return data === null || data === undefined ? undefined : Buffer.from(data as string);
 }

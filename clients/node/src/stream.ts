@@ -33,7 +33,12 @@ export class Connection {
   call<Q, A>(method: Method<Q, A>, deadline?: Date): ClientDuplexStream<Q, A> {
     const metadata = new Metadata();
     for (const identity of this.#identities) {
-      metadata.add("pando-auth", identity);
+      // gRPC's text metadata is printable ASCII.
+      if (/^[ -~]*$/.test(identity)) {
+        metadata.add("pando-auth", identity);
+      } else {
+        metadata.add("pando-auth-bin", Buffer.from(identity));
+      }
     }
     const token = this.#token();
     if (token !== undefined) {

@@ -17,7 +17,7 @@ export function node(path: string): WatchTarget {
 
 /** Returns a target for the creation and deletion of a node's children. */
 export function children(path: string): WatchTarget {
-  return { path, kind: WatchKind.CHILDREN, withData: false, once: false };
+  return { path, kind: WatchKind.CHILDREN, withData: true, once: false };
 }
 
 /** Returns a target for all changes of a node and its descendants. */
@@ -41,8 +41,9 @@ export function matches(target: WatchTarget, event: WatchEvent): boolean {
 
 /** What a watch needs from the watches of its session. */
 export interface Home {
-  remove(watch: Watch): void;
-  resume(watch: Watch): void;
+  closed(): void;
+  /** Called when no more than half of EVENTS_MAX are unread. */
+  hasRoom(): void;
 }
 
 /**
@@ -55,10 +56,6 @@ export class Watch extends Feed<WatchEvent> {
   readonly initial: readonly WalkEntry[];
   /** The revision from which the watch has all events. */
   readonly startRevision: bigint;
-  /** @internal Events up to here were delivered. */
-  cursor: bigint;
-  /** @internal */
-  lagging = false;
 
   readonly #home: Home;
 
@@ -69,29 +66,16 @@ export class Watch extends Feed<WatchEvent> {
     initial: readonly WalkEntry[],
     cursor: bigint,
   ) {
-    super(() => home.remove(this));
+    super(() => home.closed());
     this.#home = home;
     this.targets = targets;
     this.initial = initial;
     this.startRevision = cursor + 1n;
-    this.cursor = cursor;
-  }
-
-  /** @internal Returns whether the event is for this watch and was not delivered yet. */
-  wants(event: WatchEvent): boolean {
-    return event.revision > this.cursor && this.targets.some((target) => matches(target, event));
-  }
-
-  /** @internal Marks the events up to `revision` as delivered. */
-  passed(revision: bigint): void {
-    if (revision > this.cursor) {
-      this.cursor = revision;
-    }
   }
 
   protected override taken(): void {
-    if (this.lagging && this.length <= EVENTS_MAX / 2) {
-      this.#home.resume(this);
+    if (this.length <= EVENTS_MAX / 2) {
+      this.#home.hasRoom();
     }
   }
 }

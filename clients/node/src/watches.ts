@@ -1,147 +1,310 @@
-import { type CompactedError, invalid } from "./errors.js";
-import type { RequestHeader, ResponseHeader } from "./gen/pando/v1/common.js";
-import type { WatchEvent, WatchRequest, WatchResponse } from "./gen/pando/v1/tree.js";
-import { EVENTS_MAX, type Home, type Watch } from "./watch.js";
+import { MESSAGE_BYTES_MAX, OPERATION_BYTES_MAX, tooLarge } from "./backlog.js";
+import { operationFailure, type PandoError, SessionClosedError, unavailable } from "./errors.js";
+import type { ResponseHeader } from "./gen/pando/v1/common.js";
+import {
+  AddWatch,
+  type WalkEntry,
+  type WatchEvent,
+  WatchManyRequest,
+  type WatchManyResponse,
+  type WatchRequest,
+} from "./gen/pando/v1/tree.js";
+import { Progress } from "./progress.js";
+import { EVENTS_MAX, matches, Watch } from "./watch.js";
 
-export const TARGETS_MAX = 10_000;
+// What the id and the start revision of an AddWatch, and its tag and length, may add to it.
+const ADD_OVERHEAD_BYTES = 32;
+// With these, a message has room for no add, and stays far below 4 MiB.
+const CANCELS_MAX = 1 << 16;
 
-const NEVER = 1n << 63n;
+/** The stream's side of a watch. */
+interface Entry {
+  readonly request: WatchRequest;
+  readonly bytes: number;
+  /** The revision that the session had seen when it asked. The watch does not start before it. */
+  readonly floor: bigint;
+  readonly resolve: (watch: Watch) => void;
+  readonly reject: (why: unknown) => void;
+  /** Set when it first starts. */
+  watch?: Watch;
+  initial: WalkEntry[];
+  /** Events up to here were delivered, and perhaps more: see Progress. */
+  cursor: bigint;
+  /** Its id on the stream, or 0. */
+  id: bigint;
+  /** The number of the message that started it under this id, or 0. */
+  startedIn: number;
+}
+
+/** What is known of the current stream. */
+class StreamState {
+  readonly entries = new Map<bigint, Entry>();
+  readonly progress = new Progress();
+  cancels: bigint[] = [];
+  /** Events of a revision that is not complete yet, with the ids of their watches. */
+  partial: [WatchEvent, bigint[]][] = [];
+  serverId = 0n;
+  /** The server's revision when it last started a watch. Later replies know all watches. */
+  startedAt = 0n;
+  /** The reportRevision that is outstanding, and whether it has been sent. */
+  report?: { revision: bigint; sent: boolean };
+}
 
 /**
- * All watches of a session, on one stream.
+ * All watches of a session, on one WatchMany stream. Performs no I/O.
  *
- * A reply must wait for the events that precede it. Its streamRevision covers all streams of the
- * session together, and a stream without events reports its progress only once a second, so
- * separate streams would delay replies. Each watch has its own cursor: the stream starts at the
- * lowest one, and each watch takes the events above its own.
+ *     add ──► unsent ──request──► sent ──take──► started ──10,000 unread──► lagging
+ *               ▲                  │                │                          │
+ *               └──────────────────┴──disconnected──┴───────── half are read ──┘
  */
-export class Watches implements Home {
+export class Watches {
   readonly #changed: () => void;
   readonly #moved: () => void;
-  #all: Watch[] = [];
-  #partial: WatchEvent[] = [];
-  #openedAt = NEVER;
+  readonly #unsent = new Set<Entry>();
+  readonly #lagging = new Set<Entry>();
+  /** Their initial state was older than their floor. They wait for the server to catch up. */
+  readonly #early = new Set<Entry>();
+  /** Watches that the program has and that do not lag. Replies wait for their events. */
+  readonly #live = new Set<Entry>();
+  /** The live ones that have not started on the current stream. */
+  readonly #resuming = new Set<Entry>();
+  #stream = new StreamState();
+  #lastId = 0n;
 
-  /**
-   * Calls `changed` when the stream must be reopened, before it delivers anything else, and `moved`
-   * when replies that wait for events may be due.
-   */
+  /** Calls `changed` when request() has a message, and `moved` when told() may have turned true. */
   constructor(changed: () => void, moved: () => void) {
     this.#changed = changed;
     this.#moved = moved;
   }
 
-  add(watch: Watch): void {
-    const targets = this.#all.reduce((sum, other) => sum + other.targets.length, 0);
-    if (targets + watch.targets.length > TARGETS_MAX) {
-      throw invalid(`a session watches at most ${TARGETS_MAX} targets`, "TOO_LARGE");
+  /** Throws TOO_LARGE if no message can hold the watch. `cancel` rejects `started`. */
+  add(
+    request: WatchRequest,
+    floor: bigint,
+  ): { started: Promise<Watch>; cancel(why: unknown): void } {
+    const bytes = AddWatch.encode({ ...request, watchId: 0n }).finish().length + ADD_OVERHEAD_BYTES;
+    if (bytes > OPERATION_BYTES_MAX) {
+      throw tooLarge(bytes);
     }
-    this.#all.push(watch);
-    this.#change();
+    let entry: Entry;
+    const started = new Promise<Watch>((resolve, reject) => {
+      entry = {
+        request,
+        bytes,
+        floor,
+        resolve,
+        reject,
+        initial: [],
+        cursor: 0n,
+        id: 0n,
+        startedIn: 0,
+      };
+      this.#send(entry);
+    });
+    return { started, cancel: (why) => entry.watch ?? this.#end(entry, why) };
   }
 
-  remove(watch: Watch): void {
-    const left = this.#all.filter((other) => other !== watch);
-    if (left.length < this.#all.length) {
-      this.#all = left;
-      this.#change();
+  /** Returns the next message for the stream, without a header, or undefined if there is none. */
+  request(): WatchManyRequest | undefined {
+    const stream = this.#stream;
+    const request = WatchManyRequest.fromPartial({});
+    request.cancel = stream.cancels.splice(0, CANCELS_MAX);
+    let bytes = request.cancel.length * ADD_OVERHEAD_BYTES;
+    for (const entry of this.#unsent) {
+      if (bytes > 0 && bytes + entry.bytes > MESSAGE_BYTES_MAX) {
+        break;
+      }
+      bytes += entry.bytes;
+      this.#unsent.delete(entry);
+      entry.id = ++this.#lastId;
+      entry.initial = [];
+      stream.entries.set(entry.id, entry);
+      const resumed = entry.watch && { startRevision: entry.cursor + 1n, sendInitial: false };
+      request.add.push({ ...entry.request, ...resumed, watchId: entry.id });
     }
-  }
-
-  resume(watch: Watch): void {
-    watch.lagging = false;
-    this.#change();
-  }
-
-  /** Returns the request that opens the stream, or undefined if there is nothing to watch. */
-  request(header: RequestHeader): WatchRequest | undefined {
-    this.disconnected();
-    const live = this.#live();
-    if (live.length === 0) {
-      return undefined;
+    if (stream.report?.sent === false) {
+      stream.report.sent = true;
+      request.reportRevision = stream.report.revision;
     }
-    return {
-      header,
-      targets: live.flatMap((watch) => watch.targets),
-      startRevision: this.#cursor() + 1n,
-      sendInitial: false,
-      batchRevisions: true,
-    };
+    return bytes > 0 || request.reportRevision > 0n ? request : undefined;
   }
 
+  /** Prepares for a new stream, on which each watch continues after its cursor. */
   disconnected(): void {
-    this.#openedAt = NEVER;
-    this.#partial = [];
+    for (const entry of [...this.#stream.entries.values(), ...this.#early]) {
+      this.#leave(entry);
+      this.#send(entry);
+    }
+    this.#early.clear();
+    this.#stream = new StreamState();
   }
 
-  /** Gives the events of a message to the watches. */
-  take(response: WatchResponse): void {
-    if (this.#openedAt === NEVER) {
-      this.#openedAt = response.header?.revision ?? 0n;
+  /** Handles a message of the stream. */
+  take(response: WatchManyResponse): void {
+    const stream = this.#stream;
+    const revision = response.header?.revision ?? 0n;
+    stream.serverId = response.header?.serverId ?? 0n;
+    for (const { watchId, nodes } of response.initial) {
+      const initial = stream.entries.get(watchId)?.initial;
+      for (const node of nodes) {
+        initial?.push(node);
+      }
     }
-    this.#partial.push(...response.events);
-    if (response.partial) {
-      return; // a new stream would start this revision again
+    for (const { watchId, progressRevision } of response.started) {
+      const entry = stream.entries.get(watchId);
+      if (entry !== undefined) {
+        stream.startedAt = revision;
+        this.#start(entry, progressRevision);
+      }
     }
-    const events = this.#partial;
-    this.#partial = [];
-    let lags = false;
-    for (const watch of this.#live()) {
-      watch.put(events.filter((event) => watch.wants(event)));
-      watch.passed(response.progressRevision);
-      watch.lagging = watch.length > EVENTS_MAX;
-      lags ||= watch.lagging;
+    const full = this.#deliver(this.#complete(response));
+    for (const { watchId, error } of response.ended) {
+      const entry = stream.entries.get(watchId);
+      if (entry !== undefined) {
+        stream.entries.delete(watchId);
+        this.#end(entry, error ? operationFailure(error) : unavailable("the watch was ended"));
+      }
     }
-    if (lags) {
-      this.#change();
-    } else {
-      this.#moved();
+    stream.progress.record(response.progressRevision);
+    if (stream.report !== undefined && stream.report.revision <= response.progressRevision) {
+      stream.report = undefined;
     }
-  }
-
-  /** Ends the watches that need changes below the error's oldest revision. */
-  compacted(error: CompactedError): void {
-    const live = this.#live();
-    const old = live.filter((watch) => watch.cursor + 1n < error.oldestRevision);
-    const gone = old.length > 0 ? old : live;
-    this.#all = this.#all.filter((watch) => !gone.includes(watch));
-    for (const watch of gone) {
-      watch.end(error);
+    for (const entry of full.filter((one) => this.#live.has(one))) {
+      this.#leave(entry);
+      this.#live.delete(entry);
+      this.#lagging.add(entry);
     }
-    this.#change();
+    for (const entry of this.#early) {
+      if (entry.floor <= revision) {
+        this.#early.delete(entry);
+        this.#send(entry);
+      } else {
+        this.#askReport(entry.floor);
+      }
+    }
+    this.#moved();
   }
 
   /** Returns whether all events that precede a reply with this header are delivered. */
   told(header: ResponseHeader): boolean {
-    // When the server sent a reply as old as the stream, it may not have known the stream.
-    const due = header.revision <= this.#openedAt ? header.revision : header.streamRevision;
-    return due <= this.#cursor();
-  }
-
-  /** Ends all watches, with an error if there is one. */
-  end(error?: Error): void {
-    for (const watch of this.#all) {
-      watch.end(error);
+    if (this.#live.size === 0 || this.#resuming.size > 0) {
+      return this.#live.size === 0;
     }
-    this.#all = [];
+    const { serverId, startedAt, progress } = this.#stream;
+    // streamRevision covers only the watches that the reply's server knew at the time.
+    if (header.serverId === serverId && header.revision > startedAt) {
+      return header.streamRevision <= progress.current;
+    }
+    if (header.revision > progress.current) {
+      this.#askReport(header.revision);
+    }
+    return header.revision <= progress.current;
   }
 
-  #live(): Watch[] {
-    return this.#all.filter((watch) => !watch.lagging);
+  /** Ends all watches, and forgets the stream. */
+  end(why: PandoError): void {
+    const { entries } = this.#stream;
+    this.#stream = new StreamState();
+    for (const entry of [...entries.values(), ...this.#unsent, ...this.#lagging, ...this.#early]) {
+      this.#end(entry, why);
+    }
   }
 
-  #cursor(): bigint {
-    let lowest = NEVER;
-    for (const watch of this.#live()) {
-      if (watch.cursor < lowest) {
-        lowest = watch.cursor;
+  #send(entry: Entry): void {
+    this.#unsent.add(entry);
+    if (entry.watch !== undefined) {
+      this.#live.add(entry);
+      this.#resuming.add(entry);
+    }
+    this.#changed();
+  }
+
+  #start(entry: Entry, progress: bigint): void {
+    entry.startedIn = this.#stream.progress.next;
+    this.#resuming.delete(entry);
+    if (entry.watch !== undefined) {
+      return;
+    }
+    // Behind a proxy, the stream's server may be behind the one that the session has read from.
+    const early = entry.request.startRevision === 0n && progress < entry.floor;
+    if (early && entry.request.sendInitial) {
+      this.#leave(entry);
+      this.#early.add(entry);
+      return;
+    }
+    entry.cursor = early ? entry.floor : progress;
+    const home = {
+      closed: () => this.#end(entry, undefined),
+      hasRoom: () => this.#lagging.delete(entry) && this.#send(entry),
+    };
+    entry.watch = new Watch(home, entry.request.targets, entry.initial, entry.cursor);
+    this.#live.add(entry);
+    entry.resolve(entry.watch);
+  }
+
+  /** Returns the events of the revisions that the message completes, and keeps the others. */
+  #complete({ events, matches, partial }: WatchManyResponse): [WatchEvent, bigint[]][] {
+    const all = this.#stream.partial;
+    for (const [i, event] of events.entries()) {
+      all.push([event, matches[i]?.watchIds ?? []]);
+    }
+    const last = all.at(-1)?.[0].revision;
+    const end = partial ? all.findIndex(([event]) => event.revision === last) : all.length;
+    return all.splice(0, end);
+  }
+
+  /** Returns the watches that have too many unread events afterwards. */
+  #deliver(events: [WatchEvent, bigint[]][]): Entry[] {
+    const reached = new Map<Entry, bigint>();
+    for (const [event, ids] of events) {
+      for (const id of ids) {
+        const entry = this.#stream.entries.get(id);
+        if (entry !== undefined && event.revision > entry.cursor) {
+          entry.watch?.put([ids.length > 1 ? asRequested(event, entry.request) : event]);
+          reached.set(entry, event.revision);
+        }
       }
     }
-    return lowest;
+    for (const [entry, revision] of reached) {
+      entry.cursor = revision;
+    }
+    return [...reached.keys()].filter((entry) => (entry.watch?.length ?? 0) > EVENTS_MAX);
   }
 
-  #change(): void {
-    this.#changed();
-    this.#moved();
+  /** Takes a watch off the stream, and brings its cursor up to date. */
+  #leave(entry: Entry): void {
+    const stream = this.#stream;
+    if (stream.entries.delete(entry.id)) {
+      const progress = entry.startedIn > 0 ? stream.progress.since(entry.startedIn) : 0n;
+      entry.cursor = progress > entry.cursor ? progress : entry.cursor;
+      stream.cancels.push(entry.id);
+      this.#changed();
+    }
+    entry.id = 0n;
+    entry.startedIn = 0;
   }
+
+  #end(entry: Entry, why: unknown): void {
+    this.#leave(entry);
+    for (const set of [this.#unsent, this.#lagging, this.#early, this.#live, this.#resuming]) {
+      set.delete(entry);
+    }
+    entry.reject(why);
+    entry.watch?.end(why instanceof SessionClosedError ? undefined : (why as Error | undefined));
+    // Not at once: take() may be in the middle of a message.
+    queueMicrotask(this.#moved);
+  }
+
+  #askReport(revision: bigint): void {
+    if (this.#stream.report === undefined) {
+      this.#stream.report = { revision, sent: false };
+      this.#changed();
+    }
+  }
+}
+
+/** Returns the event without its data, if only another watch has asked for that. */
+function asRequested(event: WatchEvent, { targets }: WatchRequest): WatchEvent {
+  const wanted = () => targets.some((target) => target.withData && matches(target, event));
+  return event.data === undefined || wanted() ? event : { ...event, data: undefined };
 }

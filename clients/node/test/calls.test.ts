@@ -88,3 +88,10 @@ test("a closed watch and a closed event feed are garbage-collected", async () =>
   assert.ok(await isCollected(await closed(session.watch(node(world.root)))), "the watch");
   assert.ok(await isCollected(await closed(session.events())), "the events");
 });
+
+test("a call may have no timeout", async () => {
+  const session = await world.connect();
+  const timeoutMs = Number.POSITIVE_INFINITY;
+  await session.set(world.root, "x", { timeoutMs });
+  assert.equal((await session.walk(world.root, { timeoutMs })).entries.length, 1);
+});

@@ -9,6 +9,9 @@ interface Answer {
   endpoints: string[];
   endpoint: string;
   id: number;
+  direct: string;
+  streams: number;
+  targets: number;
 }
 
 /** A client's PEM texts, and a word of the error if they cannot be used. */
@@ -87,13 +90,28 @@ export class Ensemble {
     return (await this.#ask(`front ${server}`)).endpoint;
   }
 
-  async fault(name: "mute" | "silence" | "cut", front: string): Promise<void> {
+  async fault(
+    name: "mute" | "silence" | "cut" | "sustain" | "abandon" | "compact",
+    front: string,
+  ): Promise<void> {
     await this.#ask(`${name} ${front}`);
   }
 
   /** Returns an endpoint outside the ensemble. */
-  async other(kind: "silent" | "nobody" | "stranger" | "http"): Promise<string> {
+  async other(
+    kind: "silent" | "nobody" | "stranger" | "http" | "balancer" | "balancer apart",
+  ): Promise<string> {
     return (await this.#ask(kind)).endpoint;
+  }
+
+  /** Returns a server of another ensemble that keeps few changes: a front, and its own endpoint. */
+  forgetful(): Promise<{ endpoint: string; direct: string }> {
+    return this.#ask("forgetful");
+  }
+
+  /** Counts the open watch streams of a server, and their targets. */
+  watches(server: number): Promise<{ streams: number; targets: number }> {
+    return this.#ask(`watches ${server}`);
   }
 
   async tls(certificate: "server" | "expired"): Promise<TlsServer> {

@@ -1,4 +1,4 @@
-/** The quickstart in README.md. */
+/** The examples in README.md. */
 
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
@@ -10,16 +10,25 @@ import { World } from "./world.js";
 const world = new World();
 const LINES_MAX = 20;
 
-test("quickstart", async () => {
+/** Runs test/NAME.ts, which must be the README's example with this index. Returns its output. */
+async function run(name: string, index: number): Promise<string> {
   const folder = new URL("../../", import.meta.url).pathname;
   const readme = readFileSync(`${folder}README.md`, "utf8");
-  const blocks = [...readme.matchAll(/```ts\n(.*?)```/gs)].map((block) => block[1] as string);
-  const own = readFileSync(`${folder}test/quickstart.ts`, "utf8");
-  assert.deepEqual(blocks, [own.replace('"../src/index.js"', '"pando-client"')]);
-  assert.ok((blocks[0] as string).trim().split("\n").length <= LINES_MAX);
+  const block = [...readme.matchAll(/```ts\n(.*?)```/gs)][index]?.[1] ?? "";
+  const own = readFileSync(`${folder}test/${name}.ts`, "utf8");
+  assert.equal(block, own.replace('"../src/index.js"', '"pando-client"'));
+  assert.ok(block.trim().split("\n").length <= LINES_MAX);
 
   const env = { ...process.env, PANDO_ENDPOINTS: world.ensemble.endpoints.join(",") };
-  const program = new URL("quickstart.js", import.meta.url).pathname;
-  const { stdout } = await promisify(execFile)(process.execPath, [program], { env });
-  assert.equal(stdout, "somebody was faster: /color\nevent: /color green\nevent: /color blue\n");
+  const program = new URL(`${name}.js`, import.meta.url).pathname;
+  return (await promisify(execFile)(process.execPath, [program], { env })).stdout;
+}
+
+test("quickstart", async () => {
+  const said = "somebody was faster: /color\nevent: /color green\nevent: /color blue\n";
+  assert.equal(await run("quickstart", 0), said);
+});
+
+test("the README's example of the objects runs", async () => {
+  assert.equal(await run("readme", 1), "leader: ann\nmembers: a\ndeleted /web/a []\n");
 });

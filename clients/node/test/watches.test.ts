@@ -2,47 +2,58 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { status } from "@grpc/grpc-js";
 import { CompactedError, InvalidError } from "../src/errors.js";
+import type { Fields } from "../src/requests.js";
 import {
   EventKind,
-  RequestHeader,
+  Reason,
   ResponseHeader,
   WatchEvent,
-  WatchResponse,
+  WatchManyResponse,
+  WatchRequest,
   type WatchTarget,
 } from "../src/v1.js";
-import { children, matches, node, subtree, Watch } from "../src/watch.js";
-import { TARGETS_MAX, Watches } from "../src/watches.js";
+import { children, matches, node, subtree, type Watch } from "../src/watch.js";
+import { Watches } from "../src/watches.js";
 
 function event(path: string, kind: EventKind, revision = 1n): WatchEvent {
   return WatchEvent.fromPartial({ path, kind, revision });
 }
 
-function message(progressRevision: bigint, events: WatchEvent[] = [], partial = false) {
-  return WatchResponse.fromPartial({
-    header: { revision: 10n },
-    events,
-    partial,
-    progressRevision,
-  });
-}
-
-function watched(watches: Watches, target: WatchTarget, cursor: bigint): Watch {
-  const watch = new Watch(watches, [target], [], cursor);
-  watches.add(watch);
-  return watch;
-}
-
-function start(watches: Watches): bigint | undefined {
-  return watches.request(RequestHeader.fromPartial({}))?.startRevision;
-}
-
-function fresh(): Watches {
-  return new Watches(
+/** Plays server 1, whose revision is 10. */
+class Script {
+  readonly watches = new Watches(
     () => {},
     () => {},
   );
+
+  add(target: WatchTarget, more: Partial<WatchRequest> = {}, floor = 0n): Promise<Watch> {
+    return this.watches.add(WatchRequest.fromPartial({ targets: [target], ...more }), floor)
+      .started;
+  }
+
+  /** Adds a watch and starts it. Ids count from 1. */
+  started(target: WatchTarget, progressRevision: bigint): Promise<Watch> {
+    const watch = this.add(target);
+    const watchId = this.watches.request()?.add[0]?.watchId;
+    this.send({ started: [{ watchId, progressRevision }], progressRevision });
+    return watch;
+  }
+
+  send(fields: Fields<typeof WatchManyResponse>): void {
+    const header = { serverId: 1n, revision: 10n };
+    this.watches.take(WatchManyResponse.fromPartial({ header, ...fields }));
+  }
+
+  /** Breaks the stream, and returns the start revisions on the next one. */
+  reconnect(): bigint[] | undefined {
+    this.watches.disconnected();
+    return this.watches.request()?.add.map((add) => add.startRevision);
+  }
+
+  told(serverId: bigint, revision: bigint, streamRevision: bigint): boolean {
+    return this.watches.told(ResponseHeader.fromPartial({ serverId, revision, streamRevision }));
+  }
 }
 
 test("watch targets match the same events as on the server", () => {
@@ -65,50 +76,92 @@ test("watch targets match the same events as on the server", () => {
   }
 });
 
-test("a revision that arrives in parts is delivered once", async () => {
-  const watches = fresh();
-  const watch = watched(watches, subtree("/"), 4n);
-  start(watches);
-  const part = event("/a", EventKind.CREATED, 5n);
-  watches.take(message(4n, [part], true));
-  assert.equal(start(watches), 5n); // after the stream broke between the parts
-  watches.take(message(4n, [part], true));
-  watches.take(message(5n, [event("/b", EventKind.CREATED, 5n)]));
-  assert.equal(watch.length, 2);
-  assert.equal((await watch.take())?.path, "/a");
-  assert.equal((await watch.take())?.path, "/b");
-});
-
-test("compaction ends only watches that need discarded changes", async () => {
-  const watches = fresh();
-  const old = watched(watches, node("/a"), 4n);
-  const current = watched(watches, node("/a"), 9n);
-  const metadata = { oldest_revision: "8" };
-  watches.compacted(new CompactedError("gone", "COMPACTED", status.OUT_OF_RANGE, metadata));
-  await assert.rejects(old.take(), (error) => {
-    assert.ok(error instanceof CompactedError);
-    return error.oldestRevision === 8n;
+test("a revision that arrives in parts is delivered whole and once", async () => {
+  const script = new Script();
+  const watch = await script.started(subtree("/"), 4n);
+  const at = (revision: bigint) => event("/a", EventKind.CREATED, revision);
+  const one = { watchIds: [1n] };
+  script.send({
+    events: [at(5n), at(6n)],
+    matches: [one, one],
+    partial: true,
+    progressRevision: 4n,
   });
-  assert.equal(start(watches), 10n);
-  assert.equal(await current.take(0), undefined);
+  assert.equal(watch.length, 1);
+  assert.deepEqual(script.reconnect(), [6n]);
+  const matches = [{ watchIds: [2n] }];
+  script.send({ started: [{ watchId: 2n, progressRevision: 5n }], progressRevision: 5n });
+  script.send({ events: [at(6n)], matches, partial: true, progressRevision: 5n });
+  assert.equal(watch.length, 1);
+  script.send({ events: [at(6n)], matches, progressRevision: 6n });
+  assert.equal(watch.length, 3);
 });
 
-test("a reply waits for the events that precede it", () => {
-  const watches = fresh();
-  watched(watches, node("/a"), 4n);
-  start(watches);
-  watches.take(message(5n));
-  const reply = (revision: bigint, streamRevision: bigint) =>
-    watches.told(ResponseHeader.fromPartial({ revision, streamRevision }));
-  assert.equal(reply(20n, 5n), true);
-  assert.equal(reply(20n, 6n), false);
-  assert.equal(reply(10n, 0n), false); // as old as the stream, which the server may not have known
-  watches.take(message(10n));
-  assert.equal(reply(10n, 0n), true);
+test("a watch that starts in the past leaves the others their cursors", async () => {
+  const script = new Script();
+  await script.started(node("/a"), 8n);
+  script.send({ progressRevision: 9n });
+  await script.started(node("/b"), 2n);
+  script.send({ progressRevision: 5n });
+  assert.deepEqual(script.reconnect(), [10n, 6n]);
 });
 
-test("a session can watch a limited number of targets", () => {
-  const watches = fresh();
-  watches.add(new Watch(watches, new Array(TARGETS_MAX).fill(node("/a")), [], 0n));
-  assert.throws(() => watched(watches, node("/b"), 0n), InvalidError);
+test("compaction ends only the watch that needs discarded changes", async () => {
+  const script = new Script();
+  const old = await script.started(node("/a"), 4n);
+  await script.started(node("/a"), 9n);
+  const error = { reason: Reason.COMPACTED, metadata: { oldest_revision: "8" } };
+  script.send({ ended: [{ watchId: 1n, error }], progressRevision: 9n });
+  await assert.rejects(
+    old.take(),
+    (why) => why instanceof CompactedError && why.oldestRevision === 8n,
+  );
+  assert.deepEqual(script.reconnect(), [10n]);
+});
+
+test("an event has data only for the watches that asked for it", async () => {
+  const script = new Script();
+  const asked = await script.started(node("/a"), 4n);
+  const other = await script.started({ ...children("/"), withData: false }, 4n);
+  const events = [{ ...event("/a", EventKind.CREATED, 5n), data: Buffer.from("x") }];
+  script.send({ events, matches: [{ watchIds: [1n, 2n] }], progressRevision: 5n });
+  assert.deepEqual((await asked.take())?.data, Buffer.from("x"));
+  assert.deepEqual(await other.take(), event("/a", EventKind.CREATED, 5n));
+});
+
+test("a reply waits for the events that precede it", async () => {
+  const script = new Script();
+  await script.started(node("/a"), 5n);
+  assert.equal(script.told(1n, 20n, 5n), true);
+  assert.equal(script.told(1n, 20n, 6n), false);
+  assert.equal(script.watches.request(), undefined);
+  assert.equal(script.told(1n, 10n, 0n), false); // the server may not have known the watch yet
+  assert.equal(script.watches.request()?.reportRevision, 10n);
+  assert.equal(script.told(2n, 20n, 0n), false); // from another server
+  assert.equal(script.watches.request(), undefined);
+  script.send({ progressRevision: 10n });
+  assert.equal(script.told(1n, 10n, 0n), true);
+  assert.equal(script.told(2n, 20n, 0n), false);
+  assert.equal(script.watches.request()?.reportRevision, 20n);
+  script.reconnect();
+  assert.equal(script.told(1n, 20n, 0n), false);
+});
+
+test("an initial state is not older than what the session has seen", async () => {
+  const script = new Script();
+  const started = script.add(node("/a"), { sendInitial: true }, 12n);
+  script.watches.request();
+  script.send({ started: [{ watchId: 1n, progressRevision: 10n }], progressRevision: 10n });
+  assert.deepEqual(script.watches.request()?.cancel, [1n]);
+  script.send({ header: { revision: 12n }, progressRevision: 12n });
+  assert.equal(script.watches.request()?.add[0]?.sendInitial, true);
+  script.send({ started: [{ watchId: 2n, progressRevision: 12n }], progressRevision: 12n });
+  assert.equal((await started).startRevision, 13n);
+});
+
+test("a watch that no message can hold is refused", () => {
+  const script = new Script();
+  const targets = new Array(1100).fill(node(`/${"a".repeat(4000)}`));
+  assert.throws(() => script.add(node("/"), { targets }), InvalidError);
+  assert.equal(script.watches.request(), undefined);
 });

@@ -1,8 +1,12 @@
 import assert from "node:assert/strict";
 import { after, afterEach, before, beforeEach } from "node:test";
+import { setTimeout } from "node:timers/promises";
 import { connect, type Feed, type Options, type Session, type SessionEvent } from "../src/index.js";
 import { LockServiceService } from "../src/v1.js";
 import { Ensemble } from "./ensemble.js";
+
+/** Time for something that must happen. */
+export const PATIENCE_MS = 30_000;
 
 /**
  * The fixture of a test: a node of its own, and sessions that are closed at its end. All tests of a
@@ -36,6 +40,13 @@ export class World {
     return session;
   }
 
+  /** Makes a session behind a front lose its lease. The servers keep it, with its nodes. */
+  async lose(session: Session, front: string): Promise<void> {
+    await this.ensemble.fault("sustain", front);
+    await this.ensemble.fault("silence", front);
+    await eventually("LOST", () => session.state === "LOST");
+  }
+
   async names(session: Session): Promise<string[]> {
     const entries = await session.children(this.root, { linearizable: true });
     return entries.map((entry) => entry.name);
@@ -55,6 +66,15 @@ export async function until(
   for (let next: SessionEvent | undefined; next !== event; ) {
     next = await events.take(Math.max(end - performance.now(), 0));
     assert.notEqual(next, undefined, `no ${event} within ${timeoutMs} ms`);
+  }
+}
+
+/** Waits until a condition holds. */
+export async function eventually(what: string, holds: () => unknown): Promise<void> {
+  const end = performance.now() + PATIENCE_MS;
+  while (!(await holds())) {
+    assert.ok(performance.now() < end, `not within ${PATIENCE_MS} ms: ${what}`);
+    await setTimeout(5);
   }
 }
 

@@ -1,0 +1,221 @@
+/** What locks and leaderships share: waiting in a queue, noticing a loss, and leaving. */
+
+import type { Core } from "./core.js";
+import {
+  CompactedError,
+  closed,
+  NoNodeError,
+  noNode,
+  outdated,
+  SessionLostError,
+  TimedOutError,
+  timedOut,
+} from "./errors.js";
+import type { RequestHeader, ResponseHeader } from "./gen/pando/v1/common.js";
+import type { LockRequest, LockResponse, UnlockRequest } from "./gen/pando/v1/lock.js";
+import { type Compare, CompareSubject, EventKind } from "./gen/pando/v1/tree.js";
+import type { CallOptions } from "./requests.js";
+import type { Method } from "./stream.js";
+import { abortable, after, FOREVER, isEndless } from "./timers.js";
+import { equals } from "./transaction.js";
+import { node, type Watch } from "./watch.js";
+
+// Time for the server's answer to arrive after the timeout of a wait.
+const ANSWER_GRACE_MS = 1000;
+// The place of a server that ignores claims, which all calls of the session would share.
+const SESSION_PLACE = /\/session-[0-9a-f]{16}$/;
+
+/** Options of a call that waits for other clients. The operation timeout does not apply. */
+export interface WaitOptions {
+  /** Throws TimedOutError after this long. 0: tries once. Default: no limit. */
+  timeoutMs?: number;
+  /** Cancels the wait, which then throws the signal's reason. A lock that is held stays held. */
+  signal?: AbortSignal;
+}
+
+/** The rpcs that enter and leave a queue: those of LockService or ElectionService. */
+export interface QueueRpcs {
+  enter: Method<LockRequest, LockResponse>;
+  leave: Method<UnlockRequest, { header?: ResponseHeader | undefined }>;
+}
+
+/** A place that has been granted, and the watch of its node. */
+export interface Grant {
+  core: Core;
+  rpcs: QueueRpcs;
+  place: LockResponse;
+  watch: Watch;
+}
+
+/** Waits until a new claim is granted. After any error, the claim leaves the queue. */
+export async function claim(
+  core: Core,
+  rpcs: QueueRpcs,
+  request: LockRequest,
+  { timeoutMs = FOREVER, signal }: WaitOptions,
+): Promise<Grant> {
+  if (!(timeoutMs >= 0)) {
+    throw new RangeError("the timeout of a wait must be at least 0 ms");
+  }
+  signal?.throwIfAborted();
+  const until = performance.now() + timeoutMs;
+  const leftMs = () => Math.max(Math.ceil(until - performance.now()), 0);
+  const graceMs = timeoutMs === 0 ? core.settings.operationTimeoutMs : ANSWER_GRACE_MS;
+  for (;;) {
+    const claimId = core.nextClaim();
+    const message = (header: RequestHeader) => {
+      const waitTimeoutMs = isEndless(timeoutMs) ? undefined : BigInt(leftMs());
+      return { ...request, header, claimId, waitTimeoutMs };
+    };
+    let place: LockResponse | undefined;
+    try {
+      const answers = await core.call(
+        leftMs() + graceMs,
+        (link, given) => link.call(rpcs.enter, message(core.header()), given),
+        { signal, waits: true },
+      );
+      place = answers[0] as LockResponse;
+      if (SESSION_PLACE.test(place.ownershipPath)) {
+        throw outdated("the locks and elections");
+      }
+      return { core, rpcs, place, watch: await watchPlace(core, place, signal) };
+    } catch (thrown) {
+      const which = { ownershipPath: "", name: request.name, claimId };
+      leave(core, rpcs, place ? { ownershipPath: place.ownershipPath } : which).catch(() => {});
+      const endless = isEndless(timeoutMs) && thrown instanceof TimedOutError;
+      if (place !== undefined || signal?.aborted || !(thrown instanceof NoNodeError || endless)) {
+        throw thrown;
+      }
+    }
+  }
+}
+
+/** Repeats the request until it is answered or the session has ended. */
+async function leave(
+  core: Core,
+  rpcs: QueueRpcs,
+  request: Omit<UnlockRequest, "header">,
+): Promise<void> {
+  for (;;) {
+    try {
+      await core.call(FOREVER, (link, signal) =>
+        link.call(rpcs.leave, { ...request, header: core.header() }, signal),
+      );
+      return;
+    } catch (thrown) {
+      if (!(thrown instanceof TimedOutError)) {
+        throw thrown;
+      }
+    }
+  }
+}
+
+/** Throws NoNodeError if the place is gone. */
+async function watchPlace(core: Core, place: LockResponse, signal?: AbortSignal): Promise<Watch> {
+  const watch = await core.watchState({ ...node(place.ownershipPath), withData: false }, signal);
+  if (watch.initial[0]?.stat?.createRevision !== place.fencingToken) {
+    watch.close();
+    const path = place.ownershipPath;
+    throw noNode(`${path} was deleted, or the session may not read it`, path);
+  }
+  return watch;
+}
+
+/** A lock or a leadership that has been granted. `await using` releases it. */
+export class Claim {
+  /** Higher than that of every earlier holder that this one excludes. */
+  readonly fencingToken: bigint;
+  /** The ephemeral node that is this holder's place. */
+  readonly ownershipPath: string;
+  /** The condition for transactions that holds for as long as the place exists. */
+  readonly guard: Compare;
+
+  readonly #grant: Grant;
+  readonly #lost = new AbortController();
+  #left: Promise<void> | undefined;
+
+  /** @internal */
+  constructor(grant: Grant) {
+    this.#grant = grant;
+    this.fencingToken = grant.place.fencingToken;
+    this.ownershipPath = grant.place.ownershipPath;
+    this.guard = equals(this.ownershipPath, CompareSubject.CREATE_REVISION, this.fencingToken);
+    this.#follow().catch((why) => {
+      if (this.#left === undefined) {
+        this.#left = this.#leave().catch(() => {}); // the place may still exist
+        this.#lost.abort(why);
+      }
+    });
+  }
+
+  /**
+   * Aborts when the node is deleted, or the session is lost or closed; not on release(). Its reason
+   * is a PandoError that says which.
+   */
+  get lost(): AbortSignal {
+    return this.#lost.signal;
+  }
+
+  /** False once it is released or lost. */
+  get held(): boolean {
+    return this.#left === undefined && !this.#grant.core.isOver;
+  }
+
+  /**
+   * Gives the place up. May be repeated, and does nothing after a loss. After TimedOutError, the
+   * release continues in the background.
+   */
+  async release(options: CallOptions = {}): Promise<void> {
+    if (this.lost.aborted) {
+      return;
+    }
+    const { core } = this.#grant;
+    const timeoutMs = core.timeoutOf(options);
+    this.#left ??= this.#leave();
+    const late = new AbortController();
+    const timer = after(timeoutMs, () => late.abort(timedOut(timeoutMs)));
+    try {
+      await abortable(this.#left, late.signal);
+    } finally {
+      clearTimeout(timer);
+    }
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.release();
+  }
+
+  async #leave(): Promise<void> {
+    const { core, rpcs, watch } = this.#grant;
+    watch.close();
+    try {
+      await leave(core, rpcs, { ownershipPath: this.ownershipPath });
+    } catch (thrown) {
+      // The end of the session deletes the place.
+      if (!core.isOver && !(thrown instanceof SessionLostError)) {
+        throw thrown;
+      }
+    }
+  }
+
+  /** Throws the reason when the place is lost. */
+  async #follow(): Promise<void> {
+    const grant = this.#grant;
+    while (this.#left === undefined) {
+      try {
+        for await (const event of grant.watch) {
+          if (event.kind === EventKind.DELETED) {
+            throw noNode(`${event.path} was deleted`, event.path);
+          }
+        }
+        throw closed("the session was closed");
+      } catch (thrown) {
+        if (!(thrown instanceof CompactedError)) {
+          throw thrown;
+        }
+      }
+      grant.watch = await watchPlace(grant.core, grant.place);
+    }
+    grant.watch.close();
+  }
+}

@@ -1,0 +1,91 @@
+import { Core } from "./core.js";
+import { closed, isRecoverable } from "./errors.js";
+import { abortable, onAbort, pause } from "./timers.js";
+
+const RETRY_PAUSE_MS = 200;
+
+/**
+ * The sessions of the objects that outlive a lost session: first the program's own, then one after
+ * another with the same options. A successor is opened on demand, and closed with the last object.
+ */
+export class Successors {
+  readonly #first: Core;
+  readonly #users = new Set<AbortController>();
+  #latest: Core;
+  /** Resolves when #latest is open, or has failed to open. */
+  #opened: Promise<void> = Promise.resolve();
+  #closed = false;
+
+  constructor(first: Core) {
+    this.#first = first;
+    this.#latest = first;
+  }
+
+  /** Returns the lifetime of a new object. The object aborts it when it ends; so does close(). */
+  join(): AbortController {
+    const user = new AbortController();
+    this.#users.add(user);
+    onAbort(user.signal, () => {
+      this.#users.delete(user);
+      if (this.#users.size === 0 && !this.#closed) {
+        void this.#closeSuccessor();
+      }
+    });
+    if (this.#closed) {
+      user.abort(closed("the session was closed"));
+    }
+    return user;
+  }
+
+  /**
+   * Runs `body` on the current session. After an error that a new attempt or a new session can mend,
+   * runs it again. Throws any other error, or the reason of the signal.
+   */
+  async run<T>(signal: AbortSignal, body: (core: Core) => Promise<T>): Promise<T> {
+    for (;;) {
+      const core = await this.#current(signal);
+      try {
+        return await body(core);
+      } catch (thrown) {
+        signal.throwIfAborted();
+        if (!isRecoverable(thrown)) {
+          throw thrown;
+        }
+      }
+      if (!core.isOver) {
+        await pause(RETRY_PAUSE_MS, signal);
+      }
+    }
+  }
+
+  /** Ends all objects, and the successor. */
+  close(): Promise<void> {
+    this.#closed = true;
+    for (const user of this.#users) {
+      user.abort(closed("the session was closed"));
+    }
+    return this.#closeSuccessor();
+  }
+
+  async #current(signal: AbortSignal): Promise<Core> {
+    for (;;) {
+      signal.throwIfAborted();
+      if (this.#latest.isOver) {
+        this.#latest = new Core(this.#first.settings, this.#latest);
+        this.#opened = this.#latest.open().catch(() => {});
+      }
+      const core = this.#latest;
+      await abortable(this.#opened, signal);
+      if (!core.isOver) {
+        return core;
+      }
+      await pause(RETRY_PAUSE_MS, signal);
+    }
+  }
+
+  async #closeSuccessor(): Promise<void> {
+    if (this.#latest !== this.#first) {
+      await this.#latest.close();
+    }
+  }
+}

@@ -1,0 +1,103 @@
+import type { Core } from "./core.js";
+import {
+  type Compare,
+  CompareRelation,
+  CompareSubject,
+  DeleteRequest,
+  GetRequest,
+  SetRequest,
+  type TransactOperation,
+  TransactRequest,
+  type TransactResponse,
+} from "./gen/pando/v1/tree.js";
+import {
+  bytes,
+  type CallOptions,
+  type CreateOptions,
+  createRequest,
+  type Data,
+} from "./requests.js";
+
+/** Returns the condition that a number of a node has a value. */
+export function equals(path: string, subject: CompareSubject, number: bigint): Compare {
+  return { path, subject, relation: CompareRelation.EQUAL, number };
+}
+
+/**
+ * Builds a transaction. If all conditions hold, it applies the operations before else(), and
+ * otherwise those after it. If an operation fails, none is applied, and the error's metadata has
+ * `branch` and `failed_operation`.
+ *
+ *     await session.transaction().if(lock.guard).set("/a", "1").else().get("/a").commit();
+ */
+export class Transaction {
+  readonly #core: Core;
+  readonly #request = TransactRequest.fromPartial({});
+  #branch = this.#request.thenOperations;
+
+  /** @internal */
+  constructor(core: Core) {
+    this.#core = core;
+  }
+
+  /** Adds conditions, such as the guard of a lock. */
+  if(...compares: Compare[]): this {
+    this.#request.compares.push(...compares);
+    return this;
+  }
+
+  ifExists(path: string): this {
+    return this.if(equals(path, CompareSubject.EXISTS, 1n));
+  }
+
+  ifAbsent(path: string): this {
+    return this.if(equals(path, CompareSubject.EXISTS, 0n));
+  }
+
+  ifVersion(path: string, version: bigint): this {
+    return this.if(equals(path, CompareSubject.VERSION, version));
+  }
+
+  ifData(path: string, data: Data): this {
+    return this.if({ ...equals(path, CompareSubject.DATA, 0n), data: bytes(data) });
+  }
+
+  /** The operations that follow run if a condition does not hold. */
+  else(): this {
+    this.#branch = this.#request.elseOperations;
+    return this;
+  }
+
+  create(path: string, data?: Data, options: CreateOptions = {}): this {
+    return this.#add({ $case: "create", value: createRequest(path, data, options) });
+  }
+
+  set(path: string, data: Data, options: { expectedVersion?: bigint } = {}): this {
+    const value = SetRequest.fromPartial({ ...options, path, data: bytes(data) });
+    return this.#add({ $case: "set", value });
+  }
+
+  delete(path: string, options: { expectedVersion?: bigint; recursive?: boolean } = {}): this {
+    return this.#add({ $case: "delete", value: DeleteRequest.fromPartial({ ...options, path }) });
+  }
+
+  /** Fails the transaction unless the node exists, with the expected version. */
+  check(path: string, options: { expectedVersion?: bigint } = {}): this {
+    return this.#add({ $case: "check", value: { path, expectedVersion: options.expectedVersion } });
+  }
+
+  get(path: string): this {
+    return this.#add({ $case: "get", value: GetRequest.fromPartial({ path }) });
+  }
+
+  /** Runs the transaction. `comparedTrue` of the response tells which operations ran. */
+  commit(options: CallOptions = {}): Promise<TransactResponse> {
+    const timeoutMs = this.#core.timeoutOf(options);
+    return this.#core.ask({ $case: "transact", value: this.#request }, timeoutMs);
+  }
+
+  #add(operation: TransactOperation["operation"]): this {
+    this.#branch.push({ operation });
+    return this;
+  }
+}
