@@ -3,10 +3,12 @@
 use std::future::Future;
 use std::time::Duration;
 
-use tokio::time::{sleep, timeout, timeout_at, Instant};
+use tokio::select;
+use tokio::time::{sleep, timeout, Instant};
 
-use crate::backlog::{measure, Answer};
-use crate::link::{next, tree};
+use crate::acl::apply_default;
+use crate::backlog::Answer;
+use crate::link::tree;
 use crate::v1::pipeline_operation::Operation;
 use crate::v1::pipeline_result::Result as Answered;
 use crate::v1::{self, Consistency, RequestHeader};
@@ -14,6 +16,8 @@ use crate::{Connection, Error, Reason, Result, Session, Watch};
 
 /// Pause before a failed call is retried. Its link is usually about to be found broken.
 const CALL_PAUSE: Duration = Duration::from_millis(20);
+/// A timeout of at least ten years counts as none.
+pub(crate) const ENDLESS: Duration = Duration::from_secs(10 * 365 * 24 * 3600);
 
 /// Defines calls of TreeService that use the Pipeline. They ignore the caller's header except for
 /// the consistency.
@@ -83,7 +87,7 @@ impl Session {
                 .into_inner();
             let (mut entries, mut revision) = (Vec::new(), 0);
             while let Some(part) = stream.message().await? {
-                self.life().watches.precede(&part.header.unwrap_or_default()).await;
+                self.received(part.header).await;
                 entries.extend(part.entries);
                 revision = part.revision;
             }
@@ -103,38 +107,14 @@ impl Session {
         if request.targets.iter().any(|target| target.once) {
             return Err(Error::invalid("once is not supported: drop the watch instead"));
         }
-        measure(&request)?;
-        // It starts on its own stream, so that an error affects no other watch.
-        let asked = &request;
-        let (start_revision, initial) = self
-            .call(|connection, header| async move {
-                // Without the session, because no response waits for the events of this stream.
-                let header = Some(RequestHeader { session_id: 0, ..header });
-                let request = v1::WatchRequest { header, ..asked.clone() };
-                self.begin_watch(&connection, request).await
-            })
-            .await?;
-        self.life().watches.add(request.targets, start_revision, initial)
+        let started = self.life().watches.add(request, self.life().header().min_revision);
+        timeout(self.timeout, started).await.unwrap_or_else(|_| Err(Error::timeout(None)))
     }
 
-    async fn begin_watch(
-        &self,
-        connection: &Connection,
-        request: v1::WatchRequest,
-    ) -> Result<(i64, Vec<v1::WalkEntry>)> {
-        let (asked_start, send_initial) = (request.start_revision, request.send_initial);
-        let mut stream = tree(connection).watch(request).await?.into_inner();
-        let mut initial = Vec::new();
-        loop {
-            let first = next(&mut stream).await?;
-            self.life().heard(first.header);
-            initial.extend(first.initial_nodes);
-            if first.initial_done || !send_initial {
-                // With a start_revision, the first message may have events already.
-                let now = first.progress_revision + 1;
-                return Ok((if asked_start == 0 { now } else { asked_start }, initial));
-            }
-        }
+    /// Watches one target, starting with its state.
+    pub(crate) async fn watch_state(&self, target: v1::WatchTarget) -> Result<Watch> {
+        let targets = vec![target];
+        self.watch(v1::WatchRequest { targets, send_initial: true, ..Default::default() }).await
     }
 
     /// Runs `body` on the session's server, with a connection that adds the session's credentials
@@ -145,18 +125,46 @@ impl Session {
     /// At most 500 calls of a session can wait in Lock or Campaign. Further ones fail at once with
     /// OVERLOADED.
     ///
-    /// To limit how long a Lock or Campaign waits, set `wait_timeout_ms`, and give the call more
-    /// time ([`Session::with_timeout`]). The session has then left the queue when the call fails
-    /// with TIMEOUT. If the call's own time ends first, or its future is dropped, the session may
-    /// keep its place, and be granted the lock later.
+    /// Prefer [`Session::lock`] and [`Session::campaign`] to the bare rpcs. If such a call times out
+    /// before its `wait_timeout_ms`, or its future is dropped, the session may keep its place, and
+    /// be granted the lock later.
     pub async fn call<R, F>(&self, body: impl Fn(Connection, RequestHeader) -> F) -> Result<R>
     where
         F: Future<Output = Result<R>>,
     {
-        let deadline = Instant::now() + self.timeout;
+        self.repeat(false, body).await
+    }
+
+    /// As `call`, but repeats `body` as soon as the session has left its server. Without a timeout,
+    /// it could otherwise wait for ever on one that has fallen silent.
+    pub(crate) async fn call_on_each_link<R, F>(
+        &self,
+        body: impl Fn(Connection, RequestHeader) -> F,
+    ) -> Result<R>
+    where
+        F: Future<Output = Result<R>>,
+    {
+        self.repeat(true, body).await
+    }
+
+    /// Returns once the events that precede a response are delivered. Later reads are not older.
+    pub(crate) async fn received(&self, header: Option<v1::ResponseHeader>) {
+        self.life().watches.precede(&header.unwrap_or_default()).await;
+        self.life().heard(header);
+    }
+
+    async fn repeat<R, F>(
+        &self,
+        on_each_link: bool,
+        body: impl Fn(Connection, RequestHeader) -> F,
+    ) -> Result<R>
+    where
+        F: Future<Output = Result<R>>,
+    {
+        let deadline = (self.timeout < ENDLESS).then(|| Instant::now() + self.timeout);
         let signer = self.life().signer().for_call(deadline);
         let mut last = None;
-        let answered = timeout_at(deadline, async {
+        let answered = timeout(self.timeout, async {
             let mut turned = self.life().turned.subscribe();
             loop {
                 turned.borrow_and_update();
@@ -164,7 +172,12 @@ impl Session {
                     let _ = turned.changed().await; // the session has the sender
                     continue;
                 };
-                match body(Connection::new(channel, signer.clone()), self.life().header()).await {
+                let attempt = body(Connection::new(channel, signer.clone()), self.life().header());
+                let answer = select! {
+                    answer = attempt => answer,
+                    _ = turned.changed(), if on_each_link => continue,
+                };
+                match answer {
                     Err(error) if signer.has_refused() => return Err(error),
                     // The server knows the call's deadline, so there is no time left for a retry.
                     Err(error) if error.reason == Reason::Timeout => return Err(error),
@@ -182,10 +195,11 @@ impl Session {
 
     async fn ask(
         &self,
-        operation: Operation,
+        mut operation: Operation,
         is_write: bool,
         linearizable: bool,
     ) -> Result<Answer> {
+        apply_default(&mut operation, &self.default_acl);
         let mut asked = self.life().backlog.add(operation, is_write, linearizable)?;
         match timeout(self.timeout, &mut asked.answer).await {
             Ok(answer) => answer.unwrap_or_else(|_| Err(Error::closed())),

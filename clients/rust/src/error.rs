@@ -93,6 +93,19 @@ impl Error {
         Self::new(Reason::Closed, Code::Cancelled, "the session was closed")
     }
 
+    pub(crate) fn no_node(path: &str, what: &str) -> Self {
+        let mut error = Self::new(Reason::NoNode, Code::NotFound, format!("{path} {what}"));
+        error.metadata.insert("path".into(), path.into());
+        error
+    }
+
+    pub(crate) fn outdated(feature: &str) -> Self {
+        let message = format!(
+            "the server does not support {feature} of this client: upgrade the servers first"
+        );
+        Self::new(Reason::Unimplemented, Code::Unimplemented, message)
+    }
+
     pub(crate) fn timeout(last: Option<Self>) -> Self {
         let why = last.map_or(String::new(), |last| format!(": {last}"));
         Self::new(Reason::Timeout, Code::DeadlineExceeded, format!("not answered in time{why}"))
@@ -127,6 +140,12 @@ impl Error {
         use Reason::{NoServer, SessionMoved, Unimplemented, WrongCluster};
         !matches!(self.reason, NoServer | WrongCluster | SessionMoved | Unimplemented)
             && !self.retriable()
+    }
+
+    /// Reports whether an object that outlives its session can start again after this error.
+    pub(crate) fn is_recoverable(&self) -> bool {
+        use Reason::{Compacted, NoServer, SessionExpired, Timeout};
+        matches!(self.reason, SessionExpired | Compacted | NoServer | Timeout) || self.retriable()
     }
 
     /// Returns the error for an unanswered operation.

@@ -28,6 +28,7 @@ struct Standing {
     cluster_id: u64,
     revision: i64,
     id: i64,
+    last_claim: i64,
     timeout: Duration,
     signer: Signer,
     channel: Option<Channel>,
@@ -56,6 +57,7 @@ impl Life {
             cluster_id: options.cluster_id,
             revision: 0,
             id: 0,
+            last_claim: 0,
             timeout: options.session_timeout,
             signer: Signer::new(&options.identities)?,
             channel: None,
@@ -65,7 +67,7 @@ impl Life {
         };
         Ok(Self {
             backlog: Backlog::default(),
-            watches: Arc::new(Watches::new()),
+            watches: Arc::default(),
             closing: Notify::new(),
             turned: watch::Sender::new(()),
             lease: watch::Sender::new(Instant::now() + options.connect_timeout),
@@ -240,6 +242,17 @@ impl Life {
     pub fn channel(&self) -> Result<Option<Channel>> {
         let standing = self.standing.lock().unwrap();
         standing.end.clone().map_or_else(|| Ok(standing.channel.clone()), Err)
+    }
+
+    pub fn has_ended(&self) -> bool {
+        self.standing.lock().unwrap().end.is_some()
+    }
+
+    /// Returns a claim id that the session has not used.
+    pub fn next_claim(&self) -> i64 {
+        let mut standing = self.standing.lock().unwrap();
+        standing.last_claim += 1;
+        standing.last_claim
     }
 
     pub fn events(&self) -> mpsc::UnboundedReceiver<Event> {

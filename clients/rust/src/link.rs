@@ -1,5 +1,5 @@
-//! The connection to the server that a session is attached to: a Pipeline, a KeepAlive and a Watch
-//! stream. It ends when the first of them fails. The session then connects to the next server.
+//! The connection to the server that a session is attached to: a Pipeline, a KeepAlive and a
+//! WatchMany stream. It ends when the first of them fails. The session then tries the next server.
 
 use std::collections::HashMap;
 use std::future::pending;
@@ -33,6 +33,7 @@ const PATIENCE_PER_TIMEOUT: u32 = 6;
 /// it is abandoned.
 const NO_LEADER_PAUSE: Duration = Duration::from_millis(200);
 const NO_LEADER_MAX: Duration = Duration::from_secs(1);
+const MOVED_PAUSE: Duration = Duration::from_millis(20);
 /// Calls of a session that can wait for locks and elections. A server accepts 1,000 streams per
 /// connection. Without a limit, these calls could use all of them, and an Unlock that they wait for
 /// would have none.
@@ -47,6 +48,7 @@ pub type Connection = InterceptedService<Channel, Signer>;
 #[derive(Clone)]
 pub struct Signer {
     identities: Vec<MetadataValue<Ascii>>,
+    binary_identities: Vec<MetadataValue<Binary>>,
     token: Option<MetadataValue<Binary>>,
     deadline: Option<Instant>,
     /// Shared by all calls of the session.
@@ -57,14 +59,17 @@ pub struct Signer {
 
 impl Signer {
     pub(crate) fn new(identities: &[String]) -> Result<Self> {
-        let identities = identities
-            .iter()
-            .map(|identity| identity.parse())
-            .collect::<std::result::Result<_, _>>();
-        let identities =
-            identities.map_err(|error| Error::invalid(format!("identity: {error}")))?;
+        // gRPC's text metadata is ASCII.
+        let (text, binary): (Vec<_>, Vec<_>) = identities.iter().partition(|one| one.is_ascii());
+        let parse = |one: &&String| {
+            one.parse().map_err(|error| Error::invalid(format!("identity: {error}")))
+        };
         Ok(Self {
-            identities,
+            identities: text.iter().map(parse).collect::<Result<_>>()?,
+            binary_identities: binary
+                .iter()
+                .map(|one| MetadataValue::from_bytes(one.as_bytes()))
+                .collect(),
             token: None,
             deadline: None,
             permits: Arc::new(Semaphore::new(WAITING_CALLS_MAX)),
@@ -77,8 +82,13 @@ impl Signer {
     }
 
     /// Returns a signer for all attempts of one call.
-    pub(crate) fn for_call(self, deadline: Instant) -> Self {
-        Self { deadline: Some(deadline), permit: Arc::default(), ..self }
+    pub(crate) fn for_call(self, deadline: Option<Instant>) -> Self {
+        Self { deadline, permit: Arc::default(), ..self }
+    }
+
+    /// Counts a long call of another kind among those that wait, while the permit exists.
+    pub(crate) fn waiting_permit(&self) -> Result<OwnedSemaphorePermit> {
+        self.permits.clone().try_acquire_owned().map_err(|_| too_many_waiting().into())
     }
 
     /// Reports whether the call was refused because too many others wait.
@@ -99,6 +109,9 @@ impl Interceptor for Signer {
         let metadata = request.metadata_mut();
         for identity in &self.identities {
             metadata.append("pando-auth", identity.clone());
+        }
+        for identity in &self.binary_identities {
+            metadata.append_bin("pando-auth-bin", identity.clone());
         }
         if let Some(token) = &self.token {
             metadata.insert_bin("pando-session-token-bin", token.clone());
@@ -154,7 +167,7 @@ impl<'a> Link<'a> {
         let end = select! {
             () = send(life, requests) => unreachable!("it never ends by itself"),
             Err(error) = receive(life, &mut responses) => error,
-            Err(error) = beat(life, &connection) => error,
+            Err(error) = keep_alive(life, &connection) => error,
             Err(error) = watch(life, &connection) => error,
         };
         life.watches.disconnected();
@@ -191,6 +204,18 @@ async fn receive(
         life.watches.precede(&response.header.unwrap_or_default()).await;
         life.heard(response.header);
         life.backlog.answer(response)?;
+    }
+}
+
+async fn keep_alive(life: &Life, connection: &Connection) -> Result<std::convert::Infallible> {
+    loop {
+        let Err(error) = beat(life, connection).await;
+        if error.reason != Reason::SessionMoved {
+            return Err(error);
+        }
+        // Behind a proxy, another server has learnt of this link's own Pipeline. If the session has
+        // really moved, the Pipeline ends, too.
+        sleep(MOVED_PAUSE).await;
     }
 }
 
@@ -233,36 +258,41 @@ async fn beat(life: &Life, connection: &Connection) -> Result<std::convert::Infa
     }
 }
 
-/// Keeps a Watch stream open for the session's watches, and replaces it when they change.
+/// Runs the WatchMany stream, from when the session first has a watch.
 async fn watch(life: &Life, connection: &Connection) -> Result<std::convert::Infallible> {
-    let mut changed = life.watches.changed.subscribe();
     loop {
-        changed.borrow_and_update();
-        let request = life.watches.request(life.header());
-        let read = async {
-            match request {
-                Some(request) => read_watch(life, connection, request).await,
-                None => pending().await,
+        let (requests, stream) = mpsc::channel(1);
+        let first = life.watches.next_request().await;
+        let first = v1::WatchManyRequest { header: Some(life.header()), ..first };
+        requests.try_send(first).expect("it has room for one");
+        let send = async {
+            // Changes that arrive while the stream is busy share a message.
+            while let Ok(room) = requests.reserve().await {
+                room.send(life.watches.next_request().await);
             }
+            pending().await // read_watches gets the error
         };
-        select! {
-            _ = changed.changed() => {}
-            Err(error) = read => match error.reason {
-                Reason::Compacted => life.watches.compacted(&error),
-                _ => return Err(error),
-            },
+        let Err(error) = select! {
+            never = send => never,
+            end = read_watches(life, connection, stream) => end,
+        };
+        if error.reason != Reason::Unimplemented {
+            return Err(error);
         }
+        life.watches.end_all(&Error::outdated("the watches"));
     }
 }
 
-async fn read_watch(
+async fn read_watches(
     life: &Life,
     connection: &Connection,
-    request: v1::WatchRequest,
+    requests: mpsc::Receiver<v1::WatchManyRequest>,
 ) -> Result<std::convert::Infallible> {
-    let mut stream = tree(connection).watch(request).await?.into_inner();
+    let mut stream = tree(connection).watch_many(ReceiverStream::new(requests)).await?.into_inner();
     loop {
-        life.watches.take(next(&mut stream).await?);
+        let response = next(&mut stream).await?;
+        life.heard(response.header);
+        life.watches.take(response);
     }
 }
 
@@ -281,7 +311,7 @@ mod tests {
     #[test]
     fn requests_include_the_deadline() {
         let deadline = Instant::now() + Duration::from_secs(3600);
-        let mut signer = Signer::new(&[]).unwrap().for_call(deadline);
+        let mut signer = Signer::new(&[]).unwrap().for_call(Some(deadline));
         let request = signer.call(Request::new(())).unwrap();
         assert!(request.metadata().contains_key("grpc-timeout"));
     }

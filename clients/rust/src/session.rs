@@ -5,6 +5,7 @@ use tokio::sync::mpsc;
 use tokio::time::timeout;
 
 use crate::life::Life;
+use crate::successors::Successors;
 use crate::v1::session_service_client::SessionServiceClient;
 use crate::{v1, Connection, Options, Result};
 
@@ -29,19 +30,23 @@ pub enum Event {
 /// [`crate::Reason::Timeout`], and `maybe_applied` reports whether a write had been sent. Calls
 /// that a broken connection leaves unanswered are sent again to the next server, and applied once.
 /// Sequential calls of one task are applied in order. When the last clone is dropped, the session
-/// is no longer kept alive, and expires.
+/// is no longer kept alive, and expires. Locks, registrations, caches and observers have a clone.
 #[derive(Clone)]
 pub struct Session {
     pub(crate) held: Arc<Held>,
     pub(crate) timeout: Duration,
+    pub(crate) default_acl: Arc<[v1::AclEntry]>,
 }
 
 /// Disconnects the session when the last clone is dropped.
-pub(crate) struct Held(pub Arc<Life>);
+pub(crate) struct Held {
+    pub life: Arc<Life>,
+    pub successors: Successors,
+}
 
 impl Drop for Held {
     fn drop(&mut self) {
-        self.0.closing.notify_one();
+        self.life.closing.notify_one();
     }
 }
 
@@ -50,20 +55,20 @@ impl Session {
     /// the connect timeout; the message lists the problem with each endpoint. Fails with
     /// UNAUTHENTICATED if a server rejects one of the identities.
     pub async fn connect(options: Options) -> Result<Self> {
-        let operation_timeout = options.operation_timeout;
-        let life = Arc::new(Life::new(options)?);
-        let mut turned = life.turned.subscribe();
-        let session = Self { held: Arc::new(Held(life.clone())), timeout: operation_timeout };
-        tokio::spawn(life.clone().run());
-        while life.channel()?.is_none() && life.event().is_none() {
-            let _ = turned.changed().await; // `life` has the sender
-        }
+        let session = Self::start(options)?;
+        session.opened().await?;
         Ok(session)
     }
 
     /// Returns the same session with another timeout for calls.
     pub fn with_timeout(&self, timeout: Duration) -> Self {
-        Self { held: self.held.clone(), timeout }
+        Self { timeout, ..self.clone() }
+    }
+
+    /// Returns the same session with an ACL for the nodes that it creates without one, also in
+    /// transactions and registrations. See [`crate::parse_acl`].
+    pub fn with_default_acl(&self, acl: Vec<v1::AclEntry>) -> Self {
+        Self { default_acl: acl.into(), ..self.clone() }
     }
 
     pub fn id(&self) -> i64 {
@@ -81,8 +86,34 @@ impl Session {
     }
 
     /// Ends the session and deletes its ephemeral nodes. If no server can be reached, they remain
-    /// until the session times out.
+    /// until the session times out. Also closes its registrations, caches and observers, which
+    /// otherwise outlive a lost session.
     pub async fn close(&self) {
+        if let Some(held) = self.held.successors.close() {
+            Self { held, ..self.clone() }.end().await;
+        }
+        self.end().await;
+    }
+
+    /// Returns a session that is still looking for a server.
+    pub(crate) fn start(options: Options) -> Result<Self> {
+        let timeout = options.operation_timeout;
+        let life = Arc::new(Life::new(options)?);
+        tokio::spawn(life.clone().run());
+        let held = Arc::new(Held { life, successors: Successors::default() });
+        Ok(Self { held, timeout, default_acl: Arc::default() })
+    }
+
+    pub(crate) async fn opened(&self) -> Result<()> {
+        let life = self.life();
+        let mut turned = life.turned.subscribe();
+        while life.channel()?.is_none() && life.event().is_none() {
+            let _ = turned.changed().await; // `life` has the sender
+        }
+        Ok(())
+    }
+
+    async fn end(&self) {
         let life = self.life();
         if let Ok(Some(channel)) = life.channel() {
             let request = v1::CloseRequest { header: Some(life.header()) };
@@ -97,6 +128,6 @@ impl Session {
     }
 
     pub(crate) fn life(&self) -> &Life {
-        &self.held.0
+        &self.held.life
     }
 }

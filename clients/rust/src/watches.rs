@@ -1,387 +1,370 @@
-//! The watches of a session, which share one stream.
+//! The watches of a session, which share one WatchMany stream. Performs no I/O.
 //!
-//! With a stream each, responses would be delayed: `stream_revision` covers all streams of the
-//! session together, and a stream without events reports its progress only once a second. Each
-//! watch has its own cursor. A new stream starts after the lowest one, and each watch ignores
-//! events up to its own.
+//! ```text
+//! add ──► unsent ──next_request──► sent ──take──► started ──10,000 unread──► lagging
+//!           ▲                       │                │                          │
+//!           └───────────────────────┴──disconnected──┴───────── half are read ──┘
+//! ```
 
-use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
+use std::collections::{BTreeSet, HashMap, HashSet};
+use std::mem::take;
 use std::sync::{Arc, Mutex};
 
-use tokio::sync::{mpsc, watch};
-use tonic::Code;
+use tokio::sync::{oneshot, watch, Notify};
 
-use crate::v1::{EventKind, WalkEntry, WatchEvent, WatchKind, WatchTarget};
-use crate::{v1, Error, Reason, Result};
+use crate::backlog::measure;
+use crate::progress::Progress;
+use crate::v1::{self, WalkEntry, WatchEvent};
+use crate::watch::{matches, Inbox};
+use crate::{Error, Result, Watch};
 
-/// A watch with more unread events lags: it leaves the stream until half of them are read.
-const WATCH_EVENTS_MAX: usize = 10_000;
-/// Of all watches of a session.
-const TARGETS_MAX: usize = 10_000;
-const NEVER: i64 = i64::MAX;
+/// Limit of a message with more than one change.
+const BATCH_BYTES_MAX: usize = 1 << 20;
+/// The most that an id, a start revision and their tags add to a message.
+const ID_BYTES_MAX: usize = 32;
 
-fn target(path: impl Into<String>, kind: WatchKind, with_data: bool) -> WatchTarget {
-    WatchTarget { path: path.into(), kind: kind.into(), with_data, once: false }
-}
-
-/// Returns a target for all changes of one node.
-pub fn watch_node(path: impl Into<String>) -> WatchTarget {
-    target(path, WatchKind::Node, true)
-}
-
-/// Returns a target for the creation and deletion of a node's direct children.
-pub fn watch_children(path: impl Into<String>) -> WatchTarget {
-    target(path, WatchKind::Children, false)
-}
-
-/// Returns a target for all changes of a node and its descendants.
-pub fn watch_subtree(path: impl Into<String>) -> WatchTarget {
-    target(path, WatchKind::Subtree, true)
-}
-
-/// Reports whether a target selects an event. It has to agree with the server.
-fn matches(target: &WatchTarget, event: &WatchEvent) -> bool {
-    if target.kind() == WatchKind::Children {
-        let parent = event.path.rsplit_once('/').map_or("", |(parent, _)| parent);
-        let parent = if parent.is_empty() { "/" } else { parent };
-        return matches!(event.kind(), EventKind::Created | EventKind::Deleted)
-            && event.path != "/"
-            && parent == target.path;
-    }
-    let root = target.path.trim_end_matches('/');
-    let below = || event.path.strip_prefix(root).is_some_and(|rest| rest.starts_with('/'));
-    event.path == target.path || target.kind() == WatchKind::Subtree && below()
-}
-
-/// Shared by the reader of a watch and the stream.
-#[derive(Default)]
-struct Backpressure {
-    waiting: AtomicUsize,
-    lagging: AtomicBool,
-}
-
-/// Delivers the events of its targets: each one once, in order and without gaps.
-pub struct Watch {
-    /// With `send_initial`, the state before the first event, as of `start_revision` - 1.
-    pub initial: Vec<WalkEntry>,
-    pub start_revision: i64,
-    id: u64,
-    events: mpsc::UnboundedReceiver<Result<WatchEvent>>,
-    pressure: Arc<Backpressure>,
-    home: Arc<Watches>,
-}
-
-impl Watch {
-    /// Returns the next event, and waits for it if necessary. Returns None after the session was
-    /// closed. An error is the last item: COMPACTED if changes that the watch needs have been
-    /// discarded, or the reason why the session has ended. Cancel safe: if the future is dropped,
-    /// no event is lost.
-    pub async fn next(&mut self) -> Option<Result<WatchEvent>> {
-        let event = self.events.recv().await?;
-        if event.is_ok() {
-            let left = self.pressure.waiting.fetch_sub(1, Ordering::SeqCst) - 1;
-            if left <= WATCH_EVENTS_MAX / 2 && self.pressure.lagging.load(Ordering::SeqCst) {
-                self.home.resume(&self.pressure);
-            }
-        }
-        Some(event)
-    }
-
-    /// Returns the number of events that `next` returns without waiting.
-    pub fn len(&self) -> usize {
-        self.pressure.waiting.load(Ordering::SeqCst)
-    }
-
-    pub fn is_empty(&self) -> bool {
-        self.len() == 0
-    }
-}
-
-impl Drop for Watch {
-    fn drop(&mut self) {
-        self.home.remove(self.id);
-    }
-}
+/// Identifies a watch for its whole life. Its id on the stream changes whenever it is added again.
+pub(crate) type Key = u64;
+/// The initial state of a watch, and the revision before its first event.
+type Start = Result<(Vec<WalkEntry>, i64)>;
 
 /// The stream's side of a watch.
 struct Entry {
-    id: u64,
-    targets: Vec<WatchTarget>,
-    /// Events up to this revision are delivered.
+    add: v1::AddWatch,
+    bytes: usize,
+    /// The revision that the session had seen when it asked. The watch does not start before it.
+    floor: i64,
+    /// Until the watch first starts.
+    starter: Option<oneshot::Sender<Start>>,
+    initial: Vec<WalkEntry>,
+    inbox: Arc<Inbox>,
+    /// Events up to here were delivered, and perhaps more: see [`Progress`].
     cursor: i64,
-    events: mpsc::UnboundedSender<Result<WatchEvent>>,
-    pressure: Arc<Backpressure>,
+    /// The number of the message that started it under its present id.
+    started_in: Option<u64>,
 }
 
-impl Entry {
-    fn lags(&self) -> bool {
-        self.pressure.lagging.load(Ordering::SeqCst)
-    }
-
-    /// Delivers the events that match the watch and are after its cursor. Returns true if it lags.
-    fn take(&mut self, events: &[WatchEvent], progress: i64) -> bool {
-        for event in events {
-            let its = self.targets.iter().any(|target| matches(target, event));
-            if its && event.revision > self.cursor {
-                self.pressure.waiting.fetch_add(1, Ordering::SeqCst);
-                let _ = self.events.send(Ok(event.clone())); // fails if the watch was dropped
-            }
-        }
-        self.cursor = self.cursor.max(progress);
-        let Backpressure { waiting, lagging } = &*self.pressure;
-        if waiting.load(Ordering::SeqCst) > WATCH_EVENTS_MAX {
-            lagging.store(true, Ordering::SeqCst);
-            // The reader may have read them all in the meantime. Then nothing would make the watch
-            // rejoin the stream.
-            if waiting.load(Ordering::SeqCst) <= WATCH_EVENTS_MAX / 2 {
-                lagging.store(false, Ordering::SeqCst);
-            }
-        }
-        lagging.load(Ordering::SeqCst)
-    }
+/// What is known of the current stream.
+#[derive(Default)]
+struct Stream {
+    keys: HashMap<i64, Key>,
+    progress: Progress,
+    cancels: Vec<i64>,
+    /// Events of a revision that is not complete yet, with the ids of their watches.
+    partial: Vec<(WatchEvent, v1::WatchMatch)>,
+    server_id: i64,
+    /// The server's revision when it last started a watch. Later responses know all watches.
+    started_at: i64,
+    /// The report_revision that is outstanding, or 0, and whether it has yet to be sent.
+    report: i64,
+    report_unsent: bool,
 }
 
+#[derive(Default)]
 struct State {
-    all: Vec<Entry>,
-    last_id: u64,
-    /// If false, the stream has to be replaced, and its messages are ignored.
-    open: bool,
-    /// Events of a revision whose events are not complete yet.
-    partial: Vec<WatchEvent>,
-    /// Revision of the stream's first message, or NEVER before that.
-    opened_at: i64,
+    entries: HashMap<Key, Entry>,
+    unsent: BTreeSet<Key>,
+    /// Their initial state was older than their floor. They wait for the server to catch up.
+    early: HashSet<Key>,
+    /// Watches that the program has and that do not lag. Responses wait for their events.
+    live: HashSet<Key>,
+    /// The live ones that have not started on the current stream.
+    resuming: HashSet<Key>,
+    stream: Stream,
+    last_key: Key,
+    last_id: i64,
     /// Set when the session has ended. Later watches fail with it.
     end: Option<Error>,
 }
 
 impl State {
-    fn live(&self) -> impl Iterator<Item = &Entry> {
-        self.all.iter().filter(|entry| !entry.lags())
+    fn has_request(&self) -> bool {
+        !self.unsent.is_empty() || !self.stream.cancels.is_empty() || self.stream.report_unsent
     }
 
-    fn cursor(&self) -> i64 {
-        self.live().map(|entry| entry.cursor).min().unwrap_or(NEVER)
+    fn request(&mut self) -> Option<v1::WatchManyRequest> {
+        if !self.has_request() {
+            return None;
+        }
+        let stream = &mut self.stream;
+        let later = stream.cancels.len().saturating_sub(BATCH_BYTES_MAX / ID_BYTES_MAX);
+        let cancel = stream.cancels.split_off(later);
+        let (mut add, mut bytes) = (Vec::new(), cancel.len() * ID_BYTES_MAX);
+        while let Some(&key) = self.unsent.first() {
+            let entry = self.entries.get_mut(&key).expect("an unsent watch exists");
+            if bytes > 0 && bytes + entry.bytes > BATCH_BYTES_MAX {
+                break;
+            }
+            bytes += entry.bytes;
+            self.unsent.remove(&key);
+            self.last_id += 1;
+            entry.add.watch_id = self.last_id;
+            if entry.starter.is_none() {
+                (entry.add.start_revision, entry.add.send_initial) = (entry.cursor + 1, false);
+            }
+            entry.initial.clear();
+            stream.keys.insert(self.last_id, key);
+            add.push(entry.add.clone());
+        }
+        let report_revision = if take(&mut stream.report_unsent) { stream.report } else { 0 };
+        Some(v1::WatchManyRequest { header: None, add, cancel, report_revision })
     }
 
-    fn close_stream(&mut self) {
-        self.open = false;
-        self.opened_at = NEVER;
-        self.partial.clear();
+    fn take(&mut self, response: v1::WatchManyResponse) {
+        let header = response.header.unwrap_or_default();
+        self.stream.server_id = header.server_id;
+        for part in response.initial {
+            let key = self.stream.keys.get(&part.watch_id);
+            if let Some(entry) = key.and_then(|key| self.entries.get_mut(key)) {
+                entry.initial.extend(part.nodes);
+            }
+        }
+        for started in response.started {
+            if let Some(&key) = self.stream.keys.get(&started.watch_id) {
+                self.stream.started_at = header.revision;
+                self.start(key, started.progress_revision);
+            }
+        }
+        self.stream.partial.extend(response.events.into_iter().zip(response.matches));
+        let lagging = self.deliver(response.partial);
+        for ended in response.ended {
+            if let Some(key) = self.stream.keys.remove(&ended.watch_id) {
+                let cancelled = || Error::no_server("the watch was ended");
+                self.end(key, ended.error.map_or_else(cancelled, Error::from));
+            }
+        }
+        self.stream.progress.record(response.progress_revision);
+        if self.stream.report <= response.progress_revision {
+            (self.stream.report, self.stream.report_unsent) = (0, false);
+        }
+        for key in lagging {
+            self.leave(key);
+            self.live.remove(&key);
+        }
+        for key in take(&mut self.early) {
+            let floor = self.entries[&key].floor;
+            if floor <= header.revision {
+                self.send(key);
+            } else {
+                self.early.insert(key);
+                self.ask_report(floor);
+            }
+        }
+    }
+
+    fn send(&mut self, key: Key) {
+        let Some(entry) = self.entries.get(&key) else { return };
+        self.unsent.insert(key);
+        if entry.starter.is_none() {
+            self.live.insert(key);
+            self.resuming.insert(key);
+        }
+    }
+
+    fn start(&mut self, key: Key, progress: i64) {
+        let entry = self.entries.get_mut(&key).expect("a watch of the stream exists");
+        entry.started_in = Some(self.stream.progress.next_message());
+        self.resuming.remove(&key);
+        // Behind a proxy, the stream's server may be behind the one that the session has read from.
+        let early = entry.add.start_revision == 0 && progress < entry.floor;
+        if early && entry.add.send_initial {
+            self.leave(key);
+            self.early.insert(key);
+        } else if let Some(starter) = entry.starter.take() {
+            entry.cursor = if early { entry.floor } else { progress };
+            self.live.insert(key);
+            let _ = starter.send(Ok((take(&mut entry.initial), entry.cursor))); // or it gave up
+        }
+    }
+
+    /// Delivers the revisions that are complete. Returns the watches that lag afterwards.
+    fn deliver(&mut self, last_is_partial: bool) -> Vec<Key> {
+        let pending = &mut self.stream.partial;
+        let last = pending.last().map(|(event, _)| event.revision).filter(|_| last_is_partial);
+        let complete = pending.partition_point(|(event, _)| Some(event.revision) != last);
+        let mut batches: HashMap<Key, Vec<WatchEvent>> = HashMap::new();
+        for (event, matched) in pending.drain(..complete) {
+            let shared_data = matched.watch_ids.len() > 1 && event.data.is_some();
+            for key in matched.watch_ids.iter().filter_map(|id| self.stream.keys.get(id)) {
+                let entry = &self.entries[key];
+                if event.revision > entry.cursor {
+                    let mut own = event.clone();
+                    let asks =
+                        |target: &v1::WatchTarget| target.with_data && matches(target, &event);
+                    if shared_data && !entry.add.targets.iter().any(asks) {
+                        own.data = None;
+                    }
+                    batches.entry(*key).or_default().push(own);
+                }
+            }
+        }
+        let lags = |(key, events): (Key, Vec<WatchEvent>)| {
+            let entry = self.entries.get_mut(&key)?;
+            entry.cursor = events.last()?.revision;
+            entry.inbox.put(events).then_some(key)
+        };
+        batches.into_iter().filter_map(lags).collect()
+    }
+
+    /// Takes a watch off the stream, and brings its cursor up to date.
+    fn leave(&mut self, key: Key) {
+        let Some(entry) = self.entries.get_mut(&key) else { return };
+        if let Some(message) = entry.started_in.take() {
+            entry.cursor = entry.cursor.max(self.stream.progress.since(message));
+        }
+        if self.stream.keys.remove(&entry.add.watch_id).is_some() {
+            self.stream.cancels.push(entry.add.watch_id);
+        }
+    }
+
+    fn end(&mut self, key: Key, why: Error) {
+        self.leave(key);
+        self.unsent.remove(&key);
+        for set in [&mut self.early, &mut self.live, &mut self.resuming] {
+            set.remove(&key);
+        }
+        match self.entries.remove(&key) {
+            Some(Entry { starter: Some(starter), .. }) => drop(starter.send(Err(why))),
+            Some(entry) => entry.inbox.end(why),
+            None => {}
+        }
+    }
+
+    /// Reports whether all events that precede a response with this header are delivered.
+    fn passed(&mut self, header: &v1::ResponseHeader) -> bool {
+        if self.live.is_empty() || !self.resuming.is_empty() {
+            return self.live.is_empty();
+        }
+        let progress = self.stream.progress.current();
+        // stream_revision covers only the watches that the response's server knew at the time.
+        if header.server_id == self.stream.server_id && header.revision > self.stream.started_at {
+            return header.stream_revision <= progress;
+        }
+        if header.revision > progress {
+            self.ask_report(header.revision);
+        }
+        header.revision <= progress
+    }
+
+    fn ask_report(&mut self, revision: i64) {
+        if self.stream.report == 0 {
+            (self.stream.report, self.stream.report_unsent) = (revision, true);
+        }
     }
 }
 
+#[derive(Default)]
 pub(crate) struct Watches {
-    /// Changes when the stream has to be replaced.
-    pub changed: watch::Sender<()>,
-    /// Changes when a cursor may have moved.
+    /// Notified when there is a request to send.
+    changed: Notify,
+    /// Changes when a response that waits for events may be due.
     moved: watch::Sender<()>,
     state: Mutex<State>,
 }
 
 impl Watches {
-    pub fn new() -> Self {
-        let state = State {
-            all: Vec::new(),
-            last_id: 0,
-            open: false,
-            partial: Vec::new(),
-            opened_at: NEVER,
-            end: None,
+    /// Returns the watch once it has started, not before `floor` unless the request says so.
+    pub async fn add(self: &Arc<Self>, request: v1::WatchRequest, floor: i64) -> Result<Watch> {
+        let v1::WatchRequest { targets, start_revision, send_initial, .. } = request;
+        let add = v1::AddWatch { watch_id: 0, targets, start_revision, send_initial };
+        let (starter, started) = oneshot::channel();
+        let inbox = Arc::new(Inbox::default());
+        let entry = Entry {
+            bytes: measure(&add)? + ID_BYTES_MAX,
+            add,
+            floor,
+            starter: Some(starter),
+            initial: Vec::new(),
+            inbox: inbox.clone(),
+            cursor: 0,
+            started_in: None,
         };
-        Self {
-            changed: watch::Sender::new(()),
-            moved: watch::Sender::new(()),
-            state: Mutex::new(state),
-        }
+        let key = self.update(|state| {
+            if let Some(end) = &state.end {
+                return Err(end.clone());
+            }
+            state.last_key += 1;
+            state.entries.insert(state.last_key, entry);
+            state.send(state.last_key);
+            Ok(state.last_key)
+        })?;
+        // From here on, dropping this future cancels the watch.
+        let mut watch = Watch::new(key, inbox, self.clone());
+        let (initial, cursor) = started.await.unwrap_or_else(|_| Err(Error::closed()))?;
+        (watch.initial, watch.start_revision) = (initial, cursor + 1);
+        Ok(watch)
     }
 
-    pub fn add(
-        self: &Arc<Self>,
-        targets: Vec<WatchTarget>,
-        start_revision: i64,
-        initial: Vec<WalkEntry>,
-    ) -> Result<Watch> {
-        let mut state = self.state.lock().unwrap();
-        if let Some(end) = &state.end {
-            return Err(end.clone());
-        }
-        let others: usize = state.all.iter().map(|entry| entry.targets.len()).sum();
-        if others + targets.len() > TARGETS_MAX {
-            let message = format!("a session watches at most {TARGETS_MAX} targets");
-            return Err(Error::new(Reason::TooLarge, Code::InvalidArgument, message));
-        }
-        let (sender, events) = mpsc::unbounded_channel();
-        let pressure = Arc::new(Backpressure::default());
-        state.last_id += 1;
-        let id = state.last_id;
-        state.all.push(Entry {
-            id,
-            targets,
-            cursor: start_revision - 1,
-            events: sender,
-            pressure: pressure.clone(),
-        });
-        self.change(&mut state);
-        Ok(Watch { initial, start_revision, id, events, pressure, home: self.clone() })
-    }
-
-    fn remove(&self, id: u64) {
-        let mut state = self.state.lock().unwrap();
-        state.all.retain(|entry| entry.id != id);
-        self.change(&mut state);
-    }
-
-    fn resume(&self, pressure: &Backpressure) {
-        let mut state = self.state.lock().unwrap();
-        pressure.lagging.store(false, Ordering::SeqCst);
-        self.change(&mut state);
-    }
-
-    /// Returns the request for a new stream, or None if there is nothing to watch.
-    pub fn request(&self, header: v1::RequestHeader) -> Option<v1::WatchRequest> {
-        let mut state = self.state.lock().unwrap();
-        state.close_stream();
-        state.open = true;
-        let targets: Vec<_> = state.live().flat_map(|entry| entry.targets.clone()).collect();
-        (!targets.is_empty()).then(|| v1::WatchRequest {
-            header: Some(header),
-            targets,
-            start_revision: state.cursor() + 1,
-            send_initial: false,
-            batch_revisions: true,
-        })
-    }
-
-    pub fn disconnected(&self) {
-        self.state.lock().unwrap().close_stream();
-    }
-
-    /// Passes the events of a message to the watches that they match.
-    pub fn take(&self, response: v1::WatchResponse) {
-        let mut guard = self.state.lock().unwrap();
-        let state = &mut *guard;
-        if !state.open {
-            return;
-        }
-        if state.opened_at == NEVER {
-            state.opened_at = response.header.unwrap_or_default().revision;
-        }
-        state.partial.extend(response.events);
-        if response.partial {
-            return; // if the stream breaks here, the next one starts with the same revision
-        }
-        let events = std::mem::take(&mut state.partial);
-        let mut changed = false;
-        for entry in state.all.iter_mut().filter(|entry| !entry.lags()) {
-            changed |= entry.take(&events, response.progress_revision);
-        }
-        if changed {
-            self.change(state);
-        }
+    pub fn remove(&self, key: Key) {
+        self.update(|state| state.end(key, Error::closed()));
         self.moved.send_replace(());
     }
 
-    /// Ends the watches that need changes from before `error.oldest_revision()`.
-    pub fn compacted(&self, error: &Error) {
-        let mut state = self.state.lock().unwrap();
-        if !state.open {
-            return; // the watch that needed them may have left the stream
-        }
-        let oldest = error.oldest_revision();
-        let all_live = !state.live().any(|entry| entry.cursor + 1 < oldest);
-        state.all.retain(|entry| {
-            let gone = !entry.lags() && (all_live || entry.cursor + 1 < oldest);
-            if gone {
-                let _ = entry.events.send(Err(error.clone()));
+    /// Adds a lagging watch to the stream again.
+    pub fn resume(&self, key: Key) {
+        self.update(|state| state.send(key));
+    }
+
+    /// Returns the next message for the stream, without a header. Cancel safe.
+    pub async fn next_request(&self) -> v1::WatchManyRequest {
+        loop {
+            if let Some(request) = self.update(State::request) {
+                return request;
             }
-            !gone
+            self.changed.notified().await;
+        }
+    }
+
+    /// Handles a message of the stream.
+    pub fn take(&self, response: v1::WatchManyResponse) {
+        self.update(|state| state.take(response));
+        self.moved.send_replace(());
+    }
+
+    /// Prepares for a new stream, on which each watch continues after its cursor.
+    pub fn disconnected(&self) {
+        self.update(|state| {
+            let sent = state.stream.keys.values().copied();
+            for key in sent.chain(state.early.drain()).collect::<Vec<_>>() {
+                state.leave(key);
+                state.send(key);
+            }
+            state.stream = Stream::default();
         });
-        self.change(&mut state);
     }
 
     /// Waits until the watches have all events that precede a response with this header.
     pub async fn precede(&self, header: &v1::ResponseHeader) {
         let mut moved = self.moved.subscribe();
-        while !self.passed(header) && moved.changed().await.is_ok() {}
+        while !self.update(|state| state.passed(header)) && moved.changed().await.is_ok() {}
     }
 
-    fn passed(&self, header: &v1::ResponseHeader) -> bool {
-        let state = self.state.lock().unwrap();
-        let before_stream = header.revision <= state.opened_at;
-        // The server may have written the response before it knew the stream.
-        let due = if before_stream { header.revision } else { header.stream_revision };
-        state.cursor() >= due
+    /// Ends all watches, and forgets the stream.
+    pub fn end_all(&self, why: &Error) {
+        self.update(|state| {
+            state.stream = Stream::default();
+            for key in state.entries.keys().copied().collect::<Vec<_>>() {
+                state.end(key, why.clone());
+            }
+        });
+        self.moved.send_replace(());
     }
 
     /// Ends all watches. Later ones fail with `end`.
     pub fn finish(&self, end: &Error) {
-        let mut state = self.state.lock().unwrap();
-        state.end = Some(end.clone());
-        for entry in state.all.drain(..).filter(|_| end.reason != Reason::Closed) {
-            let _ = entry.events.send(Err(end.clone()));
-        }
-        self.moved.send_replace(());
+        self.update(|state| state.end = Some(end.clone()));
+        self.end_all(end);
     }
 
-    /// Makes the link replace the stream.
-    fn change(&self, state: &mut State) {
-        state.close_stream();
-        self.changed.send_replace(());
-        self.moved.send_replace(());
+    fn update<T>(&self, change: impl FnOnce(&mut State) -> T) -> T {
+        let mut state = self.state.lock().unwrap();
+        let result = change(&mut state);
+        if state.has_request() {
+            self.changed.notify_one();
+        }
+        result
     }
 }
 
 #[cfg(test)]
-mod tests {
-    use std::sync::atomic::Ordering;
-    use std::sync::Arc;
-
-    use super::{watch_node, Watch, Watches};
-    use crate::v1::{RequestHeader, WatchEvent, WatchResponse};
-
-    fn add(all: &Arc<Watches>, path: &str, start_revision: i64) -> Watch {
-        all.add(vec![watch_node(path)], start_revision, Vec::new()).unwrap()
-    }
-
-    /// Opens a stream and returns its start revision.
-    fn open(all: &Watches) -> i64 {
-        all.request(RequestHeader::default()).unwrap().start_revision
-    }
-
-    fn response(progress_revision: i64, events: &[(&str, i64)]) -> WatchResponse {
-        let event = |&(path, revision): &(&str, i64)| WatchEvent {
-            path: path.into(),
-            revision,
-            ..Default::default()
-        };
-        let events = events.iter().map(event).collect();
-        WatchResponse { progress_revision, events, ..Default::default() }
-    }
-
-    /// A stream that was opened before a watch does not carry the watch's events.
-    #[test]
-    fn new_watch_ignores_the_old_stream() {
-        let all = Arc::new(Watches::new());
-        let _busy = add(&all, "/a", 11);
-        open(&all);
-        all.take(response(20, &[]));
-        let added = add(&all, "/b", 21);
-        all.take(response(30, &[])); // does not contain the event below
-        assert_eq!(open(&all), 21);
-        all.take(response(30, &[("/b", 25)]));
-        assert_eq!(added.len(), 1);
-    }
-
-    /// While a watch lags, it misses the events of the stream. They have to be sent again.
-    #[test]
-    fn resumed_watch_ignores_the_old_stream() {
-        let all = Arc::new(Watches::new());
-        let watch = add(&all, "/a", 11);
-        open(&all);
-        watch.pressure.lagging.store(true, Ordering::SeqCst);
-        all.take(response(20, &[("/a", 15)]));
-        all.resume(&watch.pressure);
-        all.take(response(30, &[]));
-        assert_eq!(open(&all), 11);
-    }
-}
+mod tests;

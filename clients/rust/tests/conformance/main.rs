@@ -3,7 +3,11 @@
 mod calls;
 mod first_release;
 mod idle;
+mod load;
+mod locks;
+mod objects;
 mod quickstart;
+mod readme;
 mod scenarios;
 mod throughput;
 mod tls;

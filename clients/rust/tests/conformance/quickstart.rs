@@ -25,9 +25,7 @@ mod test {
     #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
     async fn quickstart() {
         let readme = include_str!("../../README.md");
-        let blocks: Vec<_> = readme.split("```").skip(1).step_by(2).collect();
-        let printed = blocks[0].strip_prefix("rust\n").expect("it is Rust");
-        assert_eq!(blocks.len(), 1);
+        let printed = readme.split("```").find_map(|block| block.strip_prefix("rust\n")).unwrap();
         assert!(include_str!("quickstart.rs").contains(printed), "not what README.md prints");
         let world = World::new().await;
         assert_eq!(super::quickstart(world.endpoints()).await.unwrap(), "/color green");

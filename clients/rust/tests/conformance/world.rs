@@ -1,5 +1,6 @@
 //! Controls tests/conformance/ensemble.py, which runs three real servers and injects faults.
 
+use std::future::Future;
 use std::io::{BufRead, BufReader, Write};
 use std::process::{Child, ChildStdin, ChildStdout, Command, Stdio};
 use std::sync::{LazyLock, Mutex, MutexGuard, PoisonError};
@@ -13,7 +14,10 @@ use pando::v1::{
 use pando::{Error, Event, Options, Reason, Result, Session};
 use serde_json::Value;
 use tokio::sync::mpsc::UnboundedReceiver;
-use tokio::time::timeout;
+use tokio::time::{sleep, timeout};
+
+/// Time for something that must happen.
+pub const PATIENCE: Duration = Duration::from_secs(30);
 
 pub struct Ensemble {
     /// Never waited for. It ends at the end of its input, when this process ends.
@@ -208,6 +212,19 @@ pub async fn until(events: &mut UnboundedReceiver<Event>, event: Event, patience
         false
     });
     assert!(found.await.unwrap_or(false), "no {event:?} within {patience:?}");
+}
+
+/// Waits until a condition holds.
+pub async fn eventually(what: &str, mut holds: impl AsyncFnMut() -> bool) {
+    let began = Instant::now();
+    while !holds().await {
+        assert!(began.elapsed() < PATIENCE, "not within {PATIENCE:?}: {what}");
+        sleep(Duration::from_millis(5)).await;
+    }
+}
+
+pub async fn soon<T>(event: impl Future<Output = T>) -> T {
+    timeout(PATIENCE, event).await.expect("it did not happen")
 }
 
 /// Fails the test if less or more time than that has passed since `began`.

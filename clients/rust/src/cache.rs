@@ -1,0 +1,148 @@
+use std::convert::Infallible;
+use std::mem::take;
+use std::sync::{Arc, Mutex};
+
+use tokio::sync::{mpsc, oneshot};
+use tokio::task::JoinHandle;
+use tokio::time::timeout;
+
+use crate::successors::Succession;
+use crate::v1::GetRequest;
+use crate::{watch_subtree, CachedNode, Change, Error, Reason, Result, Session, Snapshot};
+
+impl Session {
+    /// Returns a copy of a subtree that is kept up to date. The node need not exist.
+    pub async fn cache(&self, path: impl Into<String>) -> Result<TreeCache> {
+        let shared = Arc::new(Shared { path: path.into(), state: Mutex::default() });
+        let (first, loaded) = oneshot::channel();
+        let task = tokio::spawn(shared.clone().run(Succession::new(self), first));
+        let cache = TreeCache { shared, task };
+        match timeout(self.timeout, loaded).await {
+            Ok(Ok(())) => Ok(cache),
+            Ok(Err(_)) => Err(cache.error().unwrap_or_else(Error::closed)),
+            Err(_) => Err(Error::timeout(None)),
+        }
+    }
+}
+
+/// A local copy of a subtree, always at one revision. After COMPACTED or a lost session, it reads
+/// the subtree again and reports the differences. Until then, and after its end, it keeps the last
+/// state. Dropping it closes it.
+pub struct TreeCache {
+    shared: Arc<Shared>,
+    task: JoinHandle<()>,
+}
+
+impl TreeCache {
+    pub fn path(&self) -> &str {
+        &self.shared.path
+    }
+
+    /// Returns the revision of the last change or full read.
+    pub fn revision(&self) -> i64 {
+        self.read(Snapshot::revision)
+    }
+
+    /// Returns the node at a full path.
+    pub fn get(&self, path: &str) -> Option<Arc<CachedNode>> {
+        self.read(|tree| tree.get(path).cloned())
+    }
+
+    /// Returns the names of a node's children, in order.
+    pub fn children(&self, path: &str) -> Vec<String> {
+        self.read(|tree| tree.children(path).map(String::from).collect())
+    }
+
+    /// Returns all nodes at one revision. If it still exists at the next change, the cache copies
+    /// its index, but no data.
+    pub fn snapshot(&self) -> Arc<Snapshot> {
+        self.shared.state.lock().unwrap().tree.clone()
+    }
+
+    /// Returns each later change, once all changes of its revision are applied. Changes that are
+    /// not read take memory, and delay nothing. They end with the cache.
+    pub fn changes(&self) -> mpsc::UnboundedReceiver<Change> {
+        let (feed, changes) = mpsc::unbounded_channel();
+        let mut state = self.shared.state.lock().unwrap();
+        if state.end.is_none() {
+            state.feeds.retain(|feed| !feed.is_closed());
+            state.feeds.push(feed);
+        }
+        changes
+    }
+
+    /// Returns why the cache has stopped, if it has: CLOSED with its session, or an error that no
+    /// new attempt can mend, such as PERMISSION_DENIED.
+    pub fn error(&self) -> Option<Error> {
+        self.shared.state.lock().unwrap().end.clone()
+    }
+
+    pub(crate) fn read<T>(&self, read: impl FnOnce(&Snapshot) -> T) -> T {
+        read(&self.shared.state.lock().unwrap().tree)
+    }
+}
+
+impl Drop for TreeCache {
+    fn drop(&mut self) {
+        self.task.abort();
+    }
+}
+
+#[derive(Default)]
+struct State {
+    tree: Arc<Snapshot>,
+    feeds: Vec<mpsc::UnboundedSender<Change>>,
+    end: Option<Error>,
+}
+
+struct Shared {
+    path: String,
+    state: Mutex<State>,
+}
+
+impl Shared {
+    async fn run(self: Arc<Self>, sessions: Succession, first: oneshot::Sender<()>) {
+        let mut first = Some(first);
+        let Err(end) = self.live(sessions, &mut first).await;
+        let mut state = self.state.lock().unwrap();
+        state.end = Some(end);
+        state.feeds.clear();
+    }
+
+    async fn live(
+        &self,
+        mut sessions: Succession,
+        first: &mut Option<oneshot::Sender<()>>,
+    ) -> Result<Infallible> {
+        loop {
+            let Err(error) = self.follow(&sessions.session().await?, first).await;
+            sessions.recover(error).await?;
+        }
+    }
+
+    /// Reads the subtree, and applies its changes until the watch ends.
+    async fn follow(
+        &self,
+        session: &Session,
+        first: &mut Option<oneshot::Sender<()>>,
+    ) -> Result<Infallible> {
+        // A watch omits what the session may not read, so without this the cache would be empty.
+        match session.get(GetRequest { path: self.path.clone(), ..Default::default() }).await {
+            Err(error) if error.reason != Reason::NoNode => return Err(error),
+            _ => {}
+        }
+        let mut watch = session.watch_state(watch_subtree(&self.path)).await?;
+        self.update(|tree| tree.replace(take(&mut watch.initial), watch.start_revision - 1));
+        first.take().map(|first| first.send(()));
+        loop {
+            let events = watch.next_revisions().await?.into_iter();
+            self.update(|tree| events.filter_map(|event| tree.apply(event)).collect());
+        }
+    }
+
+    fn update(&self, change: impl FnOnce(&mut Snapshot) -> Vec<Change>) {
+        let mut state = self.state.lock().unwrap();
+        let changes = change(Arc::make_mut(&mut state.tree));
+        state.feeds.retain(|feed| changes.iter().all(|change| feed.send(change.clone()).is_ok()));
+    }
+}

@@ -1,0 +1,170 @@
+//! A place in the queue of a lock or an election: entering, watching and leaving it.
+
+use std::time::Duration;
+
+use tokio::runtime::Handle;
+use tokio::time::Instant;
+
+use crate::calls::ENDLESS;
+use crate::v1::latest::election_service_client::ElectionServiceClient;
+use crate::v1::latest::lock_service_client::LockServiceClient;
+use crate::v1::latest::{CampaignRequest, LockRequest, ResignRequest, UnlockRequest};
+use crate::v1::{CampaignResponse, EventKind, LockResponse, WatchTarget};
+use crate::{watch_node, Connection, Error, Reason, Result, Session, Watch};
+
+/// Time for the server's answer to arrive after the timeout of a wait.
+const ANSWER_GRACE: Duration = Duration::from_secs(1);
+
+#[derive(Clone, Copy)]
+pub(crate) enum Service {
+    Lock,
+    Election,
+}
+
+impl Service {
+    async fn enter(self, connection: Connection, request: LockRequest) -> Result<LockResponse> {
+        if let Self::Lock = self {
+            return Ok(LockServiceClient::new(connection).lock(request).await?.into_inner());
+        }
+        let LockRequest { header, name, wait_timeout_ms, data, claim_id, .. } = request;
+        let request = CampaignRequest { header, name, wait_timeout_ms, data, claim_id };
+        let CampaignResponse { header, ownership_path, fencing_token } =
+            ElectionServiceClient::new(connection).campaign(request).await?.into_inner();
+        Ok(LockResponse { header, ownership_path, fencing_token })
+    }
+
+    /// Repeats the request until it is answered or the session has ended.
+    async fn leave(self, session: Session, request: UnlockRequest) -> Result<()> {
+        let request = &request;
+        let once = |connection, header| async move {
+            let UnlockRequest { ownership_path, name, claim_id, .. } = request.clone();
+            let header = Some(header);
+            Ok(if let Self::Lock = self {
+                let request = UnlockRequest { header, ownership_path, name, claim_id };
+                LockServiceClient::new(connection).unlock(request).await?.into_inner().header
+            } else {
+                let request = ResignRequest { header, ownership_path, name, claim_id };
+                ElectionServiceClient::new(connection).resign(request).await?.into_inner().header
+            })
+        };
+        loop {
+            match session.call_on_each_link(once).await {
+                Ok(header) => {
+                    session.received(header).await;
+                    return Ok(());
+                }
+                Err(error) => match error.reason {
+                    Reason::Timeout => {}
+                    // The end of the session deletes the place.
+                    Reason::SessionExpired | Reason::Closed => return Ok(()),
+                    _ => return Err(error),
+                },
+            }
+        }
+    }
+}
+
+/// One claim. Dropping it leaves the queue in the background.
+pub(crate) struct Claim {
+    /// Has no timeout.
+    session: Session,
+    service: Service,
+    runtime: Handle,
+    /// None once it has left.
+    leaving: Option<UnlockRequest>,
+    /// Empty until it is granted.
+    pub place: LockResponse,
+}
+
+impl Claim {
+    /// Waits until a new claim is granted. Returns it with the watch of its node.
+    pub async fn granted(
+        session: &Session,
+        service: Service,
+        request: LockRequest,
+        timeout: Duration,
+    ) -> Result<(Self, Watch)> {
+        let until = (timeout < ENDLESS).then(|| Instant::now() + timeout);
+        let left = || until.map(|until| until.saturating_duration_since(Instant::now()));
+        let grace = if timeout.is_zero() { session.timeout.min(ENDLESS) } else { ANSWER_GRACE };
+        loop {
+            let claim_id = session.life().next_claim();
+            let name = request.name.clone();
+            let mut claim = Self {
+                session: session.with_timeout(ENDLESS),
+                service,
+                runtime: Handle::current(),
+                leaving: Some(UnlockRequest { name, claim_id, ..Default::default() }),
+                place: LockResponse::default(),
+            };
+            let enter = |connection, header| {
+                let wait_timeout_ms = left().map(|left| left.as_micros().div_ceil(1000) as i64);
+                let header = Some(header);
+                let request = LockRequest { header, claim_id, wait_timeout_ms, ..request.clone() };
+                service.enter(connection, request)
+            };
+            let patient = session.with_timeout(left().map_or(ENDLESS, |left| left + grace));
+            claim.place = match patient.call_on_each_link(enter).await {
+                Err(error) if error.reason == Reason::NoNode => continue,
+                Err(error) if error.reason == Reason::Timeout && until.is_none() => continue,
+                entered => entered?,
+            };
+            let ownership_path = claim.place.ownership_path.clone();
+            claim.leaving = Some(UnlockRequest { ownership_path, ..Default::default() });
+            if is_session_place(&claim.place.ownership_path) {
+                return Err(Error::outdated("the locks and elections"));
+            }
+            session.received(claim.place.header).await;
+            let watch = claim.watch().await?;
+            return Ok((claim, watch));
+        }
+    }
+
+    /// Returns when the place is lost, with the reason.
+    pub async fn lost(&self, mut watch: Watch) -> Error {
+        loop {
+            match watch.next().await {
+                None => return Error::closed(),
+                Some(Ok(event)) if event.kind() == EventKind::Deleted => {
+                    return Error::no_node(&event.path, "was deleted");
+                }
+                Some(Ok(_)) => {}
+                Some(Err(error)) if error.reason == Reason::Compacted => match self.watch().await {
+                    Ok(anew) => watch = anew,
+                    Err(error) => return error,
+                },
+                Some(Err(error)) => return error,
+            }
+        }
+    }
+
+    pub async fn leave(mut self) -> Result<()> {
+        let request = self.leaving.take().expect("it leaves once");
+        self.service.leave(self.session.clone(), request).await
+    }
+
+    /// Fails with NO_NODE if the place is gone.
+    async fn watch(&self) -> Result<Watch> {
+        let path = &self.place.ownership_path;
+        let target = WatchTarget { with_data: false, ..watch_node(path) };
+        let watch = self.session.watch_state(target).await?;
+        match watch.initial.first().and_then(|node| node.stat) {
+            Some(stat) if stat.create_revision == self.place.fencing_token => Ok(watch),
+            _ => Err(Error::no_node(path, "was deleted, or the session may not read it")),
+        }
+    }
+}
+
+impl Drop for Claim {
+    fn drop(&mut self) {
+        if let Some(request) = self.leaving.take() {
+            self.runtime.spawn(self.service.leave(self.session.clone(), request));
+        }
+    }
+}
+
+/// Reports whether a server has ignored the claim, so that all calls of the session share a place.
+fn is_session_place(path: &str) -> bool {
+    let is_id = |id: &str| id.len() == 16 && id.bytes().all(|digit| digit.is_ascii_hexdigit());
+    path.rsplit_once("/session-").is_some_and(|(_, id)| is_id(id))
+}

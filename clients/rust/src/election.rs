@@ -1,0 +1,159 @@
+use std::convert::Infallible;
+use std::future::{Future, IntoFuture};
+use std::ops::Deref;
+use std::pin::Pin;
+use std::sync::Mutex;
+use std::time::Duration;
+
+use tokio::select;
+use tokio::sync::broadcast::{self, error::RecvError};
+
+use crate::claim::Service;
+use crate::link::next;
+use crate::successors::Succession;
+use crate::v1::election_service_client::ElectionServiceClient;
+use crate::v1::{ElectionLeader, LeaderRequest, ObserveRequest, ObserveResponse, RequestHeader};
+use crate::{Acquire, Error, Lock, Reason, Result, Session};
+
+const UNREAD_LEADERS_MAX: usize = 256;
+
+type Observed = Result<Option<ElectionLeader>>;
+
+impl Session {
+    /// Enters an election. Awaiting the result returns when this candidate is the leader.
+    pub fn campaign(&self, path: impl Into<String>, data: impl Into<Vec<u8>>) -> Campaign {
+        let mut acquire = self.lock(path).data(data);
+        acquire.service = Service::Election;
+        Campaign(acquire)
+    }
+
+    /// Returns the leader of an election, if there is one.
+    pub async fn leader(&self, path: impl Into<String>) -> Result<Option<ElectionLeader>> {
+        let name = &path.into();
+        self.call_on_each_link(|connection, header| async move {
+            let request = LeaderRequest { header: Some(header), name: name.clone() };
+            let answer = ElectionServiceClient::new(connection).leader(request).await?.into_inner();
+            self.received(answer.header).await;
+            Ok(answer.leader)
+        })
+        .await
+    }
+
+    /// Observes an election, also after the session is lost, until either is closed.
+    pub fn observe(&self, path: impl Into<String>) -> Observer {
+        let (sender, leaders) = broadcast::channel(UNREAD_LEADERS_MAX);
+        let (sessions, name) = (Succession::new(self), path.into());
+        tokio::spawn(async move {
+            select! {
+                Err(error) = follow(sessions, &name, &sender) => if error.reason != Reason::Closed {
+                    let _ = sender.send(Err(error));
+                },
+                () = sender.closed() => {}
+            }
+        });
+        Observer { leaders }
+    }
+}
+
+/// A candidacy, which waits without a time limit by default. Dropping its future withdraws it.
+#[must_use = "it does nothing until it is awaited"]
+pub struct Campaign(Acquire);
+
+impl Campaign {
+    /// Fails with TIMEOUT after this long. Zero: tries once.
+    pub fn timeout(self, timeout: Duration) -> Self {
+        Self(self.0.timeout(timeout))
+    }
+}
+
+impl IntoFuture for Campaign {
+    type Output = Result<Leadership>;
+    type IntoFuture = Pin<Box<dyn Future<Output = Self::Output> + Send>>;
+
+    fn into_future(self) -> Self::IntoFuture {
+        Box::pin(async move { self.0.await.map(Leadership) })
+    }
+}
+
+/// The leadership of an election, with the methods of a [`Lock`]. Dropping it resigns.
+#[must_use = "dropping a leadership resigns"]
+pub struct Leadership(Lock);
+
+impl Leadership {
+    /// Replaces the data that others see of the leader. Fails with NO_NODE if it leads no more.
+    pub async fn proclaim(&self, data: impl Into<Vec<u8>>) -> Result<()> {
+        let path = self.ownership_path();
+        let set = self.session.transaction().when(self.guard()).set(path, data);
+        if set.commit().await?.compared_true {
+            return Ok(());
+        }
+        Err(Error::no_node(path, "was deleted: the leadership has ended"))
+    }
+
+    /// The same as [`Lock::release`].
+    pub async fn resign(&self) -> Result<()> {
+        self.release().await
+    }
+}
+
+impl Deref for Leadership {
+    type Target = Lock;
+
+    fn deref(&self) -> &Lock {
+        &self.0
+    }
+}
+
+/// Delivers the leader of an election, and then each change: another leader, new data, or none.
+/// Keeps the latest 256 unread changes.
+pub struct Observer {
+    leaders: broadcast::Receiver<Observed>,
+}
+
+impl Observer {
+    /// Returns None after the session was closed. An error is the last item. Cancel safe.
+    pub async fn next(&mut self) -> Option<Result<Option<ElectionLeader>>> {
+        loop {
+            match self.leaders.recv().await {
+                Err(RecvError::Lagged(_)) => {}
+                received => return received.ok(),
+            }
+        }
+    }
+}
+
+async fn follow(
+    mut sessions: Succession,
+    name: &str,
+    leaders: &broadcast::Sender<Observed>,
+) -> Result<Infallible> {
+    let last = Mutex::new(None::<ObserveResponse>);
+    let tell = &|response: ObserveResponse| {
+        let revision = |one: &ObserveResponse| one.header.unwrap_or_default().revision;
+        let mut last = last.lock().unwrap();
+        if last.as_ref().is_none_or(|last| revision(last) <= revision(&response)) {
+            if last.as_ref().is_none_or(|last| last.leader != response.leader) {
+                let _ = leaders.send(Ok(response.leader.clone())); // or the observer was dropped
+            }
+            *last = Some(response);
+        }
+    };
+    loop {
+        let session = &sessions.session().await?;
+        let _permit = session.life().signer().waiting_permit()?;
+        let read = |connection, header| async move {
+            // Without the session, because no response waits for this stream.
+            let header = Some(RequestHeader { session_id: 0, ..header });
+            let request = ObserveRequest { header, name: name.into() };
+            let mut client = ElectionServiceClient::new(connection);
+            let mut stream = client.observe(request).await?.into_inner();
+            loop {
+                let response = next(&mut stream).await?;
+                session.life().heard(response.header);
+                tell(response);
+            }
+        };
+        let Err(error): Result<Infallible> = session.call_on_each_link(read).await;
+        sessions.recover(error).await?;
+    }
+}
