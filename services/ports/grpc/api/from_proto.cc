@@ -123,7 +123,8 @@ Error Parse(const v1::ImportStatOperation& in, model::Operation* out) {
 Error CheckResponseBytes(const google::protobuf::RepeatedPtrField<v1::TransactOperation>& branch) {
   constexpr size_t kResultWithStatBytes = 128;
   constexpr size_t kResultBytes = 16;
-  size_t bytes = 0;
+  constexpr size_t kEnvelopeBytes = 256;  // the header, and a Pipeline's result around the rest
+  size_t bytes = kEnvelopeBytes;
   bool reads = false;
   for (const v1::TransactOperation& operation : branch) {
     bytes += operation.has_delete_() || operation.has_check() ? kResultBytes : kResultWithStatBytes;
@@ -131,11 +132,10 @@ Error CheckResponseBytes(const google::protobuf::RepeatedPtrField<v1::TransactOp
     reads = reads || (operation.has_get() && !operation.get().without_data());
   }
   if (reads) bytes += model::kTransactReadBytesMax;
-  if (bytes <= model::kTransactResponseBytesMax) return {};
+  if (bytes <= kResponseBytesMax) return {};
   return {.reason = Reason::kTooLarge,
           .detail = absl::StrCat("the response to the transaction could have ", bytes,
-                                 " bytes, and the limit is ", model::kTransactResponseBytesMax,
-                                 ": split it")};
+                                 " bytes, and the limit is ", kResponseBytesMax, ": split it")};
 }
 
 // Converts a request inside another one to `Body`, and stores that in `*out` as a `Kind`.

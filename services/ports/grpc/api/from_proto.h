@@ -19,6 +19,9 @@
 
 namespace pando::api {
 
+// The largest message that gRPC's clients accept by default.
+inline constexpr size_t kResponseBytesMax = size_t{4} << 20;
+
 // Returns INVALID_PATH or OK.
 [[nodiscard]] model::Error CheckPath(const std::string& path);
 

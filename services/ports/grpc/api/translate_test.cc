@@ -230,7 +230,7 @@ TEST(Translate, TransactIsValidated) {
 TEST(Translate, TransactIsRefusedIfClientsCouldNotReceiveItsResponse) {
   v1::TransactRequest request;
   const auto set = Proto<v1::TransactOperation>("set { path: '/a' }");
-  for (size_t i = 0; i < model::kTransactResponseBytesMax / 128; ++i) {
+  for (size_t i = 0; i < kResponseBytesMax / 128 - 2; ++i) {
     *request.add_then_operations() = set;
   }
   model::Transaction transaction;
