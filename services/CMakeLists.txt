@@ -65,7 +65,7 @@ if(PANDO_GRPC)
   target_compile_options(pando_transport PRIVATE -Wno-deprecated-declarations)
   find_package(ZLIB REQUIRED)
   pando_module(ports/grpc/api DEPS base model codec acl recipe io sasl tls net transport
-               LIBS pando_protos gRPC::grpc++ gRPC::grpc++_reflection OpenSSL::Crypto
+               LIBS pando_protos gRPC::grpc++ OpenSSL::Crypto
                     absl::flat_hash_map ZLIB::ZLIB)
   pando_module(ports/peer DEPS base model raft io protocol rpc tls net
                LIBS pando_protos absl::btree absl::flat_hash_map)

@@ -15,13 +15,12 @@ constexpr size_t kChunkBytesMax = model::kScanChunkBytesMax;
 
 }  // namespace
 
-BackupCall* BackupCall::Start(ServerState* server, const grpc::CallbackServerContext& context,
-                              const v1::SnapshotRequest& request) {
+std::shared_ptr<Reactor> BackupCall::Start(ServerState* server, const CallContext& context,
+                                           const v1::SnapshotRequest& request) {
   const Call call(server, MethodOf("ClusterService/Snapshot"), context, &request);
   Caller caller;
   const model::Error error = call.Authorize(request.header(), &caller);
   const auto self = std::make_shared<BackupCall>(call);
-  self->self_ = self;
   base::MutexLock lock(&self->mutex_);
   if (!error.ok()) {
     self->EndWith(error);
@@ -37,7 +36,7 @@ BackupCall* BackupCall::Start(ServerState* server, const grpc::CallbackServerCon
     }
   }
   self->Proceed();
-  return self.get();
+  return self;
 }
 
 BackupCall::BackupCall(const Call& call) : server_(call.server()), call_(call) {}
@@ -90,7 +89,7 @@ void BackupCall::Finish(model::Revision, absl::Status status) {
 void BackupCall::SchedulePump() {
   if (writing_ || scheduled_) return;
   scheduled_ = true;
-  server_->egress()->Schedule(shared_from_this());
+  server_->loop()->Schedule(shared_from_this());
 }
 
 void BackupCall::Pump() {
@@ -113,10 +112,7 @@ void BackupCall::OnCancel() {
   Proceed();
 }
 
-void BackupCall::OnDone() {
-  call_.ReleaseUnread();
-  self_.reset();
-}
+void BackupCall::OnDone() { call_.ReleaseUnread(); }
 
 void BackupCall::EndWith(const model::Error& error) {
   if (final_status_) return;
@@ -136,7 +132,7 @@ void BackupCall::Proceed() {
   if (wanted && WriteChunk()) return;
   if (final_status_) {
     finished_ = true;
-    ServerWriteReactor::Finish(*final_status_);
+    Reactor::Finish(*final_status_);
   }
 }
 

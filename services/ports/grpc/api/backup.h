@@ -2,11 +2,9 @@
 // (codec/snapshot.h), and streams it in chunks.
 //
 // Holds at most kOutboxBytesMax unwritten bytes. Beyond that the scan has to offer its records
-// again later. Thread-safe; calls gRPC with its lock held, as PipelineCall does.
+// again later. The lock is for the scan's thread, which leaves all writing to the loop.
 #ifndef PANDO_API_BACKUP_H_
 #define PANDO_API_BACKUP_H_
-
-#include <grpcpp/support/server_callback.h>
 
 #include <cstddef>
 #include <cstdint>
@@ -25,14 +23,14 @@
 
 namespace pando::api {
 
-class BackupCall : public grpc::ServerWriteReactor<v1::SnapshotResponse>,
+class BackupCall : public Reactor,
                    public io::ReplySink,
                    public io::ScanSink,
                    public Writer,
                    public std::enable_shared_from_this<BackupCall> {
  public:
-  static BackupCall* Start(ServerState* server, const grpc::CallbackServerContext& context,
-                           const v1::SnapshotRequest& request);
+  static std::shared_ptr<Reactor> Start(ServerState* server, const CallContext& context,
+                                        const v1::SnapshotRequest& request);
 
   explicit BackupCall(const Call& call);
 
@@ -72,8 +70,6 @@ class BackupCall : public grpc::ServerWriteReactor<v1::SnapshotResponse>,
   // OK once the scan is complete.
   std::optional<grpc::Status> final_status_ PANDO_GUARDED_BY(mutex_);
   bool finished_ PANDO_GUARDED_BY(mutex_) = false;
-
-  std::shared_ptr<BackupCall> self_;  // until OnDone
 };
 
 }  // namespace pando::api

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <optional>
 #include <string_view>
 
 #include "acl/names.h"
@@ -20,19 +21,13 @@ constexpr base::Duration kAnswerMax = std::chrono::milliseconds(100);
 
 }  // namespace
 
-Call::Call(ServerState* server, const Method& method, const grpc::CallbackServerContext& context,
+Call::Call(ServerState* server, const Method& method, const CallContext& context,
            const google::protobuf::Message* request)
     : server_(server),
       method_(&method),
       context_(&context),
       request_(request),
-      began_(server->options().now()),
-      outages_before_(server->outages()) {}
-
-void Call::AddStream(const std::shared_ptr<OpenStream>& stream) const {
-  server_->AddStream(stream);
-  if (server_->outages() != outages_before_) stream->OnNotServing();
-}
+      began_(server->options().now()) {}
 
 Error Call::Authorize(const v1::RequestHeader& header, Caller* out) const {
   const Options& options = server_->options();
@@ -51,12 +46,10 @@ Error Call::Authorize(const v1::RequestHeader& header, Caller* out) const {
 }
 
 base::Instant Call::Deadline() const {
-  const std::chrono::system_clock::time_point deadline = context_->deadline();
-  if (deadline == std::chrono::system_clock::time_point::max()) return base::kNever;
-  const base::Duration left = deadline - std::chrono::system_clock::now();
+  const std::optional<base::Duration> left = context_->TimeLeft();
+  if (!left) return base::kNever;
   // gRPC has rounded the client's timeout up, by up to one percent.
-  const base::Duration margin = std::min(left / 10, kAnswerMax + left / 100);
-  return server_->options().now() + left - std::max(margin, base::Duration(0));
+  return server_->options().now() + *left - std::min(*left / 10, kAnswerMax + *left / 100);
 }
 
 void Call::RecordResult(base::Instant began, const Error& error) const {

@@ -4,14 +4,13 @@
 #define PANDO_API_CALL_H_
 
 #include <google/protobuf/message.h>
-#include <grpcpp/server_context.h>
 
 #include <cstddef>
-#include <cstdint>
 #include <memory>
 #include <string>
 #include <vector>
 
+#include "api/call_context.h"
 #include "api/from_proto.h"
 #include "api/method.h"
 #include "api/reactor.h"
@@ -35,7 +34,7 @@ struct Caller {
 class Call {
  public:
   // The pointers must outlive the object. `request` is null if the call does not keep one.
-  Call(ServerState* server, const Method& method, const grpc::CallbackServerContext& context,
+  Call(ServerState* server, const Method& method, const CallContext& context,
        const google::protobuf::Message* request);
 
   ServerState* server() const { return server_; }
@@ -48,10 +47,6 @@ class Call {
   // deadline. A little before the client's deadline, so that the client still learns whether its
   // write was sent to a leader.
   base::Instant Deadline() const;
-
-  // As ServerState::AddStream. Also tells `stream` if the server has stopped serving since the call
-  // began.
-  void AddStream(const std::shared_ptr<OpenStream>& stream) const;
 
   // Counts the `bytes` of a stream's last responses, until its OnDone calls ReleaseUnread. See
   // UnreadStreams.
@@ -72,10 +67,9 @@ class Call {
 
   ServerState* server_;
   const Method* method_;
-  const grpc::CallbackServerContext* context_;
+  const CallContext* context_;
   const google::protobuf::Message* request_;
   base::Instant began_;
-  uint64_t outages_before_;
 };
 
 }  // namespace pando::api

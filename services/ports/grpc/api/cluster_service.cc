@@ -10,7 +10,7 @@ namespace pando::api {
 namespace {
 
 template <class Out>
-grpc::ServerUnaryReactor* Post(const Call& call, io::Request ask, Out* out) {
+std::shared_ptr<Reactor> Post(const Call& call, io::Request ask, Out* out) {
   return UnaryCall::Post(
       call, std::move(ask),
       MakeResponseWriter(call.server(), out, [](const model::Reply& reply, Out* response) {
@@ -20,7 +20,7 @@ grpc::ServerUnaryReactor* Post(const Call& call, io::Request ask, Out* out) {
 
 // A read of `Body`, with the consistency that the header asks for.
 template <class Body, class In, class Out>
-grpc::ServerUnaryReactor* StartRead(const Call& call, const In& in, Out* out) {
+std::shared_ptr<Reactor> StartRead(const Call& call, const In& in, Out* out) {
   Caller caller;
   const model::Error error = call.Authorize(in.header(), &caller);
   if (!error.ok()) return UnaryCall::Fail(call, error);
@@ -34,7 +34,7 @@ grpc::ServerUnaryReactor* StartRead(const Call& call, const In& in, Out* out) {
 
 // A request that the leader executes. Any server accepts it.
 template <class In, class Out>
-grpc::ServerUnaryReactor* StartOrder(const Call& call, const In& in, Out* out) {
+std::shared_ptr<Reactor> StartOrder(const Call& call, const In& in, Out* out) {
   Caller caller;
   io::Administer administer;
   model::Error error = call.Authorize(in.header(), &caller);
@@ -56,9 +56,9 @@ ClusterService::ClusterService(ServerState* server) : Service(server) {
   Add(MethodOf("ClusterService/Digest"), &ClusterService::Digest);
 }
 
-grpc::ServerUnaryReactor* ClusterService::Status(grpc::CallbackServerContext* context,
-                                                 const v1::StatusRequest* request,
-                                                 v1::StatusResponse* response) {
+std::shared_ptr<Reactor> ClusterService::Status(CallContext* context,
+                                                const v1::StatusRequest* request,
+                                                v1::StatusResponse* response) {
   const Call call(server_, MethodOf("ClusterService/Status"), *context, request);
   Caller caller;
   const model::Error error = call.Authorize(request->header(), &caller);
@@ -68,49 +68,49 @@ grpc::ServerUnaryReactor* ClusterService::Status(grpc::CallbackServerContext* co
   return Post(call, {.deadline = call.Deadline(), .body = io::GetStatus{}}, response);
 }
 
-grpc::ServerUnaryReactor* ClusterService::ListMembers(grpc::CallbackServerContext* context,
-                                                      const v1::ListMembersRequest* request,
-                                                      v1::ListMembersResponse* response) {
+std::shared_ptr<Reactor> ClusterService::ListMembers(CallContext* context,
+                                                     const v1::ListMembersRequest* request,
+                                                     v1::ListMembersResponse* response) {
   return StartRead<io::GetMembers>(
       Call(server_, MethodOf("ClusterService/ListMembers"), *context, request), *request, response);
 }
 
-grpc::ServerUnaryReactor* ClusterService::AddMember(grpc::CallbackServerContext* context,
-                                                    const v1::AddMemberRequest* request,
-                                                    v1::AddMemberResponse* response) {
+std::shared_ptr<Reactor> ClusterService::AddMember(CallContext* context,
+                                                   const v1::AddMemberRequest* request,
+                                                   v1::AddMemberResponse* response) {
   return StartOrder(Call(server_, MethodOf("ClusterService/AddMember"), *context, request),
                     *request, response);
 }
 
-grpc::ServerUnaryReactor* ClusterService::PromoteMember(grpc::CallbackServerContext* context,
-                                                        const v1::PromoteMemberRequest* request,
-                                                        v1::PromoteMemberResponse* response) {
+std::shared_ptr<Reactor> ClusterService::PromoteMember(CallContext* context,
+                                                       const v1::PromoteMemberRequest* request,
+                                                       v1::PromoteMemberResponse* response) {
   return StartOrder(Call(server_, MethodOf("ClusterService/PromoteMember"), *context, request),
                     *request, response);
 }
 
-grpc::ServerUnaryReactor* ClusterService::RemoveMember(grpc::CallbackServerContext* context,
-                                                       const v1::RemoveMemberRequest* request,
-                                                       v1::RemoveMemberResponse* response) {
+std::shared_ptr<Reactor> ClusterService::RemoveMember(CallContext* context,
+                                                      const v1::RemoveMemberRequest* request,
+                                                      v1::RemoveMemberResponse* response) {
   return StartOrder(Call(server_, MethodOf("ClusterService/RemoveMember"), *context, request),
                     *request, response);
 }
 
-grpc::ServerUnaryReactor* ClusterService::TransferLeadership(
-    grpc::CallbackServerContext* context, const v1::TransferLeadershipRequest* request,
+std::shared_ptr<Reactor> ClusterService::TransferLeadership(
+    CallContext* context, const v1::TransferLeadershipRequest* request,
     v1::TransferLeadershipResponse* response) {
   return StartOrder(Call(server_, MethodOf("ClusterService/TransferLeadership"), *context, request),
                     *request, response);
 }
 
-grpc::ServerWriteReactor<v1::SnapshotResponse>* ClusterService::Snapshot(
-    grpc::CallbackServerContext* context, const v1::SnapshotRequest* request) {
+std::shared_ptr<Reactor> ClusterService::Snapshot(CallContext* context,
+                                                  const v1::SnapshotRequest* request) {
   return BackupCall::Start(server_, *context, *request);
 }
 
-grpc::ServerUnaryReactor* ClusterService::Digest(grpc::CallbackServerContext* context,
-                                                 const v1::DigestRequest* request,
-                                                 v1::DigestResponse* response) {
+std::shared_ptr<Reactor> ClusterService::Digest(CallContext* context,
+                                                const v1::DigestRequest* request,
+                                                v1::DigestResponse* response) {
   return StartRead<io::GetDigest>(
       Call(server_, MethodOf("ClusterService/Digest"), *context, request), *request, response);
 }

@@ -12,27 +12,24 @@ class ClusterService : public Service {
   explicit ClusterService(ServerState* server);
 
  private:
-  grpc::ServerUnaryReactor* Status(grpc::CallbackServerContext* context,
-                                   const v1::StatusRequest* request, v1::StatusResponse* response);
-  grpc::ServerUnaryReactor* ListMembers(grpc::CallbackServerContext* context,
-                                        const v1::ListMembersRequest* request,
-                                        v1::ListMembersResponse* response);
-  grpc::ServerUnaryReactor* AddMember(grpc::CallbackServerContext* context,
-                                      const v1::AddMemberRequest* request,
-                                      v1::AddMemberResponse* response);
-  grpc::ServerUnaryReactor* PromoteMember(grpc::CallbackServerContext* context,
-                                          const v1::PromoteMemberRequest* request,
-                                          v1::PromoteMemberResponse* response);
-  grpc::ServerUnaryReactor* RemoveMember(grpc::CallbackServerContext* context,
-                                         const v1::RemoveMemberRequest* request,
-                                         v1::RemoveMemberResponse* response);
-  grpc::ServerUnaryReactor* TransferLeadership(grpc::CallbackServerContext* context,
-                                               const v1::TransferLeadershipRequest* request,
-                                               v1::TransferLeadershipResponse* response);
-  grpc::ServerWriteReactor<v1::SnapshotResponse>* Snapshot(grpc::CallbackServerContext* context,
-                                                           const v1::SnapshotRequest* request);
-  grpc::ServerUnaryReactor* Digest(grpc::CallbackServerContext* context,
-                                   const v1::DigestRequest* request, v1::DigestResponse* response);
+  std::shared_ptr<Reactor> Status(CallContext* context, const v1::StatusRequest* request,
+                                  v1::StatusResponse* response);
+  std::shared_ptr<Reactor> ListMembers(CallContext* context, const v1::ListMembersRequest* request,
+                                       v1::ListMembersResponse* response);
+  std::shared_ptr<Reactor> AddMember(CallContext* context, const v1::AddMemberRequest* request,
+                                     v1::AddMemberResponse* response);
+  std::shared_ptr<Reactor> PromoteMember(CallContext* context,
+                                         const v1::PromoteMemberRequest* request,
+                                         v1::PromoteMemberResponse* response);
+  std::shared_ptr<Reactor> RemoveMember(CallContext* context,
+                                        const v1::RemoveMemberRequest* request,
+                                        v1::RemoveMemberResponse* response);
+  std::shared_ptr<Reactor> TransferLeadership(CallContext* context,
+                                              const v1::TransferLeadershipRequest* request,
+                                              v1::TransferLeadershipResponse* response);
+  std::shared_ptr<Reactor> Snapshot(CallContext* context, const v1::SnapshotRequest* request);
+  std::shared_ptr<Reactor> Digest(CallContext* context, const v1::DigestRequest* request,
+                                  v1::DigestResponse* response);
 };
 
 }  // namespace pando::api

@@ -5,22 +5,14 @@
 #include <zlib.h>
 
 #include <array>
-#include <type_traits>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "api/errors.h"
+#include "api/raw.h"
 
 namespace pando::api {
 namespace {
-
-// Only the C structure tells how a message is compressed. gRPC asserts that a ByteBuffer is nothing
-// but a pointer to one.
-const grpc_byte_buffer* Unwrap(const grpc::ByteBuffer& message) {
-  static_assert(std::is_standard_layout_v<grpc::ByteBuffer>);
-  static_assert(sizeof(grpc::ByteBuffer) == sizeof(void*));
-  return *reinterpret_cast<grpc_byte_buffer* const*>(&message);
-}
 
 model::Error Inflate(const grpc_slice_buffer& input, z_stream* stream,
                      std::vector<grpc::Slice>* output) {
@@ -51,7 +43,7 @@ model::Error Inflate(const grpc_slice_buffer& input, z_stream* stream,
 
 model::Error Decompress(grpc::ByteBuffer* message) {
   if (!message->Valid()) return {};
-  const auto& raw = Unwrap(*message)->data.raw;
+  const auto& raw = (*CoreBuffer(message))->data.raw;
   if (raw.compression == GRPC_COMPRESS_NONE || raw.slice_buffer.length == 0) return {};
 
   constexpr int kGzipHeader = 16;  // without it, zlib's format, which gRPC calls deflate

@@ -16,20 +16,23 @@ ElectionService::ElectionService(ServerState* server) : Service(server) {
   Add(MethodOf("ElectionService/Observe"), &ElectionService::Observe);
 }
 
-UnaryReactor* ElectionService::Campaign(CallContext* context, const v1::CampaignRequest* request,
-                                        v1::CampaignResponse* response) {
+std::shared_ptr<Reactor> ElectionService::Campaign(CallContext* context,
+                                                   const v1::CampaignRequest* request,
+                                                   v1::CampaignResponse* response) {
   return WaitCall::Start(Call(server_, MethodOf("ElectionService/Campaign"), *context, request),
                          *request, recipe::Mode(), response);
 }
 
-UnaryReactor* ElectionService::Resign(CallContext* context, const v1::ResignRequest* request,
-                                      v1::ResignResponse* response) {
+std::shared_ptr<Reactor> ElectionService::Resign(CallContext* context,
+                                                 const v1::ResignRequest* request,
+                                                 v1::ResignResponse* response) {
   return ReleaseCall::Start(Call(server_, MethodOf("ElectionService/Resign"), *context, request),
                             *request, response);
 }
 
-UnaryReactor* ElectionService::Leader(CallContext* context, const v1::LeaderRequest* request,
-                                      v1::LeaderResponse* response) {
+std::shared_ptr<Reactor> ElectionService::Leader(CallContext* context,
+                                                 const v1::LeaderRequest* request,
+                                                 v1::LeaderResponse* response) {
   const auto write = [server = server_, response](model::Revision revision,
                                                   const std::vector<recipe::Place>& places) {
     server->WriteHeader(revision, {}, response->mutable_header());
@@ -41,8 +44,8 @@ UnaryReactor* ElectionService::Leader(CallContext* context, const v1::LeaderRequ
                            write);
 }
 
-WriteReactor<v1::ObserveResponse>* ElectionService::Observe(CallContext* context,
-                                                            const v1::ObserveRequest* request) {
+std::shared_ptr<Reactor> ElectionService::Observe(CallContext* context,
+                                                  const v1::ObserveRequest* request) {
   return ObserveCall::Start(server_, *context, *request);
 }
 

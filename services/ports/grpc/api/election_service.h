@@ -12,14 +12,13 @@ class ElectionService : public Service {
   explicit ElectionService(ServerState* server);
 
  private:
-  UnaryReactor* Campaign(CallContext* context, const v1::CampaignRequest* request,
-                         v1::CampaignResponse* response);
-  UnaryReactor* Resign(CallContext* context, const v1::ResignRequest* request,
-                       v1::ResignResponse* response);
-  UnaryReactor* Leader(CallContext* context, const v1::LeaderRequest* request,
-                       v1::LeaderResponse* response);
-  WriteReactor<v1::ObserveResponse>* Observe(CallContext* context,
-                                             const v1::ObserveRequest* request);
+  std::shared_ptr<Reactor> Campaign(CallContext* context, const v1::CampaignRequest* request,
+                                    v1::CampaignResponse* response);
+  std::shared_ptr<Reactor> Resign(CallContext* context, const v1::ResignRequest* request,
+                                  v1::ResignResponse* response);
+  std::shared_ptr<Reactor> Leader(CallContext* context, const v1::LeaderRequest* request,
+                                  v1::LeaderResponse* response);
+  std::shared_ptr<Reactor> Observe(CallContext* context, const v1::ObserveRequest* request);
 };
 
 }  // namespace pando::api

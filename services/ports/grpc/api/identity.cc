@@ -12,6 +12,7 @@
 #include "acl/permission.h"
 #include "acl/scheme.h"
 #include "api/certificate_identity.h"
+#include "api/raw.h"
 #include "base/check.h"
 #include "base/status.h"
 #include "model/limits.h"
@@ -58,6 +59,16 @@ Error LogIn(const Options& options, std::string_view text, model::Identity* out,
   return error;
 }
 
+void AddCertificateIdentities(const CallContext& context, ServerState* server,
+                              std::vector<model::Identity>* out) {
+  const std::shared_ptr<const grpc::AuthContext> connection = context.auth_context();
+  std::optional<model::Identity> subject = CertificateIdentity(*connection);
+  if (!subject) return;
+  std::optional<model::Identity> in_java = server->java_subjects()->Find(*connection, subject->id);
+  out->push_back(*std::move(subject));
+  if (in_java) out->push_back(*std::move(in_java));
+}
+
 }  // namespace
 
 Error ParseCredential(std::string_view text, model::Identity* out) {
@@ -96,29 +107,23 @@ std::string AddressOfPeer(std::string_view peer) {
   return std::string(rest);
 }
 
-Error IdentitiesOf(const grpc::CallbackServerContext& context, ServerState* server,
+Error IdentitiesOf(const CallContext& context, ServerState* server,
                    std::vector<model::Identity>* out) {
   out->push_back(acl::kAnyone);
   if (std::string address = AddressOfPeer(context.peer()); !address.empty()) {
     out->push_back({acl::kIpScheme, std::move(address)});
   }
-  const std::shared_ptr<const grpc::AuthContext> connection = context.auth_context();
-  if (std::optional<model::Identity> subject = CertificateIdentity(*connection)) {
-    std::optional<model::Identity> in_java =
-        server->java_subjects()->Find(*connection, subject->id);
-    out->push_back(*std::move(subject));
-    if (in_java) out->push_back(*std::move(in_java));
-  }
+  if (server->options().tls != nullptr) AddCertificateIdentities(context, server, out);
   bool super = false;
-  for (const auto& [key, value] : context.client_metadata()) {
-    if (key != kAuth && key != kBinaryAuth) continue;
+  for (const grpc_metadata& entry : context.metadata()) {
+    if (TextOf(entry.key) != kAuth && TextOf(entry.key) != kBinaryAuth) continue;
     if (out->size() == model::kIdentitiesMax) {
       return Unauthenticated(absl::StrCat("too many credentials: a caller may have at most ",
                                           model::kIdentitiesMax, " identities"));
     }
     model::Identity identity;
     bool is_super = false;
-    Error error = LogIn(server->options(), {value.data(), value.size()}, &identity, &is_super);
+    Error error = LogIn(server->options(), TextOf(entry.value), &identity, &is_super);
     if (!error.ok()) return error;
     super = super || is_super;
     out->push_back(std::move(identity));
@@ -141,10 +146,11 @@ Error CheckRequiredSchemes(const Options& options, const std::vector<model::Iden
                                       "or for x509 a client certificate"));
 }
 
-std::string TokenHashOf(const grpc::CallbackServerContext& context) {
-  const auto found = context.client_metadata().find(kSessionToken);
-  if (found == context.client_metadata().end()) return {};
-  return acl::Sha256({found->second.data(), found->second.size()});
+std::string TokenHashOf(const CallContext& context) {
+  for (const grpc_metadata& entry : context.metadata()) {
+    if (TextOf(entry.key) == kSessionToken) return acl::Sha256(TextOf(entry.value));
+  }
+  return {};
 }
 
 }  // namespace pando::api

@@ -7,12 +7,11 @@
 #ifndef PANDO_API_IDENTITY_H_
 #define PANDO_API_IDENTITY_H_
 
-#include <grpcpp/server_context.h>
-
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "api/call_context.h"
 #include "api/server_state.h"
 #include "model/acl.h"
 #include "model/reply.h"
@@ -23,8 +22,8 @@ namespace pando::api {
 // certificate, one identity for each pando-auth, and {"super", ""} if one of those is a super
 // user's. A credential that is wrong or not understood gives UNAUTHENTICATED, because its client
 // does not want to continue without it.
-[[nodiscard]] model::Error IdentitiesOf(const grpc::CallbackServerContext& context,
-                                        ServerState* server, std::vector<model::Identity>* out);
+[[nodiscard]] model::Error IdentitiesOf(const CallContext& context, ServerState* server,
+                                        std::vector<model::Identity>* out);
 
 // Returns UNAUTHENTICATED unless `identities` meet Options::required_schemes.
 [[nodiscard]] model::Error CheckRequiredSchemes(const Options& options,
@@ -38,7 +37,7 @@ namespace pando::api {
 std::string AddressOfPeer(std::string_view peer);
 
 // Returns the SHA-256 of the call's session token; "" if it has none.
-std::string TokenHashOf(const grpc::CallbackServerContext& context);
+std::string TokenHashOf(const CallContext& context);
 
 }  // namespace pando::api
 

@@ -27,20 +27,15 @@ bool IsUnknown(Reason reason) {
 
 }  // namespace
 
-KeepAliveCall* KeepAliveCall::Start(ServerState* server, grpc::CallbackServerContext* context) {
+std::shared_ptr<Reactor> KeepAliveCall::Start(ServerState* server, CallContext* context) {
   const auto call = std::make_shared<KeepAliveCall>(
       Call(server, MethodOf("SessionService/KeepAlive"), *context, nullptr));
-  call->self_ = call;
-  {
-    base::MutexLock lock(&call->mutex_);
-    call->Proceed();
-  }
-  call->call_.AddStream(call);
-  return call.get();
+  call->Proceed();
+  server->AddStream(call);
+  return call;
 }
 
 void KeepAliveCall::OnReadDone(bool ok) {
-  base::MutexLock lock(&mutex_);
   CHECK(phase_ == Phase::kReading);
   phase_ = Phase::kIdle;
   if (ok && !final_status_) {
@@ -73,15 +68,11 @@ void KeepAliveCall::PostKeepAlive() {
   io::RequestBatch batch;
   batch.sink = shared_from_this();
   batch.requests.push_back({.token_hash = caller_.token_hash, .body = io::KeepAlive{session_}});
-  const auto on_room = [server = server_, weak = weak_from_this()] {
-    if (auto call = weak.lock()) server->egress()->Schedule(std::move(call));
-  };
-  inbox_full_ = !server_->inbox()->TryPost(std::move(batch), on_room);
+  inbox_full_ = !server_->loop()->TryPost(std::move(batch), weak_from_this());
   if (!inbox_full_) phase_ = Phase::kAsked;
 }
 
 void KeepAliveCall::Pump() {
-  base::MutexLock lock(&mutex_);
   inbox_full_ = false;
   if (phase_ == Phase::kHeld && !final_status_) PostKeepAlive();
   Proceed();
@@ -91,8 +82,7 @@ void KeepAliveCall::Deliver(std::vector<io::Completion> completions) {
   CHECK(completions.size() == 1);
   const io::Completion& completion = completions.front();
   const Reason reason = completion.reply.error.reason;
-  base::MutexLock lock(&mutex_);
-  if (phase_ != Phase::kAsked || finished_) return;
+  if (phase_ != Phase::kAsked || finished()) return;
   phase_ = Phase::kIdle;
   call_.RecordResult(began_, completion.reply.error);
   if (!final_status_) {
@@ -121,7 +111,6 @@ void KeepAliveCall::Deliver(std::vector<io::Completion> completions) {
 }
 
 void KeepAliveCall::OnWriteDone(bool ok) {
-  base::MutexLock lock(&mutex_);
   CHECK(phase_ == Phase::kWriting);
   phase_ = Phase::kIdle;
   if (!ok) EndWith(grpc::Status::CANCELLED);
@@ -129,37 +118,30 @@ void KeepAliveCall::OnWriteDone(bool ok) {
 }
 
 void KeepAliveCall::OnCancel() {
-  base::MutexLock lock(&mutex_);
   EndWith(grpc::Status::CANCELLED);
   Proceed();
 }
 
 void KeepAliveCall::GoAway() {
-  base::MutexLock lock(&mutex_);
   EndWith(GoingAway());
   Proceed();
 }
 
 void KeepAliveCall::OnNotServing() {
-  base::MutexLock lock(&mutex_);
   EndWith(NotServing());
   Proceed();
 }
 
-void KeepAliveCall::OnDone() {
-  server_->RemoveStream(this);
-  self_.reset();
-}
+void KeepAliveCall::OnDone() { server_->RemoveStream(this); }
 
 void KeepAliveCall::EndWith(grpc::Status status) {
   if (!final_status_) final_status_ = std::move(status);
 }
 
 void KeepAliveCall::Proceed() {
-  if (finished_) return;
+  if (finished()) return;
   if (final_status_) {
     if (phase_ == Phase::kWriting) return;
-    finished_ = true;
     Finish(*final_status_);
     return;
   }

@@ -52,8 +52,8 @@ LockService::LockService(ServerState* server) : Service(server) {
   Add(MethodOf("LockService/Describe"), &LockService::Describe);
 }
 
-UnaryReactor* LockService::Lock(CallContext* context, const v1::LockRequest* request,
-                                v1::LockResponse* response) {
+std::shared_ptr<Reactor> LockService::Lock(CallContext* context, const v1::LockRequest* request,
+                                           v1::LockResponse* response) {
   const Call call(server_, MethodOf("LockService/Lock"), *context, request);
   const std::optional<recipe::Mode> mode = ModeOf(*request);
   if (!mode) {
@@ -63,14 +63,15 @@ UnaryReactor* LockService::Lock(CallContext* context, const v1::LockRequest* req
   return WaitCall::Start(call, *request, *mode, response);
 }
 
-UnaryReactor* LockService::Unlock(CallContext* context, const v1::UnlockRequest* request,
-                                  v1::UnlockResponse* response) {
+std::shared_ptr<Reactor> LockService::Unlock(CallContext* context, const v1::UnlockRequest* request,
+                                             v1::UnlockResponse* response) {
   return ReleaseCall::Start(Call(server_, MethodOf("LockService/Unlock"), *context, request),
                             *request, response);
 }
 
-UnaryReactor* LockService::Describe(CallContext* context, const v1::DescribeRequest* request,
-                                    v1::DescribeResponse* response) {
+std::shared_ptr<Reactor> LockService::Describe(CallContext* context,
+                                               const v1::DescribeRequest* request,
+                                               v1::DescribeResponse* response) {
   const auto write = [server = server_, response](model::Revision revision,
                                                   const std::vector<recipe::Place>& places) {
     server->WriteHeader(revision, {}, response->mutable_header());

@@ -12,12 +12,12 @@ class LockService : public Service {
   explicit LockService(ServerState* server);
 
  private:
-  UnaryReactor* Lock(CallContext* context, const v1::LockRequest* request,
-                     v1::LockResponse* response);
-  UnaryReactor* Unlock(CallContext* context, const v1::UnlockRequest* request,
-                       v1::UnlockResponse* response);
-  UnaryReactor* Describe(CallContext* context, const v1::DescribeRequest* request,
-                         v1::DescribeResponse* response);
+  std::shared_ptr<Reactor> Lock(CallContext* context, const v1::LockRequest* request,
+                                v1::LockResponse* response);
+  std::shared_ptr<Reactor> Unlock(CallContext* context, const v1::UnlockRequest* request,
+                                  v1::UnlockResponse* response);
+  std::shared_ptr<Reactor> Describe(CallContext* context, const v1::DescribeRequest* request,
+                                    v1::DescribeResponse* response);
 };
 
 }  // namespace pando::api

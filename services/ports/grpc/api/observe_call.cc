@@ -18,11 +18,10 @@ void ToProto(const recipe::Place& in, v1::ElectionLeader* out) {
   if (in.data) out->set_data(*in.data);
 }
 
-ObserveCall* ObserveCall::Start(ServerState* server, const CallContext& context,
-                                const v1::ObserveRequest& request) {
+std::shared_ptr<Reactor> ObserveCall::Start(ServerState* server, const CallContext& context,
+                                            const v1::ObserveRequest& request) {
   const Call call(server, MethodOf("ElectionService/Observe"), context, &request);
   const auto self = std::make_shared<ObserveCall>(call, request.name());
-  self->self_ = self;
   {
     base::MutexLock lock(&self->mutex_);
     Error error = call.Authorize(request.header(), &self->caller_);
@@ -30,7 +29,7 @@ ObserveCall* ObserveCall::Start(ServerState* server, const CallContext& context,
     if (!error.ok()) {
       self->EndWith(ToStatus(error), error);
       self->Proceed();
-      return self.get();
+      return self;
     }
     // The watch needs no permissions, because it only triggers listings, and those are checked. It
     // is opened first, so that no change between the two is missed.
@@ -43,8 +42,8 @@ ObserveCall* ObserveCall::Start(ServerState* server, const CallContext& context,
     self->posted_ = true;
     self->Proceed();
   }
-  call.AddStream(self);
-  return self.get();
+  call.server()->AddStream(self);
+  return self;
 }
 
 ObserveCall::ObserveCall(const Call& call, const std::string& name)
@@ -55,14 +54,14 @@ ObserveCall::ObserveCall(const Call& call, const std::string& name)
 bool ObserveCall::TryWrite(model::StreamBatch batch) {
   if (batch.selected.empty()) return true;
   base::MutexLock lock(&mutex_);
-  if (!std::exchange(changed_, true)) server_->egress()->Schedule(shared_from_this());
+  if (!std::exchange(changed_, true)) server_->loop()->Schedule(shared_from_this());
   return true;
 }
 
 void ObserveCall::End(Error error) {
   base::MutexLock lock(&mutex_);
   EndWith(error.ok() ? GoingAway() : ToStatus(error), error);
-  server_->egress()->Schedule(shared_from_this());
+  server_->loop()->Schedule(shared_from_this());
 }
 
 void ObserveCall::Pump() {
@@ -132,7 +131,6 @@ void ObserveCall::OnDone() {
     base::MutexLock lock(&mutex_);
     if (posted_) server_->inbox()->Post(io::WatchClose{stream_});
   }
-  self_.reset();
 }
 
 void ObserveCall::EndWith(grpc::Status status, const Error& error) {

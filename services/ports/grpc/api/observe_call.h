@@ -2,8 +2,7 @@
 //
 // A watch reports that the election has changed. All candidates are then listed again, and the
 // client gets a message if the first one differs from the last one reported. Changes that arrive
-// during the listing or a write are handled together. Thread-safe; calls gRPC with its lock held,
-// as PipelineCall does.
+// during the listing or a write are handled together. The lock is for the core's calls.
 #ifndef PANDO_API_OBSERVE_CALL_H_
 #define PANDO_API_OBSERVE_CALL_H_
 
@@ -23,15 +22,15 @@ namespace pando::api {
 
 void ToProto(const recipe::Place& in, v1::ElectionLeader* out);
 
-class ObserveCall : public WriteReactor<v1::ObserveResponse>,
+class ObserveCall : public Reactor,
                     public io::ReplySink,
                     public io::Stream,
                     public Writer,
                     public OpenStream,
                     public std::enable_shared_from_this<ObserveCall> {
  public:
-  static ObserveCall* Start(ServerState* server, const CallContext& context,
-                            const v1::ObserveRequest& request);
+  static std::shared_ptr<Reactor> Start(ServerState* server, const CallContext& context,
+                                        const v1::ObserveRequest& request);
 
   ObserveCall(const Call& call, const std::string& name);
 
@@ -71,8 +70,6 @@ class ObserveCall : public WriteReactor<v1::ObserveResponse>,
   bool posted_ PANDO_GUARDED_BY(mutex_) = false;  // whether the core knows stream_
   std::optional<grpc::Status> final_status_ PANDO_GUARDED_BY(mutex_);
   bool finished_ PANDO_GUARDED_BY(mutex_) = false;
-
-  std::shared_ptr<ObserveCall> self_;  // until OnDone
 };
 
 }  // namespace pando::api

@@ -33,16 +33,12 @@ size_t IdentityBytes(const std::vector<model::Identity>& identities) {
 
 }  // namespace
 
-PipelineCall* PipelineCall::Start(ServerState* server, grpc::CallbackServerContext* context) {
+std::shared_ptr<Reactor> PipelineCall::Start(ServerState* server, CallContext* context) {
   const auto call = std::make_shared<PipelineCall>(
       Call(server, MethodOf("TreeService/Pipeline"), *context, nullptr));
-  call->self_ = call;
-  {
-    base::MutexLock lock(&call->mutex_);
-    call->Proceed();
-  }
-  call->call_.AddStream(call);
-  return call.get();
+  call->Proceed();
+  server->AddStream(call);
+  return call;
 }
 
 PipelineCall::PipelineCall(const Call& call)
@@ -51,30 +47,21 @@ PipelineCall::PipelineCall(const Call& call)
 // --- Reactions --------------------------------------------------------------------------------
 
 void PipelineCall::OnReadDone(bool ok) {
-  {
-    base::MutexLock lock(&mutex_);
-    CHECK(reading_);
-    reading_ = false;
-    if (!ok) {
-      input_end_ = grpc::Status::OK;
-    } else if (const Error error = ParseMessage(&input_, &message_); !error.ok()) {
-      input_end_ = ToStatus(error);
-    }
-    held_ = !input_end_;
-    message_bytes_ = held_ ? message_.ByteSizeLong() : 0;
-    Proceed(io::Inbox::HandledBy::kCaller);
+  CHECK(reading_);
+  reading_ = false;
+  if (!ok) {
+    input_end_ = grpc::Status::OK;
+  } else if (const Error error = ParseMessage(&input_, &message_); !error.ok()) {
+    input_end_ = ToStatus(error);
   }
-  // Before gRPC is asked for more input, which makes it send a window update to the client.
-  server_->inbox()->RunInline();
-  base::MutexLock lock(&mutex_);
-  ReadOn();
+  held_ = !input_end_;
+  message_bytes_ = held_ ? message_.ByteSizeLong() : 0;
+  Proceed();
 }
 
 void PipelineCall::OnWriteDone(bool ok) {
-  base::MutexLock lock(&mutex_);
   CHECK(writing_);
   writing_ = false;
-  output_.Clear();
   response_bytes_ -= responses_.front().bytes;
   responses_.pop_front();
   if (!ok) broken_ = true;
@@ -82,21 +69,18 @@ void PipelineCall::OnWriteDone(bool ok) {
 }
 
 void PipelineCall::OnCancel() {
-  base::MutexLock lock(&mutex_);
   broken_ = true;
   EndWith(grpc::Status::CANCELLED);
   Proceed();
 }
 
 void PipelineCall::GoAway() {
-  base::MutexLock lock(&mutex_);
   going_away_ = true;
   Proceed();
 }
 
 // Does not wait for the operations in flight, which this server may never answer.
 void PipelineCall::OnNotServing() {
-  base::MutexLock lock(&mutex_);
   EndWith(NotServing());
   Proceed();
 }
@@ -104,11 +88,9 @@ void PipelineCall::OnNotServing() {
 void PipelineCall::OnDone() {
   server_->RemoveStream(this);
   server_->inbox()->Post(io::LaneClosed{lane_});
-  self_.reset();
 }
 
 void PipelineCall::Pump() {
-  base::MutexLock lock(&mutex_);
   inbox_full_ = false;
   Proceed();
 }
@@ -117,25 +99,20 @@ void PipelineCall::EndWith(grpc::Status status) {
   if (!final_status_) final_status_ = std::move(status);
 }
 
-// With HandledBy::kCaller, OnReadDone lends its thread to the core afterwards, and then reads on
-// itself.
-void PipelineCall::Proceed(io::Inbox::HandledBy by) {
-  if (finished_) return;
+void PipelineCall::Proceed() {
+  if (finished()) return;
   if (going_away_) held_ = false;  // the operations were not started, so they can be dropped
-  if (held_ && !final_status_) PostHeldMessage(by);
+  if (held_ && !final_status_) PostHeldMessage();
   if (!final_status_ && operations_.empty() && !held_ && phase_ != Phase::kAttaching) {
     if (input_end_) EndWith(*input_end_);
     if (going_away_) EndWith(GoingAway());
   }
   if (!writing_ && !broken_ && !responses_.empty()) {
     writing_ = true;
-    const grpc::Slice bytes = SerializeMessage(responses_.front().message);
-    grpc::ByteBuffer(&bytes, 1).Swap(&output_);
-    StartWrite(&output_);
+    StartWrite(&responses_.front().message);
   }
   if (broken_) EndWith(grpc::Status::CANCELLED);
   if (final_status_ && !writing_ && (responses_.empty() || broken_)) {
-    finished_ = true;
     Finish(*final_status_);
     return;
   }
@@ -143,10 +120,6 @@ void PipelineCall::Proceed(io::Inbox::HandledBy by) {
     lane_full_ = false;
     server_->inbox()->Post(io::LaneDrained{lane_});
   }
-  if (by == io::Inbox::HandledBy::kCore) ReadOn();
-}
-
-void PipelineCall::ReadOn() {
   if (!final_status_ && !held_ && !reading_ && !input_end_ && !going_away_ &&
       phase_ != Phase::kAttaching && response_bytes_ <= kUnreadBytesMax) {
     reading_ = true;
@@ -156,12 +129,12 @@ void PipelineCall::ReadOn() {
 
 // --- To the core ------------------------------------------------------------------------------
 
-void PipelineCall::PostHeldMessage(io::Inbox::HandledBy by) {
+void PipelineCall::PostHeldMessage() {
   if (inbox_full_ || phase_ == Phase::kAttaching) return;
   if (!translated_) {
     if (Error error = CheckHeader(); !error.ok()) return EndWith(ToStatus(error));
     if (phase_ == Phase::kFirst) {
-      if (caller_.header.session) return Attach(by);
+      if (caller_.header.session) return Attach();
       phase_ = Phase::kOpen;
     }
     const auto count = static_cast<size_t>(message_.operations_size());
@@ -175,7 +148,7 @@ void PipelineCall::PostHeldMessage(io::Inbox::HandledBy by) {
       if (request.deadline != base::kNever) request.deadline = deadline;
     }
   }
-  if (!translated_->batch.requests.empty() && !Post(&translated_->batch, by)) return;
+  if (!translated_->batch.requests.empty() && !Post(&translated_->batch)) return;
   held_ = false;
   std::move(translated_->operations.begin(), translated_->operations.end(),
             std::back_inserter(operations_));
@@ -238,11 +211,11 @@ Error PipelineCall::CheckHeader() {
   return {};
 }
 
-void PipelineCall::Attach(io::Inbox::HandledBy by) {
+void PipelineCall::Attach() {
   io::RequestBatch batch;
   batch.requests.push_back(
       MakeCommand(*server_, caller_, base::kNever, model::AttachSession{caller_.header.session}));
-  if (Post(&batch, by)) phase_ = Phase::kAttaching;
+  if (Post(&batch)) phase_ = Phase::kAttaching;
 }
 
 io::Request PipelineCall::MakeRequest(std::variant<model::CommandBody, model::QueryBody> body,
@@ -258,14 +231,10 @@ io::Request PipelineCall::MakeRequest(std::variant<model::CommandBody, model::Qu
   return request;
 }
 
-bool PipelineCall::Post(io::RequestBatch* batch, io::Inbox::HandledBy by) {
+bool PipelineCall::Post(io::RequestBatch* batch) {
   batch->sink = shared_from_this();
   batch->lane = lane_;
-  // Called during a turn of the core, which must not spend time on translating.
-  const auto on_room = [server = server_, weak = weak_from_this()] {
-    if (auto call = weak.lock()) server->egress()->Schedule(std::move(call));
-  };
-  const bool posted = server_->inbox()->TryPost(std::move(*batch), on_room, by);
+  const bool posted = server_->loop()->TryPost(std::move(*batch), weak_from_this());
   batch->sink = nullptr;  // a batch that is kept must not keep this call
   inbox_full_ = !posted;
   return posted;
@@ -274,7 +243,6 @@ bool PipelineCall::Post(io::RequestBatch* batch, io::Inbox::HandledBy by) {
 // --- From the core ----------------------------------------------------------------------------
 
 void PipelineCall::Deliver(std::vector<io::Completion> completions) {
-  base::MutexLock lock(&mutex_);
   for (const io::Completion& completion : completions) {
     if (final_status_) break;
     lane_full_ |= completion.lane_full;

@@ -10,13 +10,11 @@ namespace pando::api {
 using model::Error;
 using model::Reason;
 
-UnaryReactor* PlacesCall::Start(const Call& call, const v1::RequestHeader& header,
-                                const std::string& name, recipe::Listing::Data data,
-                                WriteResponse write) {
+std::shared_ptr<Reactor> PlacesCall::Start(const Call& call, const v1::RequestHeader& header,
+                                           const std::string& name, recipe::Listing::Data data,
+                                           WriteResponse write) {
   const auto self =
       std::make_shared<PlacesCall>(call, recipe::Listing(name, data), std::move(write));
-  self->self_ = self;
-  base::MutexLock lock(&self->mutex_);
   Error error = call.Authorize(header, &self->caller_);
   if (error.ok()) error = CheckPath(name);
   if (error.ok()) {
@@ -24,7 +22,7 @@ UnaryReactor* PlacesCall::Start(const Call& call, const v1::RequestHeader& heade
   } else {
     self->End(error);
   }
-  return self.get();
+  return self;
 }
 
 PlacesCall::PlacesCall(const Call& call, recipe::Listing listing, WriteResponse write)
@@ -35,13 +33,12 @@ void PlacesCall::PostPage() {
   batch.sink = shared_from_this();
   batch.requests.push_back(MakeQuery(caller_, call_.Deadline(), listing_.NextPage()));
   batch.bytes = call_.request()->ByteSizeLong();
-  if (!call_.server()->inbox()->TryPost(std::move(batch))) End({.reason = Reason::kOverloaded});
+  if (!call_.server()->loop()->TryPost(std::move(batch))) End({.reason = Reason::kOverloaded});
 }
 
 void PlacesCall::Deliver(std::vector<io::Completion> completions) {
   CHECK(completions.size() == 1);
-  base::MutexLock lock(&mutex_);
-  if (finished_) return;
+  if (finished()) return;
   model::Reply& reply = completions.front().reply;
   if (recipe::Listing::IsError(reply)) return End(reply.error);
   const model::Revision revision = reply.revision;
@@ -53,19 +50,13 @@ void PlacesCall::Deliver(std::vector<io::Completion> completions) {
 }
 
 void PlacesCall::OnCancel() {
-  base::MutexLock lock(&mutex_);
-  if (std::exchange(finished_, true)) return;
   call_.RecordCancelled();
   Finish(grpc::Status::CANCELLED);
 }
 
-void PlacesCall::OnDone() {
-  server_->SubtractResponse(response_bytes_);
-  self_.reset();
-}
+void PlacesCall::OnDone() { server_->SubtractResponse(response_bytes_); }
 
 void PlacesCall::End(const Error& error) {
-  finished_ = true;
   call_.RecordResult(error);
   Finish(error.ok() ? grpc::Status::OK : ToStatus(error));
 }

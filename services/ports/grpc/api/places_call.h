@@ -10,14 +10,12 @@
 #include <vector>
 
 #include "api/call.h"
-#include "base/mutex.h"
 #include "io/client.h"
 #include "recipe/queue.h"
 
 namespace pando::api {
 
-// Thread-safe.
-class PlacesCall : public UnaryReactor,
+class PlacesCall : public Reactor,
                    public io::ReplySink,
                    public std::enable_shared_from_this<PlacesCall> {
  public:
@@ -25,31 +23,27 @@ class PlacesCall : public UnaryReactor,
   // place is the head of the queue.
   using WriteResponse = std::function<size_t(model::Revision, const std::vector<recipe::Place>&)>;
 
-  static UnaryReactor* Start(const Call& call, const v1::RequestHeader& header,
-                             const std::string& name, recipe::Listing::Data data,
-                             WriteResponse write);
+  static std::shared_ptr<Reactor> Start(const Call& call, const v1::RequestHeader& header,
+                                        const std::string& name, recipe::Listing::Data data,
+                                        WriteResponse write);
 
   PlacesCall(const Call& call, recipe::Listing listing, WriteResponse write);
 
-  void Deliver(std::vector<io::Completion> completions) override PANDO_EXCLUDES(mutex_);
-  void OnCancel() override PANDO_EXCLUDES(mutex_);
+  void Deliver(std::vector<io::Completion> completions) override;
+  void OnCancel() override;
   void OnDone() override;
 
  private:
-  void PostPage() PANDO_REQUIRES(mutex_);
-  void End(const model::Error& error) PANDO_REQUIRES(mutex_);
+  void PostPage();
+  void End(const model::Error& error);
 
   ServerState* const server_;
   const Call call_;
   const WriteResponse write_;
 
-  base::Mutex mutex_;
-  Caller caller_ PANDO_GUARDED_BY(mutex_);
-  recipe::Listing listing_ PANDO_GUARDED_BY(mutex_);
-  bool finished_ PANDO_GUARDED_BY(mutex_) = false;
+  Caller caller_;
+  recipe::Listing listing_;
   size_t response_bytes_ = 0;  // counted by server_ until OnDone
-
-  std::shared_ptr<PlacesCall> self_;  // until OnDone
 };
 
 }  // namespace pando::api

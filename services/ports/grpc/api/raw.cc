@@ -8,11 +8,23 @@
 #include "base/check.h"
 
 namespace pando::api {
+namespace {
+
+bool Deserialize(grpc::ByteBuffer* bytes, google::protobuf::Message* out) {
+  if (!bytes->Valid()) return false;
+  const grpc_slice_buffer& slices = (*CoreBuffer(bytes))->data.raw.slice_buffer;
+  if (slices.count > 1) {
+    return grpc::SerializationTraits<google::protobuf::Message>::Deserialize(bytes, out).ok();
+  }
+  const std::string_view text = slices.count == 0 ? "" : TextOf(slices.slices[0]);
+  return out->ParseFromArray(text.data(), static_cast<int>(text.size()));
+}
+
+}  // namespace
 
 model::Error ParseMessage(grpc::ByteBuffer* bytes, google::protobuf::Message* out) {
-  using Traits = grpc::SerializationTraits<google::protobuf::Message>;
   model::Error error = Decompress(bytes);
-  if (error.ok() && !Traits::Deserialize(bytes, out).ok()) {
+  if (error.ok() && !Deserialize(bytes, out)) {
     error = InvalidArgument("the message is malformed, or has a string that is not UTF-8");
   }
   bytes->Clear();
@@ -24,6 +36,11 @@ grpc::Slice SerializeMessage(const google::protobuf::Message& message) {
   const uint8_t* end = message.SerializeWithCachedSizesToArray(GRPC_SLICE_START_PTR(slice));
   CHECK(end == GRPC_SLICE_END_PTR(slice));
   return {slice, grpc::Slice::STEAL_REF};
+}
+
+void SerializeMessage(const google::protobuf::Message& message, grpc::ByteBuffer* out) {
+  const grpc::Slice bytes = SerializeMessage(message);
+  grpc::ByteBuffer(&bytes, 1).Swap(out);
 }
 
 }  // namespace pando::api

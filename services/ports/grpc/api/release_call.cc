@@ -10,12 +10,10 @@
 
 namespace pando::api {
 
-UnaryReactor* ReleaseCall::Start(const Call& call, const v1::RequestHeader& header,
-                                 const std::string& path, const std::string& name, int64_t claim_id,
-                                 v1::ResponseHeader* response) {
+std::shared_ptr<Reactor> ReleaseCall::Start(const Call& call, const v1::RequestHeader& header,
+                                            const std::string& path, const std::string& name,
+                                            int64_t claim_id, v1::ResponseHeader* response) {
   const auto self = std::make_shared<ReleaseCall>(call, response);
-  self->self_ = self;
-  base::MutexLock lock(&self->mutex_);
   model::Error error = call.Authorize(header, &self->caller_);
   const recipe::Claim claim{.session = self->caller_.header.session, .id = claim_id};
   if (error.ok() && !claim.session) error = SessionRequired();
@@ -23,7 +21,7 @@ UnaryReactor* ReleaseCall::Start(const Call& call, const v1::RequestHeader& head
   if (error.ok()) error = recipe::CheckClaim(claim);
   if (!error.ok()) {
     self->End(error);
-    return self.get();
+    return self;
   }
   if (!path.empty()) {
     self->releaser_.emplace(path, claim.session);
@@ -35,7 +33,7 @@ UnaryReactor* ReleaseCall::Start(const Call& call, const v1::RequestHeader& head
     self->releaser_.emplace(name, claim.session, claim_id);
   }
   self->Execute(self->releaser_->Start());
-  return self.get();
+  return self;
 }
 
 ReleaseCall::ReleaseCall(const Call& call, v1::ResponseHeader* response)
@@ -47,10 +45,9 @@ ReleaseCall::ReleaseCall(const Call& call, v1::ResponseHeader* response)
 
 void ReleaseCall::Deliver(std::vector<io::Completion> completions) {
   CHECK(completions.size() == 1);
-  base::MutexLock lock(&mutex_);
   CHECK(releaser_);
   const io::Completion& completion = completions.front();
-  if (!finished_) {
+  if (!finished()) {
     server_->WriteHeader(completion.reply.revision, completion.stream_revision, response_);
   }
   Execute(releaser_->OnReply(completion.reply));
@@ -68,20 +65,16 @@ void ReleaseCall::Execute(recipe::Releaser::Step step) {
     batch.requests.push_back(
         MakeCommand(*server_, caller_, deadline_, std::get<model::Transaction>(std::move(step))));
   }
-  if (!server_->inbox()->TryPost(std::move(batch))) End({.reason = model::Reason::kOverloaded});
+  if (!server_->loop()->TryPost(std::move(batch))) End({.reason = model::Reason::kOverloaded});
 }
 
 void ReleaseCall::OnCancel() {
-  base::MutexLock lock(&mutex_);
-  if (std::exchange(finished_, true)) return;
   call_.RecordCancelled();
   Finish(grpc::Status::CANCELLED);
 }
 
-void ReleaseCall::OnDone() { self_.reset(); }
-
 void ReleaseCall::End(const model::Error& error) {
-  if (std::exchange(finished_, true)) return;
+  if (finished()) return;
   call_.RecordResult(error);
   Finish(error.ok() ? grpc::Status::OK : ToStatus(error));
 }

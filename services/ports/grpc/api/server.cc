@@ -1,6 +1,7 @@
 #include "api/server.h"
 
 #include <google/protobuf/descriptor.h>
+#include <grpcpp/generic/async_generic_service.h>
 #include <grpcpp/resource_quota.h>
 #include <grpcpp/server.h>
 #include <grpcpp/server_builder.h>
@@ -12,10 +13,11 @@
 #include "api/cluster_service.h"
 #include "api/decompress.h"
 #include "api/election_service.h"
+#include "api/health.h"
 #include "api/lock_service.h"
+#include "api/reflection.h"
 #include "api/server_state.h"
 #include "api/session_service.h"
-#include "api/standard_services.h"
 #include "api/tree_service.h"
 #include "base/check.h"
 #include "base/status.h"
@@ -41,6 +43,8 @@ constexpr int kConnectionIdleMs = 60'000;
 constexpr int kStreamsPerConnection = 1'000;
 // Limit for all headers of a call, with room for several credentials.
 constexpr size_t kMetadataBytesMax = 16 * model::kKiB;
+// Calls that gRPC can hand over without queueing them first.
+constexpr int kAwaitedCalls = 32;
 
 }  // namespace
 
@@ -52,8 +56,10 @@ class Server::Parts {
         session(&state),
         cluster(&state),
         lock(&state),
-        election(&state),
-        standard(&state) {}
+        election(&state) {
+    AddHealthRoutes(&state);
+    AddReflectionRoutes(&state);
+  }
 
   ServerState state;
   TreeService tree;
@@ -61,7 +67,8 @@ class Server::Parts {
   ClusterService cluster;
   LockService lock;
   ElectionService election;
-  StandardServices standard;
+  grpc::AsyncGenericService all_methods;  // without it, gRPC refuses those that it does not know
+  std::unique_ptr<grpc::ServerCompletionQueue> queue;
   std::unique_ptr<grpc::Server> server;
   std::unique_ptr<transport::Acceptor> acceptor;
   base::Mutex serving_mutex;
@@ -128,24 +135,32 @@ absl::StatusOr<std::unique_ptr<Server>> Server::Start(Options options, io::Inbox
   builder.SetResourceQuota(grpc::ResourceQuota("pando-client").Resize(o.received_bytes_max));
   builder.SetMaxReceiveMessageSize(static_cast<int>(kRequestBytesMax));
   builder.AddChannelArgument(GRPC_ARG_ENABLE_PER_MESSAGE_DECOMPRESSION, 0);
-  builder.RegisterService(&parts->tree);
-  builder.RegisterService(&parts->session);
-  builder.RegisterService(&parts->cluster);
-  builder.RegisterService(&parts->lock);
-  builder.RegisterService(&parts->election);
-  parts->standard.AddTo(&builder);
+  // What would cost every call time. CallContext keeps the deadlines.
+  builder.AddChannelArgument(GRPC_ARG_ENABLE_PER_MESSAGE_COMPRESSION, 0);
+  builder.AddChannelArgument(GRPC_ARG_ENABLE_DEADLINE_CHECKS, 0);
+  builder.AddChannelArgument(GRPC_ARG_ENABLE_CHANNELZ, 0);
+  builder.RegisterAsyncGenericService(&parts->all_methods);
+  parts->queue = builder.AddCompletionQueue();
   parts->server = builder.BuildAndStart();
   if (parts->server == nullptr)
     return absl::InternalError("cannot start the gRPC server of the port for clients");
+  EventLoop* const loop = parts->state.loop();
+  loop->Start(parts->queue.get());
+  for (int i = 0; i < kAwaitedCalls; ++i) {
+    CallContext::Await(parts->server->c_server(), loop, parts->state.routes());
+  }
   parts->acceptor->Start();
   return std::unique_ptr<Server>(new Server(std::move(parts)));
 }
 
 Server::Server(std::unique_ptr<Parts> parts) : parts_(std::move(parts)) {}
 
-Server::~Server() { CHECK(parts_->shut_down); }
+Server::~Server() {
+  CHECK(parts_->shut_down);
+  parts_->state.loop()->Stop();
+}
 
-io::Egress* Server::egress() { return parts_->state.egress(); }
+io::Egress* Server::egress() { return parts_->state.loop(); }
 
 int Server::port() const { return parts_->acceptor->port(); }
 
@@ -155,7 +170,6 @@ void Server::SetServing(bool serving) {
   const base::MutexLock lock(&parts_->serving_mutex);
   if (parts_->stopping || serving == parts_->state.serving()) return;
   parts_->state.SetServing(serving);
-  parts_->standard.SetServing(serving);
   if (!serving) parts_->state.NotifyNotServing();
 }
 
@@ -163,7 +177,6 @@ void Server::BeginShutdown() {
   const base::MutexLock lock(&parts_->serving_mutex);
   if (std::exchange(parts_->stopping, true)) return;
   parts_->state.SetServing(false);
-  parts_->standard.SetServing(false);
 }
 
 void Server::Shutdown(base::Duration grace) {

@@ -9,7 +9,14 @@ namespace pando::api {
 ServerState::ServerState(Options options, io::Inbox* inbox)
     : options_(std::move(options)),
       inbox_(inbox),
-      unread_streams_(options_.unread_stream_bytes_max) {}
+      unread_streams_(options_.unread_stream_bytes_max),
+      loop_(inbox) {}
+
+std::set<std::string> ServerState::Services() const {
+  std::set<std::string> names;
+  for (const auto& [path, route] : routes_) names.insert(path.substr(1, path.rfind('/') - 1));
+  return names;
+}
 
 void ServerState::WriteHeader(model::Revision revision, model::Revision stream_revision,
                               v1::ResponseHeader* out) const {
@@ -27,9 +34,9 @@ void ServerState::CountRequest(std::string_view method, base::Instant began,
 
 bool ServerState::AddResponse(size_t bytes) {
   if (bytes < model::kLargeResponseBytes) return true;
-  if (unread_bytes_.fetch_add(bytes) + bytes <= options_.unread_response_bytes_max) return true;
-  unread_bytes_ -= bytes;
-  return false;
+  if (unread_bytes_ + bytes > options_.unread_response_bytes_max) return false;
+  unread_bytes_ += bytes;
+  return true;
 }
 
 void ServerState::SubtractResponse(size_t bytes) {
@@ -37,49 +44,40 @@ void ServerState::SubtractResponse(size_t bytes) {
 }
 
 void ServerState::AddStream(const std::shared_ptr<OpenStream>& stream) {
-  {
-    base::MutexLock lock(&mutex_);
-    if (!stopping_) {
-      streams_.emplace(stream.get(), stream);
-      return;
-    }
-  }
-  stream->GoAway();
+  if (stopping_) return stream->GoAway();
+  streams_.emplace(stream.get(), outages_.load());
 }
 
-void ServerState::RemoveStream(const OpenStream* stream) {
-  base::MutexLock lock(&mutex_);
-  streams_.erase(stream);
-}
-
-std::vector<std::shared_ptr<OpenStream>> ServerState::OpenStreams() {
-  std::vector<std::shared_ptr<OpenStream>> streams;
-  base::MutexLock lock(&mutex_);
-  for (const auto& [pointer, weak] : streams_) {
-    if (auto stream = weak.lock()) streams.push_back(std::move(stream));
-  }
-  return streams;
+// The loops below may finish streams, but OnDone, which removes them, is called later.
+void ServerState::SetServing(bool serving) {
+  serving_.store(serving, std::memory_order_relaxed);
+  RunOnLoop([this] {
+    for (const auto& [stream, outages] : streams_) stream->OnServingChanged();
+  });
 }
 
 void ServerState::StopStreams() {
-  {
-    base::MutexLock lock(&mutex_);
+  RunOnLoop([this] {
     stopping_ = true;
-  }
-  for (const auto& stream : OpenStreams()) stream->GoAway();
+    for (const auto& [stream, outages] : streams_) stream->GoAway();
+  });
 }
 
 void ServerState::NotifyNotServing() {
-  struct Notifier : Writer {
-    void Pump() override {
-      for (const auto& stream : streams) stream->OnNotServing();
+  RunOnLoop([this, outage = ++outages_] {
+    for (const auto& [stream, outages_before] : streams_) {
+      if (outages_before < outage) stream->OnNotServing();
     }
-    std::vector<std::shared_ptr<OpenStream>> streams;
+  });
+}
+
+void ServerState::RunOnLoop(std::function<void()> task) {
+  struct Task : Writer {
+    explicit Task(std::function<void()> function) : run(std::move(function)) {}
+    void Pump() override { run(); }
+    const std::function<void()> run;
   };
-  ++outages_;  // first: a stream that is added too late for the list sees this (Call::AddStream)
-  const auto notifier = std::make_shared<Notifier>();
-  notifier->streams = OpenStreams();
-  egress_.Schedule(notifier);
+  loop_.Schedule(std::make_shared<Task>(std::move(task)));
 }
 
 io::Request MakeCommand(const ServerState& server, const Caller& caller, base::Instant deadline,

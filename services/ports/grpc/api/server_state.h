@@ -1,22 +1,25 @@
-// ServerState: state shared by all services of a Server. Thread-safe.
+// ServerState: state shared by all services of a Server. Thread-safe, except for the methods that
+// are marked as the loop's.
 #ifndef PANDO_API_SERVER_STATE_H_
 #define PANDO_API_SERVER_STATE_H_
 
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
-#include "api/egress_thread.h"
+#include "api/call_context.h"
 #include "api/event_cache.h"
+#include "api/event_loop.h"
 #include "api/java_subjects.h"
 #include "api/server.h"
 #include "api/unread_streams.h"
-#include "base/mutex.h"
 #include "io/inbox.h"
 #include "pando/v1/common.pb.h"
 
@@ -30,6 +33,8 @@ class OpenStream {
   // The server has stopped serving. Overridden by streams that then end, so that their clients
   // move.
   virtual void OnNotServing() {}
+  // ServerState::serving() may have changed, also because the server shuts down.
+  virtual void OnServingChanged() {}
 };
 
 class ServerState {
@@ -38,10 +43,15 @@ class ServerState {
 
   const Options& options() const { return options_; }
   io::Inbox* inbox() const { return inbox_; }
-  EgressThread* egress() { return &egress_; }
+  EventLoop* loop() { return &loop_; }
   UnreadStreams* unread_streams() { return &unread_streams_; }
   EventCache* event_cache() { return &event_cache_; }
   JavaSubjects* java_subjects() { return &java_subjects_; }
+
+  // Must not be changed once the loop runs.
+  Routes* routes() { return &routes_; }
+  // The full names of the services that have routes.
+  std::set<std::string> Services() const;
 
   // Returns a unique id for a lane or a stream. Its high byte differs from that of other adapters'
   // ids, because the core handles them together.
@@ -49,7 +59,8 @@ class ServerState {
 
   // False while the server starts or stops, or cannot keep up with its ensemble.
   bool serving() const { return serving_.load(std::memory_order_relaxed); }
-  void SetServing(bool serving) { serving_.store(serving, std::memory_order_relaxed); }
+  // Has the loop call OnServingChanged of all streams.
+  void SetServing(bool serving);
 
   void WriteHeader(model::Revision revision, model::Revision stream_revision,
                    v1::ResponseHeader* out) const;
@@ -58,39 +69,39 @@ class ServerState {
   // Counts a response of `bytes` that is given to gRPC, until SubtractResponse. Returns false if it
   // must not be sent, because clients leave too much unread: gRPC keeps a response until the client
   // takes it, and a client may never do so. Small responses always pass; they need no more memory
-  // than the call itself.
+  // than the call itself. For the loop.
   [[nodiscard]] bool AddResponse(size_t bytes);
   void SubtractResponse(size_t bytes);
 
-  // Asks `stream` to go away when the server stops, or immediately if it has stopped. Must not be
-  // called with a lock held that GoAway takes.
-  void AddStream(const std::shared_ptr<OpenStream>& stream) PANDO_EXCLUDES(mutex_);
-  void RemoveStream(const OpenStream* stream) PANDO_EXCLUDES(mutex_);
-  void StopStreams() PANDO_EXCLUDES(mutex_);
-  // Has the egress thread call OnNotServing of all streams that are open now.
-  void NotifyNotServing() PANDO_EXCLUDES(mutex_);
-  // How often NotifyNotServing was called.
-  uint64_t outages() const { return outages_; }
+  // Asks `stream` to go away when the server stops, or immediately if it has stopped. It must be
+  // removed by its OnDone. For the loop.
+  void AddStream(const std::shared_ptr<OpenStream>& stream);
+  void RemoveStream(OpenStream* stream) { streams_.erase(stream); }
+  // Has the loop call GoAway of all streams.
+  void StopStreams();
+  // Has the loop call OnNotServing of all streams that are open now.
+  void NotifyNotServing();
 
  private:
   static constexpr uint64_t kIdsOfApi = uint64_t{1} << 56;
 
-  std::vector<std::shared_ptr<OpenStream>> OpenStreams() PANDO_EXCLUDES(mutex_);
+  void RunOnLoop(std::function<void()> task);
 
   const Options options_;
   io::Inbox* const inbox_;
+  Routes routes_;
   std::atomic<uint64_t> next_id_{1};
   std::atomic<bool> serving_{false};
-  std::atomic<uint64_t> outages_{0};
-  std::atomic<size_t> unread_bytes_{0};
-  base::Mutex mutex_;
-  absl::flat_hash_map<const OpenStream*, std::weak_ptr<OpenStream>> streams_
-      PANDO_GUARDED_BY(mutex_);
-  bool stopping_ PANDO_GUARDED_BY(mutex_) = false;
+  std::atomic<uint64_t> outages_{0};  // calls of NotifyNotServing
   UnreadStreams unread_streams_;
   EventCache event_cache_;
   JavaSubjects java_subjects_;
-  EgressThread egress_;  // last, because it must stop first
+  EventLoop loop_;
+
+  // The loop's.
+  size_t unread_bytes_ = 0;
+  absl::flat_hash_map<OpenStream*, uint64_t> streams_;  // with outages_ when each was added
+  bool stopping_ = false;
 };
 
 struct Caller;  // call.h

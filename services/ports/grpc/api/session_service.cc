@@ -57,7 +57,7 @@ void WritePage(const model::SessionsResult& all, uint64_t after, size_t page_siz
 
 // A command for the session named in the header.
 template <class Body, class In, class Out, class Write>
-grpc::ServerUnaryReactor* StartOnSession(const Call& call, const In& in, Out* out, Write write) {
+std::shared_ptr<Reactor> StartOnSession(const Call& call, const In& in, Out* out, Write write) {
   Caller caller;
   model::Error error = call.Authorize(in.header(), &caller);
   if (error.ok() && !caller.header.session) error = SessionRequired();
@@ -80,9 +80,8 @@ SessionService::SessionService(ServerState* server) : Service(server) {
 }
 
 // The token is generated here and sent to the client only. The replicated log contains its hash.
-grpc::ServerUnaryReactor* SessionService::Open(grpc::CallbackServerContext* context,
-                                               const v1::OpenRequest* request,
-                                               v1::OpenResponse* response) {
+std::shared_ptr<Reactor> SessionService::Open(CallContext* context, const v1::OpenRequest* request,
+                                              v1::OpenResponse* response) {
   const Call call(server_, MethodOf("SessionService/Open"), *context, request);
   Caller caller;
   model::Error error = call.Authorize(request->header(), &caller);
@@ -107,14 +106,13 @@ grpc::ServerUnaryReactor* SessionService::Open(grpc::CallbackServerContext* cont
                          MakeResponseWriter(server_, response, write));
 }
 
-grpc::ServerBidiReactor<grpc::ByteBuffer, v1::KeepAliveResponse>* SessionService::KeepAlive(
-    grpc::CallbackServerContext* context) {
+std::shared_ptr<Reactor> SessionService::KeepAlive(CallContext* context) {
   return KeepAliveCall::Start(server_, context);
 }
 
-grpc::ServerUnaryReactor* SessionService::Attach(grpc::CallbackServerContext* context,
-                                                 const v1::AttachRequest* request,
-                                                 v1::AttachResponse* response) {
+std::shared_ptr<Reactor> SessionService::Attach(CallContext* context,
+                                                const v1::AttachRequest* request,
+                                                v1::AttachResponse* response) {
   return StartOnSession<model::AttachSession>(
       Call(server_, MethodOf("SessionService/Attach"), *context, request), *request, response,
       [](const model::SessionResult& result, v1::AttachResponse* out) {
@@ -122,17 +120,17 @@ grpc::ServerUnaryReactor* SessionService::Attach(grpc::CallbackServerContext* co
       });
 }
 
-grpc::ServerUnaryReactor* SessionService::Close(grpc::CallbackServerContext* context,
-                                                const v1::CloseRequest* request,
-                                                v1::CloseResponse* response) {
+std::shared_ptr<Reactor> SessionService::Close(CallContext* context,
+                                               const v1::CloseRequest* request,
+                                               v1::CloseResponse* response) {
   return StartOnSession<model::CloseSession>(
       Call(server_, MethodOf("SessionService/Close"), *context, request), *request, response,
       [](const model::SessionResult&, v1::CloseResponse*) {});
 }
 
-grpc::ServerUnaryReactor* SessionService::List(grpc::CallbackServerContext* context,
-                                               const v1::SessionServiceListRequest* request,
-                                               v1::SessionServiceListResponse* response) {
+std::shared_ptr<Reactor> SessionService::List(CallContext* context,
+                                              const v1::SessionServiceListRequest* request,
+                                              v1::SessionServiceListResponse* response) {
   const Call call(server_, MethodOf("SessionService/List"), *context, request);
   Caller caller;
   uint64_t after = 0;

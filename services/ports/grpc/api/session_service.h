@@ -12,17 +12,15 @@ class SessionService : public Service {
   explicit SessionService(ServerState* server);
 
  private:
-  grpc::ServerUnaryReactor* Open(grpc::CallbackServerContext* context,
-                                 const v1::OpenRequest* request, v1::OpenResponse* response);
-  grpc::ServerBidiReactor<grpc::ByteBuffer, v1::KeepAliveResponse>* KeepAlive(
-      grpc::CallbackServerContext* context);
-  grpc::ServerUnaryReactor* Attach(grpc::CallbackServerContext* context,
-                                   const v1::AttachRequest* request, v1::AttachResponse* response);
-  grpc::ServerUnaryReactor* Close(grpc::CallbackServerContext* context,
-                                  const v1::CloseRequest* request, v1::CloseResponse* response);
-  grpc::ServerUnaryReactor* List(grpc::CallbackServerContext* context,
-                                 const v1::SessionServiceListRequest* request,
-                                 v1::SessionServiceListResponse* response);
+  std::shared_ptr<Reactor> Open(CallContext* context, const v1::OpenRequest* request,
+                                v1::OpenResponse* response);
+  std::shared_ptr<Reactor> KeepAlive(CallContext* context);
+  std::shared_ptr<Reactor> Attach(CallContext* context, const v1::AttachRequest* request,
+                                  v1::AttachResponse* response);
+  std::shared_ptr<Reactor> Close(CallContext* context, const v1::CloseRequest* request,
+                                 v1::CloseResponse* response);
+  std::shared_ptr<Reactor> List(CallContext* context, const v1::SessionServiceListRequest* request,
+                                v1::SessionServiceListResponse* response);
 };
 
 }  // namespace pando::api

@@ -37,60 +37,53 @@ TreeService::TreeService(ServerState* server) : Service(server) {
   Add(MethodOf("TreeService/Pipeline"), &TreeService::Pipeline);
 }
 
-grpc::ServerUnaryReactor* TreeService::Create(grpc::CallbackServerContext* context,
-                                              const v1::CreateRequest* request,
-                                              v1::CreateResponse* response) {
+std::shared_ptr<Reactor> TreeService::Create(CallContext* context, const v1::CreateRequest* request,
+                                             v1::CreateResponse* response) {
   return StartCommand<model::Create>(
       Call(server_, MethodOf("TreeService/Create"), *context, request), *request, response, kPlain);
 }
 
-grpc::ServerUnaryReactor* TreeService::Get(grpc::CallbackServerContext* context,
-                                           const v1::GetRequest* request,
-                                           v1::GetResponse* response) {
+std::shared_ptr<Reactor> TreeService::Get(CallContext* context, const v1::GetRequest* request,
+                                          v1::GetResponse* response) {
   return StartQuery<model::Get>(Call(server_, MethodOf("TreeService/Get"), *context, request),
                                 *request, response, kPlain);
 }
 
-grpc::ServerUnaryReactor* TreeService::Set(grpc::CallbackServerContext* context,
-                                           const v1::SetRequest* request,
-                                           v1::SetResponse* response) {
+std::shared_ptr<Reactor> TreeService::Set(CallContext* context, const v1::SetRequest* request,
+                                          v1::SetResponse* response) {
   return StartCommand<model::Set>(Call(server_, MethodOf("TreeService/Set"), *context, request),
                                   *request, response, kPlain);
 }
 
-grpc::ServerUnaryReactor* TreeService::Delete(grpc::CallbackServerContext* context,
-                                              const v1::DeleteRequest* request,
-                                              v1::DeleteResponse* response) {
+std::shared_ptr<Reactor> TreeService::Delete(CallContext* context, const v1::DeleteRequest* request,
+                                             v1::DeleteResponse* response) {
   return StartCommand<model::Delete>(
       Call(server_, MethodOf("TreeService/Delete"), *context, request), *request, response, kPlain);
 }
 
-grpc::ServerUnaryReactor* TreeService::List(grpc::CallbackServerContext* context,
-                                            const v1::ListRequest* request,
-                                            v1::ListResponse* response) {
+std::shared_ptr<Reactor> TreeService::List(CallContext* context, const v1::ListRequest* request,
+                                           v1::ListResponse* response) {
   return StartQuery<model::List>(
       Call(server_, MethodOf("TreeService/List"), *context, request), *request, response,
       [list = codec::ListOf(request->path(), request->prefix())](
           const model::Reply& reply, v1::ListResponse* out) { ToProto(reply, list, out); });
 }
 
-grpc::ServerUnaryReactor* TreeService::GetAcl(grpc::CallbackServerContext* context,
-                                              const v1::GetAclRequest* request,
-                                              v1::GetAclResponse* response) {
+std::shared_ptr<Reactor> TreeService::GetAcl(CallContext* context, const v1::GetAclRequest* request,
+                                             v1::GetAclResponse* response) {
   return StartQuery<model::GetAcl>(Call(server_, MethodOf("TreeService/GetAcl"), *context, request),
                                    *request, response, kPlain);
 }
 
-grpc::ServerUnaryReactor* TreeService::SetAcl(grpc::CallbackServerContext* context,
-                                              const v1::SetAclRequest* request,
-                                              v1::SetAclResponse* response) {
+std::shared_ptr<Reactor> TreeService::SetAcl(CallContext* context, const v1::SetAclRequest* request,
+                                             v1::SetAclResponse* response) {
   return StartCommand<model::SetAcl>(
       Call(server_, MethodOf("TreeService/SetAcl"), *context, request), *request, response, kPlain);
 }
 
-grpc::ServerUnaryReactor* TreeService::Transact(grpc::CallbackServerContext* context,
-                                                const v1::TransactRequest* request,
-                                                v1::TransactResponse* response) {
+std::shared_ptr<Reactor> TreeService::Transact(CallContext* context,
+                                               const v1::TransactRequest* request,
+                                               v1::TransactResponse* response) {
   return StartCommand<model::Transaction>(
       Call(server_, MethodOf("TreeService/Transact"), *context, request), *request, response,
       [shape = ShapeOf(*request)](const model::Reply& reply, v1::TransactResponse* out) {
@@ -98,17 +91,15 @@ grpc::ServerUnaryReactor* TreeService::Transact(grpc::CallbackServerContext* con
       });
 }
 
-grpc::ServerUnaryReactor* TreeService::Sync(grpc::CallbackServerContext* context,
-                                            const v1::SyncRequest* request,
-                                            v1::SyncResponse* response) {
+std::shared_ptr<Reactor> TreeService::Sync(CallContext* context, const v1::SyncRequest* request,
+                                           v1::SyncResponse* response) {
   return StartQuery<model::GetRevision>(
       Call(server_, MethodOf("TreeService/Sync"), *context, request), *request, response,
       [](const model::Reply&, v1::SyncResponse*) {});
 }
 
-grpc::ServerUnaryReactor* TreeService::WhoAmI(grpc::CallbackServerContext* context,
-                                              const v1::WhoAmIRequest* request,
-                                              v1::WhoAmIResponse* response) {
+std::shared_ptr<Reactor> TreeService::WhoAmI(CallContext* context, const v1::WhoAmIRequest* request,
+                                             v1::WhoAmIResponse* response) {
   const Call call(server_, MethodOf("TreeService/WhoAmI"), *context, request);
   Caller caller;
   const model::Error error = call.Authorize(request->header(), &caller);
@@ -124,22 +115,19 @@ grpc::ServerUnaryReactor* TreeService::WhoAmI(grpc::CallbackServerContext* conte
                          MakeResponseWriter(server_, response, write));
 }
 
-grpc::ServerWriteReactor<v1::WalkResponse>* TreeService::Walk(grpc::CallbackServerContext* context,
-                                                              const v1::WalkRequest* request) {
+std::shared_ptr<Reactor> TreeService::Walk(CallContext* context, const v1::WalkRequest* request) {
   return WalkCall::Start(server_, *context, *request);
 }
 
-grpc::ServerWriteReactor<grpc::ByteBuffer>* TreeService::Watch(grpc::CallbackServerContext* context,
-                                                               const grpc::ByteBuffer* request) {
+std::shared_ptr<Reactor> TreeService::Watch(CallContext* context, const grpc::ByteBuffer* request) {
   return WatchCall::Start(server_, *context, *request);
 }
 
-BidiReactor<grpc::ByteBuffer>* TreeService::WatchMany(CallContext* context) {
+std::shared_ptr<Reactor> TreeService::WatchMany(CallContext* context) {
   return WatchManyCall::Start(server_, context);
 }
 
-grpc::ServerBidiReactor<grpc::ByteBuffer, grpc::ByteBuffer>* TreeService::Pipeline(
-    grpc::CallbackServerContext* context) {
+std::shared_ptr<Reactor> TreeService::Pipeline(CallContext* context) {
   return PipelineCall::Start(server_, context);
 }
 

@@ -12,35 +12,31 @@ class TreeService : public Service {
   explicit TreeService(ServerState* server);
 
  private:
-  grpc::ServerUnaryReactor* Create(grpc::CallbackServerContext* context,
-                                   const v1::CreateRequest* request, v1::CreateResponse* response);
-  grpc::ServerUnaryReactor* Get(grpc::CallbackServerContext* context, const v1::GetRequest* request,
-                                v1::GetResponse* response);
-  grpc::ServerUnaryReactor* Set(grpc::CallbackServerContext* context, const v1::SetRequest* request,
-                                v1::SetResponse* response);
-  grpc::ServerUnaryReactor* Delete(grpc::CallbackServerContext* context,
-                                   const v1::DeleteRequest* request, v1::DeleteResponse* response);
-  grpc::ServerUnaryReactor* List(grpc::CallbackServerContext* context,
-                                 const v1::ListRequest* request, v1::ListResponse* response);
-  grpc::ServerUnaryReactor* GetAcl(grpc::CallbackServerContext* context,
-                                   const v1::GetAclRequest* request, v1::GetAclResponse* response);
-  grpc::ServerUnaryReactor* SetAcl(grpc::CallbackServerContext* context,
-                                   const v1::SetAclRequest* request, v1::SetAclResponse* response);
-  grpc::ServerUnaryReactor* Transact(grpc::CallbackServerContext* context,
-                                     const v1::TransactRequest* request,
-                                     v1::TransactResponse* response);
-  grpc::ServerUnaryReactor* WhoAmI(grpc::CallbackServerContext* context,
-                                   const v1::WhoAmIRequest* request, v1::WhoAmIResponse* response);
-  grpc::ServerUnaryReactor* Sync(grpc::CallbackServerContext* context,
-                                 const v1::SyncRequest* request, v1::SyncResponse* response);
-  grpc::ServerWriteReactor<v1::WalkResponse>* Walk(grpc::CallbackServerContext* context,
-                                                   const v1::WalkRequest* request);
+  std::shared_ptr<Reactor> Create(CallContext* context, const v1::CreateRequest* request,
+                                  v1::CreateResponse* response);
+  std::shared_ptr<Reactor> Get(CallContext* context, const v1::GetRequest* request,
+                               v1::GetResponse* response);
+  std::shared_ptr<Reactor> Set(CallContext* context, const v1::SetRequest* request,
+                               v1::SetResponse* response);
+  std::shared_ptr<Reactor> Delete(CallContext* context, const v1::DeleteRequest* request,
+                                  v1::DeleteResponse* response);
+  std::shared_ptr<Reactor> List(CallContext* context, const v1::ListRequest* request,
+                                v1::ListResponse* response);
+  std::shared_ptr<Reactor> GetAcl(CallContext* context, const v1::GetAclRequest* request,
+                                  v1::GetAclResponse* response);
+  std::shared_ptr<Reactor> SetAcl(CallContext* context, const v1::SetAclRequest* request,
+                                  v1::SetAclResponse* response);
+  std::shared_ptr<Reactor> Transact(CallContext* context, const v1::TransactRequest* request,
+                                    v1::TransactResponse* response);
+  std::shared_ptr<Reactor> WhoAmI(CallContext* context, const v1::WhoAmIRequest* request,
+                                  v1::WhoAmIResponse* response);
+  std::shared_ptr<Reactor> Sync(CallContext* context, const v1::SyncRequest* request,
+                                v1::SyncResponse* response);
+  std::shared_ptr<Reactor> Walk(CallContext* context, const v1::WalkRequest* request);
   // Watch writes bytes, so that its streams can share those of an event.
-  grpc::ServerWriteReactor<grpc::ByteBuffer>* Watch(grpc::CallbackServerContext* context,
-                                                    const grpc::ByteBuffer* request);
-  BidiReactor<grpc::ByteBuffer>* WatchMany(CallContext* context);
-  grpc::ServerBidiReactor<grpc::ByteBuffer, grpc::ByteBuffer>* Pipeline(
-      grpc::CallbackServerContext* context);
+  std::shared_ptr<Reactor> Watch(CallContext* context, const grpc::ByteBuffer* request);
+  std::shared_ptr<Reactor> WatchMany(CallContext* context);
+  std::shared_ptr<Reactor> Pipeline(CallContext* context);
 };
 
 }  // namespace pando::api

@@ -5,49 +5,39 @@
 
 namespace pando::api {
 
-UnaryCall::UnaryCall(const Call& call, WriteResponse write, AdaptReply adapt_reply, bool is_write)
-    : server_(call.server()),
-      call_(call),
-      write_(std::move(write)),
-      adapt_reply_(std::move(adapt_reply)),
-      is_write_(is_write) {}
+UnaryCall::UnaryCall(const Call& call, WriteResponse write, bool is_write)
+    : server_(call.server()), call_(call), write_(std::move(write)), is_write_(is_write) {}
 
-grpc::ServerUnaryReactor* UnaryCall::Post(const Call& call, io::Request request,
-                                          WriteResponse write, AdaptReply adapt_reply) {
+std::shared_ptr<Reactor> UnaryCall::Post(const Call& call, io::Request request,
+                                         WriteResponse write) {
   const bool is_write = std::holds_alternative<model::Command>(request.body);
-  const auto unary =
-      std::make_shared<UnaryCall>(call, std::move(write), std::move(adapt_reply), is_write);
-  unary->self_ = unary;
+  const auto unary = std::make_shared<UnaryCall>(call, std::move(write), is_write);
   io::RequestBatch batch;
   batch.sink = unary;
   batch.requests.push_back(std::move(request));
   batch.bytes = call.request()->ByteSizeLong();
-  if (!call.server()->inbox()->TryPost(std::move(batch), nullptr, io::Inbox::HandledBy::kCaller)) {
+  if (!call.server()->loop()->TryPost(std::move(batch))) {
     unary->Refuse({.reason = model::Reason::kOverloaded,
                    .detail = "the server has too many requests waiting"});
   }
-  call.server()->inbox()->RunInline();
-  return unary.get();
+  return unary;
 }
 
-grpc::ServerUnaryReactor* UnaryCall::Fail(const Call& call, const model::Error& error) {
-  const auto unary = std::make_shared<UnaryCall>(call, nullptr, nullptr, false);
-  unary->self_ = unary;
+std::shared_ptr<Reactor> UnaryCall::Fail(const Call& call, const model::Error& error) {
+  const auto unary = std::make_shared<UnaryCall>(call, nullptr, false);
   unary->Refuse(error);
-  return unary.get();
+  return unary;
 }
 
 void UnaryCall::Refuse(const model::Error& error) {
-  if (finished_.exchange(true)) return;
   call_.RecordResult(error);
   Finish(ToStatus(error));
 }
 
 void UnaryCall::Deliver(std::vector<io::Completion> completions) {
   CHECK(completions.size() == 1);
-  if (finished_.exchange(true)) return;
+  if (finished()) return;
   io::Completion& completion = completions.front();
-  if (adapt_reply_) adapt_reply_(&completion.reply);
   if (completion.reply.ok()) {
     const size_t bytes = write_(completion);
     if (server_->AddResponse(bytes)) {
@@ -62,14 +52,10 @@ void UnaryCall::Deliver(std::vector<io::Completion> completions) {
 
 // The client has cancelled, or the server stops. The posted request is still executed.
 void UnaryCall::OnCancel() {
-  if (finished_.exchange(true)) return;
   call_.RecordCancelled();
   Finish(grpc::Status::CANCELLED);
 }
 
-void UnaryCall::OnDone() {
-  server_->SubtractResponse(response_bytes_);
-  self_.reset();
-}
+void UnaryCall::OnDone() { server_->SubtractResponse(response_bytes_); }
 
 }  // namespace pando::api

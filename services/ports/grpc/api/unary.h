@@ -2,9 +2,6 @@
 #ifndef PANDO_API_UNARY_H_
 #define PANDO_API_UNARY_H_
 
-#include <grpcpp/support/server_callback.h>
-
-#include <atomic>
 #include <cstddef>
 #include <functional>
 #include <memory>
@@ -18,21 +15,17 @@
 
 namespace pando::api {
 
-// Owned by gRPC until OnDone, and by the core until it has answered. The call is finished by the
-// answer or by its cancellation, whichever comes first.
-class UnaryCall : public grpc::ServerUnaryReactor, public io::ReplySink {
+// Owned by the loop until OnDone, and by the core until it has answered. The call is finished by
+// the answer or by its cancellation, whichever comes first.
+class UnaryCall : public Reactor, public io::ReplySink {
  public:
-  // Fills in the response of a successful call, and returns its size. Runs on the egress thread.
+  // Fills in the response of a successful call, and returns its size.
   using WriteResponse = std::function<size_t(const io::Completion&)>;
 
-  // Adapts the core's reply to the meaning of this call before it is used. May be null.
-  using AdaptReply = std::function<void(model::Reply*)>;
+  static std::shared_ptr<Reactor> Post(const Call& call, io::Request request, WriteResponse write);
+  static std::shared_ptr<Reactor> Fail(const Call& call, const model::Error& error);
 
-  static grpc::ServerUnaryReactor* Post(const Call& call, io::Request request, WriteResponse write,
-                                        AdaptReply adapt_reply = nullptr);
-  static grpc::ServerUnaryReactor* Fail(const Call& call, const model::Error& error);
-
-  UnaryCall(const Call& call, WriteResponse write, AdaptReply adapt_reply, bool is_write);
+  UnaryCall(const Call& call, WriteResponse write, bool is_write);
 
   void Deliver(std::vector<io::Completion> completions) override;
   void OnCancel() override;
@@ -44,11 +37,8 @@ class UnaryCall : public grpc::ServerUnaryReactor, public io::ReplySink {
   ServerState* const server_;
   const Call call_;
   const WriteResponse write_;
-  const AdaptReply adapt_reply_;
   const bool is_write_;
-  std::atomic<bool> finished_{false};
-  size_t response_bytes_ = 0;        // counted by server_ until OnDone
-  std::shared_ptr<UnaryCall> self_;  // until OnDone
+  size_t response_bytes_ = 0;  // counted by server_ until OnDone
 };
 
 // Returns a WriteResponse that fills in the header and calls `write(reply, out)` for the rest.
@@ -64,7 +54,7 @@ UnaryCall::WriteResponse MakeResponseWriter(ServerState* server, Out* out, Write
 
 // Starts a write that translates `in` to a Body.
 template <class Body, class In, class Out, class Write>
-grpc::ServerUnaryReactor* StartCommand(const Call& call, const In& in, Out* out, Write write) {
+std::shared_ptr<Reactor> StartCommand(const Call& call, const In& in, Out* out, Write write) {
   ServerState* server = call.server();
   Caller caller;
   Body body;
@@ -77,7 +67,7 @@ grpc::ServerUnaryReactor* StartCommand(const Call& call, const In& in, Out* out,
 
 // Starts a read that translates `in` to a Body.
 template <class Body, class In, class Out, class Write>
-grpc::ServerUnaryReactor* StartQuery(const Call& call, const In& in, Out* out, Write write) {
+std::shared_ptr<Reactor> StartQuery(const Call& call, const In& in, Out* out, Write write) {
   Caller caller;
   Body body;
   model::Error error = call.Authorize(in.header(), &caller);

@@ -5,24 +5,24 @@
 
 namespace pando::api {
 
-void UnreadStreams::Add(const Context* call, size_t bytes) {
+void UnreadStreams::Add(const CallContext* call, size_t bytes) {
   if (bytes < model::kLargeResponseBytes) return;  // no more than the call itself takes
   const base::MutexLock lock(&mutex_);
   while (!entries_.empty() && bytes_ + bytes > bytes_max_) {
     // With the lock held, which keeps the call's OnDone from returning.
-    entries_.front().call->TryCancel();
+    entries_.front().call->Cancel();
     Erase(entries_.front().call);
   }
   CHECK(index_.emplace(call, entries_.insert(entries_.end(), {call, bytes})).second);
   bytes_ += bytes;
 }
 
-void UnreadStreams::Remove(const Context* call) {
+void UnreadStreams::Remove(const CallContext* call) {
   const base::MutexLock lock(&mutex_);
   Erase(call);
 }
 
-void UnreadStreams::Erase(const Context* call) {
+void UnreadStreams::Erase(const CallContext* call) {
   const auto found = index_.find(call);
   if (found == index_.end()) return;
   bytes_ -= found->second->bytes;

@@ -7,39 +7,37 @@
 #ifndef PANDO_API_UNREAD_STREAMS_H_
 #define PANDO_API_UNREAD_STREAMS_H_
 
-#include <grpcpp/server_context.h>
-
 #include <cstddef>
 #include <list>
 
 #include "absl/container/flat_hash_map.h"
+#include "api/call_context.h"
 #include "base/mutex.h"
 
 namespace pando::api {
 
 class UnreadStreams {
  public:
-  using Context = grpc::CallbackServerContext;
-
   explicit UnreadStreams(size_t bytes_max) : bytes_max_(bytes_max) {}
 
   // Counts `bytes` for the call until Remove. REQUIRES: the call is not counted, and not finished.
-  void Add(const Context* call, size_t bytes) PANDO_EXCLUDES(mutex_);
+  void Add(const CallContext* call, size_t bytes) PANDO_EXCLUDES(mutex_);
   // Must be called by the call's OnDone. Does nothing if the call is not counted.
-  void Remove(const Context* call) PANDO_EXCLUDES(mutex_);
+  void Remove(const CallContext* call) PANDO_EXCLUDES(mutex_);
 
  private:
   struct Entry {
-    const Context* call = nullptr;
+    const CallContext* call = nullptr;
     size_t bytes = 0;
   };
 
-  void Erase(const Context* call) PANDO_REQUIRES(mutex_);
+  void Erase(const CallContext* call) PANDO_REQUIRES(mutex_);
 
   const size_t bytes_max_;
   base::Mutex mutex_;
   std::list<Entry> entries_ PANDO_GUARDED_BY(mutex_);  // oldest first
-  absl::flat_hash_map<const Context*, std::list<Entry>::iterator> index_ PANDO_GUARDED_BY(mutex_);
+  absl::flat_hash_map<const CallContext*, std::list<Entry>::iterator> index_
+      PANDO_GUARDED_BY(mutex_);
   size_t bytes_ PANDO_GUARDED_BY(mutex_) = 0;
 };
 

@@ -8,6 +8,7 @@
 #include "acl/place.h"
 #include "api/errors.h"
 #include "base/check.h"
+#include "base/mutex.h"
 #include "model/limits.h"
 
 namespace pando::api {
@@ -23,9 +24,9 @@ class WaitCall::OneShotWatch : public io::Stream,
                                public Writer,
                                public std::enable_shared_from_this<OneShotWatch> {
  public:
-  OneShotWatch(std::weak_ptr<WaitCall> call, EgressThread* egress, model::StreamId stream,
+  OneShotWatch(std::weak_ptr<WaitCall> call, EventLoop* loop, model::StreamId stream,
                recipe::Waiter::Watch watch)
-      : call_(std::move(call)), egress_(egress), stream_(stream), watch_(std::move(watch)) {}
+      : call_(std::move(call)), loop_(loop), stream_(stream), watch_(std::move(watch)) {}
 
   bool TryWrite(model::StreamBatch batch) override {
     for (const model::StreamBatch::Selected& selected : batch.selected) {
@@ -57,60 +58,58 @@ class WaitCall::OneShotWatch : public io::Stream,
       if (result_) return;
       result_ = std::move(error);
     }
-    egress_->Schedule(shared_from_this());
+    loop_->Schedule(shared_from_this());
   }
 
   const std::weak_ptr<WaitCall> call_;
-  EgressThread* const egress_;
+  EventLoop* const loop_;
   const model::StreamId stream_;
   recipe::Waiter::Watch watch_;  // used only by the core
   base::Mutex mutex_;
   std::optional<Error> result_ PANDO_GUARDED_BY(mutex_);
 };
 
-UnaryReactor* WaitCall::Start(const Call& call, const v1::RequestHeader& header,
-                              const std::string& name, recipe::Claim claim, const std::string& data,
-                              std::optional<int64_t> wait_timeout_ms, WriteResponse write) {
+std::shared_ptr<Reactor> WaitCall::Start(const Call& call, const v1::RequestHeader& header,
+                                         const std::string& name, recipe::Claim claim,
+                                         const std::string& data,
+                                         std::optional<int64_t> wait_timeout_ms,
+                                         WriteResponse write) {
   const auto self = std::make_shared<WaitCall>(call, std::move(write));
-  self->self_ = self;
-  {
-    base::MutexLock lock(&self->mutex_);
-    Error error = call.Authorize(header, &self->caller_);
-    if (error.ok() && !self->caller_.header.session) {
-      error = SessionRequired();
-    }
-    claim.session = self->caller_.header.session;
-    if (error.ok()) error = CheckPath(name);
-    if (error.ok()) error = recipe::CheckClaim(claim);
-    if (error.ok() && wait_timeout_ms && *wait_timeout_ms < 0) {
-      error = InvalidArgument("wait_timeout_ms is negative");
-    }
-    const size_t data_bytes_max =
-        std::min(model::kPlaceDataBytesMax, call.server()->options().value_bytes_max);
-    if (error.ok() && data.size() > data_bytes_max) {
-      error = {.reason = Reason::kTooLarge,
-               .path = name,
-               .detail = absl::StrCat("the data has ", data.size(),
-                                      " bytes, and the limit for a lock or an election is ",
-                                      data_bytes_max)};
-    }
-    if (!error.ok()) {
-      self->End(error);
-      return self.get();
-    }
-    // A retry must take a place again, and not get the reply to the first attempt. The request
-    // therefore has no id.
-    self->caller_.header.request = {};
-    self->waiter_.emplace(name, claim, data,
-                          [identities = self->caller_.identities](const model::Acl& queue) {
-                            return acl::AclOfPlace(queue, identities);
-                          });
-    if (wait_timeout_ms == 0) self->waiter_->OnTimeout();
-    self->SetAlarm(wait_timeout_ms);
-    self->Execute(self->waiter_->Start());
+  Error error = call.Authorize(header, &self->caller_);
+  if (error.ok() && !self->caller_.header.session) {
+    error = SessionRequired();
   }
-  call.AddStream(self);
-  return self.get();
+  claim.session = self->caller_.header.session;
+  if (error.ok()) error = CheckPath(name);
+  if (error.ok()) error = recipe::CheckClaim(claim);
+  if (error.ok() && wait_timeout_ms && *wait_timeout_ms < 0) {
+    error = InvalidArgument("wait_timeout_ms is negative");
+  }
+  const size_t data_bytes_max =
+      std::min(model::kPlaceDataBytesMax, call.server()->options().value_bytes_max);
+  if (error.ok() && data.size() > data_bytes_max) {
+    error = {.reason = Reason::kTooLarge,
+             .path = name,
+             .detail = absl::StrCat("the data has ", data.size(),
+                                    " bytes, and the limit for a lock or an election is ",
+                                    data_bytes_max)};
+  }
+  if (!error.ok()) {
+    self->End(error);
+    return self;
+  }
+  // A retry must take a place again, and not get the reply to the first attempt. The request
+  // therefore has no id.
+  self->caller_.header.request = {};
+  self->waiter_.emplace(name, claim, data,
+                        [identities = self->caller_.identities](const model::Acl& queue) {
+                          return acl::AclOfPlace(queue, identities);
+                        });
+  if (wait_timeout_ms == 0) self->waiter_->OnTimeout();
+  self->SetAlarm(wait_timeout_ms);
+  self->Execute(self->waiter_->Start());
+  call.server()->AddStream(self);
+  return self;
 }
 
 // Compares in milliseconds, because `wait` may exceed the range of Duration.
@@ -123,7 +122,10 @@ WaitCall::WaitCall(const Call& call, WriteResponse write)
     : server_(call.server()),
       call_(call),
       request_bytes_(call.request()->ByteSizeLong()),
-      write_(std::move(write)) {}
+      write_(std::move(write)),
+      alarm_(server_->loop()) {
+  ListenForCancel();
+}
 
 void WaitCall::SetAlarm(std::optional<int64_t> wait_timeout_ms) {
   const base::Instant now = server_->options().now();
@@ -131,18 +133,13 @@ void WaitCall::SetAlarm(std::optional<int64_t> wait_timeout_ms) {
   if (wait_timeout_ms) {
     due_ = std::min(due_, DeadlineAfter(now, std::chrono::milliseconds(*wait_timeout_ms)));
   }
-  if (due_ == base::kNever) return;
-  const auto wait = std::chrono::duration_cast<std::chrono::system_clock::duration>(due_ - now);
-  alarm_.Set(std::chrono::system_clock::now() + wait, [self = shared_from_this()](bool rang) {
-    if (rang) self->OnTimeout();
-  });
+  if (due_ != base::kNever) alarm_.Set(due_ - now, [this] { OnTimeout(); });
 }
 
 // --- Events -----------------------------------------------------------------------------------
 
 void WaitCall::Deliver(std::vector<io::Completion> completions) {
   CHECK(completions.size() == 1);
-  base::MutexLock lock(&mutex_);
   if (!waiter_) return;
   const model::Reply& reply = completions.front().reply;
   revision_ = std::max(revision_, reply.revision);
@@ -150,16 +147,13 @@ void WaitCall::Deliver(std::vector<io::Completion> completions) {
 }
 
 void WaitCall::OnWatchFired(model::StreamId stream, const Error& error) {
-  base::MutexLock lock(&mutex_);
-  if (finished_ || stream != stream_) return;
+  if (finished() || stream != stream_) return;
   Unwatch();
   if (!error.ok()) return End(error);
   Execute(waiter_->OnDeleted());
 }
 
 void WaitCall::OnTimeout() {
-  base::MutexLock lock(&mutex_);
-  if (finished_) return;
   waiter_->OnTimeout();
   if (!stream_) return;  // a reply is pending
   Unwatch();
@@ -167,8 +161,6 @@ void WaitCall::OnTimeout() {
 }
 
 void WaitCall::OnCancel() {
-  base::MutexLock lock(&mutex_);
-  if (finished_) return;
   call_.RecordCancelled();
   const bool watching = static_cast<bool>(stream_);
   FinishWith(grpc::Status::CANCELLED);
@@ -186,17 +178,13 @@ void WaitCall::GoAway() { Interrupt(GoingAway()); }
 void WaitCall::OnNotServing() { Interrupt(NotServing()); }
 
 void WaitCall::Interrupt(const grpc::Status& status) {
-  base::MutexLock lock(&mutex_);
-  if (finished_) return;
+  if (finished()) return;
   call_.RecordResult({});
   FinishWith(status);
   waiter_.reset();
 }
 
-void WaitCall::OnDone() {
-  server_->RemoveStream(this);
-  self_.reset();
-}
+void WaitCall::OnDone() { server_->RemoveStream(this); }
 
 // --- Actions ----------------------------------------------------------------------------------
 
@@ -216,7 +204,7 @@ void WaitCall::Execute(recipe::Waiter::Step step) {
     Watch(std::move(*watch));
   } else {
     const auto& done = std::get<recipe::Waiter::Done>(step);
-    CHECK(!finished_ || !done.error.ok());
+    CHECK(!finished() || !done.error.ok());
     if (done.error.ok()) write_(revision_, done.place);
     End(done.error);
   }
@@ -228,8 +216,8 @@ void WaitCall::Post(io::Request request) {
   batch.requests.push_back(std::move(request));
   batch.bytes = request_bytes_;
   // No client would repeat the request of a call that has finished.
-  if (finished_) return server_->inbox()->Post(std::move(batch));
-  if (!server_->inbox()->TryPost(std::move(batch))) End({.reason = Reason::kOverloaded});
+  if (finished()) return server_->inbox()->Post(std::move(batch));
+  if (!server_->loop()->TryPost(std::move(batch))) End({.reason = Reason::kOverloaded});
 }
 
 void WaitCall::Watch(recipe::Waiter::Watch watch) {
@@ -239,8 +227,8 @@ void WaitCall::Watch(recipe::Waiter::Watch watch) {
   open.identities = {acl::kSuper};
   open.targets = watch.targets;
   open.start_revision = watch.from;
-  open.outbox = std::make_shared<OneShotWatch>(weak_from_this(), server_->egress(), stream_,
-                                               std::move(watch));
+  open.outbox =
+      std::make_shared<OneShotWatch>(weak_from_this(), server_->loop(), stream_, std::move(watch));
   server_->inbox()->Post(std::move(open));
 }
 
@@ -251,15 +239,13 @@ void WaitCall::Unwatch() {
 
 void WaitCall::End(const Error& error) {
   waiter_.reset();
-  if (finished_) return;
+  if (finished()) return;
   call_.RecordResult(error);
   const bool wait_is_over = error.reason == Reason::kTimeout;
   FinishWith(wait_is_over ? ToFinalStatus(error) : ToStatus(error));
 }
 
 void WaitCall::FinishWith(const grpc::Status& status) {
-  CHECK(!finished_);
-  finished_ = true;
   Unwatch();
   alarm_.Cancel();
   Finish(status);

@@ -4,7 +4,7 @@
 // Posts one request to the inbox at a time, and watches the queue in between. If the wait times
 // out, or the client cancels a claim with an id, the place is released: the waiter then outlives
 // the call. Without such an id, the place of a client that disconnects is kept, because it may be
-// waiting at another server. Thread-safe; calls gRPC with its lock held, as PipelineCall does.
+// waiting at another server.
 #ifndef PANDO_API_WAIT_CALL_H_
 #define PANDO_API_WAIT_CALL_H_
 
@@ -19,14 +19,13 @@
 
 #include "api/call.h"
 #include "api/server_state.h"
-#include "base/mutex.h"
 #include "base/time.h"
 #include "io/client.h"
 #include "recipe/waiter.h"
 
 namespace pando::api {
 
-class WaitCall : public UnaryReactor,
+class WaitCall : public Reactor,
                  public io::ReplySink,
                  public OpenStream,
                  public std::enable_shared_from_this<WaitCall> {
@@ -35,8 +34,8 @@ class WaitCall : public UnaryReactor,
 
   // Starts the call for a LockRequest or a CampaignRequest.
   template <class Request, class Response>
-  static UnaryReactor* Start(const Call& call, const Request& request, recipe::Mode mode,
-                             Response* response) {
+  static std::shared_ptr<Reactor> Start(const Call& call, const Request& request, recipe::Mode mode,
+                                        Response* response) {
     auto write = [server = call.server(), response](model::Revision revision,
                                                     const recipe::Place& place) {
       server->WriteHeader(revision, {}, response->mutable_header());
@@ -52,48 +51,46 @@ class WaitCall : public UnaryReactor,
 
   WaitCall(const Call& call, WriteResponse write);
 
-  void Deliver(std::vector<io::Completion> completions) override PANDO_EXCLUDES(mutex_);
-  void OnCancel() override PANDO_EXCLUDES(mutex_);
+  void Deliver(std::vector<io::Completion> completions) override;
+  void OnCancel() override;
   void OnDone() override;
-  void GoAway() override PANDO_EXCLUDES(mutex_);
-  void OnNotServing() override PANDO_EXCLUDES(mutex_);
+  void GoAway() override;
+  void OnNotServing() override;
 
  private:
   class OneShotWatch;
 
-  static UnaryReactor* Start(const Call& call, const v1::RequestHeader& header,
-                             const std::string& name, recipe::Claim claim, const std::string& data,
-                             std::optional<int64_t> wait_timeout_ms, WriteResponse write);
+  static std::shared_ptr<Reactor> Start(const Call& call, const v1::RequestHeader& header,
+                                        const std::string& name, recipe::Claim claim,
+                                        const std::string& data,
+                                        std::optional<int64_t> wait_timeout_ms,
+                                        WriteResponse write);
 
-  void OnWatchFired(model::StreamId stream, const model::Error& error) PANDO_EXCLUDES(mutex_);
-  void OnTimeout() PANDO_EXCLUDES(mutex_);
-  void SetAlarm(std::optional<int64_t> wait_timeout_ms) PANDO_REQUIRES(mutex_);
-  void Execute(recipe::Waiter::Step step) PANDO_REQUIRES(mutex_);
-  void Post(io::Request request) PANDO_REQUIRES(mutex_);
-  void Watch(recipe::Waiter::Watch watch) PANDO_REQUIRES(mutex_);
-  void Unwatch() PANDO_REQUIRES(mutex_);
+  void OnWatchFired(model::StreamId stream, const model::Error& error);
+  void OnTimeout();
+  void SetAlarm(std::optional<int64_t> wait_timeout_ms);
+  void Execute(recipe::Waiter::Step step);
+  void Post(io::Request request);
+  void Watch(recipe::Waiter::Watch watch);
+  void Unwatch();
   // Ends the call but keeps its place, so that the client can wait on at another server.
-  void Interrupt(const grpc::Status& status) PANDO_EXCLUDES(mutex_);
-  void End(const model::Error& error) PANDO_REQUIRES(mutex_);
-  void FinishWith(const grpc::Status& status) PANDO_REQUIRES(mutex_);
+  void Interrupt(const grpc::Status& status);
+  void End(const model::Error& error);
+  void FinishWith(const grpc::Status& status);
 
   ServerState* const server_;
-  const Call call_;  // must not be used once finished_
+  const Call call_;  // must not be used once finished()
   const size_t request_bytes_;
   const WriteResponse write_;
 
-  base::Mutex mutex_;
-  Caller caller_ PANDO_GUARDED_BY(mutex_);
-  base::Instant due_ PANDO_GUARDED_BY(mutex_);  // when the wait ends
+  Caller caller_;
+  base::Instant due_;  // when the wait ends
   // Set from the time the request is accepted until there is nothing left to do.
-  std::optional<recipe::Waiter> waiter_ PANDO_GUARDED_BY(mutex_);
+  std::optional<recipe::Waiter> waiter_;
   // The watch's stream; none while there is no watch.
-  model::StreamId stream_ PANDO_GUARDED_BY(mutex_);
-  model::Revision revision_ PANDO_GUARDED_BY(mutex_);  // revision of the last reply
+  model::StreamId stream_;
+  model::Revision revision_;  // revision of the last reply
   Alarm alarm_;
-  bool finished_ PANDO_GUARDED_BY(mutex_) = false;
-
-  std::shared_ptr<WaitCall> self_;  // until OnDone
 };
 
 // Returns when a wait that begins now ends; kNever if an Instant cannot represent that.

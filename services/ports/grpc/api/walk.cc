@@ -77,15 +77,14 @@ bool WalkDecoder::Wants(std::string_view path) const {
 
 // --- WalkCall ---------------------------------------------------------------------------------
 
-WalkCall* WalkCall::Start(ServerState* server, const grpc::CallbackServerContext& context,
-                          const v1::WalkRequest& request) {
+std::shared_ptr<Reactor> WalkCall::Start(ServerState* server, const CallContext& context,
+                                         const v1::WalkRequest& request) {
   Caller caller;
   model::Walk walk;
   const Call call(server, MethodOf("TreeService/Walk"), context, &request);
   model::Error error = call.Authorize(request.header(), &caller);
   if (error.ok()) error = FromProto(request, &walk);
   const auto self = std::make_shared<WalkCall>(call, walk, caller.identities);
-  self->self_ = self;
   base::MutexLock lock(&self->mutex_);
   if (!error.ok()) {
     self->EndWith(error);
@@ -109,7 +108,7 @@ WalkCall* WalkCall::Start(ServerState* server, const grpc::CallbackServerContext
     }
   }
   self->Proceed();
-  return self.get();
+  return self;
 }
 
 WalkCall::WalkCall(const Call& call, model::Walk walk, std::vector<model::Identity> identities)
@@ -205,7 +204,7 @@ void WalkCall::AddNodes(model::Revision revision,
 void WalkCall::SchedulePump() {
   if (writing_ || scheduled_) return;
   scheduled_ = true;
-  server_->egress()->Schedule(shared_from_this());
+  server_->loop()->Schedule(shared_from_this());
 }
 
 void WalkCall::Pump() {
@@ -230,10 +229,7 @@ void WalkCall::OnCancel() {
   Proceed();
 }
 
-void WalkCall::OnDone() {
-  call_.ReleaseUnread();
-  self_.reset();
-}
+void WalkCall::OnDone() { call_.ReleaseUnread(); }
 
 void WalkCall::EndWith(const model::Error& error) {
   if (final_status_) return;
@@ -266,7 +262,7 @@ void WalkCall::Proceed() {
   if (final_status_) {
     finished_ = true;
     walk_request_.reset();  // it refers to this object
-    ServerWriteReactor::Finish(*final_status_);
+    Reactor::Finish(*final_status_);
   }
 }
 

@@ -2,11 +2,9 @@
 // empty, and a scan delivers the records.
 //
 // Holds at most kOutboxBytesMax unwritten bytes. Beyond that the scan has to offer its records
-// again later. Thread-safe; calls gRPC with its lock held, as PipelineCall does.
+// again later. The lock is for the scan's thread, which leaves all writing to the loop.
 #ifndef PANDO_API_WALK_H_
 #define PANDO_API_WALK_H_
-
-#include <grpcpp/support/server_callback.h>
 
 #include <cstddef>
 #include <deque>
@@ -57,14 +55,14 @@ class WalkDecoder {
   std::optional<Pending> pending_;
 };
 
-class WalkCall : public grpc::ServerWriteReactor<v1::WalkResponse>,
+class WalkCall : public Reactor,
                  public io::ReplySink,
                  public io::ScanSink,
                  public Writer,
                  public std::enable_shared_from_this<WalkCall> {
  public:
-  static WalkCall* Start(ServerState* server, const grpc::CallbackServerContext& context,
-                         const v1::WalkRequest& request);
+  static std::shared_ptr<Reactor> Start(ServerState* server, const CallContext& context,
+                                        const v1::WalkRequest& request);
 
   WalkCall(const Call& call, model::Walk walk, std::vector<model::Identity> identities);
 
@@ -111,8 +109,6 @@ class WalkCall : public grpc::ServerWriteReactor<v1::WalkResponse>,
   bool broken_ PANDO_GUARDED_BY(mutex_) = false;
   std::optional<grpc::Status> final_status_ PANDO_GUARDED_BY(mutex_);
   bool finished_ PANDO_GUARDED_BY(mutex_) = false;
-
-  std::shared_ptr<WalkCall> self_;  // until OnDone
 };
 
 }  // namespace pando::api

@@ -24,13 +24,12 @@ static_assert(kBatchedBytesMax * 16 <= model::kWatchMessageBytesMax);
 
 }  // namespace
 
-WatchCall* WatchCall::Start(ServerState* server, const CallContext& context,
-                            grpc::ByteBuffer request_bytes) {
+std::shared_ptr<Reactor> WatchCall::Start(ServerState* server, const CallContext& context,
+                                          grpc::ByteBuffer request_bytes) {
   v1::WatchRequest request;
   model::Error error = ParseMessage(&request_bytes, &request);
   const Call call(server, MethodOf("TreeService/Watch"), context, nullptr);
   const auto self = std::make_shared<WatchCall>(call, request.batch_revisions());
-  self->self_ = self;
   Caller caller;
   io::WatchOpen open;
   if (error.ok()) error = call.Authorize(request.header(), &caller);
@@ -40,7 +39,7 @@ WatchCall* WatchCall::Start(ServerState* server, const CallContext& context,
     if (!error.ok()) {
       self->EndWith(ToStatus(error), error);
       self->Proceed();
-      return self.get();
+      return self;
     }
     self->all_once_ = true;
     for (const model::WatchTarget& target : open.targets) self->all_once_ &= target.once;
@@ -65,7 +64,7 @@ WatchCall* WatchCall::Start(ServerState* server, const CallContext& context,
     self->EndWith(ToStatus(error), error);
     self->Proceed();
   }
-  return self.get();
+  return self;
 }
 
 WatchCall::WatchCall(const Call& call, bool batch_revisions)
@@ -128,12 +127,12 @@ void WatchCall::Push(Item item) {
   SchedulePump();
 }
 
-// Schedules Pump on the egress thread, because the core's thread must not call gRPC or serialise
+// Schedules Pump on the loop, because the core's thread must not call gRPC or serialise
 // messages.
 void WatchCall::SchedulePump() {
   if (writing_ || scheduled_) return;
   scheduled_ = true;
-  server_->egress()->Schedule(shared_from_this());
+  server_->loop()->Schedule(shared_from_this());
 }
 
 void WatchCall::End(model::Error error) {
@@ -196,7 +195,6 @@ void WatchCall::OnDone() {
     base::MutexLock lock(&mutex_);
     if (posted_) server_->inbox()->Post(io::WatchClose{stream_});
   }
-  self_.reset();
 }
 
 void WatchCall::EndWith(grpc::Status status, const model::Error& error) {

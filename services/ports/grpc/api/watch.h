@@ -9,9 +9,9 @@
 // commit, batches form only under load.
 //
 // The queue holds at most kOutboxBytesMax, measured by StreamBatch::bytes; a single larger batch is
-// accepted when it is empty. Owned by gRPC until OnDone, and by the core until the stream ends
-// there. After OnDone everything written is accepted and dropped. Thread-safe; calls gRPC with its
-// lock held, as PipelineCall does.
+// accepted when it is empty. Owned by the loop until OnDone, and by the core until the stream ends
+// there. After OnDone everything written is accepted and dropped. The lock is for the calls of the
+// core and the scan.
 #ifndef PANDO_API_WATCH_H_
 #define PANDO_API_WATCH_H_
 
@@ -29,15 +29,15 @@
 
 namespace pando::api {
 
-class WatchCall : public WriteReactor<grpc::ByteBuffer>,
+class WatchCall : public Reactor,
                   public io::Stream,
                   public io::ReplySink,
                   public Writer,
                   public OpenStream,
                   public std::enable_shared_from_this<WatchCall> {
  public:
-  static WatchCall* Start(ServerState* server, const CallContext& context,
-                          grpc::ByteBuffer request_bytes);
+  static std::shared_ptr<Reactor> Start(ServerState* server, const CallContext& context,
+                                        grpc::ByteBuffer request_bytes);
 
   WatchCall(const Call& call, bool batch_revisions);
 
@@ -110,8 +110,6 @@ class WatchCall : public WriteReactor<grpc::ByteBuffer>,
   bool broken_ PANDO_GUARDED_BY(mutex_) = false;
   std::optional<grpc::Status> final_status_ PANDO_GUARDED_BY(mutex_);
   bool finished_ PANDO_GUARDED_BY(mutex_) = false;
-
-  std::shared_ptr<WatchCall> self_;  // until OnDone
 };
 
 }  // namespace pando::api

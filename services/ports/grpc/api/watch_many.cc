@@ -11,16 +11,15 @@
 
 namespace pando::api {
 
-WatchManyCall* WatchManyCall::Start(ServerState* server, CallContext* context) {
+std::shared_ptr<Reactor> WatchManyCall::Start(ServerState* server, CallContext* context) {
   const auto call = std::make_shared<WatchManyCall>(
       Call(server, MethodOf("TreeService/WatchMany"), *context, nullptr));
-  call->self_ = call;
   {
     base::MutexLock lock(&call->mutex_);
     call->Proceed();
   }
   server->AddStream(call);
-  return call.get();
+  return call;
 }
 
 WatchManyCall::WatchManyCall(const Call& call)
@@ -170,7 +169,7 @@ void WatchManyCall::End(model::Error error) {
 
 // The core's thread must not call gRPC or serialise messages.
 void WatchManyCall::SchedulePump() {
-  if (!std::exchange(scheduled_, true)) server_->egress()->Schedule(shared_from_this());
+  if (!std::exchange(scheduled_, true)) server_->loop()->Schedule(shared_from_this());
 }
 
 // --- To the client ----------------------------------------------------------------------------
@@ -211,7 +210,6 @@ void WatchManyCall::OnDone() {
     base::MutexLock lock(&mutex_);
     if (phase_ == Phase::kOpen) server_->inbox()->Post(io::WatchClose{stream_});
   }
-  self_.reset();
 }
 
 void WatchManyCall::EndWith(grpc::Status status, const model::Error& error) {

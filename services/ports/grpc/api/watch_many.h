@@ -26,7 +26,7 @@
 
 namespace pando::api {
 
-class WatchManyCall : public BidiReactor<grpc::ByteBuffer>,
+class WatchManyCall : public Reactor,
                       public io::MultiplexedStream,
                       public io::ReplySink,
                       public Writer,
@@ -36,7 +36,7 @@ class WatchManyCall : public BidiReactor<grpc::ByteBuffer>,
   // No request is read while the updates in flight have this much memory, by WatchUpdate::bytes.
   static constexpr size_t kInFlightBytesMax = 16 * model::kKiB;
 
-  static WatchManyCall* Start(ServerState* server, CallContext* context);
+  static std::shared_ptr<Reactor> Start(ServerState* server, CallContext* context);
 
   explicit WatchManyCall(const Call& call);
 
@@ -100,8 +100,6 @@ class WatchManyCall : public BidiReactor<grpc::ByteBuffer>,
   bool broken_ PANDO_GUARDED_BY(mutex_) = false;                       // nothing can be written
   std::optional<grpc::Status> final_status_ PANDO_GUARDED_BY(mutex_);  // sent after queue_
   bool finished_ PANDO_GUARDED_BY(mutex_) = false;
-
-  std::shared_ptr<WatchManyCall> self_;  // until OnDone
 };
 
 }  // namespace pando::api

@@ -71,10 +71,10 @@ class Watch : public Loopback {
     v1::WatchRequest request = OneTarget(false);
     request.set_batch_revisions(batch_revisions);
     const io::WatchOpen open = Open(request);
-    while (!server_->egress()->Hold()) std::this_thread::yield();
-    for (const model::StreamBatch& batch : batches) EXPECT_TRUE(open.outbox->TryWrite(batch));
-    open.outbox->End({});
-    server_->egress()->Release();
+    RunOnLoop([open, batches] {
+      for (const model::StreamBatch& batch : batches) EXPECT_TRUE(open.outbox->TryWrite(batch));
+      open.outbox->End({});
+    });
 
     std::vector<std::vector<int64_t>> messages;
     for (v1::WatchResponse response; reader_->Read(&response);) {

@@ -9,6 +9,7 @@
 #include <atomic>
 #include <chrono>
 #include <deque>
+#include <functional>
 #include <future>
 #include <memory>
 #include <string>
@@ -117,6 +118,19 @@ class Loopback : public testing::Test {
     }
     std::vector<io::Egress::Batch> batches;
     batches.push_back({batch.sink, std::move(completions)});
+    server_->egress()->Send(std::move(batches));
+  }
+
+  // Has the server's thread run `task`, so that it writes nothing meanwhile. Does not wait.
+  void RunOnLoop(std::function<void()> task) {
+    struct Sink : io::ReplySink {
+      void Deliver(std::vector<io::Completion>) override { run(); }
+      std::function<void()> run;
+    };
+    const auto sink = std::make_shared<Sink>();
+    sink->run = std::move(task);
+    std::vector<io::Egress::Batch> batches;
+    batches.push_back({sink, {}});
     server_->egress()->Send(std::move(batches));
   }
 

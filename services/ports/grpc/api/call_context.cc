@@ -1,0 +1,245 @@
+#include "api/call_context.h"
+
+#include <grpc/support/alloc.h>
+#include <grpcpp/server_context.h>
+
+#include <array>
+#include <utility>
+
+#include "api/raw.h"
+#include "base/check.h"
+#include "base/status.h"
+
+namespace pando::api {
+namespace {
+
+// The reactor of a call that has no other.
+struct RefusedCall : Reactor {
+  explicit RefusedCall(grpc::Status status) { Finish(std::move(status)); }
+};
+
+grpc_slice SliceOf(std::string_view text) {
+  return grpc_slice_from_copied_buffer(text.data(), text.size());
+}
+
+}  // namespace
+
+class CallContext::Batch {
+ public:
+  grpc_op* Add(grpc_op_type type) {
+    grpc_op* const operation = &operations_.at(count_++);
+    *operation = {};
+    operation->op = type;
+    return operation;
+  }
+  void AddMessage(grpc::ByteBuffer* message) {
+    Add(GRPC_OP_SEND_MESSAGE)->data.send_message.send_message = *CoreBuffer(message);
+  }
+  void AddClose(int* cancelled) {
+    Add(GRPC_OP_RECV_CLOSE_ON_SERVER)->data.recv_close_on_server.cancelled = cancelled;
+  }
+  std::span<const grpc_op> operations() const { return {operations_.data(), count_}; }
+
+ private:
+  std::array<grpc_op, 4> operations_;
+  size_t count_ = 0;
+};
+
+void CallContext::Await(grpc_server* server, EventLoop* loop, const Routes* routes) {
+  auto* const context = new CallContext(server, loop, routes);
+  const grpc_call_error error = grpc_server_request_call(
+      server, &context->call_, &context->details_, &context->metadata_, loop->queue(),
+      loop->queue(), static_cast<grpc::internal::CompletionQueueTag*>(&context->arrival_));
+  CHECK(error == GRPC_CALL_OK);
+}
+
+CallContext::CallContext(grpc_server* server, EventLoop* loop, const Routes* routes)
+    : server_(server), loop_(loop), routes_(routes) {}
+
+CallContext::~CallContext() {
+  grpc_slice_unref(status_message_);
+  grpc_slice_unref(status_details_.value);
+  grpc_slice_unref(details_.method);
+  grpc_slice_unref(details_.host);
+  grpc_metadata_array_destroy(&metadata_);
+  if (call_ != nullptr) grpc_call_unref(call_);
+}
+
+std::string CallContext::peer() const {
+  const std::unique_ptr<char, void (*)(void*)> peer(grpc_call_get_peer(call_), gpr_free);
+  return peer.get();
+}
+
+std::shared_ptr<const grpc::AuthContext> CallContext::auth_context() const {
+  return grpc::CreateAuthContext(call_);
+}
+
+std::optional<base::Duration> CallContext::TimeLeft() const {
+  // A client can ask for more years than a Duration holds.
+  constexpr int64_t kSecondsMax = int64_t{100} * 365 * 24 * 3600;
+  if (details_.deadline.tv_sec > kSecondsMax) return std::nullopt;
+  const gpr_timespec left = gpr_time_sub(details_.deadline, gpr_now(details_.deadline.clock_type));
+  if (left.tv_sec < 0) return base::Duration(0);
+  return std::chrono::seconds(left.tv_sec) + std::chrono::nanoseconds(left.tv_nsec);
+}
+
+void CallContext::Cancel() const {
+  grpc_call_cancel_with_status(call_, GRPC_STATUS_CANCELLED, "cancelled by the server", nullptr);
+}
+
+// --- Completions ------------------------------------------------------------------------------
+
+void CallContext::Step::OnComplete(bool ok) {
+  running = false;
+  (context->*handler)(ok);
+  context->EndIfDone();
+}
+
+void CallContext::OnArrival(bool ok) {
+  if (!ok) return;  // the server has been shut down
+  Await(server_, loop_, routes_);
+  const auto found = routes_->find(base::View(TextOf(details_.method)));
+  if (found == routes_->end()) {
+    return Refuse(grpc::StatusCode::UNIMPLEMENTED, "this server has no such method");
+  }
+  route_ = &found->second;
+  if (route_->kind == Route::Kind::kUnary) {
+    PutOff();
+  } else {
+    ListenForEnd();
+  }
+  if (route_->kind == Route::Kind::kBothStreams) return Bind(route_->start(this, nullptr));
+  Read(&only_request_);
+}
+
+void CallContext::OnRead(bool ok) {
+  ok = ok && input_->Valid();
+  if (reactor_ != nullptr) {
+    if (!std::exchange(answered_, false)) alternations_ = 0;
+    ++alternations_;
+    return reactor_->OnReadDone(ok);
+  }
+  if (!ok || (!close_.running && cancelled_ != 0)) {
+    return Refuse(grpc::StatusCode::INVALID_ARGUMENT, "the call ended without a request");
+  }
+  Bind(route_->start(this, &only_request_));
+  only_request_.Clear();
+}
+
+void CallContext::OnWritten(bool ok) {
+  output_.Clear();
+  reactor_->OnWriteDone(ok);
+  StartRequested();  // the status may have waited
+}
+
+void CallContext::OnClosed(bool) {
+  if (reactor_ != nullptr && !reactor_->finished()) reactor_->OnCancel();
+}
+
+void CallContext::OnStatusSent(bool) { output_.Clear(); }
+
+void CallContext::EndIfDone() {
+  if (call_ != nullptr) {
+    if (!status_started_ || status_.running || read_.running || close_.running) return;
+    reactor_->context_ = nullptr;
+    reactor_->OnDone();
+  }
+  delete this;
+}
+
+// --- Operations -------------------------------------------------------------------------------
+
+void CallContext::Bind(std::shared_ptr<Reactor> reactor) {
+  reactor_ = std::move(reactor);
+  reactor_->context_ = this;
+  StartRequested();
+}
+
+void CallContext::Refuse(grpc::StatusCode code, std::string message) {
+  Bind(std::make_shared<RefusedCall>(grpc::Status(code, std::move(message))));
+}
+
+void CallContext::StartRequested() {
+  if (reactor_->listens_ && !close_requested_) ListenForEnd();
+  if (reactor_->next_write_.Valid()) Write();
+  if (reactor_->finished()) {
+    if (!write_.running && !status_started_) SendStatus();
+  } else if (reactor_->next_read_ != nullptr) {
+    if (!answered_ && alternations_ >= kAlternationsMin) return PutOff();
+    put_off_.Cancel();
+    Read(std::exchange(reactor_->next_read_, nullptr));
+  }
+}
+
+bool CallContext::Start(const Batch& batch, Step* step) {
+  CHECK(!step->running);
+  step->running = true;
+  return loop_->StartBatch(call_, batch.operations(), step);
+}
+
+void CallContext::Read(grpc::ByteBuffer* message) {
+  input_ = message;
+  input_->Clear();
+  Batch batch;
+  batch.Add(GRPC_OP_RECV_MESSAGE)->data.recv_message.recv_message = CoreBuffer(input_);
+  const bool had_arrived = Start(batch, &read_);
+  if (had_arrived) alternations_ = 0;
+}
+
+void CallContext::Write() {
+  output_.Swap(&reactor_->next_write_);
+  answered_ = true;
+  Batch batch;
+  if (!std::exchange(headers_sent_, true)) batch.Add(GRPC_OP_SEND_INITIAL_METADATA);
+  batch.AddMessage(&output_);
+  Start(batch, &write_);
+}
+
+void CallContext::SendStatus() {
+  status_started_ = true;
+  const grpc::Status& status = *reactor_->status_;
+  Batch batch;
+  if (!headers_sent_) batch.Add(GRPC_OP_SEND_INITIAL_METADATA);
+  if (response_ != nullptr && status.ok()) {
+    SerializeMessage(*response_, &output_);
+    response_.reset();
+    batch.AddMessage(&output_);
+  }
+  auto& sent = batch.Add(GRPC_OP_SEND_STATUS_FROM_SERVER)->data.send_status_from_server;
+  sent.status = static_cast<grpc_status_code>(status.error_code());
+  if (!status.ok()) {
+    status_message_ = SliceOf(status.error_message());
+    sent.status_details = &status_message_;
+    status_details_.key = grpc_slice_from_static_string("grpc-status-details-bin");
+    status_details_.value = SliceOf(status.error_details());
+    sent.trailing_metadata = &status_details_;
+    sent.trailing_metadata_count = GRPC_SLICE_IS_EMPTY(status_details_.value) ? 0 : 1;
+  }
+  if (!std::exchange(close_requested_, true)) batch.AddClose(&cancelled_);
+  Start(batch, &status_);
+}
+
+// gRPC's own timer for deadlines is turned off, because it would be set for quick calls, too.
+void CallContext::ListenForEnd() {
+  if (const std::optional<base::Duration> left = TimeLeft()) {
+    deadline_.Set(*left, [this] {
+      grpc_call_cancel_with_status(call_, GRPC_STATUS_DEADLINE_EXCEEDED, "Deadline Exceeded",
+                                   nullptr);
+    });
+  }
+  if (std::exchange(close_requested_, true)) return;
+  Batch batch;
+  batch.AddClose(&cancelled_);
+  Start(batch, &close_);
+}
+
+void CallContext::PutOff() {
+  if (put_off_.is_set()) return;
+  put_off_.Set(kPutOffMax, [this] {
+    if (route_->kind == Route::Kind::kUnary) return ListenForEnd();
+    alternations_ = 0;
+    StartRequested();
+  });
+}
+
+}  // namespace pando::api

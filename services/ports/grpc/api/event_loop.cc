@@ -1,0 +1,245 @@
+#include "api/event_loop.h"
+
+#include <pthread.h>
+
+#include <algorithm>
+#include <iterator>
+
+#include "base/check.h"
+
+namespace pando::api {
+namespace {
+
+using std::chrono::microseconds;
+using std::chrono::milliseconds;
+
+// An event is usually one request, and the inbox lets its poster run a turn for this many.
+constexpr size_t kEventsPerTurnMax = io::Inbox::kInlineRequestsMax;
+// A poll reads one socket at most, and cannot tell a socket without a request from no socket at
+// all. While output is waiting, the loop therefore polls several times for each slice.
+constexpr size_t kEmptyPollsPerSlice = 16;
+// How long the loop writes before it looks for requests again.
+constexpr base::Duration kRepliesSlice = milliseconds(2);
+constexpr base::Duration kStreamsSlice = microseconds(250);
+
+// The pause is about as long as the round: gRPC and the kernel take this long for a message.
+constexpr base::Duration kPausePerWriter = microseconds(15);
+constexpr base::Duration kPauseMax = milliseconds(5);
+constexpr size_t kPausingWritersMin = 64;
+
+gpr_timespec AtOnce() { return gpr_inf_past(GPR_CLOCK_MONOTONIC); }
+
+}  // namespace
+
+base::Duration PauseAfterRound(size_t writers) {
+  if (writers < kPausingWritersMin) return base::Duration(0);
+  return std::min(static_cast<int64_t>(writers) * kPausePerWriter, kPauseMax);
+}
+
+// --- From other threads -----------------------------------------------------------------------
+
+void EventLoop::Start(grpc::CompletionQueue* queue) {
+  queue_ = queue;
+  thread_ = std::thread([this] { Run(); });
+}
+
+void EventLoop::Stop() {
+  bool wake = false;
+  {
+    const base::MutexLock lock(&mutex_);
+    stopping_ = true;
+    wake = ClaimWake();
+  }
+  if (wake) SetWake();
+  thread_.join();
+}
+
+void EventLoop::Send(std::vector<Batch> batches) {
+  if (batches.empty()) return;
+  bool wake = false;
+  {
+    const base::MutexLock lock(&mutex_);
+    std::move(batches.begin(), batches.end(), std::back_inserter(sent_));
+    wake = ClaimWake();
+  }
+  if (wake) SetWake();
+}
+
+void EventLoop::Schedule(std::shared_ptr<Writer> writer) {
+  bool wake = false;
+  {
+    const base::MutexLock lock(&mutex_);
+    wake = next_round_.empty() && ClaimWake();  // otherwise it wakes when the pause ends
+    next_round_.push_back(std::move(writer));
+  }
+  if (wake) SetWake();
+}
+
+bool EventLoop::ClaimWake() { return asleep_ && !std::exchange(waking_, true); }
+
+void EventLoop::SetWake() { wake_.alarm.Set(queue_, AtOnce(), static_cast<Tag*>(&wake_)); }
+
+void EventLoop::Wake::OnComplete(bool) {
+  const base::MutexLock lock(&loop->mutex_);
+  loop->waking_ = false;
+}
+
+// --- For the calls ----------------------------------------------------------------------------
+
+bool EventLoop::TryPost(io::RequestBatch&& batch, std::weak_ptr<Writer> on_room) {
+  posted_ = true;
+  constexpr auto kByLoop = io::Inbox::HandledBy::kCaller;
+  if (inbox_->TryPost(std::move(batch), nullptr, kByLoop)) return true;
+  if (on_room.expired()) return false;
+  const auto schedule = [this, on_room = std::move(on_room)] {
+    if (auto writer = on_room.lock()) Schedule(std::move(writer));
+  };
+  // NOLINTNEXTLINE(bugprone-use-after-move): a full inbox leaves the batch as it is
+  return inbox_->TryPost(std::move(batch), schedule, kByLoop);
+}
+
+// Most batches complete at once. The thread's cache saves their way through the queue, which would
+// also make the next poll return without looking at the sockets.
+bool EventLoop::StartBatch(grpc_call* call, std::span<const grpc_op> operations, Tag* tag) {
+  using GrpcTag = grpc::internal::CompletionQueueTag;
+  grpc_completion_queue_thread_local_cache_init(queue());
+  CHECK(grpc_call_start_batch(call, operations.data(), operations.size(),
+                              static_cast<GrpcTag*>(tag), nullptr) == GRPC_CALL_OK);
+  void* first = nullptr;
+  int succeeded = 0;
+  if (grpc_completion_queue_thread_local_cache_flush(queue(), &first, &succeeded) == 0) {
+    return false;
+  }
+  bool ok = succeeded != 0;
+  CHECK(static_cast<GrpcTag*>(first)->FinalizeResult(&first, &ok));
+  completed_.emplace_back(static_cast<Tag*>(first), ok);
+  return first == tag;
+}
+
+// --- The loop ---------------------------------------------------------------------------------
+
+void EventLoop::Run() {
+  pthread_setname_np(pthread_self(), "pando-grpc");
+  for (bool written = true; !written || Sleep(); written = WriteOutput()) {
+    Poll(written ? 1 : kEmptyPollsPerSlice);
+    RingAlarms();
+    // A stream that has further messages at hand adds them to the same turn.
+    const Clock::time_point end = Clock::now() + kStreamsSlice;
+    do {
+      RunCompleted();
+    } while (!completed_.empty() && Clock::now() < end);
+    if (std::exchange(posted_, false)) inbox_->RunInline();
+  }
+  queue_->Shutdown();
+  while (HandleEvent(gpr_inf_future(GPR_CLOCK_MONOTONIC))) {
+  }
+}
+
+bool EventLoop::Sleep() {
+  if (posted_ || !completed_.empty()) return true;
+  Clock::time_point until = alarms_.empty() ? Clock::time_point::max() : alarms_.begin()->first;
+  base::Duration left;
+  {
+    const base::MutexLock lock(&mutex_);
+    if (!sent_.empty()) return true;
+    if (!next_round_.empty()) {
+      until = std::min(until, pause_end_);
+    } else if (stopping_ && !waking_) {
+      return false;
+    }
+    left = until - Clock::now();
+    if (left <= base::Duration(0)) return true;
+    asleep_ = true;
+  }
+  HandleEvent(until == Clock::time_point::max() ? gpr_inf_future(GPR_CLOCK_MONOTONIC)
+                                                : gpr_time_from_nanos(left.count(), GPR_TIMESPAN));
+  const base::MutexLock lock(&mutex_);
+  asleep_ = false;
+  return true;
+}
+
+void EventLoop::Poll(size_t empty_polls_max) {
+  size_t events = 1;  // that of Sleep
+  size_t empty_polls = 0;
+  while (events < kEventsPerTurnMax && empty_polls < empty_polls_max) {
+    ++(HandleEvent(AtOnce()) ? events : empty_polls);
+  }
+}
+
+bool EventLoop::HandleEvent(gpr_timespec deadline) {
+  void* tag = nullptr;
+  bool ok = false;
+  if (queue_->AsyncNext(&tag, &ok, deadline) != grpc::CompletionQueue::GOT_EVENT) return false;
+  static_cast<Tag*>(tag)->OnComplete(ok);
+  return true;
+}
+
+void EventLoop::RingAlarms() {
+  if (alarms_.empty()) return;
+  const Clock::time_point now = Clock::now();
+  while (!alarms_.empty() && alarms_.begin()->first <= now) {
+    Alarm* const alarm = alarms_.begin()->second;
+    const std::function<void()> ring = std::move(alarm->ring_);
+    alarm->Cancel();
+    ring();
+  }
+}
+
+// Leaves what these completions start for the next time: a stream could go on for ever.
+void EventLoop::RunCompleted() {
+  for (size_t count = completed_.size(); count > 0; --count) {
+    const auto [tag, ok] = completed_.front();
+    completed_.pop_front();
+    tag->OnComplete(ok);
+  }
+}
+
+bool EventLoop::WriteOutput() {
+  const Clock::time_point start = Clock::now();
+  Clock::time_point now = start;
+  do {
+    TakeOutput(now);
+    while (!replies_.empty() && now - start < kRepliesSlice) {
+      replies_.front().sink->Deliver(std::move(replies_.front().completions));
+      replies_.pop_front();
+      now = Clock::now();
+    }
+    if (!round_.empty()) {
+      round_.front()->Pump();
+      round_.pop_front();
+      now = Clock::now();
+      if (round_.empty()) pause_end_ = now + PauseAfterRound(round_size_);
+    }
+    RunCompleted();
+  } while (!round_.empty() && now - start < kStreamsSlice);
+  return replies_.empty() && round_.empty();
+}
+
+void EventLoop::TakeOutput(Clock::time_point now) {
+  const base::MutexLock lock(&mutex_);
+  std::move(sent_.begin(), sent_.end(), std::back_inserter(replies_));
+  sent_.clear();
+  if (round_.empty() && now >= pause_end_) {
+    round_.swap(next_round_);
+    round_size_ = round_.size();
+  }
+}
+
+// --- Alarm ------------------------------------------------------------------------------------
+
+void Alarm::Set(base::Duration after, std::function<void()> ring) {
+  using Clock = EventLoop::Clock;
+  Cancel();
+  const Clock::time_point now = Clock::now();
+  place_ = loop_->alarms_.emplace(now + std::min(after, Clock::time_point::max() - now), this);
+  ring_ = std::move(ring);
+}
+
+void Alarm::Cancel() {
+  if (!place_) return;
+  loop_->alarms_.erase(*place_);
+  place_.reset();
+  ring_ = nullptr;
+}
+
+}  // namespace pando::api

@@ -1,0 +1,175 @@
+#include "api/reflection.h"
+
+#include <google/protobuf/descriptor.pb.h>
+#include <google/protobuf/dynamic_message.h>
+
+#include <algorithm>
+#include <array>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "api/errors.h"
+#include "api/raw.h"
+#include "api/standard_protos.h"
+
+namespace pando::api {
+namespace {
+
+namespace pb = google::protobuf;
+
+// A message without generated code, whose fields are set by name.
+class DynamicFields {
+ public:
+  explicit DynamicFields(pb::Message* message) : message_(message) {}
+
+  pb::Message* message() const { return message_; }
+  DynamicFields Mutable(const char* name) const {
+    return DynamicFields(access()->MutableMessage(message_, Field(name)));
+  }
+  DynamicFields Add(const char* name) const {
+    return DynamicFields(access()->AddMessage(message_, Field(name)));
+  }
+  void Add(const char* name, std::string value) const {
+    access()->AddString(message_, Field(name), std::move(value));
+  }
+  void Set(const char* name, std::string value) const {
+    access()->SetString(message_, Field(name), std::move(value));
+  }
+  void Set(const char* name, int32_t value) const {
+    access()->SetInt32(message_, Field(name), value);
+  }
+  bool Has(const char* name) const { return access()->HasField(*message_, Field(name)); }
+  std::string Get(const char* name) const { return access()->GetString(*message_, Field(name)); }
+
+ private:
+  const pb::Reflection* access() const { return message_->GetReflection(); }
+  const pb::FieldDescriptor* Field(const char* name) const {
+    return message_->GetDescriptor()->FindFieldByName(name);
+  }
+
+  pb::Message* message_;
+};
+
+// Answers the requests of all streams.
+class Catalog {
+ public:
+  explicit Catalog(const ServerState* server) : server_(server) {}
+
+  std::unique_ptr<pb::Message> NewResponse() {
+    const pb::Descriptor* type =
+        standard_->FindMessageTypeByName("grpc.reflection.v1.ServerReflectionResponse");
+    return std::unique_ptr<pb::Message>(factory_.GetPrototype(type)->New());
+  }
+
+  void Answer(DynamicFields request, DynamicFields response) const {
+    response.Set("valid_host", request.Get("host"));
+    if (request.Has("list_services")) {
+      const DynamicFields list = response.Mutable("list_services_response");
+      for (const std::string& name : server_->Services()) list.Add("service").Set("name", name);
+      return;
+    }
+    for (const pb::DescriptorPool* pool : Pools()) {
+      if (Find(*pool, request, response)) return;
+    }
+    const DynamicFields error = response.Mutable("error_response");
+    error.Set("error_code", grpc::StatusCode::NOT_FOUND);
+    error.Set("error_message", "this server has no such file, symbol or extension");
+  }
+
+ private:
+  std::array<const pb::DescriptorPool*, 2> Pools() const {
+    return {standard_.get(), pb::DescriptorPool::generated_pool()};
+  }
+
+  // None of the files has extensions.
+  static bool Find(const pb::DescriptorPool& pool, DynamicFields request, DynamicFields response) {
+    if (const std::string type = request.Get("all_extension_numbers_of_type"); !type.empty()) {
+      if (pool.FindMessageTypeByName(type) == nullptr) return false;
+      response.Mutable("all_extension_numbers_response").Set("base_type_name", type);
+      return true;
+    }
+    const pb::FileDescriptor* file =
+        request.Has("file_by_filename")
+            ? pool.FindFileByName(request.Get("file_by_filename"))
+            : pool.FindFileContainingSymbol(request.Get("file_containing_symbol"));
+    if (file == nullptr) return false;
+    AddWithImports(file, response.Mutable("file_descriptor_response"));
+    return true;
+  }
+
+  static void AddWithImports(const pb::FileDescriptor* first, DynamicFields out) {
+    std::vector<const pb::FileDescriptor*> files = {first};
+    for (size_t next = 0; next < files.size(); ++next) {
+      pb::FileDescriptorProto proto;
+      files[next]->CopyTo(&proto);
+      out.Add("file_descriptor_proto", proto.SerializeAsString());
+      for (int i = 0; i < files[next]->dependency_count(); ++i) {
+        const pb::FileDescriptor* imported = files[next]->dependency(i);
+        if (std::count(files.begin(), files.end(), imported) == 0) files.push_back(imported);
+      }
+    }
+  }
+
+  const ServerState* const server_;
+  const std::unique_ptr<pb::DescriptorPool> standard_ = BuildStandardProtos();
+  pb::DynamicMessageFactory factory_;
+};
+
+// Reads a request, writes its response, and then reads the next.
+class ReflectionCall : public Reactor, public OpenStream {
+ public:
+  ReflectionCall(ServerState* server, Catalog* catalog) : server_(server), catalog_(catalog) {
+    StartRead(&input_);
+  }
+
+  void OnReadDone(bool ok) override {
+    if (finished()) return;
+    if (!ok) return Finish(grpc::Status::OK);
+    const std::unique_ptr<pb::Message> message = catalog_->NewResponse();
+    const DynamicFields response(message.get());
+    const DynamicFields request = response.Mutable("original_request");
+    const model::Error error = ParseMessage(&input_, request.message());
+    if (!error.ok()) return Finish(ToStatus(error));
+    catalog_->Answer(request, response);
+    // The response repeats the request, which can be large.
+    const size_t bytes = message->ByteSizeLong();
+    if (!server_->AddResponse(bytes)) return Finish(ToStatus(TooManyUnreadResponses(false)));
+    response_bytes_ = bytes;
+    StartWrite(message.get());
+  }
+  void OnWriteDone(bool) override {
+    server_->SubtractResponse(response_bytes_);
+    if (!finished()) StartRead(&input_);
+  }
+  void OnCancel() override { Finish(grpc::Status::CANCELLED); }
+  void OnDone() override { server_->RemoveStream(this); }
+  void GoAway() override {
+    if (!finished()) Finish(GoingAway());
+  }
+
+ private:
+  ServerState* const server_;
+  Catalog* const catalog_;
+  grpc::ByteBuffer input_;
+  size_t response_bytes_ = 0;
+};
+
+}  // namespace
+
+void AddReflectionRoutes(ServerState* server) {
+  const auto start = [server, catalog = std::make_shared<Catalog>(server)](CallContext*,
+                                                                           grpc::ByteBuffer*) {
+    const auto call = std::make_shared<ReflectionCall>(server, catalog.get());
+    server->AddStream(call);
+    return std::shared_ptr<Reactor>(call);
+  };
+  for (const std::string version : {"v1", "v1alpha"}) {
+    server->routes()->emplace(
+        "/grpc.reflection." + version + ".ServerReflection/ServerReflectionInfo",
+        Route{Route::Kind::kBothStreams, start});
+  }
+}
+
+}  // namespace pando::api
