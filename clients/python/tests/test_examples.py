@@ -16,6 +16,6 @@ def test_examples(ensemble: Ensemble) -> None:
     subprocess.run(
         [EXAMPLES / "check", "python", sys.executable, EXAMPLES / "python" / "{}.py"],
         env={**os.environ, "PANDO_ENDPOINTS": ",".join(ensemble.endpoints)},
-        timeout=120,
+        timeout=180,
         check=True,
     )

@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-from collections.abc import Sequence
+from collections.abc import Awaitable, Callable, Sequence
 from typing import Any, Protocol
 
 import grpc
@@ -18,8 +18,10 @@ from pando._backlog import Backlog
 from pando._operation import Operation
 from pando._subscriptions import Subscriptions
 from pando.errors import (
+    BehindError,
     PandoError,
     SessionLostError,
+    SessionMovedError,
     UnavailableError,
     _upgrade_needed,
     call_error,
@@ -36,6 +38,8 @@ _PATIENCE_PER_TIMEOUT = 1 / 6
 # A server that knows no leader is asked again after the pause, and abandoned after the maximum.
 _NO_LEADER_PAUSE = 0.2
 _NO_LEADER_MAX = 1.0
+# Pause before a KeepAlive or a WatchMany is opened again on the same link.
+_STREAM_PAUSE = 0.05
 # Temporary errors: the operation is resent to another server.
 _TEMPORARY = {"NO_LEADER", "BEHIND", "OVERLOADED", "TIMEOUT"}
 
@@ -92,6 +96,18 @@ async def _stop(tasks: Sequence[asyncio.Task[Any]]) -> None:
     await asyncio.gather(*tasks, return_exceptions=True)
 
 
+async def _outlast(stream: Callable[[], Awaitable[None]]) -> None:
+    """Runs a stream again if its server only disagrees with the Pipeline's, as behind a proxy.
+
+    If the session has really moved, the Pipeline ends too.
+    """
+    while True:
+        try:
+            await stream()
+        except (BehindError, SessionMovedError):
+            await asyncio.sleep(_STREAM_PAUSE)
+
+
 class Link:
     def __init__(self, channel: grpc.aio.Channel, lease: Lease) -> None:
         self.channel = channel
@@ -118,8 +134,8 @@ class Link:
             for part in (
                 self._send(backlog),
                 self._receive(backlog, watches),
-                self._beat(),
-                self._watch(watches),
+                _outlast(self._beat),
+                _outlast(lambda: self._watch(watches)),
             )
         ]
         try:
