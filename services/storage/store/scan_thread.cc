@@ -1,7 +1,5 @@
 #include "store/scan_thread.h"
 
-#include <pthread.h>
-
 #include <algorithm>
 #include <iterator>
 #include <utility>
@@ -10,6 +8,7 @@
 #include "base/check.h"
 #include "base/log.h"
 #include "model/limits.h"
+#include "store/background.h"
 #include "store/snapshot_file.h"
 
 namespace pando::store {
@@ -21,6 +20,19 @@ constexpr base::Duration kFullSinkRetryDelay = std::chrono::milliseconds(5);
 constexpr base::Duration kIdleTimeout = std::chrono::seconds(1);
 constexpr base::Duration kStallMax = std::chrono::milliseconds(model::kScanMsMax);
 static_assert(kStallMax == std::chrono::minutes(10), "as an error message says");
+static_assert(kScanBytesPerSecondMin == model::kMiB, "as an error message says");
+
+// How far a sink is behind once it has taken `records`. It cannot get ahead, nor so far behind that
+// it would take long to catch up.
+base::Duration BehindAfter(base::Duration before, const std::vector<model::RecordWrite>& records) {
+  size_t bytes = 0;
+  for (const model::RecordWrite& record : records) {
+    bytes += record.key.size() + (record.value ? record.value->size() : 0);
+  }
+  const base::Duration allowed = base::Duration(std::chrono::seconds(1)) *
+                                 static_cast<int64_t>(bytes) / kScanBytesPerSecondMin;
+  return std::max(std::min<base::Duration>(before, kScanYieldAfter) - allowed, base::Duration(0));
+}
 
 }  // namespace
 
@@ -164,7 +176,7 @@ void ScanThread::SwitchTo(const State& state) {
 }
 
 void ScanThread::Run() {
-  pthread_setname_np(pthread_self(), "pando-scan");
+  BecomeBackgroundThread("pando-scan");
   base::Duration timeout{0};
   std::vector<ChangesRequest> requests;
   while (Admit(timeout, &requests)) {
@@ -230,11 +242,12 @@ void ScanThread::EndStalledScans() {
   }
   for (const auto& job : running_) {
     if (job->ended || lacking_slot_[job->pool] == 0) continue;
-    if (!job->full_since || Now() - *job->full_since < kScanYieldAfter) continue;
+    if (!job->full_since || job->behind + (Now() - *job->full_since) < kScanYieldAfter) continue;
     --lacking_slot_[job->pool];
     End(job.get(), absl::ResourceExhaustedError(absl::StrCat(
                        "the client read nothing for ", kScanYieldAfter.count(),
-                       " s while other large reads waited: try again, and read without pausing")));
+                       " s, or less than 1 MiB a second, while other large reads waited: try "
+                       "again, and read without pausing")));
     // The newest scan gets the slot. Otherwise a long queue of paused clients would delay it by
     // kScanYieldAfter for every kScansMax of them.
     const base::MutexLock lock(&mutex_);
@@ -336,6 +349,8 @@ bool ScanThread::Step(Job* job) {
   }
   switch (job->scan.sink->Take(job->view->mark().revision, job->offered)) {
     case io::TakeResult::kAccepted:
+      if (job->full_since) job->behind += Now() - *job->full_since;
+      job->behind = BehindAfter(job->behind, job->offered);
       job->offered.clear();
       job->full_since.reset();
       job->progress_at = Now();

@@ -2,8 +2,8 @@
 // periodic snapshots. Runs them on the thread pando-scan.
 //
 // Scans take turns, one chunk each: up to kScansMax of ranges, as many backups, and those for
-// members. If a scan's sink is full, the same chunk is offered again a little later; after
-// kScanYieldAfter, it loses its slot to a scan that waits. A snapshot is another scan, whose sink
+// members. If a scan's sink is full, the same chunk is offered again a little later; a sink
+// that is too slow loses its slot to a scan that waits. A snapshot is another scan, whose sink
 // writes a file at a limited rate. Thread-safe.
 #ifndef PANDO_STORE_SCAN_THREAD_H_
 #define PANDO_STORE_SCAN_THREAD_H_
@@ -33,9 +33,10 @@ namespace pando::store {
 
 inline base::Instant SteadyNow() { return {std::chrono::steady_clock::now().time_since_epoch()}; }
 
-// How long a sink may take nothing while another scan waits for its slot. The scan then ends with
-// RESOURCE_EXHAUSTED.
+// How far a sink may fall behind kScanBytesPerSecondMin while another scan waits for its slot. The
+// scan then ends with RESOURCE_EXHAUSTED. Only the time in which the sink is full counts.
 inline constexpr std::chrono::seconds kScanYieldAfter(5);
+inline constexpr int64_t kScanBytesPerSecondMin = 1 << 20;
 
 struct SnapshotOptions {
   // A snapshot is taken if the state has changed since the last one, and either `interval` has
@@ -93,6 +94,7 @@ class ScanThread {
     model::Revision at_least;
     base::Instant progress_at;                // when it was started, or its sink last took a chunk
     std::optional<base::Instant> full_since;  // set while its sink takes nothing
+    base::Duration behind{0};  // its sink's lag up to full_since; see kScanYieldAfter
     std::unique_ptr<TreeDb::View> view;
     size_t range = 0;  // the next range to read
     bool reading = false;

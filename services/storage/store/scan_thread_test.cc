@@ -132,8 +132,12 @@ class StalledScans : public ScanThreadTest {
   struct Reader final : io::ScanSink {
     Reader(StalledScans* t, bool p) : test(t), paused(p) {}
     io::TakeResult Take(model::Revision, const std::vector<model::RecordWrite>&) override {
-      test->Change([this] { ++offers; });
-      return paused ? io::TakeResult::kFull : io::TakeResult::kAccepted;
+      bool takes = !paused;
+      test->Change([&] {
+        ++offers;
+        takes |= std::exchange(takes_one, false);
+      });
+      return takes ? io::TakeResult::kAccepted : io::TakeResult::kFull;
     }
     void Finish(model::Revision, absl::Status status) override {
       test->Change([&] { end = std::move(status); });
@@ -141,6 +145,7 @@ class StalledScans : public ScanThreadTest {
 
     StalledScans* const test;
     const bool paused;
+    bool takes_one = false;  // although it is paused
     int offers = 0;
     std::optional<absl::Status> end;
   };
@@ -169,6 +174,14 @@ class StalledScans : public ScanThreadTest {
     int seen = 0;
     Change([&] { seen = last.offers; });
     Await([&] { return last.offers > seen + 2; });
+  }
+  // Lets each paused reader take one chunk after `time`.
+  void Trickle(base::Duration time) {
+    AdvanceClock(time);
+    Change([this] {
+      for (const auto& reader : paused_) reader->takes_one = true;
+    });
+    AwaitRounds();
   }
   size_t CountEnded() {
     const base::MutexLock lock(&mutex_);
@@ -202,6 +215,25 @@ TEST_F(StalledScans, OneYieldsForEachScanThatWaits) {
       EXPECT_TRUE(absl::IsResourceExhausted(*reader->end)) << *reader->end;
     }
   }
+}
+
+TEST_F(StalledScans, OneThatReadsAtATrickleYields) {
+  Pause(model::kScansMax);
+  const auto waiting = Read(false);
+  Trickle(std::chrono::seconds(3));
+  EXPECT_EQ(CountEnded(), 0u);
+  AdvanceClock(std::chrono::seconds(3));
+  Await([&] { return waiting->end.has_value(); });
+  EXPECT_EQ(CountEnded(), 1u);
+}
+
+TEST_F(StalledScans, WaitsOfOneThatKeepsUpDoNotAddUp) {
+  Pause(model::kScansMax);
+  const auto waiting = Read(false);
+  Trickle(std::chrono::milliseconds(150));  // for at least 200 kB
+  AdvanceClock(kScanYieldAfter - std::chrono::milliseconds(1));
+  AwaitRounds();
+  EXPECT_EQ(CountEnded(), 0u);
 }
 
 TEST_F(StalledScans, NewScanDoesNotWaitForAQueueOfThem) {

@@ -1,7 +1,5 @@
 #include "store/store_thread.h"
 
-#include <pthread.h>
-
 #include <algorithm>
 #include <utility>
 
@@ -10,6 +8,7 @@
 #include "base/exit.h"
 #include "base/log.h"
 #include "model/limits.h"
+#include "store/background.h"
 #include "store/peers_file.h"
 
 namespace pando::store {
@@ -168,7 +167,7 @@ void StoreThread::Discard(io::InstallId install) {
 // --- The store thread --------------------------------------------------------------------------
 
 void StoreThread::Run() {
-  pthread_setname_np(pthread_self(), "pando-store");
+  BecomeBackgroundThread("pando-store");
   for (Work work; TakeWork(&work); work = Work()) {
     for (ReceivedState& state : work.discarded) {
       DeleteState(disk_, std::move(state.state), state.number);
