@@ -9,7 +9,8 @@ namespace pando::session {
 
 void Leases::Start(const std::vector<Timeout>& sessions, base::Duration grace, base::Instant now) {
   if (Is(model::Mutant::kExpiryUnconfirmed) && running_) return;
-  Stop();
+  leases_.clear();
+  by_due_.clear();
   running_ = true;
   advanced_at_ = now;
   for (const Timeout& session : sessions) {
@@ -18,12 +19,6 @@ void Leases::Start(const std::vector<Timeout>& sessions, base::Duration grace, b
     lease.due = clock_ + (Is(model::Mutant::kLeasesCutShort) ? grace : session.timeout + grace);
     by_due_.emplace(lease.due, session.session);
   }
-}
-
-void Leases::Stop() {
-  running_ = false;
-  leases_.clear();
-  by_due_.clear();
 }
 
 void Leases::Grant(model::SessionId session, base::Duration timeout, base::Instant now) {

@@ -31,8 +31,6 @@ class Leases {
 
   // For a new leader: every session gets its full timeout plus `grace`.
   void Start(const std::vector<Timeout>& sessions, base::Duration grace, base::Instant now);
-  // For a leader that steps down: no session is due any more.
-  void Stop();
 
   void Grant(model::SessionId session, base::Duration timeout, base::Instant now);
   // Has no effect if the session is unknown or its expiry is in progress.
@@ -45,7 +43,7 @@ class Leases {
   base::Duration TimeLeft(model::SessionId session, base::Instant now) const;
   bool AnyDue(base::Instant now);
   std::vector<model::SessionId> TakeDue(base::Instant now, size_t max);
-  // When AnyDue must be called again at the latest; kNever while stopped or without sessions.
+  // When AnyDue must be called again at the latest; kNever before Start or without sessions.
   base::Instant NextDeadline() const;
 
  private:

@@ -86,9 +86,7 @@ TEST_F(LeasesTest, RenewalDoesNotCancelPendingExpiry) {
   EXPECT_EQ(leases_.NextDeadline(), base::kNever);
 }
 
-TEST_F(LeasesTest, NoSessionIsDueWhileStopped) {
-  leases_.Start({{kAnn, seconds(1)}}, seconds(0), now_);
-  leases_.Stop();
+TEST_F(LeasesTest, NoSessionIsDueBeforeTheStart) {
   leases_.Grant(kBob, seconds(1), now_);
   Wait(seconds(10));
   EXPECT_FALSE(leases_.AnyDue(now_));
