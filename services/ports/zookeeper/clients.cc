@@ -43,9 +43,13 @@ constexpr base::Duration kWithoutSlotTimeout = std::chrono::seconds(1);
 // Marks the tag of a renewal. No id of a connection is as high.
 constexpr uint64_t kRenewalTag = uint64_t{1} << 63;
 // Events are written to this many connections before the port looks for other work.
-constexpr size_t kFanOutSliceMax = 32;
+constexpr size_t kFanOutSliceMax = 8;
 // A connection with more events than this does not wait for its turn in a fan-out.
-constexpr size_t kFanOutBytesMax = 2 * model::kKiB;
+constexpr size_t kFanOutBytesMax = 2 * DeferredEvents::kBytesMax;
+// An event with this many watchers is deferred, at least for so long that the reply to its write
+// has reached the writer.
+constexpr size_t kDeferredWatchersMin = 32;
+constexpr base::Duration kReplyHeadStart = std::chrono::microseconds(200);
 // A client without a session after this long is disconnected, as in ZooKeeper. Includes the TLS
 // handshake.
 constexpr base::Duration kHandshakeTimeout = std::chrono::seconds(10);
@@ -229,7 +233,14 @@ net::Socket::Events Clients::EventsOf(WatcherId id) {
 
 Clients::Client* Clients::Find(WatcherId id) {
   const auto found = clients_.find(id);
-  return found == clients_.end() ? nullptr : found->second.get();
+  if (found == clients_.end()) return nullptr;
+  Client* const client = found->second.get();
+  if (deferred_.HasNewsFor(client->deferred)) {
+    deferred_.CatchUp(id, &client->deferred, [client](DeferredEvents::Events events) {
+      client->connection->SendEvent(events.acl, events.revision, events.frames, events.count);
+    });
+  }
+  return client;
 }
 
 void Clients::Refuse(Client* client, Refusal reason, const std::string& why) {
@@ -432,14 +443,46 @@ void Clients::Flush() {
 }
 
 void Clients::FanOut() {
+  const size_t queued = fan_out_queue_.size();
+  const base::Instant start = round_left_ > 0 ? options_.now() : base::Instant();
   for (size_t i = 0; i < kFanOutSliceMax && !fan_out_queue_.empty(); ++i) {
     const WatcherId id = fan_out_queue_.front();
     fan_out_queue_.pop_front();
     if (Client* client = Find(id)) client->fan_out_scheduled = false;
     Pump(id);
   }
+  if (round_left_ > 0) {
+    round_left_ -= std::min({round_left_, queued, kFanOutSliceMax});
+    pace_.Spend(start, options_.now());
+  }
   fanning_out_ = !fan_out_queue_.empty();
   if (fanning_out_) asio::post(*context_, [this] { FanOut(); });
+  ScheduleRound();
+}
+
+void Clients::ScheduleFanOut(WatcherId id) {
+  Client* client = Find(id);
+  if (client == nullptr) return;
+  if (client->connection->output()->size() > kFanOutBytesMax) return ScheduleFlush(id);
+  if (!std::exchange(client->fan_out_scheduled, true)) fan_out_queue_.push_back(id);
+}
+
+void Clients::ScheduleRound() {
+  if (deferred_.empty() || round_left_ > 0 || std::exchange(round_scheduled_, true)) return;
+  round_.expires_after(std::max(pace_.PauseAt(options_.now()), kReplyHeadStart));
+  round_.async_wait([this](const asio::error_code& error) {
+    if (error) return;
+    round_scheduled_ = false;
+    StartRound();
+    Flush();
+  });
+}
+
+void Clients::StartRound() {
+  const base::Instant start = options_.now();
+  deferred_.Distribute([this](WatcherId id) { ScheduleFanOut(id); });
+  round_left_ = fan_out_queue_.size();
+  pace_.Spend(start, options_.now());
 }
 
 // --- From the core and the server -------------------------------------------------------------
@@ -463,13 +506,17 @@ void Clients::TakeRenewals(std::vector<io::Completion>* completions) {
   });
 }
 
-void Clients::SendEvent(WatcherId id, const model::Acl* acl, model::Revision revision,
+void Clients::SendEvent(const WatchTable::Firing& firing, model::Revision revision,
                         std::string_view frame) {
-  Client* client = Find(id);
-  if (client == nullptr) return;
-  client->connection->SendEvent(acl, revision, frame);
-  if (client->connection->output()->size() > kFanOutBytesMax) return ScheduleFlush(id);
-  if (!std::exchange(client->fan_out_scheduled, true)) fan_out_queue_.push_back(id);
+  if (firing.watchers.size() >= kDeferredWatchersMin) {
+    deferred_.Add(firing, revision, frame);
+    if (deferred_.full()) StartRound();
+    return;
+  }
+  for (const WatcherId id : firing.watchers) {
+    if (Client* client = Find(id)) client->connection->SendEvent(firing.acl, revision, frame);
+    ScheduleFanOut(id);
+  }
 }
 
 void Clients::AnswerWord(WatcherId id, std::string answer) {

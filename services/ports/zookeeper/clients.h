@@ -22,6 +22,7 @@
 #include "base/status.h"
 #include "base/time.h"
 #include "io/client.h"
+#include "io/fan_out_pace.h"
 #include "io/inbox.h"
 #include "net/connection_limit.h"
 #include "net/listener.h"
@@ -30,6 +31,7 @@
 #include "net/tls_socket.h"
 #include "zookeeper/alarms.h"
 #include "zookeeper/connection.h"
+#include "zookeeper/deferred_events.h"
 #include "zookeeper/four_letter.h"
 #include "zookeeper/frame_budget.h"
 #include "zookeeper/options.h"
@@ -73,8 +75,9 @@ class Clients : private Host {
   // Takes the answers to renewals out of `*completions`. They show no state, and so need not wait
   // for any change.
   void TakeRenewals(std::vector<io::Completion>* completions);
-  // Sends an event, as Connection::SendEvent does.
-  void SendEvent(WatcherId id, const model::Acl* acl, model::Revision revision,
+  // Sends an event to its watchers, as Connection::SendEvent does. If they are many, it waits for
+  // the next round of such events, or for other output of its connection.
+  void SendEvent(const WatchTable::Firing& firing, model::Revision revision,
                  std::string_view frame);
   void AnswerWord(WatcherId id, std::string answer);
   // Disconnects all clients that have asked for a session, and whose read_only() is `read_only`.
@@ -114,12 +117,13 @@ class Clients : private Host {
     std::unique_ptr<Connection> connection;
     std::string caller;  // address and port
     base::WallTime established;
-    bool refused = false;            // a refusal was counted and logged
-    bool flush_scheduled = false;    // whether it is in flush_queue_
-    bool fan_out_scheduled = false;  // whether it is in fan_out_queue_
-    base::Instant ended;             // since when the remaining output is being written
-    size_t large_bytes_written = 0;  // large replies in the socket's last write
-    size_t large_bytes = 0;          // its share of replies_
+    bool refused = false;               // a refusal was counted and logged
+    bool flush_scheduled = false;       // whether it is in flush_queue_
+    bool fan_out_scheduled = false;     // whether it is in fan_out_queue_
+    DeferredEvents::Position deferred;  // it has been given the events before this
+    base::Instant ended;                // since when the remaining output is being written
+    size_t large_bytes_written = 0;     // large replies in the socket's last write
+    size_t large_bytes = 0;             // its share of replies_
     // Sweeps since the last input, while the server waited for some. Not counted by the clock, so
     // that clients of a server that was suspended do not seem silent.
     int64_t silent_sweeps = 0;
@@ -137,6 +141,7 @@ class Clients : private Host {
   net::ConnectionLimit::Slot MakeRoom();
   std::unique_ptr<Connection> MakeConnection(WatcherId id, const std::string& caller);
   net::Socket::Events EventsOf(WatcherId id);
+  // Gives the connection its deferred events, so that nothing that the caller does overtakes them.
   Client* Find(WatcherId id);
   // Counts and logs the first reason only.
   void Refuse(Client* client, net::Refusals::Reason reason, const std::string& why);
@@ -160,6 +165,10 @@ class Clients : private Host {
   void ScheduleFlush(WatcherId id);
   // Writes to the first connections of fan_out_queue_, and schedules itself for the others.
   void FanOut();
+  void ScheduleFanOut(WatcherId id);
+  // A round writes the deferred events to all their connections.
+  void ScheduleRound();
+  void StartRound();
   void ScheduleSweep();
   void Sweep();
   void ExpireSessionless();
@@ -193,6 +202,11 @@ class Clients : private Host {
   std::vector<WatcherId> flush_queue_;
   std::deque<WatcherId> fan_out_queue_;
   bool fanning_out_ = false;  // a call of FanOut is scheduled
+  DeferredEvents deferred_;
+  io::FanOutPace pace_;
+  size_t round_left_ = 0;  // the round ends after so many connections of fan_out_queue_
+  bool round_scheduled_ = false;
+  asio::steady_timer round_{*context_};
   uint64_t accepted_ = 0;
   uint64_t auth_failures_ = 0;
   bool inline_run_scheduled_ = false;  // a call of RunInline is scheduled

@@ -88,9 +88,9 @@ void Connection::CountReceived() {
   ++state_->traffic.received;
 }
 
-void Connection::CountSent() {
-  ++traffic_.sent;
-  ++state_->traffic.sent;
+void Connection::CountSent(size_t count) {
+  traffic_.sent += count;
+  state_->traffic.sent += count;
 }
 
 // Negative xids are reserved for pings and the like, and are not shown.
@@ -635,8 +635,8 @@ bool Connection::RestoreWatches(const PendingRequest& pending, const model::Repl
   return fits;
 }
 
-void Connection::SendEvent(const model::Acl* acl, model::Revision revision,
-                           std::string_view frame) {
+void Connection::SendEvent(const model::Acl* acl, model::Revision revision, std::string_view frame,
+                           size_t count) {
   if (ended()) return;
   if (acl != nullptr && !acl::Allows(*acl, model::kRead, identities_)) return;
   if (output_.size() > kUnreadEventBytesMax + large_output_bytes_) {
@@ -644,7 +644,7 @@ void Connection::SendEvent(const model::Acl* acl, model::Revision revision,
   }
   (void)Zxid(revision);
   output_.append(frame);
-  CountSent();
+  CountSent(count);
 }
 
 }  // namespace pando::zookeeper

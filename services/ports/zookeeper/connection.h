@@ -141,7 +141,9 @@ class Connection {
   void OnCompletion(io::Completion&& completion);
   // Sends `frame`, an event of `revision`, if the client has READ permission in `acl`. With a null
   // `acl` every client may get it.
-  void SendEvent(const model::Acl* acl, model::Revision revision, std::string_view frame);
+  // `frame` may be `count` events, of which the last is of `revision`.
+  void SendEvent(const model::Acl* acl, model::Revision revision, std::string_view frame,
+                 size_t count = 1);
   // Called when there is room for a batch that Post has refused.
   void RetryPost();
   // Returns true once each time the core has to be told that the lane is drained.
@@ -216,7 +218,7 @@ class Connection {
   };
 
   void CountReceived();
-  void CountSent();
+  void CountSent(size_t count = 1);
   void CountAnswered(jute::Opcode type, int32_t xid);
   void CountReply(const Outstanding& entry, model::Reason reason);
   void Handshake(std::string_view payload);

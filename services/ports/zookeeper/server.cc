@@ -188,9 +188,7 @@ class Server::Impl : private AdminCommands::Host, private Feed::Reader {
       for (const WatchTable::Firing& firing : firings_) {
         frame_.clear();
         jute::AppendEvent(firing.type, firing.path, zxid, &frame_);
-        for (const WatcherId watcher : firing.watchers) {
-          clients_.SendEvent(watcher, firing.acl, batch.revision, frame_);
-        }
+        clients_.SendEvent(firing, batch.revision, frame_);
       }
     }
   }

@@ -45,7 +45,7 @@ class WatchTable {
     std::string_view path;
     // Only watchers with READ permission in this ACL may get the event; null if all may.
     const model::Acl* acl;
-    std::vector<WatcherId> watchers;  // each once
+    std::vector<WatcherId> watchers;  // sorted, each once
   };
 
   WatchTable() : WatchTable(WatchLimits()) {}
