@@ -3,6 +3,7 @@
 import base64
 import contextlib
 import json
+import subprocess
 import tempfile
 import unittest
 import urllib.request
@@ -72,6 +73,32 @@ class BenchTest(Reports):
                                        6, "--warmup", "0s", "--duration", "200ms")
                 self.assertEqual(report["events"], 6 * report["operations"])
 
+    def test_watches_share_a_stream_or_have_their_own(self):
+        for flags in ((), ("--stream-per-watch",)):
+            report = harness.bench(self.one.endpoint, "watch", *flags, "--connections", 2,
+                                   "--watches", 9, "--idle-watches", 50, "--operations", 20,
+                                   "--warmup", "0s")
+            self.assertEqual(report["events"], 9 * 20)
+
+    def test_many_watchers_of_a_busy_node_get_every_event(self):
+        for protocol in ("pipeline", "zookeeper"):
+            report = harness.bench(self.endpoint(protocol), "watch", "--protocol", protocol,
+                                   "--connections", 100, "--outstanding", 16, "--operations", 1000,
+                                   "--warmup", "0s", "--duration", "60s")
+            self.assertEqual(report["events"], 100 * 1000)
+
+    def test_listeners_see_the_writes_of_another_process(self):
+        with subprocess.Popen(harness.bench_command(self.one.endpoint, "set", "--nodes", 1,
+                                                    "--connections", 1, "--rate", 200,
+                                                    "--duration", "60s"),
+                              env=harness.clean_environment()) as writer:
+            try:
+                harness.wait_until(
+                    lambda: harness.bench(self.one.endpoint, "watch", "--listen-only", "--warmup",
+                                          "0s", "--duration", "100ms")["events"] > 0, 30, "events")
+            finally:
+                writer.kill()
+
     def test_one_shot_watches_are_renewed_and_miss_changes(self):
         report = harness.bench(self.endpoint("zookeeper"), "watch", "--protocol", "zookeeper",
                                "--one-shot", "--connections", 3, "--outstanding", 16,
@@ -118,6 +145,8 @@ class BenchTest(Reports):
                       ("get", "--tls"), ("get", "--auth", "digest:a:b"),
                       ("lock", "--connections", "1"), ("lock", "--rate", "5"),
                       ("watch", "--watches", "1"), ("watch", "--one-shot"),
+                      ("get", "--listen-only"), ("get", "--idle-watches", "1"),
+                      ("watch", "--protocol", "etcd", "--stream-per-watch"),
                       ("get", "--protocol", "zookeeper", "--one-shot"),
                       ("watch", "--protocol", "unary", "--outstanding", "2"),
                       ("watch", "--protocol", "zookeeper", "--watches", "100"),

@@ -58,6 +58,14 @@ absl::Status Check(const BenchOptions& options) {
   if (options.one_shot && !(zookeeper && options.load == Load::kWatch)) {
     return absl::InvalidArgumentError("--one-shot requires watch and --protocol zookeeper");
   }
+  if (options.stream_per_watch && (zookeeper || options.protocol == Protocol::kEtcd)) {
+    return absl::InvalidArgumentError("--stream-per-watch requires --protocol pipeline or unary");
+  }
+  if (options.load != Load::kWatch &&
+      (options.stream_per_watch || options.listen_only || options.idle_watches > 0)) {
+    return absl::InvalidArgumentError(
+        "--stream-per-watch, --idle-watches and --listen-only require the workload watch");
+  }
   switch (options.load) {
     case Load::kSession:
       if (zookeeper && options.outstanding > 1) {
@@ -131,11 +139,12 @@ absl::StatusOr<BenchReport> Bench::Run() {
                          .connections = options_.connections,
                          .linearizable = options_.linearizable,
                          .needs_session = options_.load == Load::kLock,
+                         .stream_per_watch = options_.stream_per_watch,
                          .timeout = options_.timeout};
-  if (options_.load == Load::kWatch) ++clients.connections;
+  if (options_.load == Load::kWatch && !options_.listen_only) ++clients.connections;
   clients_.emplace(&loop_);
   PANDO_RETURN_IF_ERROR(clients_->Connect(clients));
-  if (!options_.prepared) PANDO_RETURN_IF_ERROR(Prepare());
+  if (!options_.prepared && !options_.listen_only) PANDO_RETURN_IF_ERROR(Prepare());
   absl::StatusOr<BenchReport> report = Measure();
   if (report.ok()) PANDO_RETURN_IF_ERROR(clients_->CloseSessions());
   return report;
@@ -178,11 +187,16 @@ absl::StatusOr<BenchReport> Bench::Measure() {
                    .on_begin = [&] { usage = TakeUsage(&client_before, &servers_before); }};
   const Workload workload(WorkloadOf(options_.load), WorkloadOptions(RootOfLoad()));
   std::optional<BenchReport> report;
-  if (options_.load == Load::kWatch) {
+  const WatchOptions watches{options_.watches, options_.idle_watches, options_.one_shot};
+  if (options_.listen_only) {
+    const Workload one_node(Workload::Kind::kSet, {options_.root, options_.run, 1, 0, 1});
+    auto events = RunListeners(&loop_, clients_->all(), watches, one_node, pump);
+    if (!events.ok()) return events.status();
+    report.emplace(BenchReport{*std::move(events), std::nullopt});
+  } else if (options_.load == Load::kWatch) {
     Connection* const writer = clients_->all().back();
-    auto tallies =
-        RunWatchLoad(&loop_, clients_->First(options_.connections),
-                     {options_.watches, options_.one_shot}, writer, workload, std::move(pump));
+    auto tallies = RunWatchLoad(&loop_, clients_->First(options_.connections), watches, writer,
+                                workload, std::move(pump));
     if (!tallies.ok()) return tallies.status();
     report.emplace(BenchReport{std::move(tallies->writes), std::move(tallies->events)});
   } else {
@@ -193,7 +207,8 @@ absl::StatusOr<BenchReport> Bench::Measure() {
     report.emplace(BenchReport{*std::move(tally), std::nullopt});
   }
   PANDO_RETURN_IF_ERROR(usage);
-  if (report->operations.answered() == 0 && report->operations.unsent() == 0) {
+  if (!options_.listen_only && report->operations.answered() == 0 &&
+      report->operations.unsent() == 0) {
     return absl::InvalidArgumentError("nothing was measured: no answer came after the --warmup");
   }
   ProcessUsage client;

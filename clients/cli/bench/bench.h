@@ -32,7 +32,12 @@ struct BenchOptions {
   // For kWatch: on all connections together; at least one on each.
   size_t watches = 0;
   bool one_shot = false;  // for kWatch: ZooKeeper's one-shot watches, renewed after each event
-  double rate = 0;        // operations per second of an open loop; 0: closed loop
+  size_t idle_watches =
+      0;  // for kWatch: further ones, each of a node of its own that never changes
+  bool stream_per_watch = false;  // for kWatch with Pando's API: Watch instead of WatchMany
+  // For kWatch: writes nothing, and watches the node that kSet writes if `nodes` is 1.
+  bool listen_only = false;
+  double rate = 0;  // operations per second of an open loop; 0: closed loop
   base::Duration warmup = std::chrono::seconds(1);
   // Ends at the first of the two limits.
   base::Duration duration = std::chrono::seconds(10);
@@ -49,7 +54,7 @@ struct BenchOptions {
 };
 
 struct BenchReport {
-  Tally operations;             // for kLock: hand-overs
+  Tally operations;  // for kLock: hand-overs; with listen_only: events, without latencies
   std::optional<Tally> events;  // for kWatch only
   // Of the measurement without the warm-up.
   double client_cpu_seconds = 0;

@@ -22,8 +22,9 @@ std::unique_ptr<Wire> MakeWire(const ClientsOptions& options, Wire::Listener* li
     case Protocol::kPipeline:
     case Protocol::kUnary:
       return std::make_unique<NativeWire>(
-          listener, NativeWire::Options{options.protocol == Protocol::kPipeline,
-                                        options.linearizable, options.needs_session});
+          listener,
+          NativeWire::Options{options.protocol == Protocol::kPipeline, options.linearizable,
+                              options.needs_session, options.stream_per_watch});
     case Protocol::kZooKeeper:
       return std::make_unique<ZooKeeperWire>(listener);
     case Protocol::kEtcd:

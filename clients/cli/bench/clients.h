@@ -21,6 +21,7 @@ struct ClientsOptions {
   size_t connections = 1;              // spread evenly over the endpoints
   bool linearizable = false;           // for reads
   bool needs_session = false;          // open a session on each connection, for locks
+  bool stream_per_watch = false;
   base::Duration timeout{0};
 };
 

@@ -70,7 +70,10 @@ std::string Text(const absl::Status& status) { return status.ok() ? "" : status.
 }  // namespace
 
 NativeWire::NativeWire(Listener* listener, Options options)
-    : Wire(listener), options_(options), channel_(this) {
+    : Wire(listener),
+      options_(options),
+      channel_(this),
+      watches_(listener, &channel_, Stage{Step::kWatchMany, Tag{}}.cookie()) {
   if (options_.linearizable) {
     pending_.mutable_header()->set_consistency(v1::CONSISTENCY_LINEARIZABLE);
   }
@@ -97,6 +100,7 @@ void NativeWire::Write(std::string* out) {
     channel_.Send(pipeline_, bytes_);
     pending_count_ = 0;
   }
+  if (failure_.ok()) watches_.Flush();
   channel_.Write(out);
 }
 
@@ -136,6 +140,7 @@ void NativeWire::Ask(const Operation& operation, Tag tag) {
     case Operation::Kind::kSync:
       return Call("/pando.v1.TreeService/Sync", v1::SyncRequest(), {Step::kOperation, tag});
     case Operation::Kind::kWatch: {
+      if (!options_.stream_per_watch) return watches_.Add(operation.path(), tag);
       v1::WatchRequest request;
       request.set_batch_revisions(true);
       v1::WatchTarget* const target = request.add_targets();
@@ -241,6 +246,8 @@ void NativeWire::OnMessage(uint64_t cookie, std::string_view message) {
   switch (stage.step) {
     case Step::kPipeline:
       return OnResults(message);
+    case Step::kWatchMany:
+      return failure_.Update(watches_.OnMessage(message));
     case Step::kGreet:
     case Step::kOpen: {
       v1::OpenResponse response;
@@ -293,6 +300,7 @@ void NativeWire::OnEnd(uint64_t cookie, const absl::Status& status) {
       if (status.ok()) return CloseSession(SessionOf(stage.tag), {Step::kClose, stage.tag});
       break;
     case Step::kWatch:
+    case Step::kWatchMany:
       failure_ = status.ok() ? absl::UnavailableError("the server ended a watch") : status;
       return;
     case Step::kOperation:

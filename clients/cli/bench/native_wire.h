@@ -1,5 +1,5 @@
-// NativeWire: Pando's own API. Operations on nodes use one Pipeline, or one call each. All others
-// use calls.
+// NativeWire: Pando's own API. Operations on nodes use one Pipeline, or one call each, and watches
+// one WatchMany stream, or one Watch each. All others use calls.
 #ifndef PANDO_CLIENTS_BENCH_NATIVE_WIRE_H_
 #define PANDO_CLIENTS_BENCH_NATIVE_WIRE_H_
 
@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "bench/grpc_step.h"
+#include "bench/native_watches.h"
 #include "bench/wire.h"
 #include "pando/v1/tree.pb.h"
 #include "rpc/client.h"
@@ -22,6 +23,7 @@ class NativeWire : public Wire, private rpc::Client::Receiver {
     bool pipeline = true;
     bool linearizable = false;   // for reads
     bool needs_session = false;  // for kLock
+    bool stream_per_watch = false;
   };
 
   NativeWire(Listener* listener, Options options);
@@ -41,6 +43,7 @@ class NativeWire : public Wire, private rpc::Client::Receiver {
     kClose,
     kLock,
     kWatch,
+    kWatchMany,
   };
   using Stage = GrpcStep<Step>;
 
@@ -65,6 +68,7 @@ class NativeWire : public Wire, private rpc::Client::Receiver {
 
   const Options options_;
   rpc::Client channel_;
+  NativeWatches watches_;
   rpc::Client::Call* pipeline_ = nullptr;
   v1::PipelineRequest pending_;
   int pending_count_ = 0;  // number of operations in pending_; the rest of its messages are reused

@@ -17,6 +17,7 @@ namespace pando::load {
 
 struct WatchOptions {
   size_t count = 0;
+  size_t idle = 0;  // further watches, each of a node of its own that does not exist
   bool one_shot = false;
 };
 
@@ -29,6 +30,13 @@ struct WatchTallies {
 absl::StatusOr<WatchTallies> RunWatchLoad(Loop* loop, const std::vector<Connection*>& watchers,
                                           WatchOptions watches, Connection* writer,
                                           const Workload& workload, PumpOptions options);
+
+// Only watches, while another process writes: a writer that shares its thread with the watches
+// also waits for that. Returns the events, without latencies. Of `options`, only the times and
+// on_begin apply.
+absl::StatusOr<Tally> RunListeners(Loop* loop, const std::vector<Connection*>& watchers,
+                                   WatchOptions watches, const Workload& workload,
+                                   const PumpOptions& options);
 
 }  // namespace pando::load
 

@@ -144,7 +144,12 @@ Json ReportJson(const BenchArguments& arguments, const load::BenchOptions& optio
                {"connections", options.connections},
                {"outstanding", options.outstanding},
                {"seconds", Milliseconds(tally.elapsed()) / 1e3}};
-  PutTally("operation", tally, &json);
+  if (options.listen_only) {
+    json["events"] = tally.answered();
+    json["events_per_second"] = tally.per_second();
+  } else {
+    PutTally("operation", tally, &json);
+  }
   json["lowest_second"] = tally.lowest_second();
   json["failed"] = tally.failed();
   if (options.rate > 0) json["unsent"] = tally.unsent();
@@ -204,6 +209,7 @@ std::vector<std::string> NamesOf(const std::map<std::string, Value>& values) {
 void AddBench(CommandLine* line) {
   constexpr size_t kConnectionsMax = 100'000;
   constexpr size_t kOutstandingMax = 1'000'000;
+  constexpr size_t kIdleWatchesMax = 10'000'000;
   constexpr size_t kDataBytesMax = 1 << 20;
   constexpr size_t kMultiWritesMax = 128;  // etcd's limit, without a flag of its own
   constexpr double kRateMax = 1e8;
@@ -265,6 +271,17 @@ void AddBench(CommandLine* line) {
   command->add_flag(
       "--one-shot", options.one_shot,
       "For watch with --protocol zookeeper: use one-shot watches, and renew each after its event");
+  command
+      ->add_option("--idle-watches", options.idle_watches,
+                   "For watch: number of further watches, each of a node that never changes")
+      ->transform(Decimal())
+      ->check(CLI::Range(size_t{0}, kIdleWatchesMax));
+  command->add_flag("--stream-per-watch", options.stream_per_watch,
+                    "For watch with Pando's API: open a Watch for each watch, instead of one "
+                    "WatchMany for each connection");
+  command->add_flag("--listen-only", options.listen_only,
+                    "For watch: write nothing, and count the events of the node that `set --nodes "
+                    "1` writes in another process");
   command
       ->add_option("--root", options.root,
                    "Parent of all nodes (default /bench; for create a new node below it)")
