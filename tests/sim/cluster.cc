@@ -246,6 +246,7 @@ bool Cluster::Converged() {
     if (one->incarnation() == server.rolled_back_in) return false;  // it must be stopped
     if (!one->gauges().not_serving.empty()) return false;
   }
+  if (multiplexed_->seen() < applied) return false;
   return std::all_of(watchers_.begin(), watchers_.end(),
                      [&](const auto& watcher) { return watcher->seen() >= applied; });
 }
@@ -317,6 +318,7 @@ std::string Cluster::Describe() {
   for (const auto& watcher : watchers_) {
     absl::StrAppend(&text, ", a watcher is at ", watcher->seen().value());
   }
+  absl::StrAppend(&text, ", the multiplexed one at ", multiplexed_->seen().value());
   for (const auto& client : clients_) absl::StrAppend(&text, ", client done ", client->done());
   for (auto& [id, server] : servers_) {
     absl::StrAppend(&text, "\n  server ", id.value(), ": ", server.removed ? "removed " : "",
@@ -352,6 +354,8 @@ ClusterTotals Cluster::Run() {
         std::make_unique<Watcher>(&context_, base::Rng(rng_.Next()), std::move(targets)));
   }
   for (const auto& watcher : watchers_) watcher->Start();
+  multiplexed_ = std::make_unique<MultiplexedWatcher>(&context_, base::Rng(rng_.Next()));
+  multiplexed_->Start();
   for (int i = 0; i < 2; ++i) {
     lanes_.push_back(std::make_shared<LaneWriter>(&context_, base::Rng(rng_.Next())));
     lanes_.back()->Start();

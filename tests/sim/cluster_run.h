@@ -14,6 +14,7 @@
 #include "sim/cluster.h"
 #include "sim/cluster_client.h"
 #include "sim/lane_writer.h"
+#include "sim/multiplexed_watcher.h"
 #include "sim/network.h"
 #include "sim/operator.h"
 #include "sim/raft_invariants.h"
@@ -102,6 +103,7 @@ class Cluster {
   std::vector<model::ServerId> initial_;
   std::vector<std::shared_ptr<ClusterClient>> clients_;
   std::vector<std::unique_ptr<Watcher>> watchers_;
+  std::unique_ptr<MultiplexedWatcher> multiplexed_;
   std::vector<std::shared_ptr<LaneWriter>> lanes_;
   std::shared_ptr<SessionMover> mover_;
   std::shared_ptr<Operator> operator_;
