@@ -17,6 +17,7 @@
 #include "api/call_context.h"
 #include "api/event_cache.h"
 #include "api/event_loop.h"
+#include "api/fan_out.h"
 #include "api/java_subjects.h"
 #include "api/server.h"
 #include "api/unread_streams.h"
@@ -44,6 +45,7 @@ class ServerState {
   const Options& options() const { return options_; }
   io::Inbox* inbox() const { return inbox_; }
   EventLoop* loop() { return &loop_; }
+  FanOut* fan_out() { return fan_out_.get(); }
   UnreadStreams* unread_streams() { return &unread_streams_; }
   EventCache* event_cache() { return &event_cache_; }
   JavaSubjects* java_subjects() { return &java_subjects_; }
@@ -97,6 +99,7 @@ class ServerState {
   EventCache event_cache_;
   JavaSubjects java_subjects_;
   EventLoop loop_;
+  const std::shared_ptr<FanOut> fan_out_ = std::make_shared<FanOut>(&loop_);
 
   // The loop's.
   size_t unread_bytes_ = 0;

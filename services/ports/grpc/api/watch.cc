@@ -6,7 +6,6 @@
 #include "api/errors.h"
 #include "api/raw.h"
 #include "api/to_proto.h"
-#include "base/check.h"
 #include "model/limits.h"
 #include "model/watch_output.h"
 
@@ -34,44 +33,27 @@ std::shared_ptr<Reactor> WatchCall::Start(ServerState* server, const CallContext
   io::WatchOpen open;
   if (error.ok()) error = call.Authorize(request.header(), &caller);
   if (error.ok()) error = FromProto(request, &open);
-  {
-    base::MutexLock lock(&self->mutex_);
-    if (!error.ok()) {
-      self->EndWith(ToStatus(error), error);
-      self->Proceed();
-      return self;
-    }
-    self->all_once_ = true;
-    for (const model::WatchTarget& target : open.targets) self->all_once_ &= target.once;
-    open.stream = self->stream_;
-    open.outbox = self;
-    open.session = caller.header.session;
-    open.identities = caller.identities;
-    self->open_ = std::move(open);
+  if (error.ok()) {
+    server->AddStream(self);
+    error = self->CheckCaller(caller, request.ByteSizeLong());
   }
-  server->AddStream(self);
-
-  // A read checks the header's token and waits for its revision. It is also sent if the header asks
-  // for neither, because it is then answered immediately.
-  io::RequestBatch batch;
-  batch.sink = self;
-  batch.requests.push_back(MakeQuery(caller, call.Deadline(), model::GetRevision{}));
-  batch.bytes = request.ByteSizeLong();
-  if (!server->inbox()->TryPost(std::move(batch))) {
-    base::MutexLock lock(&self->mutex_);
-    error = {.reason = model::Reason::kOverloaded,
-             .detail = "the server has too many requests waiting"};
+  base::MutexLock lock(&self->mutex_);
+  if (!error.ok()) {
     self->EndWith(ToStatus(error), error);
     self->Proceed();
+    return self;
   }
+  self->all_once_ = true;
+  for (const model::WatchTarget& target : open.targets) self->all_once_ &= target.once;
+  open.stream = self->stream_;
+  open.session = caller.header.session;
+  open.identities = std::move(caller.identities);
+  self->open_ = std::move(open);
   return self;
 }
 
 WatchCall::WatchCall(const Call& call, bool batch_revisions)
-    : server_(call.server()),
-      call_(call),
-      stream_(server_->NextId()),
-      batch_revisions_(batch_revisions) {}
+    : WatchStreamCall(call), batch_revisions_(batch_revisions) {}
 
 size_t WatchCall::Item::events() const {
   const auto* batch = std::get_if<model::StreamBatch>(&body);
@@ -80,17 +62,9 @@ size_t WatchCall::Item::events() const {
 
 // --- From the core ----------------------------------------------------------------------------
 
-void WatchCall::Deliver(std::vector<io::Completion> completions) {
-  CHECK(completions.size() == 1);
-  const model::Reply& reply = completions.front().reply;
-  base::MutexLock lock(&mutex_);
-  std::optional<io::WatchOpen> open = std::exchange(open_, std::nullopt);
-  if (!reply.ok()) EndWith(ToStatus(reply), reply.error);
-  if (!final_status_ && open) {
-    posted_ = true;
-    server_->inbox()->Post(std::move(*open));
-  }
-  Proceed();
+void WatchCall::Open(model::Revision) {
+  open_.outbox = std::static_pointer_cast<WatchCall>(shared_from_this());
+  server_->inbox()->Post(std::exchange(open_, {}));
 }
 
 bool WatchCall::TryWrite(model::StreamBatch batch) {
@@ -112,41 +86,22 @@ void WatchCall::WriteInitialDone(model::Revision revision, model::WalkResult res
 bool WatchCall::TryPush(Item item) {
   if (server_->options().on_watch_delivery) item.taken = server_->options().now();
   base::MutexLock lock(&mutex_);
-  if (!queue_.empty() && bytes_ + item.bytes > model::kOutboxBytesMax) {
-    refused_ = true;
-    return false;
-  }
+  if (!Fits(bytes_, item.bytes)) return false;
   Push(std::move(item));
   return true;
 }
 
 void WatchCall::Push(Item item) {
-  if (final_status_ || finished_) return;  // nobody will read it
+  if (ending()) return;  // nobody will read it
   bytes_ += item.bytes;
   queue_.push_back(std::move(item));
-  SchedulePump();
-}
-
-// Schedules Pump on the loop, because the core's thread must not call gRPC or serialise
-// messages.
-void WatchCall::SchedulePump() {
-  if (writing_ || scheduled_) return;
-  scheduled_ = true;
-  server_->loop()->Schedule(shared_from_this());
+  if (!writing()) SchedulePump();
 }
 
 void WatchCall::End(model::Error error) {
   base::MutexLock lock(&mutex_);
-  if (final_status_ || finished_) return;
-  if (!error.ok()) {
-    DropIncompleteInitial();
-    EndWith(ToStatus(error), error);
-  } else if (all_once_ && server_->serving()) {
-    EndWith(grpc::Status::OK);  // the last target has ended
-  } else {
-    EndWith(GoingAway());
-  }
-  SchedulePump();
+  if (!ending() && !error.ok()) DropIncompleteInitial();
+  EndByCore(error, all_once_);
 }
 
 // The client has to start again anyway. It may be paused, which is why the scan was ended.
@@ -159,58 +114,9 @@ void WatchCall::DropIncompleteInitial() {
 
 // --- To the client ----------------------------------------------------------------------------
 
-void WatchCall::Pump() {
-  base::MutexLock lock(&mutex_);
-  scheduled_ = false;
-  Proceed();
-}
-
-void WatchCall::OnWriteDone(bool ok) {
-  base::MutexLock lock(&mutex_);
-  CHECK(writing_);
-  writing_ = false;
-  messages_.pop_front();
-  if (!ok) broken_ = true;
-  if (messages_.empty()) Release(ok);
-  Proceed();
-}
-
-void WatchCall::OnCancel() {
-  base::MutexLock lock(&mutex_);
-  broken_ = true;
-  Proceed();
-}
-
-// Normally the core ends its streams when it stops. This ends those that remain.
-void WatchCall::GoAway() {
-  base::MutexLock lock(&mutex_);
-  EndWith(GoingAway());
-  Proceed();
-}
-
-void WatchCall::OnDone() {
-  server_->RemoveStream(this);
-  call_.ReleaseUnread();
-  {
-    base::MutexLock lock(&mutex_);
-    if (posted_) server_->inbox()->Post(io::WatchClose{stream_});
-  }
-}
-
-void WatchCall::EndWith(grpc::Status status, const model::Error& error) {
-  if (final_status_) return;
-  final_status_ = std::move(status);
-  call_.RecordResult(error);
-}
-
-void WatchCall::Proceed() {
-  if (finished_) return;
-  if (broken_ && !final_status_) {
-    final_status_ = grpc::Status::CANCELLED;
-    call_.RecordCancelled();
-  }
-  if (writing_) return;
-  if (!broken_ && messages_.empty() && !queue_.empty()) {
+bool WatchCall::WriteNext() {
+  if (messages_.empty()) {
+    if (queue_.empty()) return false;
     sending_ = CountSendable();
     if (const auto* initial = std::get_if<Initial>(&queue_.front().body)) {
       ExpandInitial(*initial);
@@ -218,37 +124,26 @@ void WatchCall::Proceed() {
       ExpandEvents();
     }
   }
-  if (!broken_ && !messages_.empty()) {
-    writing_ = true;
-    StartWrite(&messages_.front());
-    return;
-  }
-  if (final_status_) {
-    finished_ = true;
-    open_.reset();  // it refers to this object
-    queue_.clear();
-    bytes_ = 0;
-    Finish(*final_status_);
-  }
+  StartWrite(&messages_.front());
+  return true;
 }
 
-// Called when the items that are being sent are written, or never will be.
-void WatchCall::Release(bool written) {
+void WatchCall::OnWritten(bool ok) {
+  messages_.pop_front();
+  if (!messages_.empty()) return;
   const base::Instant oldest = queue_.front().taken;
   size_t events = 0;
   for (; sending_ > 0; --sending_, queue_.pop_front()) {
     events += queue_.front().events();
     bytes_ -= queue_.front().bytes;
   }
-  if (written && events > 0 && server_->options().on_watch_delivery) {
-    server_->options().on_watch_delivery(server_->options().now() - oldest, events);
-  }
-  // Waits until half of the queue is free. Otherwise a slow stream would switch between lagging and
-  // live with every batch.
-  if (refused_ && bytes_ <= model::kOutboxBytesMax / 2) {
-    refused_ = false;
-    server_->inbox()->Post(io::StreamDrained{stream_});
-  }
+  if (ok) CountDelivery(oldest, events);
+  OnReleased(bytes_);
+}
+
+void WatchCall::DropOutput() {
+  queue_.clear();
+  bytes_ = 0;
 }
 
 size_t WatchCall::CountSendable() const {

@@ -9,41 +9,28 @@
 // commit, batches form only under load.
 //
 // The queue holds at most kOutboxBytesMax, measured by StreamBatch::bytes; a single larger batch is
-// accepted when it is empty. Owned by the loop until OnDone, and by the core until the stream ends
-// there. After OnDone everything written is accepted and dropped. The lock is for the calls of the
-// core and the scan.
+// accepted when it is empty.
 #ifndef PANDO_API_WATCH_H_
 #define PANDO_API_WATCH_H_
 
 #include <cstddef>
 #include <deque>
 #include <memory>
-#include <optional>
 #include <variant>
 #include <vector>
 
-#include "api/call.h"
-#include "api/server_state.h"
+#include "api/watch_stream_call.h"
 #include "base/mutex.h"
 #include "pando/v1/tree.pb.h"
 
 namespace pando::api {
 
-class WatchCall : public Reactor,
-                  public io::Stream,
-                  public io::ReplySink,
-                  public Writer,
-                  public OpenStream,
-                  public std::enable_shared_from_this<WatchCall> {
+class WatchCall : public WatchStreamCall, public io::Stream {
  public:
   static std::shared_ptr<Reactor> Start(ServerState* server, const CallContext& context,
                                         grpc::ByteBuffer request_bytes);
 
   WatchCall(const Call& call, bool batch_revisions);
-
-  void OnWriteDone(bool ok) override PANDO_EXCLUDES(mutex_);
-  void OnCancel() override PANDO_EXCLUDES(mutex_);
-  void OnDone() override;
 
   bool TryWrite(model::StreamBatch batch) override PANDO_EXCLUDES(mutex_);
   bool TryWriteInitial(model::Revision revision, model::WalkResult part) override
@@ -51,10 +38,6 @@ class WatchCall : public Reactor,
   void WriteInitialDone(model::Revision revision, model::WalkResult rest) override
       PANDO_EXCLUDES(mutex_);
   void End(model::Error error) override PANDO_EXCLUDES(mutex_);
-
-  void Deliver(std::vector<io::Completion> completions) override PANDO_EXCLUDES(mutex_);
-  void Pump() override PANDO_EXCLUDES(mutex_);
-  void GoAway() override PANDO_EXCLUDES(mutex_);
 
  private:
   struct Initial {
@@ -70,12 +53,14 @@ class WatchCall : public Reactor,
     size_t events() const;
   };
 
+  void Open(model::Revision revision) override PANDO_REQUIRES(mutex_);
+  bool WriteNext() override PANDO_REQUIRES(mutex_);
+  void OnWritten(bool ok) override PANDO_REQUIRES(mutex_);
+  void DropOutput() override PANDO_REQUIRES(mutex_);
+
   bool TryPush(Item item) PANDO_EXCLUDES(mutex_);
   void Push(Item item) PANDO_REQUIRES(mutex_);
   void DropIncompleteInitial() PANDO_REQUIRES(mutex_);
-  void SchedulePump() PANDO_REQUIRES(mutex_);
-  void Proceed() PANDO_REQUIRES(mutex_);
-  void EndWith(grpc::Status status, const model::Error& error = {}) PANDO_REQUIRES(mutex_);
   // Returns how many items at the front of the queue are sent together.
   size_t CountSendable() const PANDO_REQUIRES(mutex_);
   // Convert the items that are being sent to messages.
@@ -84,32 +69,17 @@ class WatchCall : public Reactor,
   // Adds a message with the fields of `message`, a header, the progress and `events`.
   void AddMessage(model::Revision revision, v1::WatchResponse message,
                   std::vector<grpc::Slice> events = {}) PANDO_REQUIRES(mutex_);
-  void Release(bool written) PANDO_REQUIRES(mutex_);
 
-  ServerState* const server_;
-  const Call call_;
-  const model::StreamId stream_;
   const bool batch_revisions_;
-
-  base::Mutex mutex_;
-  // Set until the core has checked the request's header.
-  std::optional<io::WatchOpen> open_ PANDO_GUARDED_BY(mutex_);
-  bool posted_ PANDO_GUARDED_BY(mutex_) = false;  // the core knows the stream until WatchClose
+  io::WatchOpen open_ PANDO_GUARDED_BY(mutex_);  // waits while the core checks the request's header
   // All targets are `once`, so the stream may end by itself.
   bool all_once_ PANDO_GUARDED_BY(mutex_) = false;
-  bool scheduled_ PANDO_GUARDED_BY(mutex_) = false;  // a call of Pump is scheduled
 
   std::deque<Item> queue_ PANDO_GUARDED_BY(mutex_);
-  size_t sending_ PANDO_GUARDED_BY(mutex_) = 0;    // the first so many items are in messages_
-  size_t bytes_ PANDO_GUARDED_BY(mutex_) = 0;      // size of queue_
-  bool refused_ PANDO_GUARDED_BY(mutex_) = false;  // StreamDrained has to be sent
-  // The first is owned by gRPC while writing_.
-  std::deque<grpc::ByteBuffer> messages_ PANDO_GUARDED_BY(mutex_);
+  size_t sending_ PANDO_GUARDED_BY(mutex_) = 0;  // the first so many items are in messages_
+  size_t bytes_ PANDO_GUARDED_BY(mutex_) = 0;    // size of queue_
+  std::deque<grpc::ByteBuffer> messages_ PANDO_GUARDED_BY(mutex_);  // the first is being written
   model::Revision progress_ PANDO_GUARDED_BY(mutex_);
-  bool writing_ PANDO_GUARDED_BY(mutex_) = false;
-  bool broken_ PANDO_GUARDED_BY(mutex_) = false;
-  std::optional<grpc::Status> final_status_ PANDO_GUARDED_BY(mutex_);
-  bool finished_ PANDO_GUARDED_BY(mutex_) = false;
 };
 
 }  // namespace pando::api

@@ -10,6 +10,14 @@
 #include "model/limits.h"
 
 namespace pando::api {
+namespace {
+
+// An event that follows another one within this time is paced.
+constexpr base::Duration kBusyStreamInterval = 4 * io::FanOutPace::kPauseMax;
+// So much output is worth a write of its own.
+constexpr size_t kPacedBytesMax = model::kOutboxBytesMax / 4;
+
+}  // namespace
 
 std::shared_ptr<Reactor> WatchManyCall::Start(ServerState* server, CallContext* context) {
   const auto call = std::make_shared<WatchManyCall>(
@@ -23,10 +31,7 @@ std::shared_ptr<Reactor> WatchManyCall::Start(ServerState* server, CallContext* 
 }
 
 WatchManyCall::WatchManyCall(const Call& call)
-    : server_(call.server()),
-      call_(call),
-      stream_(server_->NextId()),
-      queue_(server_->event_cache()) {}
+    : WatchStreamCall(call), queue_(server_->event_cache()) {}
 
 // --- From the client --------------------------------------------------------------------------
 
@@ -34,10 +39,10 @@ void WatchManyCall::OnReadDone(bool ok) {
   base::MutexLock lock(&mutex_);
   CHECK(reading_);
   reading_ = false;
-  if (final_status_) return Proceed();
+  if (ending()) return Proceed();
   if (ok) {
     if (const model::Error error = TakeRequest(); !error.ok()) EndWith(ToStatus(error), error);
-  } else if (phase_ == Phase::kFirst) {
+  } else if (!opened()) {
     EndWith(grpc::Status::OK);
   } else {
     half_closed_ = true;
@@ -51,27 +56,15 @@ model::Error WatchManyCall::TakeRequest() {
   PANDO_RETURN_IF_INVALID(ParseMessage(&input_, &request));
   io::WatchUpdate update;
   PANDO_RETURN_IF_INVALID(FromProto(request, &update));
-  if (phase_ == Phase::kFirst) {
-    first_update_ = std::move(update);
-    return CheckFirstHeader(request.header());
+  if (opened()) {
+    PANDO_RETURN_IF_INVALID(CheckLaterHeader(request.header()));
+    Post(std::move(update));
+    return {};
   }
-  PANDO_RETURN_IF_INVALID(CheckLaterHeader(request.header()));
-  Post(std::move(update));
-  return {};
-}
-
-// A read checks the header's token and waits for its revision. Deliver gets its reply.
-model::Error WatchManyCall::CheckFirstHeader(const v1::RequestHeader& header) {
-  PANDO_RETURN_IF_INVALID(call_.Authorize(header, &caller_));
-  first_cluster_ = header.cluster_id();
-  phase_ = Phase::kChecking;
-  io::RequestBatch batch;
-  batch.sink = shared_from_this();
-  batch.requests.push_back(MakeQuery(caller_, call_.Deadline(), model::GetRevision{}));
-  batch.bytes = std::min(first_update_.bytes, model::kCommandBytesMax);
-  if (server_->inbox()->TryPost(std::move(batch))) return {};
-  return {.reason = model::Reason::kOverloaded,
-          .detail = "the server has too many requests waiting"};
+  PANDO_RETURN_IF_INVALID(call_.Authorize(request.header(), &caller_));
+  first_cluster_ = request.header().cluster_id();
+  first_update_ = std::make_unique<io::WatchUpdate>(std::move(update));
+  return CheckCaller(caller_, request.ByteSizeLong());
 }
 
 model::Error WatchManyCall::CheckLaterHeader(const v1::RequestHeader& header) const {
@@ -93,163 +86,98 @@ void WatchManyCall::Post(io::WatchUpdate update) {
 }
 
 bool WatchManyCall::MayRead() const {
-  return !reading_ && !half_closed_ && !final_status_ && phase_ != Phase::kChecking &&
-         in_flight_bytes_ < kInFlightBytesMax;
+  return !reading_ && !half_closed_ && !first_update_ && in_flight_bytes_ < kInFlightBytesMax;
+}
+
+void WatchManyCall::ReadOn() {
+  if (!MayRead()) return;
+  reading_ = true;
+  StartRead(&input_);
 }
 
 // --- From the core ----------------------------------------------------------------------------
 
-void WatchManyCall::Deliver(std::vector<io::Completion> completions) {
-  CHECK(completions.size() == 1);
-  const model::Reply& reply = completions.front().reply;
-  base::MutexLock lock(&mutex_);
-  if (!reply.ok()) EndWith(ToStatus(reply), reply.error);
-  if (!final_status_) {
-    phase_ = Phase::kOpen;
-    opened_at_ = reply.revision;
-    server_->inbox()->Post(io::MultiplexedOpen{stream_, shared_from_this(), caller_.header.session,
-                                               std::move(caller_.identities)});
-    Post(std::exchange(first_update_, {}));
-  }
-  Proceed();
+void WatchManyCall::Open(model::Revision revision) {
+  opened_at_ = revision;
+  server_->inbox()->Post(
+      io::MultiplexedOpen{stream_, std::static_pointer_cast<WatchManyCall>(shared_from_this()),
+                          caller_.header.session, std::move(caller_.identities)});
+  Post(std::move(*std::exchange(first_update_, nullptr)));
 }
 
 bool WatchManyCall::TryWrite(model::WatchOutput output) {
   const size_t bytes = WatchManyQueue::BytesOf(output);
-  base::MutexLock lock(&mutex_);
-  if (!final_status_ && !queue_.empty() && queue_.bytes() + bytes > model::kOutboxBytesMax) {
-    refused_ = true;
-    return false;
-  }
+  const base::MutexLock lock(&mutex_);
+  if (!ending() && !Fits(queue_.bytes(), bytes)) return false;
   Push(std::move(output), bytes);
   return true;
 }
 
 bool WatchManyCall::Write(model::WatchOutput output) {
   const size_t bytes = WatchManyQueue::BytesOf(output);
-  base::MutexLock lock(&mutex_);
+  const base::MutexLock lock(&mutex_);
   Push(std::move(output), bytes);
-  const bool full = queue_.bytes() > model::kOutboxBytesMax;
-  refused_ |= full;
-  return !full;
+  return Fits(queue_.bytes(), 0);
 }
 
 void WatchManyCall::Push(model::WatchOutput output, size_t bytes) {
-  if (final_status_) return;  // nobody will read it
-  const Options& options = server_->options();
-  const bool timed =
-      options.on_watch_delivery && std::holds_alternative<model::WatchEvents>(output);
-  queue_.Push(std::move(output), bytes, timed ? options.now() : base::Instant());
-  if (!writing_) SchedulePump();
+  if (ending()) return;  // nobody will read it
+  base::Instant now;
+  bool may_wait = false;
+  if (std::holds_alternative<model::WatchEvents>(output)) {
+    now = server_->options().now();
+    may_wait = now < std::exchange(busy_until_, now + kBusyStreamInterval) &&
+               awaited_ <= queue_.progress() && queue_.bytes() + bytes < kPacedBytesMax;
+  }
+  queue_.Push(std::move(output), bytes, now);
+  if (writing()) return;
+  if (!may_wait) return SchedulePump();
+  if (!std::exchange(paced_, true)) server_->fan_out()->Schedule(weak_from_this());
 }
 
-void WatchManyCall::Hurry(model::Revision) {
-  base::MutexLock lock(&mutex_);
-  if (!writing_ && !queue_.empty()) SchedulePump();
+void WatchManyCall::Hurry(model::Revision revision) {
+  const base::MutexLock lock(&mutex_);
+  awaited_ = std::max(awaited_, revision);
+  if (!writing() && !queue_.empty()) SchedulePump();
 }
 
 void WatchManyCall::UpdateDone() {
-  base::MutexLock lock(&mutex_);
+  const base::MutexLock lock(&mutex_);
   in_flight_bytes_ -= in_flight_.front();
   in_flight_.pop_front();
   if (MayRead()) SchedulePump();
 }
 
 void WatchManyCall::End(model::Error error) {
-  base::MutexLock lock(&mutex_);
-  if (!error.ok()) {
-    EndWith(ToStatus(error), error);
-  } else if (half_closed_ && server_->serving()) {
-    EndWith(grpc::Status::OK);  // the last watch has ended
-  } else {
-    EndWith(GoingAway());
-  }
-  SchedulePump();
-}
-
-// The core's thread must not call gRPC or serialise messages.
-void WatchManyCall::SchedulePump() {
-  if (!std::exchange(scheduled_, true)) server_->loop()->Schedule(shared_from_this());
+  const base::MutexLock lock(&mutex_);
+  EndByCore(error, half_closed_);
 }
 
 // --- To the client ----------------------------------------------------------------------------
 
 void WatchManyCall::Pump() {
-  base::MutexLock lock(&mutex_);
-  scheduled_ = false;
-  Proceed();
-}
-
-void WatchManyCall::OnWriteDone(bool ok) {
-  base::MutexLock lock(&mutex_);
-  const WatchManyQueue::Message written = *std::exchange(writing_, std::nullopt);
-  output_.Clear();
-  if (!ok) broken_ = true;
-  if (ok && written.events > 0 && server_->options().on_watch_delivery) {
-    server_->options().on_watch_delivery(server_->options().now() - written.oldest, written.events);
-  }
-  Proceed();
-}
-
-void WatchManyCall::OnCancel() {
-  base::MutexLock lock(&mutex_);
-  broken_ = true;
-  Proceed();
-}
-
-// Normally the core ends its streams when it stops. This ends those that remain.
-void WatchManyCall::GoAway() {
-  base::MutexLock lock(&mutex_);
-  EndWith(GoingAway());
-  Proceed();
-}
-
-void WatchManyCall::OnDone() {
-  server_->RemoveStream(this);
   {
-    base::MutexLock lock(&mutex_);
-    if (phase_ == Phase::kOpen) server_->inbox()->Post(io::WatchClose{stream_});
+    const base::MutexLock lock(&mutex_);
+    paced_ = false;
   }
+  WatchStreamCall::Pump();
 }
 
-void WatchManyCall::EndWith(grpc::Status status, const model::Error& error) {
-  if (final_status_) return;
-  final_status_ = std::move(status);
-  call_.RecordResult(error);
-}
-
-void WatchManyCall::Proceed() {
-  if (finished_) return;
-  if (broken_ && !final_status_) {
-    final_status_ = grpc::Status::CANCELLED;
-    call_.RecordCancelled();
-  }
-  if (MayRead()) {
-    reading_ = true;
-    StartRead(&input_);
-  }
-  if (writing_) return;
-  if (!broken_ && !queue_.empty()) return WriteNext();
-  if (!final_status_) return;
-  finished_ = true;
-  queue_.Clear();
-  Finish(*final_status_);
-}
-
-void WatchManyCall::WriteNext() {
-  writing_ = queue_.Pop();
-  std::vector<grpc::Slice> slices = std::exchange(writing_->slices, {});
+bool WatchManyCall::WriteNext() {
+  if (queue_.empty()) return false;
+  written_ = queue_.Pop();
+  std::vector<grpc::Slice> slices = std::exchange(written_.slices, {});
   v1::WatchManyResponse head;
-  server_->WriteHeader(std::max(opened_at_, writing_->revision), {}, head.mutable_header());
+  server_->WriteHeader(std::max(opened_at_, written_.revision), {}, head.mutable_header());
   slices.push_back(SerializeMessage(head));
-  grpc::ByteBuffer(slices.data(), slices.size()).Swap(&output_);
-  StartWrite(&output_);
-  // Waits until half of the queue is free. Otherwise a slow stream would switch between lagging and
-  // live with every revision.
-  if (refused_ && queue_.bytes() <= model::kOutboxBytesMax / 2) {
-    refused_ = false;
-    server_->inbox()->Post(io::StreamDrained{stream_});
-  }
+  const grpc::ByteBuffer message(slices.data(), slices.size());
+  StartWrite(&message);
+  OnReleased(queue_.bytes());
+  return true;
+}
+
+void WatchManyCall::OnWritten(bool ok) {
+  if (ok) CountDelivery(written_.oldest, written_.events);
 }
 
 }  // namespace pando::api

@@ -42,6 +42,7 @@ class WatchManyQueue {
 
   bool empty() const { return items_.empty(); }
   size_t bytes() const { return bytes_; }
+  model::Revision progress() const { return progress_; }  // of the last message
 
  private:
   class Builder;
