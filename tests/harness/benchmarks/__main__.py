@@ -10,11 +10,11 @@ import datetime
 import sys
 
 from . import (catchup, compare, failover, floor, growth, large_tree, latency, long_requests, page,
-               results, server, systems)
+               results, server, systems, watchers)
 
 SUITES = {"compare": compare, "growth": growth, "large-tree": large_tree, "server": server,
           "failover": failover, "catchup": catchup, "long-requests": long_requests,
-          "latency": latency, "floor": floor}
+          "latency": latency, "floor": floor, "watchers": watchers}
 
 
 def parse(arguments):
