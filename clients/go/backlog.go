@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"google.golang.org/grpc/codes"
+	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
 
 	pandov1 "pando.test/client/gen/pando/v1"
@@ -26,12 +27,12 @@ const (
 
 // operation is a request that is sent on one Pipeline after another until it is answered.
 type operation struct {
-	message      *pandov1.PipelineOperation
-	size         int
+	encoded      []byte // a PipelineOperation without its request id
 	isWrite      bool
 	linearizable bool
 
 	// Guarded by the backlog's mutex until done is closed.
+	id     int64
 	sent   bool // a server may have received it
 	ended  bool // answered, failed or abandoned
 	done   chan struct{}
@@ -42,26 +43,46 @@ type operation struct {
 
 func newOperation(message *pandov1.PipelineOperation, isWrite, linearizable bool) (
 	*operation, error) {
-	size, err := measure(message)
+	encoded, err := encode(message)
 	if err != nil {
 		return nil, err
 	}
-	return &operation{message: message, size: size, isWrite: isWrite, linearizable: linearizable,
+	return &operation{encoded: encoded, isWrite: isWrite, linearizable: linearizable,
 		done: make(chan struct{})}, nil
 }
 
-// measure returns the encoded size of a request, or an error if no server would accept the request.
+// encode returns the encoding of a request, or an error if no server would accept the request.
 // Sending such a request would break the connection, and then each one on which it is retried.
-func measure(request proto.Message) (int, error) {
+func encode(request proto.Message) ([]byte, error) {
 	encoded, err := proto.Marshal(request)
 	if err != nil { // a string is not UTF-8
-		return 0, failure(InvalidArgument, codes.InvalidArgument, "%v", err)
+		return nil, failure(InvalidArgument, codes.InvalidArgument, "%v", err)
 	}
 	if len(encoded) > requestBytesMax {
-		return 0, failure(TooLarge, codes.InvalidArgument,
+		return nil, failure(TooLarge, codes.InvalidArgument,
 			"a request of %d bytes is over the limit of %d", len(encoded), requestBytesMax)
 	}
-	return len(encoded), nil
+	return encoded, nil
+}
+
+// pack returns the operations as they are encoded in a PipelineRequest. Each was encoded by its
+// caller, so that it is neither copied nor encoded a second time.
+func pack(operations []*operation) []byte {
+	const operationsField, requestIDField, framingMax = 2, 1, 16
+	size := 0
+	for _, o := range operations {
+		size += len(o.encoded) + framingMax
+	}
+	packed := make([]byte, 0, size)
+	for _, o := range operations {
+		id := uint64(o.id)
+		packed = protowire.AppendTag(packed, operationsField, protowire.BytesType)
+		packed = protowire.AppendVarint(packed,
+			uint64(protowire.SizeTag(requestIDField)+protowire.SizeVarint(id)+len(o.encoded)))
+		packed = protowire.AppendTag(packed, requestIDField, protowire.VarintType)
+		packed = append(protowire.AppendVarint(packed, id), o.encoded...)
+	}
+	return packed
 }
 
 // backlog holds the unanswered operations of a session, in the order of their request ids.
@@ -94,7 +115,7 @@ func (b *backlog) add(o *operation) {
 		return
 	}
 	b.lastRequestID++
-	o.message.RequestId = b.lastRequestID
+	o.id = b.lastRequestID
 	b.waiting = append(b.waiting, o)
 	b.signal()
 }
@@ -115,7 +136,7 @@ func (b *backlog) take() ([]*operation, int64) {
 	for len(b.waiting) > 0 && len(b.unanswered) < unansweredMax {
 		o := b.waiting[0]
 		if !o.ended { // otherwise its caller has abandoned it
-			size += o.size
+			size += len(o.encoded)
 			if len(taken) > 0 && (size > batchBytesMax || o.linearizable != taken[0].linearizable) {
 				break
 			}
@@ -128,8 +149,8 @@ func (b *backlog) take() ([]*operation, int64) {
 	if len(taken) == 0 {
 		return nil, 0
 	}
-	b.messageEnds = append(b.messageEnds, taken[len(taken)-1].message.RequestId)
-	return taken, b.unanswered[0].message.RequestId
+	b.messageEnds = append(b.messageEnds, taken[len(taken)-1].id)
+	return taken, b.unanswered[0].id
 }
 
 // answer passes the results of a message to their callers. Operations with a temporary error are
@@ -140,7 +161,7 @@ func (b *backlog) answer(response *pandov1.PipelineResponse) error {
 	defer b.signal()
 	var again *Error
 	for _, result := range response.Results {
-		if len(b.unanswered) == 0 || b.unanswered[0].message.RequestId != result.RequestId {
+		if len(b.unanswered) == 0 || b.unanswered[0].id != result.RequestId {
 			return fmt.Errorf("pando: answer %d is out of order", result.RequestId)
 		}
 		o := b.unanswered[0]
@@ -178,7 +199,7 @@ func (b *backlog) rewind() {
 	again := slices.Concat(b.postponed, b.unanswered, b.waiting)
 	again = slices.DeleteFunc(again, func(o *operation) bool { return o.ended })
 	slices.SortFunc(again, func(x, y *operation) int {
-		return int(x.message.RequestId - y.message.RequestId)
+		return int(x.id - y.id)
 	})
 	b.waiting, b.unanswered, b.postponed, b.messageEnds = again, nil, nil, nil
 	b.signal()
@@ -202,10 +223,10 @@ func (b *backlog) finish(end *Error) {
 	b.waiting, b.unanswered, b.postponed = nil, nil, nil
 }
 
+// signal wakes the link's sender, unless there is nothing to send.
 func (b *backlog) signal() {
-	select {
-	case b.wake <- struct{}{}:
-	default:
+	if len(b.waiting) > 0 {
+		signal(b.wake)
 	}
 }
 

@@ -12,8 +12,7 @@ import (
 func TestPostponedOperationIsStillOutstanding(t *testing.T) {
 	b := newBacklog()
 	add := func() {
-		b.add(&operation{message: &pandov1.PipelineOperation{}, isWrite: true,
-			done: make(chan struct{})})
+		b.add(&operation{isWrite: true, done: make(chan struct{})})
 	}
 	add()
 	add()

@@ -26,6 +26,10 @@ func Linearizable() *pandov1.RequestHeader {
 func (s *Session) Create(ctx context.Context, request *pandov1.CreateRequest) (
 	*pandov1.CreateResponse, error) {
 	request, _ = bare(request)
+	if len(request.GetAcl()) == 0 && len(s.defaultACL) > 0 {
+		request = proto.CloneOf(request)
+		request.Acl = s.defaultACL
+	}
 	result, header, err := s.write(ctx, &pandov1.PipelineOperation{
 		Operation: &pandov1.PipelineOperation_Create{Create: request}})
 	return with(result.GetCreate(), header, err)
@@ -114,7 +118,7 @@ func (s *Session) Transact(ctx context.Context, request *pandov1.TransactRequest
 	*pandov1.TransactResponse, error) {
 	request, _ = bare(request)
 	result, header, err := s.write(ctx, &pandov1.PipelineOperation{
-		Operation: &pandov1.PipelineOperation_Transact{Transact: request}})
+		Operation: &pandov1.PipelineOperation_Transact{Transact: s.withDefaultACL(request)}})
 	return with(result.GetTransact(), header, err)
 }
 
@@ -128,7 +132,7 @@ func (s *Session) Sync(ctx context.Context) error {
 // Walk returns a subtree, each node before its children, and the revision at which it was read.
 func (s *Session) Walk(ctx context.Context, request *pandov1.WalkRequest) (
 	entries []*pandov1.WalkEntry, revision int64, err error) {
-	if _, err := measure(request); err != nil {
+	if _, err := encode(request); err != nil {
 		return nil, 0, err
 	}
 	request = proto.CloneOf(request)
@@ -149,69 +153,13 @@ func (s *Session) Walk(ctx context.Context, request *pandov1.WalkRequest) (
 			if err != nil {
 				return err
 			}
-			if err := s.watches.precede(ctx, part.Header); err != nil {
+			if err := s.received(ctx, part.Header); err != nil {
 				return err
 			}
 			entries, revision = append(entries, part.Entries...), part.Revision
 		}
 	})
 	return entries, revision, err
-}
-
-// Watch starts a watch. WatchNode, WatchChildren and WatchSubtree return targets for it. The first
-// event is that of the next change, of the first one from StartRevision on, or, with SendInitial,
-// of the first one after the state in Watch.Initial.
-//
-// From then on, a call returns only once the events that precede its response can be read from the
-// watch. Targets with Once fail with InvalidArgument: close the watch instead.
-func (s *Session) Watch(ctx context.Context, request *pandov1.WatchRequest) (*Watch, error) {
-	for _, target := range request.Targets {
-		if target.Once {
-			return nil, failure(InvalidArgument, codes.InvalidArgument,
-				"Once is not supported: close the watch instead")
-		}
-	}
-	if _, err := measure(request); err != nil {
-		return nil, err
-	}
-	request = proto.CloneOf(request)
-	var watch *Watch
-	// It starts on its own stream, so that an error affects no other watch.
-	err := s.repeat(ctx, func(ctx context.Context, on grpc.ClientConnInterface,
-		header *pandov1.RequestHeader) error {
-		ctx, cancel := context.WithCancel(ctx)
-		defer cancel()
-		request.Header = header
-		request.Header.SessionId = 0 // no response waits for the events of this stream
-		stream, err := pandov1.NewTreeServiceClient(on).Watch(ctx, request)
-		if err != nil {
-			return err
-		}
-		watch = &Watch{targets: request.Targets, events: newFeed[*pandov1.WatchEvent]()}
-		for {
-			first, err := stream.Recv()
-			if err != nil {
-				return wentAway(err)
-			}
-			s.heard(first.Header)
-			watch.Initial = append(watch.Initial, first.InitialNodes...)
-			if first.InitialDone || !request.SendInitial {
-				watch.StartRevision = request.StartRevision
-				if request.StartRevision == 0 {
-					watch.StartRevision = first.ProgressRevision + 1
-				} // otherwise the first message may have events already
-				watch.cursor = watch.StartRevision - 1
-				return nil
-			}
-		}
-	})
-	if err != nil {
-		return nil, err
-	}
-	if err := s.watches.add(watch); err != nil {
-		return nil, err
-	}
-	return watch, nil
 }
 
 // Call runs `body` on the session's server, with a context that carries the session's credentials
@@ -221,9 +169,10 @@ func (s *Session) Watch(ctx context.Context, request *pandov1.WatchRequest) (*Wa
 // At most 500 calls of a session can wait for locks and elections (Lock and Campaign). Further ones
 // fail at once with Overloaded.
 //
-// To limit how long a Lock or Campaign waits, set WaitTimeoutMs, and let the context last longer.
-// The session has then left the queue when the call fails with Timeout. If the context ends first,
-// the session may keep its place, and be granted the lock later.
+// Prefer Session.Lock and Session.Campaign to the rpcs of these names. To limit how long an rpc
+// waits, set WaitTimeoutMs, and let the context last longer. The session has then left the queue
+// when the call fails with Timeout. If the context ends first, the session may keep its place, and
+// be granted the lock later.
 func (s *Session) Call(ctx context.Context, body func(ctx context.Context,
 	on grpc.ClientConnInterface, header *pandov1.RequestHeader) error) error {
 	waits := false
@@ -234,18 +183,24 @@ func (s *Session) Call(ctx context.Context, body func(ctx context.Context,
 	}()
 	// Counts the call once, until it ends, however often it is repeated.
 	admit := sync.OnceValue(func() error {
-		select {
-		case s.waiting <- struct{}{}:
-			waits = true
-			return nil
-		default:
-			return errTooManyWaiting
-		}
+		err := s.admit()
+		waits = err == nil
+		return err
 	})
 	return s.repeat(ctx, func(ctx context.Context, on grpc.ClientConnInterface,
 		header *pandov1.RequestHeader) error {
 		return body(ctx, callConnection{on, admit}, header)
 	})
+}
+
+// admit counts a call that waits for a lock or an election, until it takes its item from s.waiting.
+func (s *Session) admit() error {
+	select {
+	case s.waiting <- struct{}{}:
+		return nil
+	default:
+		return errTooManyWaiting
+	}
 }
 
 // callConnection is the connection that a Call uses.
@@ -277,6 +232,13 @@ func (s *Session) repeat(ctx context.Context, body func(ctx context.Context,
 	on grpc.ClientConnInterface, header *pandov1.RequestHeader) error) error {
 	ctx, cancel := s.bound(ctx)
 	defer cancel()
+	return s.retry(ctx, body)
+}
+
+// retry runs `body` until a server has answered it, or the context or the session has ended.
+func (s *Session) retry(ctx context.Context, body func(ctx context.Context,
+	on grpc.ClientConnInterface, header *pandov1.RequestHeader) error) error {
+	_, bounded := ctx.Deadline()
 	var last error
 	for {
 		s.mutex.Lock()
@@ -302,7 +264,7 @@ func (s *Session) repeat(ctx context.Context, body func(ctx context.Context,
 			return failed
 		}
 		// The server knows the call's deadline, so there is no time left for a retry.
-		if failed.Reason == Timeout || failed.Reason != NoServer && !failed.Retriable() {
+		if failed.Reason == Timeout && bounded || failed.Reason != NoServer && !failed.Retriable() {
 			return failed
 		}
 		last = failed
@@ -361,9 +323,12 @@ type request interface {
 	GetHeader() *pandov1.RequestHeader
 }
 
-// bare returns a copy without the header, which is not allowed in a Pipeline, and whether the
-// header asked for LINEARIZABLE. A copy, because a request may be sent again after the call.
+// bare returns the request without its header, which is not allowed in a Pipeline, and whether the
+// header asked for LINEARIZABLE. It does not change the original.
 func bare[R request](original R) (R, bool) {
+	if original.GetHeader() == nil {
+		return original, false
+	}
 	copied := proto.CloneOf(original)
 	reflected := copied.ProtoReflect()
 	reflected.Clear(reflected.Descriptor().Fields().ByName("header"))

@@ -27,10 +27,12 @@ type ensemble struct {
 }
 
 type answer struct {
-	Error     string
-	Endpoints []string
-	Endpoint  string
-	ID        int
+	Error            string
+	Endpoints        []string
+	Endpoint         string
+	ID               int
+	Direct           string
+	Streams, Targets int
 	// PEM texts for a server with TLS.
 	CA, Certificate, Key string
 	OtherCA              string `json:"other_ca"`
@@ -187,6 +189,57 @@ func until(t *testing.T, events *pando.Feed[pando.Event], event pando.Event,
 			return
 		}
 	}
+}
+
+// patience limits waits for something that must happen. It is no measure of speed.
+const patience = time.Minute
+
+// eventually waits until the condition holds.
+func eventually(t *testing.T, what string, condition func() bool) {
+	t.Helper()
+	for end := time.Now().Add(patience); !condition(); time.Sleep(5 * time.Millisecond) {
+		if time.Now().After(end) {
+			t.Fatalf("waited in vain until %s", what)
+		}
+	}
+}
+
+func receive[V any](t *testing.T, channel <-chan V) V {
+	t.Helper()
+	select {
+	case value := <-channel:
+		return value
+	case <-time.After(patience):
+		t.Fatal("waited in vain for a channel")
+		panic("unreachable")
+	}
+}
+
+func check(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func same[V comparable](t *testing.T, got, expected V) {
+	t.Helper()
+	if got != expected {
+		t.Fatalf("%v, and not %v", got, expected)
+	}
+}
+
+// fragile returns a session, and a function that makes it lose contact until it is lost. Its
+// ephemeral nodes stay, and `mend` lets new sessions connect.
+func (w *world) fragile() (session *pando.Session, lose, mend func()) {
+	front := w.front(1)
+	session = w.connect(pando.Options{Endpoints: []string{front}, SessionTimeout: 2 * time.Second})
+	w.Cleanup(func() { w.ask("abandon %s", front) })
+	return session, func() {
+		w.ask("sustain %s", front)
+		w.ask("silence %s", front)
+		until(w.T, session.Events(), pando.Lost, patience)
+	}, func() { w.ask("cut %s", front) }
 }
 
 // takes fails the test if body takes less time than `least` or more than `most`.

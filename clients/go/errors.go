@@ -1,6 +1,7 @@
 package pando
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"maps"
@@ -18,7 +19,7 @@ import (
 // which explains them.
 type Reason string
 
-// The most common reasons. NoServer and Closed are not in common.proto.
+// The most common reasons. The last four are not in common.proto.
 const (
 	NoNode           Reason = "NO_NODE"
 	NodeExists       Reason = "NODE_EXISTS"
@@ -41,8 +42,10 @@ const (
 	Overloaded       Reason = "OVERLOADED"
 	Timeout          Reason = "TIMEOUT" // a write may have been applied: see MaybeApplied
 	WrongCluster     Reason = "WRONG_CLUSTER"
-	NoServer         Reason = "NO_SERVER" // no server answers
-	Closed           Reason = "CLOSED"    // by Session.Close, or the context of Connect
+	NoServer         Reason = "NO_SERVER"     // no server answers
+	Closed           Reason = "CLOSED"        // by Session.Close, or the context of Connect
+	Canceled         Reason = "CANCELED"      // by the context of Lock or Campaign
+	Unimplemented    Reason = "UNIMPLEMENTED" // the server is older than the client
 )
 
 // Error makes Reason an error, so that errors.Is accepts it as a target.
@@ -58,10 +61,11 @@ type Error struct {
 
 func (e *Error) Error() string { return fmt.Sprintf("%s (%s)", e.Message, e.Reason) }
 
-// Is reports whether target is the error's Reason.
+// Is reports whether target is the error's Reason. Canceled is also context.Canceled, and Timeout
+// context.DeadlineExceeded.
 func (e *Error) Is(target error) bool {
-	reason, ok := target.(Reason)
-	return ok && reason == e.Reason
+	return target == e.Reason || e.Reason == Canceled && target == context.Canceled ||
+		e.Reason == Timeout && target == context.DeadlineExceeded
 }
 
 // MaybeApplied reports whether the write may have been applied, or may yet be.
@@ -79,6 +83,13 @@ func (e *Error) OldestRevision() int64 {
 	return revision
 }
 
+// FailedOperation returns the branch, "then" or "else", and the index of the operation that has
+// failed a transaction. The branch is empty for other errors.
+func (e *Error) FailedOperation() (branch string, index int) {
+	index, _ = strconv.Atoi(e.Metadata["failed_operation"])
+	return e.Metadata["branch"], index
+}
+
 var errTooManyWaiting = &Error{Overloaded, codes.ResourceExhausted,
 	fmt.Sprintf("%d calls of this session wait for locks or elections", waitingCallsMax),
 	map[string]string{"retriable": "true"}}
@@ -91,10 +102,17 @@ func noServer(format string, arguments ...any) *Error {
 	return failure(NoServer, codes.Unavailable, format, arguments...)
 }
 
-// operationFailure converts the error of one operation of a Pipeline.
+func closed() *Error { return failure(Closed, codes.Canceled, "the session was closed") }
+
+func serverTooOld(feature string) *Error {
+	return failure(Unimplemented, codes.Unimplemented,
+		"the server is too old for this client's %s: upgrade the servers first", feature)
+}
+
+// operationFailure converts the error of one operation of a Pipeline, or of one watch.
 func operationFailure(e *pandov1.OperationError) *Error {
-	reason := strings.TrimPrefix(e.Reason.String(), "REASON_")
-	return &Error{Reason(reason), codes.Code(e.Code), e.Message, e.Metadata}
+	reason := strings.TrimPrefix(e.GetReason().String(), "REASON_")
+	return &Error{Reason(reason), codes.Code(e.GetCode()), e.GetMessage(), e.GetMetadata()}
 }
 
 // callFailure converts the error of an rpc. Without an ErrorInfo it is usually the connection's,
@@ -112,7 +130,7 @@ func callFailure(err error) *Error {
 	}
 	switch s.Code() {
 	case codes.Unimplemented:
-		return failure("UNIMPLEMENTED", s.Code(), "%s", s.Message())
+		return failure(Unimplemented, s.Code(), "%s", s.Message())
 	case codes.InvalidArgument:
 		return failure(InvalidArgument, s.Code(), "%s", s.Message())
 	}
@@ -135,7 +153,7 @@ func (e *Error) of(o *operation) *Error {
 // isFinal reports whether every other server would return the same error.
 func (e *Error) isFinal() bool {
 	switch e.Reason {
-	case NoServer, WrongCluster, SessionMoved, "UNIMPLEMENTED":
+	case NoServer, WrongCluster, SessionMoved, Unimplemented:
 		return false
 	}
 	return !e.Retriable()

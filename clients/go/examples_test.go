@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// Builds and runs the seven programs of examples/go.
+// Builds and runs the programs of examples/go.
 func TestExamples(t *testing.T) {
 	w := newWorld(t)
 	examples, binaries := filepath.Join("..", "..", "examples"), t.TempDir()

@@ -19,26 +19,48 @@ func newFeed[T any]() *Feed[T] { return &Feed[T]{more: make(chan struct{})} }
 // Next returns the next item, and waits for it if necessary. After the last item it returns io.EOF,
 // or the error that ended the feed.
 func (f *Feed[T]) Next(ctx context.Context) (T, error) {
+	var none T
 	for {
 		f.mutex.Lock()
 		if len(f.items) > 0 {
 			item := f.items[0]
-			f.items = f.items[1:]
+			f.items[0], f.items = none, f.items[1:]
 			f.mutex.Unlock()
 			return item, nil
 		}
-		end, more := f.end, f.more
 		f.mutex.Unlock()
-		var none T
+		if err := f.wait(ctx); err != nil {
+			return none, err
+		}
+	}
+}
+
+// wait returns nil once the feed has had an item, or the error that Next would return.
+func (f *Feed[T]) wait(ctx context.Context) error {
+	for {
+		f.mutex.Lock()
+		count, end, more := len(f.items), f.end, f.more
+		f.mutex.Unlock()
+		if count > 0 {
+			return nil
+		}
 		if end != nil {
-			return none, end
+			return end
 		}
 		select {
 		case <-more:
 		case <-ctx.Done():
-			return none, ctx.Err()
+			return ctx.Err()
 		}
 	}
+}
+
+func (f *Feed[T]) drain() []T {
+	f.mutex.Lock()
+	defer f.mutex.Unlock()
+	items := f.items
+	f.items = nil
+	return items
 }
 
 // Len returns the number of items that Next returns without waiting.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"sync"
 	"time"
 
 	"google.golang.org/grpc"
@@ -23,7 +24,8 @@ const (
 )
 
 // link is the connection to the server that a session is attached to: a Pipeline, a KeepAlive and a
-// Watch stream. It ends when the first of them fails. The session then connects to the next server.
+// WatchMany stream. It ends when the first of them fails. The session then connects to the next
+// server.
 type link struct {
 	session    *Session
 	connection *grpc.ClientConn
@@ -68,7 +70,7 @@ func (l *link) why(err error) error {
 // serve runs the streams until the first of them fails, and returns its error.
 func (l *link) serve() error {
 	defer l.close()
-	parts := []func() error{l.send, l.receive, l.beat, l.watch}
+	parts := []func() error{l.send, l.receive, l.outlast(l.beat), l.outlast(l.watch)}
 	ends := make(chan error, len(parts))
 	for _, part := range parts {
 		go func() { ends <- part() }()
@@ -100,9 +102,7 @@ func (l *link) send() error {
 		if operations[0].linearizable {
 			request.Header.Consistency = pandov1.Consistency_CONSISTENCY_LINEARIZABLE
 		}
-		for _, o := range operations {
-			request.Operations = append(request.Operations, o.message)
-		}
+		request.ProtoReflect().SetUnknown(pack(operations))
 		if err := l.pipeline.Send(request); err != nil {
 			<-l.ctx.Done() // receive gets the error
 			return l.ctx.Err()
@@ -116,12 +116,29 @@ func (l *link) receive() error {
 		if err != nil {
 			return wentAway(err)
 		}
-		if err := l.session.watches.precede(l.ctx, response.Header); err != nil {
+		if err := l.session.received(l.ctx, response.Header); err != nil {
 			return err
 		}
-		l.session.heard(response.Header)
 		if err := l.session.backlog.answer(response); err != nil {
 			return err
+		}
+	}
+}
+
+// outlast runs a stream again if only its own server has ended it. Behind a proxy, it can reach
+// another server than the Pipeline, which has not heard of the session yet (Behind), or ends the
+// stream when it hears of the attachment (SessionMoved). That is no reason to move: if the session
+// really has, the Pipeline ends too.
+func (l *link) outlast(stream func() error) func() error {
+	return func() error {
+		for {
+			err := stream()
+			if reason := callFailure(err).Reason; reason != Behind && reason != SessionMoved {
+				return err
+			}
+			if err := sleep(l.ctx, callPause); err != nil {
+				return err
+			}
 		}
 	}
 }
@@ -166,48 +183,44 @@ func (l *link) beat() error {
 	}
 }
 
-// watch keeps a Watch stream open for the session's watches, and replaces it when they change.
+// watch opens the WatchMany stream once the session has a watch.
 func (l *link) watch() error {
 	watches := l.session.watches
 	defer watches.disconnected()
 	for {
-		request := watches.request(l.session.header())
-		if request == nil {
-			select {
-			case <-watches.changed:
-				continue
-			case <-l.ctx.Done():
-				return l.ctx.Err()
-			}
-		}
-		ctx, cancel := context.WithCancel(l.ctx)
-		ended := make(chan error, 1)
-		go func() { ended <- l.readWatch(ctx, request) }()
-		select {
-		case <-watches.changed:
-			cancel()
-			<-ended
-		case err := <-ended:
-			cancel()
-			if failed := callFailure(err); failed.Reason == Compacted {
-				watches.compacted(failed)
-				continue
-			}
+		first, err := watches.next(l.ctx)
+		if err != nil {
 			return err
 		}
+		first.Header = l.session.header()
+		if err := l.watchMany(first); callFailure(err).Reason != Unimplemented {
+			return err
+		}
+		watches.refused(serverTooOld("watches"))
 	}
 }
 
-func (l *link) readWatch(ctx context.Context, request *pandov1.WatchRequest) error {
-	stream, err := l.tree.Watch(l.session.sign(ctx), request)
+func (l *link) watchMany(request *pandov1.WatchManyRequest) error {
+	var sender sync.WaitGroup
+	defer sender.Wait()
+	ctx, cancel := context.WithCancel(l.ctx)
+	defer cancel()
+	stream, err := l.tree.WatchMany(l.session.sign(ctx))
 	if err != nil {
 		return err
 	}
+	sender.Go(func() {
+		// If Send fails, Recv returns the error.
+		for request != nil && stream.Send(request) == nil {
+			request, _ = l.session.watches.next(ctx)
+		}
+	})
 	for {
 		response, err := stream.Recv()
 		if err != nil {
 			return wentAway(err)
 		}
+		l.session.heard(response.Header)
 		l.session.watches.take(response)
 	}
 }

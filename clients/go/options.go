@@ -16,6 +16,13 @@ import (
 // More than any message of the API, which have at most 4 MiB.
 const messageBytesMax = 8 << 20
 
+// Flow control has fixed windows. To size them itself, gRPC would follow each response with a ping,
+// which doubles the packets of a caller that makes one call at a time.
+const (
+	streamWindowBytes     = 4 << 20
+	connectionWindowBytes = 16 << 20
+)
+
 // Options configure a session. Only Endpoints are required.
 type Options struct {
 	// Client addresses of the servers, as HOST:PORT. One is used at a time, the first one first.
@@ -35,6 +42,9 @@ type Options struct {
 	TLS *tls.Config
 	// Credentials as SCHEME:CREDENTIAL, such as "digest:user:password".
 	Identities []string
+	// ACL of the nodes that the session creates without one, as entries for ParseACL, such as
+	// "auth::cdrwa". Default: all permissions for everyone.
+	DefaultACL []string
 }
 
 func splitEndpoints(lists []string) ([]string, error) {
@@ -91,5 +101,7 @@ func (o Options) dial(endpoint string) (*grpc.ClientConn, error) {
 		grpc.WithDisableRetry(),
 		grpc.WithDisableServiceConfig(),
 		grpc.WithIdleTimeout(0),
+		grpc.WithStaticStreamWindowSize(streamWindowBytes),
+		grpc.WithStaticConnWindowSize(connectionWindowBytes),
 		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(messageBytesMax)))
 }

@@ -34,20 +34,57 @@ func quickstart(ctx context.Context, endpoints []string) error {
 	return err
 }
 
+func objects(ctx context.Context, session *pando.Session) error {
+	// A lock. It waits until ctx ends; lock.Context() ends when the lock is lost.
+	lock, err := session.Lock(ctx, "/locks/report", pando.LockOptions{})
+	if err != nil {
+		return err
+	}
+	defer lock.Release(ctx)
+	// A transaction that is applied only while the lock is held.
+	_, err = session.Txn().If(lock.Guard()).Then(pando.OpCreate("/report", nil)).Commit(lock.Context())
+	if err != nil {
+		return err
+	}
+	// An election. Others call session.Leader, or range over session.Observe.
+	leadership, err := session.Campaign(ctx, "/scheduler", []byte("10.0.0.7"))
+	if err != nil {
+		return err
+	}
+	defer leadership.Resign(ctx)
+	// An ephemeral node that comes back after an outage. Others call session.Discover(ctx, "/web").
+	registration, err := session.Register(ctx, "/web/ann", []byte("10.0.0.7:80"))
+	if err != nil {
+		return err
+	}
+	defer registration.Close(ctx)
+	// A local copy of a subtree.
+	cache, err := session.Cache(ctx, "/web")
+	if err != nil {
+		return err
+	}
+	defer cache.Close()
+	cache.Listen(func(change pando.Change) { fmt.Println(change.Kind, change.Path) })
+	fmt.Println(string(cache.Get("/web/ann").Data))
+	return nil
+}
+
 func TestQuickstart(t *testing.T) {
 	w := newWorld(t)
 	readme := string(must(os.ReadFile("README.md"))(t))
 	blocks := regexp.MustCompile("(?s)```go\n(.*?)```").FindAllStringSubmatch(readme, -1)
 	own := string(must(os.ReadFile("quickstart_test.go"))(t))
-	if len(blocks) != 1 || !strings.Contains(own, blocks[0][1]) {
+	if len(blocks) != 2 || !strings.Contains(own, blocks[0][1]+"\n"+blocks[1][1]) {
 		t.Fatal("this is not what README.md prints")
 	}
 	out := must(os.CreateTemp(t.TempDir(), "out"))(t)
 	stdout := os.Stdout
 	os.Stdout = out
-	err := quickstart(t.Context(), w.endpoints)
+	err := errors.Join(quickstart(t.Context(), w.endpoints),
+		objects(t.Context(), w.connect(pando.Options{})))
 	os.Stdout = stdout
-	if printed := string(must(os.ReadFile(out.Name()))(t)); printed != "/color green <nil>\n" {
+	printed := string(must(os.ReadFile(out.Name()))(t))
+	if err != nil || printed != "/color green <nil>\n10.0.0.7:80\n" {
 		t.Fatal(printed, err)
 	}
 }

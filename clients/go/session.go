@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 	"weak"
 
@@ -57,13 +58,16 @@ var (
 // sent. Calls that a broken connection leaves unanswered are sent again to the next server, and
 // applied once. Sequential calls of one goroutine are applied in order.
 type Session struct {
-	options Options
-	backlog *backlog
-	watches *watches
-	cancel  context.CancelCauseFunc
-	ended   chan struct{}
-	lease   *time.Timer   // ends the session when no server has confirmed it in time
-	waiting chan struct{} // one item for each Call that waits for a lock or an election
+	options    Options
+	backlog    *backlog
+	watches    *watches
+	cancel     context.CancelCauseFunc
+	ended      chan struct{}
+	lease      *time.Timer   // ends the session when no server has confirmed it in time
+	waiting    chan struct{} // one item for each call that waits for a lock or an election
+	claims     atomic.Int64  // the last claim_id
+	lineage    *lineage
+	defaultACL []*pandov1.AclEntry
 
 	// Set before Connect returns.
 	id      int64
@@ -95,14 +99,19 @@ func Connect(ctx context.Context, options Options) (*Session, error) {
 	if err != nil {
 		return nil, err
 	}
+	defaultACL, err := ParseACL(options.DefaultACL...)
+	if err != nil {
+		return nil, err
+	}
 	life, cancel := context.WithCancelCause(context.Background())
 	s := &Session{
 		options: options, backlog: newBacklog(), watches: newWatches(),
 		cancel: cancel, ended: make(chan struct{}), timeout: options.SessionTimeout,
 		clusterID: options.ClusterID, linked: make(chan struct{}),
 		pause: pauseMin, failures: map[string]*Error{},
-		waiting: make(chan struct{}, waitingCallsMax),
+		waiting: make(chan struct{}, waitingCallsMax), defaultACL: defaultACL,
 	}
+	s.lineage = newLineage(s)
 	s.lease = time.AfterFunc(options.ConnectTimeout, func() { cancel(errUnheard) })
 	defer context.AfterFunc(ctx, func() { cancel(ctx.Err()) })()
 	opened := make(chan error, 1)
@@ -136,8 +145,10 @@ func (s *Session) Events() *Feed[Event] {
 }
 
 // Close ends the session and deletes its ephemeral nodes. If no server can be reached, they remain
-// until the session times out.
+// until the session times out. Close also ends the session's registrations, caches and observers,
+// which outlive a loss: call it after Lost, too.
 func (s *Session) Close() {
+	s.lineage.close()
 	s.mutex.Lock()
 	s.closing = true
 	link := s.link
@@ -282,7 +293,7 @@ func (s *Session) finish(ctx context.Context, err error, connected bool) {
 	s.mutex.Unlock()
 	switch cause := context.Cause(ctx); {
 	case closing:
-		end = failure(Closed, codes.Canceled, "the session was closed")
+		end = closed()
 	case errors.Is(cause, errUnheard) && connected:
 		end = lost("no server confirmed the session within %v: %s", s.timeout, explained)
 	case errors.Is(cause, errUnheard):
@@ -301,12 +312,12 @@ func (s *Session) finish(ctx context.Context, err error, connected bool) {
 		toWatches = nil
 	}
 
-	if connected && end.Reason != Closed {
-		s.emit(Lost)
-	}
 	s.mutex.Lock()
 	s.end = end
 	close(s.linked)
+	if connected && end.Reason != Closed {
+		s.tell(Lost)
+	}
 	for _, feed := range s.feeds {
 		if feed := feed.Value(); feed != nil {
 			feed.finish(nil)
@@ -338,12 +349,27 @@ func (s *Session) setLink(link *link, connected bool) {
 func (s *Session) emit(event Event) {
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
+	s.tell(event)
+}
+
+// tell is emit with the mutex held.
+func (s *Session) tell(event Event) {
 	s.state = event
 	for _, feed := range s.feeds {
 		if feed := feed.Value(); feed != nil {
 			feed.put(event)
 		}
 	}
+}
+
+// err returns why the session has ended, or nil.
+func (s *Session) err() error {
+	s.mutex.Lock()
+	defer s.mutex.Unlock()
+	if s.end == nil {
+		return nil
+	}
+	return s.end
 }
 
 // --- Used by links ------------------------------------------------------------------------------
@@ -364,17 +390,33 @@ func (s *Session) heard(header *pandov1.ResponseHeader) {
 	s.revision = max(s.revision, header.GetRevision())
 }
 
+// received notes a response, and waits until the watches have the events that precede it.
+func (s *Session) received(ctx context.Context, header *pandov1.ResponseHeader) error {
+	s.heard(header)
+	return s.watches.precede(ctx, header)
+}
+
 func (s *Session) renew(until time.Time) { s.lease.Reset(time.Until(until)) }
 
 // sign adds the session's credentials to the metadata of the context's calls.
 func (s *Session) sign(ctx context.Context) context.Context {
 	for _, identity := range s.options.Identities {
-		ctx = metadata.AppendToOutgoingContext(ctx, "pando-auth", identity)
+		key := "pando-auth"
+		if !isHeaderText(identity) {
+			key += "-bin"
+		}
+		ctx = metadata.AppendToOutgoingContext(ctx, key, identity)
 	}
 	if s.token != "" {
 		ctx = metadata.AppendToOutgoingContext(ctx, "pando-session-token-bin", s.token)
 	}
 	return ctx
+}
+
+// isHeaderText reports whether HTTP/2 carries the text unchanged as the value of a header.
+func isHeaderText(text string) bool {
+	return !strings.HasSuffix(text, " ") &&
+		!strings.ContainsFunc(text, func(r rune) bool { return r < ' ' || r > '~' })
 }
 
 func lost(format string, arguments ...any) *Error {

@@ -1,259 +1,118 @@
 package pando
 
 import (
+	"cmp"
 	"context"
-	"math"
+	"maps"
 	"slices"
-	"strings"
 	"sync"
-	"sync/atomic"
-
-	"google.golang.org/grpc/codes"
 
 	pandov1 "pando.test/client/gen/pando/v1"
 )
 
-const (
-	// A watch with more unread events lags: it leaves the stream until half of them are read.
-	watchEventsMax = 10_000
-	targetsMax     = 10_000 // of all watches of a session
+// Cancellations in one message. Each takes at most 9 bytes.
+const cancelsMax = 50_000
 
-	never = math.MaxInt64
+// watchState says where a watch is on its way to the stream.
+//
+//	add ──► queued ──request──► adding ──started──► active ──too many unread events──► lagging
+//	          ▲                   └──started too early──► early                           │
+//	          └────────── a new stream; the server has caught up; half are read ──────────┘
+type watchState int
+
+const (
+	detached watchState = iota // not added yet, or ended
+	queued
+	adding
+	early
+	active
+	lagging
+	watchStates
 )
 
-// WatchNode returns a target for all changes of one node.
-func WatchNode(path string) *pandov1.WatchTarget {
-	return &pandov1.WatchTarget{Path: path, Kind: pandov1.WatchKind_WATCH_KIND_NODE, WithData: true}
-}
-
-// WatchChildren returns a target for the creation and deletion of a node's direct children.
-func WatchChildren(path string) *pandov1.WatchTarget {
-	return &pandov1.WatchTarget{Path: path, Kind: pandov1.WatchKind_WATCH_KIND_CHILDREN}
-}
-
-// WatchSubtree returns a target for all changes of a node and its descendants.
-func WatchSubtree(path string) *pandov1.WatchTarget {
-	return &pandov1.WatchTarget{
-		Path: path, Kind: pandov1.WatchKind_WATCH_KIND_SUBTREE, WithData: true}
-}
-
-// matches reports whether a target selects an event. It has to agree with the server.
-func matches(target *pandov1.WatchTarget, event *pandov1.WatchEvent) bool {
-	if target.Kind == pandov1.WatchKind_WATCH_KIND_CHILDREN {
-		createdOrDeleted := event.Kind == pandov1.EventKind_EVENT_KIND_CREATED ||
-			event.Kind == pandov1.EventKind_EVENT_KIND_DELETED
-		parent := event.Path[:strings.LastIndexByte(event.Path, '/')]
-		return createdOrDeleted && event.Path != "/" && max(parent, "/") == target.Path
-	}
-	if event.Path == target.Path {
-		return true
-	}
-	below := strings.TrimSuffix(target.Path, "/") + "/"
-	return target.Kind == pandov1.WatchKind_WATCH_KIND_SUBTREE &&
-		strings.HasPrefix(event.Path, below)
-}
-
-// Watch delivers the events of its targets: each one once, in order and without gaps, whichever
-// servers fail. It ends with Compacted if changes that it needs have been discarded, and when the
-// session ends.
-type Watch struct {
-	// With SendInitial, the state before the first event, as of StartRevision - 1.
-	Initial       []*pandov1.WalkEntry
-	StartRevision int64
-
-	targets []*pandov1.WatchTarget
-	events  *Feed[*pandov1.WatchEvent]
-	home    *watches
-
-	cursor  int64 // events up to this revision are delivered; guarded by home's mutex
-	lagging atomic.Bool
-}
-
-// Next returns the next event, and waits for it if necessary. It returns io.EOF after the watch or
-// the session was closed.
-func (w *Watch) Next(ctx context.Context) (*pandov1.WatchEvent, error) {
-	event, err := w.events.Next(ctx)
-	if w.lagging.Load() && w.events.Len() <= watchEventsMax/2 {
-		w.home.resume(w)
-	}
-	return event, err
-}
-
-// Len returns the number of events that Next returns without waiting.
-func (w *Watch) Len() int { return w.events.Len() }
-
-// Close ends the watch. Next still returns the events that have arrived.
-func (w *Watch) Close() {
-	w.home.remove(w)
-	w.events.finish(nil)
-}
-
-// watches holds the watches of a session, which share one stream.
-//
-// With a stream each, responses would be delayed: stream_revision covers all streams of the session
-// together, and a stream without events reports its progress only once a second. Each watch has its
-// own cursor. A new stream starts after the lowest one, and each watch ignores events up to its
-// own.
+// watches holds the watches of a session, which share one WatchMany stream. It does no I/O.
 type watches struct {
-	changed chan struct{} // signalled when the stream has to be replaced
+	wake chan struct{} // signalled when request may return something
 
-	mutex    sync.Mutex
-	all      []*Watch
-	open     bool                  // false: ignore the stream's messages, it has to be replaced
-	partial  []*pandov1.WatchEvent // of a revision whose events are not complete yet
-	openedAt int64                 // revision of the stream's first message; never: it has not come
-	moved    chan struct{}         // closed and replaced when a cursor may have moved
-	end      error                 // set when the session has ended; later watches fail with it
+	mutex  sync.Mutex
+	all    map[*Watch]struct{}
+	begun  [watchStates]int // the number of watches in each state that have started once
+	lastID int64
+	stream watchStream
+	moved  chan struct{} // if not nil, closed when a response that is held may be due
+	end    error         // set when the session has ended; later watches fail with it
+}
+
+// watchStream is the state that ends with a stream.
+type watchStream struct {
+	byID    map[int64]*Watch // those that are adding or active
+	adds    []*Watch
+	cancels []int64
+	early   []*Watch
+	// The events of a revision that is not complete yet, and the watches that they are for.
+	events  []*pandov1.WatchEvent
+	matches []*pandov1.WatchMatch
+
+	server    int64
+	startedAt int64 // the server's revision when a watch last started
+	progress  int64 // of the last message
+	highest   int64 // of all messages
+	epoch     int64 // counts the messages whose progress was the highest so far
+	report    int64 // the report_revision that is outstanding, or 0
+	reportDue bool  // it is not sent yet
+}
+
+// cursor returns the revision up to which an active watch has all its events. A watch that starts
+// in the past lowers the stream's progress, and shares the highest one once that is reached again.
+func (s *watchStream) cursor(watch *Watch) int64 {
+	if watch.epoch < s.epoch {
+		return max(watch.cursor, s.highest)
+	}
+	return watch.cursor
 }
 
 func newWatches() *watches {
-	return &watches{
-		changed: make(chan struct{}, 1), openedAt: never, moved: make(chan struct{})}
+	return &watches{wake: make(chan struct{}, 1), all: map[*Watch]struct{}{},
+		stream: watchStream{byID: map[int64]*Watch{}}}
 }
 
-func (w *watches) add(watch *Watch) error {
+// --- Used by callers ----------------------------------------------------------------------------
+
+func (w *watches) add(watch *Watch) {
 	w.mutex.Lock()
 	defer w.mutex.Unlock()
-	if w.end != nil {
-		return w.end
-	}
-	count := len(watch.targets)
-	for _, other := range w.all {
-		count += len(other.targets)
-	}
-	if count > targetsMax {
-		return failure(TooLarge, codes.InvalidArgument,
-			"a session watches at most %d targets", targetsMax)
-	}
 	watch.home = w
-	w.all = append(w.all, watch)
-	w.change()
-	return nil
+	if w.end != nil {
+		watch.started <- w.end
+		return
+	}
+	w.all[watch] = struct{}{}
+	w.queue(watch)
 }
 
 func (w *watches) remove(watch *Watch) {
 	w.mutex.Lock()
 	defer w.mutex.Unlock()
-	if index := slices.Index(w.all, watch); index >= 0 {
-		w.all = slices.Delete(w.all, index, index+1)
-		w.change()
+	if watch.state != detached {
+		w.cancel(watch)
+		w.drop(watch, nil)
+		w.notify()
 	}
 }
 
 func (w *watches) resume(watch *Watch) {
 	w.mutex.Lock()
 	defer w.mutex.Unlock()
-	if watch.lagging.CompareAndSwap(true, false) {
-		w.change()
+	if watch.state == lagging {
+		w.queue(watch)
 	}
-}
-
-// request returns the request for a new stream, or nil if there is nothing to watch.
-func (w *watches) request(header *pandov1.RequestHeader) *pandov1.WatchRequest {
-	w.mutex.Lock()
-	defer w.mutex.Unlock()
-	select {
-	case <-w.changed:
-	default:
-	}
-	w.closeStream()
-	w.open = true
-	live := w.live()
-	if len(live) == 0 {
-		return nil
-	}
-	request := &pandov1.WatchRequest{
-		Header: header, StartRevision: w.cursor() + 1, BatchRevisions: true}
-	for _, watch := range live {
-		request.Targets = append(request.Targets, watch.targets...)
-	}
-	return request
-}
-
-func (w *watches) disconnected() {
-	w.mutex.Lock()
-	defer w.mutex.Unlock()
-	w.closeStream()
-}
-
-func (w *watches) closeStream() { w.open, w.openedAt, w.partial = false, never, nil }
-
-// take passes the events of a message to the watches that they match.
-func (w *watches) take(response *pandov1.WatchResponse) {
-	w.mutex.Lock()
-	defer w.mutex.Unlock()
-	if !w.open {
-		return
-	}
-	if w.openedAt == never {
-		w.openedAt = response.GetHeader().GetRevision()
-	}
-	w.partial = append(w.partial, response.Events...)
-	if response.Partial {
-		return // if the stream breaks here, the next one starts with the same revision
-	}
-	events := w.partial
-	w.partial = nil
-	for _, watch := range w.live() {
-		its := watch.choose(events)
-		watch.cursor = max(watch.cursor, response.ProgressRevision)
-		// Before put: the reader of the last event must see that the watch lags.
-		if watch.events.Len()+len(its) > watchEventsMax {
-			watch.lagging.Store(true)
-			w.change()
-		}
-		watch.events.put(its...)
-	}
-	w.notify()
-}
-
-// choose returns the events that match the watch and are after its cursor.
-func (w *Watch) choose(events []*pandov1.WatchEvent) []*pandov1.WatchEvent {
-	var its []*pandov1.WatchEvent
-	for _, event := range events {
-		matching := func(target *pandov1.WatchTarget) bool { return matches(target, event) }
-		if event.Revision > w.cursor && slices.ContainsFunc(w.targets, matching) {
-			its = append(its, event)
-		}
-	}
-	return its
-}
-
-// compacted ends the watches that need changes from before err.OldestRevision().
-func (w *watches) compacted(err *Error) {
-	w.mutex.Lock()
-	defer w.mutex.Unlock()
-	if !w.open {
-		return // the watch that needed them may have left the stream
-	}
-	var gone []*Watch
-	for _, watch := range w.live() {
-		if watch.cursor+1 < err.OldestRevision() {
-			gone = append(gone, watch)
-		}
-	}
-	if len(gone) == 0 {
-		gone = w.live()
-	}
-	for _, watch := range gone {
-		watch.events.finish(err)
-	}
-	w.all = slices.DeleteFunc(w.all, func(watch *Watch) bool { return slices.Contains(gone, watch) })
-	w.change()
 }
 
 // precede waits until the watches have all events that precede a response with this header.
 func (w *watches) precede(ctx context.Context, header *pandov1.ResponseHeader) error {
 	for {
-		w.mutex.Lock()
-		due := header.GetStreamRevision()
-		if header.GetRevision() <= w.openedAt {
-			// The server may have written the response before it knew the stream.
-			due = header.GetRevision()
-		}
-		passed, moved := w.cursor() >= due, w.moved
-		w.mutex.Unlock()
-		if passed {
+		moved := w.hold(header)
+		if moved == nil {
 			return nil
 		}
 		select {
@@ -264,49 +123,286 @@ func (w *watches) precede(ctx context.Context, header *pandov1.ResponseHeader) e
 	}
 }
 
-// finish ends all watches with err, or io.EOF if err is nil. Later ones fail with `later`.
+// hold returns nil if the response is due, and otherwise a channel that says when to ask again.
+func (w *watches) hold(header *pandov1.ResponseHeader) <-chan struct{} {
+	w.mutex.Lock()
+	defer w.mutex.Unlock()
+	if s := &w.stream; w.begun[queued]+w.begun[adding] == 0 {
+		// stream_revision covers only the watches that the same server had by then.
+		due := max(header.GetStreamRevision(), min(header.GetRevision(), s.startedAt))
+		elsewhere := header.GetServerId() != s.server
+		if elsewhere {
+			due = header.GetRevision()
+		}
+		if w.begun[active] == 0 || s.progress >= due {
+			return nil
+		}
+		if elsewhere || due > header.GetStreamRevision() {
+			w.askForReport(due)
+		}
+	}
+	if w.moved == nil {
+		w.moved = make(chan struct{})
+	}
+	return w.moved
+}
+
+// finish ends all watches with err, or io.EOF if err is nil. Those that have not started, and later
+// ones, fail with `later`.
 func (w *watches) finish(err error, later error) {
 	w.mutex.Lock()
 	defer w.mutex.Unlock()
 	w.end = later
-	for _, watch := range w.all {
-		watch.events.finish(err)
-	}
-	w.all = nil
-	w.notify()
-}
-
-// live returns the watches that do not lag.
-func (w *watches) live() []*Watch {
-	var live []*Watch
-	for _, watch := range w.all {
-		if !watch.lagging.Load() {
-			live = append(live, watch)
+	for watch := range w.all {
+		if watch.begun {
+			w.drop(watch, err)
+		} else {
+			w.drop(watch, later)
 		}
 	}
-	return live
-}
-
-// cursor returns the lowest cursor of the live watches, or never if there are none.
-func (w *watches) cursor() int64 {
-	cursor := int64(never)
-	for _, watch := range w.live() {
-		cursor = min(cursor, watch.cursor)
-	}
-	return cursor
-}
-
-// change makes the link replace the stream.
-func (w *watches) change() {
-	w.closeStream()
-	select {
-	case w.changed <- struct{}{}:
-	default:
-	}
 	w.notify()
+}
+
+// --- Used by links ------------------------------------------------------------------------------
+
+// next waits for the next message to send.
+func (w *watches) next(ctx context.Context) (*pandov1.WatchManyRequest, error) {
+	for {
+		if request := w.request(); request != nil {
+			return request, nil
+		}
+		select {
+		case <-w.wake:
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		}
+	}
+}
+
+// request returns the next message to send, or nil if there is nothing to say.
+func (w *watches) request() *pandov1.WatchManyRequest {
+	w.mutex.Lock()
+	defer w.mutex.Unlock()
+	s, request := &w.stream, &pandov1.WatchManyRequest{}
+	if s.reportDue {
+		request.ReportRevision, s.reportDue = s.report, false
+	}
+	// Not together with watches to add, one of which may fill a message.
+	if count := min(len(s.cancels), cancelsMax); count > 0 {
+		request.Cancel, s.cancels = s.cancels[:count], s.cancels[count:]
+		return request
+	}
+	for size := 0; len(s.adds) > 0; s.adds = s.adds[1:] {
+		if watch := s.adds[0]; watch.state == queued {
+			const framing = 32 // more than the id, the start revision, a tag and a length take
+			if size += watch.size + framing; size > batchBytesMax && len(request.Add) > 0 {
+				break
+			}
+			request.Add = append(request.Add, w.send(watch))
+		}
+		s.adds[0] = nil
+	}
+	if len(request.Add) == 0 && request.ReportRevision == 0 {
+		return nil
+	}
+	return request
+}
+
+func (w *watches) send(watch *Watch) *pandov1.AddWatch {
+	w.lastID++
+	watch.id, w.stream.byID[w.lastID] = w.lastID, watch
+	w.move(watch, adding)
+	add := &pandov1.AddWatch{WatchId: watch.id, Targets: watch.request.Targets}
+	if watch.begun {
+		add.StartRevision = watch.cursor + 1
+	} else {
+		add.StartRevision, add.SendInitial = watch.request.StartRevision, watch.request.SendInitial
+		watch.Initial = nil
+	}
+	return add
+}
+
+// take applies a message of the stream.
+func (w *watches) take(response *pandov1.WatchManyResponse) {
+	w.mutex.Lock()
+	defer w.mutex.Unlock()
+	s := &w.stream
+	s.server = response.GetHeader().GetServerId()
+	for _, part := range response.Initial {
+		if watch := s.byID[part.WatchId]; watch != nil {
+			watch.Initial = append(watch.Initial, part.Nodes...)
+		}
+	}
+	for _, started := range response.Started {
+		if watch := s.byID[started.WatchId]; watch != nil {
+			s.startedAt = response.GetHeader().GetRevision()
+			w.start(watch, started.ProgressRevision)
+		}
+	}
+	w.deliver(response)
+	for _, ended := range response.Ended {
+		if watch := s.byID[ended.WatchId]; watch != nil {
+			delete(s.byID, watch.id)
+			w.drop(watch, operationFailure(ended.Error))
+		}
+	}
+	w.advance(response.ProgressRevision)
+	w.notify()
+}
+
+func (w *watches) start(watch *Watch, cursor int64) {
+	watch.cursor, watch.epoch = cursor, w.stream.epoch
+	switch {
+	case watch.begun:
+		w.move(watch, active)
+	case watch.request.StartRevision == 0 && cursor < watch.floor:
+		// Behind a proxy, the stream's server can be behind what the session has seen on another.
+		w.cancel(watch)
+		w.move(watch, early)
+		w.stream.early = append(w.stream.early, watch)
+	default:
+		watch.StartRevision, watch.state, watch.begun = cursor+1, active, true
+		w.begun[active]++
+		watch.started <- nil
+	}
+}
+
+// deliver gives the events of complete revisions to their watches.
+func (w *watches) deliver(response *pandov1.WatchManyResponse) {
+	s := &w.stream
+	events, matches := append(s.events, response.Events...), append(s.matches, response.Matches...)
+	complete := len(events)
+	for response.Partial && complete > 0 &&
+		events[complete-1].Revision == events[len(events)-1].Revision {
+		complete--
+	}
+	s.events, s.matches = slices.Clone(events[complete:]), slices.Clone(matches[complete:])
+	var reached []*Watch
+	for i, event := range events[:complete] {
+		for _, id := range matches[i].WatchIds {
+			if watch := s.byID[id]; watch != nil {
+				if watch.batch == nil {
+					reached = append(reached, watch)
+				}
+				watch.batch, watch.cursor = append(watch.batch, watch.data.apply(event)), event.Revision
+			}
+		}
+	}
+	for _, watch := range reached {
+		// Before put: the reader of the last event must see that the watch lags.
+		if watch.events.Len()+len(watch.batch) > watchEventsMax {
+			w.cancel(watch)
+			w.move(watch, lagging)
+		}
+		watch.events.put(watch.batch...)
+		watch.batch = nil
+	}
+}
+
+func (w *watches) advance(progress int64) {
+	s := &w.stream
+	if s.progress = progress; progress >= s.highest {
+		s.highest = progress
+		s.epoch++
+	}
+	if progress >= s.report {
+		s.report, s.reportDue = 0, false
+	}
+	s.early = slices.DeleteFunc(s.early, func(watch *Watch) bool {
+		if watch.state == early && progress < watch.floor {
+			w.askForReport(watch.floor)
+			return false
+		}
+		if watch.state == early {
+			w.queue(watch)
+		}
+		return true
+	})
+}
+
+// disconnected prepares the watches for a new stream.
+func (w *watches) disconnected() {
+	w.mutex.Lock()
+	defer w.mutex.Unlock()
+	for watch := range w.all {
+		if watch.state == active {
+			watch.cursor = w.stream.cursor(watch)
+		}
+	}
+	w.stream = watchStream{byID: map[int64]*Watch{}}
+	// The oldest first, so that the server reads its past changes once.
+	byCursor := func(a, b *Watch) int { return cmp.Compare(a.cursor, b.cursor) }
+	for _, watch := range slices.SortedFunc(maps.Keys(w.all), byCursor) {
+		if watch.state != lagging {
+			w.queue(watch)
+		}
+	}
+}
+
+// refused ends all watches, because the server has refused the stream.
+func (w *watches) refused(err error) {
+	w.mutex.Lock()
+	defer w.mutex.Unlock()
+	for watch := range w.all {
+		w.drop(watch, err)
+	}
+	w.stream = watchStream{byID: map[int64]*Watch{}}
+	w.notify()
+}
+
+// --- With the mutex held ------------------------------------------------------------------------
+
+func (w *watches) move(watch *Watch, state watchState) {
+	if watch.begun {
+		w.begun[watch.state]--
+		w.begun[state]++
+	}
+	watch.state = state
+	watch.lagging.Store(state == lagging)
+}
+
+func (w *watches) queue(watch *Watch) {
+	w.move(watch, queued)
+	w.stream.adds = append(w.stream.adds, watch)
+	signal(w.wake)
+}
+
+// cancel takes a watch off the stream. Whatever still arrives for its id is ignored.
+func (w *watches) cancel(watch *Watch) {
+	if s := &w.stream; s.byID[watch.id] != nil {
+		delete(s.byID, watch.id)
+		s.cancels = append(s.cancels, watch.id)
+		signal(w.wake)
+	}
+}
+
+func (w *watches) drop(watch *Watch, err error) {
+	w.move(watch, detached)
+	delete(w.all, watch)
+	watch.events.finish(err)
+	if !watch.begun {
+		watch.started <- err
+	}
+}
+
+func (w *watches) askForReport(revision int64) {
+	if w.stream.report == 0 {
+		w.stream.report, w.stream.reportDue = revision, true
+		signal(w.wake)
+	}
 }
 
 func (w *watches) notify() {
-	close(w.moved)
-	w.moved = make(chan struct{})
+	if w.moved != nil {
+		close(w.moved)
+		w.moved = nil
+	}
+}
+
+// signal wakes the goroutine that waits on a channel with room for one item.
+func signal(wake chan<- struct{}) {
+	select {
+	case wake <- struct{}{}:
+	default:
+	}
 }

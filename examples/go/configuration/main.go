@@ -18,35 +18,27 @@ import (
 const root = "/configuration"
 
 func change(ctx context.Context, session *pando.Session, settings []string) {
-	var all v1.TransactRequest
+	txn := session.Txn()
 	for _, setting := range settings {
 		key, value, _ := strings.Cut(setting, "=")
 		path := root + "/" + key
-		node := &v1.CreateRequest{Path: path, CreateParents: true, IfNotExists: true}
-		_, err := session.Create(ctx, node)
-		connect.Check(err)
-		set := &v1.SetRequest{Path: path, Data: []byte(value)}
-		all.ThenOperations = append(all.ThenOperations,
-			&v1.TransactOperation{Operation: &v1.TransactOperation_Set{Set: set}})
+		txn.Then(pando.Op(&v1.CreateRequest{Path: path, CreateParents: true, IfNotExists: true}),
+			pando.OpSet(path, []byte(value)))
 	}
-	_, err := session.Transact(ctx, &all)
+	_, err := txn.Commit(ctx)
 	connect.Check(err)
 }
 
 func follow(ctx context.Context, session *pando.Session) {
-	targets := []*v1.WatchTarget{pando.WatchSubtree(root)}
-	watch, err := session.Watch(ctx, &v1.WatchRequest{Targets: targets, SendInitial: true})
+	cache, err := session.Cache(ctx, root)
 	connect.Check(err)
-	for _, node := range watch.Initial[1:] {
-		fmt.Printf("%s = %s\n", strings.TrimPrefix(node.Path, root+"/"), node.Data)
-	}
-	for {
-		event, err := watch.Next(ctx)
-		connect.Check(err)
-		if event.Kind == v1.EventKind_EVENT_KIND_DATA_CHANGED {
-			fmt.Printf("%s = %s\n", strings.TrimPrefix(event.Path, root+"/"), event.Data)
+	cache.Follow(func(change pando.Change) {
+		if change.New != nil && change.New.Data != nil {
+			fmt.Printf("%s = %s\n", strings.TrimPrefix(change.Path, root+"/"), change.New.Data)
 		}
-	}
+	})
+	<-cache.Done()
+	connect.Check(cache.Err())
 }
 
 func main() {
@@ -54,6 +46,7 @@ func main() {
 	defer session.Close()
 	if os.Args[1] == "follow" {
 		follow(context.Background(), session)
+	} else {
+		change(context.Background(), session, os.Args[2:])
 	}
-	change(context.Background(), session, os.Args[2:])
 }

@@ -7,47 +7,29 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"log"
 	"os"
-	"strings"
 
 	pando "pando.test/client"
-	pandov1 "pando.test/client/gen/pando/v1"
 	"pando.test/examples/internal/connect"
 )
 
 const root = "/members"
 
-func say(ctx context.Context, session *pando.Session) {
-	watch, err := session.Watch(ctx, &pandov1.WatchRequest{SendInitial: true,
-		Targets: []*pandov1.WatchTarget{pando.WatchSubtree(root)}})
-	if err != nil {
-		log.Fatal(err)
-	}
-	for _, member := range watch.Initial[1:] {
-		fmt.Printf("%s at %s\n", strings.TrimPrefix(member.Path, root+"/"), member.Data)
-	}
-	for event, err := watch.Next(ctx); err == nil; event, err = watch.Next(ctx) {
-		name := strings.TrimPrefix(event.Path, root+"/")
-		if event.Kind == pandov1.EventKind_EVENT_KIND_DELETED {
-			fmt.Println(name, "left")
-		} else {
-			fmt.Printf("%s at %s\n", name, event.Data)
-		}
-	}
-}
-
 func main() {
 	ctx := context.Background()
 	session := connect.ToEnsemble()
 	defer session.Close()
-	// Ephemeral: it goes with the session, so also when this process is killed.
-	if _, err := session.Create(ctx, &pandov1.CreateRequest{
-		Path: root + "/" + os.Args[1], Data: []byte(os.Args[2]), CreateParents: true,
-		Kind: pandov1.NodeKind_NODE_KIND_EPHEMERAL}); err != nil {
-		log.Print(err)
-		return
-	}
-	go say(ctx, session)
+	// It goes when this process ends or is killed, and comes back by itself after an outage.
+	_, err := session.Register(ctx, root+"/"+os.Args[1], []byte(os.Args[2]))
+	connect.Check(err)
+	members, err := session.Discover(ctx, root)
+	connect.Check(err)
+	members.Follow(func(change pando.Change) {
+		if change.Kind == pando.Deleted {
+			fmt.Println(change.Name(), "left")
+		} else {
+			fmt.Printf("%s at %s\n", change.Name(), change.New.Data)
+		}
+	})
 	_, _ = io.Copy(io.Discard, os.Stdin)
 }

@@ -1,0 +1,149 @@
+package pando
+
+import (
+	"context"
+	"errors"
+	"iter"
+
+	"google.golang.org/grpc"
+	"google.golang.org/protobuf/proto"
+
+	pandov1 "pando.test/client/gen/pando/v1"
+)
+
+// Leadership is an election that was won. It is held, and can be lost, like a Lock.
+type Leadership struct{ *Lock }
+
+// Campaign enters the election at `path`, and waits as Lock does until it is the leader. Others see
+// `data`, such as the leader's address.
+func (s *Session) Campaign(ctx context.Context, path string, data []byte) (*Leadership, error) {
+	return s.campaign(ctx, &pandov1.CampaignRequest{Name: path, Data: data})
+}
+
+// TryCampaign is like Campaign, but fails with Timeout instead of waiting for another leader.
+func (s *Session) TryCampaign(ctx context.Context, path string, data []byte) (*Leadership, error) {
+	ctx, cancel := s.bound(ctx)
+	defer cancel()
+	return s.campaign(ctx, &pandov1.CampaignRequest{Name: path, Data: data, WaitTimeoutMs: new(int64)})
+}
+
+func (s *Session) campaign(ctx context.Context, request *pandov1.CampaignRequest) (
+	*Leadership, error) {
+	if _, err := encode(request); err != nil {
+		return nil, err
+	}
+	lock, err := s.acquire(ctx, claim{session: s, name: request.Name, election: true},
+		func(ctx context.Context, on grpc.ClientConnInterface, header *pandov1.RequestHeader,
+			id int64) (grant, error) {
+			request.Header, request.ClaimId = header, id
+			return pandov1.NewElectionServiceClient(on).Campaign(ctx, request)
+		})
+	if err != nil {
+		return nil, err
+	}
+	return &Leadership{lock}, nil
+}
+
+// Proclaim replaces the data that others see. It fails with NoNode if the leadership has ended.
+func (l *Leadership) Proclaim(ctx context.Context, data []byte) error {
+	response, err := l.claim.session.Txn().If(l.Guard()).Then(OpSet(l.claim.place, data)).Commit(ctx)
+	if err == nil && !response.ComparedTrue {
+		return l.deleted()
+	}
+	return err
+}
+
+// Resign steps down. It is the same as Release.
+func (l *Leadership) Resign(ctx context.Context) error { return l.Release(ctx) }
+
+// Leader returns the leader of the election at `path`, or nil if there is none.
+func (s *Session) Leader(ctx context.Context, path string) (*pandov1.ElectionLeader, error) {
+	request := &pandov1.LeaderRequest{Name: path}
+	if _, err := encode(request); err != nil {
+		return nil, err
+	}
+	var response *pandov1.LeaderResponse
+	err := s.repeat(ctx, func(ctx context.Context, on grpc.ClientConnInterface,
+		header *pandov1.RequestHeader) (err error) {
+		request.Header = header
+		if response, err = pandov1.NewElectionServiceClient(on).Leader(ctx, request); err != nil {
+			return err
+		}
+		return s.received(ctx, response.Header)
+	})
+	if err != nil {
+		return nil, err
+	}
+	return response.Leader, nil
+}
+
+// Observe yields the leader of the election at `path`, and then each change of the leader or its
+// data. Nil means that there is none. Observe continues after a failover and after a lost session,
+// with the leader at that time. It ends with an error when the context ends or the session is
+// closed. It counts as one of the session's 500 waiting calls.
+func (s *Session) Observe(ctx context.Context, path string) iter.Seq2[
+	*pandov1.ElectionLeader, error] {
+	return func(yield func(*pandov1.ElectionLeader, error) bool) {
+		o := observer{request: &pandov1.ObserveRequest{Name: path}, yield: yield}
+		if err := o.run(ctx, s); err != nil {
+			yield(nil, err)
+		}
+	}
+}
+
+type observer struct {
+	request *pandov1.ObserveRequest
+	yield   func(*pandov1.ElectionLeader, error) bool
+	last    *pandov1.ObserveResponse
+}
+
+// run returns nil when the caller has left its loop.
+func (o *observer) run(ctx context.Context, origin *Session) error {
+	if _, err := encode(o.request); err != nil {
+		return err
+	}
+	if err := origin.admit(); err != nil {
+		return err
+	}
+	defer func() { <-origin.waiting }()
+	for {
+		session, err := origin.lineage.session(ctx)
+		if err == nil {
+			err = session.retry(ctx, func(ctx context.Context, on grpc.ClientConnInterface,
+				header *pandov1.RequestHeader) error {
+				o.request.Header = header
+				return o.read(ctx, session, on)
+			})
+		}
+		if err != nil && ctx.Err() != nil {
+			return ctx.Err()
+		}
+		if !errors.Is(err, SessionExpired) {
+			return err
+		}
+		_ = sleep(ctx, callPause) // the session may not know it yet
+	}
+}
+
+func (o *observer) read(ctx context.Context, session *Session, on grpc.ClientConnInterface) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	stream, err := pandov1.NewElectionServiceClient(on).Observe(ctx, o.request)
+	if err != nil {
+		return err
+	}
+	for {
+		response, err := stream.Recv()
+		if err != nil {
+			return wentAway(err)
+		}
+		session.heard(response.Header)
+		if response.GetHeader().GetRevision() < o.last.GetHeader().GetRevision() {
+			continue
+		}
+		changed := o.last == nil || !proto.Equal(o.last.Leader, response.Leader)
+		if o.last = response; changed && !o.yield(proto.CloneOf(response.Leader), nil) {
+			return nil
+		}
+	}
+}

@@ -1,0 +1,282 @@
+package pando
+
+import (
+	"context"
+	"errors"
+	"math"
+	"regexp"
+	"sync"
+
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+
+	pandov1 "pando.test/client/gen/pando/v1"
+)
+
+// The place that a server of version 0.1.0 gives, which ignores claims and modes.
+var placeWithoutClaim = regexp.MustCompile(`/session-[0-9a-f]{16}$`)
+
+// LockOptions say who else may hold a lock at the same time. The default is nobody.
+type LockOptions struct {
+	// Other shared holders may: a read lock.
+	Shared bool
+	// So many holders may, from 1 to 1,000: a semaphore. All must ask for the same number.
+	Permits int
+	// What others see of the holder, such as its address. At most 64 KiB.
+	Data []byte
+}
+
+// Lock is a lock that is held, until it is released or lost. It is lost when its session is lost or
+// closed, and when its node is deleted.
+type Lock struct {
+	claim  claim
+	token  int64
+	ctx    context.Context // ends when the lock is released or lost
+	cancel context.CancelCauseFunc
+	lost   chan struct{}
+
+	once  sync.Once     // ends the lock
+	left  chan struct{} // closed when the servers have answered the release
+	leave error         // their answer
+}
+
+// Lock waits for the lock at `path` until the context ends; the OperationTimeout does not apply.
+// Locks are granted in order of arrival. Two goroutines of one session exclude each other like any
+// others, so a lock is not reentrant. A call that fails never holds the lock.
+//
+// The context limits only the wait. The call fails with Timeout or Canceled when it ends, and with
+// Overloaded if 500 calls of the session wait already.
+func (s *Session) Lock(ctx context.Context, path string, options LockOptions) (*Lock, error) {
+	return s.lock(ctx, path, options, nil)
+}
+
+// TryLock is like Lock, but fails with Timeout instead of waiting for another holder.
+func (s *Session) TryLock(ctx context.Context, path string, options LockOptions) (*Lock, error) {
+	ctx, cancel := s.bound(ctx)
+	defer cancel()
+	return s.lock(ctx, path, options, new(int64))
+}
+
+func (s *Session) lock(ctx context.Context, path string, options LockOptions, waitMs *int64) (
+	*Lock, error) {
+	request := &pandov1.LockRequest{Name: path, Data: options.Data, WaitTimeoutMs: waitMs}
+	switch {
+	case options.Shared && options.Permits != 0:
+		return nil, failure(InvalidArgument, codes.InvalidArgument,
+			"a lock is shared or has permits, not both")
+	case options.Shared:
+		request.Mode = pandov1.LockMode_LOCK_MODE_SHARED
+	case options.Permits != 0:
+		request.Mode = pandov1.LockMode_LOCK_MODE_SEMAPHORE
+		request.Permits = int32(max(-1, min(options.Permits, math.MaxInt32))) // the server checks it
+	}
+	if _, err := encode(request); err != nil {
+		return nil, err
+	}
+	return s.acquire(ctx, claim{session: s, name: path},
+		func(ctx context.Context, on grpc.ClientConnInterface, header *pandov1.RequestHeader,
+			id int64) (grant, error) {
+			request.Header, request.ClaimId = header, id
+			return pandov1.NewLockServiceClient(on).Lock(ctx, request)
+		})
+}
+
+// FencingToken returns a number that is higher than that of every earlier holder that this one
+// excludes. A resource outside Pando should refuse a lower token than it has seen.
+func (l *Lock) FencingToken() int64 { return l.token }
+
+// OwnershipPath returns the path of the ephemeral node that stands for the holder.
+func (l *Lock) OwnershipPath() string { return l.claim.place }
+
+// Guard returns a condition for transactions that is true while the lock is held.
+func (l *Lock) Guard() *pandov1.Compare { return IfCreateRevision(l.claim.place, l.token) }
+
+// Held reports whether the lock is neither released nor known to be lost.
+func (l *Lock) Held() bool { return l.ctx.Err() == nil && l.claim.session.err() == nil }
+
+// Lost returns a channel that is closed when the lock is lost. Release does not close it.
+func (l *Lock) Lost() <-chan struct{} { return l.lost }
+
+// Context returns a context for the work that the lock protects. It ends when the lock is released
+// or lost; after a loss, context.Cause says why.
+func (l *Lock) Context() context.Context { return l.ctx }
+
+// Release gives the lock up. It may be called again, and does nothing after a loss. If it fails
+// with Timeout, the release continues in the background.
+func (l *Lock) Release(ctx context.Context) error {
+	l.end(nil)
+	ctx, cancel := l.claim.session.bound(ctx)
+	defer cancel()
+	select {
+	case <-l.lost:
+		return nil
+	default:
+	}
+	select {
+	case <-l.left:
+		return l.leave
+	case <-ctx.Done():
+		return notAnswered(nil)
+	}
+}
+
+// end releases the lock. `loss` is why it was lost, or nil.
+func (l *Lock) end(loss error) {
+	l.once.Do(func() {
+		l.cancel(loss)
+		if loss != nil {
+			close(l.lost)
+		}
+		go func() {
+			defer close(l.left)
+			l.leave = l.claim.leave()
+		}()
+	})
+}
+
+// watch starts a watch on the lock's node, or fails if that is gone.
+func (l *Lock) watch(ctx context.Context) (*Watch, error) {
+	watch, err := l.claim.session.watch(ctx, &pandov1.WatchRequest{SendInitial: true,
+		Targets: []*pandov1.WatchTarget{
+			{Path: l.claim.place, Kind: pandov1.WatchKind_WATCH_KIND_NODE}}})
+	if err != nil {
+		return nil, err
+	}
+	if len(watch.Initial) == 0 || watch.Initial[0].GetStat().GetCreateRevision() != l.token {
+		watch.Close()
+		return nil, l.deleted()
+	}
+	return watch, nil
+}
+
+// awaitLoss returns why the lock was lost. It also returns when the lock is released.
+func (l *Lock) awaitLoss(watch *Watch) error {
+	for {
+		event, err := watch.Next(l.ctx)
+		if err == nil && event.Kind != pandov1.EventKind_EVENT_KIND_DELETED {
+			continue
+		}
+		watch.Close()
+		switch end := l.claim.session.err(); {
+		case end != nil:
+			return end
+		case err == nil:
+			return l.deleted()
+		}
+		for (errors.Is(err, Compacted) || errors.Is(err, Overloaded)) && l.ctx.Err() == nil {
+			if errors.Is(err, Overloaded) {
+				_ = sleep(l.ctx, refusedPause)
+			}
+			watch, err = l.watch(l.ctx)
+		}
+		if err != nil {
+			return err
+		}
+	}
+}
+
+func (l *Lock) deleted() error {
+	err := failure(NoNode, codes.NotFound, "%s is not held any more: its node %s was deleted",
+		l.claim.name, l.claim.place)
+	err.Metadata = map[string]string{"path": l.claim.place}
+	return err
+}
+
+// claim is one place in the queue of a lock or an election.
+type claim struct {
+	session  *Session
+	name     string
+	election bool
+	id       int64
+	place    string // empty until it is granted
+}
+
+// grant is the response to Lock or Campaign.
+type grant interface {
+	GetHeader() *pandov1.ResponseHeader
+	GetOwnershipPath() string
+	GetFencingToken() int64
+}
+
+// enter makes the call that waits in a queue.
+type enter func(ctx context.Context, on grpc.ClientConnInterface, header *pandov1.RequestHeader,
+	claimID int64) (grant, error)
+
+// acquire waits until a claim is granted. If that fails in any way, the claim leaves the queue.
+func (s *Session) acquire(ctx context.Context, c claim, call enter) (*Lock, error) {
+	if err := s.admit(); err != nil {
+		return nil, err
+	}
+	defer func() { <-s.waiting }()
+	for {
+		c.id, c.place = s.claims.Add(1), ""
+		var granted grant
+		err := s.retry(ctx, func(ctx context.Context, on grpc.ClientConnInterface,
+			header *pandov1.RequestHeader) (err error) {
+			granted, err = call(ctx, on, header, c.id)
+			return err
+		})
+		var lock *Lock
+		if err == nil {
+			s.heard(granted.GetHeader())
+			c.place = granted.GetOwnershipPath()
+			lock, err = hold(ctx, c, granted.GetFencingToken())
+		}
+		if err == nil {
+			return lock, nil
+		}
+		go c.leave()
+		if errors.Is(err, NoNode) {
+			continue // its place was deleted while it waited, or as soon as it was granted
+		}
+		if errors.Is(ctx.Err(), context.Canceled) {
+			return nil, failure(Canceled, codes.Canceled, "the wait for %s was cancelled", c.name)
+		}
+		if ctx.Err() != nil {
+			return nil, failure(Timeout, codes.DeadlineExceeded, "%s was not granted in time", c.name)
+		}
+		return nil, err
+	}
+}
+
+func hold(ctx context.Context, c claim, token int64) (*Lock, error) {
+	if placeWithoutClaim.MatchString(c.place) {
+		return nil, serverTooOld("locks and elections")
+	}
+	lock := &Lock{claim: c, token: token, lost: make(chan struct{}), left: make(chan struct{})}
+	watch, err := lock.watch(ctx)
+	if err != nil {
+		return nil, err
+	}
+	lock.ctx, lock.cancel = context.WithCancelCause(context.Background())
+	go func() { lock.end(lock.awaitLoss(watch)) }()
+	return lock, nil
+}
+
+// leave gives up the place. It returns when a server has answered or the session has ended.
+func (c claim) leave() error {
+	if c.place != "" {
+		c.name, c.id = "", 0
+	}
+	err := c.session.retry(context.Background(), func(ctx context.Context,
+		on grpc.ClientConnInterface, header *pandov1.RequestHeader) (err error) {
+		var response interface {
+			GetHeader() *pandov1.ResponseHeader
+		}
+		if c.election {
+			response, err = pandov1.NewElectionServiceClient(on).Resign(ctx, &pandov1.ResignRequest{
+				Header: header, OwnershipPath: c.place, Name: c.name, ClaimId: c.id})
+		} else {
+			response, err = pandov1.NewLockServiceClient(on).Unlock(ctx, &pandov1.UnlockRequest{
+				Header: header, OwnershipPath: c.place, Name: c.name, ClaimId: c.id})
+		}
+		if err != nil {
+			return err
+		}
+		return c.session.received(ctx, response.GetHeader())
+	})
+	if errors.Is(err, SessionExpired) || errors.Is(err, Closed) {
+		return nil // the place ends with the session
+	}
+	return err
+}

@@ -1,0 +1,292 @@
+package pando
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"io"
+	"sync"
+
+	"google.golang.org/grpc/codes"
+
+	pandov1 "pando.test/client/gen/pando/v1"
+)
+
+// Registration is an ephemeral node that comes back by itself: after it was deleted, and after its
+// session was lost. If another client has taken the path meanwhile, it waits until that has left.
+type Registration struct {
+	lineage *lineage
+	path    string
+	ctx     context.Context // ends when the registration or the session is closed
+	cancel  context.CancelFunc
+	first   chan error    // gets the outcome of the first attempt
+	done    chan struct{} // closed when the node is removed
+	removal error         // the outcome of that
+
+	turn    chan struct{} // has an item while someone changes the node; guards the fields below
+	data    []byte
+	stale   bool           // the node may not have the data
+	created int64          // create_revision of the last node that it made; 0: none so far
+	unsure  map[int64]bool // sessions in which a create may have been applied
+	watch   *Watch
+
+	mutex   sync.Mutex
+	session *Session // in which the node exists, or nil
+	problem error    // why it does not
+}
+
+// Register creates an ephemeral node, with its parents, and keeps it in existence until the
+// registration or the session is closed. It fails with NodeExists if the path is taken.
+func (s *Session) Register(ctx context.Context, path string, data []byte) (*Registration, error) {
+	r := &Registration{lineage: s.lineage, path: path, data: bytes.Clone(data),
+		first: make(chan error, 1), done: make(chan struct{}), turn: make(chan struct{}, 1),
+		unsure: map[int64]bool{}}
+	r.ctx, r.cancel = context.WithCancel(s.lineage.ctx)
+	go r.run()
+	ctx, cancel := s.bound(ctx)
+	defer cancel()
+	var err error
+	select {
+	case err = <-r.first:
+	case <-ctx.Done():
+		err = notAnswered(r.Err())
+	}
+	if err != nil {
+		r.cancel()
+		return nil, err
+	}
+	return r, nil
+}
+
+// Path returns the path of the node.
+func (r *Registration) Path() string { return r.path }
+
+// Registered reports whether the node exists, as far as the client knows.
+func (r *Registration) Registered() bool { return r.owner() != nil }
+
+// Err returns what keeps the node from coming back, such as NodeExists or PermissionDenied, or nil.
+// The registration keeps trying.
+func (r *Registration) Err() error {
+	r.mutex.Lock()
+	defer r.mutex.Unlock()
+	return r.problem
+}
+
+// SetData replaces the node's data, and keeps it for the next time that the node is created.
+func (r *Registration) SetData(ctx context.Context, data []byte) error {
+	ctx, cancel := r.lineage.first.bound(ctx)
+	defer cancel()
+	select {
+	case r.turn <- struct{}{}:
+		defer func() { <-r.turn }()
+	case <-ctx.Done():
+		return notAnswered(nil)
+	}
+	if r.ctx.Err() != nil {
+		return failure(Closed, codes.Canceled, "the registration of %s was closed", r.path)
+	}
+	session := r.owner()
+	if session == nil {
+		r.data, r.stale = bytes.Clone(data), true
+		return nil
+	}
+	err := r.set(ctx, session, data)
+	if err != nil && !temporary(err) {
+		return err
+	}
+	if r.data, r.stale = bytes.Clone(data), err != nil; r.stale {
+		r.watch.Close() // makes keep start anew, and set the data
+	}
+	if errors.Is(err, SessionExpired) {
+		return nil
+	}
+	return err
+}
+
+// Close deletes the node, unless it is another client's. It may be called again. If it fails with
+// Timeout, the deletion continues in the background.
+func (r *Registration) Close(ctx context.Context) error {
+	r.cancel()
+	ctx, cancel := r.lineage.first.bound(ctx)
+	defer cancel()
+	select {
+	case <-r.done:
+		return r.removal
+	case <-ctx.Done():
+		return notAnswered(nil)
+	}
+}
+
+func (r *Registration) owner() *Session {
+	r.mutex.Lock()
+	defer r.mutex.Unlock()
+	if r.session == nil || r.session.err() != nil || r.ctx.Err() != nil {
+		return nil
+	}
+	return r.session
+}
+
+func (r *Registration) report(session *Session, problem error) {
+	r.mutex.Lock()
+	defer r.mutex.Unlock()
+	r.session, r.problem = session, problem
+}
+
+func (r *Registration) answer(err error) {
+	select {
+	case r.first <- err:
+	default:
+	}
+}
+
+func (r *Registration) run() {
+	defer close(r.done)
+	for r.ctx.Err() == nil {
+		err := r.keep()
+		if errors.Is(err, io.EOF) || r.ctx.Err() != nil {
+			continue
+		}
+		r.report(nil, err)
+		if temporary(err) {
+			_ = sleep(r.ctx, callPause)
+		} else {
+			r.answer(err) // if Register still waits, it ends the registration
+			_ = sleep(r.ctx, refusedPause)
+		}
+	}
+	r.answer(closed())
+	r.turn <- struct{}{}
+	defer func() { <-r.turn }()
+	for r.removal = r.remove(); temporary(r.removal); r.removal = r.remove() {
+		_ = sleep(r.lineage.ctx, callPause)
+	}
+	if errors.Is(r.removal, Closed) {
+		r.removal = nil // the node ends with the session
+	}
+}
+
+// keep restores the node whenever it changes hands, until the session or the watch fails.
+func (r *Registration) keep() error {
+	session, err := r.lineage.session(r.ctx)
+	if err != nil {
+		return err
+	}
+	watch, err := session.watch(r.ctx, &pandov1.WatchRequest{
+		Targets: []*pandov1.WatchTarget{{Path: r.path, Kind: pandov1.WatchKind_WATCH_KIND_NODE}}})
+	if err != nil {
+		return err
+	}
+	defer watch.Close()
+	for {
+		r.turn <- struct{}{}
+		r.watch = watch
+		err := r.restore(session)
+		if err == nil {
+			r.report(session, nil)
+		} else {
+			r.report(nil, err)
+		}
+		<-r.turn
+		if err != nil && !errors.Is(err, NodeExists) {
+			return err
+		}
+		r.answer(err)
+		if err := r.awaitDeletion(watch, err != nil); err != nil {
+			return err
+		}
+	}
+}
+
+// awaitDeletion returns when the node may be gone. If it is `taken` by another client, that is also
+// after a pause: a watch leaves out the events of a node that the session may not read.
+func (r *Registration) awaitDeletion(watch *Watch, taken bool) error {
+	ctx := r.ctx
+	if taken {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, refusedPause)
+		defer cancel()
+	}
+	for {
+		event, err := watch.Next(ctx)
+		if err == context.DeadlineExceeded {
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+		// Not the old node that it has just replaced.
+		if event.Kind == pandov1.EventKind_EVENT_KIND_DELETED &&
+			event.GetStat().GetCreateRevision() >= r.created {
+			r.report(nil, nil)
+			return nil
+		}
+	}
+}
+
+// restore makes sure that the node exists in this session, with the data.
+func (r *Registration) restore(session *Session) error {
+	own, err := r.own(session)
+	if err != nil {
+		return err
+	}
+	if own != nil && own.EphemeralOwner == session.id {
+		if r.created = own.CreateRevision; r.stale {
+			err = r.set(r.ctx, session, r.data)
+			r.stale = err != nil
+		}
+		return err
+	}
+	create := Op(&pandov1.CreateRequest{Path: r.path, Data: r.data, CreateParents: true,
+		Kind: pandov1.NodeKind_NODE_KIND_EPHEMERAL})
+	// In one transaction, so that nobody sees the path without a node.
+	txn := session.Txn().If(IfCreateRevision(r.path, own.GetCreateRevision())).
+		Then(OpDelete(r.path), create).Else(create)
+	if own == nil {
+		txn = session.Txn().Then(create)
+	}
+	response, err := txn.Commit(r.ctx)
+	if err == nil {
+		r.created = response.Results[len(response.Results)-1].GetCreate().GetStat().GetCreateRevision()
+		r.stale = false
+	} else if callFailure(err).MaybeApplied() {
+		r.unsure[session.id] = true
+	}
+	return err
+}
+
+// own returns the Stat of the node if this registration has made it, and otherwise nil.
+func (r *Registration) own(session *Session) (*pandov1.Stat, error) {
+	if r.created == 0 && len(r.unsure) == 0 {
+		return nil, nil
+	}
+	node, err := session.Get(r.lineage.ctx, &pandov1.GetRequest{Path: r.path, WithoutData: true})
+	if err == nil && (node.Stat.CreateRevision == r.created || r.unsure[node.Stat.EphemeralOwner]) {
+		return node.Stat, nil
+	}
+	if errors.Is(err, NoNode) || errors.Is(err, PermissionDenied) {
+		return nil, nil
+	}
+	return nil, err
+}
+
+func (r *Registration) set(ctx context.Context, session *Session, data []byte) error {
+	_, err := session.Txn().If(IfCreateRevision(r.path, r.created)).
+		Then(OpSet(r.path, data)).Commit(ctx)
+	return err
+}
+
+func (r *Registration) remove() error {
+	if r.created == 0 && len(r.unsure) == 0 {
+		return nil
+	}
+	session, err := r.lineage.session(r.lineage.ctx)
+	if err != nil {
+		return err
+	}
+	own, err := r.own(session)
+	if own != nil {
+		_, err = session.Txn().If(IfCreateRevision(r.path, own.CreateRevision)).
+			Then(OpDelete(r.path)).Commit(r.lineage.ctx)
+	}
+	return err
+}

@@ -1,0 +1,71 @@
+package pando_test
+
+import (
+	"errors"
+	"testing"
+
+	pando "pando.test/client"
+	pandov1 "pando.test/client/gen/pando/v1"
+)
+
+func TestRegistration(t *testing.T) {
+	w, ctx := newWorld(t), t.Context()
+	other := w.connect(pando.Options{})
+	session, lose, mend := w.fragile()
+	discovery, path := must(other.Discover(ctx, w.root+"/web"))(t), w.root+"/web/ann"
+	changes := w.changes(discovery.Listen)
+	registration := must(session.Register(ctx, path, []byte("1")))(t)
+	must(session.Register(ctx, w.root+"/second", nil))(t)
+	same(t, registration.Registered(), true)
+	changes("CREATED ann 1")
+	_, err := other.Register(ctx, path, nil)
+	failed(t, err, pando.NodeExists)
+	check(t, registration.SetData(ctx, []byte("2")))
+	failed(t, registration.SetData(ctx, make([]byte, 2<<20)), pando.TooLarge)
+	changes("CHANGED ann 2")
+	must(other.Delete(ctx, &pandov1.DeleteRequest{Path: path}))(t)
+	changes("DELETED ann 2", "CREATED ann 2")
+
+	lose()
+	same(t, registration.Registered(), false)
+	check(t, registration.SetData(ctx, []byte("3")))
+	mend()
+	changes("DELETED ann 2", "CREATED ann 3")
+	same(t, string(discovery.Members()["ann"]), "3")
+	eventually(t, "it is registered", registration.Registered)
+	owner := func(path string) int64 {
+		return must(other.Get(ctx, &pandov1.GetRequest{Path: path}))(t).Stat.EphemeralOwner
+	}
+	same(t, owner(path) != session.ID(), true)
+	eventually(t, "both share the successor", func() bool {
+		return owner(w.root+"/second") == owner(path)
+	})
+	check(t, registration.Close(ctx))
+	check(t, registration.Close(ctx))
+	changes("DELETED ann 3")
+	failed(t, registration.SetData(ctx, nil), pando.Closed)
+	session.Close()
+	eventually(t, "the successor is closed", func() bool { return !w.exists(other, w.root+"/second") })
+}
+
+func TestRegistrationLeavesAnothersNodeAlone(t *testing.T) {
+	w, ctx := newWorld(t), t.Context()
+	session, path := w.connect(pando.Options{}), w.root+"/ann"
+	// Its nodes, and so their deletion, are hidden from the session.
+	other := w.connect(pando.Options{
+		Identities: []string{"digest:bob:secret"}, DefaultACL: []string{"auth::cdrwa"}})
+	registration := must(session.Register(ctx, path, nil))(t)
+	take := func() {
+		must(other.Txn().Then(pando.OpDelete(path), pando.OpCreate(path, nil)).Commit(ctx))(t)
+		eventually(t, "it knows", func() bool { return errors.Is(registration.Err(), pando.NodeExists) })
+	}
+	take()
+	same(t, registration.Registered(), false)
+	must(other.Delete(ctx, &pandov1.DeleteRequest{Path: path}))(t)
+	eventually(t, "it is back", registration.Registered)
+	take()
+	check(t, registration.Close(ctx))
+	same(t, w.exists(other, path), true)
+	_, err := session.Register(ctx, "no-slash", nil)
+	failed(t, err, pando.InvalidPath)
+}
