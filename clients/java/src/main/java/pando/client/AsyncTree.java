@@ -1,24 +1,31 @@
 package pando.client;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.Message;
 import io.grpc.CallOptions;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import java.time.Duration;
+import java.time.temporal.ChronoUnit;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
+import pando.v1.CampaignRequest;
 import pando.v1.Consistency;
 import pando.v1.CreateRequest;
 import pando.v1.CreateResponse;
 import pando.v1.DeleteRequest;
 import pando.v1.DeleteResponse;
+import pando.v1.ElectionLeader;
+import pando.v1.ElectionServiceGrpc;
 import pando.v1.GetAclRequest;
 import pando.v1.GetAclResponse;
 import pando.v1.GetRequest;
 import pando.v1.GetResponse;
+import pando.v1.LeaderRequest;
 import pando.v1.ListRequest;
 import pando.v1.ListResponse;
 import pando.v1.PipelineOperation;
@@ -51,29 +58,33 @@ public final class AsyncTree {
   private static final Set<String> WAITING_METHODS = Set.of("Lock", "Campaign");
 
   private final Core core;
+  private final Lineage lineage; // null in the trees that the client uses itself
   private final Duration timeout;
   private final boolean linearizable;
 
-  AsyncTree(Core core, Duration timeout, boolean linearizable) {
+  AsyncTree(Core core, Lineage lineage, Duration timeout, boolean linearizable) {
     this.core = core;
+    this.lineage = lineage;
     this.timeout = timeout;
     this.linearizable = linearizable;
   }
 
   /** Returns the same tree with another timeout for each call. */
   public AsyncTree within(Duration timeout) {
-    return new AsyncTree(core, Options.Builder.positive(timeout), linearizable);
+    return new AsyncTree(core, lineage, Options.Builder.positive(timeout), linearizable);
   }
 
   /** Returns the same tree with reads that see every write committed before the call. */
   public AsyncTree linearizable() {
-    return new AsyncTree(core, timeout, true);
+    return new AsyncTree(core, lineage, timeout, true);
   }
 
   /** Creates a node. The response has its actual path, which differs if it is sequential. */
   public CompletableFuture<CreateResponse> create(CreateRequest request) {
     return write(
-        PipelineOperation.newBuilder().setCreate(request.toBuilder().clearHeader()),
+        PipelineOperation.newBuilder()
+            .setCreate(
+                Acls.withDefault(request.toBuilder().clearHeader(), core.options.defaultAcl)),
         (result, header) -> result.getCreate().toBuilder().setHeader(header).build());
   }
 
@@ -128,7 +139,9 @@ public final class AsyncTree {
    */
   public CompletableFuture<TransactResponse> transact(TransactRequest request) {
     return write(
-        PipelineOperation.newBuilder().setTransact(request.toBuilder().clearHeader()),
+        PipelineOperation.newBuilder()
+            .setTransact(
+                Acls.withDefault(request.toBuilder().clearHeader(), core.options.defaultAcl)),
         (result, header) -> result.getTransact().toBuilder().setHeader(header).build());
   }
 
@@ -167,7 +180,67 @@ public final class AsyncTree {
               Status.Code.INVALID_ARGUMENT,
               "once is not supported: close the watch instead"));
     }
-    return RepeatedCall.of(core, timeout, link -> WatchStart.on(link, request, core));
+    return Watch.start(core, request, timeout);
+  }
+
+  /** Returns an empty transaction. */
+  public Transaction transaction() {
+    return new Transaction(this);
+  }
+
+  /**
+   * Waits for the lock at {@code path}, without a limit unless the options have one; the timeout of
+   * calls does not apply. Locks are granted in order of arrival. Two threads of one session exclude
+   * each other like any others, so a lock is not reentrant. If the future fails or is cancelled,
+   * the lock is never held. At most 500 calls of a session can wait.
+   */
+  public CompletableFuture<HeldLock> lock(String path, LockOptions options) {
+    return Acquisition.lock(
+        core, options.request.toBuilder().setName(path).build(), options.timeout);
+  }
+
+  /**
+   * Enters the election at {@code path}, and waits as {@link #lock} does until it is the leader.
+   * Others see {@code data}, such as the leader's address.
+   */
+  public CompletableFuture<Leadership> campaign(String path, byte[] data) {
+    return campaign(path, data, ChronoUnit.FOREVER.getDuration());
+  }
+
+  /** Campaigns for at most this long. Zero: tries once. */
+  public CompletableFuture<Leadership> campaign(String path, byte[] data, Duration wait) {
+    var request = CampaignRequest.newBuilder().setName(path).setData(ByteString.copyFrom(data));
+    return Acquisition.campaign(core, request.build(), Acquisition.limit(wait));
+  }
+
+  /** Returns the leader of the election at {@code path}, if there is one. */
+  public CompletableFuture<Optional<ElectionLeader>> leader(String path) {
+    return call(
+            ElectionServiceGrpc.getLeaderMethod(), LeaderRequest.newBuilder().setName(path).build())
+        .thenApply(found -> found.hasLeader() ? Optional.of(found.getLeader()) : Optional.empty());
+  }
+
+  /** Observes the election at {@code path}. Counts as one of the 500 calls that can wait. */
+  public CompletableFuture<LeaderWatch> observe(String path) {
+    return LeaderWatch.start(lineage, path, timeout);
+  }
+
+  /**
+   * Creates an ephemeral node, with its parents, and keeps it in existence until the registration
+   * or the session is closed. Fails with {@link PandoException.NodeExists} if the path is taken.
+   */
+  public CompletableFuture<Registration> register(String path, byte[] data) {
+    return Registration.start(lineage, path, data, timeout);
+  }
+
+  /** Returns the children of a node, once they have been read. The node need not exist. */
+  public CompletableFuture<Discovery> discover(String path) {
+    return Discovery.of(cache(path));
+  }
+
+  /** Returns a copy of a subtree, once it has been read. The node need not exist. */
+  public CompletableFuture<TreeCache> cache(String path) {
+    return TreeCache.start(lineage, path, timeout);
   }
 
   /**
@@ -177,6 +250,9 @@ public final class AsyncTree {
    */
   public <Q extends Message, A extends Message> CompletableFuture<A> call(
       MethodDescriptor<Q, A> method, Q request) {
+    if (Backlog.isTooLarge(request)) {
+      return CompletableFuture.failedFuture(PandoException.tooLarge(request));
+    }
     FieldDescriptor field = request.getDescriptorForType().findFieldByName("header");
     // The server must know the deadline: a caller whose wait for a lock times out there leaves the
     // queue, and one whose call is cancelled keeps its place.
@@ -202,8 +278,8 @@ public final class AsyncTree {
     return answer;
   }
 
-  boolean isOnLoop() {
-    return core.loop.isCurrent();
+  void refuseToBlock() {
+    core.loop.refuseToBlock();
   }
 
   private RequestHeader header(RequestHeader asked) {

@@ -1,5 +1,6 @@
 package pando.client;
 
+import com.google.protobuf.Message;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -34,6 +35,11 @@ final class Backlog {
   // The last request id of each message that is not completely answered.
   private final Deque<Long> messageEnds = new ArrayDeque<>();
   private long lastRequestId;
+
+  /** Returns whether no server would accept a request. */
+  static boolean isTooLarge(Message request) {
+    return request.getSerializedSize() > OPERATION_BYTES_MAX;
+  }
 
   void add(Operation<?> operation) {
     operation.number(++lastRequestId);
@@ -71,11 +77,8 @@ final class Backlog {
 
   /** Returns the request id below which every operation is answered. */
   long firstOutstanding() {
-    return Stream.of(unanswered, waiting)
-        .filter(queue -> !queue.isEmpty())
-        .findFirst()
-        .map(queue -> queue.peek().requestId())
-        .orElse(lastRequestId + 1);
+    Operation<?> first = unanswered.isEmpty() ? waiting.peek() : unanswered.peek();
+    return first == null ? lastRequestId + 1 : first.requestId();
   }
 
   /** Removes and returns the operation that an answer is for. Answers arrive in order. */

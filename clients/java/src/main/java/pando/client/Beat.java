@@ -20,25 +20,41 @@ final class Beat {
   private static final Duration NO_LEADER_PAUSE = Duration.ofMillis(200);
   private static final Duration NO_LEADER_MAX = Duration.ofSeconds(1);
 
+  private final Channel channel;
   private final Lease lease;
   private final Loop loop;
   private final Consumer<PandoException> fail;
-  private final Stream<KeepAliveRequest, KeepAliveResponse> stream;
+  private Stream<KeepAliveRequest, KeepAliveResponse> stream;
   private Loop.Timer next; // for the next message, or the time limit of an answer
   private long sentAt;
   private Long leaderLostAt;
 
   Beat(Channel channel, Lease lease, Loop loop, Consumer<PandoException> fail) {
+    this.channel = channel;
     this.lease = lease;
     this.loop = loop;
     this.fail = fail;
-    stream = new Stream<>(channel, SessionServiceGrpc.getKeepAliveMethod(), this::answered, fail);
-    send();
+    open();
   }
 
   void cancel() {
     next.cancel();
     stream.cancel();
+  }
+
+  private void open() {
+    stream =
+        new Stream<>(channel, SessionServiceGrpc.getKeepAliveMethod(), this::answered, this::ended);
+    send();
+  }
+
+  private void ended(PandoException why) {
+    if (Link.survives(why)) {
+      next.cancel();
+      next = loop.schedule(Link.REOPEN_PAUSE, this::open);
+    } else {
+      fail.accept(why);
+    }
   }
 
   private void send() {

@@ -1,5 +1,7 @@
 package pando.client;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
@@ -44,11 +46,14 @@ final class Core implements Lease {
   private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(1);
   private static final Metadata.Key<String> IDENTITY =
       Metadata.Key.of("pando-auth", Metadata.ASCII_STRING_MARSHALLER);
+  private static final Metadata.Key<byte[]> BINARY_IDENTITY =
+      Metadata.Key.of("pando-auth-bin", Metadata.BINARY_BYTE_MARSHALLER);
   private static final Metadata.Key<byte[]> TOKEN =
       Metadata.Key.of("pando-session-token-bin", Metadata.BINARY_BYTE_MARSHALLER);
 
   final Options options;
-  final Loop loop = new Loop(this::fault);
+  final Loop loop;
+  final Watches watches = new Watches(this::watchesChanged);
   // Thread-safe.
   final SessionEvents events = new SessionEvents();
   final Semaphore waitingCalls = new Semaphore(WAITING_CALLS_MAX);
@@ -59,14 +64,15 @@ final class Core implements Lease {
   private final CompletableFuture<Void> over = new CompletableFuture<>();
 
   private final Backlog backlog = new Backlog();
-  private final Watches watches = new Watches(loop, this::rewatch, this::release);
   private final Endpoints endpoints;
   private final List<Runnable> waiting = new ArrayList<>(); // calls that wait for a link or the end
   private Loop.Timer lease; // ends the session
   private Link attempt;
   private Link link; // null: none
   private long linkedAt;
-  private PandoException end; // why the session has ended; null: it has not
+  private boolean watchesDue; // a task will send their changes
+  private long lastClaimId;
+  private volatile PandoException end; // why the session has ended; null: it has not
   private boolean closing;
   private long clusterId;
   private long revision;
@@ -75,10 +81,11 @@ final class Core implements Lease {
   private volatile byte[] token;
   private volatile Duration timeout;
 
-  Core(Options options) {
+  Core(Options options, long clusterId, Loop loop) {
     this.options = options;
+    this.loop = loop;
     endpoints = new Endpoints(options.endpoints);
-    clusterId = options.clusterId;
+    this.clusterId = clusterId;
     timeout = options.sessionTimeout;
   }
 
@@ -109,10 +116,17 @@ final class Core implements Lease {
     return timeout;
   }
 
+  /** Returns the tree, for calls on exactly this session. */
+  AsyncTree tree() {
+    return new AsyncTree(this, null, options.operationTimeout, false);
+  }
+
   <A> CompletableFuture<A> submit(Operation<A> operation) {
-    submitted.add(operation);
-    if (woken.compareAndSet(false, true)) {
-      loop.execute(this::takeSubmitted);
+    if (!submitted.isEmpty() || !loop.tryRun(() -> takeAtOnce(operation))) {
+      submitted.add(operation);
+      if (woken.compareAndSet(false, true)) {
+        loop.execute(this::takeSubmitted);
+      }
     }
     return operation;
   }
@@ -241,7 +255,7 @@ final class Core implements Lease {
     loop.schedule(CLOSE_TIMEOUT, this::leave);
   }
 
-  private void fault(Throwable thrown) {
+  void fault(Throwable thrown) {
     finish(PandoException.of(thrown));
   }
 
@@ -263,7 +277,7 @@ final class Core implements Lease {
     }
     events.end();
     backlog.outstanding().forEach(operation -> operation.fail(end.of(operation)));
-    watches.end(closed ? null : end);
+    watches.end(end);
     tellWaiting();
     opened.completeExceptionally(end);
     over.complete(null);
@@ -295,16 +309,23 @@ final class Core implements Lease {
     lease = loop.schedule(timeLeft.minus(passed), this::unheard);
   }
 
-  private void rewatch() {
-    if (link != null) {
-      link.rewatch();
+  /** Acts in a later task, so that the changes of many watches share a message. */
+  private void watchesChanged() {
+    if (!watchesDue) {
+      watchesDue = true;
+      loop.execute(
+          () -> {
+            watchesDue = false;
+            if (link != null) {
+              link.updateWatches();
+            }
+          });
     }
   }
 
-  private void release() {
-    if (link != null) {
-      link.release();
-    }
+  /** Returns whether HTTP/2 carries the text unchanged as the value of a header. */
+  private static boolean isHeaderText(String text) {
+    return !text.endsWith(" ") && text.chars().allMatch(c -> c >= ' ' && c <= '~');
   }
 
   /** Adds the credentials and the session's token to every call. */
@@ -315,7 +336,13 @@ final class Core implements Lease {
       return new SimpleForwardingClientCall<>(next.newCall(method, callOptions)) {
         @Override
         public void start(Listener<A> listener, Metadata headers) {
-          options.identities.forEach(identity -> headers.put(IDENTITY, identity));
+          for (String identity : options.identities) {
+            if (isHeaderText(identity)) {
+              headers.put(IDENTITY, identity);
+            } else {
+              headers.put(BINARY_IDENTITY, identity.getBytes(UTF_8));
+            }
+          }
           if (token != null) {
             headers.put(TOKEN, token);
           }
@@ -326,6 +353,13 @@ final class Core implements Lease {
   }
 
   // --- Calls ------------------------------------------------------------------------------------
+
+  private void takeAtOnce(Operation<?> operation) {
+    take(operation);
+    if (link != null) {
+      link.wake();
+    }
+  }
 
   private void takeSubmitted() {
     woken.set(false);
@@ -342,9 +376,8 @@ final class Core implements Lease {
       operation.fail(end);
       return;
     }
-    int bytes = operation.message().getSerializedSize();
-    if (bytes > Backlog.OPERATION_BYTES_MAX) {
-      operation.fail(PandoException.tooLarge(bytes, Backlog.OPERATION_BYTES_MAX));
+    if (Backlog.isTooLarge(operation.message())) {
+      operation.fail(PandoException.tooLarge(operation.message()));
       return;
     }
     backlog.add(operation);
@@ -354,7 +387,7 @@ final class Core implements Lease {
             () -> operation.fail(PandoException.timedOut(operation.timeout, "").of(operation)));
   }
 
-  /** Returns why the session has ended, or null if it has not. */
+  /** Returns why the session has ended, or null if it has not. Thread-safe. */
   PandoException end() {
     return end;
   }
@@ -369,8 +402,19 @@ final class Core implements Lease {
     waiting.add(then);
   }
 
-  void watch(Watch watch) {
-    watches.add(watch);
+  long nextClaimId() {
+    return ++lastClaimId;
+  }
+
+  void subscribe(Subscription watch) {
+    if (end != null) {
+      watch.receiver.ended(end);
+    } else if (Backlog.isTooLarge(watch.request)) {
+      watch.receiver.ended(PandoException.tooLarge(watch.request));
+    } else {
+      watch.floor = revision;
+      watches.add(watch);
+    }
   }
 
   private void tellWaiting() {

@@ -91,6 +91,18 @@ public class Feed<T> implements Iterable<T> {
     }
   }
 
+  /** Drops the oldest items, until at most {@code count} are left. */
+  final void keepNewest(int count) {
+    lock.lock();
+    try {
+      while (items.size() > count) {
+        items.remove();
+      }
+    } finally {
+      lock.unlock();
+    }
+  }
+
   /** Ends the feed after the present items, with an error unless that is null. */
   final void end(PandoException error) {
     lock.lock();

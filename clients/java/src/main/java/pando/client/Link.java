@@ -9,6 +9,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.MethodDescriptor;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.StreamObserver;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -18,15 +19,17 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import pando.v1.ResponseHeader;
 import pando.v1.TreeServiceGrpc;
-import pando.v1.WatchRequest;
-import pando.v1.WatchResponse;
+import pando.v1.WatchManyRequest;
+import pando.v1.WatchManyResponse;
 
 /**
- * The connection of a session to one server: a Pipeline, a KeepAlive and a Watch stream. It ends
- * when the first of them fails, and the session connects to the next server. Used by the session's
- * thread only.
+ * The connection of a session to one server: a Pipeline, a KeepAlive and a WatchMany stream. It
+ * ends when the first of them fails, and the session connects to the next server. Used by the
+ * session's thread only.
  */
 final class Link {
+  static final Duration REOPEN_PAUSE = Duration.ofMillis(20);
+
   private record Held(ResponseHeader header, Runnable told, Consumer<PandoException> lost) {}
 
   private final ManagedChannel connection;
@@ -38,7 +41,7 @@ final class Link {
   private final CompletableFuture<PandoException> ended = new CompletableFuture<>();
   private Pipeline pipeline;
   private Beat beat;
-  private Stream<WatchRequest, WatchResponse> watch;
+  private Stream<WatchManyRequest, WatchManyResponse> watch; // null until there is a watch
 
   Link(
       ManagedChannel connection,
@@ -51,6 +54,16 @@ final class Link {
     this.lease = lease;
     this.loop = loop;
     this.watches = watches;
+  }
+
+  /**
+   * Returns whether a stream that has ended is opened again on the same link. Behind a proxy, it
+   * can reach another server than the Pipeline, which has not heard of the session yet, or ends the
+   * stream when it hears of the attachment. That is no reason to move: if the session really has,
+   * the Pipeline ends too.
+   */
+  static boolean survives(PandoException why) {
+    return why.reason().equals("BEHIND") || why.reason().equals("SESSION_MOVED");
   }
 
   /** Completes with the reason when the link has ended. */
@@ -66,7 +79,7 @@ final class Link {
 
   void serve() {
     beat = new Beat(channel, lease, loop, this::fail);
-    rewatch();
+    updateWatches();
     pipeline.serve();
   }
 
@@ -75,27 +88,22 @@ final class Link {
     pipeline.send();
   }
 
-  /** Replaces the Watch stream by one for the current watches. */
-  void rewatch() {
-    if (ended.isDone()) {
-      return;
+  /** Must be called after the watches have changed. */
+  void updateWatches() {
+    for (var next = watches.request(); next.isPresent(); next = watches.request()) {
+      if (watch == null) {
+        watch = stream(TreeServiceGrpc.getWatchManyMethod(), this::watched, this::watchFailed);
+        next.get().setHeader(lease.header());
+      }
+      watch.send(next.get().build());
     }
-    if (watch != null) {
-      watch.cancel();
-      watch = null;
-    }
-    watches
-        .request(lease.header())
-        .ifPresent(request -> watch = watch(request, watches::take, this::watchFailed));
+    release();
   }
 
-  /** Opens another Watch stream. */
-  Stream<WatchRequest, WatchResponse> watch(
-      WatchRequest request, Consumer<WatchResponse> message, Consumer<PandoException> end) {
-    var stream = new Stream<>(channel, TreeServiceGrpc.getWatchMethod(), message, end);
-    stream.send(request);
-    stream.finish();
-    return stream;
+  /** Opens a stream. */
+  <Q, A> Stream<Q, A> stream(
+      MethodDescriptor<Q, A> method, Consumer<A> message, Consumer<PandoException> end) {
+    return new Stream<>(channel, method, message, end);
   }
 
   /** Ends the link. */
@@ -192,16 +200,32 @@ final class Link {
     }
   }
 
-  /** Must be called after the watches have delivered events. */
-  void release() {
+  private void release() {
     while (!held.isEmpty() && watches.told(held.element().header())) {
       held.remove().told().run();
     }
   }
 
+  private void rewatch() {
+    if (!ended.isDone()) {
+      watch = null;
+      watches.disconnected();
+    }
+  }
+
+  private void watched(WatchManyResponse response) {
+    lease.heard(response.getHeader());
+    watches.take(response);
+    release();
+  }
+
   private void watchFailed(PandoException error) {
-    if (error instanceof PandoException.Compacted compacted) {
-      watches.compacted(compacted);
+    if (error.reason().equals("UNIMPLEMENTED")) {
+      watch = null;
+      watches.end(PandoException.serverTooOld("watches"));
+      release();
+    } else if (survives(error)) {
+      loop.schedule(REOPEN_PAUSE, this::rewatch);
     } else {
       fail(error);
     }

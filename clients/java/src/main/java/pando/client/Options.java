@@ -9,11 +9,13 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.regex.Pattern;
+import pando.v1.AclEntry;
 
 /** The options of a session: {@code Options.builder("a:7400,b:7400").build()}. */
 public final class Options {
   // The largest message of the API has 4 MiB.
   private static final int MESSAGE_BYTES_MAX = 8 << 20;
+  private static final int WINDOW_BYTES = 4 << 20;
   private static final Pattern SEPARATOR = Pattern.compile("[,\\r\\n]");
 
   final List<String> endpoints;
@@ -23,6 +25,7 @@ public final class Options {
   final Duration attemptTimeout;
   final long clusterId;
   final List<String> identities;
+  final List<AclEntry> defaultAcl;
 
   private final Tls tls;
   private final ChannelCredentials credentials;
@@ -35,6 +38,7 @@ public final class Options {
     attemptTimeout = builder.attemptTimeout;
     clusterId = builder.clusterId;
     identities = builder.identities;
+    defaultAcl = builder.defaultAcl;
     tls = builder.tls;
     credentials = tls == null ? InsecureChannelCredentials.create() : tls.credentials();
   }
@@ -58,11 +62,25 @@ public final class Options {
     if (tls != null && tls.serverName() != null) {
       builder.overrideAuthority(tls.serverName());
     }
+    fixWindow(builder);
     return builder
         .proxyDetector(target -> null)
         .disableRetry()
         .disableServiceConfigLookUp()
         .maxInboundMessageSize(MESSAGE_BYTES_MAX);
+  }
+
+  /**
+   * Gives flow control a fixed window. To size it, gRPC would follow each response with a ping,
+   * which doubles the packets of a caller that makes one call at a time. The transports have no
+   * common type for this, and a program may choose any of them.
+   */
+  private static void fixWindow(ManagedChannelBuilder<?> builder) {
+    try {
+      builder.getClass().getMethod("flowControlWindow", int.class).invoke(builder, WINDOW_BYTES);
+    } catch (ReflectiveOperationException unknown) {
+      // This transport keeps its own way.
+    }
   }
 
   /** Builds options. All but the endpoints have defaults. */
@@ -75,6 +93,7 @@ public final class Options {
     private long clusterId;
     private Tls tls;
     private List<String> identities = List.of();
+    private List<AclEntry> defaultAcl = List.of();
 
     private Builder(List<String> endpoints) {
       this.endpoints =
@@ -138,6 +157,15 @@ public final class Options {
     /** Credentials, such as {@code digest:user:password}. */
     public Builder identities(String... identities) {
       this.identities = List.of(identities);
+      return this;
+    }
+
+    /**
+     * The ACL of nodes that the session creates without one, as entries for {@link Acls#parse},
+     * such as {@code auth::cdrwa}. Default: all permissions for everyone.
+     */
+    public Builder defaultAcl(String... entries) {
+      defaultAcl = Acls.parse(entries);
       return this;
     }
 

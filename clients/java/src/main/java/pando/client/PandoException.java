@@ -1,6 +1,7 @@
 package pando.client;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.Message;
 import com.google.rpc.ErrorInfo;
 import io.grpc.Metadata;
 import io.grpc.Status;
@@ -10,6 +11,7 @@ import io.grpc.protobuf.StatusProto;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.OptionalInt;
 import java.util.concurrent.CompletionException;
 import java.util.function.Function;
 import pando.v1.OperationError;
@@ -88,6 +90,15 @@ public class PandoException extends RuntimeException {
     return "true".equals(metadata().get(RETRIABLE));
   }
 
+  /**
+   * Returns the index of the operation that has failed a transaction. The metadata {@code branch}
+   * says whether it is one of {@code then} or of {@code else}.
+   */
+  public final OptionalInt failedOperation() {
+    String index = metadata().get("failed_operation");
+    return index == null ? OptionalInt.empty() : OptionalInt.of(Integer.parseInt(index));
+  }
+
   // --- Creation ---------------------------------------------------------------------------------
 
   static PandoException make(String reason, Status.Code code, String message) {
@@ -113,11 +124,21 @@ public class PandoException extends RuntimeException {
         "not answered within " + timeout.toMillis() + " ms" + why);
   }
 
-  static PandoException tooLarge(int bytes, int max) {
+  static PandoException tooLarge(Message request) {
     return make(
         "TOO_LARGE",
         Status.Code.INVALID_ARGUMENT,
-        "a request of " + bytes + " bytes is over the limit of " + max);
+        "a request of "
+            + request.getSerializedSize()
+            + " bytes is over the limit of "
+            + Backlog.OPERATION_BYTES_MAX);
+  }
+
+  static PandoException serverTooOld(String feature) {
+    return make(
+        "UNIMPLEMENTED",
+        Status.Code.UNIMPLEMENTED,
+        "the server is too old for this client's " + feature + ": upgrade the servers first");
   }
 
   static PandoException tooManyWaiting(int max) {
@@ -208,7 +229,7 @@ public class PandoException extends RuntimeException {
         + root.getMessage();
   }
 
-  private static PandoException make(Failure failure) {
+  static PandoException make(Failure failure) {
     return KINDS.getOrDefault(failure.reason(), PandoException::new).apply(failure);
   }
 

@@ -14,9 +14,9 @@ final class RepeatedCall<A> {
 
   private final Core core;
   private final Function<Link, CompletableFuture<A>> body;
-  private final Duration timeout;
+  private final Duration timeout; // null: none
   private final CompletableFuture<A> result = new CompletableFuture<>();
-  private Loop.Timer deadline;
+  private Loop.Timer deadline = () -> {};
   private CompletableFuture<A> attempt;
   private PandoException last;
 
@@ -35,7 +35,9 @@ final class RepeatedCall<A> {
   }
 
   private void begin() {
-    deadline = core.loop.schedule(timeout, this::expire);
+    if (timeout != null) {
+      deadline = core.loop.schedule(timeout, this::expire);
+    }
     result.whenComplete((answer, error) -> core.loop.execute(this::stop));
     tryOnce();
   }
@@ -56,9 +58,7 @@ final class RepeatedCall<A> {
 
   private void tried(A answer, Throwable thrown) {
     if (thrown == null) {
-      if (!result.complete(answer) && answer instanceof Watch unwanted) {
-        unwanted.close(); // cancelled at the same time
-      }
+      result.complete(answer);
       return;
     }
     PandoException error = PandoException.of(thrown);
@@ -71,8 +71,8 @@ final class RepeatedCall<A> {
   }
 
   /** Each attempt has all the time left, so a server's TIMEOUT is the call's. */
-  private static boolean mayTryAgain(PandoException error) {
-    return !(error instanceof PandoException.TimedOut)
+  private boolean mayTryAgain(PandoException error) {
+    return (timeout == null || !(error instanceof PandoException.TimedOut))
         && (error.retriable() || error instanceof PandoException.Unavailable);
   }
 

@@ -8,14 +8,17 @@ import java.time.Duration;
  * <p>Calls wait while there is no server. After their timeout they throw {@link
  * PandoException.TimedOut}, whose {@code maybeApplied} tells whether a write had been sent. Calls
  * that a broken connection leaves unanswered are resent to the next server, and applied exactly
- * once. After {@link PandoException.SessionLost}, all calls fail.
+ * once. After {@link PandoException.SessionLost}, all calls fail, but registrations, caches and
+ * observers continue on a successor.
  */
 public final class Session extends Tree implements AutoCloseable {
+  private final Lineage lineage;
   private final Core core;
 
-  private Session(Core core) {
-    super(new AsyncTree(core, core.options.operationTimeout, false));
-    this.core = core;
+  private Session(Lineage lineage) {
+    super(new AsyncTree(lineage.first, lineage, lineage.first.options.operationTimeout, false));
+    this.lineage = lineage;
+    core = lineage.first;
   }
 
   /** Opens a session with the default options. See {@link #connect(Options)}. */
@@ -29,14 +32,14 @@ public final class Session extends Tree implements AutoCloseable {
    * PandoException.Unauthenticated} if a credential is not accepted.
    */
   public static Session connect(Options options) {
-    Core core = new Core(options);
+    Lineage lineage = new Lineage(options);
     try {
-      await(core.open());
+      await(lineage.first.open());
     } catch (PandoException failed) {
-      core.close().join();
+      lineage.close().join();
       throw failed;
     }
-    return new Session(core);
+    return new Session(lineage);
   }
 
   /** Returns the id of the session. */
@@ -61,10 +64,11 @@ public final class Session extends Tree implements AutoCloseable {
 
   /**
    * Ends the session and deletes its ephemeral nodes. If no server is connected, the ensemble does
-   * so after the session timeout.
+   * so after the session timeout. Also ends its registrations, caches and observers, which outlive
+   * a loss: call it after LOST, too.
    */
   @Override
   public void close() {
-    core.close().join();
+    lineage.close().join();
   }
 }

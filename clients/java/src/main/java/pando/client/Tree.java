@@ -1,17 +1,22 @@
 package pando.client;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import io.grpc.MethodDescriptor;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.function.Consumer;
 import pando.v1.CreateRequest;
 import pando.v1.CreateResponse;
 import pando.v1.DeleteRequest;
 import pando.v1.DeleteResponse;
+import pando.v1.ElectionLeader;
 import pando.v1.GetAclRequest;
 import pando.v1.GetAclResponse;
 import pando.v1.GetRequest;
@@ -66,6 +71,16 @@ public class Tree {
     return create(path, data, NodeKind.NODE_KIND_PERSISTENT);
   }
 
+  /** Creates a persistent node with text, as UTF-8. */
+  public final CreateResponse create(String path, String data) {
+    return create(path, data.getBytes(UTF_8));
+  }
+
+  /** Creates a node with text, as UTF-8. */
+  public final CreateResponse create(String path, String data, NodeKind kind) {
+    return create(path, data.getBytes(UTF_8), kind);
+  }
+
   /** Creates a node. An ephemeral node is deleted when the session ends. */
   public final CreateResponse create(String path, byte[] data, NodeKind kind) {
     return create(
@@ -106,6 +121,21 @@ public class Tree {
             .build());
   }
 
+  /** Replaces a node's data by text, as UTF-8. */
+  public final SetResponse set(String path, String data) {
+    return set(path, data.getBytes(UTF_8));
+  }
+
+  /** Replaces a node's data by text, if it has the expected version. */
+  public final SetResponse set(String path, String data, long expectedVersion) {
+    return set(path, data.getBytes(UTF_8), expectedVersion);
+  }
+
+  /** Replaces a node's ACL. See {@link Acls#parse}. */
+  public final SetAclResponse setAcl(String path, String... acl) {
+    return setAcl(SetAclRequest.newBuilder().setPath(path).addAllAcl(Acls.parse(acl)).build());
+  }
+
   /** Deletes a node, whatever its version. */
   public final DeleteResponse delete(String path) {
     return delete(DeleteRequest.newBuilder().setPath(path).build());
@@ -131,6 +161,73 @@ public class Tree {
   /** Watches targets. Returns every later event. */
   public final Watch watch(WatchTarget... targets) {
     return watch(WatchRequest.newBuilder().addAllTargets(List.of(targets)).build());
+  }
+
+  /** Returns an empty transaction. */
+  public final Transaction transaction() {
+    return async.transaction();
+  }
+
+  // --- Locks, elections, registrations and caches -----------------------------------------------
+
+  /** Waits without a limit for an exclusive lock. */
+  public final HeldLock lock(String path) {
+    return lock(path, LockOptions.exclusive());
+  }
+
+  /** See {@link AsyncTree#lock}. An interrupt ends the wait. */
+  public final HeldLock lock(String path, LockOptions options) {
+    return await(blocking().lock(path, options), HeldLock::releaseAsync);
+  }
+
+  /** See {@link AsyncTree#campaign(String, byte[])}. */
+  public final Leadership campaign(String path, byte[] data) {
+    return await(blocking().campaign(path, data), Leadership::releaseAsync);
+  }
+
+  /** Campaigns with text, as UTF-8. */
+  public final Leadership campaign(String path, String data) {
+    return campaign(path, data.getBytes(UTF_8));
+  }
+
+  /** Campaigns for at most this long. Zero: tries once. */
+  public final Leadership campaign(String path, byte[] data, Duration wait) {
+    return await(blocking().campaign(path, data, wait), Leadership::releaseAsync);
+  }
+
+  /** Campaigns with text, for at most this long. */
+  public final Leadership campaign(String path, String data, Duration wait) {
+    return campaign(path, data.getBytes(UTF_8), wait);
+  }
+
+  /** See {@link AsyncTree#leader}. */
+  public final Optional<ElectionLeader> leader(String path) {
+    return await(blocking().leader(path));
+  }
+
+  /** See {@link AsyncTree#observe}. */
+  public final LeaderWatch observe(String path) {
+    return await(blocking().observe(path), LeaderWatch::close);
+  }
+
+  /** See {@link AsyncTree#register}. */
+  public final Registration register(String path, byte[] data) {
+    return await(blocking().register(path, data), Registration::closeAsync);
+  }
+
+  /** Registers with text, as UTF-8. */
+  public final Registration register(String path, String data) {
+    return register(path, data.getBytes(UTF_8));
+  }
+
+  /** See {@link AsyncTree#discover}. */
+  public final Discovery discover(String path) {
+    return await(blocking().discover(path), Discovery::close);
+  }
+
+  /** See {@link AsyncTree#cache}. */
+  public final TreeCache cache(String path) {
+    return await(blocking().cache(path), TreeCache::close);
   }
 
   // --- General calls ----------------------------------------------------------------------------
@@ -187,7 +284,7 @@ public class Tree {
 
   /** See {@link AsyncTree#watch}. */
   public final Watch watch(WatchRequest request) {
-    return await(blocking().watch(request));
+    return await(blocking().watch(request), Watch::close);
   }
 
   /** See {@link AsyncTree#call}. */
@@ -198,20 +295,23 @@ public class Tree {
 
   /** Throws IllegalStateException on the session's thread, which would wait for itself. */
   private AsyncTree blocking() {
-    if (async.isOnLoop()) {
-      throw new IllegalStateException(
-          "a blocking call on the session's own thread: use async(), or another executor");
-    }
+    async.refuseToBlock();
     return async;
   }
 
   static <A> A await(CompletableFuture<A> answer) {
+    return await(answer, unwanted -> {});
+  }
+
+  /** Gives {@code dispose} an answer that arrives just as the thread is interrupted. */
+  private static <A> A await(CompletableFuture<A> answer, Consumer<A> dispose) {
     try {
       return answer.get();
     } catch (ExecutionException failed) {
       throw PandoException.of(failed.getCause()).rethrown();
     } catch (InterruptedException interrupted) {
       answer.cancel(false);
+      answer.thenAccept(dispose);
       Thread.currentThread().interrupt();
       throw PandoException.interrupted();
     }

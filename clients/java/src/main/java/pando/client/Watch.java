@@ -1,10 +1,12 @@
 package pando.client;
 
+import java.time.Duration;
 import java.util.List;
-import pando.v1.EventKind;
+import java.util.concurrent.CompletableFuture;
 import pando.v1.WalkEntry;
 import pando.v1.WatchEvent;
 import pando.v1.WatchKind;
+import pando.v1.WatchRequest;
 import pando.v1.WatchTarget;
 
 /**
@@ -12,24 +14,23 @@ import pando.v1.WatchTarget;
  * PandoException.Compacted} if changes it needs have been discarded, and when the session ends.
  */
 public final class Watch extends Feed<WatchEvent> implements AutoCloseable {
-  /** A watch with more unread events is lagging: it leaves the stream until half are read. */
-  static final int EVENTS_MAX = 10_000;
+  private final Core core;
+  private final Subscription subscription;
+  private final CompletableFuture<Watch> started = new CompletableFuture<>();
+  // Set before the watch is returned.
+  private List<WalkEntry> initial;
+  private long startRevision;
 
-  final List<WatchTarget> targets;
-  // Events up to here were delivered. Used by the session's thread only.
-  long cursor;
-  // Set by the session's thread, and read by the threads that take events.
-  volatile boolean lagging;
-  volatile Watches home;
+  private Watch(Core core, WatchRequest request) {
+    this.core = core;
+    subscription = new Subscription(request, new Receiver());
+  }
 
-  private final List<WalkEntry> initial;
-  private final long startRevision;
-
-  Watch(List<WatchTarget> targets, List<WalkEntry> initial, long cursor) {
-    this.targets = targets;
-    this.initial = List.copyOf(initial);
-    this.cursor = cursor;
-    startRevision = cursor + 1;
+  /** Starts a watch. Cancelling the future cancels it. */
+  static CompletableFuture<Watch> start(Core core, WatchRequest request, Duration timeout) {
+    Watch watch = new Watch(core, request);
+    return core.loop.start(
+        watch.started, timeout, () -> core.subscribe(watch.subscription), watch::close);
   }
 
   /** Returns a target for all changes of one node. */
@@ -39,12 +40,16 @@ public final class Watch extends Feed<WatchEvent> implements AutoCloseable {
 
   /** Returns a target for the creation and deletion of a node's children. */
   public static WatchTarget children(String path) {
-    return target(path, WatchKind.WATCH_KIND_CHILDREN).build();
+    return target(path, WatchKind.WATCH_KIND_CHILDREN).setWithData(true).build();
   }
 
   /** Returns a target for all changes of a node and its descendants. */
   public static WatchTarget subtree(String path) {
     return target(path, WatchKind.WATCH_KIND_SUBTREE).setWithData(true).build();
+  }
+
+  static WatchTarget nodeWithoutData(String path) {
+    return target(path, WatchKind.WATCH_KIND_NODE).build();
   }
 
   /** With {@code send_initial}: returns the state before the events. */
@@ -60,41 +65,43 @@ public final class Watch extends Feed<WatchEvent> implements AutoCloseable {
   /** Ends the watch. */
   @Override
   public void close() {
-    home.close(this);
+    core.loop.execute(() -> core.watches.remove(subscription));
     end(null);
   }
 
   @Override
   void taken(int left) {
-    if (lagging && left <= EVENTS_MAX / 2) {
-      home.resume(this);
+    if (subscription.state == Subscription.State.LAGGING && left <= Watches.EVENTS_MAX / 2) {
+      core.loop.execute(() -> core.watches.resume(subscription));
     }
-  }
-
-  /** Returns whether the event is for this watch and was not delivered yet. */
-  boolean wants(WatchEvent event) {
-    return event.getRevision() > cursor
-        && targets.stream().anyMatch(target -> matches(target, event));
-  }
-
-  /** Returns whether the target selects the event, by the same rules as the server. */
-  static boolean matches(WatchTarget target, WatchEvent event) {
-    String path = event.getPath();
-    if (target.getKind() == WatchKind.WATCH_KIND_CHILDREN) {
-      boolean createdOrDeleted =
-          event.getKind() == EventKind.EVENT_KIND_CREATED
-              || event.getKind() == EventKind.EVENT_KIND_DELETED;
-      String parent = path.substring(0, Math.max(path.lastIndexOf('/'), 1));
-      return createdOrDeleted && !path.equals("/") && parent.equals(target.getPath());
-    }
-    if (path.equals(target.getPath())) {
-      return true;
-    }
-    String below = target.getPath().equals("/") ? "/" : target.getPath() + "/";
-    return target.getKind() == WatchKind.WATCH_KIND_SUBTREE && path.startsWith(below);
   }
 
   private static WatchTarget.Builder target(String path, WatchKind kind) {
     return WatchTarget.newBuilder().setPath(path).setKind(kind);
+  }
+
+  private final class Receiver implements Subscription.Receiver {
+    @Override
+    public void started(List<WalkEntry> state, long revision) {
+      initial = state;
+      startRevision = revision + 1;
+      started.complete(Watch.this);
+    }
+
+    @Override
+    public boolean overflows(int events) {
+      return size() + events > Watches.EVENTS_MAX;
+    }
+
+    @Override
+    public void events(List<WatchEvent> events) {
+      put(events);
+    }
+
+    @Override
+    public void ended(PandoException why) {
+      end(why instanceof PandoException.SessionClosed ? null : why);
+      started.completeExceptionally(why);
+    }
   }
 }

@@ -55,7 +55,7 @@ class CallsTest {
 
   @Test
   void anInternalErrorEndsTheSession() throws InterruptedException {
-    Core core = new Core(options(world.ensemble.endpoints()).build());
+    Core core = new Lineage(options(world.ensemble.endpoints()).build()).first;
     core.open().join();
     var events = core.events.feed();
     core.loop.execute(

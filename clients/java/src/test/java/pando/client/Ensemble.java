@@ -24,6 +24,11 @@ final class Ensemble implements AutoCloseable {
 
   record KeyForms(String endpoint, List<KeyForm> usable, List<KeyForm> unusable) {}
 
+  /** A single server that keeps few changes: a front for it, and its own endpoint. */
+  record Forgetful(String endpoint, String direct) {}
+
+  record OpenWatches(int streams, int targets) {}
+
   private final Process process;
   private final PrintStream in;
   private final BufferedReader out;
@@ -94,7 +99,7 @@ final class Ensemble implements AutoCloseable {
     return ask("front " + server).endpoint();
   }
 
-  /** Injects {@code mute}, {@code silence} or {@code cut}. */
+  /** Sends a command for a front, such as {@code mute}, {@code silence} or {@code cut}. */
   void fault(String name, String front) {
     ask(name + " " + front);
   }
@@ -110,6 +115,16 @@ final class Ensemble implements AutoCloseable {
   TlsServer tls(String name) {
     in.println("tls " + name);
     return new Gson().fromJson(line(), TlsServer.class);
+  }
+
+  Forgetful forgetful() {
+    in.println("forgetful");
+    return new Gson().fromJson(line(), Forgetful.class);
+  }
+
+  OpenWatches watches(int server) {
+    in.println("watches " + server);
+    return new Gson().fromJson(line(), OpenWatches.class);
   }
 
   KeyForms keys() {

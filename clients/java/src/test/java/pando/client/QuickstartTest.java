@@ -9,6 +9,7 @@ import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -35,22 +36,26 @@ class QuickstartTest {
             .results()
             .map((MatchResult block) -> block.group(1))
             .toList();
-    assertEquals(1, blocks.size());
+    assertEquals(2, blocks.size());
     assertTrue(blocks.get(0).lines().count() <= LINES_MAX);
     String own = Files.readString(Path.of("src/test/java/pando/client/quickstart/Quickstart.java"));
-    assertTrue(plain(own).contains(plain(blocks.get(0))), "this is not what README.md prints");
+    for (String block : blocks) {
+      assertTrue(plain(own).contains(plain(block)), "this is not what README.md prints");
+    }
 
     var printed = new ByteArrayOutputStream();
     PrintStream out = System.out;
     System.setOut(new PrintStream(printed, true, StandardCharsets.UTF_8));
     try {
       Quickstart.main(world.ensemble.endpoints().toArray(String[]::new));
+      Quickstart.objects(world.connect());
     } finally {
       System.setOut(out);
     }
     var lines = printed.toString(StandardCharsets.UTF_8).lines().toList();
     assertEquals("somebody was faster: /color", lines.get(0));
     assertTrue(lines.contains("child: color"));
-    assertEquals("event: /color", lines.get(lines.size() - 1));
+    assertEquals(
+        List.of("event: /color", "10.0.0.7:80"), lines.subList(lines.size() - 2, lines.size()));
   }
 }

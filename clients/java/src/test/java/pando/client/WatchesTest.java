@@ -2,142 +2,220 @@ package pando.client;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNull;
-import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static pando.v1.EventKind.EVENT_KIND_CREATED;
-import static pando.v1.EventKind.EVENT_KIND_DATA_CHANGED;
 
-import java.time.Duration;
-import java.util.Collections;
+import com.google.protobuf.ByteString;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import pando.v1.AddWatch;
 import pando.v1.EventKind;
-import pando.v1.RequestHeader;
+import pando.v1.OperationError;
+import pando.v1.Reason;
 import pando.v1.ResponseHeader;
+import pando.v1.WalkEntry;
+import pando.v1.WatchEnded;
 import pando.v1.WatchEvent;
+import pando.v1.WatchManyResponse;
+import pando.v1.WatchMatch;
 import pando.v1.WatchRequest;
-import pando.v1.WatchResponse;
+import pando.v1.WatchStarted;
 import pando.v1.WatchTarget;
 
 /** Watches without a server, in situations that are hard to cause with one. */
 class WatchesTest {
-  private final Watches watches = new Watches(Runnable::run, () -> {}, () -> {});
+  private final Watches watches = new Watches(() -> {});
 
-  private Watch watch(WatchTarget target, long cursor) {
-    Watch watch = new Watch(List.of(target), List.of(), cursor);
-    watches.add(watch);
-    return watch;
+  private final class Reader implements Subscription.Receiver {
+    final Subscription watch;
+    final List<WatchEvent> events = new ArrayList<>();
+    long startedAfter = -1;
+    PandoException end;
+
+    Reader(long floor, WatchTarget... targets) {
+      watch =
+          new Subscription(WatchRequest.newBuilder().addAllTargets(List.of(targets)).build(), this);
+      watch.floor = floor;
+      watches.add(watch);
+    }
+
+    @Override
+    public void started(List<WalkEntry> initial, long revision) {
+      startedAfter = revision;
+    }
+
+    @Override
+    public boolean overflows(int more) {
+      return events.size() + more > Watches.EVENTS_MAX;
+    }
+
+    @Override
+    public void events(List<WatchEvent> more) {
+      assertEquals(overflows(more.size()), watch.state == Subscription.State.LAGGING);
+      events.addAll(more);
+    }
+
+    @Override
+    public void ended(PandoException why) {
+      end = why;
+    }
+
+    List<String> data() {
+      return events.stream().map(event -> event.getData().toStringUtf8()).toList();
+    }
   }
 
-  private WatchRequest request() {
-    return watches.request(RequestHeader.getDefaultInstance()).orElseThrow();
+  private Reader started(long cursor, WatchTarget... targets) {
+    Reader reader = new Reader(0, targets);
+    confirm(cursor);
+    return reader;
   }
 
-  private static WatchEvent event(String path, EventKind kind, long revision) {
-    return WatchEvent.newBuilder().setPath(path).setKind(kind).setRevision(revision).build();
+  /** Starts the watches of the next request, and returns their start revisions. */
+  private List<Long> confirm(long cursor) {
+    var response = message(cursor);
+    var adds = watches.request().orElseThrow().getAddList();
+    for (AddWatch add : adds) {
+      response.addStarted(
+          WatchStarted.newBuilder().setWatchId(add.getWatchId()).setProgressRevision(cursor));
+    }
+    watches.take(response.build());
+    return adds.stream().map(AddWatch::getStartRevision).toList();
   }
 
-  private static WatchResponse.Builder message(long progress, WatchEvent... events) {
-    return WatchResponse.newBuilder()
-        .setHeader(ResponseHeader.newBuilder().setRevision(10))
-        .addAllEvents(List.of(events))
+  private static WatchManyResponse.Builder message(long progress) {
+    return WatchManyResponse.newBuilder()
+        .setHeader(ResponseHeader.newBuilder().setServerId(1).setRevision(10))
         .setProgressRevision(progress);
   }
 
-  private static boolean told(WatchTarget target, String path, EventKind kind) {
-    return Watch.matches(target, event(path, kind, 1));
+  private static WatchManyResponse.Builder with(
+      WatchManyResponse.Builder message, String path, long revision, Reader... to) {
+    return message
+        .addEvents(
+            WatchEvent.newBuilder()
+                .setPath(path)
+                .setRevision(revision)
+                .setKind(EventKind.EVENT_KIND_CREATED)
+                .setData(ByteString.copyFromUtf8("x")))
+        .addMatches(
+            WatchMatch.newBuilder()
+                .addAllWatchIds(Stream.of(to).map(reader -> reader.watch.id).toList()));
+  }
+
+  private boolean told(long server, long revision, long streamRevision) {
+    return watches.told(
+        ResponseHeader.newBuilder()
+            .setServerId(server)
+            .setRevision(revision)
+            .setStreamRevision(streamRevision)
+            .build());
   }
 
   @Test
-  void targetsMatchTheSameEventsAsOnTheServer() {
-    assertTrue(told(Watch.node("/a"), "/a", EVENT_KIND_DATA_CHANGED));
-    assertFalse(told(Watch.node("/a"), "/a/b", EVENT_KIND_DATA_CHANGED));
-    assertTrue(told(Watch.children("/a"), "/a/b", EVENT_KIND_CREATED));
-    assertFalse(told(Watch.children("/a"), "/a/b", EVENT_KIND_DATA_CHANGED));
-    assertFalse(told(Watch.children("/a"), "/a/b/c", EVENT_KIND_CREATED));
-    assertTrue(told(Watch.children("/"), "/a", EVENT_KIND_CREATED));
-    assertFalse(told(Watch.children("/"), "/", EVENT_KIND_CREATED));
-    assertTrue(told(Watch.subtree("/a"), "/a/b/c", EVENT_KIND_DATA_CHANGED));
-    assertFalse(told(Watch.subtree("/a"), "/ab", EVENT_KIND_DATA_CHANGED));
-    assertTrue(told(Watch.subtree("/"), "/", EVENT_KIND_DATA_CHANGED));
-    assertTrue(told(Watch.subtree("/"), "/a", EVENT_KIND_DATA_CHANGED));
+  void aWatchInThePastKeepsTheCursorsOfOthers() {
+    started(10, Watch.node("/a"));
+    watches.take(message(30).build());
+    started(5, Watch.node("/b"));
+    watches.take(message(7).build());
+    watches.disconnected();
+    assertEquals(List.of(6L, 31L), confirm(5));
+    watches.take(message(40).build());
+    watches.disconnected();
+    assertEquals(List.of(41L, 41L), confirm(40));
   }
 
   @Test
-  void aRevisionSplitOverMessagesIsDeliveredOnce() throws InterruptedException {
-    Watch watch = watch(Watch.subtree("/"), 4);
-    request();
-    WatchEvent part = event("/a", EVENT_KIND_CREATED, 5);
-    watches.take(message(4, part).setPartial(true).build());
-    assertEquals(5, request().getStartRevision()); // after the stream broke between the parts
-    watches.take(message(4, part).setPartial(true).build());
-    watches.take(message(5, event("/b", EVENT_KIND_CREATED, 5)).build());
-    assertEquals("/a", watch.take().getPath());
-    assertEquals("/b", watch.take().getPath());
-    assertEquals(0, watch.size());
+  void aRevisionIsDeliveredWholeOrNotAtAll() {
+    Reader reader = started(10, Watch.subtree("/"));
+    watches.take(
+        with(with(message(11), "/a", 11, reader), "/b", 12, reader).setPartial(true).build());
+    assertEquals(1, reader.events.size());
+    watches.disconnected();
+    assertEquals(List.of(12L), confirm(11));
+    watches.take(with(message(11), "/b", 12, reader).setPartial(true).build());
+    watches.take(with(message(12), "/c", 12, reader).build());
+    assertEquals(
+        List.of("/a", "/b", "/c"), reader.events.stream().map(WatchEvent::getPath).toList());
   }
 
   @Test
-  void compactionEndsOnlyWatchesThatNeedDiscardedChanges() throws InterruptedException {
-    Watch old = watch(Watch.node("/a"), 4);
-    Watch current = watch(Watch.node("/a"), 9);
+  void aWatchGetsOnlyTheDataItAskedFor() {
+    WatchTarget bare = Watch.subtree("/").toBuilder().setWithData(false).build();
+    Reader all = started(10, Watch.subtree("/"));
+    Reader none = started(10, bare);
+    Reader some = started(10, bare, Watch.subtree("/a"));
+    watches.take(
+        with(with(message(11), "/a/b", 11, all, none, some), "/ab", 11, all, none, some).build());
+    assertEquals(List.of("x", "x"), all.data());
+    assertEquals(List.of("", ""), none.data());
+    assertEquals(List.of("x", ""), some.data());
+  }
+
+  @Test
+  void anErrorEndsOnlyItsWatch() {
+    Reader old = started(4, Watch.node("/a"));
+    Reader current = started(9, Watch.node("/a"));
     var error =
-        PandoException.of(
-            pando.v1.OperationError.newBuilder()
-                .setReason(pando.v1.Reason.REASON_COMPACTED)
-                .putMetadata("oldest_revision", "8")
-                .build());
-    watches.compacted((PandoException.Compacted) error);
-    var compacted = assertThrows(PandoException.Compacted.class, old::take);
-    assertEquals(8, compacted.oldestRevision());
-    assertEquals(10, request().getStartRevision());
-    assertNull(current.poll(Duration.ZERO));
+        OperationError.newBuilder()
+            .setReason(Reason.REASON_COMPACTED)
+            .putMetadata("oldest_revision", "8");
+    watches.take(
+        message(9)
+            .addEnded(WatchEnded.newBuilder().setWatchId(old.watch.id).setError(error))
+            .build());
+    assertEquals(8, assertInstanceOf(PandoException.Compacted.class, old.end).oldestRevision());
+    assertNull(current.end);
+    watches.disconnected();
+    assertEquals(List.of(10L), confirm(9));
   }
 
   @Test
   void aReplyWaitsForTheEventsThatPrecedeIt() {
-    watch(Watch.node("/a"), 4);
-    request();
-    watches.take(message(5).build());
-    var reply = ResponseHeader.newBuilder().setRevision(20);
-    assertTrue(watches.told(reply.setStreamRevision(5).build()));
-    assertFalse(watches.told(reply.setStreamRevision(6).build()));
-    // As old as the stream, which the server may not have known.
-    assertFalse(watches.told(reply.setRevision(10).setStreamRevision(0).build()));
-    watches.take(message(10).build());
-    assertTrue(watches.told(reply.build()));
+    assertTrue(told(1, 20, 20)); // there is no watch
+    started(8, Watch.node("/a"));
+    assertFalse(told(1, 9, 0)); // the server did not know the watch yet
+    watches.take(message(12).build());
+    assertTrue(told(1, 20, 12));
+    assertFalse(told(1, 20, 13));
+    assertTrue(watches.request().isEmpty()); // the event is on its way
+    assertFalse(told(2, 20, 0)); // of another server
+    assertEquals(20, watches.request().orElseThrow().getReportRevision());
+    watches.take(message(20).build());
+    assertTrue(told(2, 20, 0));
+    watches.disconnected();
+    assertFalse(told(1, 20, 0));
+    confirm(20);
+    assertTrue(told(1, 20, 0));
   }
 
   @Test
-  void theNumberOfTargetsOfASessionIsLimited() {
-    var targets = Stream.generate(() -> Watch.node("/a")).limit(Watches.TARGETS_MAX).toList();
-    watches.add(new Watch(targets, List.of(), 0));
-    var tooMany = assertThrows(PandoException.Invalid.class, () -> watch(Watch.node("/b"), 0));
-    assertEquals("TOO_LARGE", tooMany.reason());
+  void aWatchDoesNotStartBeforeWhatTheSessionHasSeen() {
+    Reader reader = new Reader(15, Watch.node("/a"));
+    confirm(10);
+    var request = watches.request().orElseThrow();
+    assertEquals(1, request.getCancelCount());
+    assertEquals(15, request.getReportRevision());
+    assertEquals(-1, reader.startedAfter);
+    watches.take(message(15).build());
+    confirm(16);
+    assertEquals(16, reader.startedAfter);
   }
 
-  // Otherwise a reader could take all of them and never resume the watch.
   @Test
-  void aWatchIsMarkedAsLaggingBeforeItsEventsCanBeTaken() {
-    WatchEvent event = event("/a", EVENT_KIND_DATA_CHANGED, 5);
-    WatchResponse many =
-        message(5).addAllEvents(Collections.nCopies(Watch.EVENTS_MAX + 1, event)).build();
-    for (int round = 0; round < 100; round++) {
-      Watch watch = watch(Watch.node("/a"), 4);
-      var lags =
-          CompletableFuture.supplyAsync(
-              () -> {
-                while (watch.size() == 0) {
-                  Thread.onSpinWait();
-                }
-                return watch.lagging;
-              });
-      watches.take(many);
-      assertTrue(lags.join(), "its events can be taken before it is lagging");
-      watches.close(watch);
-    }
+  void aLaggingWatchRejoinsAtItsCursor() {
+    Reader reader = started(4, Watch.node("/a"));
+    var many = message(5);
+    IntStream.rangeClosed(0, Watches.EVENTS_MAX).forEach(i -> with(many, "/a", 5, reader));
+    watches.take(many.build());
+    assertEquals(1, watches.request().orElseThrow().getCancelCount());
+    watches.take(message(30).build()); // without the events that it misses
+    assertTrue(told(1, 40, 40));
+    watches.resume(reader.watch);
+    assertEquals(List.of(6L), confirm(5));
   }
 }

@@ -8,6 +8,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.BeforeEachCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
@@ -26,6 +29,24 @@ import pando.v1.UnlockRequest;
  * share one ensemble, with all its servers running before each.
  */
 final class World implements BeforeEachCallback, AfterEachCallback {
+  /** Limits waits for something that must happen. It is no measure of speed. */
+  static final Duration PATIENCE = Duration.ofMinutes(1);
+
+  /** A session that can be made to lose contact until it is lost. Its ephemeral nodes stay. */
+  record Fragile(Session session, Ensemble ensemble, String front) {
+    void lose() {
+      ensemble.fault("sustain", front);
+      ensemble.fault("silence", front);
+      eventually(() -> session.state() == SessionEvent.LOST);
+    }
+
+    /** Lets new sessions connect. */
+    void mend() {
+      ensemble.fault("cut", front);
+    }
+  }
+
+  private final List<String> sustained = new ArrayList<>();
   private final List<Session> sessions = new ArrayList<>();
   Ensemble ensemble;
   String root;
@@ -47,6 +68,7 @@ final class World implements BeforeEachCallback, AfterEachCallback {
   @Override
   public void afterEach(ExtensionContext context) {
     sessions.forEach(Session::close);
+    sustained.forEach(front -> ensemble.fault("abandon", front));
   }
 
   Session connect() {
@@ -65,6 +87,24 @@ final class World implements BeforeEachCallback, AfterEachCallback {
     Session session = Session.connect(options.build());
     sessions.add(session);
     return session;
+  }
+
+  Fragile fragile() {
+    String front = ensemble.front(1);
+    sustained.add(front);
+    return new Fragile(connect(options(List.of(front)).sessionTimeout(ms(3000))), ensemble, front);
+  }
+
+  static void eventually(BooleanSupplier condition) {
+    long began = System.nanoTime();
+    while (!condition.getAsBoolean()) {
+      assertTrue(System.nanoTime() - began < PATIENCE.toNanos(), "waited in vain");
+      LockSupport.parkNanos(ms(5).toNanos());
+    }
+  }
+
+  static <A> A result(CompletableFuture<A> future) {
+    return future.copy().orTimeout(PATIENCE.toSeconds(), TimeUnit.SECONDS).join();
   }
 
   static Options.Builder options(List<String> endpoints) {

@@ -2,8 +2,12 @@ package pando.client.quickstart;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import pando.client.HeldLock;
+import pando.client.Leadership;
 import pando.client.PandoException;
+import pando.client.Registration;
 import pando.client.Session;
+import pando.client.TreeCache;
 import pando.client.Watch;
 import pando.v1.GetResponse;
 import pando.v1.ListEntry;
@@ -28,6 +32,25 @@ public final class Quickstart {
       }
       System.out.println("event: " + watch.take().getPath());
       session.delete("/color");
+    }
+  }
+
+  public static void objects(Session session) {
+    // A lock, and a transaction that is applied only while it is held.
+    try (HeldLock lock = session.lock("/locks/report")) {
+      lock.lost().thenAccept(why -> System.out.println("stop working: " + why));
+      session.transaction().when(lock.guard()).create("/report", "done").commit();
+    }
+    // An election. Others call session.leader or session.observe.
+    try (Leadership leadership = session.campaign("/scheduler", "10.0.0.7")) {
+      leadership.proclaim("10.0.0.7:80");
+    }
+    // An ephemeral node that comes back after an outage. Others call session.discover("/web").
+    // And a local copy of a subtree.
+    try (Registration registration = session.register("/web/ann", "10.0.0.7:80");
+        TreeCache cache = session.cache("/web")) {
+      cache.listen(change -> System.out.println(change.kind() + " " + change.node().path()));
+      System.out.println(cache.get(registration.path()).orElseThrow().text());
     }
   }
 }

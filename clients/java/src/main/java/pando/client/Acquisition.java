@@ -1,0 +1,164 @@
+package pando.client;
+
+import com.google.protobuf.Message;
+import io.grpc.CallOptions;
+import java.time.Duration;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import java.util.regex.Pattern;
+import pando.v1.CampaignRequest;
+import pando.v1.CampaignResponse;
+import pando.v1.ElectionServiceGrpc;
+import pando.v1.LockRequest;
+import pando.v1.LockResponse;
+import pando.v1.LockServiceGrpc;
+
+/**
+ * The wait for a lock or an election. If it fails in any way, its claim leaves the queue. Used by
+ * the session's thread only, once it is started.
+ */
+final class Acquisition<H extends HeldLock> {
+  // The place that a server of version 0.1.0 gives, which ignores claims and modes.
+  private static final Pattern PLACE_WITHOUT_CLAIM = Pattern.compile("/session-[0-9a-f]{16}$");
+  // The server ends a wait at its timeout. The client does so this much later, if no answer comes.
+  private static final Duration GRACE = Duration.ofSeconds(1);
+  // A longer timeout is the same as none, and might not fit into the nanoseconds of a long.
+  private static final Duration TIMEOUT_MAX = Duration.ofDays(100 * 365L);
+
+  private final Core core;
+  private final Duration timeout; // null: none
+  private final Function<Claim, H> hold;
+  private final long beganAt = System.nanoTime();
+  private final CompletableFuture<H> result = new CompletableFuture<>();
+  private Claim claim;
+  private CompletableFuture<?> call;
+  private H held;
+
+  private Acquisition(Core core, Duration timeout, Function<Claim, H> hold) {
+    this.core = core;
+    this.timeout = timeout;
+    this.hold = hold;
+  }
+
+  /** Returns the timeout of a wait, or null if it is as good as none. */
+  static Duration limit(Duration timeout) {
+    if (timeout.isNegative()) {
+      throw new IllegalArgumentException("a timeout must not be negative");
+    }
+    return timeout.compareTo(TIMEOUT_MAX) > 0 ? null : timeout;
+  }
+
+  static CompletableFuture<HeldLock> lock(Core core, LockRequest request, Duration timeout) {
+    var self = new Acquisition<HeldLock>(core, timeout, HeldLock::new);
+    return self.start(
+        request,
+        new Claim(core, request.getName(), false, 0, "", 0),
+        link -> {
+          var signed = request.toBuilder().setHeader(core.header()).setClaimId(self.claim.id());
+          self.waitMs().ifPresent(signed::setWaitTimeoutMs);
+          return link.unary(
+              LockServiceGrpc.getLockMethod(),
+              signed.build(),
+              LockResponse::getHeader,
+              CallOptions.DEFAULT);
+        },
+        (claim, grant) -> claim.granted(grant.getOwnershipPath(), grant.getFencingToken()));
+  }
+
+  static CompletableFuture<Leadership> campaign(
+      Core core, CampaignRequest request, Duration timeout) {
+    var self = new Acquisition<Leadership>(core, timeout, Leadership::new);
+    return self.start(
+        request,
+        new Claim(core, request.getName(), true, 0, "", 0),
+        link -> {
+          var signed = request.toBuilder().setHeader(core.header()).setClaimId(self.claim.id());
+          self.waitMs().ifPresent(signed::setWaitTimeoutMs);
+          return link.unary(
+              ElectionServiceGrpc.getCampaignMethod(),
+              signed.build(),
+              CampaignResponse::getHeader,
+              CallOptions.DEFAULT);
+        },
+        (claim, grant) -> claim.granted(grant.getOwnershipPath(), grant.getFencingToken()));
+  }
+
+  private <A> CompletableFuture<H> start(
+      Message request,
+      Claim first,
+      Function<Link, CompletableFuture<A>> enter,
+      BiFunction<Claim, A, Claim> granted) {
+    if (Backlog.isTooLarge(request)) {
+      return CompletableFuture.failedFuture(PandoException.tooLarge(request));
+    }
+    if (!core.waitingCalls.tryAcquire()) {
+      return CompletableFuture.failedFuture(PandoException.tooManyWaiting(Core.WAITING_CALLS_MAX));
+    }
+    claim = first;
+    result.whenComplete((lock, error) -> core.waitingCalls.release());
+    Duration patience =
+        timeout == null
+            ? null
+            : timeout.isZero() ? core.options.operationTimeout : timeout.plus(GRACE);
+    return core.loop.start(result, patience, () -> enter(enter, granted), this::abandon);
+  }
+
+  private OptionalLong waitMs() {
+    return timeout == null
+        ? OptionalLong.empty()
+        : OptionalLong.of(Math.max(timeout.minusNanos(System.nanoTime() - beganAt).toMillis(), 0));
+  }
+
+  private <A> void enter(
+      Function<Link, CompletableFuture<A>> enter, BiFunction<Claim, A, Claim> granted) {
+    claim = new Claim(core, claim.name(), claim.election(), core.nextClaimId(), "", 0);
+    CompletableFuture<A> waiting = RepeatedCall.of(core, null, enter);
+    call = waiting;
+    waiting.whenComplete(
+        (grant, thrown) -> {
+          if (result.isDone()) {
+            return;
+          }
+          if (thrown == null) {
+            claim = granted.apply(claim, grant);
+            hold(() -> enter(enter, granted));
+          } else if (thrown instanceof PandoException.NoNode) {
+            enter(enter, granted); // its place was deleted while it waited
+          } else {
+            result.completeExceptionally(thrown);
+          }
+        });
+  }
+
+  /** Runs {@code again} if the place was deleted as soon as it was granted. */
+  private void hold(Runnable again) {
+    if (PLACE_WITHOUT_CLAIM.matcher(claim.place()).find()) {
+      result.completeExceptionally(PandoException.serverTooOld("locks and elections"));
+      return;
+    }
+    held = hold.apply(claim);
+    held.watch()
+        .whenComplete(
+            (watching, thrown) -> {
+              if (thrown == null) {
+                result.complete(held);
+              } else if (thrown instanceof PandoException.NoNode && !result.isDone()) {
+                held = null;
+                again.run();
+              } else {
+                result.completeExceptionally(thrown);
+              }
+            });
+  }
+
+  private void abandon() {
+    call.cancel(false);
+    if (held == null) {
+      claim.leave();
+    } else {
+      held.releaseAsync();
+    }
+  }
+}

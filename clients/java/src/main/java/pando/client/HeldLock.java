@@ -1,0 +1,145 @@
+package pando.client;
+
+import io.grpc.Status;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import pando.v1.Compare;
+import pando.v1.EventKind;
+import pando.v1.WalkEntry;
+import pando.v1.WatchEvent;
+
+/**
+ * A lock that is held, until it is released or lost. It is lost when its session is lost or closed,
+ * and when its node is deleted. Thread-safe: any thread may release it.
+ */
+public class HeldLock implements AutoCloseable {
+  final Claim claim;
+
+  private final AtomicBoolean held = new AtomicBoolean(true);
+  private final CompletableFuture<Void> watching = new CompletableFuture<>();
+  private final CompletableFuture<PandoException> lost = new CompletableFuture<>();
+  private final CompletableFuture<Void> left = new CompletableFuture<>();
+  private Subscription subscription; // used by the session's thread only
+
+  HeldLock(Claim claim) {
+    this.claim = claim;
+  }
+
+  /**
+   * Returns a number that is higher than that of every earlier holder that this one excludes. A
+   * resource outside Pando should refuse a lower token than it has seen.
+   */
+  public final long fencingToken() {
+    return claim.token();
+  }
+
+  /** Returns the path of the ephemeral node that stands for the holder. */
+  public final String ownershipPath() {
+    return claim.place();
+  }
+
+  /** Returns a condition for transactions that is true while the lock is held. */
+  public final Compare guard() {
+    return Transaction.createRevision(claim.place(), claim.token());
+  }
+
+  /** Returns whether the lock is neither released nor known to be lost. */
+  public final boolean isHeld() {
+    return held.get() && claim.core().end() == null;
+  }
+
+  /**
+   * Returns a future that completes, with the reason, when the lock is lost. A release does not
+   * complete it. Functions that depend on it may block.
+   */
+  public final CompletableFuture<PandoException> lost() {
+    return lost.thenApplyAsync(why -> why, Callbacks.THREADS);
+  }
+
+  /**
+   * Gives the lock up. It may be called again, and does nothing after a loss. If it throws {@link
+   * PandoException.TimedOut}, the release continues in the background.
+   */
+  public final void release() {
+    claim.core().loop.refuseToBlock();
+    Tree.await(releaseAsync());
+  }
+
+  /** Is the same as {@link #release}, without blocking. */
+  public final CompletableFuture<Void> releaseAsync() {
+    Core core = claim.core();
+    if (held.getAndSet(false)) {
+      core.loop.execute(() -> Loop.forward(leave(), left));
+    }
+    return core.loop.within(core.options.operationTimeout, () -> left);
+  }
+
+  /** Is the same as {@link #release}. */
+  @Override
+  public final void close() {
+    release();
+  }
+
+  /** Watches the lock's node. The future fails if that is gone already. */
+  final CompletableFuture<Void> watch() {
+    subscription = Subscription.of(Watch.nodeWithoutData(claim.place()), true, new Receiver());
+    if (held.get()) {
+      claim.core().subscribe(subscription);
+    }
+    return watching;
+  }
+
+  final PandoException deleted() {
+    return PandoException.make(
+        new Failure(
+            "NO_NODE",
+            Status.Code.NOT_FOUND,
+            claim.name() + " is not held any more: its node " + claim.place() + " was deleted",
+            Map.of("path", claim.place())));
+  }
+
+  private CompletableFuture<Void> leave() {
+    claim.core().watches.remove(subscription);
+    return claim.leave();
+  }
+
+  private void lose(PandoException why) {
+    if (held.getAndSet(false)) {
+      leave();
+      left.complete(null);
+      lost.complete(why);
+      watching.completeExceptionally(why);
+    }
+  }
+
+  private final class Receiver implements Subscription.Receiver {
+    @Override
+    public void started(List<WalkEntry> initial, long revision) {
+      if (initial.isEmpty() || initial.get(0).getStat().getCreateRevision() != claim.token()) {
+        lose(deleted());
+      } else {
+        watching.complete(null);
+      }
+    }
+
+    @Override
+    public void events(List<WatchEvent> events) {
+      if (events.stream().anyMatch(event -> event.getKind() == EventKind.EVENT_KIND_DELETED)) {
+        lose(deleted());
+      }
+    }
+
+    @Override
+    public void ended(PandoException why) {
+      if (why instanceof PandoException.Compacted) {
+        watch();
+      } else if (why.retriable() && watching.isDone()) {
+        claim.core().loop.schedule(Lineage.REFUSED_PAUSE, HeldLock.this::watch);
+      } else {
+        lose(why);
+      }
+    }
+  }
+}

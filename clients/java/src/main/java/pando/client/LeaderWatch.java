@@ -1,0 +1,129 @@
+package pando.client;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import pando.v1.ElectionLeader;
+import pando.v1.ElectionServiceGrpc;
+import pando.v1.ObserveRequest;
+import pando.v1.ObserveResponse;
+
+/**
+ * The leader of an election, and then each change of the leader or its data. Empty means that there
+ * is none. It continues after a failover and after a lost session, with the leader at that time,
+ * and ends when the session is closed. Of more than 10,000 unread items, the oldest are dropped.
+ */
+public final class LeaderWatch extends Feed<Optional<ElectionLeader>> implements AutoCloseable {
+  private final Lineage lineage;
+  private final ObserveRequest request;
+  private final CompletableFuture<LeaderWatch> started = new CompletableFuture<>();
+  private final Runnable closer = this::finish;
+  // Used by the session's thread only.
+  private CompletableFuture<?> call;
+  private ObserveResponse last;
+  private boolean stopped;
+
+  private LeaderWatch(Lineage lineage, ObserveRequest request) {
+    this.lineage = lineage;
+    this.request = request;
+  }
+
+  static CompletableFuture<LeaderWatch> start(Lineage lineage, String path, Duration timeout) {
+    var self = new LeaderWatch(lineage, ObserveRequest.newBuilder().setName(path).build());
+    if (Backlog.isTooLarge(self.request)) {
+      return CompletableFuture.failedFuture(PandoException.tooLarge(self.request));
+    }
+    if (!lineage.first.waitingCalls.tryAcquire()) {
+      return CompletableFuture.failedFuture(PandoException.tooManyWaiting(Core.WAITING_CALLS_MAX));
+    }
+    Runnable begin =
+        () -> {
+          lineage.onClose(self.closer);
+          self.observe();
+        };
+    return lineage.loop.start(self.started, timeout, begin, self.closer);
+  }
+
+  /** Stops observing. */
+  @Override
+  public void close() {
+    lineage.loop.execute(closer);
+    end(null);
+  }
+
+  private void observe() {
+    lineage
+        .session()
+        .thenCompose(
+            core -> {
+              if (stopped) {
+                return CompletableFuture.completedFuture(null);
+              }
+              CompletableFuture<Void> reading =
+                  RepeatedCall.of(core, null, link -> read(core, link));
+              call = reading;
+              return reading;
+            })
+        .whenComplete(
+            (never, thrown) -> {
+              if (stopped) {
+                return;
+              }
+              PandoException error = PandoException.of(thrown);
+              if (Lineage.isTemporary(error)) {
+                lineage.repeat(error, this::observe);
+              } else {
+                stop(error);
+              }
+            });
+  }
+
+  /** Reads a stream. The future fails when that ends. */
+  private CompletableFuture<Void> read(Core core, Link link) {
+    var ended = new CompletableFuture<Void>();
+    var stream =
+        link.stream(
+            ElectionServiceGrpc.getObserveMethod(),
+            response -> {
+              core.heard(response.getHeader());
+              receive(response);
+            },
+            ended::completeExceptionally);
+    stream.send(request.toBuilder().setHeader(core.header()).build());
+    stream.finish();
+    ended.whenComplete((never, error) -> stream.cancel());
+    return ended;
+  }
+
+  private void receive(ObserveResponse response) {
+    if (last != null && response.getHeader().getRevision() < last.getHeader().getRevision()) {
+      return;
+    }
+    if (last == null || !last.getLeader().equals(response.getLeader())) {
+      put(List.of(response.hasLeader() ? Optional.of(response.getLeader()) : Optional.empty()));
+      keepNewest(Watches.EVENTS_MAX);
+    }
+    last = response;
+    started.complete(this);
+  }
+
+  private void finish() {
+    stop(null);
+  }
+
+  private void stop(PandoException error) {
+    if (stopped) {
+      return;
+    }
+    stopped = true;
+    lineage.forget(closer);
+    lineage.first.waitingCalls.release();
+    if (call != null) {
+      call.cancel(false);
+    }
+    end(error);
+    started.completeExceptionally(
+        error == null ? PandoException.closed("the session was closed") : error);
+  }
+}

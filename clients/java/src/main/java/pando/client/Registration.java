@@ -1,0 +1,266 @@
+package pando.client;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import pando.v1.EventKind;
+import pando.v1.WalkEntry;
+import pando.v1.WatchEvent;
+
+/**
+ * An ephemeral node that comes back by itself: after it was deleted, and after its session was
+ * lost. If another client has taken the path meanwhile, it waits until that has left. Thread-safe.
+ */
+public final class Registration implements AutoCloseable {
+  private final Lineage lineage;
+  private final OwnNode node;
+  private final CompletableFuture<Registration> started = new CompletableFuture<>();
+  private final CompletableFuture<Void> removed = new CompletableFuture<>();
+  private final Runnable closer = this::stop;
+  private volatile Core owner; // the session in which the node exists, or null
+  private volatile PandoException problem;
+  // Used by the session's thread only.
+  private CompletableFuture<?> turn = CompletableFuture.completedFuture(null);
+  private Keeper keeper;
+  private boolean stopped;
+
+  private Registration(Lineage lineage, OwnNode node) {
+    this.lineage = lineage;
+    this.node = node;
+  }
+
+  static CompletableFuture<Registration> start(
+      Lineage lineage, String path, byte[] data, Duration timeout) {
+    var self = new Registration(lineage, new OwnNode(path, data.clone()));
+    Runnable begin =
+        () -> {
+          lineage.onClose(self.closer);
+          self.keep();
+        };
+    return lineage.loop.start(self.started, timeout, begin, self.closer);
+  }
+
+  /** Returns the path of the node. */
+  public String path() {
+    return node.path;
+  }
+
+  /** Returns whether the node exists, as far as the client knows. */
+  public boolean isRegistered() {
+    Core core = owner;
+    return core != null && core.end() == null;
+  }
+
+  /**
+   * Returns what keeps the node from coming back, such as NodeExists or PermissionDenied. The
+   * registration keeps trying.
+   */
+  public Optional<PandoException> problem() {
+    return Optional.ofNullable(problem);
+  }
+
+  /** Replaces the node's data, and keeps it for the next time that the node is created. */
+  public void setData(byte[] data) {
+    lineage.loop.refuseToBlock();
+    Tree.await(setDataAsync(data));
+  }
+
+  /** Sets the data as UTF-8. */
+  public void setData(String data) {
+    setData(data.getBytes(UTF_8));
+  }
+
+  /** Is the same as {@link #setData(byte[])}, without blocking. */
+  public CompletableFuture<Void> setDataAsync(byte[] data) {
+    byte[] copy = data.clone();
+    return lineage.loop.within(timeout(), () -> inTurn(() -> change(copy)));
+  }
+
+  /**
+   * Deletes the node, unless it is another client's. It may be called again. If it throws {@link
+   * PandoException.TimedOut}, the deletion continues in the background.
+   */
+  @Override
+  public void close() {
+    lineage.loop.refuseToBlock();
+    Tree.await(closeAsync());
+  }
+
+  /** Is the same as {@link #close}, without blocking. */
+  public CompletableFuture<Void> closeAsync() {
+    lineage.loop.execute(closer);
+    return lineage.loop.within(timeout(), () -> removed);
+  }
+
+  private Duration timeout() {
+    return lineage.first.options.operationTimeout;
+  }
+
+  /** Runs the steps that change the node one after another. */
+  private CompletableFuture<Void> inTurn(Supplier<CompletableFuture<Void>> step) {
+    CompletableFuture<?> previous = turn;
+    var done = new CompletableFuture<Void>();
+    turn = done;
+    previous.whenComplete((result, error) -> Loop.forward(step.get(), done));
+    return done;
+  }
+
+  private CompletableFuture<Void> change(byte[] data) {
+    if (stopped) {
+      return CompletableFuture.failedFuture(
+          PandoException.closed("the registration of " + node.path + " was closed"));
+    }
+    if (!isRegistered()) {
+      node.setLater(data);
+      return CompletableFuture.completedFuture(null);
+    }
+    Keeper current = keeper;
+    return node.set(owner, data)
+        .exceptionally(
+            thrown -> {
+              PandoException error = PandoException.of(thrown);
+              if (Lineage.isTemporary(error)) {
+                node.setLater(data);
+                current.ended(error);
+              }
+              if (error instanceof PandoException.SessionLost) {
+                return null;
+              }
+              throw error;
+            });
+  }
+
+  private void keep() {
+    if (!stopped) {
+      lineage
+          .session()
+          .whenComplete(
+              (core, thrown) -> {
+                if (thrown != null) {
+                  failed(PandoException.of(thrown));
+                } else if (!stopped) {
+                  keeper = new Keeper(core);
+                  core.subscribe(keeper.subscription);
+                }
+              });
+    }
+  }
+
+  private void failed(PandoException why) {
+    problem = why;
+    if (!Lineage.isTemporary(why)) {
+      started.completeExceptionally(why);
+    }
+    if (!stopped) {
+      lineage.repeat(why, this::keep);
+    }
+  }
+
+  private void dismissKeeper() {
+    if (keeper != null) {
+      keeper.core.watches.remove(keeper.subscription);
+    }
+    keeper = null;
+    owner = null;
+  }
+
+  private void stop() {
+    if (!stopped) {
+      stopped = true;
+      lineage.forget(closer);
+      dismissKeeper();
+      started.completeExceptionally(PandoException.closed("the session was closed"));
+      remove();
+    }
+  }
+
+  private void remove() {
+    inTurn(() -> node.remove(lineage))
+        .whenComplete(
+            (done, thrown) -> {
+              PandoException error = thrown == null ? null : PandoException.of(thrown);
+              if (error == null || error instanceof PandoException.SessionClosed) {
+                removed.complete(null); // the node ends with the session
+              } else if (Lineage.isTemporary(error)) {
+                lineage.repeat(error, this::remove);
+              } else {
+                removed.completeExceptionally(error);
+              }
+            });
+  }
+
+  /** Restores the node whenever it changes hands, until the session or the watch fails. */
+  private final class Keeper implements Subscription.Receiver {
+    final Core core;
+    final Subscription subscription =
+        Subscription.of(Watch.nodeWithoutData(node.path), false, this);
+
+    private Loop.Timer again = () -> {};
+
+    Keeper(Core core) {
+      this.core = core;
+    }
+
+    @Override
+    public void started(List<WalkEntry> initial, long revision) {
+      inTurn(this::restore);
+    }
+
+    @Override
+    public void events(List<WatchEvent> events) {
+      for (WatchEvent event : events) {
+        if (event.getKind() == EventKind.EVENT_KIND_DELETED) {
+          inTurn(() -> restoreAfter(event));
+        }
+      }
+    }
+
+    @Override
+    public void ended(PandoException why) {
+      if (keeper == this) {
+        dismissKeeper();
+        failed(why);
+      }
+    }
+
+    private CompletableFuture<Void> restoreAfter(WatchEvent deletion) {
+      if (keeper != this || node.isNewerThan(deletion.getStat())) {
+        return CompletableFuture.completedFuture(null);
+      }
+      owner = null;
+      return restore();
+    }
+
+    private CompletableFuture<Void> restore() {
+      if (keeper != this) {
+        return CompletableFuture.completedFuture(null);
+      }
+      return node.restore(core)
+          .whenComplete(
+              (done, thrown) -> {
+                if (keeper == this) {
+                  restored(thrown == null ? null : PandoException.of(thrown));
+                }
+              });
+    }
+
+    private void restored(PandoException error) {
+      again.cancel();
+      problem = error;
+      if (error == null) {
+        owner = core;
+        started.complete(Registration.this);
+      } else if (error instanceof PandoException.NodeExists) {
+        started.completeExceptionally(error);
+        // A watch leaves out the events of a node that the session may not read.
+        again = lineage.loop.schedule(Lineage.REFUSED_PAUSE, () -> inTurn(this::restore));
+      } else {
+        ended(error);
+      }
+    }
+  }
+}

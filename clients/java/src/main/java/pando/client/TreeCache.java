@@ -1,0 +1,219 @@
+package pando.client;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
+import pando.v1.GetRequest;
+import pando.v1.WalkEntry;
+import pando.v1.WatchEvent;
+
+/**
+ * A local copy of a subtree, which follows its changes. It is always at one revision, so it never
+ * shows half of a transaction. When a call of the session returns, the copy has the changes that
+ * precede its response. After COMPACTED or a lost session, the cache reads the subtree again and
+ * reports the differences. Nodes that the session may not read are left out. Thread-safe.
+ */
+public final class TreeCache implements AutoCloseable {
+  final String root;
+
+  private final Lineage lineage;
+  private final CompletableFuture<TreeCache> started = new CompletableFuture<>();
+  private final CompletableFuture<Void> done = new CompletableFuture<>();
+  private final List<TreeListener> listeners = new CopyOnWriteArrayList<>();
+  private final Runnable closer = this::finish;
+  private Follower follower; // used by the session's thread only
+  // Guarded by the lock.
+  private final Object lock = new Object();
+  private TreeSnapshot tree = new TreeSnapshot(List.of(), 0);
+  private boolean shared; // a caller has the tree, so it is copied before the next change
+
+  private TreeCache(Lineage lineage, String root) {
+    this.lineage = lineage;
+    this.root = root;
+  }
+
+  static CompletableFuture<TreeCache> start(Lineage lineage, String root, Duration timeout) {
+    var self = new TreeCache(lineage, root);
+    Runnable begin =
+        () -> {
+          lineage.onClose(self.closer);
+          self.load();
+        };
+    return lineage.loop.start(self.started, timeout, begin, self.closer);
+  }
+
+  /** Returns a node, if it exists. */
+  public Optional<CachedNode> get(String path) {
+    synchronized (lock) {
+      return tree.get(path);
+    }
+  }
+
+  /** Returns the children of a node, ordered by name. */
+  public List<CachedNode> children(String path) {
+    synchronized (lock) {
+      return tree.children(path);
+    }
+  }
+
+  /** Returns the revision at which the subtree was in the state of the copy. */
+  public long revision() {
+    synchronized (lock) {
+      return tree.revision();
+    }
+  }
+
+  /** Returns the present state, for several reads at one revision. */
+  public TreeSnapshot snapshot() {
+    synchronized (lock) {
+      shared = true;
+      return tree;
+    }
+  }
+
+  /**
+   * Calls a function for each later change, in order, once the change's whole revision is in the
+   * copy. The function may block, and call the cache and the session. An exception is logged. While
+   * more than 10,000 changes wait for it, those of each node are merged.
+   */
+  public TreeListener listen(Consumer<TreeChange> function) {
+    var listener = new TreeListener(function, listeners::remove);
+    listeners.add(listener);
+    return listener;
+  }
+
+  /** Is like {@link #listen}, but first reports each node that exists as created. */
+  public TreeListener follow(Consumer<TreeChange> function) {
+    synchronized (lock) {
+      TreeListener listener = listen(function);
+      listener.put(tree.changesSince(new TreeSnapshot(List.of(), 0)));
+      return listener;
+    }
+  }
+
+  /**
+   * Returns a future that completes when the cache or the session is closed, and fails when the
+   * cache does, for example with PermissionDenied. The cache then keeps its last state. Functions
+   * that depend on the future may block.
+   */
+  public CompletableFuture<Void> done() {
+    return done.whenCompleteAsync((closed, error) -> {}, Callbacks.THREADS);
+  }
+
+  /** Ends the cache and its listeners. */
+  @Override
+  public void close() {
+    listeners.forEach(TreeListener::close);
+    lineage.loop.execute(closer);
+  }
+
+  private void load() {
+    lineage
+        .session()
+        .whenComplete(
+            (core, thrown) -> {
+              if (thrown != null) {
+                stop(PandoException.of(thrown));
+              } else if (!done.isDone()) {
+                follower = new Follower(core);
+                core.subscribe(follower.subscription);
+              }
+            });
+  }
+
+  private void dismissFollower() {
+    if (follower != null) {
+      follower.core.watches.remove(follower.subscription);
+    }
+    follower = null;
+  }
+
+  private void finish() {
+    stop(null);
+  }
+
+  private void stop(PandoException error) {
+    lineage.forget(closer);
+    dismissFollower();
+    if (error == null) {
+      listeners.forEach(TreeListener::close);
+      done.complete(null);
+      started.completeExceptionally(PandoException.closed("the session was closed"));
+    } else {
+      done.completeExceptionally(error);
+      started.completeExceptionally(error);
+    }
+  }
+
+  /** Follows the subtree on one session, until that or its watch fails. */
+  private final class Follower implements Subscription.Receiver {
+    final Core core;
+    final Subscription subscription = Subscription.of(Watch.subtree(root), true, this);
+    // Until it is known that the root may be read: the new state.
+    private TreeSnapshot loaded;
+
+    Follower(Core core) {
+      this.core = core;
+    }
+
+    @Override
+    public void started(List<WalkEntry> initial, long revision) {
+      loaded = new TreeSnapshot(initial, revision);
+      if (loaded.get(root).isPresent()) {
+        show();
+        return;
+      }
+      // A watch does not tell a node that is missing from one that may not be read.
+      core.tree()
+          .get(GetRequest.newBuilder().setPath(root).setWithoutData(true).build())
+          .whenComplete(
+              (node, thrown) -> {
+                if (thrown != null && !(thrown instanceof PandoException.NoNode)) {
+                  ended(PandoException.of(thrown));
+                } else if (follower == this) {
+                  show();
+                }
+              });
+    }
+
+    @Override
+    public void events(List<WatchEvent> events) {
+      List<TreeChange> changes = new ArrayList<>();
+      if (loaded != null) {
+        events.forEach(event -> loaded.apply(event, changes));
+        return;
+      }
+      synchronized (lock) {
+        tree = shared ? new TreeSnapshot(tree) : tree;
+        shared = false;
+        events.forEach(event -> tree.apply(event, changes));
+        listeners.forEach(listener -> listener.put(changes));
+      }
+    }
+
+    @Override
+    public void ended(PandoException why) {
+      if (follower == this && Lineage.isTemporary(why)) {
+        dismissFollower();
+        lineage.repeat(why, TreeCache.this::load);
+      } else if (follower == this) {
+        stop(why);
+      }
+    }
+
+    private void show() {
+      synchronized (lock) {
+        List<TreeChange> changes = listeners.isEmpty() ? List.of() : loaded.changesSince(tree);
+        tree = loaded;
+        shared = false;
+        listeners.forEach(listener -> listener.put(changes));
+      }
+      loaded = null;
+      started.complete(TreeCache.this);
+    }
+  }
+}

@@ -1,0 +1,230 @@
+package pando.client;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static pando.client.World.PATIENCE;
+import static pando.client.World.eventually;
+import static pando.client.World.ms;
+import static pando.client.World.options;
+import static pando.client.World.result;
+import static pando.client.World.until;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** The scenarios of locks and elections. */
+class LockTest {
+  @RegisterExtension final World world = new World();
+
+  /** Starts to wait for the lock at the root, and returns once it is in the queue. */
+  private CompletableFuture<HeldLock> enqueue(Session session, LockOptions options) {
+    int places = world.names(session).size();
+    var waiting = session.async().lock(world.root, options);
+    awaitPlaces(session, places + 1);
+    return waiting;
+  }
+
+  private void awaitPlaces(Session session, int count) {
+    eventually(() -> world.names(session).size() == count);
+  }
+
+  private static boolean guarded(Session session, HeldLock lock) {
+    return session.transaction().when(lock.guard()).commit().getComparedTrue();
+  }
+
+  private static String next(LeaderWatch leaders) throws InterruptedException {
+    return leaders.poll(PATIENCE).map(leader -> leader.getData().toStringUtf8()).orElse("none");
+  }
+
+  @Test
+  void lockExcludes() {
+    Session one = world.connect();
+    Session two = world.connect();
+    var inside = new AtomicInteger();
+    var token = new AtomicLong();
+    List<CompletableFuture<Void>> holders = new ArrayList<>();
+    for (Session session : List.of(one, one, two, two)) {
+      Runnable holder =
+          () -> {
+            for (int round = 0; round < 10; round++) {
+              try (HeldLock lock = session.lock(world.root)) {
+                assertEquals(1, inside.incrementAndGet());
+                assertTrue(token.getAndSet(lock.fencingToken()) < lock.fencingToken());
+                session.sync();
+                inside.decrementAndGet();
+              }
+            }
+          };
+      holders.add(CompletableFuture.runAsync(holder, Callbacks.THREADS));
+    }
+    holders.forEach(World::result);
+    HeldLock lock = one.lock(world.root);
+    var lost = lock.lost();
+    assertTrue(lock.isHeld() && guarded(two, lock));
+    lock.release();
+    lock.release();
+    assertFalse(lock.isHeld() || guarded(two, lock) || lost.isDone());
+  }
+
+  @Test
+  void lockShared() {
+    Session session = world.connect();
+    HeldLock first = session.lock(world.root, LockOptions.shared());
+    HeldLock second = session.lock(world.root, LockOptions.shared().timeout(Duration.ZERO));
+    var writer = enqueue(session, LockOptions.exclusive());
+    var later = enqueue(session, LockOptions.shared());
+    first.release();
+    assertFalse(writer.isDone() || later.isDone());
+    second.release();
+    HeldLock written = result(writer);
+    assertFalse(later.isDone());
+    written.release();
+    assertTrue(result(later).fencingToken() > written.fencingToken());
+  }
+
+  @Test
+  void lockPermits() {
+    Session session = world.connect();
+    session.lock(world.root, LockOptions.permits(2));
+    HeldLock second = session.lock(world.root, LockOptions.permits(2));
+    var third = enqueue(session, LockOptions.permits(2));
+    for (var wrong :
+        List.of(
+            LockOptions.permits(3),
+            LockOptions.permits(0),
+            LockOptions.permits(2).data(new byte[5 << 20]))) {
+      assertThrows(PandoException.Invalid.class, () -> session.lock(world.root, wrong));
+    }
+    assertFalse(third.isDone());
+    second.release();
+    assertTrue(result(third).isHeld());
+  }
+
+  @Test
+  void lockWaits() throws InterruptedException {
+    int server = world.ensemble.follower();
+    Session holder = world.connect(world.ensemble.rest(server));
+    Session session =
+        world.connect(options(world.ensemble.first(server)).operationTimeout(ms(100)));
+    HeldLock held = holder.lock(world.root);
+    var waiting = session.async().lock(world.root, LockOptions.exclusive());
+    awaitPlaces(holder, 2);
+    for (Duration timeout : List.of(Duration.ZERO, ms(500))) {
+      assertThrows(
+          PandoException.TimedOut.class,
+          () -> holder.lock(world.root, LockOptions.exclusive().timeout(timeout)));
+    }
+    awaitPlaces(holder, 2);
+    var events = session.events();
+    world.ensemble.kill(server);
+    until(SessionEvent.RECONNECTED, events, PATIENCE);
+    assertFalse(waiting.isDone());
+    held.release();
+    assertTrue(guarded(holder, result(waiting)));
+  }
+
+  @Test
+  void lockCancelled() {
+    Session holder = world.connect();
+    Session session = world.connect();
+    HeldLock held = holder.lock(world.root);
+    enqueue(session, LockOptions.exclusive()).cancel(false);
+    awaitPlaces(holder, 1);
+    Thread.currentThread().interrupt();
+    assertThrows(PandoException.Interrupted.class, () -> session.lock(world.root));
+    assertTrue(Thread.interrupted());
+    held.release();
+    // Cancelled at about the time at which the free lock is granted.
+    for (int delay = 0; delay < 20; delay++) {
+      var waiting = session.async().lock(world.root, LockOptions.exclusive());
+      LockSupport.parkNanos(delay * 300_000L);
+      if (!waiting.cancel(false)) {
+        result(waiting).release();
+      }
+    }
+    assertTrue(holder.lock(world.root, LockOptions.exclusive().timeout(PATIENCE)).isHeld());
+  }
+
+  @Test
+  void lockLost() {
+    Session other = world.connect();
+    World.Fragile fragile = world.fragile();
+    HeldLock lock = fragile.session().lock(world.root);
+    // A waiter whose place is deleted takes a new one.
+    var waiting = enqueue(fragile.session(), LockOptions.exclusive());
+    world.names(other).stream()
+        .map(name -> world.root + "/" + name)
+        .filter(place -> !place.equals(lock.ownershipPath()))
+        .forEach(other::delete);
+    var mayBlock = lock.lost().thenApply(why -> fragile.session().exists(why.path()));
+    other.delete(lock.ownershipPath());
+    assertInstanceOf(PandoException.NoNode.class, result(lock.lost()));
+    assertFalse(lock.isHeld() || result(mayBlock));
+    lock.release();
+
+    HeldLock next = result(waiting);
+    fragile.lose();
+    assertFalse(next.isHeld());
+    assertInstanceOf(PandoException.SessionLost.class, result(next.lost()));
+    next.release();
+
+    HeldLock last = other.lock(world.root + "-other");
+    other.close();
+    result(last.lost());
+  }
+
+  @Test
+  void election() throws InterruptedException {
+    int server = world.ensemble.follower();
+    Session session = world.connect(world.ensemble.rest(server));
+    Session observer = world.connect(world.ensemble.first(server));
+    LeaderWatch leaders = observer.observe(world.root);
+    assertEquals("none", next(leaders));
+    assertEquals(Optional.empty(), session.leader(world.root));
+    Leadership ann = session.campaign(world.root, "ann");
+    assertEquals("ann", next(leaders));
+    assertThrows(
+        PandoException.TimedOut.class, () -> session.campaign(world.root, "", Duration.ZERO));
+    awaitPlaces(session, 1);
+    var bob = session.async().campaign(world.root, new byte[] {'b', 'o', 'b'});
+    awaitPlaces(session, 2);
+    var events = observer.events();
+    world.ensemble.kill(server);
+    until(SessionEvent.RECONNECTED, events, PATIENCE);
+    ann.proclaim("ann again");
+    assertEquals("ann again", next(leaders));
+    assertEquals(ann.fencingToken(), session.leader(world.root).orElseThrow().getFencingToken());
+    ann.resign();
+    assertEquals("bob", next(leaders));
+    assertThrows(PandoException.NoNode.class, () -> ann.proclaim("late"));
+    result(bob).resign();
+    assertEquals("none", next(leaders));
+    assertThrows(PandoException.Invalid.class, () -> observer.observe("no-slash"));
+    observer.close();
+    assertFalse(leaders.iterator().hasNext());
+  }
+
+  @Test
+  void anObserverOutlivesItsSession() throws InterruptedException {
+    World.Fragile fragile = world.fragile();
+    Leadership leader = world.connect().campaign(world.root, "ann");
+    fragile.session().sync();
+    LeaderWatch leaders = fragile.session().observe(world.root);
+    assertEquals("ann", next(leaders));
+    fragile.lose();
+    fragile.mend();
+    leader.proclaim("ann again");
+    assertEquals("ann again", next(leaders));
+  }
+}
