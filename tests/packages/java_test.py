@@ -1,0 +1,77 @@
+"""The Java client, installed outside the checkout."""
+
+import pathlib
+import re
+import unittest
+import zipfile
+
+import common
+
+PROGRAM = """import static java.nio.charset.StandardCharsets.UTF_8;
+
+import pando.client.*;
+import pando.v1.GetResponse;
+import pando.v1.ListEntry;
+
+public class App {
+%s}
+"""
+POM = """<project>
+  <modelVersion>4.0.0</modelVersion>
+  <groupId>app</groupId>
+  <artifactId>app</artifactId>
+  <version>1</version>
+  <dependencies>%s</dependencies>
+</project>
+"""
+DEPENDENCY = ("<dependency><groupId>%s</groupId><artifactId>%s</artifactId>"
+              "<version>%s</version></dependency>")
+
+
+def newest_dependencies():
+    """The newest releases within the major versions that pom.xml names."""
+    pom = (common.ROOT / "clients" / "java" / "pom.xml").read_text()
+
+    def versions(name):
+        lowest = re.search(rf"<{name}\.version>(.*?)<", pom)[1]
+        return f"[{lowest},{lowest.split('.')[0]}.9999)"
+
+    return (DEPENDENCY % ("com.google.protobuf", "protobuf-java", versions("protobuf")) +
+            "".join(DEPENDENCY % ("io.grpc", f"grpc-{name}", versions("grpc"))
+                    for name in ("protobuf", "stub", "netty-shaded")))
+
+
+class JavaPackage(common.PackageTest):
+    def test_from_git_as_the_readme_says(self):
+        """Maven has no git dependencies: it builds a clone's jars into the local repository."""
+        # The user's repository without its folder for Pando, which this test must not change.
+        repository = self.folder / "repository"
+        repository.mkdir()
+        for group in (pathlib.Path.home() / ".m2" / "repository").glob("*"):
+            if group.name != "pando":
+                (repository / group.name).symlink_to(group)
+        env = {"MAVEN_OPTS": f"-Dmaven.repo.local={repository}", "PANDO_GIT_URL": self.git_url()}
+        application = self.write("app/App.java", PROGRAM % common.quick_start("java")).parent
+        self.command("bash", "-ec", common.code_blocks("clients/java/README.md", "sh")[0],
+                     cwd=application, env=env)
+        self.command("rm", "-rf", application / "pando")
+
+        installed, = repository.glob("pando/pando-client/*/")
+        for suffix, names in (("", ("META-INF/LICENSE", "pando/v1/Stat.class")),
+                              ("-sources", ("pando/client/Session.java", "pando/v1/Stat.java")),
+                              ("-javadoc", ("pando/client/TreeCache.html",))):
+            with zipfile.ZipFile(installed / f"pando-client-{installed.name}{suffix}.jar") as jar:
+                self.assertLessEqual(set(names), set(jar.namelist()))
+
+        for others in ("", newest_dependencies()):
+            self.write("app/pom.xml", POM % (common.quick_start("java", "xml") + others))
+            self.command("mvn", "-q", "-B", "dependency:build-classpath", "-Dmdep.outputFile=path",
+                         cwd=application, env=env)
+            printed = self.against_server(
+                "bash", "-c", 'java -cp "$(cat path)" App.java "$PANDO_ENDPOINTS"', cwd=application)
+            self.assertIn("somebody was faster: /color\n", printed)
+            self.assertTrue(printed.endswith("event: /color\n"), printed)
+
+
+if __name__ == "__main__":
+    unittest.main()
