@@ -9,10 +9,11 @@ import argparse
 import datetime
 import sys
 
-from . import (catchup, compare, failover, floor, growth, large_tree, latency, long_requests, page,
-               results, server, systems, watchers)
+from . import (catchup, clients, compare, failover, floor, growth, large_tree, latency,
+               long_requests, page, results, server, systems, watchers)
 
-SUITES = {"compare": compare, "growth": growth, "large-tree": large_tree, "server": server,
+SUITES = {"compare": compare, "clients": clients,
+          "growth": growth, "large-tree": large_tree, "server": server,
           "failover": failover, "catchup": catchup, "long-requests": long_requests,
           "latency": latency, "floor": floor, "watchers": watchers}
 
