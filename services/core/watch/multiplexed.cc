@@ -56,7 +56,7 @@ void Streams::AddWatch(model::StreamId id, model::WatchId watch,
   if (after < stream.cursor) Rewind(stream, after);
   NewWatch(stream, watch, std::move(targets)).after = after;
   stream.last_sent = stream.cursor;
-  sink_->WriteOutput(id, model::WatchStarted{watch, after, stream.cursor});
+  sink_->WriteOutput(id, model::WatchStarted{watch, after, stream.cursor, applied_});
 }
 
 void Streams::Rewind(Stream& stream, model::Revision revision) {

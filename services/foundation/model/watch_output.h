@@ -46,6 +46,7 @@ struct WatchStarted {
   WatchId watch;
   Revision after;     // the watch gets the changes after this revision
   Revision progress;  // of the stream from here on; the only way in which it can decrease
+  Revision applied;   // replies about later revisions count the watch in their stream_revision
 };
 
 struct WatchEnded {

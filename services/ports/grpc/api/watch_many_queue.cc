@@ -161,6 +161,7 @@ bool WatchManyQueue::Add(const model::WatchStarted& started, Builder* message) {
   out->set_watch_id(WireId(started.watch));
   out->set_progress_revision(static_cast<int64_t>(started.after.value()));
   progress_ = started.progress;
+  highest_ = std::max(highest_, started.applied);
   return true;
 }
 

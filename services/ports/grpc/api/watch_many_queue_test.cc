@@ -90,6 +90,12 @@ TEST_F(WatchManyQueueTest, StartInThePastDoesNotHideEarlierProgress) {
   EXPECT_THAT(Messages(), testing::ElementsAre("1 events, at 20", "1 started, at 5"));
 }
 
+// The client holds back the replies up to this revision until the watch has caught up.
+TEST_F(WatchManyQueueTest, HeaderOfAStartHasTheRevisionOfTheServer) {
+  Push(model::WatchStarted{Id(1), Revision(5), Revision(5), Revision(9)});
+  EXPECT_EQ(queue_.Pop().revision, Revision(9));
+}
+
 TEST_F(WatchManyQueueTest, IdEndsBeforeItStartsAgain) {
   Push(model::WatchEnded{Id(1)});
   Push(model::WatchStarted{Id(1), Revision(5), Revision(5)});
