@@ -23,6 +23,7 @@ AUDIENCES = {"pipeline": ((1, 1), (1_000, 1_000), (1_000, 20)),
              "zookeeper": ((1, 1), (1_000, 1_000))}
 RATES = {"one set after another": (), "50 sets/s": ("--rate", 50)}
 WRITER = ("--nodes", 1, "--connections", 1, "--outstanding", 1, "--warmup", "200ms")
+WITH_MNTR = "--zookeeper-words=srvr,mntr"
 CONNECTIONS = 5_000
 WATCHES = 1_000_000
 
@@ -55,11 +56,13 @@ def write(system: Any, protocol: str, audience: tuple[int, int], flags: tuple[An
         harness.wait_until(lambda: watchers.done() or watches_of(system) == watches, 30, "watches")
         writer = systems.load(system, protocol, "set", *WRITER, *flags,
                               "--duration", f"{round(seconds * 1000)}ms")
+    if watchers.result()["events"] == 0:
+        raise AssertionError("the watchers saw no write: is the machine busy with other work?")
     return writer, watchers.result()
 
 
 def busy_node(options: argparse.Namespace, results: Results) -> None:
-    with systems.running(systems.Pando) as system, systems.awake():
+    with systems.running(systems.Pando, WITH_MNTR) as system, systems.awake():
         for protocol, audiences in list(AUDIENCES.items()) * options.repeat:
             for rate, flags in RATES.items():
                 alone = 0.0
@@ -75,11 +78,10 @@ def busy_node(options: argparse.Namespace, results: Results) -> None:
 
 def memory(protocol: str, connections: int, idle: int) -> tuple[float, float]:
     """The bytes that a new server grows by, and the seconds until it has all watches."""
-    with systems.running(systems.Pando, count=1) as system, \
+    with systems.running(systems.Pando, WITH_MNTR, count=1) as system, \
             concurrent.futures.ThreadPoolExecutor() as pool:
         server = system.ensemble.leader()
         before, start = server.resident_bytes(), time.monotonic()
-        # The server returns the memory of the requests within some seconds.
         load = pool.submit(systems.load, system, protocol, "watch", "--listen-only", "--timeout",
                            "60s", "--connections", connections, "--idle-watches", idle,
                            "--duration", "3s")
