@@ -19,18 +19,27 @@ constexpr milliseconds kNoLeaderMax{1'000};
 
 Beat::Beat(const std::shared_ptr<grpc::Channel>& channel, Loop* loop, Lease* lease,
            absl::AnyInvocable<void(absl::Status)> end)
-    : loop_(loop), lease_(lease), end_(std::move(end)) {
+    : channel_(channel), loop_(loop), lease_(lease), end_(std::move(end)) {
+  Open();
+}
+
+void Beat::Open() {
   using Call = grpc::ClientAsyncReaderWriter<v1::KeepAliveRequest, v1::KeepAliveResponse>;
   using BeatStream = Stream<Call, v1::KeepAliveResponse>;
   stream_ = std::make_shared<BeatStream>(
-      loop, BeatStream::Handlers{
-                .message = [this](v1::KeepAliveResponse response) { Answered(response); },
-                .end = [this](absl::Status why) { end_(std::move(why)); },
-                .writable = [this] { Write(); }});
+      loop_, BeatStream::Handlers{
+                 .message = [this](v1::KeepAliveResponse response) { Answered(response); },
+                 .end = [this](absl::Status why) { Ended(std::move(why)); },
+                 .writable = [this] { Write(); }});
   lease_->Sign(stream_->context());
   stream_->Start(
-      v1::SessionService::Stub(channel).PrepareAsyncKeepAlive(stream_->context(), loop->queue()));
+      v1::SessionService::Stub(channel_).PrepareAsyncKeepAlive(stream_->context(), loop_->queue()));
   Send();
+}
+
+void Beat::Ended(absl::Status why) {
+  if (!ShouldReopen(why)) return end_(std::move(why));
+  next_ = loop_->After(kReopenPause, [this] { Open(); });
 }
 
 void Beat::Cancel() {

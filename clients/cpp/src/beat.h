@@ -25,11 +25,14 @@ class Beat final {
   void Cancel();
 
  private:
+  void Open();
+  void Ended(absl::Status why);
   // Sends a heartbeat as soon as the stream is writable.
   void Send();
   void Write();
   void Answered(const v1::KeepAliveResponse& response);
 
+  const std::shared_ptr<grpc::Channel> channel_;
   Loop* const loop_;
   Lease* const lease_;
   absl::AnyInvocable<void(absl::Status)> end_;

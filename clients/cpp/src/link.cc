@@ -44,6 +44,7 @@ void Link::Fail(absl::Status why) {
   if (pipeline_) pipeline_->Cancel();
   if (beat_) beat_->Cancel();
   if (watch_) watch_->Cancel();
+  reopen_.Cancel();
   watches_->Disconnected();
   held_.clear();
   handlers_.ended(std::move(why));
@@ -57,7 +58,7 @@ void Link::Wake() {
 }
 
 void Link::SendWatches() {
-  if (ended_ || !serving_) return;
+  if (ended_ || !serving_ || watch_paused_) return;
   if (watch_ == nullptr) {
     if (watches_->empty()) return;
     watch_ = std::make_shared<WatchStream>(
@@ -82,6 +83,16 @@ void Link::SendWatches() {
 }
 
 void Link::WatchEnded(const absl::Status& why) {
+  if (ShouldReopen(why)) {
+    watch_ = nullptr;
+    watch_paused_ = true;
+    watches_->Disconnected();
+    reopen_ = loop_->After(kReopenPause, [this] {
+      watch_paused_ = false;
+      SendWatches();
+    });
+    return;
+  }
   if (ReasonOf(why) != Reason::kUnimplemented) return Fail(StreamError(why));
   watch_ = nullptr;
   watches_->End(

@@ -83,7 +83,9 @@ class Link final {
   std::optional<Pipeline> pipeline_;
   std::optional<Beat> beat_;
   std::shared_ptr<WatchStream> watch_;
+  Loop::Timer reopen_;
   std::deque<Held> held_;
+  bool watch_paused_ = false;   // until reopen_ fires
   bool watch_greeted_ = false;  // its first message was sent
   bool useful_ = false;
   bool serving_ = false;

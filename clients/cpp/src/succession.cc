@@ -32,22 +32,30 @@ void Survivor::Opened() {
   if (!std::exchange(is_open_, true)) opened_.Set(absl::OkStatus());
 }
 
-bool Survivor::is_idle() const { return has_ended_ || session_->has_ended(); }
+bool Survivor::is_idle() const {
+  return has_ended_ || session_ == nullptr || session_->has_ended();
+}
 
 void Succession::Add(const std::shared_ptr<Survivor>& survivor) {
   if (closed_) return survivor->End(Closed());
-  if (original_->has_ended()) return survivor->End(original_->end());
   survivors_.insert(survivor);
-  survivor->Begin(original_->shared_from_this());
+  if (replacing_) return;
+  const std::shared_ptr<Core> current = successor_ ? successor_ : original_->shared_from_this();
+  if (current->has_ended()) return Replace();
+  survivor->Begin(current);
 }
 
 void Succession::Replace() {
+  replacing_ = true;
   // Not at once, because this is called by the session that is replaced.
   if (!closed_) next_ = loop_->After({}, [this] { Open(); });
 }
 
 void Succession::Open() {
-  if (survivors_.empty()) return;
+  if (survivors_.empty()) {
+    replacing_ = false;
+    return;
+  }
   const int64_t seen = (successor_ ? *successor_ : *original_).lease().revision();
   const auto opened = [this](const absl::Status& status) {
     if (closed_) return;
@@ -55,6 +63,7 @@ void Succession::Open() {
       next_ = loop_->After(Survivor::kRetryPause, [this] { Open(); });
       return;
     }
+    replacing_ = false;
     for (const auto& survivor : std::set(survivors_)) survivor->Begin(successor_);
   };
   successor_ = original_->OpenSuccessor(seen, opened, [this] { Replace(); });

@@ -68,7 +68,7 @@ class Succession final {
  public:
   Succession(Core* original, Loop* loop) : original_(original), loop_(loop) {}
 
-  // Begins `survivor` on the original session, or ends it if that has ended.
+  // Begins `survivor` on the current session or, if that is lost, on its successor.
   void Add(const std::shared_ptr<Survivor>& survivor);
   void Remove(const std::shared_ptr<Survivor>& survivor) { survivors_.erase(survivor); }
   // The current session is lost: opens the next, if anything needs it.
@@ -84,6 +84,7 @@ class Succession final {
   std::set<std::shared_ptr<Survivor>> survivors_;
   std::shared_ptr<Core> successor_;  // null: there was none yet
   Loop::Timer next_;                 // the next attempt to open one
+  bool replacing_ = false;           // all survivors wait for the next one
   bool closed_ = false;
 };
 
