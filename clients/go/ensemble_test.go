@@ -194,6 +194,9 @@ func until(t *testing.T, events *pando.Feed[pando.Event], event pando.Event,
 // patience limits waits for something that must happen. It is no measure of speed.
 const patience = time.Minute
 
+// slowAttempt lets a session open on its first endpoint even if that is slow.
+const slowAttempt = 20 * time.Second
+
 // eventually waits until the condition holds.
 func eventually(t *testing.T, what string, condition func() bool) {
 	t.Helper()
@@ -233,7 +236,7 @@ func same[V comparable](t *testing.T, got, expected V) {
 // ephemeral nodes stay, and `mend` lets new sessions connect.
 func (w *world) fragile() (session *pando.Session, lose, mend func()) {
 	front := w.front(1)
-	session = w.connect(pando.Options{Endpoints: []string{front}, SessionTimeout: 2 * time.Second})
+	session = w.connect(pando.Options{Endpoints: []string{front}, SessionTimeout: 4 * time.Second})
 	w.Cleanup(func() { w.ask("abandon %s", front) })
 	return session, func() {
 		w.ask("sustain %s", front)

@@ -121,7 +121,7 @@ func TestLockWaits(t *testing.T) {
 	server := w.follower()
 	holder := w.connect(pando.Options{Endpoints: w.rest(server)})
 	session := w.connect(pando.Options{Endpoints: w.first(server),
-		OperationTimeout: 100 * time.Millisecond})
+		OperationTimeout: 100 * time.Millisecond, AttemptTimeout: slowAttempt})
 	held, waiting := must(holder.Lock(ctx, w.root, exclusive))(t), make(chan attempt, 1)
 	go func() {
 		lock, err := session.Lock(ctx, w.root, exclusive)
@@ -215,7 +215,7 @@ func TestElection(t *testing.T) {
 	w, ctx := newWorld(t), t.Context()
 	server := w.follower()
 	session := w.connect(pando.Options{Endpoints: w.rest(server)})
-	observer := w.connect(pando.Options{Endpoints: w.first(server)})
+	observer := w.connect(pando.Options{Endpoints: w.first(server), AttemptTimeout: slowAttempt})
 	leaders := w.observe(observer)
 	same(t, receive(t, leaders), "none")
 	same(t, must(session.Leader(ctx, w.root))(t), nil)

@@ -21,7 +21,6 @@ func TestRegistration(t *testing.T) {
 	_, err := other.Register(ctx, path, nil)
 	failed(t, err, pando.NodeExists)
 	check(t, registration.SetData(ctx, []byte("2")))
-	failed(t, registration.SetData(ctx, make([]byte, 2<<20)), pando.TooLarge)
 	changes("CHANGED ann 2")
 	must(other.Delete(ctx, &pandov1.DeleteRequest{Path: path}))(t)
 	changes("DELETED ann 2", "CREATED ann 2")
@@ -55,6 +54,7 @@ func TestRegistrationLeavesAnothersNodeAlone(t *testing.T) {
 	other := w.connect(pando.Options{
 		Identities: []string{"digest:bob:secret"}, DefaultACL: []string{"auth::cdrwa"}})
 	registration := must(session.Register(ctx, path, nil))(t)
+	failed(t, registration.SetData(ctx, make([]byte, 2<<20)), pando.TooLarge)
 	take := func() {
 		must(other.Txn().Then(pando.OpDelete(path), pando.OpCreate(path, nil)).Commit(ctx))(t)
 		eventually(t, "it knows", func() bool { return errors.Is(registration.Err(), pando.NodeExists) })

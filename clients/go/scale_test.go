@@ -32,7 +32,8 @@ func TestManyWatches(t *testing.T) {
 	const count = 10_000
 	w := newWorld(t)
 	server := w.follower()
-	session := w.connect(pando.Options{Endpoints: w.first(server), OperationTimeout: patience})
+	session := w.connect(pando.Options{Endpoints: w.first(server), OperationTimeout: patience,
+		AttemptTimeout: slowAttempt})
 	path := func(i int) string { return fmt.Sprintf("%s/%s%d", w.root, strings.Repeat("x", 550), i) }
 	watches := make([]*pando.Watch, count)
 	atOnce(t, count, func(i int) (err error) {

@@ -46,14 +46,13 @@ TEST_F(Caches, Registration) {
   discovery->Listen([names](const std::string& name, const std::optional<std::string>& data) {
     names->Put({name + "=" + data.value_or("gone")});
   });
-  const auto session = Connect({.endpoints = {front}, .session_timeout = seconds(2)});
+  const auto session = Connect({.endpoints = {front}, .session_timeout = seconds(4)});
   const auto registration = Must(session->Register(path, "1"));
   ASSERT_TRUE(registration->is_registered());
   EXPECT_THAT(other->Register(path), FailedWith(Reason::kNodeExists));
   EXPECT_THAT(session->Register(path), FailedWith(Reason::kNodeExists));
   EXPECT_THAT(session->Register("no-slash"), FailedWith(Reason::kInvalidPath));
   EXPECT_TRUE(registration->SetData("2").ok());
-  EXPECT_EQ(ReasonOf(registration->SetData(std::string(2 << 20, 'x'))), Reason::kTooLarge);
   Must(other->Delete(DeleteOf(path)));
   ExpectLines(names.get(), {"ann=1", "ann=2", "ann=gone", "ann=2"});
 
@@ -81,6 +80,7 @@ TEST_F(Caches, RegistrationLeavesTheNodeOfAnother) {
         other->Transact(Transaction().Delete(path).Create(path, "other", v1::NODE_KIND_EPHEMERAL)));
   };
   const auto registration = Must(session->Register(path, "own"));
+  EXPECT_EQ(ReasonOf(registration->SetData(std::string(2 << 20, 'x'))), Reason::kTooLarge);
   take();
   EXPECT_TRUE(Eventually([&] { return !registration->is_registered(); }));
   Must(other->Delete(DeleteOf(path)));
@@ -139,7 +139,7 @@ TEST_F(Caches, TreeCacheRecovers) {
   Must(writer->Transact(
       Transaction().Create("/t").Create("/t/a", "1").Create("/t/b", "1").Create("/t/c", "1")));
   const auto patient = Connect({.endpoints = {front}, .session_timeout = seconds(60)});
-  const auto hasty = Connect({.endpoints = {front}, .session_timeout = seconds(2)});
+  const auto hasty = Connect({.endpoints = {front}, .session_timeout = seconds(4)});
   const auto plain = Must(patient->Watch({WatchSubtree("/t")}));
   const auto observer = Must(hasty->Observe("/election"));
   const std::unique_ptr<client::TreeCache> caches[] = {Must(patient->Cache("/t")),
@@ -164,6 +164,11 @@ TEST_F(Caches, TreeCacheRecovers) {
   for (const auto& feed : feeds) ExpectLines(feed.get(), {"changed /a=3"});
   EXPECT_FALSE(Must(observer->Next(seconds(20))).has_value());
   EXPECT_EQ(Must(observer->Next(seconds(20))).value().data(), "writer");
+
+  // A cache that is made after the loss uses the successor.
+  const auto late = Must(hasty->Cache("/t"));
+  ASSERT_NE(late, nullptr);
+  EXPECT_EQ(late->Get("/t/a")->data, "3");
 
   // Closing the lost session closes its successor.
   hasty->Close();

@@ -103,7 +103,8 @@ TEST_F(Calls, ManyWatches) {
   const int server = Follower();
   const auto session = Connect({.endpoints = First(server),
                                 .session_timeout = seconds(30),
-                                .operation_timeout = seconds(60)});
+                                .operation_timeout = seconds(60),
+                                .attempt_timeout = seconds(20)});
   const auto name = [](size_t i) { return std::string(600, 'n') + std::to_string(i); };
   std::vector<std::unique_ptr<Watch>> watches(count);
   std::latch started(static_cast<ptrdiff_t>(count));

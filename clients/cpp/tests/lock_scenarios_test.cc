@@ -98,7 +98,9 @@ TEST_F(Queues, LockPermits) {
 TEST_F(Queues, LockWaits) {
   const int server = Follower();
   const auto holder = Connect({.endpoints = Rest(server)});
-  const auto waiter = Connect({.endpoints = First(server), .operation_timeout = milliseconds(300)});
+  const auto waiter = Connect({.endpoints = First(server),
+                               .operation_timeout = milliseconds(300),
+                               .attempt_timeout = seconds(20)});
   auto held = Must(holder->Lock(name()));
   EXPECT_THAT(waiter->Lock(name(), kAlone, {.timeout = milliseconds(50)}),
               FailedWith(Reason::kTimeout));
@@ -140,7 +142,7 @@ TEST_F(Queues, WaiterWhosePlaceIsDeletedWaitsAgain) {
 TEST_F(Queues, LockLost) {
   const std::string front = Front(1);
   const auto other = Connect();
-  auto session = Connect({.endpoints = {front}, .session_timeout = seconds(2)});
+  auto session = Connect({.endpoints = {front}, .session_timeout = seconds(4)});
   const auto deleted = Must(session->Lock(name()));
   EXPECT_TRUE(deleted->is_held());
   Must(other->Delete(DeleteOf(deleted->ownership_path())));
@@ -159,7 +161,7 @@ TEST_F(Queues, LockLost) {
 
 TEST_F(Queues, Election) {
   const int server = Follower();
-  const auto watcher = Connect({.endpoints = First(server)});
+  const auto watcher = Connect({.endpoints = First(server), .attempt_timeout = seconds(20)});
   const auto ann = Connect({.endpoints = Rest(server)}), bob = Connect({.endpoints = Rest(server)});
   EXPECT_THAT(watcher->Observe("no-slash"), FailedWith(Reason::kInvalidPath));
   const auto observer = Must(watcher->Observe(name()));

@@ -111,12 +111,16 @@ class LockTest {
     assertTrue(result(third).isHeld());
   }
 
+  /** Returns options for a session that opens on this server even if that is slow. */
+  private Options.Builder on(int server) {
+    return options(world.ensemble.first(server)).attemptTimeout(ms(20_000));
+  }
+
   @Test
   void lockWaits() throws InterruptedException {
     int server = world.ensemble.follower();
     Session holder = world.connect(world.ensemble.rest(server));
-    Session session =
-        world.connect(options(world.ensemble.first(server)).operationTimeout(ms(100)));
+    Session session = world.connect(on(server).operationTimeout(ms(100)));
     HeldLock held = holder.lock(world.root);
     var waiting = session.async().lock(world.root, LockOptions.exclusive());
     awaitPlaces(holder, 2);
@@ -188,7 +192,7 @@ class LockTest {
   void election() throws InterruptedException {
     int server = world.ensemble.follower();
     Session session = world.connect(world.ensemble.rest(server));
-    Session observer = world.connect(world.ensemble.first(server));
+    Session observer = world.connect(on(server));
     LeaderWatch leaders = observer.observe(world.root);
     assertEquals("none", next(leaders));
     assertEquals(Optional.empty(), session.leader(world.root));

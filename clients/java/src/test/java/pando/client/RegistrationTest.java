@@ -36,7 +36,6 @@ class RegistrationTest {
     changes.expect("CREATED ann 1");
     assertThrows(PandoException.NodeExists.class, () -> other.register(path, ""));
     registration.setData("2");
-    assertThrows(PandoException.Invalid.class, () -> registration.setData(new byte[2 << 20]));
     changes.expect("CHANGED ann 2");
     other.delete(path);
     changes.expect("DELETED ann 2", "CREATED ann 2");
@@ -69,6 +68,7 @@ class RegistrationTest {
                 .defaultAcl("auth::cdrwa"));
     String path = world.root + "/ann";
     Registration registration = session.register(path, "");
+    assertThrows(PandoException.Invalid.class, () -> registration.setData(new byte[2 << 20]));
     Runnable take =
         () -> {
           other.transaction().delete(path).create(path, "").commit();

@@ -92,7 +92,7 @@ final class World implements BeforeEachCallback, AfterEachCallback {
   Fragile fragile() {
     String front = ensemble.front(1);
     sustained.add(front);
-    return new Fragile(connect(options(List.of(front)).sessionTimeout(ms(3000))), ensemble, front);
+    return new Fragile(connect(options(List.of(front)).sessionTimeout(ms(4000))), ensemble, front);
   }
 
   static void eventually(BooleanSupplier condition) {
