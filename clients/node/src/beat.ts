@@ -6,7 +6,7 @@ import {
   SessionState,
 } from "./gen/pando/v1/session.js";
 import type { Lease } from "./lease.js";
-import { type Connection, Stream } from "./stream.js";
+import { type Connection, REOPEN_PAUSE_MS, Stream, shouldReopen } from "./stream.js";
 
 // A KeepAlive is sent every third of the session's timeout. A server that does not answer within
 // another sixth is abandoned, which leaves half of the timeout to find the next one.
@@ -15,7 +15,6 @@ const PATIENCES_PER_TIMEOUT = 6;
 // A server that knows no leader is asked again after the pause, and abandoned after the maximum.
 const NO_LEADER_PAUSE_MS = 200;
 const NO_LEADER_MAX_MS = 1000;
-const MOVED_PAUSE_MS = 20;
 
 /** Keeps the session alive on one server, and reports when that fails. */
 export class Beat {
@@ -51,17 +50,15 @@ export class Beat {
   }
 
   #ended(error: PandoError): void {
-    if (error.reason !== "SESSION_MOVED") {
+    if (!shouldReopen(error)) {
       this.#fail(error);
       return;
     }
-    // Behind a proxy, another server has learnt of this link's own Pipeline. If the session has
-    // really moved, the Pipeline ends, too.
     clearTimeout(this.#timer);
     this.#timer = setTimeout(() => {
       this.#stream = this.#open();
       this.#send();
-    }, MOVED_PAUSE_MS);
+    }, REOPEN_PAUSE_MS);
   }
 
   #send(): void {

@@ -13,7 +13,7 @@ import {
 } from "./errors.js";
 import type { RequestHeader, ResponseHeader } from "./gen/pando/v1/common.js";
 import type { LockRequest, LockResponse, UnlockRequest } from "./gen/pando/v1/lock.js";
-import { type Compare, CompareSubject, EventKind } from "./gen/pando/v1/tree.js";
+import { type Compare, CompareSubject, EventKind, GetRequest } from "./gen/pando/v1/tree.js";
 import type { CallOptions } from "./requests.js";
 import type { Method } from "./stream.js";
 import { abortable, after, FOREVER, isEndless } from "./timers.js";
@@ -83,7 +83,8 @@ export async function claim(
       const which = { ownershipPath: "", name: request.name, claimId };
       leave(core, rpcs, place ? { ownershipPath: place.ownershipPath } : which).catch(() => {});
       const endless = isEndless(timeoutMs) && thrown instanceof TimedOutError;
-      if (place !== undefined || signal?.aborted || !(thrown instanceof NoNodeError || endless)) {
+      // NO_NODE: the place was deleted while it waited, or as soon as it was granted.
+      if (signal?.aborted || !(thrown instanceof NoNodeError || endless)) {
         throw thrown;
       }
     }
@@ -116,7 +117,10 @@ async function watchPlace(core: Core, place: LockResponse, signal?: AbortSignal)
   if (watch.initial[0]?.stat?.createRevision !== place.fencingToken) {
     watch.close();
     const path = place.ownershipPath;
-    throw noNode(`${path} was deleted, or the session may not read it`, path);
+    // A watch also omits a node that the session may not read: that is another error.
+    const read = core.ask({ $case: "get", value: GetRequest.fromPartial({ path }) }, FOREVER);
+    await (signal ? abortable(read, signal) : read);
+    throw noNode(`${path} was deleted`, path);
   }
   return watch;
 }

@@ -10,7 +10,7 @@ import {
 import type { Lease } from "./lease.js";
 import { Pipeline } from "./pipeline.js";
 import { Queue } from "./queue.js";
-import { type Connection, type Method, Stream } from "./stream.js";
+import { type Connection, type Method, REOPEN_PAUSE_MS, Stream, shouldReopen } from "./stream.js";
 import { abortable, onAbort } from "./timers.js";
 import type { Watches } from "./watches.js";
 
@@ -37,6 +37,8 @@ export class Link {
   #pipeline: Pipeline | undefined;
   #beat: Beat | undefined;
   #watch: Stream<WatchManyRequest, WatchManyResponse> | undefined;
+  /** Set during the pause before the next WatchMany stream. */
+  #reopen: NodeJS.Timeout | undefined;
 
   constructor(connection: Connection, lease: Lease, watches: Watches) {
     this.#connection = connection;
@@ -62,7 +64,7 @@ export class Link {
   /** Sends what the backlog and the watches have to send. */
   wake(): void {
     // First the watches: replies need no extra report if the server knows them already.
-    while (this.#end !== undefined) {
+    while (this.#end !== undefined && this.#reopen === undefined) {
       const request = this.#watches.request();
       if (request === undefined) {
         break;
@@ -111,6 +113,7 @@ export class Link {
     this.#pipeline?.cancel();
     this.#beat?.cancel();
     this.#watch?.cancel();
+    clearTimeout(this.#reopen);
     this.#watches.disconnected();
     for (const held of this.#held.clear()) {
       held.lost(why);
@@ -178,7 +181,14 @@ export class Link {
         this.#watches.take(response);
       },
       (error) => {
-        if (error?.reason === "UNIMPLEMENTED") {
+        if (shouldReopen(error)) {
+          this.#watch = undefined;
+          this.#reopen = setTimeout(() => {
+            this.#reopen = undefined;
+            this.wake();
+          }, REOPEN_PAUSE_MS);
+          this.#watches.disconnected();
+        } else if (error?.reason === "UNIMPLEMENTED") {
           this.#watch = undefined;
           this.#watches.end(outdated("the watches"));
         } else {

@@ -113,16 +113,16 @@ export class Registration {
     const forget = onAbort(signal, () => watch.close());
     try {
       for (let stat = watch.initial[0]?.stat; ; ) {
+        if (stat?.createRevision !== this.#node?.createRevision) {
+          this.#node = undefined;
+        }
         if (stat === undefined || this.#isLeftOver(stat, core)) {
           await this.#restore(core, stat?.ephemeralOwner);
-        } else if (stat.createRevision !== this.#node?.createRevision) {
-          this.#node = undefined;
         }
         // Another client's node may have an ACL that hides its deletion.
         const last = (await watch.takeAll(this.#node ? FOREVER : REFUSED_PAUSE_MS)).at(-1);
         signal.throwIfAborted();
         stat = last?.kind === EventKind.DELETED ? undefined : last?.stat;
-        this.#node = stat && this.#node;
       }
     } finally {
       forget();

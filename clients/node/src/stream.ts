@@ -16,6 +16,17 @@ export interface Method<Q, A> {
   responseDeserialize(bytes: Buffer): A;
 }
 
+export const REOPEN_PAUSE_MS = 20;
+
+/**
+ * Whether a KeepAlive or WatchMany stream is opened again on the same link. Behind a proxy, it can
+ * reach another server than the Pipeline, which has not heard of the session yet, or ends the stream
+ * when it hears of the attachment. If the session has really moved, the Pipeline ends, too.
+ */
+export function shouldReopen(error: PandoError | undefined): boolean {
+  return error?.reason === "BEHIND" || error?.reason === "SESSION_MOVED";
+}
+
 /** A connection to one endpoint. Adds the credentials and the session's token to its calls. */
 export class Connection {
   readonly #client: Client;

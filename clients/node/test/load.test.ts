@@ -3,15 +3,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { node } from "../src/index.js";
-import { eventually, PATIENCE_MS, World } from "./world.js";
+import { eventually, PATIENT, World } from "./world.js";
 
 const world = new World();
-// On a busy machine, the session stays on its server and no call times out.
-const PATIENT = {
-  sessionTimeoutMs: 60_000,
-  operationTimeoutMs: 60_000,
-  attemptTimeoutMs: PATIENCE_MS,
-};
 
 function times<T>(count: number, call: (i: number) => Promise<T>): Promise<T[]> {
   return Promise.all(Array.from({ length: count }, (_, i) => call(i)));

@@ -11,7 +11,7 @@ import {
   TimedOutError,
 } from "../src/index.js";
 import { LockServiceService } from "../src/v1.js";
-import { eventually, failure, PATIENCE_MS, World } from "./world.js";
+import { eventually, failure, PATIENCE_MS, PATIENT, World } from "./world.js";
 
 const world = new World();
 // The session opens on its first endpoint even if that is slow.
@@ -26,7 +26,8 @@ function describe(session: Session) {
 }
 
 test("lock_excludes", async () => {
-  const [one, other] = [await world.connect(), await world.connect()];
+  const one = await world.connect(undefined, PATIENT);
+  const other = await world.connect(undefined, PATIENT);
   const tokens: bigint[] = [];
   let inside = 0;
   const work = async (session: Session) => {

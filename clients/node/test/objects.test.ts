@@ -12,15 +12,15 @@ import {
   type Session,
   type TreeCache,
 } from "../src/index.js";
-import { eventually, failure, PATIENCE_MS, World } from "./world.js";
+import { eventually, failure, PATIENCE_MS, PATIENT, World } from "./world.js";
 
 const world = new World();
 const linearizable = true;
 
 test("registration", async () => {
   const front = await world.ensemble.front(1);
-  const session = await world.connect(front, { sessionTimeoutMs: 4000 });
-  const other = await world.connect();
+  const session = await world.connect(front, { ...PATIENT, sessionTimeoutMs: 4000 });
+  const other = await world.connect(undefined, PATIENT);
   const path = `${world.root}/web/a`;
   const stat = async () => (await other.get(path, { linearizable }).catch(() => undefined))?.stat;
   const web = await other.discover(`${world.root}/web`);
@@ -65,7 +65,7 @@ test("registration", async () => {
   await other.delete(path); // without an event, because of its ACL
   await eventually("the node after a hidden one", () => again.registered);
   await session.close();
-  assert.equal(await stat(), undefined);
+  await eventually("the end of the successor", async () => !(await other.exists(path)));
 });
 
 async function mustEqual(cache: TreeCache, session: Session): Promise<void> {
@@ -79,7 +79,8 @@ async function mustEqual(cache: TreeCache, session: Session): Promise<void> {
 }
 
 test("tree_cache", async (t) => {
-  const [writer, reader] = [await world.connect(), await world.connect()];
+  const writer = await world.connect(undefined, PATIENT);
+  const reader = await world.connect(undefined, PATIENT);
   const [a, b] = [`${world.root}/a`, `${world.root}/b`];
   await writer.transaction().create(b, "0").create(a, "0").commit();
   await reader.sync();

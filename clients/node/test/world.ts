@@ -7,6 +7,13 @@ import { Ensemble } from "./ensemble.js";
 
 /** Time for something that must happen. */
 export const PATIENCE_MS = 30_000;
+/** On a busy machine, the session opens, stays on its server, and no call times out. */
+export const PATIENT = {
+  sessionTimeoutMs: 60_000,
+  connectTimeoutMs: 60_000,
+  operationTimeoutMs: 60_000,
+  attemptTimeoutMs: PATIENCE_MS,
+};
 
 /**
  * The fixture of a test: a node of its own, and sessions that are closed at its end. All tests of a
@@ -23,7 +30,7 @@ export class World {
     });
     beforeEach(async () => {
       await this.ensemble.heal();
-      const session = await this.connect();
+      const session = await this.connect(undefined, PATIENT);
       this.root = (await session.create("/test-", null, { sequential: true })).path;
     });
     afterEach(async () => {
