@@ -9,7 +9,7 @@ use crate::calls::ENDLESS;
 use crate::v1::latest::election_service_client::ElectionServiceClient;
 use crate::v1::latest::lock_service_client::LockServiceClient;
 use crate::v1::latest::{CampaignRequest, LockRequest, ResignRequest, UnlockRequest};
-use crate::v1::{CampaignResponse, EventKind, LockResponse, WatchTarget};
+use crate::v1::{CampaignResponse, EventKind, GetRequest, LockResponse, WatchTarget};
 use crate::{watch_node, Connection, Error, Reason, Result, Session, Watch};
 
 /// Time for the server's answer to arrive after the timeout of a wait.
@@ -115,8 +115,11 @@ impl Claim {
                 return Err(Error::outdated("the locks and elections"));
             }
             session.received(claim.place.header).await;
-            let watch = claim.watch().await?;
-            return Ok((claim, watch));
+            match claim.watch().await {
+                // The place was deleted as soon as it was granted.
+                Err(error) if error.reason == Reason::NoNode => {}
+                watch => return Ok((claim, watch?)),
+            }
         }
     }
 
@@ -150,7 +153,11 @@ impl Claim {
         let watch = self.session.watch_state(target).await?;
         match watch.initial.first().and_then(|node| node.stat) {
             Some(stat) if stat.create_revision == self.place.fencing_token => Ok(watch),
-            _ => Err(Error::no_node(path, "was deleted, or the session may not read it")),
+            _ => {
+                // A watch also omits a node that the session may not read: that is another error.
+                self.session.get(GetRequest { path: path.clone(), ..Default::default() }).await?;
+                Err(Error::no_node(path, "was deleted"))
+            }
         }
     }
 }

@@ -33,7 +33,7 @@ const PATIENCE_PER_TIMEOUT: u32 = 6;
 /// it is abandoned.
 const NO_LEADER_PAUSE: Duration = Duration::from_millis(200);
 const NO_LEADER_MAX: Duration = Duration::from_secs(1);
-const MOVED_PAUSE: Duration = Duration::from_millis(20);
+const REOPEN_PAUSE: Duration = Duration::from_millis(20);
 /// Calls of a session that can wait for locks and elections. A server accepts 1,000 streams per
 /// connection. Without a limit, these calls could use all of them, and an Unlock that they wait for
 /// would have none.
@@ -207,15 +207,20 @@ async fn receive(
     }
 }
 
+/// Reports whether a KeepAlive or WatchMany stream is opened again on the same link. Behind a proxy,
+/// it can reach another server than the Pipeline, which has not heard of the session yet, or ends
+/// the stream when it hears of the attachment. If the session has really moved, the Pipeline ends.
+fn should_reopen(error: &Error) -> bool {
+    matches!(error.reason, Reason::Behind | Reason::SessionMoved)
+}
+
 async fn keep_alive(life: &Life, connection: &Connection) -> Result<std::convert::Infallible> {
     loop {
         let Err(error) = beat(life, connection).await;
-        if error.reason != Reason::SessionMoved {
+        if !should_reopen(&error) {
             return Err(error);
         }
-        // Behind a proxy, another server has learnt of this link's own Pipeline. If the session has
-        // really moved, the Pipeline ends, too.
-        sleep(MOVED_PAUSE).await;
+        sleep(REOPEN_PAUSE).await;
     }
 }
 
@@ -276,10 +281,14 @@ async fn watch(life: &Life, connection: &Connection) -> Result<std::convert::Inf
             never = send => never,
             end = read_watches(life, connection, stream) => end,
         };
-        if error.reason != Reason::Unimplemented {
+        if should_reopen(&error) {
+            life.watches.disconnected();
+            sleep(REOPEN_PAUSE).await;
+        } else if error.reason == Reason::Unimplemented {
+            life.watches.end_all(&Error::outdated("the watches"));
+        } else {
             return Err(error);
         }
-        life.watches.end_all(&Error::outdated("the watches"));
     }
 }
 

@@ -155,6 +155,7 @@ impl Keeper {
         let mut watch = session.watch_state(target).await?;
         let mut stat = watch.initial.first().and_then(|node| node.stat);
         loop {
+            self.disown_unless(stat.map(|stat| stat.create_revision));
             match stat {
                 None => self.restore(session, None).await?,
                 Some(stat)
@@ -162,14 +163,13 @@ impl Keeper {
                 {
                     self.restore(session, Some(stat.ephemeral_owner)).await?;
                 }
-                Some(stat) => self.disown_unless(Some(stat.create_revision)),
+                Some(_) => {}
             }
             // Another client's node may have an ACL that hides its deletion.
             let patience = if self.status.borrow().own.is_some() { ENDLESS } else { REFUSED_PAUSE };
             let events = timeout(patience, watch.next_revisions()).await.ok().transpose()?;
             let last = events.and_then(|mut events| events.pop());
             stat = last.filter(|last| last.kind() != EventKind::Deleted).and_then(|last| last.stat);
-            self.disown_unless(stat.map(|stat| stat.create_revision));
         }
     }
 

@@ -68,7 +68,7 @@ async fn registration() {
     other.transaction().delete(path).commit().await.unwrap(); // without an event
     eventually("the node after a hidden one", async || again.is_registered()).await;
     session.close().await;
-    assert!(!exists(&other, path).await);
+    eventually("the end of the successor", async || !exists(&other, path).await).await;
     world.end().await;
 }
 
