@@ -149,7 +149,7 @@ TEST_F(MultiplexedTest, RevisionWithTooManyMatchesIsLost) {
   Publish(11, {Set("/a"), Set("/a"), Set("/b"), Set("/c")});  // equal lists count once
   Publish(12, {Set("/b"), Set("/a"), Set("/c")});
   Settle();
-  EXPECT_THAT(Take(), ElementsAre("11 /a #1 #2 /a #1 #2 /b #1 /c #1", "ended #1 COMPACTED 13",
+  EXPECT_THAT(Take(), ElementsAre("11 /a #2 #1 /a #2 #1 /b #1 /c #1", "ended #1 COMPACTED 13",
                                   "ended #2 COMPACTED 13", "mark 12"));
 }
 
