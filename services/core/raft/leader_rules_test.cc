@@ -264,14 +264,23 @@ TEST_F(OneOfThree, AppendRequestsStayWithinByteLimit) {
   Sent<AppendRequest>(2);
   const std::string large(model::kAppendBytesMax / 4, 'x');
   for (int i = 0; i < 8; ++i) raft().Propose(now_, EntryKind::kCommand, large).value();
-  auto requests = Sent<AppendRequest>(2);
+  // Returns all requests for the new entries. Each acknowledgement makes room in the window.
+  const auto all_sent = [this] {
+    std::vector<AppendRequest> all;
+    for (auto sent = Sent<AppendRequest>(2); !sent.empty(); sent = Sent<AppendRequest>(2)) {
+      all.insert(all.end(), sent.begin(), sent.end());
+      Acknowledge(2, sent.back().previous + sent.back().entries.size());
+    }
+    return all;
+  };
+  auto requests = all_sent();
   ASSERT_EQ(requests.size(), 3u);
   for (const AppendRequest& request : requests) EXPECT_LE(request.entries.size(), 3u);
   // An entry larger than the limit is sent by itself.
   raft().Propose(now_, EntryKind::kCommand, "a").value();
   raft().Propose(now_, EntryKind::kCommand, std::string(model::kCommandBytesMax, 'x')).value();
   raft().Propose(now_, EntryKind::kCommand, "b").value();
-  requests = Sent<AppendRequest>(2);
+  requests = all_sent();
   ASSERT_EQ(requests.size(), 3u);
   for (const AppendRequest& request : requests) EXPECT_EQ(request.entries.size(), 1u);
 }
