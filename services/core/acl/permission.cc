@@ -34,6 +34,8 @@ bool IsSuper(const std::vector<model::Identity>& identities) {
 
 bool Allows(const model::Acl& acl, uint32_t permissions,
             const std::vector<model::Identity>& identities) {
+  // Most nodes share this object, and an event is checked for each of its watchers.
+  if (&acl == &model::OpenAcl() && (permissions & acl.front().permissions) != 0) return true;
   if (identities.size() > kFewIdentities && acl.size() > kFewIdentities) {
     return (Granted(acl, identities) & permissions) != 0;
   }
