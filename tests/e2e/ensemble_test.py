@@ -354,7 +354,7 @@ class UnusableServers(EnsembleTest):
         harness.wait_until(lambda: ours.metrics().get("pando_watch_streams") == 1, 10, "watching")
         ours.kill()
         harness.wait_until(lambda: alien.metrics().get(
-            'pando_api_requests_total{method="TreeService/Watch",reason="WRONG_CLUSTER"}'), 20,
+            'pando_api_requests_total{method="TreeService/WatchMany",reason="WRONG_CLUSTER"}'), 20,
             "an attempt on the other cluster")
         for i in range(20):
             alien.pando("create", f"/theirs-{i}")
