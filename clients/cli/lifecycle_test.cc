@@ -41,7 +41,7 @@ class PlanStartTest : public testing::Test {
                dns_ = true;
                if (waits_.size() == 2) others_ = later_;
              }});
-    if (!plan.ok()) return std::string(plan.status().message());
+    if (!plan.ok()) return static_cast<std::string>(plan.status().message());
     return *plan == StartPlan::kForm ? "form" : "join";
   }
 

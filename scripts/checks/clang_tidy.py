@@ -23,6 +23,9 @@ PLACE = re.compile(r"^(/\S+):\d+:\d+: ", re.MULTILINE)
 
 def unit_of(file: pathlib.Path, all_units: list[Unit]) -> Unit:
     """The unit with this file; for a header or a benchmark, the nearest one that uses it."""
+    # The examples are a project of their own, on the client's package.
+    if file.is_relative_to(ROOT / "examples"):
+        return unit_of(ROOT / "clients/cpp/src/session.cc", all_units)
 
     def includes_it(source: pathlib.Path) -> bool:
         return source.parent == file.parent and f'{file.name}"' in source.read_text()

@@ -56,7 +56,7 @@ class ClientSocketTest : public testing::TestWithParam<bool> {
   std::string Read() {
     for (;;) {
       const absl::StatusOr<size_t> count = client_.ReadSome(buffer_);
-      if (!count.ok()) return std::string(count.status().message());
+      if (!count.ok()) return static_cast<std::string>(count.status().message());
       if (*count > 0) return {buffer_.data(), *count};
       bool readable = false;
       client_.AwaitInput([&](const asio::error_code&) { readable = true; });

@@ -31,7 +31,7 @@ void DeferredEvents::CatchUp(WatcherId watcher, Position* position,
     const Position from = position->events > run.begin.events ? *position : run.begin;
     send({.acl = run.acl ? &*run.acl : nullptr,
           .revision = run.revision,
-          .frames = std::string_view(run.frames).substr(from.bytes - run.begin.bytes),
+          .frames = std::string_view{run.frames}.substr(from.bytes - run.begin.bytes),
           .count = run.end.events - from.events});
   }
   *position = end_;

@@ -22,7 +22,7 @@ TEST(DeferredEvents, WatcherGetsWhatItWouldHaveGotAtOnce) {
     size_t expected_count = 0, count = 0;
     model::Revision expected_revision, revision;
   };
-  const model::Acl open = model::OpenAcl();
+  const model::Acl& open = model::OpenAcl();
   const model::Acl closed;
   const std::array<const model::Acl*, 4> acls = {nullptr, &open, &open, &closed};
   base::Rng rng(1);
