@@ -54,7 +54,9 @@ void CallContext::Await(grpc_server* server, EventLoop* loop, const Routes* rout
 }
 
 CallContext::CallContext(grpc_server* server, EventLoop* loop, const Routes* routes)
-    : server_(server), loop_(loop), routes_(routes) {}
+    : server_(server), loop_(loop), routes_(routes) {
+  ++loop_->calls();
+}
 
 CallContext::~CallContext() {
   grpc_slice_unref(status_message_);
@@ -63,6 +65,7 @@ CallContext::~CallContext() {
   grpc_slice_unref(details_.host);
   grpc_metadata_array_destroy(&metadata_);
   if (call_ != nullptr) grpc_call_unref(call_);
+  --loop_->calls();
 }
 
 std::string CallContext::peer() const {
@@ -155,8 +158,8 @@ void CallContext::Bind(std::shared_ptr<Reactor> reactor) {
   StartRequested();
 }
 
-void CallContext::Refuse(grpc::StatusCode code, std::string message) {
-  Bind(std::make_shared<RefusedCall>(grpc::Status(code, std::move(message))));
+void CallContext::Refuse(grpc::StatusCode code, const std::string& message) {
+  Bind(std::make_shared<RefusedCall>(grpc::Status(code, message)));
 }
 
 void CallContext::StartRequested() {

@@ -95,7 +95,7 @@ class CallContext {
   void EndIfDone();
 
   void Bind(std::shared_ptr<Reactor> reactor);
-  void Refuse(grpc::StatusCode code, std::string message);
+  void Refuse(grpc::StatusCode code, const std::string& message);
   bool Start(const Batch& batch, Step* step);
   void Read(grpc::ByteBuffer* message);
   void Write();

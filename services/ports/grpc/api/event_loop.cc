@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <iterator>
 
+#include "api/stall_detector.h"
 #include "base/check.h"
 
 namespace pando::api {
@@ -27,6 +28,13 @@ constexpr base::Duration kPausePerWriter = microseconds(15);
 constexpr base::Duration kPauseMax = milliseconds(5);
 constexpr size_t kPausingWritersMin = 64;
 
+constexpr base::Duration kStandByInterval = milliseconds(100);
+// The processor time of a poll from which the other thread takes over.
+constexpr base::Duration kPollBusyMax = milliseconds(25);
+// gRPC may send its wake-ups to the thread that is stuck, which in turn must return at some time.
+constexpr base::Duration kSleepBesidePollMax = milliseconds(1);
+constexpr base::Duration kSleepMax = milliseconds(1'000);
+
 gpr_timespec AtOnce() { return gpr_inf_past(GPR_CLOCK_MONOTONIC); }
 
 }  // namespace
@@ -40,7 +48,11 @@ base::Duration PauseAfterRound(size_t writers) {
 
 void EventLoop::Start(grpc::CompletionQueue* queue) {
   queue_ = queue;
-  thread_ = std::thread([this] { Run(); });
+  const std::lock_guard baton(baton_);
+  for (size_t i = 0; i < threads_.size(); ++i) {
+    threads_.at(i) = std::thread([this, i] { Run(i); });
+    CHECK(pthread_getcpuclockid(threads_.at(i).native_handle(), &clocks_.at(i)) == 0);
+  }
 }
 
 void EventLoop::Stop() {
@@ -51,7 +63,8 @@ void EventLoop::Stop() {
     wake = ClaimWake();
   }
   if (wake) SetWake();
-  thread_.join();
+  stopping_changed_.NotifyAll();
+  for (std::thread& thread : threads_) thread.join();
 }
 
 void EventLoop::Send(std::vector<Batch> batches) {
@@ -75,7 +88,7 @@ void EventLoop::Schedule(std::shared_ptr<Writer> writer) {
   if (wake) SetWake();
 }
 
-bool EventLoop::ClaimWake() { return asleep_ && !std::exchange(waking_, true); }
+bool EventLoop::ClaimWake() { return sleepers_ > 0 && !ended_ && !std::exchange(waking_, true); }
 
 void EventLoop::SetWake() { wake_.alarm.Set(queue_, AtOnce(), static_cast<Tag*>(&wake_)); }
 
@@ -118,9 +131,40 @@ bool EventLoop::StartBatch(grpc_call* call, std::span<const grpc_op> operations,
 
 // --- The loop ---------------------------------------------------------------------------------
 
-void EventLoop::Run() {
+void EventLoop::Run(size_t self) {
   pthread_setname_np(pthread_self(), "pando-grpc");
-  for (bool written = true; !written || Sleep(); written = WriteOutput()) {
+  baton_.lock();
+  while (Lead(self)) {
+    baton_.unlock();
+    if (!StandBy(self)) return;
+    leader_ = self;
+  }
+  queue_->Shutdown();
+  while (HandleEvent(gpr_inf_future(GPR_CLOCK_MONOTONIC))) {
+  }
+  baton_.unlock();
+}
+
+bool EventLoop::StandBy(size_t self) {
+  // The last poll may have left work of which the other thread, asleep, knows nothing.
+  bool wake = false;
+  {
+    const base::MutexLock lock(&mutex_);
+    wake = ClaimWake();
+  }
+  if (wake) SetWake();
+  StallDetector other(clocks_.at(1 - self), kPollBusyMax);
+  const base::MutexLock lock(&mutex_);
+  while (!stopping_) {
+    if (other.Stalls(polls_.load(std::memory_order_relaxed)) && baton_.try_lock()) return true;
+    stopping_changed_.WaitFor(&mutex_, kStandByInterval);
+  }
+  return false;
+}
+
+bool EventLoop::Lead(size_t self) {
+  for (bool written = false; leader_ == self; written = WriteOutput()) {
+    if (written && !Sleep()) return false;
     Poll(written ? 1 : kEmptyPollsPerSlice);
     RingAlarms();
     // A stream that has further messages at hand adds them to the same turn.
@@ -130,14 +174,13 @@ void EventLoop::Run() {
     } while (!completed_.empty() && Clock::now() < end);
     if (std::exchange(posted_, false)) inbox_->RunInline();
   }
-  queue_->Shutdown();
-  while (HandleEvent(gpr_inf_future(GPR_CLOCK_MONOTONIC))) {
-  }
+  return true;
 }
 
 bool EventLoop::Sleep() {
   if (posted_ || !completed_.empty()) return true;
-  Clock::time_point until = alarms_.empty() ? Clock::time_point::max() : alarms_.begin()->first;
+  Clock::time_point until = Clock::now() + (pollers_ > 0 ? kSleepBesidePollMax : kSleepMax);
+  if (!alarms_.empty()) until = std::min(until, alarms_.begin()->first);
   base::Duration left;
   {
     const base::MutexLock lock(&mutex_);
@@ -145,16 +188,16 @@ bool EventLoop::Sleep() {
     if (!next_round_.empty()) {
       until = std::min(until, pause_end_);
     } else if (stopping_ && !waking_) {
+      ended_ = true;
       return false;
     }
     left = until - Clock::now();
     if (left <= base::Duration(0)) return true;
-    asleep_ = true;
+    ++sleepers_;
   }
-  HandleEvent(until == Clock::time_point::max() ? gpr_inf_future(GPR_CLOCK_MONOTONIC)
-                                                : gpr_time_from_nanos(left.count(), GPR_TIMESPAN));
+  HandleEvent(gpr_time_from_nanos(left.count(), GPR_TIMESPAN));
   const base::MutexLock lock(&mutex_);
-  asleep_ = false;
+  --sleepers_;
   return true;
 }
 
@@ -169,7 +212,13 @@ void EventLoop::Poll(size_t empty_polls_max) {
 bool EventLoop::HandleEvent(gpr_timespec deadline) {
   void* tag = nullptr;
   bool ok = false;
-  if (queue_->AsyncNext(&tag, &ok, deadline) != grpc::CompletionQueue::GOT_EVENT) return false;
+  ++pollers_;
+  baton_.unlock();
+  const grpc::CompletionQueue::NextStatus status = queue_->AsyncNext(&tag, &ok, deadline);
+  baton_.lock();
+  --pollers_;
+  polls_.fetch_add(1, std::memory_order_relaxed);
+  if (status != grpc::CompletionQueue::GOT_EVENT) return false;
   static_cast<Tag*>(tag)->OnComplete(ok);
   return true;
 }

@@ -10,6 +10,10 @@
 // Streams are served in rounds, which replies overtake. A large round is followed by a short pause,
 // as in interrupt coalescing: a message costs far more than an event in it, and without the pause
 // a busy node with many watchers takes all processors from its writers (docs/decisions/0019).
+//
+// gRPC reads a socket until it is empty, so a client that floods its connection keeps the thread
+// in a poll. A second thread stands by, and then takes the loop over. Only the thread that holds
+// the baton runs the loop's code, and is "the loop's thread"; it lets go only while it polls.
 #ifndef PANDO_API_EVENT_LOOP_H_
 #define PANDO_API_EVENT_LOOP_H_
 
@@ -17,12 +21,17 @@
 #include <grpcpp/alarm.h>
 #include <grpcpp/completion_queue.h>
 
+#include <array>
+#include <atomic>
 #include <chrono>
 #include <cstddef>
+#include <cstdint>
+#include <ctime>
 #include <deque>
 #include <functional>
 #include <map>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <span>
 #include <thread>
@@ -76,7 +85,9 @@ class EventLoop : public io::Egress {
   // REQUIRES: the queue's server has been shut down.
   void Stop() PANDO_EXCLUDES(mutex_);
 
-  // These two may be called by any thread.
+  // These may be called by any thread.
+  // Every CallContext counts itself here while it exists.
+  std::atomic<size_t>& calls() { return calls_; }
   void Send(std::vector<Batch> batches) override PANDO_EXCLUDES(mutex_);
   // Has the loop call `writer->Pump()` in its next round.
   void Schedule(std::shared_ptr<Writer> writer) PANDO_EXCLUDES(mutex_);
@@ -102,7 +113,11 @@ class EventLoop : public io::Egress {
     grpc::Alarm alarm;  // the only way to put an event into a completion queue
   };
 
-  void Run() PANDO_EXCLUDES(mutex_);
+  void Run(size_t self) PANDO_EXCLUDES(mutex_);
+  // Returns true, with the baton, when the other thread is stuck in a poll; false when stopping.
+  bool StandBy(size_t self) PANDO_EXCLUDES(mutex_);
+  // Returns false when stopped, and true when the other thread has taken over.
+  bool Lead(size_t self) PANDO_EXCLUDES(mutex_);
   // Waits until there is something to do. Returns false when stopped with nothing left.
   bool Sleep() PANDO_EXCLUDES(mutex_);
   void Poll(size_t empty_polls_max);
@@ -120,11 +135,20 @@ class EventLoop : public io::Egress {
   io::Inbox* const inbox_;
   grpc::CompletionQueue* queue_ = nullptr;
   Wake wake_{this};
+  std::atomic<size_t> calls_ = 0;
+
+  std::mutex baton_;                   // not a base::Mutex: its holder runs turns of the core
+  size_t leader_ = 0;                  // the thread that stays in the loop
+  size_t pollers_ = 0;                 // threads in a poll
+  std::atomic<uint64_t> polls_ = 0;    // that have returned
+  std::array<clockid_t, 2> clocks_{};  // of the threads' processor times
 
   base::Mutex mutex_;
+  base::CondVar stopping_changed_;
   std::vector<Batch> sent_ PANDO_GUARDED_BY(mutex_);
   std::deque<std::shared_ptr<Writer>> next_round_ PANDO_GUARDED_BY(mutex_);
-  bool asleep_ PANDO_GUARDED_BY(mutex_) = false;
+  size_t sleepers_ PANDO_GUARDED_BY(mutex_) = 0;
+  bool ended_ PANDO_GUARDED_BY(mutex_) = false;   // the queue takes no more events
   bool waking_ PANDO_GUARDED_BY(mutex_) = false;  // wake_ is on its way through the queue
   bool stopping_ PANDO_GUARDED_BY(mutex_) = false;
 
@@ -135,7 +159,7 @@ class EventLoop : public io::Egress {
   std::deque<std::pair<Tag*, bool>> completed_;  // within StartBatch
   Alarms alarms_;
   bool posted_ = false;  // since the last turn of the core
-  std::thread thread_;
+  std::array<std::thread, 2> threads_;
 };
 
 // Has the loop call a function later. Used on the loop's thread; if it is not set, any thread may

@@ -7,6 +7,7 @@
 #include <grpcpp/server_builder.h>
 
 #include <chrono>
+#include <thread>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -45,6 +46,7 @@ constexpr int kStreamsPerConnection = 1'000;
 constexpr size_t kMetadataBytesMax = 16 * model::kKiB;
 // Calls that gRPC can hand over without queueing them first.
 constexpr int kAwaitedCalls = 32;
+constexpr std::chrono::seconds kCancelledCallsWaitMax(10);
 
 }  // namespace
 
@@ -189,6 +191,11 @@ void Server::Shutdown(base::Duration grace) {
   parts_->server->Shutdown(std::chrono::system_clock::now() +
                            std::chrono::duration_cast<std::chrono::system_clock::duration>(grace));
   parts_->server->Wait();
+  // gRPC does not wait for that, and a call can start nothing once the loop's queue is shut down.
+  const auto deadline = std::chrono::steady_clock::now() + kCancelledCallsWaitMax;
+  while (parts_->state.loop()->calls() > 0 && std::chrono::steady_clock::now() < deadline) {
+    std::this_thread::sleep_for(std::chrono::milliseconds(1));
+  }
 }
 
 }  // namespace pando::api
