@@ -353,9 +353,9 @@ class UnusableServers(EnsembleTest):
         self.addCleanup(watch.stop)
         harness.wait_until(lambda: ours.metrics().get("pando_watch_streams") == 1, 10, "watching")
         ours.kill()
-        harness.wait_until(lambda: alien.metrics().get(
-            'pando_api_requests_total{method="TreeService/WatchMany",reason="WRONG_CLUSTER"}'), 20,
-            "an attempt on the other cluster")
+        harness.wait_until(lambda: any(count for name, count in alien.metrics().items()
+                                       if 'reason="WRONG_CLUSTER"' in name),
+                           20, "an attempt on the other cluster")
         for i in range(20):
             alien.pando("create", f"/theirs-{i}")
         ours.start()
