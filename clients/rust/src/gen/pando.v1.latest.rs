@@ -129,7 +129,8 @@ pub mod election_service_client {
         /// Enters an election and returns once the caller is elected.
         /// Errors: INVALID_PATH (the name), TOO_LARGE (the data), TIMEOUT (wait_timeout_ms or the deadline
         /// passed; the candidacy has ended, and the error is not retriable), SESSION_EXPIRED,
-        /// UNAUTHENTICATED, PERMISSION_DENIED, NO_SPACE, NO_NODE (the candidacy of a claim was deleted).
+        /// UNAUTHENTICATED, PERMISSION_DENIED, NO_SPACE, NO_NODE (the candidacy of a claim was deleted),
+        /// INVALID_ARGUMENT (a recipe of Curator or kazoo uses the name).
         /// Ordering: linearizable; candidates are elected in the order of their revisions.
         /// Retries: safe. A session has one candidacy per election. A retry continues it, or returns the
         /// same token if the session is already the leader. See LockService.Lock for claims.
@@ -431,7 +432,8 @@ pub mod lock_service_client {
         /// Errors: INVALID_PATH (the name), TOO_LARGE (the data), TIMEOUT (wait_timeout_ms or the deadline
         /// passed; the caller has left the queue, and the error is not retriable), SESSION_EXPIRED,
         /// UNAUTHENTICATED, PERMISSION_DENIED, NO_SPACE, INVALID_ARGUMENT (the queue has places with
-        /// another number of permits), NO_NODE (the place of a claim was deleted while it waited).
+        /// another number of permits, or a recipe of Curator or kazoo uses the name), NO_NODE (the place
+        /// of a claim was deleted while it waited).
         /// Ordering: linearizable; the queue is in order of revision.
         /// Retries: safe. A session has one place in a lock's queue. A retry keeps waiting in that place,
         /// or returns the same token if the session already holds the lock. If a call is cancelled or its
@@ -1063,8 +1065,8 @@ pub mod tree_service_client {
         /// ZooKeeper's multi.
         /// Errors: those of its operations, with metadata `branch` and `failed_operation`; no operation is
         /// then applied. TOO_LARGE: more than 4 MiB, 131,072 operations or 4,096 compares, more than 2 MiB
-        /// read, or more than 10,000 nodes in all recursive operations together. A false compare is not an
-        /// error: the else_operations run.
+        /// read, more than 10,000 nodes in all recursive operations together, or a response that could
+        /// exceed 4 MiB. A false compare is not an error: the else_operations run.
         /// Ordering: linearizable; concurrent calls may be applied in either order.
         /// Retries: safe with a session and a request id, but the response to a retry lacks the data of
         /// its reads (data_omitted). Without them, a retry runs the transaction again.
@@ -1134,12 +1136,12 @@ pub mod tree_service_client {
         ///
         /// After a disconnect, the client adds its watches again on any server, each with start_revision
         /// one above the highest progress_revision that it has seen for that watch. While a watch is sent
-        /// its initial state or past changes, the events of the others wait.
+        /// past changes, the events of the others wait.
         ///
         /// Errors: one watch ends with an entry in `ended`, and the stream continues. The stream itself
         /// ends with INVALID_ARGUMENT (a header that contradicts the first, or a watch_id that is not
-        /// positive or is in use), NO_LEADER or UNAVAILABLE (resume on another server). If the client
-        /// half-closes it, it ends once it has no watch left.
+        /// positive or is in use), OVERLOADED, NO_LEADER or UNAVAILABLE (resume on another server). If the
+        /// client half-closes it, it ends once it has no watch left.
         /// Ordering: for each watch as for Watch. Requests take effect in order.
         /// Retries: always safe.
         pub async fn watch_many(

@@ -1215,7 +1215,8 @@ pub mod election_service_client {
         /// Enters an election and returns once the caller is elected.
         /// Errors: INVALID_PATH (the name), TOO_LARGE (the data), TIMEOUT (wait_timeout_ms or the deadline
         /// passed; the candidacy has ended, and the error is not retriable), SESSION_EXPIRED,
-        /// UNAUTHENTICATED, PERMISSION_DENIED, NO_SPACE, NO_NODE (the candidacy of a claim was deleted).
+        /// UNAUTHENTICATED, PERMISSION_DENIED, NO_SPACE, NO_NODE (the candidacy of a claim was deleted),
+        /// INVALID_ARGUMENT (a recipe of Curator or kazoo uses the name).
         /// Ordering: linearizable; candidates are elected in the order of their revisions.
         /// Retries: safe. A session has one candidacy per election. A retry continues it, or returns the
         /// same token if the session is already the leader. See LockService.Lock for claims.
@@ -1550,7 +1551,8 @@ pub mod lock_service_client {
         /// Errors: INVALID_PATH (the name), TOO_LARGE (the data), TIMEOUT (wait_timeout_ms or the deadline
         /// passed; the caller has left the queue, and the error is not retriable), SESSION_EXPIRED,
         /// UNAUTHENTICATED, PERMISSION_DENIED, NO_SPACE, INVALID_ARGUMENT (the queue has places with
-        /// another number of permits), NO_NODE (the place of a claim was deleted while it waited).
+        /// another number of permits, or a recipe of Curator or kazoo uses the name), NO_NODE (the place
+        /// of a claim was deleted while it waited).
         /// Ordering: linearizable; the queue is in order of revision.
         /// Retries: safe. A session has one place in a lock's queue. A retry keeps waiting in that place,
         /// or returns the same token if the session already holds the lock. If a call is cancelled or its
@@ -2635,7 +2637,8 @@ pub struct WatchEnded {
     #[prost(int64, tag = "1")]
     pub watch_id: i64,
     /// Absent: it was cancelled, or its last `once` target has had its event. Otherwise INVALID_PATH,
-    /// INVALID_ARGUMENT or COMPACTED as for Watch, or OVERLOADED (the server has too many watches).
+    /// INVALID_ARGUMENT or COMPACTED as for Watch, OVERLOADED (the server has too many watches or
+    /// large reads), or TIMEOUT (the initial state was not read).
     #[prost(message, optional, tag = "2")]
     pub error: ::core::option::Option<OperationError>,
 }
@@ -2643,7 +2646,8 @@ pub struct WatchEnded {
 /// At most 3 MiB. The first response answers the first request, even if that is empty.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct WatchManyResponse {
-    /// The server's state when it made the message.
+    /// The server's state when it made the message. The stream_revision of a response that is about a
+    /// later revision takes all watches into account that have started by this message.
     #[prost(message, optional, tag = "1")]
     pub header: ::core::option::Option<ResponseHeader>,
     /// Parts of initial states. Discard those of a watch that has not started when the stream ends.
@@ -2659,7 +2663,8 @@ pub struct WatchManyResponse {
     /// One for each event, in the same order.
     #[prost(message, repeated, tag = "5")]
     pub matches: ::prost::alloc::vec::Vec<WatchMatch>,
-    /// The next message has more events of the last event's revision.
+    /// The next message has more events of the last event's revision, or repeats that event for
+    /// watches whose ids did not fit.
     #[prost(bool, tag = "6")]
     pub partial: bool,
     /// Watches that have ended.
@@ -3299,8 +3304,8 @@ pub mod tree_service_client {
         /// ZooKeeper's multi.
         /// Errors: those of its operations, with metadata `branch` and `failed_operation`; no operation is
         /// then applied. TOO_LARGE: more than 4 MiB, 131,072 operations or 4,096 compares, more than 2 MiB
-        /// read, or more than 10,000 nodes in all recursive operations together. A false compare is not an
-        /// error: the else_operations run.
+        /// read, more than 10,000 nodes in all recursive operations together, or a response that could
+        /// exceed 4 MiB. A false compare is not an error: the else_operations run.
         /// Ordering: linearizable; concurrent calls may be applied in either order.
         /// Retries: safe with a session and a request id, but the response to a retry lacks the data of
         /// its reads (data_omitted). Without them, a retry runs the transaction again.
@@ -3370,12 +3375,12 @@ pub mod tree_service_client {
         ///
         /// After a disconnect, the client adds its watches again on any server, each with start_revision
         /// one above the highest progress_revision that it has seen for that watch. While a watch is sent
-        /// its initial state or past changes, the events of the others wait.
+        /// past changes, the events of the others wait.
         ///
         /// Errors: one watch ends with an entry in `ended`, and the stream continues. The stream itself
         /// ends with INVALID_ARGUMENT (a header that contradicts the first, or a watch_id that is not
-        /// positive or is in use), NO_LEADER or UNAVAILABLE (resume on another server). If the client
-        /// half-closes it, it ends once it has no watch left.
+        /// positive or is in use), OVERLOADED, NO_LEADER or UNAVAILABLE (resume on another server). If the
+        /// client half-closes it, it ends once it has no watch left.
         /// Ordering: for each watch as for Watch. Requests take effect in order.
         /// Retries: always safe.
         pub async fn watch_many(

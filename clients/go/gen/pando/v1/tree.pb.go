@@ -3054,7 +3054,8 @@ type WatchEnded struct {
 	// The watch.
 	WatchId int64 `protobuf:"varint,1,opt,name=watch_id,json=watchId,proto3" json:"watch_id,omitempty"`
 	// Absent: it was cancelled, or its last `once` target has had its event. Otherwise INVALID_PATH,
-	// INVALID_ARGUMENT or COMPACTED as for Watch, or OVERLOADED (the server has too many watches).
+	// INVALID_ARGUMENT or COMPACTED as for Watch, OVERLOADED (the server has too many watches or
+	// large reads), or TIMEOUT (the initial state was not read).
 	Error         *OperationError `protobuf:"bytes,2,opt,name=error,proto3" json:"error,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3108,7 +3109,8 @@ func (x *WatchEnded) GetError() *OperationError {
 // At most 3 MiB. The first response answers the first request, even if that is empty.
 type WatchManyResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The server's state when it made the message.
+	// The server's state when it made the message. The stream_revision of a response that is about a
+	// later revision takes all watches into account that have started by this message.
 	Header *ResponseHeader `protobuf:"bytes,1,opt,name=header,proto3" json:"header,omitempty"`
 	// Parts of initial states. Discard those of a watch that has not started when the stream ends.
 	Initial []*WatchInitial `protobuf:"bytes,2,rep,name=initial,proto3" json:"initial,omitempty"`
@@ -3119,7 +3121,8 @@ type WatchManyResponse struct {
 	Events []*WatchEvent `protobuf:"bytes,4,rep,name=events,proto3" json:"events,omitempty"`
 	// One for each event, in the same order.
 	Matches []*WatchMatch `protobuf:"bytes,5,rep,name=matches,proto3" json:"matches,omitempty"`
-	// The next message has more events of the last event's revision.
+	// The next message has more events of the last event's revision, or repeats that event for
+	// watches whose ids did not fit.
 	Partial bool `protobuf:"varint,6,opt,name=partial,proto3" json:"partial,omitempty"`
 	// Watches that have ended.
 	Ended []*WatchEnded `protobuf:"bytes,7,rep,name=ended,proto3" json:"ended,omitempty"`

@@ -108,8 +108,8 @@ type TreeServiceClient interface {
 	// ZooKeeper's multi.
 	// Errors: those of its operations, with metadata `branch` and `failed_operation`; no operation is
 	// then applied. TOO_LARGE: more than 4 MiB, 131,072 operations or 4,096 compares, more than 2 MiB
-	// read, or more than 10,000 nodes in all recursive operations together. A false compare is not an
-	// error: the else_operations run.
+	// read, more than 10,000 nodes in all recursive operations together, or a response that could
+	// exceed 4 MiB. A false compare is not an error: the else_operations run.
 	// Ordering: linearizable; concurrent calls may be applied in either order.
 	// Retries: safe with a session and a request id, but the response to a retry lacks the data of
 	// its reads (data_omitted). Without them, a retry runs the transaction again.
@@ -133,12 +133,12 @@ type TreeServiceClient interface {
 	//
 	// After a disconnect, the client adds its watches again on any server, each with start_revision
 	// one above the highest progress_revision that it has seen for that watch. While a watch is sent
-	// its initial state or past changes, the events of the others wait.
+	// past changes, the events of the others wait.
 	//
 	// Errors: one watch ends with an entry in `ended`, and the stream continues. The stream itself
 	// ends with INVALID_ARGUMENT (a header that contradicts the first, or a watch_id that is not
-	// positive or is in use), NO_LEADER or UNAVAILABLE (resume on another server). If the client
-	// half-closes it, it ends once it has no watch left.
+	// positive or is in use), OVERLOADED, NO_LEADER or UNAVAILABLE (resume on another server). If the
+	// client half-closes it, it ends once it has no watch left.
 	// Ordering: for each watch as for Watch. Requests take effect in order.
 	// Retries: always safe.
 	WatchMany(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[WatchManyRequest, WatchManyResponse], error)
@@ -406,8 +406,8 @@ type TreeServiceServer interface {
 	// ZooKeeper's multi.
 	// Errors: those of its operations, with metadata `branch` and `failed_operation`; no operation is
 	// then applied. TOO_LARGE: more than 4 MiB, 131,072 operations or 4,096 compares, more than 2 MiB
-	// read, or more than 10,000 nodes in all recursive operations together. A false compare is not an
-	// error: the else_operations run.
+	// read, more than 10,000 nodes in all recursive operations together, or a response that could
+	// exceed 4 MiB. A false compare is not an error: the else_operations run.
 	// Ordering: linearizable; concurrent calls may be applied in either order.
 	// Retries: safe with a session and a request id, but the response to a retry lacks the data of
 	// its reads (data_omitted). Without them, a retry runs the transaction again.
@@ -431,12 +431,12 @@ type TreeServiceServer interface {
 	//
 	// After a disconnect, the client adds its watches again on any server, each with start_revision
 	// one above the highest progress_revision that it has seen for that watch. While a watch is sent
-	// its initial state or past changes, the events of the others wait.
+	// past changes, the events of the others wait.
 	//
 	// Errors: one watch ends with an entry in `ended`, and the stream continues. The stream itself
 	// ends with INVALID_ARGUMENT (a header that contradicts the first, or a watch_id that is not
-	// positive or is in use), NO_LEADER or UNAVAILABLE (resume on another server). If the client
-	// half-closes it, it ends once it has no watch left.
+	// positive or is in use), OVERLOADED, NO_LEADER or UNAVAILABLE (resume on another server). If the
+	// client half-closes it, it ends once it has no watch left.
 	// Ordering: for each watch as for Watch. Requests take effect in order.
 	// Retries: always safe.
 	WatchMany(grpc.BidiStreamingServer[WatchManyRequest, WatchManyResponse]) error
