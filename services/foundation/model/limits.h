@@ -26,8 +26,6 @@ inline constexpr size_t kTransactOperationsMax = 131'072;
 inline constexpr size_t kTransactComparesMax = 4096;
 // Data that the reads of one transaction may return. Beyond this it fails with TOO_LARGE.
 inline constexpr size_t kTransactReadBytesMax = 2 * kMiB;
-// The response to a transaction over gRPC: what the client packages accept.
-inline constexpr size_t kTransactResponseBytesMax = 8 * kMiB;
 // Nodes that all recursive Deletes and SetAcls of one command may change together.
 inline constexpr size_t kRecursiveNodesMax = 10'000;
 // Data of all nodes whose ACLs or Stats one command sets.

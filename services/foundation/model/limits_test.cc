@@ -62,7 +62,7 @@ const std::map<std::string, uint64_t> kDocumented = {PANDO_LIMIT(kAclBytesMax),
                                                      PANDO_LIMIT(kTransactComparesMax),
                                                      PANDO_LIMIT(kTransactOperationsMax),
                                                      PANDO_LIMIT(kTransactReadBytesMax),
-                                                     PANDO_LIMIT(kTransactResponseBytesMax),
+
                                                      PANDO_LIMIT(kTtlMsMax),
                                                      PANDO_LIMIT(kUnreadResponseBytesMax),
                                                      PANDO_LIMIT(kUnstoredBytesMax),
