@@ -17,12 +17,12 @@ constexpr base::Duration kIdleTurn = std::chrono::milliseconds(250);
 }  // namespace
 
 CoreThread::CoreThread(io::Inbox* inbox, std::unique_ptr<replica::Replica> replica, Clocks clocks,
-                       io::Egress* egress, std::function<void(base::Instant)> on_turn)
+                       std::function<void(base::Instant)> on_turn)
     : inbox_(inbox),
       replica_(std::move(replica)),
       clocks_(std::move(clocks)),
       on_turn_(std::move(on_turn)) {
-  inbox_->SetTurn([this](std::vector<io::Event>* events) { return Turn(events); }, egress);
+  inbox_->SetTurn([this](std::vector<io::Event>* events) { return Turn(events); });
   thread_ = std::thread([this] { Run(); });
 }
 

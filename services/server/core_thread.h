@@ -23,10 +23,9 @@ class CoreThread {
     std::function<base::WallTime()> wall;
   };
 
-  // `inbox` and `egress`, which is the replica's, outlive the thread. `on_turn` runs at the end of
-  // every turn.
+  // `inbox` must outlive the thread. `on_turn` runs at the end of every turn.
   CoreThread(io::Inbox* inbox, std::unique_ptr<replica::Replica> replica, Clocks clocks,
-             io::Egress* egress, std::function<void(base::Instant)> on_turn);
+             std::function<void(base::Instant)> on_turn);
   // REQUIRES: Stop() was called.
   ~CoreThread();
 

@@ -118,12 +118,6 @@ class Egress {
   };
   virtual ~Egress() = default;
   virtual void Send(std::vector<Batch> batches) = 0;
-  // Returns true if the calling thread may deliver the replies that are sent from now on. It must
-  // then call Release() soon, which delivers them or leaves them to an egress thread. Returns false
-  // if other replies are queued before them; Release() must then not be called.
-  virtual bool Hold() { return false; }
-  // REQUIRES: Hold() returned true, and the caller holds no lock.
-  virtual void Release() {}
 };
 
 // --- Watches ----------------------------------------------------------------------------------

@@ -79,7 +79,6 @@ void Inbox::RunInline() {
     if (runs_inline) holder_ = Holder::kCaller;
   }
   if (!runs_inline) return filled_.NotifyOne();
-  const bool delivers = egress_->Hold();
   size_t turns = 0;
   base::Instant due;
   while (TakeInlineTurn(due, turns, &events)) {
@@ -87,7 +86,6 @@ void Inbox::RunInline() {
     CHECK(events.empty());
     ++turns;
   }
-  if (delivers) egress_->Release();
 }
 
 // Gives back the turn if there is nothing more to do, or too much. Wakes the core's own thread if
@@ -112,10 +110,8 @@ bool Inbox::TakeInlineTurn(base::Instant due, size_t turns, std::vector<Event>* 
   return !events->empty();
 }
 
-void Inbox::SetTurn(Turn turn, Egress* egress) {
-  CHECK(egress != nullptr);
+void Inbox::SetTurn(Turn turn) {
   base::MutexLock lock(&mutex_);
-  egress_ = egress;
   turn_ = std::move(turn);
 }
 

@@ -9,8 +9,7 @@
 // in all, and leaves the rest to the core's own thread.
 //
 // This cannot deadlock with an adapter's locks. A thread in RunInline() holds none, which is
-// checked. A turn delivers no replies, because that takes the lock of a call: RunInline() delivers
-// them after it has given back the turn.
+// checked. A turn delivers no replies: it hands them to the ports' threads.
 //
 // Only client requests are limited (kInboxRequestsMax, kInboxRequestBytesMax). Completions, ticks
 // and peer messages are limited where they originate and are never refused: otherwise a full Inbox
@@ -50,7 +49,7 @@ class Inbox {
   bool TryPost(RequestBatch&& batch, std::function<void()> on_room = nullptr,
                HandledBy by = HandledBy::kCore) PANDO_EXCLUDES(mutex_);
   // If the core is idle and few requests are queued, runs up to kInlineTurnsMax turns on this
-  // thread and then delivers their replies. Otherwise wakes the core's own thread if necessary.
+  // thread. Otherwise wakes the core's own thread if necessary.
   // REQUIRES: the caller holds no lock.
   void RunInline() PANDO_EXCLUDES(mutex_);
 
@@ -60,9 +59,9 @@ class Inbox {
 
   // The methods below are called by the core's own thread.
 
-  // Sets the function that RunInline() runs and the receiver of its replies. Called once, before
-  // the first Take(). Without it, RunInline() only wakes the core's own thread.
-  void SetTurn(Turn turn, Egress* egress) PANDO_EXCLUDES(mutex_);
+  // Sets the function that RunInline() runs. Called once, before the first Take(). Without it,
+  // RunInline() only wakes the core's own thread.
+  void SetTurn(Turn turn) PANDO_EXCLUDES(mutex_);
   // Ends this thread's turn, if it has one; the next is due at `due`. Then waits until an event is
   // queued or a turn is due by `clock`, and no other thread has the turn. Returns with the turn,
   // which lasts until the next call, and with all queued events appended to `*events`.
@@ -86,8 +85,7 @@ class Inbox {
 
   mutable base::Mutex mutex_;
   base::CondVar filled_;
-  Turn turn_;                 // set once
-  Egress* egress_ = nullptr;  // set with it
+  Turn turn_;  // set once
   Holder holder_ PANDO_GUARDED_BY(mutex_) = Holder::kNobody;
   base::Instant due_ PANDO_GUARDED_BY(mutex_);  // as returned by the last turn
   // When the core's own thread wakes up by itself; zero while it is awake.

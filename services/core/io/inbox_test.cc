@@ -29,37 +29,17 @@ RequestBatch Requests(size_t count) {
   return batch;
 }
 
-class RecordingEgress : public Egress {
- public:
-  void Send(std::vector<Batch>) override {}
-  bool Hold() override {
-    ++holds;
-    return can_hold;
-  }
-  void Release() override {
-    ++releases;
-    if (in_release) in_release();
-  }
-
-  bool can_hold = true;
-  size_t holds = 0;
-  size_t releases = 0;
-  std::function<void()> in_release;
-};
-
 // Counts the turns on lending threads, and the events in them.
 class InboxTest : public testing::Test {
  protected:
   void LendTurns() {
-    inbox_.SetTurn(
-        [this](std::vector<Event>* events) {
-          ++lent_turns_;
-          lent_events_ += events->size();
-          events->clear();
-          if (in_turn_) in_turn_();
-          return due_;
-        },
-        &egress_);
+    inbox_.SetTurn([this](std::vector<Event>* events) {
+      ++lent_turns_;
+      lent_events_ += events->size();
+      events->clear();
+      if (in_turn_) in_turn_();
+      return due_;
+    });
   }
   // Returns the number of events that the core's own thread finds.
   size_t Drained(base::Duration timeout = base::Duration(0)) {
@@ -69,7 +49,6 @@ class InboxTest : public testing::Test {
   }
 
   Inbox inbox_;
-  RecordingEgress egress_;
   size_t lent_turns_ = 0;
   size_t lent_events_ = 0;
   std::function<void()> in_turn_;
@@ -113,7 +92,6 @@ TEST_F(InboxTest, EventsDuringLentTurnGetAnotherTurn) {
   inbox_.RunInline();
   EXPECT_EQ(lent_turns_, 2u);
   EXPECT_EQ(lent_events_, 3u);
-  EXPECT_EQ(egress_.releases, 1u);
 }
 
 TEST_F(InboxTest, LimitsConsecutiveLentTurns) {
@@ -160,34 +138,6 @@ TEST_F(InboxTest, LentTurnNotifiesWaitingPosters) {
   ASSERT_FALSE(inbox_.TryPost(Requests(model::kInboxRequestsMax), [&] { room = true; }));
   inbox_.RunInline();
   EXPECT_TRUE(room);
-}
-
-// A turn must not take the lock of a call, because the holder of that lock may be posting an event
-// or waiting for a thread that does.
-TEST_F(InboxTest, DeliversRepliesAfterLentTurn) {
-  LendTurns();
-  in_turn_ = [this] {
-    EXPECT_EQ(egress_.holds, lent_turns_);
-    EXPECT_EQ(egress_.releases, lent_turns_ - 1);
-  };
-  egress_.in_release = [this] {
-    if (egress_.releases > 1) return;
-    inbox_.Post(Numbered(2), HandledBy::kCaller);
-    inbox_.RunInline();
-    EXPECT_EQ(lent_turns_, 2u) << "a turn is still running";
-  };
-  inbox_.Post(Numbered(1), HandledBy::kCaller);
-  inbox_.RunInline();
-  EXPECT_EQ(egress_.releases, 2u);
-}
-
-TEST_F(InboxTest, ReleasesEgressOnlyIfHeld) {
-  LendTurns();
-  egress_.can_hold = false;
-  inbox_.Post(Numbered(1), HandledBy::kCaller);
-  inbox_.RunInline();
-  EXPECT_EQ(lent_turns_, 1u);
-  EXPECT_EQ(egress_.releases, 0u);
 }
 
 TEST_F(InboxTest, LendDiesIfCallerHoldsLock) {

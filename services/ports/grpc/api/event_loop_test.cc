@@ -94,13 +94,11 @@ TEST_F(Loop, RepliesOvertakeWaitingWriters) {
 // The core is run in the same step as the sockets are read.
 TEST_F(Loop, SlowRepliesDoNotKeepRequestsAndWritersWaiting) {
   std::vector<std::string> order;
-  inbox_.SetTurn(
-      [&](std::vector<io::Event>* events) {
-        events->clear();
-        order.emplace_back("turn");
-        return base::kNever;
-      },
-      &loop_);
+  inbox_.SetTurn([&](std::vector<io::Event>* events) {
+    events->clear();
+    order.emplace_back("turn");
+    return base::kNever;
+  });
   Reply(1, [&](uint64_t) {
     EXPECT_TRUE(loop_.TryPost({}));
     const auto end = EventLoop::Clock::now() + std::chrono::milliseconds(3);

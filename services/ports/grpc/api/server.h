@@ -1,7 +1,7 @@
 // Server: the public gRPC API. Validates requests, translates them and posts them to the inbox, and
 // writes replies and streams. It knows nothing about the replica behind the inbox.
 //
-//   gRPC's threads ──► service ──► io::Inbox ──► core ──► io::Egress ──► egress thread ──► sockets
+//   EventLoop ──► service ──► io::Inbox ──► core ──► io::Egress ──► EventLoop ──► sockets
 #ifndef PANDO_API_SERVER_H_
 #define PANDO_API_SERVER_H_
 
