@@ -80,7 +80,7 @@ bench: release
 
 compare: release
 	@scripts/install-deps java
-	@for suite in compare growth large-tree; do scripts/bench $$suite --save || exit; done
+	@for suite in compare clients watchers growth large-tree; do scripts/bench $$suite --save || exit; done
 
 check:
 	@.ci/run

@@ -1,4 +1,4 @@
-"""Pando, ZooKeeper and etcd side by side (15 minutes).
+"""Pando, ZooKeeper and etcd side by side (ten minutes).
 
 Starts servers of each, and puts each load of plan.py on them by turns with `pando bench`, three
 times, so that whatever the machine does besides hits everybody. Needs Java, Maven and Go:
@@ -60,6 +60,10 @@ def run(options, results):
             for one in {one.system: one for one in contenders}.values():
                 systems.load(running[one.system], one.protocol, "set",
                              *plan.prepare_flags(one, times))
+            if "ZooKeeper" in running and count > 1:
+                for load in plan.JVM_WARM_UP:
+                    systems.load(running["ZooKeeper"], "zookeeper", load.workload,
+                                 *load.load_flags(), "--duration", times.jvm_load)
             for measurement in own:
                 for one in contenders * options.repeat:
                     if one.takes(measurement):

@@ -1,4 +1,4 @@
-"""A million nodes, in three servers of Pando and of ZooKeeper (ten minutes).
+"""A million nodes, in three servers of Pando and of ZooKeeper (four minutes).
 
 The memory of a server, the restart of a follower, and what a paced load notices of snapshots, which
 `--snapshot-interval=1s` and `zookeeper.snapCount=4000` make frequent. Needs Java and Maven.
@@ -76,8 +76,8 @@ SYSTEMS = (Pando, ZooKeeper)
 
 def add_options(parser):
     parser.add_argument("--nodes", type=int, default=1_000_000)
-    parser.add_argument("--repeat", type=int, default=2)
-    parser.add_argument("--duration", default="30s", help="of the paced sets (default 30s)")
+    parser.add_argument("--repeat", type=int, default=1)
+    parser.add_argument("--duration", default="15s", help="of the paced sets (default 15s)")
 
 
 def paced_sets(system, nodes, duration):

@@ -7,7 +7,7 @@ import re
 
 from ..system import ROOT
 from . import floor, plan
-from .results import EVENTS, P50, P99, RATE, cell, markdown, number
+from .results import EVENTS, P99, RATE, cell, markdown, number
 
 PAGES = (ROOT / "docs" / "benchmarks.md", ROOT / "docs" / "performance.md")
 TABLE = re.compile(r"(<!-- scripts/bench page: ([\w-]+) -->\n).*?(<!-- end -->)", re.DOTALL)
@@ -16,43 +16,46 @@ RIVALS = ("ZooKeeper", "etcd")
 # A smaller difference is within the noise of the machine.
 SLOWER = 0.9
 
+PANDO = (PORT, PIPELINE, "Pando, unary")
 HEADLINE = (
-    ("set, 30 x 16", RATE),
+    *((f"{workload}, 30 x {outstanding}", RATE)
+      for workload in ("set", "get") for outstanding in (1, 16)),
     ("create, 30 x 16", RATE),
-    ("get, 30 x 16", RATE),
     ("multi of 10 sets, 30 x 4", RATE),
     ("session with an ephemeral node, 30 x 1", RATE),
     ("lock, 10 contenders", RATE),
+    ("set, one client at the leader", RATE),
+    ("get, one client", RATE),
     ("watch, 1,000 connections", EVENTS),
-    ("set, one client at the leader", P50),
-    ("set, one client at the leader", P99),
-    ("get, one client", P50),
 )
 LARGE_TREE = (("a server's memory", "MiB"), ("restart of a follower", "s"),
-              ("1,000 sets/s during snapshots", P99))
+              ("1,000 sets/s", P99), ("1,000 sets/s during snapshots", P99))
 
 
 def comparison(saved):
-    def line(name, medians):
-        own, _, zookeeper, _ = medians
-        return (name, *(number(one) if one else "" for one in medians), f"{own / zookeeper:.2g}")
+    def line(what, figure):
+        base = saved.median("compare", what, "ZooKeeper", figure)
+        return (what, f"{number(base)} {figure}",
+                *(f"{saved.median('compare', what, who, figure) / base:.2g}"
+                  for who in (*PANDO, "etcd")))
 
-    return markdown(
-        ("", PORT, PIPELINE, *RIVALS, "ZooKeeper port : ZooKeeper"),
-        [*(line(f"{what}: {figure}", [saved.median("compare", what, who, figure)
-                                      for who in (PORT, PIPELINE, *RIVALS)])
-           for what, figure in HEADLINE),
-         *(line(f"a million nodes, {what}: {figure}",
-                [saved.median("large-tree", what, who, figure)
-                 for who in ("Pando", PIPELINE, *RIVALS)])
-           for what, figure in LARGE_TREE)])
+    return markdown(("", "ZooKeeper", *PANDO, "etcd"), (line(*one) for one in HEADLINE))
+
+
+def large_tree(saved):
+    return markdown(("with a million nodes", "Pando", "ZooKeeper"), (
+        (f"{what}: {figure}",
+         *(number(saved.median("large-tree", what, who, figure)) for who in ("Pando", "ZooKeeper")))
+        for what, figure in LARGE_TREE))
 
 
 def slower(saved):
     """Every load under which Pando has clearly less throughput than another system."""
     lines = []
     for what in (measurement.name for measurement in plan.MEASUREMENTS):
-        rates = {one.name: saved.median("compare", what, one.name, RATE) for one in plan.CONTENDERS}
+        figure = EVENTS if what.startswith("watch") else RATE
+        rates = {one.name: saved.median("compare", what, one.name, figure)
+                 for one in plan.CONTENDERS}
         rival = max(RIVALS, key=lambda who: rates[who] or 0)
         behind = [f"{who.removeprefix('Pando, ')} {rate / rates[rival]:.2f}"
                   for who, rate in rates.items()
@@ -82,8 +85,8 @@ def lower_bounds(saved):
         for row in saved.of("floor") if row.who == floor.ASLEEP))
 
 
-TABLES = {"comparison": comparison, "slower": slower, "failover": failover,
-          "long-requests": long_requests, "floor": lower_bounds}
+TABLES = {"comparison": comparison, "large-tree": large_tree, "slower": slower,
+          "failover": failover, "long-requests": long_requests, "floor": lower_bounds}
 
 
 def updated(text, saved):

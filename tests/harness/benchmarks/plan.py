@@ -30,17 +30,17 @@ GRPC = ("pipeline", "unary", "etcd")
 class Times(NamedTuple):
     warmup: str
     duration: str
-    sustained: str = "60s"  # the duration of SUSTAINED
     # Sets before anything is measured. The JVM needs longer, to compile its hot paths.
-    start: str = "5s"
+    start: str = "2s"
     jvm_start: str = "40s"
+    jvm_load: str = "8s"  # then of each of JVM_WARM_UP
 
 
-QUICK = Times("300ms", "600ms", sustained="5s", start="1s", jvm_start="5s")
-FULL = Times("1s", "4s")
+QUICK = Times("300ms", "600ms", start="1s", jvm_start="5s", jvm_load="1s")
+FULL = Times("300ms", "1500ms")
 GROWTH = Times("1s", "3s")
-# Long enough to include snapshots, compactions and garbage collections.
-SUSTAINED = "set, 30 x 16, sustained"
+# With a --duration that includes snapshots and compactions, this also reports the store's lag.
+SUSTAINED = "set, 30 x 16"
 
 
 class Measurement(NamedTuple):
@@ -54,8 +54,7 @@ class Measurement(NamedTuple):
     servers: int = SERVERS
 
     def flags_for(self, times):
-        return (*self.load_flags(), "--warmup", times.warmup,
-                "--duration", times.sustained if self.name == SUSTAINED else times.duration)
+        return (*self.load_flags(), "--warmup", times.warmup, "--duration", times.duration)
 
     def load_flags(self):
         """What they say of the load; the same for all."""
@@ -73,33 +72,25 @@ def prepare_flags(contender, times):
 def sweep(workload):
     """The points of a plot, from a load that is idle to one that is all it takes."""
     return tuple(Measurement(f"{workload}, 30 x {outstanding}", workload, 30, outstanding)
-                 for outstanding in (1, 4, 16, 64))
+                 for outstanding in (1, 16, 64))
 
 
+JVM_WARM_UP = (sweep("get")[1], sweep("set")[0])
 MEASUREMENTS = (
     *sweep("set"),
-    Measurement("set, 4 x 128", "set", 4, 128),
     *sweep("get"),
     Measurement("get, linearizable, 30 x 16", "get", 30, 16, ("--linearizable",), protocols=GRPC),
-    Measurement("mixed, 30 x 16", "mixed", 30, 16),
-    Measurement("create, 30 x 16", "create", 30, 16),
     Measurement("list of 100 names, 30 x 4", "list", 30, 4),
     Measurement("multi of 10 sets, 30 x 4", "multi", 30, 4),
     Measurement("session with an ephemeral node, 30 x 1", "session", 30, 1),
     Measurement("lock, 10 contenders", "lock", 10, 1),
     Measurement("watch, 1,000 connections", "watch", 1_000, 1),
-    Measurement("watch, 1,000 connections, one-shot", "watch", 1_000, 1, ("--one-shot",),
-                protocols=("zookeeper",)),
-    Measurement("watch, 1,000 connections, 50 sets/s", "watch", 1_000, 1, ("--rate", 50)),
-    Measurement("watch, 1 connection, 50 sets/s", "watch", 1, 1, ("--rate", 50)),
     Measurement("watch, 1,000 watches on 20 connections", "watch", 20, 1, ("--watches", 1_000),
-                protocols=GRPC),
-    Measurement("watch, 1,000 watches on 20 connections, 16 sets in flight", "watch", 20, 16,
-                ("--watches", 1_000), protocols=("pipeline",)),
+                protocols=("pipeline", "etcd")),
     Measurement("set, one client at the leader", "set", 1, 1),
     Measurement("set, one client at a follower", "set", 1, 1, skip=1),
     Measurement("get, one client", "get", 1, 1),
-    Measurement(SUSTAINED, "set", 30, 16, protocols=("zookeeper",)),
+    # Last on these servers, because its nodes stay.
+    Measurement("create, 30 x 16", "create", 30, 16),
     Measurement("one server alone: set, 30 x 16", "set", 30, 16, servers=1),
-    Measurement("one server alone: set, one client", "set", 1, 1, servers=1),
 )

@@ -39,7 +39,7 @@ def comparison(saved):
                                  for point in plan.sweep(workload)] for name in (RATE, P99))
             axes.plot(rates, latencies, LINES[one.protocol], color=COLOURS[one.system], marker=".",
                       label=one.name)
-        label(axes, f"{workload}: 30 connections x 1, 4, 16, 64 in flight", RATE, "p99, ms")
+        label(axes, f"{workload}: 30 connections x 1, 16, 64 in flight", RATE, "p99, ms")
     add_legend(figure)
     return figure
 
