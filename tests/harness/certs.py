@@ -1,5 +1,6 @@
 """Makes certificates for the tests, with `pando certs`, or with openssl for invalid ones."""
 
+import datetime
 import pathlib
 import ssl
 import subprocess
@@ -9,6 +10,16 @@ from .pando import PANDO
 
 def run(*words):
     subprocess.run([str(word) for word in words], check=True, capture_output=True, timeout=60)
+
+
+def validity(days):
+    """Newer releases of OpenSSL refuse a negative -days, and take dates instead."""
+    usage = subprocess.run(["openssl", "x509", "-help"], capture_output=True, text=True)
+    if days >= 0 or "-not_after" not in usage.stdout + usage.stderr:
+        return ("-days", days)
+    end = datetime.datetime.now(datetime.UTC) + datetime.timedelta(days)
+    return ("-not_before", f"{end - datetime.timedelta(1):%Y%m%d%H%M%SZ}",
+            "-not_after", f"{end:%Y%m%d%H%M%SZ}")
 
 
 class Certs:
@@ -49,7 +60,7 @@ class Certs:
         run("openssl", "req", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
             "-keyout", self.path(f"{name}.key"), "-out", request, "-subj", f"/CN={name}")
         run("openssl", "x509", "-req", "-in", request, "-CA", self.path(f"{ca}.crt"), "-CAkey",
-            self.path(f"{ca}.key"), "-days", days, "-extfile", extensions, "-out",
+            self.path(f"{ca}.key"), *validity(days), "-extfile", extensions, "-out",
             self.path(f"{name}.crt"))
 
     def sign_by_intermediate(self, name):
