@@ -89,8 +89,8 @@ class ReplySink {
  public:
   virtual ~ReplySink() = default;
   // Completions come in the order in which they were decided; those of a lane, in the order of its
-  // requests. Called on an egress thread, or on one that has run the core inline (io/inbox.h) and
-  // holds no lock. Never called concurrently for the same sink. Must not block.
+  // requests. Called on the thread of the sink's port. Never called concurrently for the same sink.
+  // Must not block.
   virtual void Deliver(std::vector<Completion> completions) = 0;
 };
 
@@ -122,7 +122,7 @@ class Egress {
 
 // --- Watches ----------------------------------------------------------------------------------
 
-// A stream's Outbox. Thread-safe: used by the core thread (TryWrite, End) and one egress thread.
+// A stream's Outbox. Thread-safe: used by the core thread (TryWrite, End) and its port's thread.
 class Stream {
  public:
   virtual ~Stream() = default;
