@@ -12,7 +12,8 @@ import (
 // TreeCache is a local copy of a subtree, which follows its changes. It is always at one revision,
 // so it never shows half of a transaction. When a call of the session returns, the copy has the
 // changes that precede its response. After Compacted or a lost session, the cache reads the subtree
-// again and reports the differences. Nodes that the session may not read are left out.
+// again and reports the differences. So it does after a time in which its server had no room for
+// its watch. Nodes that the session may not read are left out.
 type TreeCache struct {
 	lineage *lineage
 	root    string
@@ -33,6 +34,9 @@ func (s *Session) Cache(ctx context.Context, path string) (*TreeCache, error) {
 	ctx, cancel := s.bound(ctx)
 	defer cancel()
 	watch, err := c.load(ctx)
+	for !refused(err) && backOff(ctx, err) {
+		watch, err = c.load(ctx)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -121,7 +125,7 @@ func (c *TreeCache) follow(watch *Watch) error {
 			continue
 		}
 		watch.Close()
-		if temporary(err) {
+		for backOff(c.ctx, err) {
 			watch, err = c.load(c.ctx)
 		}
 		if c.ctx.Err() != nil || errors.Is(err, io.EOF) {
@@ -139,9 +143,6 @@ func (c *TreeCache) follow(watch *Watch) error {
 // load reads the subtree, reports the differences, and returns the watch that continues from there.
 func (c *TreeCache) load(ctx context.Context) (*Watch, error) {
 	watch, err := c.read(ctx)
-	for temporary(err) && sleep(ctx, callPause) == nil {
-		watch, err = c.read(ctx)
-	}
 	if err != nil {
 		return nil, err
 	}

@@ -1,8 +1,8 @@
 package pando
 
 import (
+	"cmp"
 	"context"
-	"errors"
 	"iter"
 
 	"google.golang.org/grpc"
@@ -109,20 +109,31 @@ func (o *observer) run(ctx context.Context, origin *Session) error {
 	for {
 		session, err := origin.lineage.session(ctx)
 		if err == nil {
-			err = session.retry(ctx, func(ctx context.Context, on grpc.ClientConnInterface,
-				header *pandov1.RequestHeader) error {
-				o.request.Header = header
-				return o.read(ctx, session, on)
-			})
+			err = o.follow(ctx, session)
+		}
+		if (o.last != nil || !refused(err)) && backOff(ctx, err) {
+			continue
 		}
 		if err != nil && ctx.Err() != nil {
 			return ctx.Err()
 		}
-		if !errors.Is(err, SessionExpired) {
-			return err
-		}
-		_ = sleep(ctx, callPause) // the session may not know it yet
+		return err
 	}
+}
+
+// follow reads from one server after another, until the session ends or a server has no room.
+func (o *observer) follow(ctx context.Context, session *Session) error {
+	var refusal error
+	err := session.retry(ctx, func(ctx context.Context, on grpc.ClientConnInterface,
+		header *pandov1.RequestHeader) error {
+		o.request.Header = header
+		err := o.read(ctx, session, on)
+		if err != nil && callFailure(err).Reason == Overloaded {
+			refusal, err = callFailure(err), nil // retry would ask again almost at once
+		}
+		return err
+	})
+	return cmp.Or(refusal, err)
 }
 
 func (o *observer) read(ctx context.Context, session *Session, on grpc.ClientConnInterface) error {

@@ -3,12 +3,13 @@ package pando
 import (
 	"context"
 	"errors"
+	"slices"
 	"sync"
 	"time"
 )
 
-// Pause before an object that outlives its session repeats a step that the servers have refused.
-const refusedPause = time.Second
+// Pause before a step is repeated that the servers have refused.
+const refusedPause = 500 * time.Millisecond
 
 // lineage is a session and its successors. Registrations, caches and observers share the newest of
 // them, and continue on a new one when that is lost. Closing the first session closes them all.
@@ -19,6 +20,7 @@ type lineage struct {
 	mutex   sync.Mutex
 	first   *Session
 	newest  *Session
+	lostIDs []int64  // of the sessions before the newest
 	opening *opening // nil while no successor is being opened
 }
 
@@ -65,13 +67,20 @@ func (l *lineage) current() (*Session, *opening) {
 	return l.newest, l.opening
 }
 
-// open tries until it has a successor, or a server rejects the credentials.
+// hasLost reports whether a session was one of the lineage before the newest.
+func (l *lineage) hasLost(id int64) bool {
+	l.mutex.Lock()
+	defer l.mutex.Unlock()
+	return slices.Contains(l.lostIDs, id)
+}
+
+// open tries until it has a successor, or a server denies it.
 func (l *lineage) open(lost *Session, attempt *opening) {
 	defer close(attempt.done)
 	options, seen := lost.options, lost.header()
 	options.ClusterID = seen.ClusterId
 	successor, err := Connect(l.ctx, options)
-	for err != nil && !errors.Is(err, Unauthenticated) && sleep(l.ctx, pauseMin) == nil {
+	for err != nil && !denied(err) && sleep(l.ctx, pauseMin) == nil {
 		if !errors.Is(err, NoServer) {
 			_ = sleep(l.ctx, refusedPause)
 		}
@@ -80,7 +89,7 @@ func (l *lineage) open(lost *Session, attempt *opening) {
 	l.mutex.Lock()
 	defer l.mutex.Unlock()
 	if l.opening, attempt.err = nil, err; err == nil {
-		l.newest = successor
+		l.newest, l.lostIDs = successor, append(l.lostIDs, lost.id)
 	}
 }
 
@@ -102,4 +111,25 @@ func temporary(err error) bool {
 	var failed *Error
 	return errors.As(err, &failed) && (failed.Retriable() ||
 		failed.Reason == SessionExpired || failed.Reason == Timeout || failed.Reason == Compacted)
+}
+
+// refused reports whether a server has no room for a request now. That passes, so it ends no object
+// that has opened.
+func refused(err error) bool {
+	var failed *Error
+	return errors.As(err, &failed) && (failed.Reason == QuotaExceeded || failed.Retriable())
+}
+
+// denied reports whether the caller lacks a right. That ends every object.
+func denied(err error) bool {
+	return errors.Is(err, PermissionDenied) || errors.Is(err, Unauthenticated)
+}
+
+// backOff pauses before a step is repeated. It returns false if the error will not pass, or the
+// context has ended.
+func backOff(ctx context.Context, err error) bool {
+	if refused(err) {
+		return sleep(ctx, refusedPause) == nil
+	}
+	return temporary(err) && sleep(ctx, callPause) == nil
 }

@@ -1,11 +1,13 @@
 package pando
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"math"
 	"regexp"
 	"sync"
+	"time"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
@@ -27,7 +29,8 @@ type LockOptions struct {
 }
 
 // Lock is a lock that is held, until it is released or lost. It is lost when its session is lost or
-// closed, and when its node is deleted.
+// closed, and when its node is deleted. While its server has no room for a watch of the node, it
+// asks for the node twice a second.
 type Lock struct {
 	claim  claim
 	token  int64
@@ -92,7 +95,7 @@ func (l *Lock) OwnershipPath() string { return l.claim.place }
 func (l *Lock) Guard() *pandov1.Compare { return IfCreateRevision(l.claim.place, l.token) }
 
 // Held reports whether the lock is neither released nor known to be lost.
-func (l *Lock) Held() bool { return l.ctx.Err() == nil && l.claim.session.err() == nil }
+func (l *Lock) Held() bool { return l.ctx.Err() == nil && l.claim.session.guaranteed() }
 
 // Lost returns a channel that is closed when the lock is lost. Release does not close it.
 func (l *Lock) Lost() <-chan struct{} { return l.lost }
@@ -134,48 +137,59 @@ func (l *Lock) end(loss error) {
 	})
 }
 
-// watch starts a watch on the lock's node, or fails if that is gone or may not be read.
+// watch starts a watch on the lock's node, or fails if that is gone or may not be read. It returns
+// no watch if the server has no room for one.
 func (l *Lock) watch(ctx context.Context) (*Watch, error) {
 	watch, err := l.claim.session.watch(ctx, &pandov1.WatchRequest{SendInitial: true,
 		Targets: []*pandov1.WatchTarget{
 			{Path: l.claim.place, Kind: pandov1.WatchKind_WATCH_KIND_NODE}}})
-	if err != nil {
+	if err == nil {
+		if len(watch.Initial) > 0 && watch.Initial[0].GetStat().GetCreateRevision() == l.token {
+			return watch, nil
+		}
+		watch.Close() // A watch also omits a node that the session may not read.
+	} else if !refused(err) {
 		return nil, err
 	}
-	if len(watch.Initial) == 0 || watch.Initial[0].GetStat().GetCreateRevision() != l.token {
-		watch.Close()
-		// A watch also omits a node that the session may not read: that is another error.
-		_, err := l.claim.session.Get(ctx, &pandov1.GetRequest{Path: l.claim.place, WithoutData: true})
-		if err != nil && !errors.Is(err, NoNode) {
-			return nil, err
-		}
+	node, err := l.claim.session.Get(ctx, &pandov1.GetRequest{Path: l.claim.place, WithoutData: true})
+	switch {
+	case errors.Is(err, NoNode) || err == nil && node.Stat.CreateRevision != l.token:
 		return nil, l.deleted()
+	case refused(err) || errors.Is(err, Timeout) && ctx.Err() == nil:
+		return nil, nil
 	}
-	return watch, nil
+	return nil, err
 }
 
 // awaitLoss returns why the lock was lost. It also returns when the lock is released.
-func (l *Lock) awaitLoss(watch *Watch) error {
-	for {
-		event, err := watch.Next(l.ctx)
-		if err == nil && event.Kind != pandov1.EventKind_EVENT_KIND_DELETED {
+func (l *Lock) awaitLoss(watch *Watch) (err error) {
+	session := l.claim.session
+	for err == nil || refused(err) || errors.Is(err, Compacted) {
+		if watch != nil {
+			watch, err = nil, l.awaitDeletion(watch)
 			continue
 		}
-		watch.Close()
-		switch end := l.claim.session.err(); {
-		case end != nil:
-			return end
-		case err == nil:
-			return l.deleted()
+		select {
+		case <-time.After(refusedPause):
+		case <-session.ended: // its holder must hear of that at once
+		case <-l.ctx.Done():
+			return nil
 		}
-		for (errors.Is(err, Compacted) || errors.Is(err, Overloaded)) && l.ctx.Err() == nil {
-			if errors.Is(err, Overloaded) {
-				_ = sleep(l.ctx, refusedPause)
-			}
-			watch, err = l.watch(l.ctx)
-		}
+		watch, err = l.watch(l.ctx)
+	}
+	return cmp.Or(session.err(), err)
+}
+
+// awaitDeletion returns when the node is deleted or the watch ends, with the error that says which.
+func (l *Lock) awaitDeletion(watch *Watch) error {
+	defer watch.Close()
+	for {
+		event, err := watch.Next(l.ctx)
 		if err != nil {
 			return err
+		}
+		if event.Kind == pandov1.EventKind_EVENT_KIND_DELETED {
+			return l.deleted()
 		}
 	}
 }

@@ -192,6 +192,19 @@ func TestLockLost(t *testing.T) {
 	receive(t, lock.Lost())
 }
 
+func TestNothingIsHeldAfterTheLeaseEvenIfItsTimerIsLate(t *testing.T) {
+	w, ctx := newWorld(t), within(t, patience)
+	front := w.front(1)
+	session := w.connect(pando.Options{Endpoints: []string{front}, SessionTimeout: 3 * time.Second})
+	lock := must(session.Lock(ctx, w.root+"/lock", exclusive))(t)
+	registration := must(session.Register(ctx, w.root+"/ann", nil))(t)
+	w.ask("silence %s", front)
+	session.StopLeaseTimer()
+	must(w.connect(pando.Options{}).Lock(ctx, w.root+"/lock", exclusive))(t)
+	same(t, lock.Held(), false)
+	same(t, registration.Registered(), false)
+}
+
 // observe returns the data of each leader, or "none".
 func (w *world) observe(session *pando.Session) <-chan string {
 	leaders := make(chan string, 100)

@@ -17,7 +17,8 @@ import (
 type Registration struct {
 	lineage *lineage
 	path    string
-	ctx     context.Context // ends when the registration or the session is closed
+	acl     []*pandov1.AclEntry
+	ctx     context.Context // ends when the registration or the session is closed, or it is denied
 	cancel  context.CancelFunc
 	first   chan error    // gets the outcome of the first attempt
 	done    chan struct{} // closed when the node is removed
@@ -28,7 +29,7 @@ type Registration struct {
 	stale   bool           // the node may not have the data
 	created int64          // create_revision of the last node that it made; 0: none so far
 	unsure  map[int64]bool // sessions in which a create may have been applied
-	watch   *Watch
+	watch   *Watch         // nil while the server has no room for it
 
 	mutex   sync.Mutex
 	session *Session // in which the node exists, or nil
@@ -36,16 +37,21 @@ type Registration struct {
 }
 
 // Register creates an ephemeral node, with its parents, and keeps it in existence until the
-// registration or the session is closed. It fails with NodeExists if the path is taken.
-func (s *Session) Register(ctx context.Context, path string, data []byte) (*Registration, error) {
-	r := &Registration{lineage: s.lineage, path: path, data: bytes.Clone(data),
+// registration or the session is closed. It fails with NodeExists if another client has the path.
+// The entries of `acl` are those of ParseACL; without any, the node gets the DefaultACL.
+func (s *Session) Register(ctx context.Context, path string, data []byte, acl ...string) (
+	*Registration, error) {
+	entries, err := ParseACL(acl...)
+	if err != nil {
+		return nil, err
+	}
+	r := &Registration{lineage: s.lineage, path: path, acl: entries, data: bytes.Clone(data),
 		first: make(chan error, 1), done: make(chan struct{}), turn: make(chan struct{}, 1),
 		unsure: map[int64]bool{}}
 	r.ctx, r.cancel = context.WithCancel(s.lineage.ctx)
 	go r.run()
 	ctx, cancel := s.bound(ctx)
 	defer cancel()
-	var err error
 	select {
 	case err = <-r.first:
 	case <-ctx.Done():
@@ -64,8 +70,8 @@ func (r *Registration) Path() string { return r.path }
 // Registered reports whether the node exists, as far as the client knows.
 func (r *Registration) Registered() bool { return r.owner() != nil }
 
-// Err returns what keeps the node from coming back, such as NodeExists or PermissionDenied, or nil.
-// The registration keeps trying.
+// Err returns what keeps the node from coming back, such as NodeExists, or nil. PermissionDenied
+// and Unauthenticated end the registration; after all others, it keeps trying.
 func (r *Registration) Err() error {
 	r.mutex.Lock()
 	defer r.mutex.Unlock()
@@ -82,6 +88,9 @@ func (r *Registration) SetData(ctx context.Context, data []byte) error {
 	case <-ctx.Done():
 		return notAnswered(nil)
 	}
+	if err := r.Err(); denied(err) {
+		return err
+	}
 	if r.ctx.Err() != nil {
 		return failure(Closed, codes.Canceled, "the registration of %s was closed", r.path)
 	}
@@ -94,7 +103,7 @@ func (r *Registration) SetData(ctx context.Context, data []byte) error {
 	if err != nil && !temporary(err) {
 		return err
 	}
-	if r.data, r.stale = bytes.Clone(data), err != nil; r.stale {
+	if r.data, r.stale = bytes.Clone(data), err != nil; r.stale && r.watch != nil {
 		r.watch.Close() // makes keep start anew, and set the data
 	}
 	if errors.Is(err, SessionExpired) {
@@ -120,7 +129,7 @@ func (r *Registration) Close(ctx context.Context) error {
 func (r *Registration) owner() *Session {
 	r.mutex.Lock()
 	defer r.mutex.Unlock()
-	if r.session == nil || r.session.err() != nil || r.ctx.Err() != nil {
+	if r.session == nil || !r.session.guaranteed() || r.ctx.Err() != nil {
 		return nil
 	}
 	return r.session
@@ -146,21 +155,23 @@ func (r *Registration) run() {
 		if errors.Is(err, io.EOF) || r.ctx.Err() != nil {
 			continue
 		}
-		r.report(nil, err)
-		if temporary(err) {
-			_ = sleep(r.ctx, callPause)
-		} else {
-			r.answer(err) // if Register still waits, it ends the registration
+		if denied(err) || r.owner() == nil { // the end of a watch says nothing about the node
+			r.report(nil, err)
+		}
+		if denied(err) || r.created == 0 && (refused(err) || !temporary(err)) {
+			r.answer(err)
+			r.cancel()
+		} else if !backOff(r.ctx, err) {
 			_ = sleep(r.ctx, refusedPause)
 		}
 	}
 	r.answer(closed())
 	r.turn <- struct{}{}
 	defer func() { <-r.turn }()
-	for r.removal = r.remove(); temporary(r.removal); r.removal = r.remove() {
-		_ = sleep(r.lineage.ctx, callPause)
+	for r.removal = r.remove(); backOff(r.lineage.ctx, r.removal); {
+		r.removal = r.remove()
 	}
-	if errors.Is(r.removal, Closed) {
+	if r.lineage.ctx.Err() != nil {
 		r.removal = nil // the node ends with the session
 	}
 }
@@ -173,20 +184,17 @@ func (r *Registration) keep() error {
 	}
 	watch, err := session.watch(r.ctx, &pandov1.WatchRequest{
 		Targets: []*pandov1.WatchTarget{{Path: r.path, Kind: pandov1.WatchKind_WATCH_KIND_NODE}}})
+	if refused(err) && r.created != 0 {
+		if err := r.attempt(session, nil); err != nil && !errors.Is(err, NodeExists) {
+			return err
+		}
+	}
 	if err != nil {
 		return err
 	}
 	defer watch.Close()
 	for {
-		r.turn <- struct{}{}
-		r.watch = watch
-		err := r.restore(session)
-		if err == nil {
-			r.report(session, nil)
-		} else {
-			r.report(nil, err)
-		}
-		<-r.turn
+		err := r.attempt(session, watch)
 		if err != nil && !errors.Is(err, NodeExists) {
 			return err
 		}
@@ -195,6 +203,19 @@ func (r *Registration) keep() error {
 			return err
 		}
 	}
+}
+
+// attempt restores the node, and reports the outcome.
+func (r *Registration) attempt(session *Session, watch *Watch) error {
+	r.turn <- struct{}{}
+	defer func() { <-r.turn }()
+	r.watch = watch
+	if err := r.restore(session); err != nil {
+		r.report(nil, err)
+		return err
+	}
+	r.report(session, nil)
+	return nil
 }
 
 // awaitDeletion returns when the node may be gone. If it is `taken` by another client, that is also
@@ -237,7 +258,7 @@ func (r *Registration) restore(session *Session) error {
 		return err
 	}
 	create := Op(&pandov1.CreateRequest{Path: r.path, Data: r.data, CreateParents: true,
-		Kind: pandov1.NodeKind_NODE_KIND_EPHEMERAL})
+		Kind: pandov1.NodeKind_NODE_KIND_EPHEMERAL, Acl: r.acl})
 	// In one transaction, so that nobody sees the path without a node.
 	txn := session.Txn().If(IfCreateRevision(r.path, own.GetCreateRevision())).
 		Then(OpDelete(r.path), create).Else(create)
@@ -254,13 +275,15 @@ func (r *Registration) restore(session *Session) error {
 	return err
 }
 
-// own returns the Stat of the node if this registration has made it, and otherwise nil.
+// own returns the Stat of the node if this registration has made it, or a lost session of its
+// lineage has left it, and otherwise nil.
 func (r *Registration) own(session *Session) (*pandov1.Stat, error) {
-	if r.created == 0 && len(r.unsure) == 0 {
+	if r.created == 0 && len(r.unsure) == 0 && session == r.lineage.first {
 		return nil, nil
 	}
 	node, err := session.Get(r.lineage.ctx, &pandov1.GetRequest{Path: r.path, WithoutData: true})
-	if err == nil && (node.Stat.CreateRevision == r.created || r.unsure[node.Stat.EphemeralOwner]) {
+	if owner := node.GetStat().GetEphemeralOwner(); err == nil &&
+		(node.Stat.CreateRevision == r.created || r.unsure[owner] || r.lineage.hasLost(owner)) {
 		return node.Stat, nil
 	}
 	if errors.Is(err, NoNode) || errors.Is(err, PermissionDenied) {

@@ -16,6 +16,8 @@ func TestRegistration(t *testing.T) {
 	changes := w.changes(discovery.Listen)
 	registration := must(session.Register(ctx, path, []byte("1")))(t)
 	must(session.Register(ctx, w.root+"/second", nil))(t)
+	must(session.Create(ctx, &pandov1.CreateRequest{
+		Path: w.root + "/left", Kind: pandov1.NodeKind_NODE_KIND_EPHEMERAL}))(t)
 	same(t, registration.Registered(), true)
 	changes("CREATED ann 1")
 	_, err := other.Register(ctx, path, nil)
@@ -39,6 +41,8 @@ func TestRegistration(t *testing.T) {
 	eventually(t, "both share the successor", func() bool {
 		return owner(w.root+"/second") == owner(path)
 	})
+	// A new registration, too, takes over what the lost session has left.
+	must(session.Register(ctx, w.root+"/left", nil))(t)
 	check(t, registration.Close(ctx))
 	check(t, registration.Close(ctx))
 	changes("DELETED ann 3")
@@ -68,4 +72,18 @@ func TestRegistrationLeavesAnothersNodeAlone(t *testing.T) {
 	same(t, w.exists(other, path), true)
 	_, err := session.Register(ctx, "no-slash", nil)
 	failed(t, err, pando.InvalidPath)
+}
+
+func TestRegistrationHasItsACL(t *testing.T) {
+	w, ctx := newWorld(t), t.Context()
+	session, path := w.connect(pando.Options{DefaultACL: []string{"world:anyone:rwa"}}), w.root+"/ann"
+	_, err := session.Register(ctx, path, nil, "world:anyone")
+	failed(t, err, pando.InvalidACL)
+	must(session.Register(ctx, path, nil, "world:anyone:r"))(t)
+	for range 2 { // also when it has come back
+		eventually(t, "it exists", func() bool { return w.exists(session, path) })
+		acl := must(session.GetAcl(ctx, &pandov1.GetAclRequest{Path: path}))(t).Acl
+		same(t, acl[0].Permissions, 1)
+		w.commit(session, pando.OpDelete(path))
+	}
 }

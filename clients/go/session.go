@@ -79,6 +79,7 @@ type Session struct {
 	mutex     sync.Mutex
 	clusterID uint64
 	revision  int64
+	leaseEnd  time.Time     // until when a server has guaranteed the session
 	link      *link         // nil while there is none
 	linked    chan struct{} // closed while there is a link, and when the session has ended
 	closing   bool
@@ -383,6 +384,14 @@ func (s *Session) err() error {
 	return s.end
 }
 
+// guaranteed reports whether the ensemble still has the session. It asks the clock, because the
+// lease's timer fires late in a process that was stopped.
+func (s *Session) guaranteed() bool {
+	s.mutex.Lock()
+	defer s.mutex.Unlock()
+	return s.end == nil && time.Now().Before(s.leaseEnd)
+}
+
 // --- Used by links ------------------------------------------------------------------------------
 
 func (s *Session) header() *pandov1.RequestHeader {
@@ -407,7 +416,15 @@ func (s *Session) received(ctx context.Context, header *pandov1.ResponseHeader) 
 	return s.watches.precede(ctx, header)
 }
 
-func (s *Session) renew(until time.Time) { s.lease.Reset(time.Until(until)) }
+// renew extends the lease, unless it has run out: a lock that was not held must not be held again.
+func (s *Session) renew(until time.Time) {
+	s.mutex.Lock()
+	defer s.mutex.Unlock()
+	if s.leaseEnd.IsZero() || time.Now().Before(s.leaseEnd) {
+		s.leaseEnd = until
+		s.lease.Reset(time.Until(until))
+	}
+}
 
 // sign adds the session's credentials and root to the metadata of the context's calls.
 func (s *Session) sign(ctx context.Context) context.Context {

@@ -1,0 +1,87 @@
+package pando_test
+
+import (
+	"errors"
+	"testing"
+
+	pando "pando.test/client"
+	pandov1 "pando.test/client/gen/pando/v1"
+)
+
+// crowd makes a namespace of each path, and returns a session that takes their room for watches on
+// the second server.
+func (w *world) crowd(paths ...string) *pando.Session {
+	w.Helper()
+	hog := w.connect(pando.Options{Endpoints: w.endpoints[1:2]})
+	for _, path := range paths {
+		w.ask("ration %s", path)
+		check(w.T, hog.Sync(w.Context()))
+		must(hog.Watch(w.Context(), watchOf(pando.WatchNode(path))))(w.T)
+	}
+	return hog
+}
+
+func TestWatchRefusedAfterFailover(t *testing.T) {
+	w, ctx := newWorld(t), within(t, patience)
+	locks, members, config := w.root+"/locks", w.root+"/members", w.root+"/config"
+	hog, front, crowded := w.crowd(locks, members, config), w.front(1), w.front(2)
+	other := w.connect(pando.Options{})
+	session := w.connect(pando.Options{
+		Endpoints: []string{front, crowded}, AttemptTimeout: slowAttempt})
+	check(t, session.Sync(ctx))
+	lock := must(session.Lock(ctx, locks+"/a", exclusive))(t)
+	registration := must(session.Register(ctx, members+"/ann", nil))(t)
+	created := func() int64 {
+		node, _ := other.Get(ctx,
+			&pandov1.GetRequest{Header: pando.Linearizable(), Path: members + "/ann"})
+		return node.GetStat().GetCreateRevision()
+	}
+	first := created()
+	cache := must(session.Cache(ctx, config))(t)
+	changes, events := w.changes(cache.Listen), session.Events()
+
+	w.ask("cut %s", front)
+	until(t, events, pando.Reconnected, patience)
+	w.ask("calm %s", crowded)
+	same(t, lock.Held() && guarded(t, other, lock), true)
+	same(t, registration.Registered(), true)
+	same(t, created(), first)
+	check(t, errors.Join(cache.Err(), registration.Err(), registration.SetData(ctx, []byte("1"))))
+
+	w.commit(other, pando.OpCreate(config+"/color", []byte("green")))
+	w.commit(other, pando.OpDelete(lock.OwnershipPath()))
+	w.commit(other, pando.OpDelete(members+"/ann"))
+	receive(t, lock.Lost())
+	eventually(t, "the node is back", func() bool { return created() > first })
+	hog.Close()
+	changes("CREATED color green")
+}
+
+func TestFirstWatchRefused(t *testing.T) {
+	w, ctx := newWorld(t), within(t, patience)
+	full := w.root + "/full"
+	session := w.crowd(full)
+	_, err := session.Register(ctx, full+"/ann", nil)
+	failsWith(t, err, pando.QuotaExceeded)
+	same(t, w.exists(session, full+"/ann"), false)
+	lock := must(session.Lock(ctx, full+"/lock", exclusive))(t)
+	leadership := must(session.Campaign(ctx, full+"/boss", nil))(t)
+	w.commit(session, pando.OpDelete(lock.OwnershipPath()))
+	receive(t, lock.Lost())
+	same(t, leadership.Held(), true)
+	session.Close()
+	receive(t, leadership.Lost())
+}
+
+func TestRegistrationEndsWhenItsNodeIsDenied(t *testing.T) {
+	w, ctx := newWorld(t), within(t, patience)
+	session, path := w.connect(pando.Options{}), w.root+"/ann"
+	registration := must(session.Register(ctx, path, nil))(t)
+	must(session.SetAcl(ctx, &pandov1.SetAclRequest{
+		Path: w.root, Acl: must(pando.ParseACL("world:anyone:rd"))(t)}))(t)
+	w.commit(session, pando.OpDelete(path))
+	eventually(t, "it is denied", func() bool { return registration.Err() != nil })
+	failsWith(t, registration.SetData(ctx, nil), pando.PermissionDenied)
+	failsWith(t, registration.Err(), pando.PermissionDenied)
+	check(t, registration.Close(ctx))
+}
