@@ -1,15 +1,17 @@
 import { inspect } from "node:util";
 import type { Core } from "./core.js";
-import { closed, NoNodeError, type PandoError, SessionClosedError, timedOut } from "./errors.js";
-import { GetRequest, type WatchEvent } from "./gen/pando/v1/tree.js";
+import { closed, type PandoError, SessionClosedError, timedOut } from "./errors.js";
+import { statOf } from "./stat.js";
 import { type CachedNode, type Change, Subtree } from "./subtree.js";
 import type { Successors } from "./successors.js";
-import { abortable, after, FOREVER, onAbort } from "./timers.js";
-import { subtree } from "./watch.js";
+import { after, onAbort } from "./timers.js";
+import { subtree, type Watch } from "./watch.js";
 
 /**
- * A local copy of a subtree, always at one revision. After COMPACTED or a lost session, it reads the
- * subtree again and reports the differences. Until then, and after its end, it keeps the last state.
+ * A local copy of a subtree, always at one revision. When a call of the session returns, the copy has
+ * the changes that precede its response. After COMPACTED, a lost session, or a time in which its
+ * server had no room for its watch, it reads the subtree again and reports the differences. Until
+ * then, and after its end, it keeps the last state.
  */
 export class TreeCache {
   readonly path: string;
@@ -19,12 +21,18 @@ export class TreeCache {
   readonly #life: AbortController;
   readonly #tree = new Subtree();
   readonly #listeners = new Set<(change: Change) => unknown>();
+  /** Undefined until the subtree has been read. */
+  #watch: Watch | undefined;
 
   private constructor(successors: Successors, path: string, loaded: () => void) {
     this.path = path;
     this.#life = successors.join();
     this.ended = successors
-      .run(this.#life.signal, (core) => this.#follow(core, loaded))
+      .run(
+        this.#life.signal,
+        (core) => this.#follow(core, loaded),
+        () => this.#watch !== undefined,
+      )
       .catch((why) => {
         this.#life.abort(why);
         return why instanceof SessionClosedError ? undefined : why;
@@ -48,22 +56,23 @@ export class TreeCache {
 
   /** The revision of the last change or full read. */
   get revision(): bigint {
-    return this.#tree.revision;
+    return this.#update().revision;
   }
 
   /** Returns the node at a full path, or undefined. */
   get(path: string): CachedNode | undefined {
-    return this.#tree.nodes.get(path);
+    return this.#update().nodes.get(path);
   }
 
   /** Returns the names of a node's children, in order. */
   children(path: string): string[] {
-    return this.#tree.children(path);
+    return this.#update().children(path);
   }
 
   /** Returns all nodes by their paths, in a map that later changes leave alone. */
   snapshot(): { revision: bigint; nodes: Map<string, CachedNode> } {
-    return { revision: this.revision, nodes: new Map(this.#tree.nodes) };
+    const { revision, nodes } = this.#update();
+    return { revision, nodes: new Map(nodes) };
   }
 
   /**
@@ -73,11 +82,13 @@ export class TreeCache {
    */
   listen(listener: (change: Change) => unknown): () => void {
     const own = (change: Change) => listener(change);
+    this.#update();
     this.#listeners.add(own);
     return () => this.#listeners.delete(own);
   }
 
   close(): void {
+    this.#listeners.clear();
     this.#life.abort(closed("the cache was closed"));
   }
 
@@ -88,17 +99,16 @@ export class TreeCache {
   /** Reads the subtree, and applies its changes until the watch ends. */
   async #follow(core: Core, loaded: () => void): Promise<never> {
     const { signal } = this.#life;
-    await abortable(mustBeReadable(core, this.path), signal);
+    await statOf(core, this.path, signal); // a cache that may not be read must not be just empty
     const watch = await core.watchState(subtree(this.path), signal);
     const forget = onAbort(signal, () => watch.close());
     try {
+      this.#watch = watch;
       this.#tell(this.#tree.replace(watch.initial, watch.startRevision - 1n));
       loaded();
-      for (let events = await watch.takeAll(); events.length > 0; events = await watch.takeAll()) {
-        for (const revision of byRevision(events)) {
-          signal.throwIfAborted();
-          this.#tell(this.#tree.apply(revision));
-        }
+      while (await watch.wait()) {
+        signal.throwIfAborted();
+        this.#update();
       }
       throw closed("the session was closed");
     } finally {
@@ -107,35 +117,25 @@ export class TreeCache {
     }
   }
 
+  /** Applies the events that have arrived. A reader cannot wait until #follow has its turn. */
+  #update(): Subtree {
+    if (this.#watch?.length && !this.#life.signal.aborted) {
+      this.#tell(this.#tree.apply(this.#watch.drain()));
+    }
+    return this.#tree;
+  }
+
+  /** Calls the present listeners, but not from within a read of the cache. */
   #tell(changes: readonly Change[]): void {
     const listeners = [...this.#listeners];
-    for (const change of changes) {
-      for (const listener of listeners.filter((one) => this.#listeners.has(one))) {
-        (async () => listener(change))().catch((thrown) => {
-          process.emitWarning(`a listener of the cache of ${this.path} failed: ${inspect(thrown)}`);
-        });
+    const warn = (thrown: unknown) =>
+      process.emitWarning(`a listener of the cache of ${this.path} failed: ${inspect(thrown)}`);
+    queueMicrotask(() => {
+      for (const change of changes) {
+        for (const listener of listeners.filter((one) => this.#listeners.has(one))) {
+          (async () => listener(change))().catch(warn);
+        }
       }
-    }
-  }
-}
-
-/** A watch omits what the session may not read, so without this the cache would only be empty. */
-async function mustBeReadable(core: Core, path: string): Promise<void> {
-  try {
-    const value = GetRequest.fromPartial({ path });
-    await core.ask({ $case: "get", value }, FOREVER);
-  } catch (thrown) {
-    if (!(thrown instanceof NoNodeError)) {
-      throw thrown;
-    }
-  }
-}
-
-function* byRevision(events: readonly WatchEvent[]): Generator<WatchEvent[]> {
-  for (let first = 0, end = 1; first < events.length; end++) {
-    if (events[end]?.revision !== events[first]?.revision) {
-      yield events.slice(first, end);
-      first = end;
-    }
+    });
   }
 }

@@ -4,6 +4,7 @@ import type { Core } from "./core.js";
 import {
   CompactedError,
   closed,
+  isRefusal,
   NoNodeError,
   noNode,
   outdated,
@@ -13,10 +14,11 @@ import {
 } from "./errors.js";
 import type { RequestHeader, ResponseHeader } from "./gen/pando/v1/common.js";
 import type { LockRequest, LockResponse, UnlockRequest } from "./gen/pando/v1/lock.js";
-import { type Compare, CompareSubject, EventKind, GetRequest } from "./gen/pando/v1/tree.js";
+import { type Compare, CompareSubject, EventKind } from "./gen/pando/v1/tree.js";
 import type { CallOptions } from "./requests.js";
+import { statOf } from "./stat.js";
 import type { Method } from "./stream.js";
-import { abortable, after, FOREVER, isEndless } from "./timers.js";
+import { abortable, after, FOREVER, isEndless, REFUSED_PAUSE_MS } from "./timers.js";
 import { equals } from "./transaction.js";
 import { node, type Watch } from "./watch.js";
 
@@ -44,7 +46,8 @@ export interface Grant {
   core: Core;
   rpcs: QueueRpcs;
   place: LockResponse;
-  watch: Watch;
+  /** Undefined while the server has no room for it. */
+  watch: Watch | undefined;
 }
 
 /** Waits until a new claim is granted. After any error, the claim leaves the queue. */
@@ -111,18 +114,33 @@ async function leave(
   }
 }
 
-/** Throws NoNodeError if the place is gone. */
-async function watchPlace(core: Core, place: LockResponse, signal?: AbortSignal): Promise<Watch> {
-  const watch = await core.watchState({ ...node(place.ownershipPath), withData: false }, signal);
-  if (watch.initial[0]?.stat?.createRevision !== place.fencingToken) {
-    watch.close();
-    const path = place.ownershipPath;
-    // A watch also omits a node that the session may not read: that is another error.
-    const read = core.ask({ $case: "get", value: GetRequest.fromPartial({ path }) }, FOREVER);
-    await (signal ? abortable(read, signal) : read);
+/** Throws NoNodeError if the place is gone. Returns no watch if the server has no room for one. */
+async function watchPlace(
+  core: Core,
+  { ownershipPath: path, fencingToken }: LockResponse,
+  signal?: AbortSignal,
+): Promise<Watch | undefined> {
+  const watch = await core
+    .watchState({ ...node(path), withData: false }, signal)
+    .catch(ignoreRefusal);
+  if (watch?.initial[0]?.stat?.createRevision === fencingToken) {
+    return watch;
+  }
+  watch?.close();
+  const isGone = await statOf(core, path, signal).then(
+    (stat) => stat?.createRevision !== fencingToken,
+    ignoreRefusal,
+  );
+  if (isGone) {
     throw noNode(`${path} was deleted`, path);
   }
-  return watch;
+  return undefined;
+}
+
+function ignoreRefusal(thrown: unknown): undefined {
+  if (!isRefusal(thrown)) {
+    throw thrown;
+  }
 }
 
 /** A lock or a leadership that has been granted. `await using` releases it. */
@@ -162,7 +180,7 @@ export class Claim {
 
   /** False once it is released or lost. */
   get held(): boolean {
-    return this.#left === undefined && !this.#grant.core.isOver;
+    return this.#left === undefined && this.#grant.core.isGuaranteed;
   }
 
   /**
@@ -191,7 +209,7 @@ export class Claim {
 
   async #leave(): Promise<void> {
     const { core, rpcs, watch } = this.#grant;
-    watch.close();
+    watch?.close();
     try {
       await leave(core, rpcs, { ownershipPath: this.ownershipPath });
     } catch (thrown) {
@@ -202,24 +220,32 @@ export class Claim {
     }
   }
 
-  /** Throws the reason when the place is lost. */
+  /** Throws the reason when the place is lost. Without a watch, it asks for the node. */
   async #follow(): Promise<void> {
     const grant = this.#grant;
     while (this.#left === undefined) {
-      try {
-        for await (const event of grant.watch) {
-          if (event.kind === EventKind.DELETED) {
-            throw noNode(`${event.path} was deleted`, event.path);
-          }
-        }
-        throw closed("the session was closed");
-      } catch (thrown) {
-        if (!(thrown instanceof CompactedError)) {
-          throw thrown;
-        }
+      if (grant.watch !== undefined) {
+        await outlast(grant.watch);
       }
+      await grant.core.pause(REFUSED_PAUSE_MS);
       grant.watch = await watchPlace(grant.core, grant.place);
     }
-    grant.watch.close();
+    grant.watch?.close();
+  }
+}
+
+/** Returns if only the watch of a place has ended, and throws if the place has. */
+async function outlast(watch: Watch): Promise<void> {
+  try {
+    for await (const event of watch) {
+      if (event.kind === EventKind.DELETED) {
+        throw noNode(`${event.path} was deleted`, event.path);
+      }
+    }
+    throw closed("the session was closed");
+  } catch (thrown) {
+    if (!(thrown instanceof CompactedError)) {
+      ignoreRefusal(thrown);
+    }
   }
 }

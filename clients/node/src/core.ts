@@ -1,3 +1,4 @@
+import { setMaxListeners } from "node:events";
 import { applyDefaultAcl } from "./acl.js";
 import { Backlog } from "./backlog.js";
 import { StreamBudget } from "./budget.js";
@@ -68,6 +69,7 @@ export class Core implements Lease {
   readonly #over = new AbortController(); // aborted when the session ends, with the reason
   #waiting: (() => void)[] = []; // calls that wait for a link or the end
   #lease: NodeJS.Timeout | undefined; // ends the session
+  #leaseEnd = FOREVER; // by performance.now()
   #link: Link | undefined;
   #clusterId: bigint;
   #revision: bigint;
@@ -82,6 +84,7 @@ export class Core implements Lease {
     this.timeoutMs = settings.sessionTimeoutMs;
     this.#clusterId = predecessor?.header().clusterId ?? settings.clusterId;
     this.#revision = predecessor?.header().minRevision ?? 0n;
+    setMaxListeners(0, this.#over.signal); // any number of locks may wait for it
     this.#endpoints = new Endpoints(settings.endpoints);
     this.#watches = new Watches(
       () => this.#wake(),
@@ -105,6 +108,19 @@ export class Core implements Lease {
   /** Whether the session is lost, closed, or about to be closed. */
   get isOver(): boolean {
     return this.#closing || this.#end !== undefined;
+  }
+
+  /**
+   * Whether the ensemble still has the session. Asks the clock, because the lease's timer cannot
+   * fire while the event loop is blocked.
+   */
+  get isGuaranteed(): boolean {
+    return !this.isOver && performance.now() < this.#leaseEnd;
+  }
+
+  /** Waits, but throws the reason as soon as the session ends. */
+  pause(ms: number): Promise<void> {
+    return pause(ms, this.#over.signal);
   }
 
   /** Returns a feed of events that begins with the latest one. */
@@ -238,7 +254,7 @@ export class Core implements Lease {
 
   /** Moves on to the next endpoint, with a pause after a round in which none worked. */
   async #leave(why: PandoError): Promise<void> {
-    await pause(this.#endpoints.leave(why), this.#over.signal);
+    await this.pause(this.#endpoints.leave(why));
   }
 
   #unheard(): void {
@@ -299,10 +315,11 @@ export class Core implements Lease {
   }
 
   renew(sentAt: number, timeLeftMs: number): void {
-    clearTimeout(this.#lease);
-    if (this.#end === undefined) {
-      const left = timeLeftMs - (performance.now() - sentAt);
-      this.#lease = setTimeout(() => this.#unheard(), left);
+    // Not after it has run out: a lock that was not held must not be held again.
+    if (this.#end === undefined && performance.now() < this.#leaseEnd) {
+      this.#leaseEnd = sentAt + timeLeftMs;
+      clearTimeout(this.#lease);
+      this.#lease = setTimeout(() => this.#unheard(), this.#leaseEnd - performance.now());
     }
   }
 

@@ -84,17 +84,16 @@ export function observe(successors: Successors, name: string): Feed<ElectionLead
   };
   const follow = async (core: Core) => {
     const how = { signal: life.signal, waits: true };
-    try {
-      await core.call(FOREVER, (link, signal) => read(core, link, signal), how);
-    } catch (thrown) {
-      // The session's own limit. call() has retried what a server refused.
-      if ((thrown as PandoError).reason !== "OVERLOADED") {
-        throw thrown;
-      }
-      end(thrown);
-    }
+    // As a result, because call() would ask an overloaded server again almost at once.
+    const overloaded = (why: PandoError) =>
+      why.reason === "OVERLOADED" ? why : Promise.reject(why);
+    throw await core.call(
+      FOREVER,
+      (link, signal) => read(core, link, signal).catch(overloaded),
+      how,
+    );
   };
-  successors.run(life.signal, follow).catch(end);
+  successors.run(life.signal, follow, () => last !== undefined).catch(end);
   return feed;
 }
 

@@ -182,6 +182,16 @@ export function isRecoverable(thrown: unknown): boolean {
   );
 }
 
+/** Whether a server has no room for a request now. That passes, so it ends no open object. */
+export function isRefusal(thrown: unknown): boolean {
+  return thrown instanceof PandoError && (thrown.reason === "QUOTA_EXCEEDED" || thrown.retriable);
+}
+
+/** Whether the caller lacks a right. That ends every object. */
+export function isDenial(thrown: unknown): boolean {
+  return thrown instanceof PermissionDeniedError || thrown instanceof UnauthenticatedError;
+}
+
 /** Returns the same error with `maybeApplied`. */
 export function maybeApplied(error: PandoError): PandoError {
   const metadata = { ...error.metadata, maybe_applied: "true" };

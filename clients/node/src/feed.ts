@@ -57,9 +57,25 @@ export class Feed<T> implements AsyncIterable<T> {
   /** @internal As take(), but returns all present items, or none instead of undefined. */
   async takeAll(timeoutMs?: number): Promise<T[]> {
     const first = await this.take(timeoutMs);
-    const all = first === undefined ? [] : [first, ...this.#items.clear()];
+    return first === undefined ? [] : [first, ...this.drain()];
+  }
+
+  /** @internal Takes all present items, without waiting. */
+  drain(): T[] {
+    const all = this.#items.clear();
     this.taken();
     return all;
+  }
+
+  /** @internal Waits for an item, and leaves it. Returns false, or throws, at the end of the feed. */
+  async wait(): Promise<boolean> {
+    while (this.#items.length === 0 && !this.#ended) {
+      await this.#changed(Number.POSITIVE_INFINITY);
+    }
+    if (this.#items.length === 0 && this.#error !== undefined) {
+      throw this.#error;
+    }
+    return this.#items.length > 0;
   }
 
   /** @internal */

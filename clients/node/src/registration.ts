@@ -1,16 +1,24 @@
 import { type Acl, aclEntries } from "./acl.js";
 import type { Core } from "./core.js";
-import { closed, isRecoverable, NodeExistsError, type PandoError, timedOut } from "./errors.js";
+import {
+  closed,
+  isDenial,
+  isRecoverable,
+  isRefusal,
+  NodeExistsError,
+  type PandoError,
+  PermissionDeniedError,
+  timedOut,
+} from "./errors.js";
 import { type AclEntry, NodeKind, type Stat } from "./gen/pando/v1/common.js";
 import { CompareSubject, EventKind } from "./gen/pando/v1/tree.js";
 import { bytes, type Data } from "./requests.js";
+import { statOf } from "./stat.js";
 import type { Successors } from "./successors.js";
-import { abortable, after, FOREVER, onAbort, pause } from "./timers.js";
+import { after, FOREVER, onAbort, pause, REFUSED_PAUSE_MS } from "./timers.js";
 import { equals, Transaction } from "./transaction.js";
 import { node } from "./watch.js";
 
-// Pause after the ensemble has refused the node, as for a full disk or a missing permission.
-const REFUSED_PAUSE_MS = 1000;
 // A write without a timeout is answered unless its session ends, so its outcome is never in doubt.
 const UNTIL_ANSWERED = { timeoutMs: FOREVER };
 
@@ -23,8 +31,9 @@ export class Registration {
 
   readonly #life: AbortController;
   readonly #acl: AclEntry[];
-  /** The sessions in which it has tried to create the node. */
-  readonly #owners = new Set<bigint>();
+  readonly #successors: Successors;
+  /** Whether it has ever had its node. */
+  #isOpen = false;
   #data: Buffer | undefined;
   #node: { core: Core; createRevision: bigint } | undefined;
   #error: PandoError | undefined;
@@ -36,6 +45,7 @@ export class Registration {
     this.path = path;
     this.#data = bytes(data);
     this.#acl = aclEntries(acl);
+    this.#successors = successors;
     this.#life = successors.join();
   }
 
@@ -49,37 +59,39 @@ export class Registration {
   ): Promise<Registration> {
     const made = new Registration(successors, path, data, acl);
     const { signal } = made.#life;
-    const late = new AbortController();
-    const timer = after(timeoutMs, () => late.abort(timedOut(timeoutMs)));
+    let timer: NodeJS.Timeout | undefined;
     try {
-      // The attempt of a session that was lost meanwhile may have created the node.
-      const create = (core: Core) =>
-        made.#create(
-          core,
-          [...made.#owners].find((id) => id !== core.id),
-        );
-      await abortable(successors.run(signal, create), late.signal);
+      await new Promise<void>((opened, failed) => {
+        timer = after(timeoutMs, () => failed(timedOut(timeoutMs)));
+        successors
+          .run(
+            signal,
+            (core) => made.#keep(core, opened),
+            () => made.#isOpen,
+          )
+          .catch((why) => {
+            failed(why);
+            made.#end(why);
+          });
+      });
     } catch (thrown) {
-      made.close().catch(() => {});
+      made.#end(thrown as PandoError);
       throw thrown;
     } finally {
       clearTimeout(timer);
     }
-    successors
-      .run(signal, (core) => made.#keep(core))
-      .catch((why) => {
-        made.#error = signal.aborted ? undefined : why;
-        made.close().catch(() => {});
-      });
     return made;
   }
 
   /** Whether the node exists in a session that is alive, as far as this client knows. */
   get registered(): boolean {
-    return this.#closed === undefined && this.#node?.core.isOver === false;
+    return this.#closed === undefined && this.#node?.core.isGuaranteed === true;
   }
 
-  /** Why the last attempt to bring the node back has failed, if it has. */
+  /**
+   * Why the last attempt to bring the node back has failed, if it has. PermissionDeniedError and
+   * UnauthenticatedError end the registration; after all others, it keeps trying.
+   */
   get error(): PandoError | undefined {
     return this.#error;
   }
@@ -106,19 +118,29 @@ export class Registration {
     return this.close();
   }
 
-  /** Keeps the node in existence for as long as the session lasts. */
-  async #keep(core: Core): Promise<void> {
+  #end(why: PandoError): void {
+    if (this.#closed === undefined) {
+      this.#error = this.#life.signal.aborted ? undefined : why;
+      this.#closed = this.close().catch(() => {});
+    }
+  }
+
+  /** Keeps the node in existence for as long as the session and the watch last. */
+  async #keep(core: Core, opened: () => void): Promise<void> {
     const { signal } = this.#life;
-    const watch = await core.watchState({ ...node(this.path), withData: false }, signal);
+    const watch = await core
+      .watchState({ ...node(this.path), withData: false }, signal)
+      .catch(async (thrown) => {
+        if (this.#isOpen && isRefusal(thrown)) {
+          await this.#mend(core, await statOf(core, this.path, signal).catch(asHidden));
+        }
+        throw thrown;
+      });
     const forget = onAbort(signal, () => watch.close());
     try {
       for (let stat = watch.initial[0]?.stat; ; ) {
-        if (stat?.createRevision !== this.#node?.createRevision) {
-          this.#node = undefined;
-        }
-        if (stat === undefined || this.#isLeftOver(stat, core)) {
-          await this.#restore(core, stat?.ephemeralOwner);
-        }
+        await this.#mend(core, stat);
+        opened();
         // Another client's node may have an ACL that hides its deletion.
         const last = (await watch.takeAll(this.#node ? FOREVER : REFUSED_PAUSE_MS)).at(-1);
         signal.throwIfAborted();
@@ -130,8 +152,16 @@ export class Registration {
     }
   }
 
-  #isLeftOver({ ephemeralOwner }: Stat, core: Core): boolean {
-    return ephemeralOwner !== core.id && this.#owners.has(ephemeralOwner);
+  /** Restores the node unless `stat` shows it, or that of another client who must go first. */
+  async #mend(core: Core, stat: Stat | undefined): Promise<void> {
+    if (stat?.createRevision !== this.#node?.createRevision) {
+      this.#node = undefined;
+    }
+    if (stat !== undefined && this.#successors.hasEnded(stat.ephemeralOwner)) {
+      await this.#restore(core, stat.ephemeralOwner);
+    } else if (stat === undefined || !this.#isOpen) {
+      await this.#restore(core, undefined);
+    }
   }
 
   /** Returns when the path has a node: this registration's or another's. */
@@ -140,7 +170,8 @@ export class Registration {
       try {
         return await this.#create(core, owner);
       } catch (thrown) {
-        if (this.#closed !== undefined || core.isOver || isRecoverable(thrown)) {
+        const isOver = this.#closed !== undefined || core.isOver;
+        if (!this.#isOpen || isOver || isRecoverable(thrown) || isDenial(thrown)) {
           throw thrown;
         }
         this.#error = thrown as PandoError;
@@ -156,7 +187,6 @@ export class Registration {
   #create(core: Core, owner: bigint | undefined): Promise<void> {
     return this.#write(async () => {
       this.#mustBeOpen();
-      this.#owners.add(core.id);
       const { path } = this;
       const how = { kind: NodeKind.EPHEMERAL, createParents: true, acl: this.#acl };
       const transaction = new Transaction(core);
@@ -167,8 +197,7 @@ export class Registration {
       const { header } = await transaction.create(path, this.#data, how).commit(UNTIL_ANSWERED);
       this.#node = { core, createRevision: header?.revision ?? 0n };
       this.#error = undefined;
-      this.#owners.clear();
-      this.#owners.add(core.id);
+      this.#isOpen = true;
     });
   }
 
@@ -195,9 +224,19 @@ export class Registration {
   }
 
   #mustBeOpen(): void {
+    if (isDenial(this.#error)) {
+      throw this.#error;
+    }
     this.#life.signal.throwIfAborted();
     if (this.#closed !== undefined) {
       throw closed("the registration was closed");
     }
+  }
+}
+
+/** Treats a node that may not be read as a watch does. Then the attempt to create it tells more. */
+function asHidden(thrown: unknown): undefined {
+  if (!(thrown instanceof PermissionDeniedError)) {
+    throw thrown;
   }
 }

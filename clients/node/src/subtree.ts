@@ -36,7 +36,7 @@ export class Subtree {
     return names.sort(Buffer.compare).map(String);
   }
 
-  /** Applies the events of one revision. */
+  /** Applies the events of whole revisions. */
   apply(events: readonly WatchEvent[]): Change[] {
     const changes: Change[] = [];
     for (const event of events) {

@@ -1,6 +1,6 @@
 import { Core } from "./core.js";
-import { closed, isRecoverable } from "./errors.js";
-import { abortable, onAbort, pause } from "./timers.js";
+import { closed, isDenial, isRecoverable, isRefusal } from "./errors.js";
+import { abortable, onAbort, pause, REFUSED_PAUSE_MS } from "./timers.js";
 
 const RETRY_PAUSE_MS = 200;
 
@@ -11,9 +11,10 @@ const RETRY_PAUSE_MS = 200;
 export class Successors {
   readonly #first: Core;
   readonly #users = new Set<AbortController>();
+  readonly #endedIds = new Set<bigint>();
   #latest: Core;
-  /** Resolves when #latest is open, or has failed to open. */
-  #opened: Promise<void> = Promise.resolve();
+  /** Resolves when #latest is open, or with the reason when it has failed to open. */
+  #opened: Promise<unknown> = Promise.resolve();
   #closed = false;
 
   constructor(first: Core) {
@@ -37,23 +38,33 @@ export class Successors {
     return user;
   }
 
+  /** Whether a session was one of these before the latest. The servers may still have its nodes. */
+  hasEnded(id: bigint): boolean {
+    return id !== 0n && this.#endedIds.has(id);
+  }
+
   /**
    * Runs `body` on the current session. After an error that a new attempt or a new session can mend,
-   * runs it again. Throws any other error, or the reason of the signal.
+   * runs it again; after a refusal, only if the object `isOpen`. Throws any other error, or the
+   * reason of the signal.
    */
-  async run<T>(signal: AbortSignal, body: (core: Core) => Promise<T>): Promise<T> {
+  async run<T>(
+    signal: AbortSignal,
+    body: (core: Core) => Promise<T>,
+    isOpen: () => boolean,
+  ): Promise<T> {
     for (;;) {
       const core = await this.#current(signal);
       try {
         return await body(core);
       } catch (thrown) {
         signal.throwIfAborted();
-        if (!isRecoverable(thrown)) {
+        if (!(isRefusal(thrown) ? isOpen() : isRecoverable(thrown))) {
           throw thrown;
         }
-      }
-      if (!core.isOver) {
-        await pause(RETRY_PAUSE_MS, signal);
+        if (!core.isOver) {
+          await pause(pauseAfter(thrown), signal);
+        }
       }
     }
   }
@@ -71,15 +82,19 @@ export class Successors {
     for (;;) {
       signal.throwIfAborted();
       if (this.#latest.isOver) {
+        this.#endedIds.add(this.#latest.id);
         this.#latest = new Core(this.#first.settings, this.#latest);
-        this.#opened = this.#latest.open().catch(() => {});
+        this.#opened = this.#latest.open().catch((why) => why);
       }
       const core = this.#latest;
-      await abortable(this.#opened, signal);
+      const why = await abortable(this.#opened, signal);
       if (!core.isOver) {
         return core;
       }
-      await pause(RETRY_PAUSE_MS, signal);
+      if (isDenial(why)) {
+        throw why;
+      }
+      await pause(pauseAfter(why), signal);
     }
   }
 
@@ -88,4 +103,8 @@ export class Successors {
       await this.#latest.close();
     }
   }
+}
+
+function pauseAfter(thrown: unknown): number {
+  return isRefusal(thrown) ? REFUSED_PAUSE_MS : RETRY_PAUSE_MS;
 }

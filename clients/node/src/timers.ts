@@ -4,6 +4,8 @@
 const DELAY_MAX_MS = 2 ** 31 - 1;
 
 export const FOREVER = Number.POSITIVE_INFINITY;
+/** Pause before a step is repeated that a server has refused. */
+export const REFUSED_PAUSE_MS = 500;
 
 /** Whether a timeout is so long (over 24 days) that it counts as none. */
 export function isEndless(timeoutMs: number): boolean {

@@ -135,6 +135,16 @@ test("lock_lost", async () => {
   await cutOff.release();
 });
 
+test("nothing is held after the event loop was blocked beyond the lease", async () => {
+  const session = await world.connect(undefined, { sessionTimeoutMs: 4000 });
+  const lock = await session.lock(`${world.root}/lock`);
+  const registration = await session.register(`${world.root}/a`);
+  assert.deepEqual([lock.held, registration.registered], [true, true]);
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, session.timeoutMs + 1);
+  assert.deepEqual([lock.held, registration.registered], [false, false]);
+  await eventually("the loss", () => lock.lost.reason instanceof SessionLostError);
+});
+
 test("election", async () => {
   const server = await world.ensemble.follower();
   const connect = () => world.connect(world.ensemble.first(server), ON_FIRST);

@@ -68,6 +68,36 @@ test("registration", async () => {
   await eventually("the end of the successor", async () => !(await other.exists(path)));
 });
 
+test("a new registration takes over the node of a lost session", async () => {
+  const front = await world.ensemble.front(1);
+  const session = await world.connect(front, { ...PATIENT, sessionTimeoutMs: 4000 });
+  const path = `${world.root}/a`;
+  const old = await session.register(path, "old");
+  await world.lose(session, front);
+  await old.close();
+  await world.ensemble.fault("cut", front);
+  assert.ok((await session.register(path, "new")).registered);
+  await world.ensemble.fault("abandon", front);
+  const other = await world.connect();
+  assert.equal(`${(await other.get(path, { linearizable })).data}`, "new");
+});
+
+test("a cache shows the session's own write, and a listener only later ones", async () => {
+  // The events come from a follower, so a reply often waits for them.
+  const session = await world.connect(await world.ensemble.other("balancer apart"), PATIENT);
+  const cache = await session.cache(world.root);
+  const seen: string[] = [];
+  for (let i = 0; i < 100; i++) {
+    await session.set(world.root, `${i}`);
+    assert.equal(`${cache.get(world.root)?.data}`, `${i}`);
+  }
+  await session.set(world.root, "before");
+  cache.listen(({ node }) => seen.push(`${node?.data}`));
+  await session.set(world.root, "after");
+  await eventually("the change", () => seen.includes("after"));
+  assert.deepEqual(seen, ["after"]);
+});
+
 async function mustEqual(cache: TreeCache, session: Session): Promise<void> {
   const { entries } = await session.walk(cache.path, { linearizable });
   const tree = entries.map(({ path, data, stat }) => `${path} ${data} ${stat?.modifyRevision}`);
