@@ -258,20 +258,18 @@ class CostedLog {
     if (!admitted) return;
 
     const uint64_t nodes_before = machine_.counts().nodes;
-    const uint64_t bytes_before = machine_.counts().data_bytes;
     counters = {};
     const Applied applied = machine_.Apply(machine_.applied() + 1, command);
     const Counters used = counters;
     nodes = std::max<uint64_t>(nodes, applied.delta.writes.size());
     CheckWork(used, size, nodes);
     if (!writes) {
-      // No value is copied when it is restored by a rollback, or deleted, except for the history.
-      const uint64_t kept = std::min<uint64_t>(model::kPreviousBytesMax, bytes_before);
+      // No value is copied when it is deleted, or restored by a rollback.
       const auto* transaction = std::get_if<model::Transaction>(&command.body);
       const uint64_t operations = transaction != nullptr ? transaction->then_operations.size() : 0;
       const uint64_t records = std::min(nodes, nodes_before + operations);
       const uint64_t bound = 10 * (size + acl_bytes_) + records * (3'000 + 30 * longest_path_);
-      CheckBound("bytes allocated", used.allocated_bytes, 10'000 + bound + kept);
+      CheckBound("bytes allocated", used.allocated_bytes, 10'000 + bound);
     }
   }
 

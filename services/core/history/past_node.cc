@@ -68,7 +68,7 @@ bool PastNode::Undo(const model::Change& next) {
   if (next.kind == model::ChangeKind::kDataChanged) --stat.version;
   stat.modify_revision = next.previous->modify_revision;
   stat.mtime = next.previous->mtime;
-  return Succeed(next.previous->data, stat);
+  return Succeed(model::NodeBytes(next.previous->data.view()), stat);
 }
 
 bool PastNode::FindEarlierChange(io::ChangeSource* source) {

@@ -24,13 +24,13 @@ std::vector<std::string> State::TakeEphemerals(model::SessionId id) {
 
 void State::EraseEphemerals(std::span<std::string> paths, tree::Tree::LeafVisitor visit) {
   tree_.EraseLeaves(
-      paths, [&](std::string& path, const tree::Node& node, const codec::NodeRecord& record) {
-        if (const tree::Directory* directory = node.directory()) {
+      paths, [&](std::string& path, tree::DetachedNode& node, const codec::NodeRecord& record) {
+        if (const tree::Directory* directory = node->directory()) {
           AddToDelta(codec::DirectoryKey(path), codec::EncodeDirectory(directory->record()),
                      std::nullopt);
         }
-        AddToDelta(codec::NodeKey(path), node.value(), std::nullopt);
-        IndexEphemeral(path, record.owner, node.value().size(), false);
+        AddToDelta(codec::NodeKey(path), node->value(), std::nullopt);
+        IndexEphemeral(path, record.owner, node->value().size(), false);
         IndexQuota(path, std::nullopt);
         MarkQuotasDirty(path);
         visit(path, node, record);
@@ -54,17 +54,19 @@ void Execution::EndSession(model::SessionId id) {
     const auto end =
         std::find_if_not(begin + 1, begin + std::min(kRunMax, paths.end() - begin), is_child);
     const auto parent_acl = state_->AclOf(state_->tree().Find(parent)->acl());
-    state_->EraseEphemerals({begin, end}, [&](std::string& path, const tree::Node& node,
+    state_->EraseEphemerals({begin, end}, [&](std::string& path, tree::DetachedNode& node,
                                               const codec::NodeRecord& record) {
       const model::NamespaceId space = NamespaceIdOf(path);
+      const NodeKeeper keeper = KeeperFor(record);
       changes_->push_back({.revision = revision_,
                            .kind = model::ChangeKind::kDeleted,
                            .path = std::move(path),
-                           .stat = node.stat(record),
+                           .stat = node->stat(record),
                            .acl = state_->AclOf(record.acl),
                            .parent_acl = parent_acl,
                            .space = space,
-                           .previous = KeepPrevious(record)});
+                           .previous = KeepPrevious(record, keeper)});
+      if (keeper) *keeper = std::move(node);
     });
     erased += end - begin;
     begin = end;

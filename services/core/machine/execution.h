@@ -176,7 +176,11 @@ class Execution {
 
   void RecordChange(model::ChangeKind kind, std::string path, const tree::Node& node);
   // Returns what a change keeps of a node that it overwrites or deletes, within kPreviousBytesMax.
-  std::optional<model::Change::Previous> KeepPrevious(const codec::NodeRecord& record);
+  // The data is copied, unless the caller passes the node on to `keeper`.
+  std::optional<model::Change::Previous> KeepPrevious(const codec::NodeRecord& record,
+                                                      const NodeKeeper& keeper = nullptr);
+  // For a node that is deleted. Null if a copy of its data costs no more.
+  static NodeKeeper KeeperFor(const codec::NodeRecord& record);
   model::NamespaceId NamespaceIdOf(std::string_view path) const {
     const model::Namespace* space = namespaces().Of(path);
     return space == nullptr ? model::NamespaceId() : space->id;

@@ -278,7 +278,7 @@ TEST_F(Namespace, SessionsAndChangesNameTheirClient) {
   EXPECT_EQ(batch->author,
             (model::Author{"ip:10.0.0.1 sasl:writer digest:ann", session_, "till-7"}));
   EXPECT_EQ(batch->time.ms, 5'000);
-  EXPECT_EQ(batch->changes[0].previous->data, "secret");
+  EXPECT_EQ(batch->changes[0].previous->data.view(), "secret");
 
   As(later, model::Create{.path = "/apps/shop/e", .kind = model::NodeKind::kEphemeral});
   const auto shown =
@@ -306,6 +306,30 @@ TEST_F(Namespace, ACommandKeepsFewPreviousValues) {
   const auto batch = By(writer_, transaction).changes;
   EXPECT_TRUE(batch->changes[1].previous);
   EXPECT_FALSE(batch->changes[2].previous);
+}
+
+TEST_F(Namespace, ADeletedValueOutlivesItsNode) {
+  const auto value = [](char c) { return std::string(5'000, c); };
+  const auto deleted = [](const Applied& applied) {
+    return applied.changes->changes.back().previous.value().data.view();
+  };
+  Create("/a", value('a'));
+  Create("/b", value('b'));
+  model::Transaction failing;
+  failing.then_operations = {model::Delete{"/a"}, model::Delete{"/missing"}};
+  EXPECT_FALSE(By(writer_, failing).reply.ok());
+  model::Transaction untouched;
+  untouched.then_operations = {model::Delete{"/a"}};
+  const Applied first = By(writer_, untouched);
+  model::Transaction written;
+  written.then_operations = {model::Set{"/b", value('B')}, model::Delete{"/b"}};
+  const Applied second = By(writer_, written);
+  Create("/c", value('c'));
+  const Applied third = By(writer_, model::Delete{"/c"});
+  Create("/d", value('d'));  // would take the memory of a node that was freed
+  EXPECT_EQ(deleted(first), value('a'));
+  EXPECT_EQ(deleted(second), value('B'));
+  EXPECT_EQ(deleted(third), value('c'));
 }
 
 using BeforeNamespaces = MachineFixture;

@@ -205,15 +205,22 @@ void Execution::RecordChange(ChangeKind kind, std::string path, const tree::Node
   change.acl = state_->AclOf(record.acl);
   change.parent_acl = state_->AclOf(parent_acl);
   change.space = NamespaceIdOf(change.path);
-  if (kind == ChangeKind::kDeleted) change.previous = KeepPrevious(record);
 }
 
-std::optional<model::Change::Previous> Execution::KeepPrevious(const codec::NodeRecord& record) {
+std::optional<model::Change::Previous> Execution::KeepPrevious(const codec::NodeRecord& record,
+                                                               const NodeKeeper& keeper) {
   const size_t bytes = model::DataBytes(record.data);
   if (previous_bytes_ + bytes > model::kPreviousBytesMax) return std::nullopt;
   previous_bytes_ += bytes;
-  return model::Change::Previous{model::NodeBytes(record.data), record.modify_revision,
-                                 record.mtime};
+  return model::Change::Previous{keeper ? model::SharedBytes(*record.data, keeper)
+                                        : model::SharedBytes(model::NodeBytes(record.data)),
+                                 record.modify_revision, record.mtime};
+}
+
+NodeKeeper Execution::KeeperFor(const codec::NodeRecord& record) {
+  constexpr size_t kCopiedBytesMax = 256;
+  if (model::DataBytes(record.data) <= kCopiedBytesMax) return nullptr;
+  return std::make_shared<tree::DetachedNode>();
 }
 
 void Execution::RecordAclChange(const std::string& path) {
@@ -486,7 +493,10 @@ OperationResult Execution::Apply(const model::Delete& del) {
 std::string_view Execution::EraseNode(std::string path) {
   const tree::Node& node = *state_->tree().Find(path);
   RecordChange(ChangeKind::kDeleted, std::move(path), node);
-  state_->EraseNode(changes_->back().path);
+  const codec::NodeRecord record = node.record();
+  NodeKeeper keeper = KeeperFor(record);
+  changes_->back().previous = KeepPrevious(record, keeper);
+  state_->EraseNode(changes_->back().path, std::move(keeper));
   return changes_->back().path;
 }
 

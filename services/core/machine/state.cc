@@ -102,13 +102,14 @@ void State::Record(std::string key, std::optional<std::string_view> before,
 }
 
 void State::RecordNode(std::string_view path, const tree::Node* old,
-                       std::optional<std::string> after) {
+                       std::optional<std::string> after, NodeKeeper keeper) {
   std::string key = codec::NodeKey(path);
-  tree::DetachedNode* replaced = nullptr;
+  tree::DetachedNode* replaced = keeper.get();
   if (in_transaction_) {
     journal_.push_back({.key = key});
     if (!written_.contains(key)) {
       replaced = &journal_.back().node;
+      journal_.back().keeper = std::move(keeper);
     } else if (old != nullptr) {
       journal_.back().before = WithoutData(*old);
     }
@@ -137,7 +138,7 @@ void State::WriteNode(std::string_view path, const codec::NodeRecord& node) {
   if (old_acl != node.acl) EraseAclIfUnused(old_acl);
 }
 
-void State::EraseNode(std::string_view path) {
+void State::EraseNode(std::string_view path, NodeKeeper keeper) {
   const tree::Node* node = tree_.Find(path);
   CHECK(node != nullptr);
   if (const tree::Directory* directory = node->directory()) {
@@ -146,7 +147,7 @@ void State::EraseNode(std::string_view path) {
     SetDirectory(path, nullptr);
   }
   const codec::AclId acl = node->acl();
-  RecordNode(path, node, std::nullopt);
+  RecordNode(path, node, std::nullopt, std::move(keeper));
   EraseAclIfUnused(acl);
   MarkQuotasDirty(path);
 }
@@ -290,6 +291,9 @@ void State::Begin() {
 void State::Commit() {
   CHECK(in_transaction_);
   in_transaction_ = false;
+  for (Undo& undo : journal_) {
+    if (undo.keeper) *undo.keeper = std::move(undo.node);
+  }
   journal_.clear();
   written_.clear();
 }

@@ -40,6 +40,9 @@
 
 namespace pando::machine {
 
+// Takes over the memory of a node that is erased, so that its data need not be copied.
+using NodeKeeper = std::shared_ptr<tree::DetachedNode>;
+
 class State {
  public:
   // --- Reading --------------------------------------------------------------------------------
@@ -89,7 +92,8 @@ class State {
   // node's data (KeptData), the data in `node` is ignored.
   void PutNode(std::string_view path, const codec::NodeRecord& node);
   // Deletes the node's record and its directory's, if it has one. REQUIRES: it has no children.
-  void EraseNode(std::string_view path);
+  // The node goes to `keeper`, if there is one; in a transaction, at the latest when that commits.
+  void EraseNode(std::string_view path, NodeKeeper keeper);
   void PutDirectory(std::string_view path, const codec::DirectoryRecord& directory);
   // Returns the id by which nodes refer to `acl`; records the ACL if it is new.
   codec::AclId InternAcl(const model::Acl& acl);
@@ -154,6 +158,7 @@ class State {
     std::string key;
     std::optional<std::string> before;
     tree::DetachedNode node;
+    NodeKeeper keeper;  // gets `node` at the commit
   };
 
   // The part of a write that is the same for every record: updates digest and delta. Returns the
@@ -165,7 +170,8 @@ class State {
   void Record(std::string key, std::optional<std::string_view> before,
               std::optional<std::string> after);
   // Updates them for a node, and the tree too. `old` is the node at `path`, or null.
-  void RecordNode(std::string_view path, const tree::Node* old, std::optional<std::string> after);
+  void RecordNode(std::string_view path, const tree::Node* old, std::optional<std::string> after,
+                  NodeKeeper keeper = nullptr);
   // The in-memory part of a write: sets the value for `key`. Returns false if it is malformed.
   bool ApplyRecord(std::string_view key, std::optional<std::string_view> value);
   bool ApplyNode(std::string_view key, std::optional<std::string_view> value);

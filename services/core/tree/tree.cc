@@ -317,7 +317,7 @@ void Tree::EraseLeaves(std::span<std::string> paths, LeafVisitor visit) {
       first = next = children.find(name);
       CHECK(next != children.end());
     }
-    const DetachedNode node = Detach((next++)->node);
+    DetachedNode node = Detach((next++)->node);
     if (next != children.end()) __builtin_prefetch(next->node);
     if (node->directory_ != nullptr) {
       CHECK(node->directory_->children_.empty());
@@ -326,7 +326,7 @@ void Tree::EraseLeaves(std::span<std::string> paths, LeafVisitor visit) {
     const codec::NodeRecord record = node->record();
     change -= {.nodes = 1, .bytes = static_cast<int64_t>(model::DataBytes(record.data))};
     children.name_bytes_ -= name.size();
-    visit(path, *node, record);
+    visit(path, node, record);
   }
   children.refs_.erase(first, next);
   Count(finger_, change);

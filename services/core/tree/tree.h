@@ -186,10 +186,10 @@ class Tree {
   // REQUIRES: the node exists and has neither children nor a directory record.
   DetachedNode EraseNode(std::string_view path);
   // Erases siblings in one pass over their directory, and frees them. Calls `visit` for each first,
-  // which may take the path but must not use the tree. REQUIRES: `paths` are in ascending order,
-  // and their nodes exist and have no children.
-  using LeafVisitor =
-      absl::FunctionRef<void(std::string& path, const Node& node, const codec::NodeRecord& record)>;
+  // which may take the path and the node but must not use the tree. REQUIRES: `paths` are in
+  // ascending order, and their nodes exist and have no children.
+  using LeafVisitor = absl::FunctionRef<void(std::string& path, DetachedNode& node,
+                                             const codec::NodeRecord& record)>;
   void EraseLeaves(std::span<std::string> paths, LeafVisitor visit);
   // REQUIRES: the node exists.
   void PutDirectory(std::string_view path, const codec::DirectoryRecord& record);

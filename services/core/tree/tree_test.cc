@@ -73,10 +73,11 @@ TEST(Tree, ErasingLeavesTogetherEqualsErasingThemOneByOne) {
     for (const std::string& path : erased) singly.EraseNode(path);
     std::vector<std::string> paths = erased;
     std::vector<std::string> visited;
-    together.EraseLeaves(paths, [&](std::string& path, const Node&, const codec::NodeRecord& node) {
-      EXPECT_EQ(node.data, path);
-      visited.push_back(std::move(path));
-    });
+    together.EraseLeaves(paths,
+                         [&](std::string& path, DetachedNode&, const codec::NodeRecord& node) {
+                           EXPECT_EQ(node.data, path);
+                           visited.push_back(std::move(path));
+                         });
     EXPECT_EQ(visited, erased);
     for (const std::string& path : all) {
       EXPECT_EQ(together.Find(path) != nullptr, singly.Find(path) != nullptr) << path;

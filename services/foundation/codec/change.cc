@@ -128,7 +128,9 @@ void WriteLoggedChange(base::Writer* writer, const model::ChangeBatch& batch,
   if (with_previous) {
     WriteVarints<2>(writer, {batch.revision.value() - change.previous->modify_revision.value(),
                              ZigZag(TimeDistance(batch.time, change.previous->mtime))});
-    Write(writer, change.previous->data);
+    const std::optional<std::string_view> data = change.previous->data.view();
+    writer->Varint(data ? data->size() + 1 : 0);
+    if (data) writer->Raw(*data);
   }
   WriteNumberedAcl(writer, change.acl, acls);
   WriteNumberedAcl(writer, change.parent_acl, acls);
@@ -180,7 +182,7 @@ class ChangeDecoder {
     if ((first & kHasPrevious) != 0) {
       const model::Revision modified = revision_ - reader_.Varint();
       const base::WallTime mtime = ReadTimeAfter(&reader_, time_);
-      previous = {ReadData(wanted), modified, mtime};
+      previous = {model::SharedBytes(ReadData(wanted)), modified, mtime};
     }
     const size_t acl = ReadAclNumber();
     const size_t parent_acl = ReadAclNumber();

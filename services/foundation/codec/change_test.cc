@@ -47,7 +47,7 @@ model::Change AnyChange(model::Revision revision, base::Rng* rng) {
                        acl(),
                        acl(),
                        model::NamespaceId(rng->Below(3))};
-  if (rng->Chance(500)) change.previous = {AnyData(rng), earlier(), {number()}};
+  if (rng->Chance(500)) change.previous = {model::SharedBytes(AnyData(rng)), earlier(), {number()}};
   return change;
 }
 
@@ -77,7 +77,7 @@ void ExpectSameChange(const model::Change& got, const model::Change& want) {
   EXPECT_EQ(got.space, want.space);
   ASSERT_EQ(got.previous.has_value(), want.previous.has_value());
   if (!want.previous) return;
-  EXPECT_EQ(got.previous->data, want.previous->data);
+  EXPECT_EQ(got.previous->data.view(), want.previous->data.view());
   EXPECT_EQ(got.previous->modify_revision, want.previous->modify_revision);
   EXPECT_EQ(got.previous->mtime, want.previous->mtime);
 }
@@ -125,7 +125,7 @@ TEST(Changes, PreviousDataIsLeftOutOnlyIfItsChangeIsLoggedInTheSameShare) {
     batch->revision = model::Revision(100);
     model::Change& change = batch->changes.emplace_back(AnyChange(batch->revision, &rng));
     change.space = model::NamespaceId(space);
-    change.previous = {"old", model::Revision(modified), {}};
+    change.previous = {model::SharedBytes("old"), model::Revision(modified), {}};
     std::string bytes;
     ChangeTally tally = EncodeChanges({batch}, model::Revision(logged_after), &bytes);
     ChangeBatches decoded;

@@ -13,6 +13,8 @@
 #include "model/acl.h"
 #include "model/ids.h"
 #include "model/node.h"
+#include "model/shared_bytes.h"
+#include "model/usage.h"
 
 namespace pando::model {
 
@@ -35,7 +37,7 @@ struct Change {
   // The node before a change of its data or its deletion, so that the history can show a value that
   // was written before the change log begins. Absent once a command has kept kPreviousBytesMax.
   struct Previous {
-    NodeBytes data;
+    SharedBytes data;
     Revision modify_revision;
     base::WallTime mtime;
   };
@@ -44,7 +46,7 @@ struct Change {
   // The memory charged to a window or an Outbox.
   size_t bytes() const {
     return sizeof(Change) + path.size() + (data ? data->size() : 0) +
-           (previous && previous->data ? previous->data->size() : 0);
+           (previous ? DataBytes(previous->data.view()) : 0);
   }
 };
 
