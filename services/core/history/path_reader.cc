@@ -31,7 +31,7 @@ model::Error PathReader::Begin(model::Revision applied,
 }
 
 bool PathReader::Step(io::ChangeSource* source) {
-  if (cancelled_) {
+  if (IsCancelled()) {
     Fail({.reason = model::Reason::kTimeout, .detail = "the read was cancelled"});
   } else if (!Advance(source)) {
     return false;
@@ -43,6 +43,16 @@ bool PathReader::Step(io::ChangeSource* source) {
 void PathReader::Abort(model::Error error) {
   Fail(std::move(error));
   done_();
+}
+
+void PathReader::Cancel() {
+  const base::MutexLock lock(&mutex_);
+  cancelled_ = true;
+}
+
+bool PathReader::IsCancelled() const {
+  const base::MutexLock lock(&mutex_);
+  return cancelled_;
 }
 
 bool PathReader::Fail(model::Error error) {

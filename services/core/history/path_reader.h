@@ -5,12 +5,12 @@
 #ifndef PANDO_HISTORY_PATH_READER_H_
 #define PANDO_HISTORY_PATH_READER_H_
 
-#include <atomic>
 #include <functional>
 #include <memory>
 #include <string>
 #include <vector>
 
+#include "base/mutex.h"
 #include "io/history.h"
 #include "model/acl.h"
 #include "model/ids.h"
@@ -30,7 +30,7 @@ class PathReader : public io::HistoryReader {
   void Abort(model::Error error) final;
 
   // Nobody waits for the result any more.
-  void Cancel() { cancelled_ = true; }
+  void Cancel() PANDO_EXCLUDES(mutex_);
   const std::string& path() const { return path_; }
   const model::Error& error() const { return error_; }
 
@@ -54,10 +54,13 @@ class PathReader : public io::HistoryReader {
   const model::Namespaces& namespaces() const { return *namespaces_; }
 
  private:
+  bool IsCancelled() const PANDO_EXCLUDES(mutex_);
+
   const std::string path_;
   const std::vector<model::Identity> identities_;
   const std::function<void()> done_;
-  std::atomic<bool> cancelled_ = false;
+  mutable base::Mutex mutex_;
+  bool cancelled_ PANDO_GUARDED_BY(mutex_) = false;
   model::Revision through_;
   std::shared_ptr<const model::Namespaces> namespaces_;
   model::NamespaceId space_;

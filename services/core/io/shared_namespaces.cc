@@ -6,8 +6,10 @@
 
 namespace pando::io {
 
-bool SharedNamespaces::View::Reload() {
+bool SharedNamespaces::View::Refresh() {
+  if (shared_ == nullptr) return false;
   const base::MutexLock lock(&shared_->mutex_);
+  if (seen_ == shared_->generation_) return false;
   seen_ = shared_->generation_;
   namespaces_ = shared_->namespaces_;
   return true;
@@ -17,6 +19,16 @@ void SharedNamespaces::Publish(std::shared_ptr<const model::Namespaces> namespac
   const base::MutexLock lock(&mutex_);
   namespaces_ = std::move(namespaces);
   ++generation_;
+}
+
+bool SharedNamespaces::enabled() const {
+  const base::MutexLock lock(&mutex_);
+  return enabled_;
+}
+
+void SharedNamespaces::Enable() {
+  const base::MutexLock lock(&mutex_);
+  enabled_ = true;
 }
 
 model::Error SharedNamespaces::TryAddWatches(const model::Namespace& space, int64_t count) {

@@ -5,7 +5,6 @@
 #ifndef PANDO_IO_SHARED_NAMESPACES_H_
 #define PANDO_IO_SHARED_NAMESPACES_H_
 
-#include <atomic>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -19,19 +18,17 @@ namespace pando::io {
 
 class SharedNamespaces {
  public:
-  // One thread's view, which takes no lock while nothing changes.
+  // One thread's view.
   class View {
    public:
     // `shared` may be null: then there are never any namespaces.
     explicit View(const SharedNamespaces* shared) : shared_(shared) {}
     // Catches up. Returns true if the namespaces have changed.
-    bool Refresh() { return shared_ != nullptr && seen_ != shared_->generation_ && Reload(); }
+    bool Refresh();
     // Valid until the next Refresh.
     const model::Namespaces& get() const { return *namespaces_; }
 
    private:
-    bool Reload();
-
     const SharedNamespaces* shared_;
     uint64_t seen_ = 0;
     std::shared_ptr<const model::Namespaces> namespaces_ = std::make_shared<model::Namespaces>();
@@ -40,8 +37,8 @@ class SharedNamespaces {
   void Publish(std::shared_ptr<const model::Namespaces> namespaces) PANDO_EXCLUDES(mutex_);
 
   // True once the ensemble runs a version of the machine that has namespaces.
-  bool enabled() const { return enabled_; }
-  void Enable() { enabled_ = true; }
+  bool enabled() const PANDO_EXCLUDES(mutex_);
+  void Enable() PANDO_EXCLUDES(mutex_);
 
   // Counts more watches, or none and returns QUOTA_EXCEEDED if they would exceed the limit.
   [[nodiscard]] model::Error TryAddWatches(const model::Namespace& space, int64_t count)
@@ -52,8 +49,8 @@ class SharedNamespaces {
 
  private:
   mutable base::Mutex mutex_;
-  std::atomic<bool> enabled_ = false;
-  std::atomic<uint64_t> generation_ = 0;  // written under the lock
+  bool enabled_ PANDO_GUARDED_BY(mutex_) = false;
+  uint64_t generation_ PANDO_GUARDED_BY(mutex_) = 0;
   std::shared_ptr<const model::Namespaces> namespaces_ PANDO_GUARDED_BY(mutex_);
   std::map<model::NamespaceId, int64_t> watches_ PANDO_GUARDED_BY(mutex_);
 };
