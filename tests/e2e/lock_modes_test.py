@@ -9,6 +9,7 @@ from harness import http2, protobuf, zookeeper_client
 NAME = "/locks/a"
 EXCLUSIVE, SHARED, SEMAPHORE = 1, 2, 3
 EPHEMERAL = 2
+READ, NODE, DELETED = 1, 1, 2
 BAD_ARGUMENTS = -8
 
 
@@ -116,6 +117,31 @@ class LockModes(harness.TestCase):
         self.assertEqual(response(self.lock(6, SEMAPHORE, 2, at=2))[3], granted[3], "a retry")
         self.unlock(2)
         self.expect(2, 0)
+
+    def test_holder_whose_place_an_acl_hides(self):
+        def hidden_place(claim):
+            granted = response(self.lock(claim, SHARED))
+            path, token = granted[2][0], granted[3][0]
+            entry = encode({1: READ, 2: encode({1: "ip", 2: "10.0.0.1"})})
+            response(self.call("TreeService/SetAcl", {2: path, 3: entry}))
+            return path, token
+
+        (deleted, token), (released, _) = hidden_place(1), hidden_place(2)
+        response(self.call("TreeService/Delete", {2: deleted}))
+        target = encode({1: deleted, 2: NODE, 4: 1})
+        with self.call("TreeService/Watch", {2: target, 3: token + 1}) as watch:
+            data = watch.read_to_end()
+        events = []
+        while data:
+            size = int.from_bytes(data[1:5], "big")
+            events += map(decode, decode(data[5:5 + size]).get(2, []))
+            data = data[5 + size:]
+        owner = decode(self.header)[2]
+        self.assertEqual([(event[2], decode(event[4][0])) for event in events],
+                         [([DELETED], {9: owner})])
+        waiter = self.lock(3)
+        response(self.call("LockService/Unlock", {2: released}))
+        response(waiter)
 
     def test_contender_is_withdrawn_when_its_session_is_resumed(self):
         # The port refuses a contender. One that the gRPC API creates stands for a create whose

@@ -50,6 +50,10 @@ bool IsPlaceName(std::string_view name) {
          name.find_first_not_of("0123456789abcdef", kPlacePrefix.size()) >= kEnd;
 }
 
+bool IsClaimOf(std::string_view name, model::SessionId session) {
+  return name.starts_with(absl::StrFormat("%s%016x-", base::View(kPlacePrefix), session.value()));
+}
+
 Mode ModeOfPlace(std::string_view name) {
   if (name.ends_with(kSharedSuffix)) return {.kind = Mode::Kind::kShared};
   const size_t at = name.rfind(kPermitsInfix);

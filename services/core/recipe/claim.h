@@ -44,6 +44,9 @@ std::string PlacePath(std::string_view name, const Claim& claim);
 // Whether `name` begins as PlacePath() makes it: with the prefix and a session's id.
 bool IsPlaceName(std::string_view name);
 
+// Whether `name` is that of a place of `session` with a claim id.
+bool IsClaimOf(std::string_view name, model::SessionId session);
+
 // The mode of the place with this name. Exclusive if it names none.
 Mode ModeOfPlace(std::string_view name);
 

@@ -151,6 +151,17 @@ TEST_F(ClaimTest, ReleaseFindsAPlaceThatItsServerHadNotApplied) {
   EXPECT_TRUE(Places().empty());
 }
 
+TEST_F(ClaimTest, ReleasesAPlaceThatItsHolderMayNotRead) {
+  const auto holder = Lock();
+  const auto waiter = Lock();
+  const std::string path = holder->done()->place.path;
+  ASSERT_TRUE(Do(model::SetAcl{.path = path, .acl = {{model::kRead, {"ip", "10.0.0.1"}}}}).ok());
+  EXPECT_EQ(Unlock(path, Open()).reason, model::Reason::kPermissionDenied);
+  EXPECT_TRUE(Unlock(path, session_).ok());
+  Run(waiter.get());
+  EXPECT_TRUE(waiter->holds());
+}
+
 TEST_F(ClaimTest, SeesAReleaseBetweenTwoPages) {
   const auto holder = Lock();
   for (size_t i = 0; i < model::kListPageMax; ++i) {

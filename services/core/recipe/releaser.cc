@@ -20,7 +20,12 @@ Releaser::Releaser(std::string_view name, model::SessionId session, int64_t clai
 }
 
 Releaser::Step Releaser::Start() {
-  if (!paths_.empty()) return Release(paths_.back(), session_);
+  if (!paths_.empty()) {
+    if (!is_hidden_) return Release(paths_.back(), session_);
+    model::Transaction release;
+    release.then_operations = {model::Delete{.path = paths_.back()}};
+    return release;
+  }
   if (!std::exchange(must_list_, false)) return model::Error();
   return model::List{.path = std::string(model::ParentPath(exclusive_path_)),
                      .prefix = std::string(model::LastName(exclusive_path_))};
@@ -28,6 +33,11 @@ Releaser::Step Releaser::Start() {
 
 Releaser::Step Releaser::OnReply(const model::Reply& reply) {
   if (paths_.empty()) return OnListed(reply);
+  // The compare of the owner needs READ. A claim's name tells its owner, too, and is used only
+  // once.
+  is_hidden_ = !is_hidden_ && reply.error.reason == model::Reason::kPermissionDenied &&
+               IsClaimOf(model::LastName(paths_.back()), session_);
+  if (is_hidden_) return Start();
   if (model::Error error = ReleasedError(paths_.back(), reply); !error.ok()) return error;
   paths_.pop_back();
   has_written_ = true;

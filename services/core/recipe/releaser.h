@@ -44,6 +44,7 @@ class Releaser {
   std::vector<std::string> paths_;  // still to release, the last one first
   bool must_list_ = false;          // after paths_
   bool has_written_ = false;
+  bool is_hidden_ = false;  // the caller may not read the last of paths_
 };
 
 }  // namespace pando::recipe

@@ -343,6 +343,16 @@ inline bool Streams::MayReadName(Stream& stream, const model::Change& change) co
   return *stream.may_read_parent;
 }
 
+// Else the holder of a lock would never learn of its loss once an ACL hides the lock's node. The
+// stream's session is only the client's word, so this tells no more than a Get would: that a node
+// whose path the client knows is gone.
+bool Streams::IsOwnNodeDeleted(const Stream& stream, const model::WatchTarget& target,
+                               const model::Change& change) const {
+  return change.kind == model::ChangeKind::kDeleted && stream.session &&
+         change.stat.ephemeral_owner == stream.session && change.path == target.path &&
+         (!guarded_ || acl::MaySee(*namespaces_, change, stream.identities));
+}
+
 // Selects the current change for the stream's part of the current batch, if the client may see it
 // by the target with this number.
 void Streams::Select(Watch& watch, uint64_t number, uint32_t change_index,
@@ -358,12 +368,14 @@ void Streams::Select(Watch& watch, uint64_t number, uint32_t change_index,
   const bool visible = target.watch.kind == model::WatchTarget::Kind::kChildren
                            ? MayReadName(stream, change)
                            : MayRead(stream, change);
-  if (!visible) return;
+  if (!visible && !IsOwnNodeDeleted(stream, target.watch, change)) return;
 
   MatchLists* const matches = stream.multiplexing ? &stream.multiplexing->matches : nullptr;
   if (stream.selected.empty() || stream.selected.back().change != change_index) {
-    stream.selected.push_back({.change = change_index});
+    stream.selected.push_back({.change = change_index, .owner_only = !visible});
     if (matches != nullptr) matches->BeginEvent();
+  } else if (visible) {
+    stream.selected.back().owner_only = false;
   }
   if (target.watch.with_data && MayRead(stream, change)) {
     stream.selected.back().with_data = true;

@@ -242,6 +242,8 @@ class Streams {
   void FindTargets(const model::Change& change);
   bool MayRead(Stream& stream, const model::Change& change) const;
   bool MayReadName(Stream& stream, const model::Change& change) const;
+  bool IsOwnNodeDeleted(const Stream& stream, const model::WatchTarget& target,
+                        const model::Change& change) const;
   void Select(Watch& watch, uint64_t target, uint32_t change_index, const model::Change& change);
   WriteResult Write(Stream& stream, const ChangeBatchPtr& batch);
   void RemoveEndingTargets(Stream& stream);

@@ -101,6 +101,20 @@ TEST_F(StreamsTest, EventsAreFilteredByNodeAcl) {
   EXPECT_THAT(Take(kTwo), ElementsAre("11 data /a created /s/2 created /s/1"));
 }
 
+TEST_F(StreamsTest, OwnerIsToldOfTheDeletionOfAHiddenNode) {
+  Watch(kOne, {Node("/s/own"), Node("/s/other")});
+  Watch(kTwo, {Subtree("/s")});
+  Change set = Set("/s/own");
+  Change own = Deleted("/s/own");
+  Change other = Deleted("/s/other");
+  set.acl = own.acl = other.acl = kAnnsAcl;
+  set.stat.ephemeral_owner = own.stat.ephemeral_owner = kSession;
+  other.stat.ephemeral_owner = model::SessionId(kSession.value() + 1);
+  Publish(11, {set, own, other});
+  EXPECT_THAT(Take(kOne), ElementsAre("11 deleted /s/own"));
+  EXPECT_THAT(Take(kTwo), IsEmpty());
+}
+
 TEST_F(StreamsTest, ChildEventsAreFilteredByParentAcl) {
   Watch(kOne, {Children("/p")});
   identities_ = {kAnn};

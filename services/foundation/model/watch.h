@@ -26,6 +26,7 @@ struct StreamBatch {
   struct Selected {
     uint32_t change = 0;  // index into batch->changes
     bool with_data = false;
+    bool owner_only = false;  // of the Stat, the client may see only ephemeral_owner
   };
   // Most streams get one change per revision, which then needs no allocation.
   using Selection = absl::InlinedVector<Selected, 2>;

@@ -8,13 +8,18 @@ namespace pando::api {
 grpc::Slice EventCache::Serialize(const model::ChangeBatch& batch,
                                   model::StreamBatch::Selected selected, const Root* root) {
   static_assert(model::kPathBytesMax <= UINT16_MAX);
-  const Key key(batch.revision, selected.change, selected.with_data,
+  const Key key(batch.revision, selected.change, selected.with_data, selected.owner_only,
                 static_cast<uint16_t>(root == nullptr ? 0 : root->path().size()));
   base::MutexLock lock(&mutex_);
   if (const auto found = events_.find(key); found != events_.end()) return found->second;
 
   v1::WatchResponse message;
-  ToProto(batch.changes[selected.change], selected.with_data, message.add_events());
+  const model::Change& change = batch.changes[selected.change];
+  ToProto(change, selected.with_data, message.add_events());
+  if (selected.owner_only) {
+    ToProto(model::Stat{.ephemeral_owner = change.stat.ephemeral_owner},
+            message.mutable_events(0)->mutable_stat());
+  }
   if (root != nullptr) root->Strip(&message);
   grpc::Slice event = SerializeMessage(message);
   events_.emplace(key, event);

@@ -50,6 +50,7 @@ void ReleaseCall::Deliver(std::vector<io::Completion> completions) {
   if (!finished()) {
     server_->WriteHeader(completion.reply.revision, completion.stream_revision, response_);
   }
+  caller_.header.request = {};  // the first write has used it up
   Execute(releaser_->OnReply(completion.reply));
 }
 
