@@ -131,3 +131,25 @@ def test_fork(ensemble: Ensemble, state: str, connected: str) -> None:
     out = subprocess.check_output(command, text=True, timeout=20).splitlines()
     assert out[0] == connected
     assert out[1].startswith("inherited: the session belongs to the process")
+
+
+# Prints the wait statuses of forked processes that do not use Pando, and the session's state.
+_FORK_WORKERS = """
+import os, sys, time, pando
+
+with pando.connect(sys.argv[1]) as session:
+    watch = session.watch(pando.watch_node("/"))
+    statuses = set()
+    for _ in range(30):
+        session.submit(pando.v1.tree_pb2.GetRequest(path="/"))
+        if (process := os.fork()) == 0:
+            time.sleep(0.02)
+            os._exit(0)
+        statuses.add(os.waitpid(process, 0)[1])
+    print(statuses, session.exists("/"), session.state.name)
+"""
+
+
+def test_workers_forked_beside_an_open_session_do_not_crash(ensemble: Ensemble) -> None:
+    command = [sys.executable, "-c", _FORK_WORKERS, ",".join(ensemble.endpoints)]
+    assert subprocess.check_output(command, text=True, timeout=60) == "{0} True CONNECTED\n"

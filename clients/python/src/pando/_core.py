@@ -20,7 +20,7 @@ import grpc.aio
 from pando._backlog import OPERATION_BYTES_MAX, Backlog
 from pando._deadlines import Deadlines
 from pando._link import Link, answered
-from pando._loop import SESSION_TASK
+from pando._loop import SESSION_TASK, small_thread_stacks
 from pando._operation import Operation
 from pando._subscriptions import Subscription, Subscriptions
 from pando.errors import (
@@ -163,7 +163,8 @@ class Core:
         """Returns a link to the first endpoint that works."""
         while True:
             endpoint = self._options.addresses[self._endpoint]
-            channel = self._options.channel(endpoint)
+            with small_thread_stacks():
+                channel = self._options.channel(endpoint)
             try:
                 return await self._attach(channel)
             except PandoError as error:

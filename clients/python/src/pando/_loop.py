@@ -6,15 +6,19 @@ There is one because gRPC has one poller for all loops of a process, which does 
 from __future__ import annotations
 
 import asyncio
+import contextlib
 import os
 import threading
 import time
+from collections.abc import Iterator
 
 # The name of the task that keeps a session alive.
 SESSION_TASK = "pando session"
 
 # How long a fork waits for gRPC to finish what the last session has left.
 _FORK_PATIENCE = 1.0
+# Less than a quarter of the usual 8 MiB: glibc reuses a stack for threads that ask for that much.
+_POLLER_STACK_BYTES = 1 << 20
 
 _lock = threading.Lock()
 _loop: asyncio.AbstractEventLoop | None = None
@@ -47,6 +51,21 @@ def check_may_block() -> None:
     """Raises RuntimeError on the loop's own thread, which would wait for itself."""
     if threading.current_thread() is _thread:
         raise RuntimeError("a blocking call in a callback of a future: use submit() there")
+
+
+@contextlib.contextmanager
+def small_thread_stacks() -> Iterator[None]:
+    """Must surround the creation of a channel, which may start gRPC's poller thread.
+
+    In a forked process, gRPC starts new threads that fail the inherited calls and then wake the
+    poller, through a record on its stack. The poller is gone there, and if glibc has given that
+    stack to one of the new threads, the process crashes. One too small for them stays intact.
+    """
+    usual = threading.stack_size(_POLLER_STACK_BYTES)
+    try:
+        yield
+    finally:
+        threading.stack_size(usual)
 
 
 def _before_fork() -> None:
