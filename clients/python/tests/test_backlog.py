@@ -14,7 +14,7 @@ def operation(linearizable: bool = False, size: int = 0) -> Operation:
 
 
 def ids(operations: list[Operation]) -> list[int]:
-    return [operation.message.request_id for operation in operations]
+    return [operation.request_id for operation in operations]
 
 
 def filled(*operations: Operation) -> Backlog:
@@ -28,7 +28,7 @@ def test_unanswered_operations_are_resent_first_and_in_order() -> None:
     backlog = filled(operation(), operation(), operation())
     assert ids(backlog.take()) == [1, 2, 3]
     backlog.add(operation())
-    assert backlog.answered(1).message.request_id == 1
+    assert backlog.answered(1).request_id == 1
     again = backlog.answered(2)
     backlog.keep(again)
     backlog.rewind()

@@ -31,7 +31,7 @@ class Backlog:
 
     def add(self, operation: Operation) -> None:
         self._last_request_id += 1
-        operation.message.request_id = self._last_request_id
+        operation.request_id = self._last_request_id
         self._waiting.append(operation)
 
     def take(self) -> list[Operation]:
@@ -48,7 +48,7 @@ class Backlog:
             if operation.done:  # timed out or cancelled
                 self._waiting.popleft()
                 continue
-            size += operation.size
+            size += len(operation.payload)
             if taken and (
                 size > MESSAGE_BYTES_MAX or operation.linearizable != taken[0].linearizable
             ):
@@ -64,16 +64,14 @@ class Backlog:
         """The request id below which every operation is answered."""
         for queue in (self._refused, self._unanswered, self._waiting):
             if queue:
-                return queue[0].message.request_id
+                return queue[0].request_id
         return self._last_request_id + 1
 
     def answered(self, request_id: int) -> Operation:
         """Removes and returns the operation that an answer is for. Answers arrive in order."""
         operation = self._unanswered.popleft()
-        if operation.message.request_id != request_id:
-            raise RuntimeError(
-                f"answer {request_id} came where {operation.message.request_id} was due"
-            )
+        if operation.request_id != request_id:
+            raise RuntimeError(f"answer {request_id} came where {operation.request_id} was due")
         return operation
 
     def keep(self, operation: Operation) -> None:
@@ -83,7 +81,7 @@ class Backlog:
     def rewind(self) -> None:
         """Queues all unanswered operations again, in order, before those not yet sent."""
         again = [operation for operation in self if not operation.done]
-        again.sort(key=lambda operation: operation.message.request_id)
+        again.sort(key=lambda operation: operation.request_id)
         self._refused.clear()
         self._unanswered.clear()
         self._waiting = deque(again)

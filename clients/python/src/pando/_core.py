@@ -80,7 +80,7 @@ class Core:
         self._cluster_id = options.cluster_id
         self._revision = 0
         self._backlog = Backlog()
-        self._deadlines = Deadlines(_expire)
+        self._deadlines = Deadlines(self._backlog, _expire)
         self.subscriptions = Subscriptions()
         self.claim_ids = itertools.count(1)
         self._life: asyncio.Task[Any] | None = None
@@ -290,11 +290,12 @@ class Core:
         if self._end is not None:
             operation.fail(_of_operation(self._end, operation))
             return
-        if operation.size > OPERATION_BYTES_MAX:
-            operation.fail(_too_large(operation.size, OPERATION_BYTES_MAX))
+        if len(operation.payload) > OPERATION_BYTES_MAX:
+            operation.fail(_too_large(len(operation.payload), OPERATION_BYTES_MAX))
             return
         self._backlog.add(operation)
-        self._deadlines.add(operation)
+        if operation.deadline < self._deadlines.next:
+            self._deadlines.ring_at(operation.deadline)
         if self._link is not None:
             self._link.wake()
 

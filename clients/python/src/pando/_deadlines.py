@@ -1,51 +1,50 @@
-"""Deadlines: one timer for all operations. One each would take a third of a session's time."""
+"""Deadlines: one timer for all operations, which looks through the backlog when it rings.
+
+Nearly all operations are answered in time, so they pay for no timer and no heap entry of their own.
+"""
 
 from __future__ import annotations
 
 import asyncio
-import heapq
-from collections.abc import Callable
+import math
+import time
+from collections.abc import Callable, Iterable
 
 from pando._operation import Operation
 
+# Least seconds between two searches, so that a long backlog expires in batches.
+_SEARCH_PAUSE = 0.05
+
 
 class Deadlines:
-    """Used by the event loop's thread only."""
+    """Calls `expire` for each operation that is not done by its deadline. Event loop only."""
 
-    def __init__(self, expire: Callable[[Operation], None]) -> None:
+    def __init__(self, backlog: Iterable[Operation], expire: Callable[[Operation], None]) -> None:
+        self._backlog = backlog
         self._expire = expire
-        self._heap: list[tuple[float, int, Operation]] = []
         self._timer: asyncio.TimerHandle | None = None
+        self.next = math.inf  # when the timer rings, by time.monotonic()
 
-    def add(self, operation: Operation) -> None:
-        """Calls `expire` with the operation after its timeout, unless it is done by then."""
-        self._drop_done()
-        deadline = asyncio.get_running_loop().time() + operation.timeout
-        heapq.heappush(self._heap, (deadline, operation.message.request_id, operation))
-        if self._timer is None or deadline < self._timer.when():
-            self._set_timer()
+    def ring_at(self, when: float) -> None:
+        """Must be called for a new operation whose deadline is before `next`."""
+        self.stop()
+        self.next = when
+        self._timer = asyncio.get_running_loop().call_later(when - time.monotonic(), self._ring)
 
     def stop(self) -> None:
-        self._heap.clear()
         if self._timer is not None:
             self._timer.cancel()
-            self._timer = None
+        self._timer, self.next = None, math.inf
 
     def _ring(self) -> None:
-        now = asyncio.get_running_loop().time()
-        while self._heap and (self._heap[0][0] <= now or self._heap[0][2].done):
-            operation = heapq.heappop(self._heap)[2]
-            if not operation.done:
+        self.stop()
+        now, earliest = time.monotonic(), math.inf
+        for operation in self._backlog:
+            if operation.done:
+                continue
+            if operation.deadline <= now:
                 self._expire(operation)
-        self._set_timer()
-
-    def _drop_done(self) -> None:
-        while self._heap and self._heap[0][2].done:
-            heapq.heappop(self._heap)
-
-    def _set_timer(self) -> None:
-        if self._timer is not None:
-            self._timer.cancel()
-            self._timer = None
-        if self._heap:
-            self._timer = asyncio.get_running_loop().call_at(self._heap[0][0], self._ring)
+            elif operation.deadline < earliest:
+                earliest = operation.deadline
+        if earliest < math.inf:
+            self.ring_at(max(earliest, now + _SEARCH_PAUSE))

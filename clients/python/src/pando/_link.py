@@ -161,20 +161,24 @@ class Link:
             header.first_outstanding_request_id = backlog.first_outstanding
             if operations[0].linearizable:
                 header.consistency = common.CONSISTENCY_LINEARIZABLE
-            request = tree.PipelineRequest(
-                header=header, operations=[operation.message for operation in operations]
-            )
+            request = tree.PipelineRequest(header=header)
+            add = request.operations.add
+            for operation in operations:
+                message = add()
+                message.request_id = operation.request_id
+                getattr(message, operation.field).MergeFromString(operation.payload)
             await answered(self._pipeline.write(request))
 
     async def _receive(self, backlog: Backlog, watches: Subscriptions) -> None:
         while True:
             response = await next_message(self._pipeline)
-            await watches.precede(response.header)
-            self._lease.heard(response.header)
+            header = response.header
+            await watches.precede(header)
+            self._lease.heard(header)
             temporary: PandoError | None = None
             for result in response.results:
                 operation = backlog.answered(result.request_id)
-                error = self._answer(operation, result, response.header, backlog)
+                error = self._answer(operation, result, header, backlog)
                 temporary = error or temporary
             if temporary is not None:
                 raise temporary
@@ -197,8 +201,9 @@ class Link:
             operation.fail(error)
             return None
         response = getattr(result, str(kind))
-        response.header.CopyFrom(header)
-        response.header.revision = result.revision
+        own_header = response.header
+        own_header.CopyFrom(header)
+        own_header.revision = result.revision
         operation.finish(response)
         return None
 

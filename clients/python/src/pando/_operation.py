@@ -2,11 +2,12 @@
 
 from __future__ import annotations
 
-import contextlib
+import copy
+import time
 from collections.abc import Sequence
-from concurrent.futures import Future, InvalidStateError
 from typing import Any, TypeAlias
 
+from pando._future import LightFuture
 from pando.v1 import common_pb2 as common
 from pando.v1 import tree_pb2 as tree
 
@@ -41,13 +42,15 @@ class Operation:
     """Created by the caller's thread, then used by the event loop's only, except `future`."""
 
     __slots__ = (
+        "deadline",
         "done",
+        "field",
         "future",
         "is_write",
         "linearizable",
-        "message",
+        "payload",
+        "request_id",
         "sent",
-        "size",
         "timeout",
     )
 
@@ -58,35 +61,41 @@ class Operation:
         linearizable: bool,
         default_acl: Sequence[common.AclEntry] = (),
     ) -> None:
-        field = _FIELDS[type(request)]
-        self.message = tree.PipelineOperation()
-        getattr(self.message, field).CopyFrom(request)
-        if default_acl:
-            _set_missing_acls(self.message, default_acl)
-        self.size = self.message.ByteSize()
+        self.field = field = _FIELDS[type(request)]
+        if default_acl and isinstance(request, tree.CreateRequest | tree.TransactRequest):
+            request = _with_default_acl(request, default_acl)
+        # The cheapest copy, which the caller's later changes of the request must not reach.
+        self.payload = request.SerializeToString()
         self.is_write = field not in _READS
         self.linearizable = linearizable
         self.timeout = timeout
+        self.deadline = time.monotonic() + timeout
+        self.request_id = 0  # set by the backlog
         self.sent = False  # a server may have received it
         self.done = False
-        self.future: Future[Any] = Future()
+        self.future = LightFuture()
 
     def finish(self, response: Any) -> None:
         if not self.done:
             self.done = True
-            with contextlib.suppress(InvalidStateError):  # cancelled by the caller
-                self.future.set_result(response)
+            self.future.settle(response, None)
 
     def fail(self, error: Exception) -> None:
         if not self.done:
             self.done = True
-            with contextlib.suppress(InvalidStateError):
-                self.future.set_exception(error)
+            self.future.settle(None, error)
 
 
-def _set_missing_acls(message: tree.PipelineOperation, acl: Sequence[common.AclEntry]) -> None:
-    operations: list[tree.PipelineOperation | tree.TransactOperation] = [message]
-    operations += [*message.transact.then_operations, *message.transact.else_operations]
-    for operation in operations:
-        if operation.HasField("create") and not operation.create.acl:
-            operation.create.acl.extend(acl)
+def _with_default_acl(
+    request: tree.CreateRequest | tree.TransactRequest, acl: Sequence[common.AclEntry]
+) -> Request:
+    request = copy.deepcopy(request)
+    if isinstance(request, tree.CreateRequest):
+        creates = [request]
+    else:
+        operations = [*request.then_operations, *request.else_operations]
+        creates = [operation.create for operation in operations if operation.HasField("create")]
+    for create in creates:
+        if not create.acl:
+            create.acl.extend(acl)
+    return request
