@@ -5,12 +5,16 @@ from __future__ import annotations
 import asyncio
 import time
 from concurrent.futures import ThreadPoolExecutor
+from typing import Any
 
 import pytest
 from conftest import PATIENCE, Connect, describe, eventually, lose
 from ensemble import Ensemble
 
 import pando
+from pando._bridge import wait_async
+from pando._node_watch import NodeWatch
+from pando.v1 import tree_pb2 as tree
 
 
 def wait_for_queue(session: pando.Session, path: str, waiting: int) -> None:
@@ -114,6 +118,25 @@ def test_a_wait_whose_place_is_deleted_takes_a_new_one(connect: Connect, root: s
         held.release()
         assert waiting.result().ownership_path != place
         assert waiting.result().held
+
+
+def test_a_place_that_is_deleted_before_it_is_watched_is_taken_anew(
+    connect: Connect, root: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    session, deleted, open_watch = connect(), [], NodeWatch.open
+
+    async def delete_first(node: NodeWatch, *arguments: Any, **options: Any) -> None:
+        monkeypatch.undo()
+        deleted.append(path := node._request.targets[0].path)
+        await wait_async(session.submit(tree.DeleteRequest(path=path)))
+        await open_watch(node, *arguments, **options)
+
+    for timeout in (None, 0):
+        monkeypatch.setattr(NodeWatch, "open", delete_first)
+        with session.lock(root, timeout=timeout) as lock:
+            assert lock.held
+            assert describe(session, root).holder.ownership_path == lock.ownership_path
+            assert lock.ownership_path != deleted.pop()
 
 
 def test_lock_cancelled(ensemble: Ensemble, connect: Connect, root: str) -> None:

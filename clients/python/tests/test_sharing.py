@@ -91,3 +91,56 @@ def test_shut_out(ensemble: Ensemble, connect: Connect, root: str) -> None:
         session.cache(full)
     ensemble.fault("calm", front)
     assert session.exists(root)
+
+
+def test_watch_refused_after_failover(ensemble: Ensemble, connect: Connect, root: str) -> None:
+    first, second = ensemble.front(1), ensemble.front(2)
+    session, other = connect([first, second]), connect(ensemble.endpoint(2))
+    # A namespace for each, because each has room for one watch on a server.
+    spaces = locks, members, settings = [f"{root}/{name}" for name in "abc"]
+    for space in spaces:
+        ensemble.fault("ration", space)
+    session.sync()
+    other.sync()
+    blockers = [other.watch(pando.watch_node(space)) for space in spaces]
+    lock, registration = session.lock(locks), session.register(f"{members}/member")
+    cache = session.cache(settings)
+    changes, created = cache.changes(), other.get(registration.path, linearizable=True).stat
+
+    ensemble.fault("cut", first)
+    eventually(lambda: session.state is pando.SessionEvent.RECONNECTED)
+    session.create(f"{settings}/missed")
+    ensemble.fault("calm", second)
+    assert cache.get(f"{settings}/missed") is None
+    assert lock.held
+    assert other.exists(lock.ownership_path, linearizable=True)
+    assert registration.registered
+    assert other.get(registration.path).stat == created
+
+    other.delete(lock.ownership_path)
+    assert lock.lost.wait(PATIENCE)
+    other.delete(registration.path)
+    eventually(lambda: other.exists(registration.path))
+
+    for blocker in blockers:
+        blocker.close()
+    assert changes.get(PATIENCE).path == f"{settings}/missed"
+    assert (cache.error, registration.error) == (None, None)
+
+
+def test_a_refused_first_watch(ensemble: Ensemble, connect: Connect, root: str) -> None:
+    session, other = connect(ensemble.endpoint(1)), connect(ensemble.endpoint(1))
+    ensemble.fault("ration", root)
+    other.sync()
+    blocker = other.watch(pando.watch_node(root))
+    for make in (session.cache, session.discover, session.register):
+        with pytest.raises(pando.NoSpaceError):
+            make(f"{root}/a")
+    assert not session.children(root)
+    lock, leadership = session.lock(f"{root}/lock"), session.campaign(f"{root}/election")
+    other.delete(lock.ownership_path)
+    assert lock.lost.wait(PATIENCE)
+    assert leadership.held
+    session.close()
+    assert leadership.lost.is_set()
+    blocker.close()

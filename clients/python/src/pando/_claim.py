@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import contextlib
 import math
 import re
 from concurrent.futures import Future
@@ -26,6 +25,7 @@ from pando.errors import (
     _timed_out,
     _upgrade_needed,
 )
+from pando.v1 import common_pb2 as common
 from pando.v1 import election_pb2, lock_pb2
 from pando.v1 import tree_pb2 as tree
 
@@ -96,24 +96,15 @@ class Claim(Resource):
         )
 
     async def acquire(self, timeout: float | None) -> Self:
+        seconds = math.inf if timeout is None else timeout
+        deadline = asyncio.get_running_loop().time() + seconds
         try:
-            granted = await self._wait_in_queue(math.inf if timeout is None else timeout)
-            self.ownership_path, self.fencing_token = granted.ownership_path, granted.fencing_token
-            if _UNCLAIMED_PLACE.search(self.ownership_path):
-                await self.release(self.client.seconds(None))
-                raise _upgrade_needed(f"a {self._service.noun}")
-            self._node = NodeWatch(self._core, self.ownership_path, self._check_node)
-            await self._node.open(None if timeout is None else self.client.seconds(None))
-            if self._node.stat is None:
-                # A watch also omits a node that the session may not read: that is an error.
-                read = tree.GetRequest(path=self.ownership_path, without_data=True)
-                with contextlib.suppress(NoNodeError):
-                    await wait_async(self.client.submit(read))
+            while not await self._take_place(await self._wait_in_queue(deadline, seconds), timeout):
+                pass
         except BaseException:
             self._start_release()
             raise
         self._is_acquired = True
-        self._check_node()
         return self
 
     async def release(self, seconds: float) -> None:
@@ -135,12 +126,33 @@ class Claim(Resource):
     def _abandon(self) -> None:
         self.client.post(self._start_release)
 
-    async def _wait_in_queue(self, timeout: float) -> Any:
+    async def _take_place(self, granted: Any, timeout: float | None) -> bool:
+        """Begins to watch the granted place. Returns False if somebody has deleted it since."""
+        self.ownership_path, self.fencing_token = granted.ownership_path, granted.fencing_token
+        if _UNCLAIMED_PLACE.search(self.ownership_path):
+            await self.release(self.client.seconds(None))
+            raise _upgrade_needed(f"a {self._service.noun}")
+        node = self._node = NodeWatch(self.client, self.ownership_path, self._check_node)
+        await node.open(None if timeout is None else self.client.seconds(None), may_poll=True)
+        if node.stat is None:
+            await node.read()  # a watch also omits a node that the session may not read
+        if node.error is not None:
+            raise node.error
+        if self._is_own(node.stat):
+            return True
+        node.close()
+        self.ownership_path, self.fencing_token = "", 0
+        return False
+
+    def _is_own(self, stat: common.Stat | None) -> bool:
+        return stat is not None and stat.create_revision == self.fencing_token
+
+    async def _wait_in_queue(self, deadline: float, timeout: float) -> Any:
         now, options = asyncio.get_running_loop().time, self.client.options
         request, service = self._request, self._service
-        deadline = now() + timeout
         # The server ends the wait. The margin is for its answer.
-        limit = deadline + (options.attempt_timeout if timeout > 0 else options.operation_timeout)
+        margin = options.attempt_timeout if timeout > 0 else options.operation_timeout
+        limit = max(deadline, now()) + margin
 
         def set_wait() -> None:
             if deadline < math.inf:
@@ -165,8 +177,7 @@ class Claim(Resource):
         assert self._node is not None
         if not self._is_acquired:
             return
-        stat = self._node.stat
-        if self._node.error or stat is None or stat.create_revision != self.fencing_token:
+        if self._node.error or not self._is_own(self._node.stat):
             self.lost.set_result(None)
             # If only the watch has failed, the place is still there and keeps the others waiting.
             self._start_release()

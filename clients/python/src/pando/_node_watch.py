@@ -3,42 +3,62 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
 from collections.abc import Callable, Sequence
 
-from pando._core import Core
-from pando._subscriptions import Subscription
-from pando.errors import CompactedError, PandoError
+from pando._bridge import background, wait_async
+from pando._client import Client
+from pando._subscriptions import REFUSAL_PAUSE, Subscription, is_refusal
+from pando.errors import CompactedError, NoNodeError, PandoError
 from pando.v1 import common_pb2 as common
 from pando.v1 import tree_pb2 as tree
 from pando.watches import watch_node
 
-# Seconds before a watch that the server has ended is made again.
-_RETRY_PAUSE = 0.1
-
 
 class NodeWatch:
-    """Calls `on_change` when `stat` or `error` has changed. Reads anew after COMPACTED."""
+    """Calls `on_change` when `stat` or `error` may have changed.
 
-    def __init__(self, core: Core, path: str, on_change: Callable[[], None]) -> None:
-        self.stat: common.Stat | None = None  # None: the node does not exist
-        self.revision = 0  # of `stat`
+    After a refusal of the watch or COMPACTED, it polls the node and tries to watch again.
+    """
+
+    def __init__(self, client: Client, path: str, on_change: Callable[[], None]) -> None:
+        self.stat: common.Stat | None = None  # None: the node does not exist, or is not read yet
+        self.revision = 0  # `stat` is at least as new
         self.error: PandoError | None = None  # what has ended the watch
-        self._core = core
+        self._client = client
+        self._path = path
         self._on_change = on_change
         self._request = tree.AddWatch(
             targets=[watch_node(path, with_data=False)], send_initial=True
         )
         self._subscription = Subscription(self._request, self)
-        self._retry: asyncio.TimerHandle | None = None
+        self._polling: asyncio.Task[None] | None = None
 
-    async def open(self, seconds: float | None) -> None:
-        """Returns once `stat` is known. Call close() also if it fails."""
-        await self._core.subscribe(self._subscription, seconds)
+    async def open(self, seconds: float | None, *, may_poll: bool) -> None:
+        """Returns once it watches or, if it may, polls. Call close() also if it fails."""
+        try:
+            await self._client.core.subscribe(self._subscription, seconds)
+        except PandoError as error:
+            if not (may_poll and is_refusal(error)):
+                raise
+
+    async def read(self) -> None:
+        """Asks for the node. Unlike a watch, raises if the session may not read it."""
+        known = self.revision
+        request = tree.GetRequest(path=self._path, without_data=True)
+        try:
+            response = await wait_async(self._client.submit(request))
+            stat, revision = response.stat, response.header.revision
+        except NoNodeError:
+            stat, revision = None, known
+        if self.revision == known:  # otherwise, something newer has overtaken the answer
+            self.stat, self.revision = stat, revision
+            self._on_change()
 
     def close(self) -> None:
-        if self._retry is not None:
-            self._retry.cancel()
-        self._core.subscriptions.remove(self._subscription)
+        if self._polling is not None:
+            self._polling.cancel()
+        self._client.core.subscriptions.remove(self._subscription)
 
     def start(self, initial: Sequence[tree.WalkEntry], revision: int) -> None:
         self.stat, self.revision = initial[0].stat if initial else None, revision
@@ -52,12 +72,22 @@ class NodeWatch:
         return True
 
     def end(self, error: PandoError) -> None:
-        if isinstance(error, CompactedError) or error.retriable:
-            self._retry = asyncio.get_running_loop().call_later(_RETRY_PAUSE, self._watch_again)
+        self.close()
+        core = self._client.core
+        if core.end is None and (isinstance(error, CompactedError) or is_refusal(error)):
+            self._subscription = Subscription(self._request, self)
+            core.subscriptions.hold(self._subscription)
+            self._polling = background(self._poll())
         else:
             self.error = error
             self._on_change()
 
-    def _watch_again(self) -> None:
-        self._subscription = Subscription(self._request, self)
-        self._core.subscriptions.add(self._subscription, self.revision)
+    async def _poll(self) -> None:
+        """One round. If the watch is refused again, end() starts the next."""
+        # The watch reports the errors that last: a lost session, or a namespace that denies it.
+        with contextlib.suppress(PandoError):
+            await self.read()
+        await asyncio.sleep(REFUSAL_PAUSE)
+        core = self._client.core
+        self._subscription.seen = core.header().min_revision
+        core.subscriptions.resume(self._subscription)

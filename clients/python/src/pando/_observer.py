@@ -7,6 +7,7 @@ import grpc.aio
 from pando._client import Client
 from pando._link import next_message
 from pando._survivor import Survivor
+from pando.errors import OverloadedError
 from pando.feed import ClosableFeed
 from pando.v1 import election_pb2 as election
 from pando.v1 import election_pb2_grpc
@@ -26,7 +27,7 @@ class Observer(Survivor):
     async def _follow(self, client: Client) -> None:
         core = client.core
 
-        async def read(channel: grpc.aio.Channel) -> None:
+        async def read(channel: grpc.aio.Channel) -> OverloadedError:
             self._request.header.CopyFrom(core.header())
             stub = election_pb2_grpc.ElectionServiceStub(channel)
             call = stub.Observe(self._request, metadata=core.metadata)
@@ -35,11 +36,13 @@ class Observer(Survivor):
                     response = await next_message(call)
                     core.heard(response.header)
                     self._take(response)
+            except OverloadedError as error:
+                return error  # if raised, core.call() would ask again almost at once
             finally:
                 call.cancel()
 
         with core.waiting_call():
-            await core.call(read, None)
+            raise await core.call(read, None)
 
     def _take(self, response: election.ObserveResponse) -> None:
         last = self._last

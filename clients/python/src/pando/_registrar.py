@@ -65,9 +65,9 @@ class Registrar(Survivor):
 
     async def _follow(self, client: Client) -> None:
         changed = asyncio.Event()
-        node = self._node = NodeWatch(client.core, self.path, changed.set)
+        node = self._node = NodeWatch(client, self.path, changed.set)
         try:
-            await node.open(None)
+            await node.open(None, may_poll=self._ready.is_set())
             while node.error is None:
                 changed.clear()
                 is_settled = await self._register(client, node)

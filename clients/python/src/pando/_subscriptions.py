@@ -15,11 +15,13 @@ from collections.abc import Sequence
 from typing import Protocol
 
 from pando._backlog import MESSAGE_BYTES_MAX, OPERATION_BYTES_MAX
-from pando.errors import PandoError, _too_large, operation_error
+from pando.errors import NoSpaceError, OverloadedError, PandoError, _too_large, operation_error
 from pando.v1 import common_pb2 as common
 from pando.v1 import tree_pb2 as tree
 
 _CANCELS_PER_MESSAGE_MAX = 50_000
+# Seconds before an object whose watch was refused asks for it again.
+REFUSAL_PAUSE = 0.5
 
 
 class Sink(Protocol):
@@ -33,6 +35,11 @@ class Sink(Protocol):
 
     def end(self, error: PandoError) -> None:
         """The watch or its session has ended. Not called for a subscription that was removed."""
+
+
+def is_refusal(error: PandoError) -> bool:
+    """Returns whether a watch that has ended with this error may be accepted later."""
+    return error.retriable or isinstance(error, NoSpaceError | OverloadedError)
 
 
 def matches(target: tree.WatchTarget, event: tree.WatchEvent) -> bool:
@@ -140,6 +147,10 @@ class Subscriptions:
         self._paused.discard(subscription)
         self._resuming.discard(subscription)
         self._notify()
+
+    def hold(self, subscription: Subscription) -> None:
+        """Adds it as paused, so that its sink hears at once of an end of the session."""
+        self._paused.add(subscription)
 
     def resume(self, subscription: Subscription) -> None:
         if subscription in self._paused:

@@ -8,9 +8,11 @@ from typing import Self
 
 from pando._bridge import Resource
 from pando._client import Client
+from pando._subscriptions import REFUSAL_PAUSE
 from pando.errors import (
     CompactedError,
     NoSpaceError,
+    OverloadedError,
     PandoError,
     SessionClosedError,
     SessionLostError,
@@ -21,10 +23,8 @@ from pando.errors import (
 
 _log = logging.getLogger("pando")
 
-# Seconds before an object tries again on the same session.
-_RETRY_PAUSE = 0.1
-# The same after a full disk or quota, which rarely ends soon.
-_NO_SPACE_PAUSE = 1.0
+# Seconds before an object reads its state again after COMPACTED.
+_COMPACTED_PAUSE = 0.1
 _PASSING = (CompactedError, SessionClosedError, SessionLostError, TimedOutError, UnavailableError)
 
 
@@ -81,11 +81,11 @@ class Survivor(Resource):
                     raise
                 self._last_error = error
             if client.core.end is None:
-                is_full = isinstance(self._last_error, NoSpaceError)
-                await asyncio.sleep(_NO_SPACE_PAUSE if is_full else _RETRY_PAUSE)
+                is_compacted = isinstance(self._last_error, CompactedError)
+                await asyncio.sleep(_COMPACTED_PAUSE if is_compacted else REFUSAL_PAUSE)
 
     def _may_pass(self, error: PandoError) -> bool:
-        if isinstance(error, NoSpaceError):
+        if isinstance(error, NoSpaceError | OverloadedError):
             return self._ready.is_set()
         return error.retriable or isinstance(error, _PASSING)
 
