@@ -1,7 +1,6 @@
 """Fetches a GeoRSS or GeoJSON feed, and maps its fields to those that the page shows."""
 
 import asyncio
-import codecs
 import html
 import io
 import json
@@ -48,11 +47,10 @@ def parse(body: bytes, mapping: Record, charset: str | None = None) -> list[Reco
     for ours, theirs in mapping.items():
         if ours not in USUAL_FIELDS or not isinstance(theirs, str):
             raise FeedError(f"has a wrong mapping: give names for {', '.join(USUAL_FIELDS)}")
-    if body.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)):
-        body, charset = body.decode("utf-16", "replace").encode(), "utf-8"
-    body = body.removeprefix(codecs.BOM_UTF8).lstrip()
-    is_json = body.startswith((b"{", b"["))
-    records = from_geojson(body) if is_json else from_georss(body, charset)
+    if (encoding := json.detect_encoding(body)) != "utf-8":  # a BOM counts more than the header
+        body, charset = body.decode(encoding, "replace").encode(), "utf-8"
+    body = body.lstrip()
+    records = (from_geojson if body.startswith((b"{", b"[")) else from_georss)(body, charset)
     if not records:
         return []
     present = sorted({name for record in records for name in record})
@@ -68,39 +66,49 @@ def parse(body: bytes, mapping: Record, charset: str | None = None) -> list[Reco
     return items
 
 
-def from_geojson(body: bytes) -> list[Record]:
+def from_geojson(body: bytes, charset: str | None) -> list[Record]:
+    try:  # first as UTF-8, which servers often mislabel and other texts hardly ever resemble
+        text = body.decode()
+    except UnicodeDecodeError:
+        text = body.decode(charset or "cp1252", "replace")
     try:
-        top = json.loads(body)
+        top = json.loads(text)
         features = [top] if top["type"] == "Feature" else top["features"]
-        return [position(one.get("geometry")) | flatten(one.get("properties") or {})
-                for one in features]
-    except (ValueError, LookupError, TypeError, AttributeError, RecursionError):
+        return [position(one.get("geometry")) | flatten(as_record(one.get("properties")))
+                for one in map(as_record, features)]
+    except (ValueError, LookupError, TypeError):
         raise FeedError("has changed its format: it sends no valid GeoJSON") from None
 
 
 def from_georss(body: bytes, charset: str | None) -> list[Record]:
     headers = {"content-type": f"application/xml; charset={charset}"} if charset else None
     # The page never takes text for HTML, so there is nothing to sanitize.
-    try:
-        feed = feedparser.parse(io.BytesIO(body), response_headers=headers,
-                                sanitize_html=False, resolve_relative_uris=False)
-    except Exception as error:  # it has no error of its own, and no feed may stop the server
-        raise FeedError(f"has changed its format: its GeoRSS is not valid ({error})") from None
+    feed = feedparser.parse(io.BytesIO(body), response_headers=headers,
+                            sanitize_html=False, resolve_relative_uris=False)
     if not feed.get("version") or (feed.bozo and not feed.entries):
         raise FeedError("has changed its format: it sends neither GeoRSS nor GeoJSON")
-    for entry in feed.entries:
-        if "html" in entry.get("summary_detail", {}).get("type", ""):
-            entry["summary"] = html.unescape(re.sub(r"</?[a-zA-Z][^<>]*>", " ", entry["summary"]))
-    return [position(entry.get("where")) | {k: v for k, v in entry.items() if isinstance(v, str)}
-            for entry in feed.entries]
+    return [position(entry.get("where")) | {
+        name: plain(value) if "html" in entry.get(f"{name}_detail", {}).get("type", "") else value
+        for name, value in entry.items() if isinstance(value, str)} for entry in feed.entries]
 
 
-def position(geometry: Record | None) -> Record:
-    """Returns the first point of a geometry."""
-    point = (geometry or {}).get("coordinates") or ()
-    while point and isinstance(point[0], list | tuple):
+def plain(markup: str) -> str:
+    spaced = re.sub(r"(?i)</?(br|p|div|li|td|th|h\d)\b[^<>]*>", " ", markup)
+    return html.unescape(re.sub(r"</?[a-zA-Z][^<>]*>", "", spaced))
+
+
+def as_record(value: object) -> Record:
+    return value if isinstance(value, dict) else {}
+
+
+def position(geometry: object) -> Record:
+    """Returns the first point of a geometry, or nothing if it has none."""
+    point = as_record(geometry).get("coordinates")
+    while isinstance(point, list | tuple) and len(point) > 0:
+        if not isinstance(point[0], list | tuple):
+            return dict(zip(("lon", "lat"), point, strict=False))
         point = point[0]
-    return dict(zip(("lon", "lat"), point, strict=False))
+    return {}
 
 
 def flatten(properties: Record, prefix: str = "") -> Record:

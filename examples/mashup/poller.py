@@ -14,6 +14,8 @@ from pando.aio import Leadership, Session, TreeCache
 import feeds
 from feeds import FeedError, Record
 
+Nodes = Mapping[str, pando.Node]
+
 ROUND_S = 1
 # Seconds between two requests to a provider that has a URL, unless it sets "every".
 EVERY_S = 300
@@ -26,16 +28,13 @@ async def poll_when_elected(first: Session, tree: TreeCache, name: str) -> None:
             session = await first.current()  # a new one if the last was lost
             try:
                 async with session.campaign("/mashup/poller", name) as leadership:
-                    poller = Poller(session, leadership, http)
-                    while leadership.held:
-                        await poller.update(tree.snapshot().nodes)
-                        await asyncio.sleep(ROUND_S)
-            except pando.PandoError as error:
-                logging.warning("%s stopped polling, and campaigns again: %s", name, error)
+                    await Poller(session, leadership, http).run(tree)
+            except* pando.PandoError as errors:
+                logging.warning("%s stopped polling, and campaigns again: %r", name, errors)
                 await asyncio.sleep(ROUND_S)
 
 
-def read(nodes: Mapping[str, pando.Node], path: str) -> Record:
+def read(nodes: Nodes, path: str) -> Record:
     """Returns the JSON object in a node; an empty one if there is no node or no data."""
     try:
         value = json.loads(nodes[path].data or b"{}") if path in nodes else {}
@@ -46,11 +45,11 @@ def read(nodes: Mapping[str, pando.Node], path: str) -> Record:
     return value
 
 
-def children(nodes: Mapping[str, pando.Node], path: str) -> list[str]:
+def children(nodes: Nodes, path: str) -> list[str]:
     return sorted(one.rpartition("/")[2] for one in nodes if one.rpartition("/")[0] == path)
 
 
-def layer_of(nodes: Mapping[str, pando.Node], provider: str) -> str:
+def layer_of(nodes: Nodes, provider: str) -> str:
     """A provider that names no layer has one of its own."""
     try:
         layer = str(read(nodes, f"/mashup/providers/{provider}").get("layer", ""))
@@ -66,26 +65,34 @@ class Poller:
         # By provider: what was asked for, when, and the items or the problem.
         self.answers: dict[str, tuple[object, float, list[Record] | str]] = {}
 
-    async def update(self, nodes: Mapping[str, pando.Node]) -> None:
-        layers: dict[str, list[str]] = {}
-        for provider in children(nodes, "/mashup/providers"):
-            layers.setdefault(layer_of(nodes, provider), []).append(provider)
+    async def run(self, tree: TreeCache) -> None:
+        """Polls each layer in a task of its own, so that a slow feed holds up no other layer."""
+        polls: dict[str, asyncio.Task[None]] = {}
         async with asyncio.TaskGroup() as group:
-            polls = {layer: group.create_task(self.poll(nodes, layer, providers))
-                     for layer, providers in layers.items()}
-        for layer, poll in polls.items():
-            path, data = f"/mashup/layers/{layer}", json.dumps(poll.result(), ensure_ascii=False)
-            if path not in nodes or nodes[path].data != data.encode():
-                # The guard refuses the write if another server has been elected meanwhile.
-                await (self.session.transaction().when(self.leadership.guard)
-                       .create(path, create_parents=True, if_not_exists=True)
-                       .set(path, data).commit())
-        for layer in set(children(nodes, "/mashup/layers")) - set(layers):
-            await (self.session.transaction().when(self.leadership.guard)
-                   .delete(f"/mashup/layers/{layer}", recursive=True).commit())
+            while self.leadership.held:
+                nodes = tree.snapshot().nodes
+                layers: dict[str, list[str]] = {}
+                for provider in children(nodes, "/mashup/providers"):
+                    layers.setdefault(layer_of(nodes, provider), []).append(provider)
+                for layer, providers in layers.items():
+                    if layer not in polls or polls[layer].done():
+                        polls[layer] = group.create_task(self.update(nodes, layer, providers))
+                for layer in set(children(nodes, "/mashup/layers")) - set(layers):
+                    await (self.session.transaction().when(self.leadership.guard)
+                           .delete(f"/mashup/layers/{layer}", recursive=True).commit())
+                await asyncio.sleep(ROUND_S)
+            for poll in polls.values():
+                poll.cancel()
 
-    async def poll(self, nodes: Mapping[str, pando.Node], layer: str,
-                   providers: list[str]) -> Record:
+    async def update(self, nodes: Nodes, layer: str, providers: list[str]) -> None:
+        path = f"/mashup/layers/{layer}"
+        data = json.dumps(await self.poll(nodes, layer, providers), ensure_ascii=False)
+        if path not in nodes or nodes[path].data != data.encode():
+            # The guard refuses the write if another server has been elected meanwhile.
+            await (self.session.transaction().when(self.leadership.guard)
+                   .create(path, create_parents=True, if_not_exists=True).set(path, data).commit())
+
+    async def poll(self, nodes: Nodes, layer: str, providers: list[str]) -> Record:
         """Returns the items of the first provider that works, or else the last good ones."""
         problems = []
         for provider in providers:
@@ -103,8 +110,7 @@ class Poller:
         return {"items": [], "old_since_ms": int(time.time() * 1000)} | last | {
             "problems": problems}
 
-    async def items_of(self, nodes: Mapping[str, pando.Node],
-                       provider: str) -> tuple[list[Record], bool]:
+    async def items_of(self, nodes: Nodes, provider: str) -> tuple[list[Record], bool]:
         config = read(nodes, f"/mashup/providers/{provider}")
         mapping = read(nodes, f"/mashup/mappings/{provider}")
         health = nodes.get(f"/mashup/health/{provider}")
@@ -116,11 +122,13 @@ class Poller:
             raise FeedError('is not set up: "every" must be a number of seconds')
         asked, at, answer = self.answers.get(provider, (None, 0.0, ""))
         wait = min(every, RETRY_S) if isinstance(answer, str) else every
-        if asked != (url, mapping) or time.monotonic() >= at + wait:
+        if asked != (url, mapping) or time.monotonic() - at >= wait:
             try:
                 answer = await feeds.fetch(self.http, str(url), mapping)
             except FeedError as error:
                 answer = str(error)
+            except Exception as error:  # or this feed would stop one web server after the other
+                answer = f"has changed its format: it cannot be read ({error})"
             self.answers[provider] = ((url, mapping), time.monotonic(), answer)
         if isinstance(answer, str):
             raise FeedError(answer)

@@ -20,6 +20,10 @@ def rss(item):
     return f'<rss version="2.0" {NAMESPACES}><channel><item>{item}</item></channel></rss>'
 
 
+def atom(entry):
+    return f'<feed xmlns="http://www.w3.org/2005/Atom" {NAMESPACES}><entry>{entry}</entry></feed>'
+
+
 class Feeds(unittest.TestCase):
     def test_forms_of_one_item(self):
         point = "<georss:point>52.5 13.4</georss:point>"
@@ -31,12 +35,31 @@ class Feeds(unittest.TestCase):
             rss("<title>Café</title><geo:lat>52.5</geo:lat><geo:long>13.4</geo:long>"),
             rss("<title>Café</title><georss:where><gml:Point><gml:pos>52.5 13.4</gml:pos>"
                 "</gml:Point></georss:where>"),
-            f'<feed xmlns="http://www.w3.org/2005/Atom" {NAMESPACES}><entry><title>Café</title>'
-            f"{point}</entry></feed>"]
+            atom(f"<title>Café</title>{point}"),
+            atom(f'<title type="html">&lt;b>Caf&lt;/b>&amp;eacute;</title>{point}'),
+            atom('<title type="xhtml"><div xmlns="http://www.w3.org/1999/xhtml"><b>Caf</b>é</div>'
+                 f"</title>{point}")]
         for text in texts:
-            for encoding in ("utf-8", "utf-8-sig", "utf-16"):
-                with self.subTest(text=text, encoding=encoding):
-                    self.assertEqual(feeds.parse(text.encode(encoding), {}), [ITEM])
+            for encoding, declared in (("utf-8", None), ("utf-8-sig", None), ("utf-16", None),
+                                       ("latin-1", "ISO-8859-1"), ("latin-1", None),
+                                       ("mac-roman", "macintosh"), ("utf-8-sig", "ISO-8859-1")):
+                with self.subTest(text=text, encoding=encoding, declared=declared):
+                    self.assertEqual(feeds.parse(text.encode(encoding), {}, declared), [ITEM])
+
+    def test_a_title_of_type_text_keeps_its_brackets(self):
+        body = atom("<title>&lt;b> &amp;amp;</title><georss:point>52.5 13.4</georss:point>")
+        self.assertEqual(feeds.parse(body.encode(), {})[0]["title"], "<b> &amp;")
+
+    def test_a_broken_feature_is_left_out(self):
+        named = {"properties": {"title": "broken"}}
+        geometries = ["POINT (13.4 52.5)", [1, 2], *(
+            {"coordinates": wrong} for wrong in (5, "13.4,52.5", {"a": 1}, [], [[]], [1]))]
+        for broken in (None, 1, {"geometry": POINT, "properties": ["a"]},
+                       *(named | {"geometry": one} for one in geometries)):
+            with self.subTest(broken):
+                feed = json.loads(geojson({"title": "Café"}))
+                feed["features"].insert(0, broken)
+                self.assertEqual(feeds.parse(json.dumps(feed).encode(), {}), [ITEM])
 
     def test_mapping_reaches_nested_fields(self):
         body = geojson({"tags": {"label": "Café"}}).encode()
@@ -49,9 +72,9 @@ class Feeds(unittest.TestCase):
                  (geojson({"title": "a"}, geometry=None), {}, 'no item has "lat"'),
                  (geojson({"title": "a", "lat": "NaN"}), {}, "valid position"),
                  (geojson({"title": "a"})[:-9], {}, "no valid GeoJSON"),
-                 ('{"type": "FeatureCollection", "features": [1]}', {}, "no valid GeoJSON"),
+                 ('{"type": "FeatureCollection", "features": 1}', {}, "no valid GeoJSON"),
+                 ('{"type": "FeatureCollection", "features": [1]}', {}, 'no item has "title"'),
                  ("<html><body>Moved</body></html>", {}, "neither"), ("", {}, "neither"),
-                 (rss("<title>a &#x110000000;</title>"), {}, "changed its format"),
                  (__file__, {}, "neither")]
         for text, mapping, says in cases:
             with self.subTest(text), self.assertRaisesRegex(feeds.FeedError, says):

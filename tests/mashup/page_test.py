@@ -10,6 +10,7 @@ import os
 import re
 import shutil
 import signal
+import socket
 import subprocess
 import sys
 import threading
@@ -76,6 +77,7 @@ class Page(harness.TestCase):
         self.check_changed_format()
         self.check_killed_servers()
         self.check_added_feeds()
+        self.check_hanging_feed()
         self.assertEqual(self.surprises, [])
 
     def check_map(self):
@@ -139,6 +141,10 @@ class Page(harness.TestCase):
         (self.folder / "feed.json").write_text(json.dumps({
             "type": "Feature", "geometry": {"type": "Point", "coordinates": [13.4, 52.5]},
             "properties": {"name": HOSTILE, "description": HOSTILE, "url": "javascript:alert(1)"}}))
+        for name, text in (("digits", "&amp;#" + "1" * 4400), ("astral", "&#x110000000;")):
+            (self.folder / f"{name}.xml").write_text(
+                f'<rss version="2.0"><channel><item><description>{text}</description></item>'
+                "</channel></rss>")
         files = http.server.ThreadingHTTPServer(
             ("127.0.0.1", 0), functools.partial(QuietFiles, directory=self.folder))
         threading.Thread(target=files.serve_forever, daemon=True).start()
@@ -147,6 +153,8 @@ class Page(harness.TestCase):
         url = f"http://127.0.0.1:{files.server_port}/feed.json"
         for name, config, says in (
                 ("broken", "{'url': 1}", "must hold a JSON object"),
+                ("digits", json.dumps({"url": url.replace("feed.json", "digits.xml")}), "be read"),
+                ("astral", json.dumps({"url": url.replace("feed.json", "astral.xml")}), "be read"),
                 ("missing", json.dumps({"url": url + "x"}), "HTTP status 404"),
                 ("local", json.dumps({"url": f"file://{self.folder}/feed.json"}), "no valid http"),
                 ("other", json.dumps({"url": url, "every": "often"}), "number of seconds")):
@@ -160,3 +168,14 @@ class Page(harness.TestCase):
         expect(self.page.locator(".leaflet-popup-content")).to_have_text(HOSTILE * 2)
         expect(self.page.locator("#news :is(a, img, script)")).to_have_count(0)
         expect(self.page).to_have_title("News map")
+
+    def check_hanging_feed(self):
+        silent = self.enterContext(socket.create_server(("127.0.0.1", 0)))
+        silent.settimeout(30)
+        url = f"http://127.0.0.1:{silent.getsockname()[1]}"
+        self.pando("create", "/mashup/providers/hanging", json.dumps({"url": url}))
+        with silent.accept()[0]:
+            self.pando("create", "/mashup/providers/later", "{}")
+            expect(self.layer("later")).to_contain_text("later is down")
+            self.assertEqual(self.layer("hanging").count(), 0)
+        expect(self.layer("hanging")).to_contain_text("does not answer")
