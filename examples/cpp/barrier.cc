@@ -16,7 +16,7 @@ int main(int, char** argv) {
   std::printf("waiting\n");
   std::latch passed(1);
   const auto members = Must(session->Discover(root));
-  members->Listen([&passed, missing = std::stoi(argv[2])](const auto&, const auto& data) mutable {
+  members->Follow([&passed, missing = std::stoi(argv[2])](const auto&, const auto& data) mutable {
     if (missing == 0) return;
     missing += data ? -1 : 1;
     if (missing == 0) passed.count_down();

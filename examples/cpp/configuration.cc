@@ -34,7 +34,7 @@ void Change(Session* session, char** settings) {
 void Follow(Session* session) {
   const auto cache = Must(session->Cache(kRoot));
   // First as it stands, then every change after that: nothing is between the two.
-  cache->Listen([](const pando::client::TreeChange& change) {
+  cache->Follow([](const pando::client::TreeChange& change) {
     if (!change.after || !change.after->data) return;
     std::printf("%s = %s\n", NameIn(kRoot, change.path()).c_str(), change.after->data->c_str());
   });

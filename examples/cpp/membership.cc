@@ -15,7 +15,7 @@ int main(int, char** argv) {
   // The node goes when this process is killed, and comes back by itself after an outage.
   const auto registration = Must(session->Register(root + "/" + argv[1], argv[2]));
   const auto members = Must(session->Discover(root));
-  members->Listen([](const std::string& name, const std::optional<std::string>& address) {
+  members->Follow([](const std::string& name, const std::optional<std::string>& address) {
     if (address) {
       std::printf("%s at %s\n", name.c_str(), address->c_str());
     } else {

@@ -103,13 +103,29 @@ void RunUnary(Core* core, std::shared_ptr<internal::UnaryCall> call, RepeatedCal
                                            std::move(done), waits));
 }
 
-void StartWatch(Core* core, std::shared_ptr<Subscription> watch, std::chrono::milliseconds timeout,
-                RepeatedCall::Done done) {
+namespace {
+
+std::shared_ptr<RepeatedCall> WatchCall(std::shared_ptr<Subscription> watch,
+                                        std::chrono::milliseconds timeout,
+                                        RepeatedCall::Done done) {
   const auto try_once = [watch = std::move(watch)](Link* link, Loop::Clock::time_point,
                                                    Tried tried) {
     return TryWatch(watch, link, std::move(tried));
   };
-  core->Run(std::make_shared<RepeatedCall>(timeout, try_once, std::move(done)));
+  return std::make_shared<RepeatedCall>(timeout, try_once, std::move(done));
+}
+
+}  // namespace
+
+void StartWatch(Core* core, std::shared_ptr<Subscription> watch, std::chrono::milliseconds timeout,
+                RepeatedCall::Done done) {
+  core->Run(WatchCall(std::move(watch), timeout, std::move(done)));
+}
+
+void StartObjectWatch(Core* core, std::shared_ptr<Subscription> watch, RepeatedCall::Done done) {
+  const auto call = WatchCall(std::move(watch), kTimeoutMax, std::move(done));
+  call->EndIfOverloaded();
+  core->Run(call);
 }
 
 // --- Asynchronous calls --------------------------------------------------------------------------

@@ -30,6 +30,8 @@ void RunUnary(Core* core, std::shared_ptr<internal::UnaryCall> call, RepeatedCal
 // Calls `done` once the watch has started, before its first events.
 void StartWatch(Core* core, std::shared_ptr<Subscription> watch, std::chrono::milliseconds timeout,
                 RepeatedCall::Done done);
+// The same for locks, registrations and caches: without a timeout, and kOverloaded is not retried.
+void StartObjectWatch(Core* core, std::shared_ptr<Subscription> watch, RepeatedCall::Done done);
 
 }  // namespace pando::client
 

@@ -156,15 +156,16 @@ void Claim::Watch() {
     if (ReasonOf(why) == Reason::kPermissionDenied) return Fail(why);
     Poll();
   };
-  StartWatch(core_.get(), watch_, kTimeoutMax,
-             [this, is_current, watch = watch_](const absl::Status& status) {
-               if (!is_current()) return;
-               if (ReasonOf(status) == Reason::kPermissionDenied) return Fail(status);
-               // The initial state also lacks a node that the session may not read.
-               if (!status.ok() || watch->initial.empty()) return Poll();
-               if (watch->initial.front().stat().create_revision() != fencing_token_) return Gone();
-               Confirmed();
-             });
+  StartObjectWatch(core_.get(), watch_,
+                   [this, is_current, watch = watch_](const absl::Status& status) {
+                     if (!is_current()) return;
+                     if (ReasonOf(status) == Reason::kPermissionDenied) return Fail(status);
+                     // The initial state also lacks a node that the session may not read.
+                     if (!status.ok() || watch->initial.empty()) return Poll();
+                     if (watch->initial.front().stat().create_revision() != fencing_token_)
+                       return Gone();
+                     Confirmed();
+                   });
 }
 
 void Claim::Poll() {
@@ -177,6 +178,11 @@ void Claim::Poll() {
       return self->Gone();
     }
     if (self->core_->has_ended()) return self->Fail(self->core_->end());
+    // Once it is held, a new ACL does not take the lock away.
+    if (ReasonOf(node.status()) == Reason::kPermissionDenied && !self->was_held_ &&
+        !self->options_.allow_unreadable) {
+      return self->Fail(node.status());
+    }
     self->Confirmed();
     self->core_->After(kPollInterval, [self] { self->Watch(); });
   };

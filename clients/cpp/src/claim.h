@@ -44,7 +44,10 @@ class Claim final : public std::enable_shared_from_this<Claim> {
   const std::string& ownership_path() const { return ownership_path_; }
   int64_t fencing_token() const { return fencing_token_; }
 
-  bool is_held() const { return !released_ && !lost_.stop_requested() && !core_->has_ended(); }
+  // Asks the clock, because after a pause of the process the session's thread may run last.
+  bool is_held() const {
+    return !released_ && !lost_.stop_requested() && core_->time_left().count() > 0;
+  }
   std::stop_token lost() const { return lost_.get_token(); }
   absl::Status loss() const { return lost_.stop_requested() ? loss_ : absl::OkStatus(); }
   Core* core() const { return core_.get(); }

@@ -4,6 +4,20 @@
 #include <cstddef>
 
 namespace pando::client {
+namespace {
+
+TreeCache::OnChange ForChildrenOf(const std::string& parent, Discovery::OnChange on_change) {
+  return [parent, on_change = std::move(on_change)](const TreeChange& change) {
+    const std::string& path = change.path();
+    const size_t slash = path.rfind('/');
+    if (path == parent || path.substr(0, std::max<size_t>(slash, 1)) != parent) return;
+    std::optional<std::string> data;
+    if (change.after) data = change.after->data.value_or("");
+    on_change(path.substr(slash + 1), data);
+  };
+}
+
+}  // namespace
 
 absl::StatusOr<std::unique_ptr<Discovery>> Session::Discover(std::string path,
                                                              CallOptions options) {
@@ -21,15 +35,11 @@ std::map<std::string, std::string> Discovery::Members() const {
 }
 
 void Discovery::Listen(OnChange on_change, TreeCache::OnError on_error) {
-  const auto filter = [parent = path_, on_change = std::move(on_change)](const TreeChange& change) {
-    const std::string& path = change.path();
-    const size_t slash = path.rfind('/');
-    if (path == parent || path.substr(0, std::max<size_t>(slash, 1)) != parent) return;
-    std::optional<std::string> data;
-    if (change.after) data = change.after->data.value_or("");
-    on_change(path.substr(slash + 1), data);
-  };
-  cache_->Listen(filter, std::move(on_error));
+  cache_->Listen(ForChildrenOf(path_, std::move(on_change)), std::move(on_error));
+}
+
+void Discovery::Follow(OnChange on_change, TreeCache::OnError on_error) {
+  cache_->Follow(ForChildrenOf(path_, std::move(on_change)), std::move(on_error));
 }
 
 }  // namespace pando::client

@@ -55,7 +55,7 @@ absl::Status Held::loss() const { return claim_->loss(); }
 absl::StatusOr<std::unique_ptr<Lock>> Lock::Take(Session* session, std::string name,
                                                  std::chrono::milliseconds wait, std::string data) {
   return session->Lock(std::move(name), LockMode::Exclusive(),
-                       {.data = std::move(data), .timeout = wait});
+                       {.data = std::move(data), .timeout = wait, .allow_unreadable = true});
 }
 
 absl::Status Lock::Release() { return claim_->Release(); }
@@ -63,7 +63,8 @@ absl::Status Lock::Release() { return claim_->Release(); }
 absl::StatusOr<std::unique_ptr<Leadership>> Leadership::Campaign(Session* session, std::string name,
                                                                  std::chrono::milliseconds wait,
                                                                  std::string data) {
-  return session->Campaign(std::move(name), {.data = std::move(data), .timeout = wait});
+  return session->Campaign(std::move(name),
+                           {.data = std::move(data), .timeout = wait, .allow_unreadable = true});
 }
 
 absl::Status Leadership::Proclaim(std::string data) {

@@ -23,14 +23,14 @@ class Observer::State final : public Survivor {
   static constexpr size_t kUnreadMax = 10'000;
 
   void OnBegin() override {
+    if (is_idle()) return;
     const auto call = std::make_shared<RepeatedCall>(
         RepeatedCall::kEndless,
         ObserveTries(request_, last_,
                      [self = Share(this)](const v1::ObserveResponse& now) { self->Take(now); }),
-        [self = Share(this)](const absl::Status& why) {
-          if (!self->is_idle()) self->End(why);
-        },
+        [self = Share(this)](const absl::Status& why) { self->OnError(why); },
         /*waits=*/true);
+    call->EndIfOverloaded();
     call_ = call;
     session()->Run(call);
   }
@@ -40,6 +40,12 @@ class Observer::State final : public Survivor {
     // Posted, because the call may not have begun yet.
     if (auto call = call_.lock())
       session()->Post([call = std::move(call)] { call->End(Closed()); });
+  }
+
+  void OnError(const absl::Status& why) {
+    if (is_idle()) return;
+    if (!ShouldWatchAgain(why)) return End(why);
+    session()->After(kRetryPause, [self = Share(this)] { self->OnBegin(); });
   }
 
   void Take(const v1::ObserveResponse& now) {

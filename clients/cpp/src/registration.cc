@@ -33,10 +33,15 @@ class Registration::State final : public Survivor {
     return registered_in_ != nullptr && !registered_in_->has_ended();
   }
 
+  absl::Status status() const {
+    const std::lock_guard lock(mutex_);
+    return status_;
+  }
+
   absl::Status SetData(std::string data) {
     return original()->Await(original()->TimeoutOf(std::nullopt),
                              [self = Share(this), data = std::move(data)](Core::Done done) mutable {
-                               if (self->has_ended()) return done(Closed());
+                               if (self->has_ended()) return done(self->status());
                                self->data_ = std::move(data);
                                self->data_is_new_ = true;
                                if (self->is_idle()) return done(absl::OkStatus());
@@ -61,9 +66,13 @@ class Registration::State final : public Survivor {
  private:
   void OnBegin() override { Watch(); }
 
-  void OnEnd(const absl::Status&) override {
-    SetRegistered(false);
-    next_callers_.clear();
+  void OnEnd(const absl::Status& why) override {
+    {
+      const std::lock_guard lock(mutex_);
+      registered_in_ = nullptr;
+      status_ = why;
+    }
+    for (const Core::Done& done : std::exchange(next_callers_, {})) done(why);
     if (watch_) session()->Unwatch(std::exchange(watch_, nullptr));
     // The Pipeline puts these behind a create that is not answered yet.
     for (const int64_t owner : owners_) {
@@ -90,16 +99,16 @@ class Registration::State final : public Survivor {
     };
     const auto again = [self = Share(this)](const absl::Status& why) {
       if (self->is_idle()) return;
-      if (!self->is_open()) return self->End(why);
+      if (!self->ShouldWatchAgain(why)) return self->End(why);
       self->Check();
       self->session()->After(kRetryPause, [self] { self->Watch(); });
     };
     watch_->on_end = again;
-    StartWatch(session().get(), watch_, kTimeoutMax,
-               [self = Share(this), again](const absl::Status& status) {
-                 if (!status.ok()) return again(status);
-                 self->Check();
-               });
+    StartObjectWatch(session().get(), watch_,
+                     [self = Share(this), again](const absl::Status& status) {
+                       if (!status.ok()) return again(status);
+                       self->Check();
+                     });
   }
 
   // Starts a round, now or after the current one.
@@ -138,16 +147,16 @@ class Registration::State final : public Survivor {
     SetRegistered(false);
     // The nodes of earlier sessions are gone.
     owners_.clear();
-    Write(Transaction().If(NodeIsMissing(path_)).Create(NewNode()));
+    Write(Transaction().If(NodeIsMissing(path_)).Create(NewNode()), /*is_missing=*/true);
   }
 
-  void Write(v1::TransactRequest request) {
+  void Write(v1::TransactRequest request, bool is_missing = false) {
     const int64_t id = session()->id();
     const bool is_first = owners_.insert(id).second;
     data_is_new_ = false;
     // The write has the data of those who have called since the round began, too.
     for (Core::Done& done : std::exchange(next_callers_, {})) callers_.push_back(std::move(done));
-    const auto written = [self = Share(this), id, is_first,
+    const auto written = [self = Share(this), id, is_first, is_missing,
                           data = data_](const absl::StatusOr<v1::TransactResponse>& response) {
       if (response.ok() && response->compared_true()) {
         self->accepted_data_ = data;
@@ -165,6 +174,10 @@ class Registration::State final : public Survivor {
         self->in_round_ = false;
         return self->Check();
       }
+      // A denied takeover is not final: the old node expires, and a create may then be allowed.
+      if (is_missing && ReasonOf(response.status()) == Reason::kPermissionDenied) {
+        self->End(response.status());
+      }
       const bool refused = ReasonOf(response.status()) != Reason::kTimeout && !self->is_idle();
       if (refused && !self->data_is_new_) self->data_ = self->accepted_data_;
       if (!refused) self->data_is_new_ = true;
@@ -178,8 +191,7 @@ class Registration::State final : public Survivor {
     if (is_idle()) {
       // The data is kept for the next session.
       for (auto* callers : {&callers_, &next_callers_}) {
-        for (const Core::Done& done : std::exchange(*callers, {}))
-          done(has_ended() ? Closed() : absl::OkStatus());
+        for (const Core::Done& done : std::exchange(*callers, {})) done(this->status());
       }
       return;
     }
@@ -228,6 +240,7 @@ class Registration::State final : public Survivor {
 
   mutable std::mutex mutex_;
   std::shared_ptr<Core> registered_in_;  // guarded by mutex_; null: not registered
+  absl::Status status_;                  // guarded by mutex_
 };
 
 absl::StatusOr<std::unique_ptr<Registration>> Session::Register(std::string path, std::string data,
@@ -244,6 +257,8 @@ Registration::~Registration() { state_->Close(); }
 const std::string& Registration::path() const { return state_->path(); }
 
 bool Registration::is_registered() const { return state_->is_registered(); }
+
+absl::Status Registration::status() const { return state_->status(); }
 
 absl::Status Registration::SetData(std::string data) { return state_->SetData(std::move(data)); }
 

@@ -46,7 +46,8 @@ void RepeatedCall::TryOnce() {
 
 void RepeatedCall::Tried(absl::Status status) {
   cancel_ = nullptr;
-  if (ShouldRetry(status)) {
+  const bool gives_up = ends_if_overloaded_ && ReasonOf(status) == Reason::kOverloaded;
+  if (ShouldRetry(status) && !gives_up) {
     last_ = std::move(status);
     again_ = loop_->After(kPause, [self = shared_from_this()] { self->TryOnce(); });
   } else {

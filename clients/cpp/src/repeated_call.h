@@ -33,6 +33,8 @@ class RepeatedCall final : public std::enable_shared_from_this<RepeatedCall> {
   RepeatedCall(std::chrono::milliseconds timeout, Try try_once, Done done, bool waits = false)
       : timeout_(timeout), waits_(waits), try_once_(std::move(try_once)), done_(std::move(done)) {}
   bool waits() const { return waits_; }
+  // Makes kOverloaded end the call, for callers that have something better to do than to insist.
+  void EndIfOverloaded() { ends_if_overloaded_ = true; }
 
   // `ended` is called when the call has ended, before its caller is notified.
   void Begin(Loop* loop, absl::AnyInvocable<void()> ended);
@@ -49,6 +51,7 @@ class RepeatedCall final : public std::enable_shared_from_this<RepeatedCall> {
 
   const std::chrono::milliseconds timeout_;
   const bool waits_;
+  bool ends_if_overloaded_ = false;
   Try try_once_;
   Done done_;
   absl::AnyInvocable<void()> ended_;

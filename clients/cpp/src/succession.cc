@@ -32,6 +32,20 @@ void Survivor::Opened() {
   if (!std::exchange(is_open_, true)) opened_.Set(absl::OkStatus());
 }
 
+bool Survivor::ShouldWatchAgain(const absl::Status& why) const {
+  switch (ReasonOf(why)) {
+    case Reason::kCompacted:
+      return true;
+    // These pass, or the next server is different. The caller of Open can still be told.
+    case Reason::kQuotaExceeded:
+    case Reason::kOverloaded:
+    case Reason::kUnimplemented:
+      return is_open_;
+    default:
+      return IsRetriable(why);
+  }
+}
+
 bool Survivor::is_idle() const {
   return has_ended_ || session_ == nullptr || session_->has_ended();
 }

@@ -46,6 +46,8 @@ class Survivor : public std::enable_shared_from_this<Survivor> {
   void Opened();
   bool is_open() const { return is_open_; }
   bool has_ended() const { return has_ended_; }
+  // True if a watch that has failed with `why` is to be started again after kRetryPause.
+  bool ShouldWatchAgain(const absl::Status& why) const;
   // True if there is nothing to do: the object has ended, or it waits for a successor.
   bool is_idle() const;
   // Null before the first OnBegin.

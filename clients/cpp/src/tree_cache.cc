@@ -1,5 +1,7 @@
 #include "pando/client/tree_cache.h"
 
+#include <algorithm>
+#include <iterator>
 #include <mutex>
 
 #include "absl/strings/match.h"
@@ -41,15 +43,25 @@ class TreeCache::State final : public Survivor {
   void OnBegin() override {
     if (is_idle()) return;
     watch_ = Subscribe(WatchSubtree(path_), /*send_initial=*/true);
-    watch_->on_events = [self = Share(this)](std::vector<v1::WatchEvent> events) {
-      self->Apply(std::move(events));
+    // A watch that was dropped stays on the stream for a moment.
+    const auto is_current = [self = Share(this), watch = watch_.get()] {
+      return self->watch_.get() == watch;
     };
-    watch_->on_end = [self = Share(this)](const absl::Status& why) { self->OnError(why); };
-    StartWatch(session().get(), watch_, kTimeoutMax,
-               [self = Share(this), watch = watch_](const absl::Status& status) {
-                 if (!status.ok()) return self->OnError(status);
-                 self->Load(watch.get());
-               });
+    watch_->on_events = [this, is_current](std::vector<v1::WatchEvent> events) {
+      if (!is_current()) return;
+      if (is_loaded_) return Apply(std::move(events));
+      std::move(events.begin(), events.end(), std::back_inserter(early_events_));
+    };
+    watch_->on_end = [this, is_current](const absl::Status& why) {
+      if (is_current()) OnError(why);
+    };
+    is_loaded_ = false;
+    early_events_.clear();
+    StartObjectWatch(session().get(), watch_, [this, is_current](const absl::Status& status) {
+      if (!is_current()) return;
+      if (!status.ok()) return OnError(status);
+      CheckTop();
+    });
   }
 
   void OnEnd(const absl::Status& why) override {
@@ -61,36 +73,49 @@ class TreeCache::State final : public Survivor {
 
   void OnError(const absl::Status& why) {
     if (is_idle()) return;
-    const Reason reason = ReasonOf(why);
-    if (reason == Reason::kCompacted) return OnBegin();
-    // During an upgrade, the next server may know the call again.
-    if (!IsRetriable(why) && !(reason == Reason::kUnimplemented && is_open())) return End(why);
+    if (ReasonOf(why) == Reason::kCompacted) return OnBegin();
+    if (!ShouldWatchAgain(why)) return End(why);
+    BeginLater();
+  }
+
+  void BeginLater() {
+    session()->Unwatch(std::exchange(watch_, nullptr));
     session()->After(kRetryPause, [self = Share(this)] { self->OnBegin(); });
   }
 
-  void Load(Subscription* watch) {
-    if (is_idle()) return;
+  // A watch leaves out what it may not read. That must not look like a tree that was deleted.
+  void CheckTop() {
+    const auto is_top = [this](const v1::WalkEntry& entry) { return entry.path() == path_; };
+    if (std::any_of(watch_->initial.begin(), watch_->initial.end(), is_top)) return Load();
+    const auto read = [self = Share(this),
+                       watch = watch_](const absl::StatusOr<v1::GetResponse>& top) {
+      if (self->is_idle() || self->watch_ != watch) return;
+      if (!top.ok() && ReasonOf(top.status()) != Reason::kNoNode)
+        return self->OnError(top.status());
+      // It was there, and has become readable since.
+      if (top.ok() && top->stat().create_revision() < watch->start_revision)
+        return self->BeginLater();
+      self->Load();
+    };
+    SubmitStat(session().get(), path_, read, {.timeout = kTimeoutMax});
+  }
+
+  void Load() {
     CachedNodes nodes;
-    for (v1::WalkEntry& entry : std::exchange(watch->initial, {}))
+    for (v1::WalkEntry& entry : std::exchange(watch_->initial, {}))
       nodes[entry.path()] = TakeNode(&entry);
-    const bool has_top = nodes.contains(path_);
     {
       const std::lock_guard lock(mutex_);
       if (!listeners_.empty()) Tell(Differences(tree_.nodes, nodes));
       tree_.nodes.swap(nodes);
-      tree_.revision = watch->start_revision - 1;
+      tree_.revision = watch_->start_revision - 1;
     }
-    if (has_top) return Opened();
-    // A watch leaves out what it may not read. That must not look like an empty tree.
-    const auto read = [self = Share(this)](const absl::StatusOr<v1::GetResponse>& top) {
-      if (ReasonOf(top.status()) == Reason::kPermissionDenied) return self->End(top.status());
-      self->Opened();
-    };
-    SubmitStat(session().get(), path_, read, {});
+    is_loaded_ = true;
+    if (!early_events_.empty()) Apply(std::exchange(early_events_, {}));
+    Opened();
   }
 
   void Apply(std::vector<v1::WatchEvent> events) {
-    if (has_ended()) return;
     std::vector<TreeChange> changes;
     const std::lock_guard lock(mutex_);
     for (v1::WatchEvent& event : events) {
@@ -122,6 +147,8 @@ class TreeCache::State final : public Survivor {
 
   const std::string path_;
   std::shared_ptr<Subscription> watch_;
+  bool is_loaded_ = false;                    // the copy has the initial state of watch_
+  std::vector<v1::WatchEvent> early_events_;  // those that came before that
 
   std::mutex mutex_;  // guards the rest
   TreeSnapshot tree_;
@@ -181,10 +208,18 @@ absl::Status TreeCache::status() const {
 }
 
 void TreeCache::Listen(OnChange on_change, OnError on_error) {
+  AddListener(std::move(on_change), std::move(on_error), /*from_nothing=*/false);
+}
+
+void TreeCache::Follow(OnChange on_change, OnError on_error) {
+  AddListener(std::move(on_change), std::move(on_error), /*from_nothing=*/true);
+}
+
+void TreeCache::AddListener(OnChange on_change, OnError on_error, bool from_nothing) {
   const std::lock_guard lock(state_->mutex_);
   if (ReasonOf(state_->status_) == Reason::kClosed) return;
   const auto listener = std::make_shared<TreeListener>(std::move(on_change), std::move(on_error));
-  listener->Put(Differences({}, state_->tree_.nodes));
+  if (from_nothing) listener->Put(Differences({}, state_->tree_.nodes));
   if (!state_->status_.ok()) listener->End(state_->status_);
   listener->Start();
   state_->listeners_.push_back(listener);

@@ -23,7 +23,7 @@ using Members = std::map<std::string, std::string>;
 // Returns a feed of lines such as "created /a=1", without `root`.
 std::shared_ptr<Feed<std::string>> ChangesOf(TreeCache* cache, const std::string& root) {
   auto lines = std::make_shared<Feed<std::string>>();
-  cache->Listen(
+  cache->Follow(
       [lines, root](const TreeChange& change) {
         const char* const kinds[] = {"created ", "changed ", "deleted "};
         lines->Put({kinds[static_cast<int>(change.kind())] + change.path().substr(root.size()) +
@@ -126,7 +126,7 @@ TEST_F(Caches, TreeCache) {
   EXPECT_EQ(cache->Get(a)->modify_revision, Must(writer->Get(GetOf(a))).stat().modify_revision());
   ExpectLines(lines.get(), {"created =", "created /a=0", "created /a-b=0", "created /a/deep=",
                             "deleted /a/deep=", "changed /a=1", "changed /a-b=1"});
-  EXPECT_TRUE(Eventually([&] { return calls == 105; }));
+  EXPECT_TRUE(Eventually([&] { return calls == 101; }));
   go_on.set_value();
   cache->Close();
   EXPECT_EQ(ReasonOf(cache->status()), Reason::kClosed);
@@ -180,6 +180,52 @@ TEST_F(Caches, UnreadableTreeIsAnError) {
   const std::string hers = Create(ann.get(), "hers");
   EXPECT_THAT(Connect()->Cache(hers, {.linearizable = true}),
               FailedWith(Reason::kPermissionDenied));
+}
+
+TEST_F(Caches, ListenersGetOnlyLaterChanges) {
+  const auto session = Connect();
+  Create(session.get(), "old");
+  const auto discovery = Must(session->Discover(root_));
+  const auto later = std::make_shared<Feed<std::string>>();
+  const auto all = std::make_shared<Feed<std::string>>();
+  discovery->Listen([later](const std::string& name, const auto&) { later->Put({name}); });
+  discovery->Follow([all](const std::string& name, const auto&) { all->Put({name}); });
+  Create(session.get(), "new");
+  ExpectLines(later.get(), {"new"});
+  ExpectLines(all.get(), {"old", "new"});
+}
+
+TEST_F(Caches, TreeThatHasBecomeUnreadableIsNotReportedAsDeleted) {
+  const std::string front = Front(1);
+  const auto ann = Connect({.identities = {"digest:ann:secret"}});
+  const auto session = Connect({.endpoints = {front}, .session_timeout = seconds(2)});
+  const std::string hidden = root_ + "/hidden", deleted = root_ + "/deleted";
+  Must(session->Transact(Transaction().Create(hidden).Create(hidden + "/a").Create(deleted)));
+  const auto cache = Must(session->Cache(hidden)), emptied = Must(session->Cache(deleted));
+  const auto lines = ChangesOf(cache.get(), root_);
+  ExpectLines(lines.get(), {"created /hidden=", "created /hidden/a="});
+
+  const auto events = session->Events();
+  Ask("silence " + front);
+  Must(ann->SetAcl(SetAclOf(hidden, "auth::cdrwa")));
+  Must(ann->Delete(DeleteOf(deleted)));
+  ASSERT_TRUE(Until(events.get(), SessionEvent::kLost, seconds(20)));
+  Ask("cut " + front);
+  EXPECT_THAT(lines->Next(seconds(20)), FailedWith(Reason::kPermissionDenied));
+  EXPECT_EQ(cache->Snapshot().nodes.size(), 2U);
+  EXPECT_TRUE(Eventually([&] { return emptied->Get(deleted) == nullptr; }));
+  EXPECT_TRUE(emptied->status().ok());
+}
+
+TEST_F(Caches, RegistrationEndsIfItsNodeMayNotBeCreatedAgain) {
+  const auto session = Connect();
+  const auto registration = Must(session->Register(root_ + "/ann"));
+  Must(session->SetAcl(SetAclOf(root_, "world:anyone:rd")));
+  Must(session->Delete(DeleteOf(registration->path())));
+  EXPECT_TRUE(Eventually([&] { return !registration->status().ok(); }));
+  EXPECT_EQ(ReasonOf(registration->status()), Reason::kPermissionDenied);
+  EXPECT_EQ(ReasonOf(registration->SetData("x")), Reason::kPermissionDenied);
+  EXPECT_TRUE(registration->Close().ok());
 }
 
 TEST(TreeListener, MergesTheChangesOfASlowListener) {

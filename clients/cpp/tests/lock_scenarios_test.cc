@@ -36,6 +36,23 @@ class Queues : public World {
   }
 };
 
+// Keeps a session's thread from running, as a pause of the process does, until it is destroyed.
+class Stall {
+ public:
+  explicit Stall(Session* session) {
+    const auto stalled = std::make_shared<std::promise<void>>();
+    session->AsyncGet(GetOf("/"), [stalled, end = end_.get_future().share()](const auto&) {
+      stalled->set_value();
+      end.wait();
+    });
+    stalled->get_future().wait();
+  }
+  ~Stall() { end_.set_value(); }
+
+ private:
+  std::promise<void> end_;
+};
+
 constexpr LockMode kAlone;
 const WaitOptions kOnce = {.timeout = seconds(0)};
 
@@ -137,6 +154,61 @@ TEST_F(Queues, WaiterWhosePlaceIsDeletedWaitsAgain) {
   Must(session->Delete(DeleteOf(place.ownership_path())));
   held.reset();
   EXPECT_GT(Must(waiting.get())->fencing_token(), place.fencing_token());
+}
+
+TEST_F(Queues, PlaceDeletedBetweenGrantAndWatchWaitsAgain) {
+  const auto holder = Connect({.endpoints = First(1)}), waiter = Connect({.endpoints = First(1)});
+  const auto held = Must(holder->Lock(name()));
+  auto waiting = Begin(waiter.get());
+  ASSERT_TRUE(Waiting(holder.get(), 1));
+  v1::LockPlace place;
+  {
+    const Stall stall(waiter.get());
+    EXPECT_TRUE(held->Release().ok());
+    place = Describe(holder.get()).holder();
+    Must(holder->Delete(DeleteOf(place.ownership_path())));
+  }
+  const auto lock = Must(waiting.get());
+  ASSERT_NE(lock, nullptr);
+  EXPECT_GT(lock->fencing_token(), place.fencing_token());
+  EXPECT_TRUE(lock->is_held());
+}
+
+TEST_F(Queues, LockIsNotHeldBeyondTheLease) {
+  const auto session = Connect({.session_timeout = seconds(2)});
+  const auto lock = Must(session->Lock(name()));
+  const Stall stall(session.get());
+  EXPECT_TRUE(Eventually([&] { return session->time_left() == milliseconds(0); }));
+  EXPECT_FALSE(lock->is_held());
+}
+
+TEST_F(Queues, UnreadablePlaceIsRefused) {
+  const auto holder = Connect(), waiter = Connect();
+  const auto held = Must(holder->Lock(name()));
+  auto waiting = Begin(waiter.get());
+  ASSERT_TRUE(Waiting(holder.get(), 1));
+  const std::string place = Describe(holder.get()).waiting(0).ownership_path();
+  Must(holder->SetAcl(SetAclOf(place, "world:anyone:w")));
+  EXPECT_TRUE(held->Release().ok());
+  EXPECT_THAT(waiting.get(), FailedWith(Reason::kPermissionDenied));
+  // The place was given up.
+  Must(holder->Lock(name(), kAlone, {.timeout = seconds(20)}));
+}
+
+TEST_F(Queues, TakeHoldsAnUnreadablePlace) {
+  const auto holder = Connect(), waiter = Connect();
+  const auto held = Must(holder->Lock(name()));
+  auto waiting =
+      std::async(std::launch::async, [&] { return Lock::Take(waiter.get(), name(), seconds(20)); });
+  ASSERT_TRUE(Waiting(holder.get(), 1));
+  const std::string place = Describe(holder.get()).waiting(0).ownership_path();
+  Must(holder->SetAcl(SetAclOf(place, "world:anyone:w")));
+  EXPECT_TRUE(held->Release().ok());
+  const auto lock = Must(waiting.get());
+  ASSERT_NE(lock, nullptr);
+  EXPECT_TRUE(lock->is_held());
+  Must(holder->Delete(DeleteOf(place)));
+  EXPECT_TRUE(Eventually([&] { return ReasonOf(lock->loss()) == Reason::kNoNode; }));
 }
 
 TEST_F(Queues, LockLost) {

@@ -8,6 +8,7 @@
 #include "pando/client/transaction.h"
 #include "pando/client/tree_cache.h"
 #include "pando/v1/inspection.grpc.pb.h"
+#include "pando/v1/namespace.grpc.pb.h"
 #include "world.h"
 
 namespace pando::client {
@@ -98,13 +99,61 @@ TEST_F(Sharing, ShutOut) {
   EXPECT_THAT(watch->Next(kEventPatience), FailedWith(Reason::kPermissionDenied));
   EXPECT_TRUE(Eventually([&] { return ReasonOf(lock->loss()) == Reason::kPermissionDenied; }));
   EXPECT_TRUE(Eventually([&] { return ReasonOf(cache->status()) == Reason::kPermissionDenied; }));
+  EXPECT_TRUE(
+      Eventually([&] { return ReasonOf(registration->status()) == Reason::kPermissionDenied; }));
   const std::string full = root_ + "/full";
   Ask("ration " + full);
   Must(session->Sync());
   const auto only = Must(session->Watch({WatchNode(full)}));
   EXPECT_THAT(session->Cache(full), FailedWith(Reason::kQuotaExceeded));
+  EXPECT_THAT(session->Register(full + "/member"), FailedWith(Reason::kQuotaExceeded));
+  EXPECT_FALSE(Exists(session.get(), full + "/member"));
+  const auto polling = Must(session->Lock(full + "/lock"));
   Ask("calm " + front);
-  EXPECT_TRUE(Exists(session.get(), root_));
+  EXPECT_TRUE(polling->is_held());
+  Must(session->Delete(DeleteOf(polling->ownership_path())));
+  EXPECT_TRUE(Eventually([&] { return ReasonOf(polling->loss()) == Reason::kNoNode; }));
+}
+
+TEST_F(Sharing, WatchRefusedAfterFailover) {
+  constexpr int kWatchesMax = 4;
+  const int first = Follower(), second = Leader();
+  const std::string front = Front(second);
+  const std::string top = root_ + "/rationed";
+  Ask("ration " + top);
+  const auto other = Connect({.endpoints = {endpoints()[second - 1]}});
+  v1::UpdateNamespaceRequest update;
+  update.set_path(top);
+  update.mutable_limits()->set_max_watches(kWatchesMax);
+  Must(other->Call(&v1::NamespaceService::Stub::PrepareAsyncUpdateNamespace, update));
+  std::vector<std::unique_ptr<Watch>> fillers(kWatchesMax);
+  for (auto& filler : fillers) filler = Must(other->Watch({WatchNode(top)}));
+
+  const auto session =
+      Connect({.endpoints = {endpoints()[first - 1], front}, .attempt_timeout = seconds(20)});
+  const auto kept = Must(session->Lock(top + "/kept")),
+             deleted = Must(session->Lock(top + "/deleted"));
+  const auto registration = Must(session->Register(top + "/member"));
+  const auto cache = Must(session->Cache(top));
+  const auto events = session->Events();
+  Kill(first);
+  ASSERT_TRUE(Until(events.get(), SessionEvent::kReconnected, kEventPatience));
+  // This returns only after the server has answered the watches.
+  Must(session->Sync());
+
+  Must(other->Create(CreateOf(top + "/missed")));
+  EXPECT_TRUE(deleted->is_held());
+  Must(other->Delete(DeleteOf(deleted->ownership_path())));
+  EXPECT_TRUE(Eventually([&] { return ReasonOf(deleted->loss()) == Reason::kNoNode; }));
+  Ask("calm " + front);
+  EXPECT_TRUE(Exists(other.get(), registration->path()));
+  EXPECT_EQ(cache->Get(top + "/missed"), nullptr);
+  ASSERT_TRUE(cache->status().ok()) << cache->status();
+
+  fillers.clear();
+  EXPECT_TRUE(Eventually([&] { return cache->Get(top + "/missed") != nullptr; }));
+  EXPECT_TRUE(kept->is_held());
+  EXPECT_TRUE(registration->is_registered());
 }
 
 }  // namespace

@@ -4,6 +4,8 @@
 #include <thread>
 #include <utility>
 
+#include "pando/client/acl.h"
+
 namespace pando::client {
 
 void World::SetUp() {
@@ -95,6 +97,13 @@ void Takes(milliseconds least, milliseconds most, const std::function<void()>& b
 v1::DeleteRequest DeleteOf(const std::string& path) {
   v1::DeleteRequest request;
   request.set_path(path);
+  return request;
+}
+
+v1::SetAclRequest SetAclOf(const std::string& path, const std::string& entry) {
+  v1::SetAclRequest request;
+  request.set_path(path);
+  *request.mutable_acl() = Must(ParseAcl({entry}));
   return request;
 }
 

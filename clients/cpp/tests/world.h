@@ -83,6 +83,7 @@ bool Eventually(const std::function<bool()>& condition);
 void Takes(milliseconds least, milliseconds most, const std::function<void()>& body);
 
 v1::DeleteRequest DeleteOf(const std::string& path);
+v1::SetAclRequest SetAclOf(const std::string& path, const std::string& entry);
 v1::GetRequest GetOf(const std::string& path);
 v1::SetRequest SetOf(const std::string& path, const std::string& data = "");
 

@@ -25,8 +25,10 @@ class Discovery final {
 
   // Returns the data of each member, by name. Null data is empty.
   std::map<std::string, std::string> Members() const;
-  // Reports the present members, then each change. See TreeCache::Listen.
+  // Reports each later change. See TreeCache::Listen.
   void Listen(OnChange on_change, TreeCache::OnError on_error = nullptr);
+  // As Listen, but first reports the present members.
+  void Follow(OnChange on_change, TreeCache::OnError on_error = nullptr);
   absl::Status status() const { return cache_->status(); }
   void Close() { cache_->Close(); }
 

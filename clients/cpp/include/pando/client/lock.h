@@ -39,7 +39,8 @@ class Held {
   // Returns a compare for transactions that must be applied only while this is held.
   v1::Compare Guard() const;
 
-  // False after a loss or a release.
+  // False after a loss or a release, and as soon as the session's lease has run out, even if lost()
+  // does not say so yet.
   bool is_held() const;
   // A stop is requested when the session is lost or closed, or the node is deleted. A release is
   // not a loss. A std::stop_callback runs on the session's thread, and must not block.
@@ -57,7 +58,7 @@ class Held {
 
 class Lock final : public Held {
  public:
-  // Session::Lock for an exclusive lock, with `wait` as its timeout.
+  // Session::Lock for an exclusive lock, with `wait` as its timeout, and allow_unreadable.
   static absl::StatusOr<std::unique_ptr<Lock>> Take(Session* session, std::string name,
                                                     std::chrono::milliseconds wait,
                                                     std::string data = "");
@@ -73,7 +74,7 @@ class Lock final : public Held {
 
 class Leadership final : public Held {
  public:
-  // Session::Campaign, with `wait` as its timeout.
+  // Session::Campaign, with `wait` as its timeout, and allow_unreadable.
   static absl::StatusOr<std::unique_ptr<Leadership>> Campaign(Session* session, std::string name,
                                                               std::chrono::milliseconds wait,
                                                               std::string data = "");

@@ -79,6 +79,9 @@ struct WaitOptions {
   // The place in the queue is the session's only one: the session's threads do not exclude each
   // other. For exclusive locks and elections. Servers of version 0.1.0 know no other kind.
   bool per_session = false;
+  // Accepts a place whose ACL does not let the session read it, and asks twice a second whether it
+  // still exists. Otherwise such a place is given up, and the result is kPermissionDenied.
+  bool allow_unreadable = false;
 };
 
 // Who else may hold a lock at the same time.

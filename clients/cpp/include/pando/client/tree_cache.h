@@ -1,8 +1,8 @@
 // TreeCache: a local copy of a subtree, always at one revision, so it never shows half of a
 // transaction. It has every change that a call of its session has returned. After COMPACTED or a
-// lost session it reads the subtree again, and reports the differences. Nodes that the session may
-// not read are left out; one that becomes unreadable keeps its last data. Session::Cache returns
-// it.
+// lost session it reads the subtree again, and reports the differences. So it does after a server
+// had no room for its watch; until then it is out of date. Nodes that the session may not read are
+// left out; one that becomes unreadable keeps its last data. Session::Cache returns it.
 #ifndef PANDO_CLIENTS_CPP_INCLUDE_PANDO_CLIENT_TREE_CACHE_H_
 #define PANDO_CLIENTS_CPP_INCLUDE_PANDO_CLIENT_TREE_CACHE_H_
 
@@ -70,11 +70,13 @@ class TreeCache final {
   // keeps its last contents.
   absl::Status status() const;
 
-  // Reports the present nodes as created, then each change, after its whole revision is applied.
+  // Reports each later change, after its whole revision is applied.
   // Each listener has a thread of its own: it may block, throw, and call the session. If it falls
   // 100,000 changes behind, the changes of each node are merged. `on_error` gets the error that
   // stops the cache.
   void Listen(OnChange on_change, OnError on_error = nullptr);
+  // As Listen, but first reports the present nodes as created.
+  void Follow(OnChange on_change, OnError on_error = nullptr);
 
   // Waits for listeners that are running, unless called from one or on the session's thread.
   void Close();
@@ -83,6 +85,8 @@ class TreeCache final {
   friend class Session;
   class State;
   explicit TreeCache(std::shared_ptr<State> state) : state_(std::move(state)) {}
+
+  void AddListener(OnChange on_change, OnError on_error, bool from_nothing);
 
   const std::shared_ptr<State> state_;
 };
