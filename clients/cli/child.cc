@@ -5,13 +5,14 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <csignal>
 #include <cstdlib>
 #include <cstring>
 #include <filesystem>
+#include <string_view>
 #include <system_error>
-#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
@@ -34,6 +35,20 @@ std::vector<char*> Pointers(std::vector<std::string>* texts) {
   return pointers;
 }
 
+// Returns `variables`, and those of this process that have other names. Of two with one name,
+// getenv would take the first, and shells the last.
+std::vector<std::string> WithInheritedVariables(const std::vector<std::string>& variables) {
+  std::vector<std::string> all = variables;
+  for (char** next = environ; *next != nullptr; ++next) {
+    const std::string_view inherited = *next;
+    const auto replaces = [inherited](std::string_view variable) {
+      return inherited.starts_with(variable.substr(0, variable.find('=') + 1));
+    };
+    if (std::none_of(variables.begin(), variables.end(), replaces)) all.emplace_back(inherited);
+  }
+  return all;
+}
+
 }  // namespace
 
 // Does not use posix_spawn, which lacks PR_SET_PDEATHSIG: servers would survive a killed `pando
@@ -50,9 +65,7 @@ absl::StatusOr<Child> Child::Start(Options options) {
   std::vector<std::string> words = {binary};
   words.insert(words.end(), options.arguments.begin(), options.arguments.end());
   const std::vector<char*> argv = Pointers(&words);
-  std::vector<std::string> variables = std::move(options.environment);
-  for (char** variable = environ; *variable != nullptr; ++variable)
-    variables.emplace_back(*variable);
+  std::vector<std::string> variables = WithInheritedVariables(options.environment);
   const std::vector<char*> envp = Pointers(&variables);
 
   const pid_t parent = ::getpid();

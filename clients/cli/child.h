@@ -17,7 +17,8 @@ class Child {
   struct Options {
     std::string binary;  // path of the program
     std::vector<std::string> arguments;
-    std::vector<std::string> environment;  // NAME=VALUE each, added to this process's environment
+    // NAME=VALUE each. They are added to this process's environment, or replace its variables.
+    std::vector<std::string> environment;
     // File to which stdout and stderr are appended. Empty: they are those of this process.
     std::string log_path;
     // True: the child shares stdin and the process group, so Ctrl-C reaches both. False: it has no

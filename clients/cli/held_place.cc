@@ -1,5 +1,7 @@
 #include "cli/held_place.h"
 
+#include <sys/wait.h>
+
 #include <csignal>
 #include <future>
 #include <memory>
@@ -11,6 +13,7 @@
 #include "base/status.h"
 #include "cli/child.h"
 #include "cli/exit_code.h"
+#include "cli/process_tree.h"
 #include "cli/signals.h"
 #include "pando/client/lock.h"
 
@@ -27,6 +30,7 @@ absl::StatusOr<std::shared_ptr<client::Held>> TakePlace(client::Session* session
                                                         HoldOptions* options, Signals* signals) {
   std::stop_source stop;
   options->wait.stop = stop.get_token();
+  options->wait.allow_unreadable = true;
   auto taken =
       std::async(std::launch::async, [&]() -> absl::StatusOr<std::shared_ptr<client::Held>> {
         if (options->mode) return session->Lock(options->name, *options->mode, options->wait);
@@ -39,28 +43,30 @@ absl::StatusOr<std::shared_ptr<client::Held>> TakePlace(client::Session* session
   return absl::CancelledError("interrupted while waiting; the program was not started");
 }
 
-absl::StatusOr<Child> StartProgram(const std::vector<std::string>& program,
-                                   const client::Held& held) {
+absl::StatusOr<ProcessTree> StartProgram(const std::vector<std::string>& program,
+                                         const client::Held& held) {
   const std::string binary = FindProgram(program.front());
   if (binary.empty()) {
     return absl::InvalidArgumentError(absl::StrCat("program not found: ", program.front()));
   }
-  return Child::Start({.binary = binary,
-                       .arguments = {program.begin() + 1, program.end()},
-                       .environment = {absl::StrCat("PANDO_OWNERSHIP_PATH=", held.ownership_path()),
-                                       absl::StrCat("PANDO_FENCING_TOKEN=", held.fencing_token())},
-                       .in_foreground = true});
+  return ProcessTree::Start(
+      {.binary = binary,
+       .arguments = {program.begin() + 1, program.end()},
+       .environment = {absl::StrCat("PANDO_OWNERSHIP_PATH=", held.ownership_path()),
+                       absl::StrCat("PANDO_FENCING_TOKEN=", held.fencing_token())},
+       .in_foreground = true});
 }
 
 // Sends TERM, and KILL after `grace`.
-void Stop(Child* child, milliseconds grace) {
-  child->Send(SIGTERM);
+void Stop(ProcessTree* processes, milliseconds grace) {
   const auto until = Connection::Clock::now() + grace;
-  while (!child->End() && Connection::Clock::now() < until) {
-    std::this_thread::sleep_for(milliseconds(10));
+  for (; !processes->HasEnded(); std::this_thread::sleep_for(milliseconds(10))) {
+    if (Connection::Clock::now() < until) {
+      processes->Terminate();
+    } else {
+      processes->Kill();
+    }
   }
-  child->Send(SIGKILL);
-  child->WaitForEnd();
 }
 
 absl::Status LossOf(const std::string& what) {
@@ -91,19 +97,26 @@ absl::Status RunHolding(const Globals& globals, HoldOptions options) {
     return LossOf(absl::StrCat(": ", Describe(ErrorOf(held.status()))));
   }
   if (!held.ok()) return connection.Failure(held.status());
-  absl::StatusOr<Child> child = StartProgram(options.program, **held);
-  if (!child.ok()) return child.status();
+  absl::StatusOr<ProcessTree> processes = StartProgram(options.program, **held);
+  if (!processes.ok()) return processes.status();
 
-  for (bool told = false; !child->End(); signals.Wait(kHoldCheckInterval)) {
+  std::optional<int> end;
+  for (bool told = false;; signals.Wait(kHoldCheckInterval)) {
+    end = processes->Reap();
+    // What a program leaves on purpose, such as a daemon, goes on.
+    if (end && WIFEXITED(*end) && !signals.Stopped()) break;
+    if (end && processes->HasEnded()) break;
     if (const std::string why = WhyStop(session, **held); !why.empty()) {
-      Stop(&*child, session.timeout() / 4);
+      Stop(&*processes, session.timeout() / 4);
       return LossOf(absl::StrCat(", and the program was stopped: ", why));
     }
-    if (signals.Stopped() && !std::exchange(told, true)) child->Send(SIGTERM);
+    // While the lock is held there is no hurry: the program may stop its children in its own order.
+    if (signals.Stopped() && !std::exchange(told, true)) processes->SendToProgram(SIGTERM);
+    if (end) processes->Terminate();
   }
   // This also releases the lock.
   PANDO_RETURN_IF_ERROR(connection.CloseSession(&session));
-  return StatusFromWaitStatus(child->WaitForEnd());
+  return StatusFromWaitStatus(*end);
 }
 
 }  // namespace pando::cli

@@ -25,8 +25,9 @@ struct HoldOptions {
 
 // Acquires the lock, runs the program with PANDO_OWNERSHIP_PATH and PANDO_FENCING_TOKEN in its
 // environment, releases the lock, and returns the program's exit status (exit_code.h). INT and TERM
-// end the wait, or are passed to the program as TERM. FAILED_PRECONDITION: the lock was lost, and
-// the program was stopped.
+// end the wait, or are passed to the program as TERM. If the program was told to end, or was
+// killed, the processes that it leaves get TERM, and the lock is held until they have ended.
+// FAILED_PRECONDITION: the lock was lost, and the program and its descendants were stopped.
 absl::Status RunHolding(const Globals& globals, HoldOptions options);
 
 }  // namespace pando::cli

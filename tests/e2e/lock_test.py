@@ -1,8 +1,12 @@
 """Tests `pando lock` and `pando elect` with three servers, and with failures."""
 
+import contextlib
 import json
 import os
+import pathlib
+import pty
 import re
+import shutil
 import signal
 import subprocess
 import time
@@ -208,6 +212,117 @@ class LockTest(harness.TestCase):
         self.assertRegex(seen.next(), rf"^{second}\t\d+\tbob:2\n$")
         bob.end()
         self.assertEqual(seen.next(), "-\n")
+
+
+def exists(pid):
+    """Also true for a zombie."""
+    return pathlib.Path(f"/proc/{pid}").exists()
+
+
+def is_sleeping(pid):
+    with contextlib.suppress(OSError):
+        return pathlib.Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()[0] == "S"
+    return False
+
+
+class ProgramTest(harness.TestCase):
+    """The processes and the environment of the program, with one server."""
+
+    def setUp(self):
+        super().setUp()
+        self.server = harness.Server(self.folder).start()
+        self.addCleanup(self.server.close)
+        self.environment = {**os.environ, "PANDO_ENDPOINTS": self.server.endpoint}
+
+    def holder(self, script, command="lock"):
+        holder = Holder(self.environment, command, "/l", script=script)
+        self.addCleanup(holder.close)
+        return holder
+
+    def next_pid(self, lines):
+        """Reads a process id, and ends that process after the test."""
+        pid = int(lines.next())
+        descriptor = os.pidfd_open(pid)
+
+        def end():
+            with contextlib.suppress(ProcessLookupError):
+                signal.pidfd_send_signal(descriptor, signal.SIGKILL)
+            os.close(descriptor)
+
+        self.addCleanup(end)
+        return pid
+
+    def place(self, name="/l"):
+        return json.loads(self.server.pando("lock", name, "--show", "-o", "json").stdout)["holder"]
+
+    def test_loss_stops_all_descendants(self):
+        odd = self.folder / "a) S 1\n(b"
+        odd.symlink_to(shutil.which("sleep"))
+        holder = self.holder(f"""
+            (setsid sh -c 'echo $$; exec sleep 100' &)
+            '{odd}' 100 & echo $!
+            sh -c 'trap "" TERM; echo $$; exec sleep 100' &
+            sh -c 'trap "sleep 0.05 && echo cleaned; exit" TERM; echo $$; sleep 100 & wait'
+            echo went on""")
+        pids = [self.next_pid(holder.lines) for _ in range(4)]
+        self.server.pando("rm", "-r", "/l")
+        self.assertEqual(holder.process.wait(20), REFUSED)
+        self.assertEqual([pid for pid in pids if exists(pid)], [])
+        self.assertEqual([holder.lines.next(), holder.lines.next()], ["cleaned\n", ""])
+
+    def test_lock_is_held_until_the_rest_of_a_stopped_program_has_ended(self):
+        script = """echo $$
+            sh -c 'trap "echo told; read line; exit" TERM; echo $$; while :; do sleep 0.05; done'
+            echo went on"""
+        for command, whom in (("lock", "pando"), ("elect", "program")):
+            holder = self.holder(script, command)
+            program, worker = self.next_pid(holder.lines), self.next_pid(holder.lines)
+            os.kill(holder.process.pid if whom == "pando" else program, signal.SIGTERM)
+            self.assertEqual(holder.lines.next(), "told\n")
+            self.assertIsNotNone(self.place())
+            self.assertEqual(holder.end(), 128 + signal.SIGTERM)
+            self.assertFalse(exists(worker))
+            self.assertIsNone(self.place())
+
+    def test_orphans_are_reaped_and_a_daemon_outlives_a_normal_end(self):
+        holder = self.holder("(sleep 100 & echo $!); (sleep 100 & echo $!); cat; exit 3")
+        orphan, daemon = self.next_pid(holder.lines), self.next_pid(holder.lines)
+        os.kill(orphan, signal.SIGKILL)
+        harness.wait_until(lambda: not exists(orphan), 20, "the orphan is reaped")
+        self.assertEqual(holder.end(), 3)
+        harness.wait_until(lambda: is_sleeping(daemon), 20, "the daemon goes on")
+
+    def test_loss_spares_the_children_that_pando_has_inherited(self):
+        shell = self.popen(
+            ["sh", "-c", 'sleep 100 & echo $!; exec "$0" lock /l -- sh -c "echo; exec sleep 100"',
+             harness.PANDO],
+            stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, env=self.environment)
+        lines = harness.Lines(shell.stdout)
+        inherited = self.next_pid(lines)
+        lines.next()
+        self.server.pando("rm", "-r", "/l")
+        self.assertEqual(shell.wait(20), REFUSED)
+        self.assertTrue(is_sleeping(inherited))
+
+    def test_program_reads_the_terminal(self):
+        keyboard, terminal = pty.openpty()
+        self.addCleanup(os.close, keyboard)
+        self.addCleanup(os.close, terminal)
+        os.write(keyboard, b"typed\n")
+        command = [harness.PANDO, "lock", "/l", "--", "head", "-1", "/dev/tty"]
+        done = subprocess.run(["setsid", "--ctty", "--wait", *command], stdin=terminal, text=True,
+                              capture_output=True, env=self.environment, timeout=20, check=True)
+        self.assertEqual(done.stdout, "typed\n")
+
+    def test_nested_command_replaces_the_variables(self):
+        self.environment["PANDO_FENCING_TOKEN_2"] = "kept"
+        holder = self.holder(f"""exec '{harness.PANDO}' lock /inner -- sh -c '
+            echo $PANDO_FENCING_TOKEN $PANDO_OWNERSHIP_PATH $PANDO_FENCING_TOKEN_2; cat'""",
+                             "elect")
+        printed = holder.lines.next().split()
+        inner = self.place("/inner")
+        self.assertEqual(printed, [str(inner["fencing_token"]), inner["ownership_path"], "kept"])
+        self.assertEqual(holder.end(), 0)
 
 
 if __name__ == "__main__":
