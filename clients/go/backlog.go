@@ -5,10 +5,6 @@ import (
 	"slices"
 	"sync"
 
-	"google.golang.org/grpc/codes"
-	"google.golang.org/protobuf/encoding/protowire"
-	"google.golang.org/protobuf/proto"
-
 	pandov1 "pando.test/client/gen/pando/v1"
 )
 
@@ -23,67 +19,10 @@ const (
 	// Messages in flight. While there are this many, operations wait and are batched. gRPC itself
 	// accepts any number of messages.
 	messagesMax = 4
+	// Operations in a message. If one message could take all that may be in flight, the client and
+	// the server would take turns instead of working at the same time.
+	batchMax = unansweredMax / messagesMax
 )
-
-// operation is a request that is sent on one Pipeline after another until it is answered.
-type operation struct {
-	encoded      []byte // a PipelineOperation without its request id
-	isWrite      bool
-	linearizable bool
-
-	// Guarded by the backlog's mutex until done is closed.
-	id     int64
-	sent   bool // a server may have received it
-	ended  bool // answered, failed or abandoned
-	done   chan struct{}
-	result *pandov1.PipelineResult
-	header *pandov1.ResponseHeader
-	err    error
-}
-
-func newOperation(message *pandov1.PipelineOperation, isWrite, linearizable bool) (
-	*operation, error) {
-	encoded, err := encode(message)
-	if err != nil {
-		return nil, err
-	}
-	return &operation{encoded: encoded, isWrite: isWrite, linearizable: linearizable,
-		done: make(chan struct{})}, nil
-}
-
-// encode returns the encoding of a request, or an error if no server would accept the request.
-// Sending such a request would break the connection, and then each one on which it is retried.
-func encode(request proto.Message) ([]byte, error) {
-	encoded, err := proto.Marshal(request)
-	if err != nil { // a string is not UTF-8
-		return nil, failure(InvalidArgument, codes.InvalidArgument, "%v", err)
-	}
-	if len(encoded) > requestBytesMax {
-		return nil, failure(TooLarge, codes.InvalidArgument,
-			"a request of %d bytes is over the limit of %d", len(encoded), requestBytesMax)
-	}
-	return encoded, nil
-}
-
-// pack returns the operations as they are encoded in a PipelineRequest. Each was encoded by its
-// caller, so that it is neither copied nor encoded a second time.
-func pack(operations []*operation) []byte {
-	const operationsField, requestIDField, framingMax = 2, 1, 16
-	size := 0
-	for _, o := range operations {
-		size += len(o.encoded) + framingMax
-	}
-	packed := make([]byte, 0, size)
-	for _, o := range operations {
-		id := uint64(o.id)
-		packed = protowire.AppendTag(packed, operationsField, protowire.BytesType)
-		packed = protowire.AppendVarint(packed,
-			uint64(protowire.SizeTag(requestIDField)+protowire.SizeVarint(id)+len(o.encoded)))
-		packed = protowire.AppendTag(packed, requestIDField, protowire.VarintType)
-		packed = append(protowire.AppendVarint(packed, id), o.encoded...)
-	}
-	return packed
-}
 
 // backlog holds the unanswered operations of a session, in the order of their request ids.
 //
@@ -111,7 +50,7 @@ func (b *backlog) add(o *operation) {
 	b.mutex.Lock()
 	defer b.mutex.Unlock()
 	if b.end != nil {
-		finish(o, nil, nil, b.end.of(o))
+		finish(o, nil, b.end.of(o))
 		return
 	}
 	b.lastRequestID++
@@ -133,7 +72,7 @@ func (b *backlog) take() ([]*operation, int64) {
 	}
 	var taken []*operation
 	size := 0
-	for len(b.waiting) > 0 && len(b.unanswered) < unansweredMax {
+	for len(b.waiting) > 0 && len(b.unanswered) < unansweredMax && len(taken) < batchMax {
 		o := b.waiting[0]
 		if !o.ended { // otherwise its caller has abandoned it
 			size += len(o.encoded)
@@ -169,13 +108,9 @@ func (b *backlog) answer(response *pandov1.PipelineResponse) error {
 		if b.messageEnds[0] == result.RequestId {
 			b.messageEnds = b.messageEnds[1:]
 		}
-		// Not by proto.CloneOf, which would take several per cent of a call's processor time.
-		header := &pandov1.ResponseHeader{
-			ClusterId: response.Header.GetClusterId(), ServerId: response.Header.GetServerId(),
-			Revision: result.Revision, Term: response.Header.GetTerm(),
-			StreamRevision: response.Header.GetStreamRevision()}
 		if result.GetError() == nil {
-			finish(o, result, header, nil)
+			addHeader(result, response.Header)
+			finish(o, result, nil)
 			continue
 		}
 		switch err := operationFailure(result.GetError()); err.Reason {
@@ -183,7 +118,7 @@ func (b *backlog) answer(response *pandov1.PipelineResponse) error {
 			b.postponed = append(b.postponed, o)
 			again = err
 		default:
-			finish(o, nil, header, err)
+			finish(o, nil, err)
 		}
 	}
 	if again != nil {
@@ -209,7 +144,7 @@ func (b *backlog) rewind() {
 func (b *backlog) abandon(o *operation, err *Error) {
 	b.mutex.Lock()
 	defer b.mutex.Unlock()
-	finish(o, nil, nil, err.of(o))
+	finish(o, nil, err.of(o))
 }
 
 // finish fails all operations, and all later ones.
@@ -218,7 +153,7 @@ func (b *backlog) finish(end *Error) {
 	defer b.mutex.Unlock()
 	b.end = end
 	for _, o := range slices.Concat(b.postponed, b.unanswered, b.waiting) {
-		finish(o, nil, nil, end.of(o))
+		finish(o, nil, end.of(o))
 	}
 	b.waiting, b.unanswered, b.postponed = nil, nil, nil
 }
@@ -230,14 +165,13 @@ func (b *backlog) signal() {
 	}
 }
 
-func finish(o *operation, result *pandov1.PipelineResult, header *pandov1.ResponseHeader,
-	err *Error) {
+func finish(o *operation, result *pandov1.PipelineResult, err *Error) {
 	if o.ended {
 		return
 	}
-	o.ended, o.result, o.header = true, result, header
+	o.ended, o.result = true, result
 	if err != nil {
 		o.err = err
 	}
-	close(o.done)
+	o.done <- struct{}{}
 }

@@ -12,7 +12,7 @@ import (
 func TestPostponedOperationIsStillOutstanding(t *testing.T) {
 	b := newBacklog()
 	add := func() {
-		b.add(&operation{isWrite: true, done: make(chan struct{})})
+		b.add(&operation{isWrite: true, done: make(chan struct{}, 1)})
 	}
 	add()
 	add()
@@ -33,5 +33,20 @@ func TestPostponedOperationIsStillOutstanding(t *testing.T) {
 	b.rewind()
 	if taken, first := b.take(); len(taken) != 3 || first != 1 {
 		t.Fatalf("%d operations were taken, the first outstanding one is %d", len(taken), first)
+	}
+}
+
+func TestSeveralMessagesShareWhatMayBeInFlight(t *testing.T) {
+	b := newBacklog()
+	for range unansweredMax + 1 {
+		b.add(&operation{})
+	}
+	for message := range messagesMax {
+		if taken, _ := b.take(); len(taken) != batchMax {
+			t.Fatalf("message %d has %d operations", message, len(taken))
+		}
+	}
+	if taken, _ := b.take(); len(taken) != 0 {
+		t.Fatalf("%d operations too many are in flight", len(taken))
 	}
 }

@@ -6,12 +6,11 @@ import (
 	"io"
 	"iter"
 	"sync"
-	"time"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
+	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
-	"google.golang.org/protobuf/reflect/protoreflect"
 
 	pandov1 "pando.test/client/gen/pando/v1"
 )
@@ -30,45 +29,40 @@ func (s *Session) Create(ctx context.Context, request *pandov1.CreateRequest) (
 		request = proto.CloneOf(request)
 		request.Acl = s.defaultACL
 	}
-	result, header, err := s.write(ctx, &pandov1.PipelineOperation{
-		Operation: &pandov1.PipelineOperation_Create{Create: request}})
-	return with(result.GetCreate(), header, err)
+	result, err := s.write(ctx, createField, request)
+	return result.GetCreate(), err
 }
 
 // Get returns a node's data and Stat. They are never older than what the session has already seen.
 func (s *Session) Get(ctx context.Context, request *pandov1.GetRequest) (
 	*pandov1.GetResponse, error) {
 	request, linearizable := bare(request)
-	result, header, err := s.read(ctx, linearizable, &pandov1.PipelineOperation{
-		Operation: &pandov1.PipelineOperation_Get{Get: request}})
-	return with(result.GetGet(), header, err)
+	result, err := s.read(ctx, linearizable, getField, request)
+	return result.GetGet(), err
 }
 
 // Set replaces a node's data.
 func (s *Session) Set(ctx context.Context, request *pandov1.SetRequest) (
 	*pandov1.SetResponse, error) {
 	request, _ = bare(request)
-	result, header, err := s.write(ctx, &pandov1.PipelineOperation{
-		Operation: &pandov1.PipelineOperation_Set{Set: request}})
-	return with(result.GetSet(), header, err)
+	result, err := s.write(ctx, setField, request)
+	return result.GetSet(), err
 }
 
 // Delete deletes a node.
 func (s *Session) Delete(ctx context.Context, request *pandov1.DeleteRequest) (
 	*pandov1.DeleteResponse, error) {
 	request, _ = bare(request)
-	result, header, err := s.write(ctx, &pandov1.PipelineOperation{
-		Operation: &pandov1.PipelineOperation_Delete{Delete: request}})
-	return with(result.GetDelete(), header, err)
+	result, err := s.write(ctx, deleteField, request)
+	return result.GetDelete(), err
 }
 
 // List returns one page of a node's children.
 func (s *Session) List(ctx context.Context, request *pandov1.ListRequest) (
 	*pandov1.ListResponse, error) {
 	request, linearizable := bare(request)
-	result, header, err := s.read(ctx, linearizable, &pandov1.PipelineOperation{
-		Operation: &pandov1.PipelineOperation_List{List: request}})
-	return with(result.GetList(), header, err)
+	result, err := s.read(ctx, linearizable, listField, request)
+	return result.GetList(), err
 }
 
 // Children returns all children of a node, ordered by name. It reads one page at a time.
@@ -98,18 +92,16 @@ func (s *Session) Children(ctx context.Context, request *pandov1.ListRequest) it
 func (s *Session) GetAcl(ctx context.Context, request *pandov1.GetAclRequest) (
 	*pandov1.GetAclResponse, error) {
 	request, linearizable := bare(request)
-	result, header, err := s.read(ctx, linearizable, &pandov1.PipelineOperation{
-		Operation: &pandov1.PipelineOperation_GetAcl{GetAcl: request}})
-	return with(result.GetGetAcl(), header, err)
+	result, err := s.read(ctx, linearizable, getAclField, request)
+	return result.GetGetAcl(), err
 }
 
 // SetAcl replaces a node's ACL.
 func (s *Session) SetAcl(ctx context.Context, request *pandov1.SetAclRequest) (
 	*pandov1.SetAclResponse, error) {
 	request, _ = bare(request)
-	result, header, err := s.write(ctx, &pandov1.PipelineOperation{
-		Operation: &pandov1.PipelineOperation_SetAcl{SetAcl: request}})
-	return with(result.GetSetAcl(), header, err)
+	result, err := s.write(ctx, setAclField, request)
+	return result.GetSetAcl(), err
 }
 
 // Transact runs ThenOperations if all compares are true, and else ElseOperations. If an operation
@@ -117,15 +109,13 @@ func (s *Session) SetAcl(ctx context.Context, request *pandov1.SetAclRequest) (
 func (s *Session) Transact(ctx context.Context, request *pandov1.TransactRequest) (
 	*pandov1.TransactResponse, error) {
 	request, _ = bare(request)
-	result, header, err := s.write(ctx, &pandov1.PipelineOperation{
-		Operation: &pandov1.PipelineOperation_Transact{Transact: s.withDefaultACL(request)}})
-	return with(result.GetTransact(), header, err)
+	result, err := s.write(ctx, transactField, s.withDefaultACL(request))
+	return result.GetTransact(), err
 }
 
 // Sync makes later reads of the session see every write committed before it.
 func (s *Session) Sync(ctx context.Context) error {
-	_, _, err := s.read(ctx, false, &pandov1.PipelineOperation{
-		Operation: &pandov1.PipelineOperation_Sync{Sync: &pandov1.SyncRequest{}}})
+	_, err := s.read(ctx, false, syncField, &pandov1.SyncRequest{})
 	return err
 }
 
@@ -274,40 +264,41 @@ func (s *Session) retry(ctx context.Context, body func(ctx context.Context,
 	}
 }
 
-func (s *Session) write(ctx context.Context, message *pandov1.PipelineOperation) (
-	*pandov1.PipelineResult, *pandov1.ResponseHeader, error) {
-	return s.ask(ctx, message, true, false)
+func (s *Session) write(ctx context.Context, field protowire.Number, request proto.Message) (
+	*pandov1.PipelineResult, error) {
+	return s.ask(ctx, field, request, true, false)
 }
 
-func (s *Session) read(ctx context.Context, linearizable bool,
-	message *pandov1.PipelineOperation) (
-	*pandov1.PipelineResult, *pandov1.ResponseHeader, error) {
-	return s.ask(ctx, message, false, linearizable)
+func (s *Session) read(ctx context.Context, linearizable bool, field protowire.Number,
+	request proto.Message) (*pandov1.PipelineResult, error) {
+	return s.ask(ctx, field, request, false, linearizable)
 }
 
-func (s *Session) ask(ctx context.Context, message *pandov1.PipelineOperation,
-	isWrite, linearizable bool) (*pandov1.PipelineResult, *pandov1.ResponseHeader, error) {
-	o, err := newOperation(message, isWrite, linearizable)
+func (s *Session) ask(ctx context.Context, field protowire.Number, request proto.Message,
+	isWrite, linearizable bool) (*pandov1.PipelineResult, error) {
+	o, err := newOperation(s.backlog, field, request)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
+	o.isWrite, o.linearizable = isWrite, linearizable
 	// A context with a deadline would take a third of a call's processor time.
-	var late <-chan time.Time
-	if _, bounded := ctx.Deadline(); !bounded {
-		timer := time.NewTimer(s.options.OperationTimeout)
-		defer timer.Stop()
-		late = timer.C
+	_, bounded := ctx.Deadline()
+	if !bounded {
+		o.late.Reset(s.options.OperationTimeout)
 	}
 	s.backlog.add(o)
 	select {
 	case <-o.done:
-		return o.result, o.header, o.err
-	case <-late:
 	case <-ctx.Done():
+		o.abandon()
+		<-o.done // it may have been answered in the meantime
 	}
-	s.backlog.abandon(o, notAnswered(nil))
-	<-o.done // it may have been answered in the meantime
-	return o.result, o.header, o.err
+	result, err := o.result, o.err
+	// After an error the backlog may still have the operation, and so may a timer that has fired.
+	if (bounded || o.late.Stop()) && err == nil {
+		o.recycle()
+	}
+	return result, err
 }
 
 func notAnswered(last error) *Error {
@@ -334,16 +325,4 @@ func bare[R request](original R) (R, bool) {
 	reflected.Clear(reflected.Descriptor().Fields().ByName("header"))
 	return copied, original.GetHeader().GetConsistency() ==
 		pandov1.Consistency_CONSISTENCY_LINEARIZABLE
-}
-
-// with adds a header to a response of a Pipeline, which has none of its own.
-func with[R proto.Message](response R, header *pandov1.ResponseHeader, err error) (R, error) {
-	if err != nil {
-		var none R
-		return none, err
-	}
-	reflected := response.ProtoReflect()
-	field := reflected.Descriptor().Fields().ByName("header")
-	reflected.Set(field, protoreflect.ValueOfMessage(header.ProtoReflect()))
-	return response, nil
 }
