@@ -274,6 +274,5 @@ func TestPlaceThatMayNotBeReadIsAnError(t *testing.T) {
 	if ended := receive(t, waiting); !errors.Is(ended.err, pando.PermissionDenied) {
 		t.Fatalf("the wait ended with %v", ended.err)
 	}
-	waiter.Close()
 	w.awaitPlaces(holder, 0)
 }

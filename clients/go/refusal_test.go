@@ -1,8 +1,11 @@
 package pando_test
 
 import (
+	"context"
 	"errors"
 	"testing"
+
+	"google.golang.org/grpc"
 
 	pando "pando.test/client"
 	pandov1 "pando.test/client/gen/pando/v1"
@@ -84,4 +87,50 @@ func TestRegistrationEndsWhenItsNodeIsDenied(t *testing.T) {
 	failsWith(t, registration.SetData(ctx, nil), pando.PermissionDenied)
 	failsWith(t, registration.Err(), pando.PermissionDenied)
 	check(t, registration.Close(ctx))
+}
+
+func TestObjectsWaitUntilTheNamespaceHasRoomForTheSuccessor(t *testing.T) {
+	w, ctx := newWorld(t), within(t, patience)
+	space := w.root
+	w.ask("ration %s", space)
+	w.root += "/boss" // what observe follows
+	front, path := w.front(1), space+"/ann"
+	other, session := w.connect(pando.Options{}), w.connect(pando.Options{Endpoints: []string{front}})
+	limit := func(sessions int64) {
+		check(t, other.Call(ctx, func(ctx context.Context, on grpc.ClientConnInterface,
+			header *pandov1.RequestHeader) error {
+			_, err := pandov1.NewNamespaceServiceClient(on).UpdateNamespace(ctx,
+				&pandov1.UpdateNamespaceRequest{Header: header, Path: space,
+					Limits: &pandov1.NamespaceLimits{MaxSessions: &sessions, MaxWatches: new(int64)}})
+			return err
+		}))
+	}
+	limit(0)
+	leadership := must(other.Campaign(ctx, w.root, []byte("bob")))(t)
+	check(t, session.Sync(ctx))
+	registration := must(session.Register(ctx, path, nil))(t)
+	cache := must(session.Cache(ctx, path))(t)
+	leaders := w.observe(session)
+	same(t, receive(t, leaders), "bob")
+
+	limit(1)
+	check(t, other.Call(ctx, func(ctx context.Context, on grpc.ClientConnInterface,
+		header *pandov1.RequestHeader) error {
+		_, err := pandov1.NewInspectionServiceClient(on).KillSession(ctx,
+			&pandov1.KillSessionRequest{Header: header, SessionId: session.ID()})
+		return err
+	}))
+	eventually(t, "the successor is refused", func() bool {
+		return errors.Is(registration.Err(), pando.QuotaExceeded)
+	})
+	check(t, registration.SetData(ctx, []byte("back")))
+	check(t, leadership.Proclaim(ctx, []byte("bob again")))
+	w.ask("calm %s", front)
+	limit(0)
+	eventually(t, "it is back", registration.Registered)
+	same(t, receive(t, leaders), "bob again")
+	eventually(t, "the cache has it", func() bool {
+		node := cache.Get(path)
+		return node != nil && string(node.Data) == "back"
+	})
 }

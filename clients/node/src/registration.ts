@@ -132,7 +132,10 @@ export class Registration {
       .watchState({ ...node(this.path), withData: false }, signal)
       .catch(async (thrown) => {
         if (this.#isOpen && isRefusal(thrown)) {
-          await this.#mend(core, await statOf(core, this.path, signal).catch(asHidden));
+          await this.#mend(
+            core,
+            await statOf(core, this.path, signal).catch((why) => this.#unread(why)),
+          );
         }
         throw thrown;
       });
@@ -149,6 +152,14 @@ export class Registration {
     } finally {
       forget();
       watch.close();
+    }
+  }
+
+  /** Treats a node that may not be read as a watch does. The attempt to create it tells more. */
+  #unread(thrown: PandoError): undefined {
+    if (!(thrown instanceof PermissionDeniedError)) {
+      this.#error = isRefusal(thrown) && !this.registered ? thrown : this.#error;
+      throw thrown;
     }
   }
 
@@ -231,12 +242,5 @@ export class Registration {
     if (this.#closed !== undefined) {
       throw closed("the registration was closed");
     }
-  }
-}
-
-/** Treats a node that may not be read as a watch does. Then the attempt to create it tells more. */
-function asHidden(thrown: unknown): undefined {
-  if (!(thrown instanceof PermissionDeniedError)) {
-    throw thrown;
   }
 }

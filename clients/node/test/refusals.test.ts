@@ -10,7 +10,8 @@ import {
   type Session,
   SessionClosedError,
 } from "../src/index.js";
-import { eventually, failure, PATIENT, World } from "./world.js";
+import { InspectionServiceService, NamespaceServiceService } from "../src/v1.js";
+import { eventually, failure, PATIENCE_MS, PATIENT, World } from "./world.js";
 
 const world = new World();
 const linearizable = true;
@@ -81,4 +82,34 @@ test("a registration ends when its node is denied", async () => {
   await eventually("the refusal", () => registration.error instanceof PermissionDeniedError);
   await failure(PermissionDeniedError, registration.setData("late"));
   await registration.close();
+});
+
+test("objects wait until the namespace has room for the successor", async () => {
+  const { ensemble, root } = world;
+  await ensemble.namespace("ration", root);
+  const [front, path] = [await ensemble.front(1), `${root}/ann`];
+  const other = await world.connect(undefined, PATIENT);
+  const session = await world.connect(front, PATIENT);
+  const limit = (maxSessions: bigint) =>
+    other.call(NamespaceServiceService.updateNamespace, {
+      path: root,
+      limits: { maxSessions, maxWatches: 0n },
+    });
+  await limit(0n);
+  const leadership = await other.campaign(`${root}/boss`, "bob");
+  await session.sync();
+  const registration = await session.register(path);
+  const cache = await session.cache(path);
+  const leaders = session.observe(`${root}/boss`);
+  assert.equal(`${(await leaders.take(PATIENCE_MS))?.data}`, "bob");
+
+  await limit(1n);
+  await other.call(InspectionServiceService.killSession, { sessionId: session.id });
+  await eventually("the refusal", () => registration.error instanceof NoSpaceError);
+  await registration.setData("back");
+  await leadership.proclaim("bob again");
+  await ensemble.fault("calm", front);
+  await limit(0n);
+  await eventually("the node in the cache", () => `${cache.get(path)?.data}` === "back");
+  assert.equal(`${(await leaders.take(PATIENCE_MS))?.data}`, "bob again");
 });
