@@ -275,5 +275,4 @@ def test_a_place_that_may_not_be_read_is_an_error(connect: Connect, root: str) -
         holder.set_acl(place, "world:anyone:w")
         held.release()
         assert isinstance(waiting.exception(PATIENCE), pando.PermissionDeniedError)
-    waiter.close()
-    assert not holder.children(root, linearizable=True)
+    eventually(lambda: not holder.children(root))
