@@ -36,6 +36,8 @@ struct ConnectionLimit::Pool {
 };
 
 struct ConnectionLimit::Port {
+  bool IsFull() const { return open >= connections_max || pool->used >= pool->descriptors; }
+
   size_t configured_max = 0;
   size_t connections_max = 0;  // less than configured_max if descriptors are short
   std::shared_ptr<Pool> pool;
@@ -91,8 +93,7 @@ std::pair<ConnectionLimit, ConnectionLimit> ConnectionLimit::Share(size_t connec
 ConnectionLimit::Slot ConnectionLimit::TryAcquire(std::string_view host) const {
   Pool& pool = *port_->pool;
   const base::MutexLock lock(&pool.mutex);
-  if (port_->open >= port_->connections_max || pool.used >= pool.descriptors) return {};
-  if (HasReached(pool.addresses, host, pool.clients.per_address)) return {};
+  if (port_->IsFull() || HasReached(pool.addresses, host, pool.clients.per_address)) return {};
   ++port_->open;
   ++pool.used;
   Slot slot(new Claim{Claim::Kind::kConnection, port_});
@@ -101,6 +102,11 @@ ConnectionLimit::Slot ConnectionLimit::TryAcquire(std::string_view host) const {
     ++(*slot->client)->second;
   }
   return slot;
+}
+
+bool ConnectionLimit::IsFull() const {
+  const base::MutexLock lock(&port_->pool->mutex);
+  return port_->IsFull();
 }
 
 bool ConnectionLimit::IsAtLimit(std::string_view host) const {

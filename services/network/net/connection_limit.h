@@ -54,6 +54,8 @@ class ConnectionLimit {
   // Returns null if there is no room, on the port or for this client. `host` is the client's
   // address without its port; empty if it is not to be counted.
   [[nodiscard]] Slot TryAcquire(std::string_view host = {}) const;
+  // True if the port has no room for any client.
+  bool IsFull() const;
   // True if the client is at its own limit, so that closing another's connection does not help.
   bool IsAtLimit(std::string_view host) const;
   // Says which limit made TryAcquire fail, and how to raise it; for the log.

@@ -19,8 +19,8 @@ std::optional<uint64_t> Trials::Begin(uint64_t id, const std::string& host, base
   return displaced;
 }
 
-base::Duration Trials::Pause(base::Instant now) const {
-  if (!enabled() || trials_.size() < max_) return base::Duration(0);
+base::Duration Trials::Pause(const ConnectionLimit& port, base::Instant now) const {
+  if (!enabled() || trials_.size() < max_ || !port.IsFull()) return base::Duration(0);
   return std::max<base::Duration>(NextToDisplace().began + kGrace - now, base::Duration(0));
 }
 

@@ -6,9 +6,10 @@
 //                                 closed
 //
 // Clients that keep reconnecting cannot keep an administrator out. A new connection always gets a
-// trial; it displaces the oldest one of the address that has the most. And the port accepts no
+// trial; it displaces the oldest one of the address that has the most. And a full port accepts no
 // faster than lets each trial last kGrace, while later connections wait in the kernel's queue, in
-// their order.
+// their order. A port that has room never pauses: clients that would get a slot would wait behind
+// those that are over a limit of their own.
 //
 // Not thread-safe.
 #ifndef PANDO_NET_TRIALS_H_
@@ -23,6 +24,7 @@
 #include <vector>
 
 #include "base/time.h"
+#include "net/connection_limit.h"
 
 namespace pando::net {
 
@@ -39,8 +41,8 @@ class Trials {
   // displaces, which the caller must close. REQUIRES: enabled().
   [[nodiscard]] std::optional<uint64_t> Begin(uint64_t id, const std::string& host,
                                               base::Instant now);
-  // How long the port must wait before it accepts again (Listener::Hold). Ask after Begin.
-  base::Duration Pause(base::Instant now) const;
+  // How long `port` must wait before it accepts again (Listener::Hold). Ask after Begin.
+  base::Duration Pause(const ConnectionLimit& port, base::Instant now) const;
   // The connection has passed, or is closed. Returns false if it was not on trial.
   bool End(uint64_t id);
   // Ends a trial that has lasted kTimeout, and returns its connection, which the caller must close.

@@ -101,7 +101,7 @@ void Clients::Accept(Port* port, tcp::socket accepted) {
   ++port->open;
   ++accepted_;
   UpdateTrial(client, now);
-  port->listener->Hold(trials_.Pause(now));
+  port->listener->Hold(trials_.Pause(options_.connections, now));
   client->socket->Start(EventsOf(id));
 }
 

@@ -114,7 +114,7 @@ class Acceptor::Core {
     const std::string caller = net::RemoteAddress(socket);
     const std::string host = HostOf(caller);
     net::ConnectionLimit::Slot slot = FindRoom(host);
-    if (slot == nullptr && options_.connections.clients().trials != 0) {
+    if (slot == nullptr && open_.TakesTrials()) {
       return HandOver(std::move(socket), nullptr);
     }
     if (slot == nullptr) {

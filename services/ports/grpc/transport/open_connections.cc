@@ -44,7 +44,14 @@ base::Duration OpenConnections::AddOnTrial(int fd, std::string_view peer, base::
   if (const std::optional<uint64_t> displaced = trials_.Begin(id, HostOf(peer), now)) {
     CloseTrial(*displaced);
   }
-  return trials_.Pause(now);
+  return trials_.Pause(limit_, now);
+}
+
+// A displaced trial keeps its descriptor until gRPC has noticed the shutdown. A full port bounds
+// these by its pauses; one that has room could accept faster than gRPC closes.
+bool OpenConnections::TakesTrials() const {
+  const size_t trials = limit_.clients().trials;
+  return trials != 0 && (without_slot_ < 2 * trials || limit_.IsFull());
 }
 
 void OpenConnections::Sweep(base::Instant now) {

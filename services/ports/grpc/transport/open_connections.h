@@ -51,9 +51,11 @@ class OpenConnections {
   // been handed over yet.
   void Add(int fd, std::string_view peer, net::ConnectionLimit::Slot slot) PANDO_EXCLUDES(mutex_);
   // The same for a connection that has got no slot. Returns how long the port must wait before it
-  // accepts again. REQUIRES: the limit has trials.
+  // accepts again. REQUIRES: TakesTrials().
   base::Duration AddOnTrial(int fd, std::string_view peer, base::Instant now)
       PANDO_EXCLUDES(mutex_);
+  // False if the limit has no trials, or while too many displaced ones were open at the last Count.
+  bool TakesTrials() const;
 
   // While this is false, Admit accepts every call. Takes no lock.
   bool checks_calls() const { return checks_identities_ || without_slot_ > 0; }

@@ -155,6 +155,22 @@ TEST(OpenConnections, ClosesTrialsThatAreDisplacedOrExpire) {
   EXPECT_FALSE(HasEnded(sockets[0].second()));
 }
 
+TEST(OpenConnections, PortWithRoomBoundsDisplacedTrialsInsteadOfPausing) {
+  const Pair second;
+  net::Refusals refusals("client", [] { return base::Instant(); });
+  OpenConnections open(net::ConnectionLimit(9, {.reserve = 1, .trials = 1}), &refusals);
+  {
+    const Pair first;
+    EXPECT_EQ(open.AddOnTrial(first.first(), "10.0.0.1:1", base::Instant()), base::Duration(0));
+    EXPECT_TRUE(open.TakesTrials());
+    EXPECT_EQ(open.AddOnTrial(second.first(), "10.0.0.1:2", base::Instant()), base::Duration(0));
+    open.Count();
+    EXPECT_FALSE(open.TakesTrials());
+  }
+  open.Count();
+  EXPECT_TRUE(open.TakesTrials());
+}
+
 TEST(OpenConnections, ProxyCountsForItsNewestIdentitiesAndOutlivesARefusal) {
   const Pair sockets;
   const net::ConnectionLimit limit(1, {.per_identity = 1});
