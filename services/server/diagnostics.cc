@@ -35,7 +35,8 @@ uint64_t ResidentBytes() {
 void AddCertificates(const tls::Material* material, const char* own_flag, const char* ca_flag,
                      nlohmann::json* list) {
   if (material == nullptr) return;
-  list->push_back({{"flag", own_flag}, {"until_ms", material->own.not_after.ms}});
+  list->push_back({{"flag", own_flag}, {"until_ms", material->first_to_end.not_after.ms}});
+  if (material->CaEndsFirst()) list->back()["chain_ca"] = material->first_to_end.subject;
   const auto authorities = tls::ReadCertificates(material->ca_pem);
   if (!authorities.ok()) return;
   base::WallTime until;

@@ -44,7 +44,7 @@ admin::PortStats PortStatsOf(const net::Refusals& refusals,
     const auto reason = static_cast<Reason>(i);
     port.refused.push_back({net::Refusals::Name(reason), refusals.count(reason)});
   }
-  if (material != nullptr) port.certificate_until = material->own.not_after;
+  if (material != nullptr) port.certificate_until = material->first_to_end.not_after;
   return port;
 }
 

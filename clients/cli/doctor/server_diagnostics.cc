@@ -78,7 +78,8 @@ absl::StatusOr<ServerDiagnostics> FromJson(const nlohmann::json& all) {
   server.open_files = read.Number(files, "open");
   server.open_files_max = read.Number(files, "max");
   for (const nlohmann::json& one : read.Array(all, "certificates")) {
-    server.certificates.push_back({read.Text(one, "flag"), read.Number(one, "until_ms")});
+    server.certificates.push_back({read.Text(one, "flag"), read.Number(one, "until_ms"),
+                                   one.contains("chain_ca") ? read.Text(one, "chain_ca") : ""});
   }
   server.everyone_administers = read.Flag(all, "everyone_administers");
   for (const nlohmann::json& one : read.Array(all, "ports")) {

@@ -19,6 +19,7 @@ struct ServerDiagnostics {
   struct Certificate {
     std::string flag;  // that names its file, without the dashes
     int64_t until_ms = 0;
+    std::string chain_ca = {};  // the subject of the CA in that file that ends then, if one does
   };
   struct Port {
     std::string name;  // as in --listen-NAME

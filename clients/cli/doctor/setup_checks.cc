@@ -8,6 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "base/text.h"
 #include "cli/doctor/checks.h"
 #include "cli/doctor/wording.h"
 
@@ -105,6 +106,21 @@ void JudgePeerPort(const ServerDiagnostics& says, Findings* findings) {
   }
 }
 
+std::string CertificateName(const ServerDiagnostics::Certificate& certificate) {
+  if (certificate.chain_ca.empty()) return absl::StrCat("the certificate of --", certificate.flag);
+  return absl::StrCat("the CA ", base::Quoted(certificate.chain_ca), " in the chain of --",
+                      certificate.flag);
+}
+
+const char* HowToRenew(const ServerDiagnostics::Certificate& certificate) {
+  if (certificate.flag.ends_with("-ca")) {
+    return "Add a new CA to that file on every machine, then renew the certificates that the old "
+           "one has signed.";
+  }
+  if (certificate.chain_ca.empty()) return "Replace the certificate and its key in their files.";
+  return "Put that CA's renewed certificate into the file, or get a certificate from a newer CA.";
+}
+
 }  // namespace
 
 Findings CheckClocks(const Examination& examination) {
@@ -171,14 +187,10 @@ Findings CheckCertificates(const Examination& examination) {
           {expired ? Severity::kCritical : Severity::kWarning,
            expired ? "certificate-expired" : "certificate-expires",
            {server.says.id},
-           absl::StrCat("the certificate of --", certificate.flag,
+           absl::StrCat(CertificateName(certificate),
                         expired ? " has expired" : " expires in " + SpanText(left_ms), ", at ",
                         TimeText(certificate.until_ms), expired ? ": new connections fail" : ""),
-           absl::StrCat(certificate.flag.ends_with("-ca")
-                            ? "Add a new CA to that file on every machine, then renew the "
-                              "certificates that the old one has signed."
-                            : "Replace the certificate and its key in their files.",
-                        " The server loads them within seconds.",
+           absl::StrCat(HowToRenew(certificate), " The server loads them within seconds.",
                         expired ? " Restart no server before that." : "")});
     }
   }

@@ -1,7 +1,11 @@
 #include "tls/material.h"
 
+#include <openssl/x509v3.h>
+
 #include <algorithm>
+#include <set>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
@@ -13,6 +17,32 @@ namespace pando::tls {
 namespace {
 
 using base::FileDisplayName;
+
+// Returns the issuer of `certificate` that lasts longest, or null: a verifier that is sent a CA's
+// old and renewed certificates uses the valid one.
+X509* FindIssuer(X509* certificate, const std::vector<X509Certificate>& candidates) {
+  X509* best = nullptr;
+  for (const X509Certificate& one : candidates) {
+    if (X509_check_issued(one.get(), certificate) != X509_V_OK) continue;
+    if (best == nullptr || Describe(best).not_after < Describe(one.get()).not_after) {
+      best = one.get();
+    }
+  }
+  TakeError();
+  return best;
+}
+
+// Follows the issuers from the first of `certificates`; a file may have others that nobody uses.
+Certificate FindFirstToEnd(const std::vector<X509Certificate>& certificates) {
+  std::set<X509*> seen;  // a root is its own issuer, and CAs can sign each other
+  X509* link = certificates.front().get();
+  Certificate first = Describe(link);
+  for (; link != nullptr && seen.insert(link).second; link = FindIssuer(link, certificates)) {
+    Certificate one = Describe(link);
+    if (one.not_after < first.not_after) first = std::move(one);
+  }
+  return first;
+}
 
 absl::Status LoadOwn(const Files& files, Material* material) {
   const absl::StatusOr<std::string> certificate_pem = ReadPemFile(files.certificate);
@@ -40,6 +70,7 @@ absl::Status LoadOwn(const Files& files, Material* material) {
   material->certificate_pem = WritePem(*certificates);
   material->key_pem = WritePem(*key);
   material->own = Describe(own->get());
+  material->first_to_end = FindFirstToEnd(*certificates);
   return absl::OkStatus();
 }
 

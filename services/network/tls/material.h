@@ -25,7 +25,10 @@ struct Material {
   std::string key_pem;
   std::string ca_pem;
   Certificate own;  // describes certificate_pem; empty if there is none
+  // Of `own` and the CAs in certificate_pem that it depends on, the one that expires first.
+  Certificate first_to_end = {};
 
+  bool CaEndsFirst() const { return first_to_end.not_after < own.not_after; }
   bool SameAs(const Material& other) const {
     return certificate_pem == other.certificate_pem && key_pem == other.key_pem &&
            ca_pem == other.ca_pem;

@@ -94,6 +94,11 @@ std::string FindRejection(const Material& material, base::WallTime now, bool mut
   if (HasExplicitCurve(chain->front().get())) {
     return absl::StrCat(whose, " has explicit curve parameters instead of a named curve");
   }
+  // Between servers the trusted CAs are known, and may have a renewal of one in the chain.
+  if (const Certificate& first = material.first_to_end; !mutual && first.not_after < now) {
+    return absl::StrCat(whose, " depends on that of \"", first.subject, "\", which has expired at ",
+                        TimeText(first.not_after));
+  }
   if (!mutual) return "";
   const absl::StatusOr<X509Store> trust = ReadTrust(material.ca_pem);
   CHECK(trust.ok());

@@ -104,7 +104,8 @@ void Watcher::LogInUse(const Material& material) const {
              {"file", options_.files.certificate},
              {"subject", material.own.subject},
              {"issuer", material.own.issuer},
-             {"until", TimeText(material.own.not_after)}});
+             {"until", TimeText(material.first_to_end.not_after)},
+             {"ends_first", material.first_to_end.subject}});
   const std::string rejection = FindRejection(material, options_.now(), options_.mutual);
   if (rejection.empty()) return;
   base::Log(base::Severity::kError, "others will reject the certificate: replace it",
