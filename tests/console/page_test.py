@@ -106,6 +106,61 @@ class Nodes(BrowserCase):
         self.click("Overwrite their change")
         self.shows("mine", "pre")
 
+    def test_dialogs_spare_a_node_that_was_created_again(self):
+        for place, opens, verb in (("", "Delete", "Delete"), ("?tab=acl", "Edit", "Save")):
+            with self.subTest(verb):
+                path = f"/again-{verb}"
+                self.put(path, "old")
+                self.open(f"/tree{path}{place}")
+                self.click(opens)
+                self.console.ok("POST", "/v1/transactions", f"rm {path}\ncreate {path} new")
+                self.click(verb, "dialog")
+                self.shows("deleted, and perhaps created again", "dialog")
+                self.assertEqual(self.console.get(f"{NODES}{path}?stat")["stat"]["acl_version"], 0)
+
+    def test_an_acl_is_changed_for_a_subtree(self):
+        self.put("/below/child")
+        page = self.open("/tree/below?tab=acl")
+        self.click("Edit")
+        page.get_by_label("One SCHEME").fill("world:anyone:ra")
+        page.get_by_label("Also for all").check()
+        self.click("Save", "dialog")
+        expect(page.locator("dialog")).to_have_count(0)
+        self.assertEqual(self.console.get(NODES + "/below/child?acl")["acl"], ["world:anyone:ra"])
+
+    def begin_saving(self, path):
+        """Returns the editor's field, and the request of its save, which has not been sent yet."""
+        self.put(path)
+        page, held = self.open("/tree" + path), []
+        page.route("**/v1/transactions", lambda route: held.append(route), times=1)
+        self.click("Edit")
+        page.keyboard.type("one")
+        page.keyboard.press("Control+Enter")
+        harness.wait_until(lambda: page.evaluate("true") and held, 30, "the request")
+        return page.get_by_role("textbox", name="Data"), held[0]
+
+    def test_text_that_is_typed_during_a_save_is_kept(self):
+        area, request = self.begin_saving("/slow")
+        self.page.keyboard.type(" two")
+        request.continue_()
+        self.shows("Editing version 1")
+        expect(area).to_have_value("one two")
+        self.assertEqual(self.console.get(NODES + "/slow"), b"one")
+        expect(self.page.get_by_role("alert")).to_have_count(0)
+        self.click("Save")
+        self.shows("one two", "pre")
+
+    def test_a_save_that_ends_late_spares_the_next_draft(self):
+        area, request = self.begin_saving("/late")
+        self.click("Discard")
+        self.click("Edit")
+        self.page.keyboard.type("draft")
+        with self.page.expect_event("requestfinished", lambda sent: sent.method == "POST"):
+            request.continue_()
+        self.shows("version 1", ".summary")
+        expect(area).to_have_value("draft")
+        expect(area).to_be_focused()
+
     def test_names_and_data_stay_text(self):
         path = "/markup/" + urllib.parse.quote(MARKUP)
         self.put(path, json.dumps({MARKUP: MARKUP}))
@@ -234,6 +289,9 @@ class Clients(BrowserCase):
         self.shows("4 of 5")
         self.shows("300 B of 1.0 KiB")
         self.screenshot("namespaces")
+        page = self.open("/namespaces?after=/zoo")
+        page.get_by_role("link", name="First page").click()
+        self.shows("4 of 5")
 
 
 class Wide(BrowserCase):

@@ -1,5 +1,5 @@
 // The tab with a node's ACL.
-import { call, caller, get, url } from "./api.js";
+import { caller, get, writeIf } from "./api.js";
 import { ask, button, checkbox, field, fill, h, muted, problem, table } from "./dom.js";
 import { visible } from "./format.js";
 
@@ -10,10 +10,13 @@ function edit(path, { acl, stat }, refresh) {
   const recursive = checkbox("Also for all nodes below");
   const submit = async () => {
     const lines = area.value.split("\n").map((line) => line.trim());
-    await call("PUT", url("nodes", path, { acl: "", recursive: recursive.input.checked }), {
-      headers: { "If-Match": `"${stat.acl_version}"` },
-      body: JSON.stringify({ acl: lines.filter(Boolean) }),
-    });
+    const set_acl = {
+      path,
+      acl: lines.filter(Boolean),
+      expected_acl_version: stat.acl_version,
+      recursive: recursive.input.checked,
+    };
+    await writeIf(path, "CREATE_REVISION", stat.create_revision, { set_acl });
     refresh();
   };
   const body = [

@@ -45,8 +45,19 @@ export async function call(method, target, options) {
 
 export const get = async (route, path = "", query = {}) => call("GET", url(route, path, query));
 
-export const transact = (transaction) =>
-  call("POST", url("transactions", ""), { body: JSON.stringify(transaction) });
+// Runs `operation` on the node at `path` if its `subject`, a revision, is still `number`, and
+// returns the result. A version alone would not do: it starts again when a node is created anew.
+export async function writeIf(path, subject, number, operation) {
+  const body = JSON.stringify({
+    compares: [{ path, subject, relation: "EQUAL", number }],
+    then_operations: [operation],
+  });
+  const { compared_true, results } = await call("POST", url("transactions", ""), { body });
+  if (compared_true) return results[0];
+  const how =
+    subject === "CREATE_REVISION" ? "been deleted, and perhaps created again," : "changed";
+  throw apiError("BAD_VERSION", `the node has ${how} meanwhile`);
+}
 
 // Yields the names of a watch's events. EventSource cannot send credentials in a header.
 export async function* eventNames(targets, signal) {

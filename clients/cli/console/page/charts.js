@@ -4,6 +4,7 @@ import { number } from "./format.js";
 
 // Nothing is drawn between samples that are further apart, as while the tab was hidden.
 const GAP_MS_MAX = 15_000;
+const isJoined = (points, k) => k > 0 && points[k][0] - points[k - 1][0] <= GAP_MS_MAX;
 
 // A period is { now, seconds }.
 const xOf = (at, { now, seconds }) => 100 * (1 - (now - at) / (1000 * seconds));
@@ -34,10 +35,8 @@ function roundUp(value) {
 export function lines(series, period) {
   const top = roundUp(Math.max(0, ...series.flat().map(([, value]) => value)));
   const path = (points, i) => {
-    const step = ([at, value], k) => {
-      const isJoined = k > 0 && at - points[k - 1][0] <= GAP_MS_MAX;
-      return `${isJoined ? "L" : "M"}${xOf(at, period)},${100 - (100 * value) / top}`;
-    };
+    const step = ([at, value], k) =>
+      `${isJoined(points, k) ? "L" : "M"}${xOf(at, period)},${100 - (100 * value) / top}`;
     return svg("path", { class: `series-${i % 5}`, d: points.map(step).join("") });
   };
   const grid = svg("path", { class: "grid", d: "M0,0H100M0,50H100M0,100H100" });
@@ -50,7 +49,7 @@ export function lines(series, period) {
 export function bands(rows, period) {
   const band = (points) =>
     points.map(([at, kind], k) => {
-      const x = xOf(Math.max(points[k - 1]?.[0] ?? at - 1000, at - GAP_MS_MAX), period);
+      const x = xOf(isJoined(points, k) ? points[k - 1][0] : at - 1000, period);
       return svg("rect", { class: kind, x, width: xOf(at, period) - x, height: 100 });
     });
   const cells = rows.map(([label, points]) => [muted(label), drawing("band", band(points))]);

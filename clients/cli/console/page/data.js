@@ -1,5 +1,5 @@
 // The tab with a node's data, and its editor.
-import { apiError, caller, transact } from "./api.js";
+import { caller, writeIf } from "./api.js";
 import {
   bytesOf,
   colouredJson,
@@ -35,7 +35,7 @@ function editable(node) {
 }
 
 class Editor {
-  #base; // the node as it was when the user began
+  #base; // the node as it was when the user began, or last saved
   #latest; // null: deleted
   #conflict = h("div.stack");
   #said = h("div");
@@ -70,16 +70,22 @@ class Editor {
     const isBroken = prettyJson(this.form.text) !== null && prettyJson(this.area.value) === null;
     const how = this.form.toBytes === fromHex ? " as hexadecimal digits" : "";
     const usual = `Editing version ${this.#base.stat.version}${how}. Ctrl+Enter saves.`;
-    fill(this.#hint, isBroken ? h("span.warn", {}, "This is no longer valid JSON.") : usual);
+    const hint = isBroken ? h("span.warn", {}, "This is no longer valid JSON.") : usual;
+    fill(this.#hint, this.#saving ? "Saving…" : hint);
   }
 
   // Not by version, which starts again when a node is deleted and created anew.
-  notice(node) {
+  notice(read) {
+    // It may have been read before the last save.
+    const node = read?.stat.modify_revision < this.#base.stat.modify_revision ? this.#base : read;
     this.#latest = node;
     if (this.#saving) return;
     const isStale = node?.stat.modify_revision !== this.#base.stat.modify_revision;
     this.save.disabled = isStale;
-    if (!isStale) return;
+    if (!isStale) {
+      fill(this.#conflict);
+      return;
+    }
     const what = node
       ? `Somebody else has changed this node: version ${node.stat.version}, ${time(node.stat.mtime_ms)}.`
       : "Somebody else has deleted this node. Copy your text if you still need it.";
@@ -94,25 +100,36 @@ class Editor {
   async #save(over) {
     if (this.#saving) return;
     const { path } = this;
+    const text = this.area.value;
     this.#saving = true;
+    this.#check();
     try {
-      const number = over.stat.modify_revision;
-      const data_base64 = toBase64(this.form.toBytes(this.area.value));
-      const outcome = await transact({
-        compares: [{ path, subject: "MODIFY_REVISION", relation: "EQUAL", number }],
-        then_operations: [{ set: { path, data_base64 } }],
-      });
-      if (!outcome.compared_true) throw apiError("BAD_VERSION", "the node has changed meanwhile");
-      this.#close();
+      const bytes = this.form.toBytes(text);
+      const set = { path, data_base64: toBase64(bytes) };
+      const saved = await writeIf(path, "MODIFY_REVISION", over.stat.modify_revision, { set });
+      this.#rebase(text, bytes, saved.set.stat);
+      if (!this.isChanged) this.#close();
     } catch (error) {
       fill(this.#said, problem(error));
     }
     this.#saving = false;
+    this.#check();
     this.notice(this.#latest);
     this.onStale();
   }
 
+  // Makes what was typed while `text` was being saved a change of the saved node.
+  #rebase(text, bytes, stat) {
+    const data = new TextDecoder("utf-8", { ignoreBOM: true }).decode(bytes);
+    const isHex = this.form.toBytes === fromHex;
+    this.#base = isHex ? { stat, data_base64: toBase64(bytes) } : { stat, data };
+    this.form = { ...this.form, text };
+    fill(this.#said);
+  }
+
   #close() {
+    // A save can end after its editor was discarded, and another has been opened.
+    if (drafts.get(this.path) !== this) return;
     drafts.delete(this.path);
     this.onClose();
   }
@@ -148,8 +165,11 @@ export function dataTab(path, refresh) {
     if (editor) {
       editor.onStale = refresh;
       editor.onClose = () => {
+        // During a save the user may have gone on to type elsewhere.
+        const { activeElement, body } = document;
+        const hadFocus = activeElement === body || element.contains(activeElement);
         render();
-        document.querySelector(".tree").focus();
+        if (hadFocus) document.querySelector(".tree")?.focus();
       };
       editor.notice(node);
       if (editor.element.parentNode !== element) fill(element, editor.element);

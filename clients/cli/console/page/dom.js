@@ -93,16 +93,21 @@ export function problem(error) {
 export function ask({ title, body, verb, kind = "primary", submit }) {
   const said = h("div");
   const confirm = verb && h(`button.${kind}`, { type: "submit" }, verb);
+  // What is typed after the form was sent would be lost when it closes.
+  const setBusy = (isBusy) => {
+    confirm.disabled = isBusy;
+    for (const input of form.querySelectorAll("input, textarea")) input.readOnly = isBusy;
+  };
   const onsubmit = async (event) => {
     event.preventDefault();
-    confirm.disabled = true;
+    setBusy(true);
     try {
       await submit();
       dialog.close();
     } catch (error) {
       fill(said, problem(error));
     }
-    confirm.disabled = false;
+    setBusy(false);
   };
   const cancel = button(verb ? "Cancel" : "Close", () => dialog.close());
   const actions = h("div.actions", {}, cancel, confirm);

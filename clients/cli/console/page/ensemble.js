@@ -2,6 +2,7 @@
 import { bands, chart, legend, lines, periodOf } from "./charts.js";
 import { badge, empty, facts, fill, h, heading, muted, problem } from "./dom.js";
 import { clock, number, size } from "./format.js";
+import { isOutage } from "./monitor.js";
 
 const KINDS = { leader: "good", candidate: "warn", down: "bad" };
 
@@ -30,7 +31,7 @@ function memberCard(member) {
 
 function charts(all, members) {
   const period = periodOf(all);
-  const samples = all.filter(({ status }) => status);
+  const samples = all.filter(({ status }) => status?.members.length > 0);
   const of = (id, value) =>
     samples.flatMap(({ at, status }) => {
       const member = status.members.find((one) => one.id === id);
@@ -41,13 +42,16 @@ function charts(all, members) {
     const entries = Math.max(applied(sample) - applied(samples[k]), 0);
     return [sample.at, (1000 * entries) / (sample.at - samples[k].at)];
   });
-  const outages = all.filter(({ error }) => error).map(({ at }) => [at, "down"]);
+  const outages = all.filter(({ error }) => error && isOutage(error)).map(({ at }) => [at, "down"]);
   const rolesOf = (id) => [...of(id, roleOf), ...outages].sort(([a], [b]) => a - b);
   const roles = members.map(({ id }) => [`Server ${id}`, rolesOf(id)]);
   const lags = members.map(({ id }) => of(id, (member) => member.lag));
-  const kinds = ["leader", "follower", "candidate", "down"].map((role) => legend(role, role));
+  const kinds = ["leader", "follower", "learner", "candidate", "down"]
+    .filter((role) => role !== "learner" || roles.flat(3).includes(role))
+    .map((role) => legend(role, role));
   const servers = members.map(({ id }, i) => legend(`series-${i % 5}`, `${id}`));
-  const rate = h("strong", {}, number(Math.round(rates.at(-1)?.[1] ?? 0)));
+  const [measured, newest] = rates.at(-1) ?? [];
+  const rate = h("strong", {}, measured === period.now ? number(Math.round(newest)) : "–");
   return [
     chart("Roles", kinds, bands(roles, period)),
     chart("Log entries a second", rate, lines([rates], period)),
@@ -62,19 +66,39 @@ function eventList(events) {
   return chart("Events", null, events.length === 0 ? none : h("ol.events", {}, events.map(row)));
 }
 
+// Is drawn again only when its `state` has changed, so that it keeps its scroll position and
+// selection, and a screen reader announces an error once.
+function part() {
+  const element = h("div.part");
+  let shown;
+  const show = (state, render) => {
+    if (state !== shown) fill(element, render());
+    shown = state;
+  };
+  return { element, show };
+}
+
 export function ensembleView(monitor, signal) {
-  const element = h("div.page.stack");
+  const [title, said, cards, roles, events, plots] = Array.from({ length: 6 }, part);
+  const figures = h("div.charts", {}, roles.element, events.element, plots.element);
+  const element = h("div.page.stack", {}, title.element, said.element, cards.element, figures);
   const render = () => {
-    const last = monitor.samples.at(-1);
-    const status = monitor.samples.findLast((sample) => sample.status)?.status;
+    const { samples, last: status } = monitor;
+    const error = samples.at(-1)?.error;
     const about = status ? `Cluster ${status.cluster_id}` : "The servers, and who leads them.";
-    fill(element, heading("Ensemble", about), last?.error && problem(last.error));
+    title.show(about, () => heading("Ensemble", about));
+    said.show(error?.message, () => error && problem(error));
     if (!status) return;
-    const [roles, ...plots] = charts(monitor.samples, status.members);
-    element.append(
-      h(`div.members.${last.error ? "stale" : ""}`, {}, status.members.map(memberCard)),
-      h("div.charts", {}, roles, eventList(monitor.events), plots),
+    const { members } = status;
+    cards.show(JSON.stringify([members, Boolean(error)]), () =>
+      members.length === 0
+        ? empty("The server is in no ensemble yet.")
+        : h(`div.members.${error ? "stale" : ""}`, {}, members.map(memberCard)),
     );
+    events.show(monitor.events, () => eventList(monitor.events));
+    const [first, ...others] = charts(samples, members);
+    fill(roles.element, first);
+    fill(plots.element, others);
   };
   monitor.isWatched = true;
   monitor.addEventListener("sample", render, { signal });

@@ -5,6 +5,9 @@ import { isFinal, sleep } from "./tasks.js";
 const SPAN_MS = 120_000;
 const EVENTS_MAX = 50;
 
+// Other errors say nothing about the servers.
+export const isOutage = (error) => error.reason !== "NO_CONSOLE" && !isFinal(error);
+
 // Returns a level (good, warn or bad) and a few words.
 export function healthOf({ status }) {
   if (!status) return ["bad", "No answer"];
@@ -23,6 +26,10 @@ function changes(before, after) {
     else if (!was.answers && answers) found.push(["good", `Server ${id} answers again`]);
     else if (answers && was.reachable && !reachable) found.push(["bad", `Server ${id} is cut off`]);
   }
+  for (const { id } of before.members) {
+    const stays = after.members.some((member) => member.id === id);
+    if (!stays) found.push(["warn", `Server ${id} is no longer a member`]);
+  }
   if (after.leader_id !== before.leader_id) {
     const leader = after.members.find(({ id }) => id === after.leader_id);
     const text = leader && `Server ${leader.id} leads, in term ${leader.term}`;
@@ -35,7 +42,7 @@ export class Monitor extends EventTarget {
   samples = []; // { at, status } or { at, error }, the oldest first
   events = []; // { at, level, text }, the newest first
   isWatched = false; // it then asks more often
-  #last;
+  last; // the newest status, however old
 
   async run() {
     for (;;) {
@@ -55,13 +62,15 @@ export class Monitor extends EventTarget {
   }
 
   #add(sample) {
-    const { at, status } = sample;
-    if (!status && this.samples.at(-1)?.status) this.#tell(at, "bad", "No server answers");
+    const { at, status, error } = sample;
+    if (error && this.samples.at(-1)?.status) {
+      this.#tell(at, "bad", isOutage(error) ? "No server answers" : "The status is not known");
+    }
     this.samples = [...this.samples.filter((old) => old.at > at - SPAN_MS), sample];
-    for (const [level, text] of status && this.#last ? changes(this.#last, status) : []) {
+    for (const [level, text] of status && this.last ? changes(this.last, status) : []) {
       this.#tell(at, level, text);
     }
-    this.#last = status ?? this.#last;
+    this.last = status ?? this.last;
     this.dispatchEvent(new Event("sample"));
   }
 }

@@ -1,7 +1,7 @@
 // The view of namespaces, with their usage and limits.
 import { get } from "./api.js";
 import { badge, empty, h, heading, muted } from "./dom.js";
-import { href, identity, number, pathLink, size } from "./format.js";
+import { count, href, identity, number, pathLink, size } from "./format.js";
 import { polled } from "./tasks.js";
 
 function usage(label, used, limit, format = number) {
@@ -15,7 +15,7 @@ function usage(label, used, limit, format = number) {
 
 function card({ path, limits = {}, members, role, nodes, bytes, sessions, watches }) {
   const rates = [
-    limits.writes_per_second > 0 && `${number(limits.writes_per_second)} writes`,
+    limits.writes_per_second > 0 && count(limits.writes_per_second, "write"),
     limits.write_bytes_per_second > 0 && size(limits.write_bytes_per_second),
   ].filter(Boolean);
   const head = [
@@ -28,7 +28,7 @@ function card({ path, limits = {}, members, role, nodes, bytes, sessions, watche
     usage("Nodes", nodes, limits.max_nodes),
     usage("Data", bytes, limits.max_bytes, size),
     usage("Sessions", sessions, limits.max_sessions),
-    usage("Watches on one server", watches, limits.max_watches),
+    usage("Watches on the server that answered", watches, limits.max_watches),
   ];
   const member = (one) => badge(`${identity(one.identity)} · ${one.role.toLowerCase()}`);
   return h(
@@ -40,7 +40,10 @@ function card({ path, limits = {}, members, role, nodes, bytes, sessions, watche
   );
 }
 
-function render({ namespaces, has_more }) {
+function render({ namespaces, has_more }, after) {
+  if (namespaces.length === 0 && after) {
+    return empty("There are no more. ", h("a", { href: href("namespaces") }, "First page"));
+  }
   if (namespaces.length === 0) {
     return empty(
       "There is none that you may see. ",
@@ -53,7 +56,9 @@ function render({ namespaces, has_more }) {
 }
 
 export function namespacesView({ query }, signal) {
-  const load = () => get("namespaces", "", { after: query.get("after") ?? "" });
+  const after = query.get("after") ?? "";
+  const load = () => get("namespaces", "", { after });
+  const list = polled(signal, load, (page) => render(page, after));
   const title = heading("Namespaces", "Subtrees with their own members and limits.");
-  return { element: h("div.page.stack", {}, title, polled(signal, load, render)) };
+  return { element: h("div.page.stack", {}, title, list) };
 }

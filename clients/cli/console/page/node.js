@@ -1,6 +1,6 @@
 // The panel of one node: its path, what can be done to it, and its tabs.
 import { aclTab } from "./acl.js";
-import { call, caller, get, transact, url } from "./api.js";
+import { call, caller, get, url, writeIf } from "./api.js";
 import { dataTab, hasDraft } from "./data.js";
 import { ask, badge, button, checkbox, facts, field, fill, h, muted, problem } from "./dom.js";
 import {
@@ -61,12 +61,12 @@ function askToCreate(parent, name, refresh) {
   ask({ title: `New node in ${visible(parent)}`, body, verb: "Create", submit });
 }
 
-function askToDelete(path, { children_count, version }, refresh) {
+function askToDelete(path, { children_count, create_revision, version }, refresh) {
   const below = `Also delete its ${count(children_count, "child", "children")} and all below them`;
   const recursive = checkbox(below);
   const submit = async () => {
     const remove = { path, expected_version: version, recursive: recursive.input.checked };
-    await transact({ then_operations: [{ delete: remove }] });
+    await writeIf(path, "CREATE_REVISION", create_revision, { delete: remove });
     location.hash = href("tree", parentOf(path));
     refresh();
   };
