@@ -11,8 +11,10 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Semaphore;
@@ -72,7 +74,9 @@ final class Core implements Lease {
   private final Backlog backlog = new Backlog();
   private final Endpoints endpoints;
   private final List<Runnable> waiting = new ArrayList<>(); // calls that wait for a link or the end
+  private final Set<Runnable> paused = new LinkedHashSet<>();
   private Loop.Timer lease; // ends the session
+  private long leaseEnd; // a time of System.nanoTime; guarded by this
   private Link attempt;
   private Link link; // null: none
   private long linkedAt;
@@ -101,7 +105,7 @@ final class Core implements Lease {
   CompletableFuture<Void> open() {
     loop.execute(
         () -> {
-          lease = loop.schedule(options.connectTimeout, this::unheard);
+          leaseFor(System.nanoTime(), options.connectTimeout);
           connect();
         });
     return opened;
@@ -111,6 +115,11 @@ final class Core implements Lease {
   CompletableFuture<Void> close() {
     loop.execute(this::leave);
     return over;
+  }
+
+  /** Reads the clock, because after a pause of the process the lease's timer may not have run. */
+  synchronized boolean isAlive() {
+    return end == null && System.nanoTime() - leaseEnd < 0;
   }
 
   long id() {
@@ -306,6 +315,7 @@ final class Core implements Lease {
     events.end();
     backlog.outstanding().forEach(operation -> operation.fail(end.of(operation)));
     watches.end(end);
+    List.copyOf(paused).forEach(this::resume);
     tellWaiting();
     opened.completeExceptionally(end);
     over.complete(null);
@@ -331,10 +341,17 @@ final class Core implements Lease {
   }
 
   @Override
-  public void renew(long sentAt, Duration timeLeft) {
-    lease.cancel();
-    Duration passed = Duration.ofNanos(System.nanoTime() - sentAt);
-    lease = loop.schedule(timeLeft.minus(passed), this::unheard);
+  public synchronized void renew(long sentAt, Duration timeLeft) {
+    // A lease that has run out stays so: the program may have been told that its locks are gone.
+    if (isAlive()) {
+      lease.cancel();
+      leaseFor(sentAt, timeLeft);
+    }
+  }
+
+  private synchronized void leaseFor(long from, Duration time) {
+    leaseEnd = from + time.toNanos();
+    lease = loop.schedule(Duration.ofNanos(leaseEnd - System.nanoTime()), this::unheard);
   }
 
   /** Acts in a later task, so that the changes of many watches share a message. */
@@ -434,6 +451,18 @@ final class Core implements Lease {
   /** Runs {@code then} when there is a link or the session has ended. */
   void onceLinked(Runnable then) {
     waiting.add(then);
+  }
+
+  /** Runs {@code then} after a time, or sooner if the session ends meanwhile. */
+  void pause(Duration time, Runnable then) {
+    paused.add(then);
+    loop.schedule(end == null ? time : Duration.ZERO, () -> resume(then));
+  }
+
+  private void resume(Runnable then) {
+    if (paused.remove(then)) {
+      then.run();
+    }
   }
 
   long nextClaimId() {

@@ -13,7 +13,8 @@ import pando.v1.WatchEvent;
 
 /**
  * A lock that is held, until it is released or lost. It is lost when its session is lost or closed,
- * and when its node is deleted. Thread-safe: any thread may release it.
+ * when its node is deleted, and when a namespace shuts its holder out. Thread-safe: any thread may
+ * release it.
  */
 public class HeldLock implements AutoCloseable {
   final Claim claim;
@@ -48,7 +49,7 @@ public class HeldLock implements AutoCloseable {
 
   /** Returns whether the lock is neither released nor known to be lost. */
   public final boolean isHeld() {
-    return held.get() && claim.core().end() == null;
+    return held.get() && claim.core().isAlive();
   }
 
   /**
@@ -83,7 +84,10 @@ public class HeldLock implements AutoCloseable {
     release();
   }
 
-  /** Watches the lock's node. The future fails if that is gone, or may not be read. */
+  /**
+   * Watches the lock's node, or polls it while the server refuses that. The future fails if the
+   * node is gone, or may not be read.
+   */
   final CompletableFuture<Void> watch() {
     subscription = Subscription.of(Watch.nodeWithoutData(claim.place()), true, new Receiver());
     if (held.get()) {
@@ -106,6 +110,28 @@ public class HeldLock implements AutoCloseable {
     return claim.leave();
   }
 
+  /** Asks for the node. Unless the lock is lost, tries to watch it again after a pause. */
+  private void poll() {
+    Core core = claim.core();
+    core.watches.remove(subscription);
+    core.tree()
+        .get(GetRequest.newBuilder().setPath(claim.place()).setWithoutData(true).build())
+        .whenComplete(
+            (node, thrown) -> {
+              PandoException error = thrown == null ? null : PandoException.of(thrown);
+              if (error == null && node.getStat().getCreateRevision() == claim.token()) {
+                watching.complete(null);
+              } else if (error == null || error instanceof PandoException.NoNode) {
+                lose(deleted());
+              } else if (!error.isRefusal() && !(error instanceof PandoException.TimedOut)) {
+                lose(error);
+              }
+              if (held.get()) {
+                core.pause(Lineage.REFUSED_PAUSE, this::watch);
+              }
+            });
+  }
+
   private void lose(PandoException why) {
     if (held.getAndSet(false)) {
       leave();
@@ -120,15 +146,7 @@ public class HeldLock implements AutoCloseable {
     public void started(List<WalkEntry> initial, long revision) {
       if (initial.isEmpty()) {
         // A watch also omits a node that the session may not read: that is another error.
-        claim
-            .core()
-            .tree()
-            .get(GetRequest.newBuilder().setPath(claim.place()).setWithoutData(true).build())
-            .whenComplete(
-                (node, thrown) -> {
-                  boolean gone = thrown == null || thrown instanceof PandoException.NoNode;
-                  lose(gone ? deleted() : PandoException.of(thrown));
-                });
+        poll();
       } else if (initial.get(0).getStat().getCreateRevision() != claim.token()) {
         lose(deleted());
       } else {
@@ -147,8 +165,8 @@ public class HeldLock implements AutoCloseable {
     public void ended(PandoException why) {
       if (why instanceof PandoException.Compacted) {
         watch();
-      } else if (why.retriable() && watching.isDone()) {
-        claim.core().loop.schedule(Lineage.REFUSED_PAUSE, HeldLock.this::watch);
+      } else if (why.isRefusal()) {
+        poll();
       } else {
         lose(why);
       }

@@ -60,18 +60,18 @@ public final class LeaderWatch extends Feed<Optional<ElectionLeader>> implements
               if (stopped) {
                 return CompletableFuture.completedFuture(null);
               }
-              CompletableFuture<Void> reading =
+              CompletableFuture<PandoException> reading =
                   RepeatedCall.of(core, null, link -> read(core, link));
               call = reading;
               return reading;
             })
         .whenComplete(
-            (never, thrown) -> {
+            (overloaded, thrown) -> {
               if (stopped) {
                 return;
               }
-              PandoException error = PandoException.of(thrown);
-              if (Lineage.isTemporary(error)) {
+              PandoException error = thrown == null ? overloaded : PandoException.of(thrown);
+              if (Lineage.passes(error, started.isDone())) {
                 lineage.repeat(error, this::observe);
               } else {
                 stop(error);
@@ -79,9 +79,12 @@ public final class LeaderWatch extends Feed<Optional<ElectionLeader>> implements
             });
   }
 
-  /** Reads a stream. The future fails when that ends. */
-  private CompletableFuture<Void> read(Core core, Link link) {
-    var ended = new CompletableFuture<Void>();
+  /**
+   * Reads a stream. The future fails when that ends, except that OVERLOADED is its result, because
+   * a RepeatedCall would try again too soon.
+   */
+  private CompletableFuture<PandoException> read(Core core, Link link) {
+    var ended = new CompletableFuture<PandoException>();
     var stream =
         link.stream(
             ElectionServiceGrpc.getObserveMethod(),
@@ -89,10 +92,16 @@ public final class LeaderWatch extends Feed<Optional<ElectionLeader>> implements
               core.heard(response.getHeader());
               receive(response);
             },
-            ended::completeExceptionally);
+            why -> {
+              if (why.reason().equals("OVERLOADED")) {
+                ended.complete(why);
+              } else {
+                ended.completeExceptionally(why);
+              }
+            });
     stream.send(request.toBuilder().setHeader(core.header()).build());
     stream.finish();
-    ended.whenComplete((never, error) -> stream.cancel());
+    ended.whenComplete((overloaded, error) -> stream.cancel());
     return ended;
   }
 

@@ -1,6 +1,9 @@
 package pando.client;
 
 import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Collection;
+import java.util.Deque;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -12,14 +15,17 @@ import java.util.concurrent.CompletableFuture;
  * {@link #close}.
  */
 final class Lineage {
-  static final Duration REFUSED_PAUSE = Duration.ofSeconds(1);
+  static final Duration REFUSED_PAUSE = Duration.ofMillis(500);
 
   private static final Duration TEMPORARY_PAUSE = Duration.ofMillis(20);
+  // Lost sessions whose nodes are taken over. Older ones have long expired.
+  private static final int LOST_MAX = 64;
 
   final Loop loop = new Loop(this::fault);
   final Core first;
 
   private final Set<Runnable> closers = new LinkedHashSet<>();
+  private final Deque<Long> lost = new ArrayDeque<>();
   private Core newest; // perhaps not open yet
   private CompletableFuture<Core> opening; // null while no successor is being opened
   private boolean closed;
@@ -37,9 +43,22 @@ final class Lineage {
         || error instanceof PandoException.Compacted;
   }
 
+  /**
+   * Returns whether an object goes on after an error. Only one that has opened waits for the end of
+   * a refusal: until then, its caller gets the error.
+   */
+  static boolean passes(PandoException error, boolean hasOpened) {
+    return error.isRefusal() ? hasOpened : isTemporary(error);
+  }
+
+  /** Returns the ids of the latest sessions that were lost, whose nodes may still exist. */
+  Collection<Long> lost() {
+    return lost;
+  }
+
   /** Repeats a step that has failed, after a pause. */
   void repeat(PandoException why, Runnable step) {
-    loop.schedule(isTemporary(why) ? TEMPORARY_PAUSE : REFUSED_PAUSE, step);
+    loop.schedule(isTemporary(why) && !why.isRefusal() ? TEMPORARY_PAUSE : REFUSED_PAUSE, step);
   }
 
   /** Returns the newest session, or its successor if that is lost. */
@@ -83,6 +102,12 @@ final class Lineage {
     if (closed) {
       opened(PandoException.closed("the session was closed"));
       return;
+    }
+    if (newest.id() != 0) {
+      lost.add(newest.id());
+    }
+    if (lost.size() > LOST_MAX) {
+      lost.remove();
     }
     newest = new Core(first.options, first.header().getClusterId(), loop);
     newest

@@ -12,17 +12,20 @@ import pando.v1.Stat;
 
 /**
  * The node of a {@link Registration}, and the steps that change it. They touch only a node that an
- * earlier step has made. Used by the session's thread only, one step at a time.
+ * earlier step has made, or that a lost session of its lineage has left. Used by the session's
+ * thread only, one step at a time.
  */
 final class OwnNode {
   final String path;
 
+  private final Lineage lineage;
   private final Set<Long> unsure = new HashSet<>(); // sessions in which a create may be applied
   private long created; // create_revision of the last node that it made; 0: none so far
   private byte[] data;
   private boolean stale; // the node may not have the data
 
-  OwnNode(String path, byte[] data) {
+  OwnNode(Lineage lineage, String path, byte[] data) {
+    this.lineage = lineage;
     this.path = path;
     this.data = data;
   }
@@ -61,7 +64,7 @@ final class OwnNode {
             });
   }
 
-  CompletableFuture<Void> remove(Lineage lineage) {
+  CompletableFuture<Void> remove() {
     if (wasNeverMade()) {
       return CompletableFuture.completedFuture(null);
     }
@@ -108,9 +111,9 @@ final class OwnNode {
             });
   }
 
-  /** Returns the Stat of the node, if an earlier step has made it. */
+  /** Returns the Stat of the node, if an earlier step has made it or a lost session has left it. */
   private CompletableFuture<Optional<Stat>> find(Core core) {
-    if (wasNeverMade()) {
+    if (wasNeverMade() && lineage.lost().isEmpty()) {
       return CompletableFuture.completedFuture(Optional.empty());
     }
     return core.tree()
@@ -129,7 +132,9 @@ final class OwnNode {
   }
 
   private boolean isOwn(Stat stat) {
-    return stat.getCreateRevision() == created || unsure.contains(stat.getEphemeralOwner());
+    return stat.getCreateRevision() == created
+        || unsure.contains(stat.getEphemeralOwner())
+        || lineage.lost().contains(stat.getEphemeralOwner());
   }
 
   private boolean wasNeverMade() {

@@ -243,6 +243,11 @@ public class PandoException extends RuntimeException {
     };
   }
 
+  /** Returns whether the server has no room for the request now, but may have later. */
+  final boolean isRefusal() {
+    return reason().equals("QUOTA_EXCEEDED") || retriable();
+  }
+
   /** Returns the error for an unanswered operation. */
   final PandoException of(Operation<?> operation) {
     if (!operation.isWrite || !operation.sent) {

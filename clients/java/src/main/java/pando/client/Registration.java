@@ -13,7 +13,8 @@ import pando.v1.WatchEvent;
 
 /**
  * An ephemeral node that comes back by itself: after it was deleted, and after its session was
- * lost. If another client has taken the path meanwhile, it waits until that has left. Thread-safe.
+ * lost. If another client has taken the path meanwhile, it waits until that has left. It ends if it
+ * may not watch or create its node. Thread-safe.
  */
 public final class Registration implements AutoCloseable {
   private final Lineage lineage;
@@ -35,7 +36,7 @@ public final class Registration implements AutoCloseable {
 
   static CompletableFuture<Registration> start(
       Lineage lineage, String path, byte[] data, Duration timeout) {
-    var self = new Registration(lineage, new OwnNode(path, data.clone()));
+    var self = new Registration(lineage, new OwnNode(lineage, path, data.clone()));
     Runnable begin =
         () -> {
           lineage.onClose(self.closer);
@@ -52,12 +53,12 @@ public final class Registration implements AutoCloseable {
   /** Returns whether the node exists, as far as the client knows. */
   public boolean isRegistered() {
     Core core = owner;
-    return core != null && core.end() == null;
+    return core != null && core.isAlive();
   }
 
   /**
-   * Returns what keeps the node from coming back, such as NodeExists or PermissionDenied. The
-   * registration keeps trying.
+   * Returns what keeps the node from coming back or from being watched, such as NodeExists. The
+   * registration keeps trying, except after PermissionDenied.
    */
   public Optional<PandoException> problem() {
     return Optional.ofNullable(problem);
@@ -125,7 +126,7 @@ public final class Registration implements AutoCloseable {
               PandoException error = PandoException.of(thrown);
               if (Lineage.isTemporary(error)) {
                 node.setLater(data);
-                current.ended(error);
+                current.fail(error);
               }
               if (error instanceof PandoException.SessionLost) {
                 return null;
@@ -144,17 +145,20 @@ public final class Registration implements AutoCloseable {
                   failed(PandoException.of(thrown));
                 } else if (!stopped) {
                   keeper = new Keeper(core);
-                  core.subscribe(keeper.subscription);
+                  keeper.watch();
                 }
               });
     }
   }
 
   private void failed(PandoException why) {
-    problem = why;
-    if (!Lineage.isTemporary(why)) {
+    if (!Lineage.passes(why, started.isDone())) {
       started.completeExceptionally(why);
     }
+    if (why instanceof PandoException.PermissionDenied) {
+      stop();
+    }
+    problem = why;
     if (!stopped) {
       lineage.repeat(why, this::keep);
     }
@@ -179,13 +183,13 @@ public final class Registration implements AutoCloseable {
   }
 
   private void remove() {
-    inTurn(() -> node.remove(lineage))
+    inTurn(() -> node.remove())
         .whenComplete(
             (done, thrown) -> {
               PandoException error = thrown == null ? null : PandoException.of(thrown);
               if (error == null || error instanceof PandoException.SessionClosed) {
                 removed.complete(null); // the node ends with the session
-              } else if (Lineage.isTemporary(error)) {
+              } else if (Lineage.passes(error, true)) {
                 lineage.repeat(error, this::remove);
               } else {
                 removed.completeExceptionally(error);
@@ -193,20 +197,38 @@ public final class Registration implements AutoCloseable {
             });
   }
 
-  /** Restores the node whenever it changes hands, until the session or the watch fails. */
+  /**
+   * Restores the node whenever it changes hands, until the session or the watch fails. While the
+   * server refuses the watch, each attempt to get one also looks after the node.
+   */
   private final class Keeper implements Subscription.Receiver {
     final Core core;
-    final Subscription subscription =
-        Subscription.of(Watch.nodeWithoutData(node.path), false, this);
+    Subscription subscription;
 
+    private PandoException refusal; // of the watch, until one has started
     private Loop.Timer again = () -> {};
 
     Keeper(Core core) {
       this.core = core;
     }
 
+    void watch() {
+      if (keeper == this) {
+        subscription = Subscription.of(Watch.nodeWithoutData(node.path), false, this);
+        core.subscribe(subscription);
+      }
+    }
+
+    void fail(PandoException why) {
+      if (keeper == this) {
+        dismissKeeper();
+        failed(why);
+      }
+    }
+
     @Override
     public void started(List<WalkEntry> initial, long revision) {
+      refusal = null;
       inTurn(this::restore);
     }
 
@@ -221,9 +243,11 @@ public final class Registration implements AutoCloseable {
 
     @Override
     public void ended(PandoException why) {
-      if (keeper == this) {
-        dismissKeeper();
-        failed(why);
+      if (why.isRefusal() && started.isDone()) {
+        refusal = why;
+        inTurn(this::restore).whenComplete((done, thrown) -> lineage.repeat(why, this::watch));
+      } else {
+        fail(why);
       }
     }
 
@@ -250,16 +274,18 @@ public final class Registration implements AutoCloseable {
 
     private void restored(PandoException error) {
       again.cancel();
-      problem = error;
       if (error == null) {
+        problem = refusal;
         owner = core;
         started.complete(Registration.this);
       } else if (error instanceof PandoException.NodeExists) {
+        owner = null;
+        problem = error;
         started.completeExceptionally(error);
         // A watch leaves out the events of a node that the session may not read.
         again = lineage.loop.schedule(Lineage.REFUSED_PAUSE, () -> inTurn(this::restore));
       } else {
-        ended(error);
+        fail(error);
       }
     }
   }

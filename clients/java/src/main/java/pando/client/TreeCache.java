@@ -14,8 +14,9 @@ import pando.v1.WatchEvent;
 /**
  * A local copy of a subtree, which follows its changes. It is always at one revision, so it never
  * shows half of a transaction. When a call of the session returns, the copy has the changes that
- * precede its response. After COMPACTED or a lost session, the cache reads the subtree again and
- * reports the differences. Nodes that the session may not read are left out. Thread-safe.
+ * precede its response. After COMPACTED, a lost session or a refusal of its watch, the cache reads
+ * the subtree again and reports the differences. Nodes that the session may not read are left out.
+ * Thread-safe.
  */
 public final class TreeCache implements AutoCloseable {
   final String root;
@@ -197,7 +198,7 @@ public final class TreeCache implements AutoCloseable {
 
     @Override
     public void ended(PandoException why) {
-      if (follower == this && Lineage.isTemporary(why)) {
+      if (follower == this && Lineage.passes(why, started.isDone())) {
         dismissFollower();
         lineage.repeat(why, TreeCache.this::load);
       } else if (follower == this) {

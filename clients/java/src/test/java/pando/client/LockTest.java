@@ -62,8 +62,38 @@ class LockTest {
     assertInstanceOf(
         PandoException.PermissionDenied.class,
         assertThrows(CompletionException.class, () -> result(waiting)).getCause());
-    waiter.close();
     awaitPlaces(holder, 0);
+  }
+
+  @Test
+  void aPlaceDeletedRightAfterItsGrantQueuesAgain() {
+    Session holder = world.connect();
+    HeldLock held = holder.lock(world.root);
+    Session waiter = world.connect();
+    var waiting = enqueue(waiter, LockOptions.exclusive());
+    World.whileStopped(
+        waiter.lock(world.root + "-other"),
+        () -> {
+          held.release();
+          World.pass(ms(200)); // for the server to send the grant
+          holder.delete(world.root + "/" + world.names(holder).get(0));
+        });
+    assertTrue(guarded(holder, result(waiting)));
+  }
+
+  @Test
+  void nothingIsHeldAfterAPause() {
+    Session session = world.connect(options(world.ensemble.endpoints()).sessionTimeout(ms(4000)));
+    HeldLock lock = session.lock(world.root + "/lock");
+    Registration registration = session.register(world.root + "/ann", "");
+    assertTrue(lock.isHeld() && registration.isRegistered());
+    World.whileStopped(
+        lock,
+        () -> {
+          World.pass(session.timeout());
+          assertEquals(List.of(false, false), List.of(lock.isHeld(), registration.isRegistered()));
+        });
+    assertInstanceOf(PandoException.SessionLost.class, result(lock.lost()));
   }
 
   @Test

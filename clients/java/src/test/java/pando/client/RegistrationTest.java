@@ -1,16 +1,19 @@
 package pando.client;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static pando.client.World.eventually;
+import static pando.client.World.result;
 
 import com.google.protobuf.ByteString;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import pando.v1.NodeKind;
 
 /** The scenarios of registrations and discovery. */
 class RegistrationTest {
@@ -55,6 +58,26 @@ class RegistrationTest {
     assertThrows(PandoException.SessionClosed.class, () -> registration.setData("4"));
     session.close();
     eventually(() -> !other.exists(second));
+  }
+
+  @Test
+  void aNewRegistrationTakesOverTheNodeOfALostSession() {
+    World.Fragile fragile = world.fragile();
+    Session session = fragile.session();
+    String path = world.root + "/ann";
+    Registration old = session.register(path, "old");
+    String left = world.create(session, "left", NodeKind.NODE_KIND_EPHEMERAL);
+    fragile.lose();
+    // Both wait for the successor.
+    var closed = old.closeAsync();
+    var again = session.async().register(path, "new".getBytes(UTF_8));
+    fragile.mend();
+    result(again);
+    result(closed);
+    assertEquals("new", world.connect().linearizable().get(path).getData().toStringUtf8());
+    assertThrows(PandoException.NodeExists.class, () -> session.register(path, ""));
+    // Nothing deletes this node, as if the deletion above came last.
+    assertTrue(session.register(left, "").isRegistered());
   }
 
   @Test

@@ -95,6 +95,29 @@ final class World implements BeforeEachCallback, AfterEachCallback {
     return new Fragile(connect(options(List.of(front)).sessionTimeout(ms(4000))), ensemble, front);
   }
 
+  /** Runs {@code body} while no task or timer of the lock's session runs, as after SIGSTOP. */
+  static void whileStopped(HeldLock lock, Runnable body) {
+    var stopped = new CompletableFuture<Void>();
+    var resumed = new CompletableFuture<Void>();
+    Runnable stop =
+        () -> {
+          stopped.complete(null);
+          resumed.join();
+        };
+    lock.claim.core().loop.execute(stop);
+    try {
+      result(stopped);
+      body.run();
+    } finally {
+      resumed.complete(null);
+    }
+  }
+
+  static void pass(Duration time) {
+    long began = System.nanoTime();
+    eventually(() -> System.nanoTime() - began >= time.toNanos());
+  }
+
   static void eventually(BooleanSupplier condition) {
     long began = System.nanoTime();
     while (!condition.getAsBoolean()) {
