@@ -25,9 +25,10 @@ impl Session {
     }
 }
 
-/// A local copy of a subtree, always at one revision. After COMPACTED or a lost session, it reads
-/// the subtree again and reports the differences. Until then, and after its end, it keeps the last
-/// state. Dropping it closes it.
+/// A local copy of a subtree, always at one revision. When a call of the session returns, the copy
+/// has the changes that precede its response. After COMPACTED, a lost session or a refusal of its
+/// watch, it reads the subtree again and reports the differences. Until then, and after its end, it
+/// keeps the last state. Dropping it closes it.
 pub struct TreeCache {
     shared: Arc<Shared>,
     task: JoinHandle<()>,
@@ -110,19 +111,19 @@ impl Shared {
     }
 
     async fn live(
-        &self,
+        self: &Arc<Self>,
         mut sessions: Succession,
         first: &mut Option<oneshot::Sender<()>>,
     ) -> Result<Infallible> {
         loop {
             let Err(error) = self.follow(&sessions.session().await?, first).await;
-            sessions.recover(error).await?;
+            sessions.recover(error, first.is_none()).await?;
         }
     }
 
     /// Reads the subtree, and applies its changes until the watch ends.
     async fn follow(
-        &self,
+        self: &Arc<Self>,
         session: &Session,
         first: &mut Option<oneshot::Sender<()>>,
     ) -> Result<Infallible> {
@@ -133,11 +134,12 @@ impl Shared {
         }
         let mut watch = session.watch_state(watch_subtree(&self.path)).await?;
         self.update(|tree| tree.replace(take(&mut watch.initial), watch.start_revision - 1));
+        let shared = self.clone();
+        let end = watch.forward(move |events| {
+            shared.update(|tree| events.into_iter().filter_map(|one| tree.apply(one)).collect());
+        });
         first.take().map(|first| first.send(()));
-        loop {
-            let events = watch.next_revisions().await?.into_iter();
-            self.update(|tree| events.filter_map(|event| tree.apply(event)).collect());
-        }
+        Err(end.await)
     }
 
     fn update(&self, change: impl FnOnce(&mut Snapshot) -> Vec<Change>) {

@@ -16,6 +16,8 @@ use crate::{Connection, Error, Reason, Result, Session, Watch};
 
 /// Pause before a failed call is retried. Its link is usually about to be found broken.
 const CALL_PAUSE: Duration = Duration::from_millis(20);
+/// Pause before a lock or an object that outlives its session repeats what a server has refused.
+pub(crate) const REFUSED_PAUSE: Duration = Duration::from_millis(500);
 /// A timeout of at least ten years counts as none.
 pub(crate) const ENDLESS: Duration = Duration::from_secs(10 * 365 * 24 * 3600);
 

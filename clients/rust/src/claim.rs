@@ -3,13 +3,13 @@
 use std::time::Duration;
 
 use tokio::runtime::Handle;
-use tokio::time::Instant;
+use tokio::time::{timeout, Instant};
 
-use crate::calls::ENDLESS;
+use crate::calls::{ENDLESS, REFUSED_PAUSE};
 use crate::v1::latest::election_service_client::ElectionServiceClient;
 use crate::v1::latest::lock_service_client::LockServiceClient;
 use crate::v1::latest::{CampaignRequest, LockRequest, ResignRequest, UnlockRequest};
-use crate::v1::{CampaignResponse, EventKind, GetRequest, LockResponse, WatchTarget};
+use crate::v1::{CampaignResponse, EventKind, GetRequest, LockResponse, Stat, WatchTarget};
 use crate::{watch_node, Connection, Error, Reason, Result, Session, Watch};
 
 /// Time for the server's answer to arrive after the timeout of a wait.
@@ -77,13 +77,14 @@ pub(crate) struct Claim {
 }
 
 impl Claim {
-    /// Waits until a new claim is granted. Returns it with the watch of its node.
+    /// Waits until a new claim is granted. Returns it with the watch of its node, unless the
+    /// server has refused that.
     pub async fn granted(
         session: &Session,
         service: Service,
         request: LockRequest,
         timeout: Duration,
-    ) -> Result<(Self, Watch)> {
+    ) -> Result<(Self, Option<Watch>)> {
         let until = (timeout < ENDLESS).then(|| Instant::now() + timeout);
         let left = || until.map(|until| until.saturating_duration_since(Instant::now()));
         let grace = if timeout.is_zero() { session.timeout.min(ENDLESS) } else { ANSWER_GRACE };
@@ -123,21 +124,21 @@ impl Claim {
         }
     }
 
-    /// Returns when the place is lost, with the reason.
-    pub async fn lost(&self, mut watch: Watch) -> Error {
+    /// Returns when the place is lost, with the reason. Without a watch, it polls.
+    pub async fn lost(&self, mut watch: Option<Watch>) -> Error {
         loop {
-            match watch.next().await {
-                None => return Error::closed(),
-                Some(Ok(event)) if event.kind() == EventKind::Deleted => {
-                    return Error::no_node(&event.path, "was deleted");
+            if let Some(watch) = watch {
+                let why = deletion(watch).await;
+                if why.reason != Reason::Compacted && !why.is_refusal() {
+                    return why;
                 }
-                Some(Ok(_)) => {}
-                Some(Err(error)) if error.reason == Reason::Compacted => match self.watch().await {
-                    Ok(anew) => watch = anew,
-                    Err(error) => return error,
-                },
-                Some(Err(error)) => return error,
+            } else if let Ok(end) = timeout(REFUSED_PAUSE, self.session.life().ended()).await {
+                return end;
             }
+            watch = match self.watch().await {
+                Ok(anew) => anew,
+                Err(error) => return error,
+            };
         }
     }
 
@@ -146,18 +147,40 @@ impl Claim {
         self.service.leave(self.session.clone(), request).await
     }
 
-    /// Fails with NO_NODE if the place is gone.
-    async fn watch(&self) -> Result<Watch> {
+    /// Returns None if the server refuses the watch. Fails with NO_NODE if the place is gone.
+    async fn watch(&self) -> Result<Option<Watch>> {
         let path = &self.place.ownership_path;
+        let is_place = |stat: Option<Stat>| {
+            stat.is_some_and(|stat| stat.create_revision == self.place.fencing_token)
+        };
         let target = WatchTarget { with_data: false, ..watch_node(path) };
-        let watch = self.session.watch_state(target).await?;
-        match watch.initial.first().and_then(|node| node.stat) {
-            Some(stat) if stat.create_revision == self.place.fencing_token => Ok(watch),
-            _ => {
-                // A watch also omits a node that the session may not read: that is another error.
-                self.session.get(GetRequest { path: path.clone(), ..Default::default() }).await?;
-                Err(Error::no_node(path, "was deleted"))
+        match self.session.watch_state(target).await {
+            Ok(watch) if is_place(watch.initial.first().and_then(|node| node.stat)) => {
+                return Ok(Some(watch));
             }
+            Err(error) if !error.is_refusal() => return Err(error),
+            // A watch also omits a node that the session may not read: that is another error.
+            _ => {}
+        }
+        let request = GetRequest { path: path.clone(), without_data: true, ..Default::default() };
+        match self.session.get(request).await {
+            Ok(node) if !is_place(node.stat) => Err(Error::no_node(path, "was deleted")),
+            Err(error) if !error.is_refusal() => Err(error),
+            _ => Ok(None),
+        }
+    }
+}
+
+/// Returns NO_NODE when the watched node is deleted, or else the reason why the watch has ended.
+async fn deletion(mut watch: Watch) -> Error {
+    loop {
+        match watch.next().await {
+            None => return Error::closed(),
+            Some(Ok(event)) if event.kind() == EventKind::Deleted => {
+                return Error::no_node(&event.path, "was deleted");
+            }
+            Some(Ok(_)) => {}
+            Some(Err(error)) => return error,
         }
     }
 }

@@ -140,7 +140,6 @@ async fn follow(
     };
     loop {
         let session = &sessions.session().await?;
-        let _permit = session.life().signer().waiting_permit()?;
         let read = |connection, header| async move {
             // Without the session, because no response waits for this stream.
             let header = Some(RequestHeader { session_id: 0, ..header });
@@ -153,7 +152,19 @@ async fn follow(
                 tell(response);
             }
         };
-        let Err(error): Result<Infallible> = session.call_on_each_link(read).await;
-        sessions.recover(error).await?;
+        // The call would repeat OVERLOADED too soon, so that is passed as its result.
+        let attempt = |connection, header| async move {
+            let Err(error): Result<Infallible> = read(connection, header).await;
+            if error.reason == Reason::Overloaded {
+                return Ok(error);
+            }
+            Err(error)
+        };
+        let (Ok(error) | Err(error)) = match session.life().signer().waiting_permit() {
+            Ok(_permit) => session.call_on_each_link(attempt).await,
+            Err(error) => Err(error),
+        };
+        let has_opened = last.lock().unwrap().is_some();
+        sessions.recover(error, has_opened).await?;
     }
 }

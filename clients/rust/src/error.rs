@@ -142,10 +142,15 @@ impl Error {
             && !self.retriable()
     }
 
+    /// Reports whether the server has no room for a request now, but may have later.
+    pub(crate) fn is_refusal(&self) -> bool {
+        self.reason == Reason::QuotaExceeded || self.retriable()
+    }
+
     /// Reports whether an object that outlives its session can start again after this error.
     pub(crate) fn is_recoverable(&self) -> bool {
         use Reason::{Compacted, NoServer, SessionExpired, Timeout};
-        matches!(self.reason, SessionExpired | Compacted | NoServer | Timeout) || self.retriable()
+        matches!(self.reason, SessionExpired | Compacted | NoServer | Timeout) || self.is_refusal()
     }
 
     /// Returns the error for an unanswered operation.

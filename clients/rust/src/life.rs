@@ -244,8 +244,15 @@ impl Life {
         standing.revision = standing.revision.max(header.revision);
     }
 
+    /// Does nothing once the lease has run out, so that `is_alive` never becomes true again.
     pub fn renew(&self, until: Instant) {
-        self.lease.send_replace(until);
+        self.lease.send_if_modified(|lease| {
+            let runs = Instant::now() < *lease;
+            if runs {
+                *lease = until;
+            }
+            runs
+        });
     }
 
     pub fn id(&self) -> i64 {
@@ -269,6 +276,22 @@ impl Life {
 
     pub fn has_ended(&self) -> bool {
         self.standing.lock().unwrap().end.is_some()
+    }
+
+    /// Reads the clock, because after a pause of the process the lease's timer may not have run.
+    pub fn is_alive(&self) -> bool {
+        !self.has_ended() && self.lease.borrow().checked_duration_since(Instant::now()).is_some()
+    }
+
+    /// Returns when the session has ended, with the reason.
+    pub async fn ended(&self) -> Error {
+        let mut turned = self.turned.subscribe();
+        loop {
+            if let Err(end) = self.channel() {
+                return end;
+            }
+            let _ = turned.changed().await; // `self` has the sender
+        }
     }
 
     /// Returns a claim id that the session has not used.

@@ -97,7 +97,7 @@ fn stop_holding(state: &watch::Sender<State>, next: State) -> bool {
     })
 }
 
-async fn hold(claim: Claim, watch: crate::Watch, state: watch::Sender<State>) {
+async fn hold(claim: Claim, watch: Option<crate::Watch>, state: watch::Sender<State>) {
     let mut changes = state.subscribe();
     let lost = select! {
         why = claim.lost(watch) => stop_holding(&state, State::Lost(why)),
@@ -137,7 +137,7 @@ impl Lock {
 
     /// Returns false once it is released or lost.
     pub fn is_held(&self) -> bool {
-        matches!(*self.state.borrow(), State::Held) && !self.session.life().has_ended()
+        matches!(*self.state.borrow(), State::Held) && self.session.life().is_alive()
     }
 
     /// Resolves with the reason when the node is deleted, or the session is lost or closed. Never

@@ -1,31 +1,30 @@
 use std::convert::Infallible;
 use std::sync::Arc;
-use std::time::Duration;
 
 use tokio::select;
 use tokio::sync::{oneshot, watch, Mutex};
 use tokio::time::{sleep, timeout};
 
-use crate::calls::ENDLESS;
+use crate::calls::{ENDLESS, REFUSED_PAUSE};
 use crate::successors::Succession;
 use crate::transaction::equals;
 use crate::v1::transact_operation::Operation;
-use crate::v1::{CompareSubject, CreateRequest, EventKind, NodeKind, WatchTarget};
+use crate::v1::{
+    CompareSubject, CreateRequest, EventKind, GetRequest, NodeKind, Stat, WatchTarget,
+};
 use crate::{watch_node, Error, Reason, Result, Session, Transaction};
-
-/// Pause after the ensemble has refused the node, as for a quota or a missing permission.
-const REFUSED_PAUSE: Duration = Duration::from_secs(1);
 
 impl Session {
     /// Creates an ephemeral node, with its parents, that comes back after it is deleted or the
-    /// session is lost. Fails with NODE_EXISTS if the path is taken.
+    /// session is lost. Fails with NODE_EXISTS if the path is taken, unless by a lost predecessor
+    /// of this session: that node is replaced.
     pub async fn register(
         &self,
         path: impl Into<String>,
         data: impl Into<Vec<u8>>,
     ) -> Result<Registration> {
-        let wanted = Mutex::new(Wanted { data: data.into(), owners: Vec::new() });
-        let keeper = Arc::new(Keeper { path: path.into(), wanted, status: Default::default() });
+        let data = Mutex::new(data.into());
+        let keeper = Arc::new(Keeper { path: path.into(), data, status: Default::default() });
         let registration = Registration(keeper.clone());
         let (first, created) = oneshot::channel();
         tokio::spawn(keeper.run(Succession::new(self), first));
@@ -38,8 +37,9 @@ impl Session {
 }
 
 /// An ephemeral node that comes back by itself after it is deleted or its session is lost. If
-/// another client has taken the path meanwhile, it waits until that node is gone. Dropping it
-/// closes it in the background.
+/// another client has taken the path meanwhile, it waits until that node is gone. It ends with
+/// PERMISSION_DENIED if it may not watch or create its node. Dropping it closes it in the
+/// background.
 #[must_use = "dropping a registration deletes its node"]
 pub struct Registration(Arc<Keeper>);
 
@@ -51,10 +51,10 @@ impl Registration {
     /// Reports whether the node exists in a session that is alive, as far as this client knows.
     pub fn is_registered(&self) -> bool {
         let status = self.0.status.borrow();
-        !status.closing && status.own.as_ref().is_some_and(|(by, _)| !by.life().has_ended())
+        !status.closing && status.own.as_ref().is_some_and(|(by, _)| by.life().is_alive())
     }
 
-    /// Returns why the last attempt to bring the node back has failed, if it has.
+    /// Returns why the last attempt to watch the node or bring it back has failed, if it has.
     pub fn error(&self) -> Option<Error> {
         self.0.status.borrow().error.clone()
     }
@@ -62,16 +62,16 @@ impl Registration {
     /// Replaces the data: of the node if it is registered, and of each later one.
     pub async fn set_data(&self, data: impl Into<Vec<u8>>) -> Result<()> {
         let data = data.into();
-        let mut wanted = self.0.wanted.lock().await;
+        let mut wanted = self.0.data.lock().await;
         if self.0.status.borrow().closing {
             return Err(Error { message: "the registration was closed".into(), ..Error::closed() });
         }
         self.0.if_own(|transaction| transaction.set(self.path(), data.clone())).await?;
-        wanted.data = data;
+        *wanted = data;
         Ok(())
     }
 
-    /// Deletes the node if it is this registration's own.
+    /// Deletes the node if it is this registration's own. That of a lost session is left to expire.
     pub async fn close(&self) -> Result<()> {
         self.0.status.send_modify(|status| status.closing = true);
         let mut changes = self.0.status.subscribe();
@@ -86,12 +86,6 @@ impl Drop for Registration {
     }
 }
 
-struct Wanted {
-    data: Vec<u8>,
-    /// The sessions in which the node may have been created.
-    owners: Vec<i64>,
-}
-
 #[derive(Default)]
 struct Status {
     /// The session of the node, and its create_revision.
@@ -104,7 +98,7 @@ struct Status {
 struct Keeper {
     path: String,
     /// Locked during each write, so that none is in doubt when the next begins.
-    wanted: Mutex<Wanted>,
+    data: Mutex<Vec<u8>>,
     status: watch::Sender<Status>,
 }
 
@@ -113,7 +107,7 @@ impl Keeper {
         let mut first = Some(first);
         let closing = async {
             let _ = self.status.subscribe().wait_for(|status| status.closing).await;
-            drop(self.wanted.lock().await);
+            drop(self.data.lock().await);
         };
         select! {
             () = closing => {}
@@ -133,49 +127,66 @@ impl Keeper {
     ) -> Result<Infallible> {
         loop {
             let session = sessions.session().await?;
-            let Err(error) = self.keep(&session, first).await;
+            let Err(error) = self.keep(&sessions, &session, first).await;
             self.status.send_modify(|status| status.error = Some(error.clone()));
-            sessions.recover(error).await?;
+            sessions.recover(error, first.is_none()).await?;
         }
     }
 
-    /// Keeps the node in existence for as long as the session lasts.
+    /// Keeps the node in existence for as long as the session and the watch last.
     async fn keep(
         &self,
+        sessions: &Succession,
         session: &Session,
         first: &mut Option<oneshot::Sender<()>>,
     ) -> Result<Infallible> {
-        if first.is_some() {
-            // The attempt of a session that was lost meanwhile may have created the node.
-            let earlier = self.earlier_owners(session).await.pop();
-            self.create(session, earlier).await?;
-            first.take().map(|first| first.send(()));
-        }
-        let target = WatchTarget { with_data: false, ..watch_node(&self.path) };
-        let mut watch = session.watch_state(target).await?;
-        let mut stat = watch.initial.first().and_then(|node| node.stat);
-        loop {
+        sessions.record_owner();
+        let left_by = |stat: Option<Stat>| {
+            stat.map(|stat| stat.ephemeral_owner).filter(|id| sessions.is_earlier_owner(*id))
+        };
+        let settle = async |stat: Option<Stat>| {
             self.disown_unless(stat.map(|stat| stat.create_revision));
-            match stat {
-                None => self.restore(session, None).await?,
-                Some(stat)
-                    if self.earlier_owners(session).await.contains(&stat.ephemeral_owner) =>
-                {
-                    self.restore(session, Some(stat.ephemeral_owner)).await?;
-                }
-                Some(_) => {}
+            match (stat, left_by(stat)) {
+                (Some(_), None) => Ok(()),
+                (_, owner) => self.restore(session, owner).await,
             }
+        };
+        let target = WatchTarget { with_data: false, ..watch_node(&self.path) };
+        let mut watch = match session.watch_state(target).await {
+            // Without a watch, each attempt to get one also looks after the node.
+            Err(error) if error.is_refusal() && first.is_none() => {
+                settle(self.read(session).await?).await?;
+                return Err(error);
+            }
+            watch => watch?,
+        };
+        let stat = watch.initial.first().and_then(|node| node.stat);
+        if first.is_some() {
+            self.create(session, left_by(stat)).await?;
+            first.take().map(|first| first.send(()));
+        } else {
+            settle(stat).await?;
+            self.status.send_modify(|status| drop(status.error.take_if(|_| status.own.is_some())));
+        }
+        loop {
             // Another client's node may have an ACL that hides its deletion.
             let patience = if self.status.borrow().own.is_some() { ENDLESS } else { REFUSED_PAUSE };
             let events = timeout(patience, watch.next_revisions()).await.ok().transpose()?;
             let last = events.and_then(|mut events| events.pop());
-            stat = last.filter(|last| last.kind() != EventKind::Deleted).and_then(|last| last.stat);
+            let last = last.filter(|last| last.kind() != EventKind::Deleted);
+            settle(last.and_then(|last| last.stat)).await?;
         }
     }
 
-    async fn earlier_owners(&self, session: &Session) -> Vec<i64> {
-        let wanted = self.wanted.lock().await;
-        wanted.owners.iter().copied().filter(|id| *id != session.id()).collect()
+    /// Returns what a watch would show: nothing of a node that the session may not read.
+    async fn read(&self, session: &Session) -> Result<Option<Stat>> {
+        let path = self.path.clone();
+        match session.get(GetRequest { path, without_data: true, ..Default::default() }).await {
+            Err(error) if matches!(error.reason, Reason::NoNode | Reason::PermissionDenied) => {
+                Ok(None)
+            }
+            node => Ok(node?.stat),
+        }
     }
 
     fn disown_unless(&self, create_revision: Option<i64>) {
@@ -187,7 +198,9 @@ impl Keeper {
     /// Returns when the path has a node: this registration's or another's.
     async fn restore(&self, session: &Session, owner: Option<i64>) -> Result<()> {
         while let Err(error) = self.create(session, owner).await {
-            if error.is_recoverable() || error.reason == Reason::Closed {
+            if error.is_recoverable()
+                || matches!(error.reason, Reason::Closed | Reason::PermissionDenied)
+            {
                 return Err(error);
             }
             let taken = error.reason == Reason::NodeExists;
@@ -202,16 +215,13 @@ impl Keeper {
 
     /// Creates the node, in place of one that the session `owner` has left.
     async fn create(&self, session: &Session, owner: Option<i64>) -> Result<()> {
-        let mut wanted = self.wanted.lock().await;
+        let data = self.data.lock().await;
         if self.status.borrow().closing {
             return Err(Error::closed());
         }
-        if !wanted.owners.contains(&session.id()) {
-            wanted.owners.push(session.id());
-        }
         let create = Operation::Create(CreateRequest {
             path: self.path.clone(),
-            data: Some(wanted.data.clone()),
+            data: Some(data.clone()),
             kind: NodeKind::Ephemeral.into(),
             create_parents: true,
             ..Default::default()
@@ -223,7 +233,6 @@ impl Keeper {
             transaction = replace.otherwise();
         }
         let header = transaction.operation(create).commit().await?.header.unwrap_or_default();
-        wanted.owners = vec![session.id()];
         let own = Some((session.clone(), header.revision));
         self.status.send_modify(|status| (status.own, status.error) = (own, None));
         Ok(())

@@ -126,11 +126,8 @@ impl Session {
             let mut client = SessionServiceClient::new(Connection::new(channel, life.signer()));
             let _ = timeout(CLOSE_TIMEOUT, client.close(request)).await; // otherwise it expires
         }
-        let mut turned = life.turned.subscribe();
         life.closing.notify_one();
-        while life.channel().is_ok() {
-            let _ = turned.changed().await; // `life` has the sender
-        }
+        life.ended().await;
     }
 
     pub(crate) fn life(&self) -> &Life {

@@ -1,6 +1,7 @@
 //! Watch targets, and the program's side of a watch.
 
 use std::collections::VecDeque;
+use std::future::Future;
 use std::sync::{Arc, Mutex};
 
 use tokio::sync::Notify;
@@ -45,8 +46,13 @@ pub(crate) fn matches(target: &WatchTarget, event: &WatchEvent) -> bool {
     event.path == target.path || target.kind() == WatchKind::Subtree && below()
 }
 
+/// Takes the events of whole revisions. Runs while the session's watches are locked.
+type Sink = Box<dyn FnMut(Vec<WatchEvent>) + Send>;
+
 #[derive(Default)]
 struct Unread {
+    /// If there is one, it gets the events, and none is unread.
+    sink: Option<Sink>,
     events: VecDeque<WatchEvent>,
     lagging: bool,
     /// CLOSED stands for an end without an error.
@@ -64,6 +70,10 @@ impl Inbox {
     /// Adds the events of whole revisions. Returns true if the watch lags from now on.
     pub fn put(&self, events: Vec<WatchEvent>) -> bool {
         let mut unread = self.unread.lock().unwrap();
+        if let Some(sink) = &mut unread.sink {
+            sink(events);
+            return false;
+        }
         unread.events.extend(events);
         unread.lagging = unread.events.len() > WATCH_EVENTS_MAX;
         self.ready.notify_one();
@@ -114,6 +124,23 @@ impl Watch {
     /// Returns all unread events, which are at least one whole revision.
     pub(crate) async fn next_revisions(&mut self) -> Result<Vec<WatchEvent>> {
         self.take(|events| std::mem::take(events).into()).await
+    }
+
+    /// Passes the unread events to `sink` at once, and later ones as they arrive, so before any
+    /// response that they precede. The future returns the reason why the watch has ended.
+    pub(crate) fn forward(
+        mut self,
+        mut sink: impl FnMut(Vec<WatchEvent>) + Send + 'static,
+    ) -> impl Future<Output = Error> {
+        let mut unread = self.inbox.unread.lock().unwrap();
+        sink(std::mem::take(&mut unread.events).into());
+        unread.sink = Some(Box::new(sink));
+        let lagged = std::mem::take(&mut unread.lagging);
+        drop(unread);
+        if lagged {
+            self.home.resume(self.key);
+        }
+        async move { self.next_revisions().await.expect_err("the sink takes all events") }
     }
 
     async fn take<T>(&self, some: impl FnOnce(&mut VecDeque<WatchEvent>) -> T) -> Result<T> {

@@ -6,8 +6,9 @@ use std::time::Duration;
 
 use crate::world::{eventually, failed, soon, until, World, PATIENCE};
 use pando::v1::lock_service_client::LockServiceClient;
-use pando::v1::{DeleteRequest, DescribeRequest, LockPlace};
-use pando::{Event, Observer, Options, Reason, Session};
+use pando::v1::{DeleteRequest, DescribeRequest, LockPlace, SetAclRequest};
+use pando::{parse_acl, Event, Observer, Options, Reason, Session};
+use tokio::select;
 use tokio::time::{sleep, timeout};
 
 const MOMENT: Duration = Duration::from_millis(200);
@@ -153,6 +154,58 @@ async fn lock_lost() {
     assert!(!cut_off.is_held());
     assert_eq!(soon(cut_off.lost()).await.reason, Reason::SessionExpired);
     cut_off.release().await.unwrap();
+    world.end().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn place_that_may_not_be_read_is_an_error() {
+    let mut world = World::new().await;
+    let holder = world.connect(world.options()).await;
+    let waiter = world.connect(world.options()).await;
+    let held = holder.lock(&world.root).await.unwrap();
+    let wait = tokio::spawn(waiter.lock(&world.root).into_future());
+    places(&world, &holder, 2).await;
+    let path = waiting(&world, &holder).await.remove(0).ownership_path;
+    let acl = parse_acl(["world:anyone:w"]).unwrap();
+    holder.set_acl(SetAclRequest { path, acl, ..Default::default() }).await.unwrap();
+    held.release().await.unwrap();
+    failed(soon(wait).await.unwrap(), Reason::PermissionDenied);
+    places(&world, &holder, 0).await;
+    world.end().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn place_deleted_right_after_its_grant_queues_again() {
+    let mut world = World::new().await;
+    let session = world.connect(world.options()).await;
+    let held = session.lock(&world.root).await.unwrap();
+    // It is not polled again, and so cannot read its grant, until its place is deleted.
+    let mut wait = session.lock(&world.root).into_future();
+    select! {
+        _ = &mut wait => panic!("it did not wait"),
+        () = places(&world, &session, 2) => {}
+    }
+    let place = waiting(&world, &session).await.remove(0).ownership_path;
+    held.release().await.unwrap();
+    sleep(MOMENT).await; // for the server to send the grant
+    delete(&session, &place).await;
+    let lock = soon(wait).await.unwrap();
+    assert!(session.transaction().when(lock.guard()).commit().await.unwrap().compared_true);
+    world.end().await;
+}
+
+/// The runtime has one thread, so no task or timer runs while that sleeps, as after SIGSTOP.
+#[tokio::test]
+async fn nothing_is_held_after_a_pause() {
+    let mut world = World::new().await;
+    let session_timeout = Duration::from_secs(4);
+    let session = world.connect(Options { session_timeout, ..world.options() }).await;
+    let lock = session.lock(format!("{}/lock", world.root)).await.unwrap();
+    let registration = session.register(format!("{}/a", world.root), "").await.unwrap();
+    assert!(lock.is_held() && registration.is_registered());
+    std::thread::sleep(session.session_timeout());
+    assert_eq!((lock.is_held(), registration.is_registered()), (false, false));
+    assert_eq!(soon(lock.lost()).await.reason, Reason::SessionExpired);
     world.end().await;
 }
 

@@ -8,6 +8,7 @@ mod locks;
 mod objects;
 mod quickstart;
 mod readme;
+mod refusals;
 mod scenarios;
 mod sharing;
 mod throughput;

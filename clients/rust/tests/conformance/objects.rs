@@ -72,6 +72,44 @@ async fn registration() {
     world.end().await;
 }
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn new_registration_takes_over_the_node_of_a_lost_session() {
+    let mut world = World::new().await;
+    let front = world.front(1);
+    let options = Options { session_timeout: SHORT_SESSION, ..Options::new([&front]) };
+    let session = world.connect(options).await;
+    let other = world.connect(world.options()).await;
+    let path = &format!("{}/a", world.root);
+    let old = session.register(path, "old").await.unwrap();
+    world.ask(&format!("sustain {front}"));
+    world.ask(&format!("silence {front}"));
+    until(&mut session.events(), Event::Lost, PATIENCE).await;
+    old.close().await.unwrap();
+    world.ask(&format!("cut {front}"));
+    let _new = session.register(path, "new").await.unwrap();
+    assert_eq!(other.get(get(path)).await.unwrap().data(), b"new");
+    failed(session.register(path, "").await, Reason::NodeExists);
+    world.ask(&format!("abandon {front}"));
+    world.end().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn cache_shows_the_sessions_own_write() {
+    let mut world = World::new().await;
+    let session = world.connect(world.options()).await;
+    let cache = session.cache(&world.root).await.unwrap();
+    let root = world.root.clone();
+    // In a task, which the runtime may run before the one that an earlier event has woken.
+    let writes = tokio::spawn(async move {
+        for round in 0..200 {
+            session.transaction().set(&root, [round]).commit().await.unwrap();
+            assert_eq!(cache.get(&root).unwrap().data, Some(vec![round]));
+        }
+    });
+    writes.await.unwrap();
+    world.end().await;
+}
+
 async fn must_equal(cache: &TreeCache, session: &Session) {
     let request = WalkRequest { path: cache.path().into(), ..Default::default() };
     let (entries, _) = session.walk(request).await.unwrap();
