@@ -43,6 +43,29 @@ class Ensembles(DoctorCase):
                               "not-serving": [last.id]}, ensemble, "members,serving", SOON)
         self.assertIn("running: 1 of 3 voters, needed: 2", report.text("no-leader"))
 
+    def test_watches_count_on_the_member_that_has_most(self):
+        ensemble = self.ensemble().start()
+        asked = ensemble.leader()
+        few, many = ensemble.followers()
+        harness.wait_until(lambda: asked.pando("namespace", "create", "/app", "--max-watches=10",
+                                               check=False).returncode == 0, 20, "a namespace")
+        asked.pando("namespace", "grant", "/app", "ip:127.0.0.1", "write")
+        for i in range(9):
+            asked.pando("create", f"/app/{i}", "x")
+        for server, count in ((few, 8), (many, 9)):
+            self.expect({}, asked, "namespaces")
+            client = zookeeper_client.Client(server)
+            self.addCleanup(client.close)
+            client.connect(timeout_ms=120_000)
+            for i in range(count):
+                client.get(f"/app/{i}", watch=True)
+        report = self.expect({"namespace-near-limit": [many.id]}, asked, "namespaces")
+        self.assertIn("'/app' has 9 of at most 10 watches", report.text("namespace-near-limit"))
+        many.kill()
+        report = self.examine(asked, "--only=namespaces", SOON)
+        self.assertEqual((report["status"], report["passed"]), ("incomplete", []))
+        self.assertEqual([gap["servers"] for gap in report["unchecked"]], [[many.id]])
+
     def test_settings_that_differ(self):
         ensemble = self.ensemble(count=2)
         ensemble.servers[1].flags += ["--max-value-bytes=1024", "--changes-age=90s"]

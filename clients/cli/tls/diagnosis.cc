@@ -173,8 +173,10 @@ class Diagnosis {
                                  std::chrono::system_clock::now().time_since_epoch())
                                  .count()};
     const tls::Certificate& own = material_.own;
-    const std::string until = absl::StrCat(own.not_after < now ? "has expired at " : "valid until ",
-                                           tls::TimeText(own.not_after));
+    const tls::Certificate& first = material_.first_to_end;
+    const std::string until = absl::StrCat(
+        first.not_after < now ? "has expired at " : "valid until ", tls::TimeText(first.not_after),
+        material_.CaEndsFirst() ? absl::StrCat(" with the CA \"", first.subject, "\"") : "");
     return absl::StrCat(endpoint_, " does not take the client certificate ",
                         options_.files.certificate, " (of \"", own.subject, "\", signed by \"",
                         own.issuer, "\", ", until, "): see the server's log");

@@ -27,7 +27,8 @@ void PortMetrics::Collect(std::vector<MetricFamily>* families) const {
                           MetricType::Counter,
                           {}};
   MetricFamily until = {"pando_certificate_expiry_timestamp_seconds",
-                        "Expiry time of the certificate in use, by port, in seconds since 1970",
+                        "Earliest expiry time in the chain of the certificate in use, by port, "
+                        "in seconds since 1970",
                         MetricType::Gauge,
                         {}};
   for (const PortStats& port : ports) {
