@@ -64,6 +64,17 @@ class Chain(DoctorCase):
                          r"depends on that of \S*CN=issuer\S* which has expired")
         server.pando("ls", "/", *self.certs.client_flags(None))
 
+    def test_a_renewal_with_an_expired_cross_signed_root_is_used(self):
+        server = self.start("leaf", "issuer")
+        path = self.certs.path
+        self.certs.sign("old-root", 30, constraints="basicConstraints=critical,CA:TRUE\n")
+        certs.run("openssl", "x509", "-in", path("ca.crt"), "-CA", path("old-root.crt"),
+                  "-CAkey", path("old-root.key"), *certs.validity(-1), "-out", path("cross.crt"))
+        self.write_chain("leaf", "issuer", "cross")
+        server.process.send_signal(signal.SIGHUP)
+        harness.wait_until(lambda: self.days_left(server) < 0, 20, "the new chain")
+        server.pando("ls", "/", *self.certs.client_flags(None))
+
 
 if __name__ == "__main__":
     unittest.main()

@@ -94,8 +94,10 @@ std::string FindRejection(const Material& material, base::WallTime now, bool mut
   if (HasExplicitCurve(chain->front().get())) {
     return absl::StrCat(whose, " has explicit curve parameters instead of a named curve");
   }
-  // Between servers the trusted CAs are known, and may have a renewal of one in the chain.
-  if (const Certificate& first = material.first_to_end; !mutual && first.not_after < now) {
+  // Between servers the trusted CAs are known, and may have a renewal of one in the chain. A CA
+  // above the issuer may be a cross-signed root, which clients trust by itself.
+  const Certificate& first = material.first_to_end;
+  if (!mutual && first.not_after < now && first.subject == material.own.issuer) {
     return absl::StrCat(whose, " depends on that of \"", first.subject, "\", which has expired at ",
                         TimeText(first.not_after));
   }
