@@ -58,7 +58,7 @@ ChangeBatches SomeBatches() {
                             acl,
                             acl,
                             model::NamespaceId(3),
-                            {{"old", model::Revision(5), {995}}}});
+                            {{model::SharedBytes("old"), model::Revision(5), {995}}}});
   batch->time = {1'000};
   batch->author = {"digest:ann", model::SessionId(6), "app"};
   return {batch};
