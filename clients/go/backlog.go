@@ -95,6 +95,13 @@ func (b *backlog) take() ([]*operation, int64) {
 // answer passes the results of a message to their callers. Operations with a temporary error are
 // postponed; then answer returns the last such error, and the link has to be closed.
 func (b *backlog) answer(response *pandov1.PipelineResponse) error {
+	// Callers are woken after the mutex is free, because many of them add their next operation.
+	answered := make([]*operation, 0, len(response.Results))
+	defer func() {
+		for _, o := range answered {
+			o.done <- struct{}{}
+		}
+	}()
 	b.mutex.Lock()
 	defer b.mutex.Unlock()
 	defer b.signal()
@@ -110,7 +117,10 @@ func (b *backlog) answer(response *pandov1.PipelineResponse) error {
 		}
 		if result.GetError() == nil {
 			addHeader(result, response.Header)
-			finish(o, result, nil)
+			if !o.ended {
+				o.ended, o.result = true, result
+				answered = append(answered, o)
+			}
 			continue
 		}
 		switch err := operationFailure(result.GetError()); err.Reason {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"runtime"
 	"sync"
 	"time"
 
@@ -92,6 +93,8 @@ func (l *link) send() error {
 		if len(operations) == 0 {
 			select {
 			case <-l.session.backlog.wake:
+				// The first caller has woken this goroutine. Let other callers join its message.
+				runtime.Gosched()
 				continue
 			case <-l.ctx.Done():
 				return l.ctx.Err()
