@@ -45,13 +45,13 @@ absl::Status Claim::Acquire() {
     return Invalid("per_session is for exclusive locks only");
   }
   if (!IsUtf8(name_)) return Invalid("the path is not UTF-8");
-  const auto cancelled =
+  auto cancelled =
       MakeError(Reason::kClosed, absl::StatusCode::kCancelled, "the wait was cancelled");
   if (options_.stop.stop_requested()) return cancelled;
   if (options_.timeout) deadline_ = Loop::Clock::now() + std::min(*options_.timeout, kTimeoutMax);
   core_->Post([self = shared_from_this()] { self->Wait(); });
   const std::stop_callback cancel(options_.stop, [&] { acquired_.Set(cancelled); });
-  const absl::Status status = acquired_.Wait();
+  absl::Status status = acquired_.Wait();
   if (!status.ok()) ReleaseAsync();
   return status;
 }
