@@ -90,6 +90,10 @@ export class Beat {
   }
 
   #again(pauseMs: number): void {
-    this.#timer = setTimeout(() => this.#send(), pauseMs);
+    // Node would still wake the idle process for the time limit that was just cleared. A timer that
+    // fires while it is awake anyway makes it forget that one.
+    this.#timer = setTimeout(() => {
+      this.#timer = setTimeout(() => this.#send(), pauseMs);
+    });
   }
 }
