@@ -11,6 +11,7 @@ import os
 import pathlib
 import re
 import shutil
+import signal
 import stat
 import subprocess
 import unittest
@@ -29,6 +30,8 @@ COUNTED = ("pando_store_snapshots_total", "pando_wal_deleted_segments_total",
            "pando_changes_deleted_segments_total")
 
 STEP_S = 60
+# In nodes. The input may be larger than the change log, so a slow watch would be COMPACTED.
+WATCH_LAG_MAX = 500
 
 
 def unescape(path):
@@ -138,6 +141,24 @@ class RealInput(harness.TestCase):
         harness.wait_until(lambda: self.pandod.metrics().get("pando_watch_streams") == 1, 10,
                            "watching")
 
+        events, seen = self.enterContext(open(watch.out, "rb")), 0
+
+        def has_seen(nodes):
+            nonlocal seen
+            seen += events.read().count(b"\n")
+            return seen > nodes - WATCH_LAG_MAX
+
+        def paced(process):
+            """Pauses an import while the watch is far behind. Returns the number of nodes."""
+            nodes = self.pandod.metrics()["pando_tree_nodes"]
+            if not has_seen(nodes):
+                process.send_signal(signal.SIGSTOP)
+                try:
+                    harness.wait_until(lambda: has_seen(nodes), STEP_S, "the watch to catch up")
+                finally:
+                    process.send_signal(signal.SIGCONT)
+            return nodes
+
         # Kill the server during an import. The import and the watch must continue.
         reports, said = {}, {}
         for root in ROOTS:
@@ -145,12 +166,13 @@ class RealInput(harness.TestCase):
             before = self.pandod.metrics()["pando_tree_nodes"]
             process, reports[root] = self.importing(root)
             if root == ROOTS[-1]:
-                harness.wait_until(
-                    lambda: self.pandod.metrics()["pando_tree_nodes"] > before + total / 3, STEP_S,
-                    "a third of the import")
+                harness.wait_until(lambda: paced(process) > before + total / 3, STEP_S,
+                                   "a third of the import")
                 self.kill()
                 self.assertIsNone(process.poll(), "killed after the end of the import")
                 self.pandod.start()
+            harness.wait_until(lambda: paced(process) and process.poll() is not None, STEP_S,
+                               "the end of the import")
             said[root] = self.end_of(process)
         skipped = {root: reported(report) for root, report in reports.items()}
         for root in ROOTS:
