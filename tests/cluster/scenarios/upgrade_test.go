@@ -1,13 +1,17 @@
 package scenarios
 
 import (
+	"fmt"
+	"os"
+	"regexp"
+	"strconv"
 	"testing"
 	"time"
 
 	"pando.test/cluster/ensemble"
 )
 
-const raised = "the ensemble runs version 4"
+var runsVersion = regexp.MustCompile(`the ensemble runs version (\d+) `)
 
 func TestMixedVersions(t *testing.T) { onBoth(t, (*run).upgrade) }
 
@@ -16,6 +20,8 @@ func TestMixedVersions(t *testing.T) { onBoth(t, (*run).upgrade) }
 // with an error that names the versions.
 func (r *run) upgrade() {
 	members := r.Running()
+	old := r.machineVersion(members[0])
+	raised := fmt.Sprintf("the ensemble runs version %d ", old+1)
 	for i, member := range members {
 		r.inject("SIGTERM of server %d, and start of the next version", member.ID)
 		r.must(member.Stop())
@@ -24,7 +30,7 @@ func (r *run) upgrade() {
 		r.writes()
 		if i+1 < len(members) {
 			r.rest(0.5)
-			r.notRaised(members)
+			r.notRaised(members, raised)
 		}
 	}
 	for _, member := range members {
@@ -42,14 +48,24 @@ func (r *run) upgrade() {
 	if status == 0 {
 		r.Errorf("server %d of the old version ended with exit status 0", victim.ID)
 	}
-	r.awaitLog(victim, "version 4.*supports.* up to 3")
+	r.awaitLog(victim, fmt.Sprintf("version %d.*supports.* up to %d", old+1, old))
 	r.writes()
 	victim.Upgrade()
 	r.must(victim.Start())
 	r.writes()
 }
 
-func (r *run) notRaised(members []*ensemble.Member) {
+// machineVersion returns the version of the state machine that a new ensemble has chosen.
+func (r *run) machineVersion(member *ensemble.Member) int {
+	r.awaitLog(member, runsVersion.String())
+	log, err := os.ReadFile(member.Log)
+	r.must(err)
+	version, err := strconv.Atoi(string(runsVersion.FindSubmatch(log)[1]))
+	r.must(err)
+	return version
+}
+
+func (r *run) notRaised(members []*ensemble.Member, raised string) {
 	r.Helper()
 	for _, member := range members {
 		found, err := member.Logged(raised)
