@@ -30,7 +30,7 @@ class Registration::State final : public Survivor {
 
   bool is_registered() const {
     const std::lock_guard lock(mutex_);
-    return registered_in_ != nullptr && !registered_in_->has_ended();
+    return registered_in_ != nullptr && registered_in_->time_left().count() > 0;
   }
 
   absl::Status status() const {

@@ -6,6 +6,7 @@
 
 #include "pando/client/lock.h"
 #include "pando/client/observer.h"
+#include "pando/client/registration.h"
 #include "pando/client/transaction.h"
 #include "pando/v1/lock.grpc.pb.h"
 #include "world.h"
@@ -180,6 +181,15 @@ TEST_F(Queues, LockIsNotHeldBeyondTheLease) {
   const Stall stall(session.get());
   EXPECT_TRUE(Eventually([&] { return session->time_left() == milliseconds(0); }));
   EXPECT_FALSE(lock->is_held());
+}
+
+TEST_F(Queues, NodeIsNotRegisteredBeyondTheLease) {
+  const auto session = Connect({.session_timeout = seconds(2)});
+  const auto registration = Must(session->Register(name(), "address"));
+  ASSERT_TRUE(registration->is_registered());
+  const Stall stall(session.get());
+  EXPECT_TRUE(Eventually([&] { return session->time_left() == milliseconds(0); }));
+  EXPECT_FALSE(registration->is_registered());
 }
 
 TEST_F(Queues, UnreadablePlaceIsRefused) {
