@@ -344,8 +344,8 @@ inline bool Streams::MayReadName(Stream& stream, const model::Change& change) co
 }
 
 // Else the holder of a lock would never learn of its loss once an ACL hides the lock's node. The
-// stream's session is only the client's word, so this tells no more than a Get would: that a node
-// whose path the client knows is gone.
+// stream's session is only the client's word, so this tells little more than a Get would: when a
+// node was deleted whose path and owner the client knows.
 bool Streams::IsOwnNodeDeleted(const Stream& stream, const model::WatchTarget& target,
                                const model::Change& change) const {
   return change.kind == model::ChangeKind::kDeleted && stream.session &&
