@@ -233,6 +233,20 @@ const Flag kServerFlags[] = {
     {"join", "HOST:PORT,…", nullptr, [](Text t, W* w) { return SetJoin(t, &w->config.join); },
      "Peer addresses of an existing ensemble to join as a learner, instead of --initial-cluster. "
      "Ignored once this server is a member"},
+    {"join-as", "ROLE", "learner",
+     [](Text t, W* w) {
+       w->config.join_as_voter = t == "voter";
+       return t == "voter" || t == "learner" ? absl::OkStatus()
+                                             : InvalidValue(t, "must be learner or voter");
+     },
+     "With --join: learner, or voter to get a vote as soon as this server has caught up"},
+    {"self-repair", "SWITCH", "on",
+     [](Text t, W* w) {
+       w->config.self_repair = t == "on";
+       return t == "on" || t == "off" ? absl::OkStatus() : InvalidValue(t, "must be on or off");
+     },
+     "Rebuild a lost or damaged data directory from its own files or from the other servers, and "
+     "take this member's place again: on or off"},
 
     {"tls-cert", "FILE", nullptr,
      [](Text t, W* w) { return SetFile(t, &w->config.client_tls.certificate); },

@@ -60,6 +60,8 @@ struct Config {
   // Sorted by id, including this server. Empty if it joins an ensemble.
   std::vector<InitialMember> initial_cluster;
   std::vector<Address> join;  // peer addresses of the ensemble to join
+  bool join_as_voter = false;
+  bool self_repair = true;
   // For the client port and zookeeper_tls. Without a certificate, they do not use TLS.
   tls::Files client_tls;
   tls::Files peer_tls;                  // all three files, or none

@@ -4,6 +4,6 @@
 namespace pando::server {
 
 // Alone in its file: a binary that defines its own takes nothing from this one.
-const uint32_t kMachineVersionMax = model::kNamespacesVersion;
+const uint32_t kMachineVersionMax = model::kNewestVersion;
 
 }  // namespace pando::server

@@ -350,6 +350,8 @@ replica::Options Server::ReplicaOptions() const {
     options.initial_membership.members.push_back(initial.id == config_.id ? member : other);
   }
   for (const Address& address : config_.join) options.join_addresses.push_back(address.ToString());
+  options.joins_as_voter = config_.join_as_voter;
+  options.self_repair = config_.self_repair;
   options.self = std::move(member);
   return options;
 }
@@ -440,7 +442,9 @@ replica::Observer Server::Observe() {
   observer.on_flush = [this](const replica::Gauges& gauges) { Publish(gauges); };
   observer.on_peers = [this](const std::vector<replica::PeerGauges>& peers) {
     std::vector<admin::PeerProgress> progress;
-    for (const replica::PeerGauges& peer : peers) progress.push_back({peer.id, peer.lag_entries});
+    for (const replica::PeerGauges& peer : peers) {
+      progress.push_back({peer.id, peer.lag_entries, peer.health});
+    }
     metrics_.peers().SetProgress(std::move(progress));
   };
   observer.on_round_trip = [this](model::ServerId peer, base::Duration taken) {
@@ -502,7 +506,7 @@ void Server::Publish(const replica::Gauges& gauges) {
   metrics_.SetTotal(Counter::kWalSegmentsDeleted, disk.retired_segments);
   serving_->Update({.reason = gauges.not_serving,
                     .has_leader = bool{gauges.leader},
-                    .has_tree = facts_.cluster.load() != 0},
+                    .has_tree = gauges.readable},
                    posix::Now());
   // /readyz is the last, so that whoever has waited for it finds the ports in the same state.
   model::ServerStatus status = gauges;

@@ -4,6 +4,6 @@
 
 namespace pando::server {
 
-const uint32_t kMachineVersionMax = model::kNamespacesVersion + 1;
+const uint32_t kMachineVersionMax = model::kNewestVersion + 1;
 
 }  // namespace pando::server

@@ -35,7 +35,7 @@ replica::Options Alone() {
                   .storage = options.storage,
                   .peer_address = "guard:1",
                   .version_min = 1,
-                  .version_max = model::kNamespacesVersion};
+                  .version_max = model::kNewestVersion};
   options.initial_membership.members = {options.self};
   options.value_bytes_max = model::kMiB;
   return options;

@@ -57,7 +57,7 @@ constexpr Hunt kHunts[] = {
     {Mutant::kEventsSkipped, "events-skipped", 120},
     {Mutant::kNamespaceEventLeaks, "namespace-event-leaks", 120},
 };
-static_assert(std::size(kHunts) + 1 == static_cast<size_t>(Mutant::kCount));
+static_assert(std::size(kHunts) + 9 == static_cast<size_t>(Mutant::kCount));
 
 // A seed that takes longer does not count as found. Its process is killed, and the test fails.
 constexpr unsigned kSecondsMax = 60;

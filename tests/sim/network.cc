@@ -68,6 +68,7 @@ class Network::SimPeers : public io::Peers {
     if (Server* self = network_->Find(id_, incarnation_))
       network_->Send(*self, to, std::move(messages));
   }
+  bool IsCongested(model::ServerId) override { return false; }
   void Refuse(io::ChannelId channel, io::Refusal refusal, std::string detail) override {
     if (Server* self = network_->Find(id_, incarnation_)) {
       network_->Refuse(*self, channel, refusal, std::move(detail));

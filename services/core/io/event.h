@@ -56,7 +56,7 @@ struct Persisted {
 };
 struct EntriesRead {
   model::Revision first;
-  std::vector<model::Entry> entries;
+  std::vector<model::Entry> entries;  // empty: the log is damaged there, or starts later
 };
 // Sent at least once a second, and when the free space has changed considerably.
 struct DiskSpace {

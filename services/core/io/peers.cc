@@ -2,6 +2,12 @@
 
 namespace pando::io {
 
+bool IsBulk(const PeerMessage& message) {
+  const auto* raft = std::get_if<raft::Message>(&message);
+  return raft != nullptr ? std::holds_alternative<raft::AppendRequest>(*raft)
+                         : std::holds_alternative<Forward>(message);
+}
+
 const char* RefusalName(Refusal refusal) {
   switch (refusal) {
     case Refusal::kWrongCluster:
@@ -9,6 +15,7 @@ const char* RefusalName(Refusal refusal) {
     case Refusal::kWrongStorage:
       return "WRONG_STORAGE";
     case Refusal::kLogLost:
+    case Refusal::kLogLostRepair:
       return "LOG_LOST";
     case Refusal::kNotAMember:
       return "NOT_A_MEMBER";

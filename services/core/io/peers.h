@@ -1,8 +1,9 @@
 // Peers: the interface to the other servers.
 //
-// A channel carries the messages of one server to another, in order. If it breaks, messages in
-// flight are lost. Every server opens a channel to every other. A channel starts with a Hello and
-// is used at once. The called server may refuse it later, with a reason that reaches the caller.
+// A channel carries the messages of one server to another, in order, except that no heartbeat or
+// other small message waits behind data (IsBulk). If it breaks, messages in flight are lost. Every
+// server opens a channel to every other. A channel starts with a Hello and is used at once. The
+// called server may refuse it later, with a reason that reaches the caller.
 //
 //   caller: SetPeers ──► connects, Hello ──────────► PeerOpened :called
 //           PeerReady ◄─ open                        PeerMessages …
@@ -22,6 +23,7 @@
 
 #include "base/strong.h"
 #include "io/store.h"
+#include "model/health.h"
 #include "model/ids.h"
 #include "model/membership.h"
 #include "model/reply.h"
@@ -67,6 +69,17 @@ struct Report {
   uint64_t heard_ns = 0;  // the newest `sent_ns` that came from the receiver; 0: none
   uint64_t held_ns = 0;
 };
+// Sent with each Report. Older servers cannot decode it, so it is sent only from
+// model::kSelfRepairVersion on.
+struct HealthReport {
+  struct Verdict {
+    model::ServerId id;
+    model::Health health = model::Health::kUnknown;
+  };
+  uint64_t disk_wait_ms = 0;      // as in model::ServerStatus
+  bool behind = false;            // the sender does not apply entries in time
+  std::vector<Verdict> verdicts;  // from a leader: on every member
+};
 // The digest of the sender's state at a revision at which all members compare theirs.
 struct DigestReport {
   model::Revision revision;
@@ -80,7 +93,8 @@ struct DigestVerdict {
 
 // A change of the membership or of the leader, which only the leader can make.
 struct AddMember {
-  model::Member member;  // as a learner; storage none: recorded at its first Hello
+  // Added as a learner, which may have `becomes_voter`. Storage none: recorded at its first Hello.
+  model::Member member;
 };
 struct PromoteMember {
   model::ServerId id;
@@ -94,7 +108,9 @@ struct TransferLeadership {
 // If it asks for nothing, it still makes a new version of the membership. Older servers cannot
 // decode it, so it is sent only from Listing::kMachineVersion on.
 struct ChangeMember {
-  enum class Role : uint8_t { kUnchanged, kVoter, kLearner };
+  // kVoter fails for a learner that has not caught up; kBecomesVoter leaves it to be promoted
+  // later.
+  enum class Role : uint8_t { kUnchanged, kVoter, kLearner, kBecomesVoter };
   model::ServerId id;
   Role role = Role::kUnchanged;
   model::Listing listing;  // empty: unchanged
@@ -126,7 +142,11 @@ struct AnnounceReply {
 
 using PeerMessage =
     std::variant<raft::Message, Forward, RenewRequest, RenewReply, Report, DigestReport,
-                 DigestVerdict, AdminRequest, AdminReply, Announce, AnnounceReply>;
+                 DigestVerdict, AdminRequest, AdminReply, Announce, AnnounceReply, HealthReport>;
+
+// Returns true for messages that carry clients' data, and so may be large. They keep their order
+// among themselves, but all other messages may overtake them.
+bool IsBulk(const PeerMessage& message);
 
 // --- The channel ------------------------------------------------------------------------------
 
@@ -140,9 +160,10 @@ struct PeerHello {
   // As recovered at the start. They reveal a log that has lost entries.
   model::Term term;
   model::Revision last;
-  uint32_t version_min = 0;  // machine versions that its binary supports
-  uint32_t version_max = 0;
-  bool joins = false;  // the caller asks to become a member, as described by `self`
+  // Servers before model::kSelfRepairVersion send false for these two, and ignore them.
+  bool repairs = false;     // the caller may replace the member with its id, whose data is gone
+  bool wants_vote = false;  // if it joins, it is to become a voter once it has caught up
+  bool joins = false;       // the caller asks to become a member, as described by `self`
   model::Member self;
   friend bool operator==(const PeerHello&, const PeerHello&) = default;
 };
@@ -155,6 +176,8 @@ enum class Refusal : uint8_t {
   kWrongVersion = 5,  // the caller's binary does not support this protocol
   kWrongServer = 6,   // the caller expected another server at this address
   kTooOld = 7,  // the caller's binary does not support the current machine version: it must stop
+  // Like kLogLost, for a caller that repairs itself and is the only process of its member.
+  kLogLostRepair = 8,
 };
 const char* RefusalName(Refusal refusal);
 
@@ -173,6 +196,8 @@ class Peers {
   // The messages are lost if there is no open channel to `to`. If more than kPeerQueueBytesMax wait
   // in a channel, it is broken.
   virtual void Send(model::ServerId to, std::vector<PeerMessage> messages) = 0;
+  // Returns true while bulk messages for `to` wait for the network.
+  virtual bool IsCongested(model::ServerId to) = 0;
   // Closes an incoming channel and sends the reason to the caller.
   virtual void Refuse(ChannelId channel, Refusal refusal, std::string detail) = 0;
   // Returns the sink for a scan of the whole state, which is installed on `to`. It has a connection

@@ -28,6 +28,7 @@ using Gauges = model::ServerStatus;
 struct PeerGauges {
   model::ServerId id;
   std::optional<uint64_t> lag_entries;  // entries that it does not have on disk; set on a leader
+  model::Health health = model::Health::kUnknown;
 };
 
 // Callbacks for reports of the replica. Called on the core thread; must not block. Any may be null.
@@ -53,6 +54,9 @@ struct Observer {
   std::function<void(const std::vector<io::PeerPosition>&)> on_peer_positions;
   // This server's state is wrong, so its data must never be used again. Called before on_exit.
   std::function<void(const std::string& why)> on_wrong_state;
+  // This server's log lacks entries that it has acknowledged. Its data must be set aside, and it
+  // must start again without. The replica does nothing after this call.
+  std::function<void(const std::string& why)> on_log_lost;
   // This server must not go on with its data or its binary. The replica does nothing after this
   // call.
   std::function<void(base::ExitStatus, const std::string& why)> on_exit;

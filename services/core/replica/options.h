@@ -42,6 +42,10 @@ struct Options {
   model::Membership initial_membership;
   // The servers that are asked to add this one while it belongs to no ensemble.
   std::vector<std::string> join_addresses;
+  // If it joins, it becomes a voter once it has caught up.
+  bool joins_as_voter = false;
+  // If it has lost its data, it replaces the member with its id; as a leader it lets others do so.
+  bool self_repair = true;
   raft::Config raft;           // timing and limits; its id is replaced by this server's
   size_t value_bytes_max = 0;  // of one node's data, checked before a command is numbered
   // A server that works on one request for this long, or lags by this long, does not serve.
@@ -76,6 +80,8 @@ struct Recovered {
   raft::Recovered raft;
   std::vector<io::PeerPosition> peer_positions;  // as last reported to the Observer, or older
   std::shared_ptr<const model::KeptHistory> kept = nullptr;  // as in io::Stored
+  // The data directory was set aside as damaged. This server then never founds an ensemble.
+  bool lost_data = false;
 };
 
 // The adapters that a replica uses. All must outlive it.

@@ -144,6 +144,7 @@ void Replica::Dispatch(const io::PeerHello& from, io::PeerMessage& message) {
                  [&](io::RenewRequest& request) { sessions_.On(from, request); },
                  [&](io::RenewReply& reply) { sessions_.On(from, reply); },
                  [&](io::Report& report) { peers_.reports().On(from, std::move(report)); },
+                 [&](io::HealthReport&) {},
                  [&](io::DigestReport& report) { digests_.On(from, report); },
                  [&](io::DigestVerdict& verdict) { digests_.On(from, verdict); },
                  [&](io::AdminRequest& request) {
@@ -385,6 +386,7 @@ Gauges Replica::gauges() const {
   Gauges gauges;
   if (ctx_.serving.state() != Serving::State::kServing)
     gauges.not_serving = ctx_.NotServing().detail;
+  gauges.readable = bool{ctx_.state.cluster()};
   gauges.role = ctx_.raft.role();
   gauges.leader = ctx_.raft.leader();
   gauges.term = ctx_.raft.term();

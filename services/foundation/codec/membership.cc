@@ -4,6 +4,17 @@
 #include "codec/parts.h"
 
 namespace pando::codec {
+namespace {
+
+// A member's role and `becomes_voter`, in one byte.
+enum class StoredRole : uint8_t { kVoter = 1, kLearner = 2, kBecomesVoter = 3 };
+
+StoredRole StoredRoleOf(const model::Member& member) {
+  if (member.role == model::Member::Role::kVoter) return StoredRole::kVoter;
+  return member.becomes_voter ? StoredRole::kBecomesVoter : StoredRole::kLearner;
+}
+
+}  // namespace
 
 std::string EncodeMembership(const model::Membership& membership) {
   std::string bytes;
@@ -12,7 +23,7 @@ std::string EncodeMembership(const model::Membership& membership) {
   for (const model::Member& member : membership.members) {
     Write(&writer, member.id);
     Write(&writer, member.storage);
-    WriteEnum(&writer, member.role);
+    WriteEnum(&writer, StoredRoleOf(member));
     writer.Bytes(member.peer_address);
     writer.Bytes(member.client_address);
     writer.Bytes(member.http_address);
@@ -41,7 +52,9 @@ bool DecodeMembership(std::string_view bytes, model::Membership* membership) {
     if (member.id <= before) reader.Fail();
     before = member.id;
     Read(&reader, &member.storage);
-    member.role = ReadEnum(&reader, Role::kVoter, Role::kLearner);
+    const StoredRole role = ReadEnum(&reader, StoredRole::kVoter, StoredRole::kBecomesVoter);
+    member.role = role == StoredRole::kVoter ? Role::kVoter : Role::kLearner;
+    member.becomes_voter = role == StoredRole::kBecomesVoter;
     member.peer_address = ReadString(&reader);
     member.client_address = ReadString(&reader);
     member.http_address = ReadString(&reader);

@@ -36,7 +36,7 @@ bool RunsAt(const Member& member, const Listing& listing) {
 std::string ConfigText(const Membership& membership, Revision version) {
   std::string text;
   for (const Member& member : membership.members) {
-    const bool votes = member.role == Member::Role::kVoter;
+    const bool votes = member.role == Member::Role::kVoter || member.becomes_voter;
     const Listing listing = ListingOf(member);
     absl::StrAppend(&text, "server.", member.id.value(), "=", listing.peer_address, ":",
                     listing.election_port, votes ? ":participant" : ":observer",

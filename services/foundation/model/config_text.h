@@ -21,7 +21,7 @@ Listing ListingOf(const Member& member);
 bool RunsAt(const Member& member, const Listing& listing);
 
 // Returns a line "server.1=host:7401:3888:participant;host:7403" for each member, and last
-// "version=1f".
+// "version=1f". A learner that becomes a voter is a participant already, as in ZooKeeper.
 std::string ConfigText(const Membership& membership, Revision version);
 
 }  // namespace pando::model

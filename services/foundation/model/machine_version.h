@@ -15,6 +15,12 @@ inline constexpr uint32_t kZooKeeperParityVersion = 3;
 // Adds namespaces, and the record of each session's client.
 inline constexpr uint32_t kNamespacesVersion = 4;
 
+// Adds learners that become voters once they have caught up, and with them the replacement of a
+// member that has lost its data.
+inline constexpr uint32_t kSelfRepairVersion = 5;
+
+inline constexpr uint32_t kNewestVersion = kSelfRepairVersion;
+
 }  // namespace pando::model
 
 #endif  // PANDO_MODEL_MACHINE_VERSION_H_

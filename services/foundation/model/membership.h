@@ -38,6 +38,8 @@ struct Member {
   uint32_t version_min = 0;
   uint32_t version_max = 0;
   Listing listing;
+  // A learner that the leader promotes once it has caught up. From kSelfRepairVersion on.
+  bool becomes_voter = false;
 
   friend bool operator==(const Member&, const Member&) = default;
 };

@@ -32,7 +32,16 @@ enum class Mutant : uint8_t {
   kUnverifiedCommitted,
   kOldAppendCuts,
   kTwoChangesAtOnce,
+  // Repair.
+  kNeededDamageSkipped,
+  kReplacementKeepsVote,
+  kReplacementKeepsProgress,
+  kPromotedTooEarly,
+  kLiveMemberReplaced,
+  kLostDataFounds,
+  kRepairEndsEarly,
   // Reads.
+  kReadBeforeReplay,
   kReadBeforeNoop,
   kReadUnconfirmed,
   kMinRevisionIgnored,

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "model/acl.h"
+#include "model/health.h"
 #include "model/ids.h"
 #include "model/inspection.h"
 #include "model/membership.h"
@@ -171,6 +172,7 @@ struct EnsembleStatus {
     std::string peer_address;
     std::string http_address;
     std::string zookeeper_address;
+    Health health = Health::kUnknown;
     friend bool operator==(const Member&, const Member&) = default;
   };
   ClusterId cluster;

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "model/health.h"
 #include "model/ids.h"
 #include "model/inspection.h"
 #include "model/reply.h"
@@ -37,6 +38,16 @@ struct ServerStatus {
   uint64_t members_reachable = 0;  // includes this server
   uint64_t learners = 0;           // of the members
   uint64_t learners_reachable = 0;
+  // By the leader's verdict (model/health.h), with the leader itself. 0 while there is none.
+  uint64_t voters_healthy = 0;
+  uint64_t learners_healthy = 0;
+  Health health = Health::kUnknown;  // of this server
+  // How long the oldest write to the log that is not synced yet has waited; 0: there is none.
+  uint64_t disk_wait_ms = 0;
+  // The state is not known to lack anything that this server had applied before its start.
+  bool readable = false;
+  // This server is not a member with its data directory yet, or still waits for its vote.
+  bool rejoining = false;
   uint64_t disk_free_bytes = 0;
   bool no_space = false;
   bool overloaded = false;

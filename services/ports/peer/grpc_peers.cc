@@ -92,6 +92,11 @@ void GrpcPeers::Send(model::ServerId to, std::vector<io::PeerMessage> messages) 
   }
 }
 
+bool GrpcPeers::IsCongested(model::ServerId to) {
+  const std::shared_ptr<Link> link = LinkTo(to);
+  return link != nullptr && link->queued_bytes() > 0;
+}
+
 std::vector<PeerStatus> GrpcPeers::Statuses() {
   std::vector<std::shared_ptr<Link>> links;
   {

@@ -51,6 +51,7 @@ class GrpcPeers : public io::Peers {
       PANDO_EXCLUDES(mutex_);
   void Send(model::ServerId to, std::vector<io::PeerMessage> messages) override
       PANDO_EXCLUDES(mutex_);
+  bool IsCongested(model::ServerId to) override;
   void Refuse(io::ChannelId channel, io::Refusal refusal, std::string detail) override;
   std::shared_ptr<io::ScanSink> SendSnapshot(model::ServerId to) override PANDO_EXCLUDES(mutex_);
 

@@ -36,7 +36,9 @@ class Refusals {
     kCrowded,     // too many unidentified callers, or too many channels of one server
     kEnd
   };
-  static Reason ReasonOf(io::Refusal refusal) { return static_cast<Reason>(refusal); }
+  static Reason ReasonOf(io::Refusal refusal) {
+    return refusal == io::Refusal::kLogLostRepair ? Reason::kLogLost : static_cast<Reason>(refusal);
+  }
   static const char* Name(Reason reason);
 
   explicit Refusals(std::function<base::Instant()> now) : now_(std::move(now)) {}

@@ -18,6 +18,7 @@
 #include "admin/histogram.h"
 #include "base/mutex.h"
 #include "base/time.h"
+#include "model/health.h"
 #include "model/ids.h"
 
 namespace pando::admin {
@@ -42,6 +43,7 @@ struct PeerRefusals {
 struct PeerProgress {
   model::ServerId peer;
   std::optional<uint64_t> lag_entries;  // known to the leader only
+  model::Health health = model::Health::kUnknown;
 };
 
 class PeerMetrics {

@@ -16,8 +16,8 @@
 namespace pando::protocol {
 namespace {
 
-static_assert(std::variant_size_v<io::PeerMessage> == 11 && std::variant_size_v<raft::Message> == 9,
-              "the protocol has changed: count kProtocol up");
+static_assert(std::variant_size_v<io::PeerMessage> == 12 && std::variant_size_v<raft::Message> == 9,
+              "older servers cannot decode a new message: see wire.h");
 
 // --- The fields of each struct, listed once for writing and reading ----------------------------
 
@@ -56,6 +56,11 @@ void Fields(auto& v, Of<io::RenewReply> auto& m) {
 void Fields(auto& v, Of<io::Report> auto& m) {
   v(m.role, m.term, m.applied, m.disk_bytes, m.version, m.sent_ns, m.heard_ns, m.held_ns);
 }
+void Fields(auto& v, Of<io::HealthReport::Verdict> auto& m) { v(m.id, m.health); }
+void Fields(auto& v, Of<io::HealthReport> auto& m) {
+  v(m.disk_wait_ms, m.behind);
+  v.All(m.verdicts, model::kMembersMax);
+}
 void Fields(auto& v, Of<io::DigestReport> auto& m) { v(m.revision, m.digest); }
 void Fields(auto& v, Of<io::DigestVerdict> auto& m) { v(m.revision, m.digest); }
 void Fields(auto& v, Of<io::AddMember> auto& m) { v(m.member); }
@@ -71,8 +76,8 @@ void Fields(auto& v, Of<io::AdminReply> auto& m) { v(m.id, m.error, m.revision, 
 void Fields(auto& v, Of<io::Announce> auto& m) { v(m.storage, m.initial); }
 void Fields(auto& v, Of<io::AnnounceReply> auto& m) { v(m.storage, m.recorded); }
 void Fields(auto& v, Of<io::PeerHello> auto& m) {
-  v(m.id, m.storage, m.start, m.cluster, m.origin, m.term, m.last, m.version_min, m.version_max,
-    m.joins, m.self);
+  v(m.id, m.storage, m.start, m.cluster, m.origin, m.term, m.last, m.repairs, m.wants_vote, m.joins,
+    m.self);
 }
 void Fields(auto& v, Of<model::Error> auto& m) {
   v(m.reason, m.path, m.detail, m.expected, m.actual, m.oldest, m.maybe_applied);
@@ -82,7 +87,10 @@ using Role = model::EnsembleStatus::Role;
 constexpr std::pair<Role, Role> RangeOf(Role) { return {Role::kLeader, Role::kCandidate}; }
 using NewRole = io::ChangeMember::Role;
 constexpr std::pair<NewRole, NewRole> RangeOf(NewRole) {
-  return {NewRole::kUnchanged, NewRole::kLearner};
+  return {NewRole::kUnchanged, NewRole::kBecomesVoter};
+}
+constexpr std::pair<model::Health, model::Health> RangeOf(model::Health) {
+  return {model::Health::kUnknown, model::Health::kDiskFull};
 }
 constexpr std::pair<model::Reason, model::Reason> RangeOf(model::Reason) {
   return {model::Reason::kOk, model::Reason::kConfigInProgress};

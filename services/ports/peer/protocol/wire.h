@@ -4,8 +4,10 @@
 //   hello     protocol (varint), the called server's id, then a PeerHello
 //   frame     messages one after the other, each: the number of its alternative, then its fields
 //
-// The numbers are the positions of the alternatives in io::PeerMessage and raft::Message. Any
-// change of these lists, or of a struct in them, must increment kProtocol.
+// The numbers are the positions of the alternatives in io::PeerMessage and raft::Message. Servers
+// with another kProtocol refuse each other, so a rolling upgrade cannot change it. A new
+// alternative goes to the end of its list instead, and is sent only once the ensemble runs a
+// machine version that implies it.
 #ifndef PANDO_PROTOCOL_WIRE_H_
 #define PANDO_PROTOCOL_WIRE_H_
 

@@ -96,8 +96,8 @@ io::PeerHello SampleHello() {
           .origin = 9,
           .term = Term(5),
           .last = Revision(6),
-          .version_min = 7,
-          .version_max = 8,
+          .repairs = true,
+          .wants_vote = true,
           .joins = true,
           .self = SampleMember()};
 }
