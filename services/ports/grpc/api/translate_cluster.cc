@@ -56,6 +56,7 @@ void WriteMembers(const model::Reply& in, Response* out) {
     WriteAddresses(member, row->mutable_addresses());
     row->set_machine_version_min(static_cast<int32_t>(member.version_min));
     row->set_machine_version_max(static_cast<int32_t>(member.version_max));
+    row->set_becomes_voter(member.becomes_voter);
   }
 }
 
@@ -77,6 +78,7 @@ model::Error FromProto(const v1::AddMemberRequest& in, io::AdminOperation* out) 
   }
   member.storage = model::StorageId(in.storage_id());
   member.role = model::Member::Role::kLearner;
+  member.becomes_voter = in.becomes_voter();
   member.peer_address = addresses.peer();
   member.client_address = addresses.client();
   member.http_address = addresses.http();
@@ -112,6 +114,14 @@ void ToProto(const model::Reply& in, v1::StatusResponse* out) {
   static_assert(static_cast<int>(Role::kFollower) == v1::SERVER_ROLE_FOLLOWER);
   static_assert(static_cast<int>(Role::kLearner) == v1::SERVER_ROLE_LEARNER);
   static_assert(static_cast<int>(Role::kCandidate) == v1::SERVER_ROLE_CANDIDATE);
+  using model::Health;
+  static_assert(static_cast<int>(Health::kUnknown) == v1::MEMBER_HEALTH_UNSPECIFIED);
+  static_assert(static_cast<int>(Health::kHealthy) == v1::MEMBER_HEALTH_HEALTHY);
+  static_assert(static_cast<int>(Health::kCatchingUp) == v1::MEMBER_HEALTH_CATCHING_UP);
+  static_assert(static_cast<int>(Health::kUnreachable) == v1::MEMBER_HEALTH_UNREACHABLE);
+  static_assert(static_cast<int>(Health::kLagging) == v1::MEMBER_HEALTH_LAGGING);
+  static_assert(static_cast<int>(Health::kSlowDisk) == v1::MEMBER_HEALTH_SLOW_DISK);
+  static_assert(static_cast<int>(Health::kDiskFull) == v1::MEMBER_HEALTH_DISK_FULL);
   const auto& status = ResultOf<model::EnsembleStatus>(in);
   out->set_leader_id(Number(status.leader));
   for (const model::EnsembleStatus::Member& member : status.members) {
@@ -124,6 +134,7 @@ void ToProto(const model::Reply& in, v1::StatusResponse* out) {
     row->set_disk_bytes(static_cast<int64_t>(member.disk_bytes));
     row->set_version(member.version);
     row->set_reachable(member.reachable);
+    row->set_health(static_cast<v1::MemberHealth>(member.health));
     WriteAddresses(member, row->mutable_addresses());
   }
 }

@@ -29,7 +29,7 @@ Order ParsedOrder(const std::string& text) {
 
 TEST(TranslateCluster, AddMemberKeepsEveryField) {
   const auto add = ParsedOrder<io::AddMember, v1::AddMemberRequest>(
-      "id: 4 storage_id: 5 "
+      "id: 4 storage_id: 5 becomes_voter: true "
       "addresses { client: 'c:1' peer: '[::1]:2' http: 'h:3' zookeeper: 'z:65535' }");
   EXPECT_EQ(add.member, (model::Member{.id = ServerId(4),
                                        .storage = model::StorageId(5),
@@ -37,7 +37,8 @@ TEST(TranslateCluster, AddMemberKeepsEveryField) {
                                        .peer_address = "[::1]:2",
                                        .client_address = "c:1",
                                        .http_address = "h:3",
-                                       .zookeeper_address = "z:65535"}));
+                                       .zookeeper_address = "z:65535",
+                                       .becomes_voter = true}));
 }
 
 TEST(TranslateCluster, AddMemberRequiresOnlyPeerAddress) {
@@ -106,11 +107,13 @@ TEST(TranslateCluster, StatusKeepsEveryField) {
                             .client_address = "c",
                             .peer_address = "p",
                             .http_address = "h",
-                            .zookeeper_address = "z"});
+                            .zookeeper_address = "z",
+                            .health = model::Health::kSlowDisk});
   EXPECT_EQ(Shown<v1::StatusResponse>(ReplyOf(status)),
             Expected<v1::StatusResponse>(
                 "leader_id: 2 members { id: 2 role: SERVER_ROLE_LEADER term: 3 "
                 "applied_revision: 4 lag: 5 disk_bytes: 6 version: 'v' reachable: true "
+                "health: MEMBER_HEALTH_SLOW_DISK "
                 "addresses { client: 'c' peer: 'p' http: 'h' zookeeper: 'z' } }"));
   EXPECT_EQ(Shown<v1::TransferLeadershipResponse>(ReplyOf(status)),
             Expected<v1::TransferLeadershipResponse>("leader_id: 2"));
@@ -127,12 +130,13 @@ TEST(TranslateCluster, MembersKeepEveryField) {
                                 .zookeeper_address = "z",
                                 .version_min = 4,
                                 .version_max = 5});
-  membership.members.push_back({.id = ServerId(6), .role = model::Member::Role::kLearner});
+  membership.members.push_back(
+      {.id = ServerId(6), .role = model::Member::Role::kLearner, .becomes_voter = true});
   const std::string members =
       "members { id: 2 storage_id: 3 role: MEMBER_ROLE_VOTER "
       "addresses { client: 'c' peer: 'p' http: 'h' zookeeper: 'z' } "
       "machine_version_min: 4 machine_version_max: 5 } "
-      "members { id: 6 role: MEMBER_ROLE_LEARNER addresses { } }";
+      "members { id: 6 role: MEMBER_ROLE_LEARNER addresses { } becomes_voter: true }";
   const model::Reply reply = ReplyOf(membership);
   EXPECT_EQ(Shown<v1::ListMembersResponse>(reply), Expected<v1::ListMembersResponse>(members));
   EXPECT_EQ(Shown<v1::AddMemberResponse>(reply), Expected<v1::AddMemberResponse>(members));
