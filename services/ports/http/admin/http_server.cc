@@ -27,7 +27,8 @@ using Refusal = net::Refusals::Reason;
 constexpr char kPlain[] = "text/plain; charset=utf-8";
 constexpr char kPrometheus[] = "text/plain; version=0.0.4; charset=utf-8";
 constexpr char kIndex[] =
-    "/healthz     liveness: 200 while the process runs normally\n"
+    "/healthz     liveness: 200 while the process runs normally; ?allow-starting: also while it "
+    "starts\n"
     "/readyz      readiness: 200 while the server serves clients; ?verbose shows every check\n"
     "/metrics     metrics in the Prometheus text format\n"
     "/diagnostics clock, settings and resources in JSON, for `pando doctor`\n"
@@ -223,8 +224,11 @@ class HttpServer::Impl {
     }
     const bool alive = request.path == "/healthz";
     if (!alive && request.path != "/readyz") return {404, kPlain, kIndex};
-    const std::vector<HealthCheck> checks =
-        (alive ? CheckAlive : CheckReady)(options_.metrics->status().Read(options_.now()));
+    const Status status = options_.metrics->status().Read(options_.now());
+    // A server that repairs itself starts again in its process, unknown to a startup probe.
+    if (alive && status.starting && request.query == "?allow-starting")
+      return {200, kPlain, "starting\n"};
+    const std::vector<HealthCheck> checks = (alive ? CheckAlive : CheckReady)(status);
     return {AllOk(checks) ? 200 : 503, kPlain,
             FormatChecks(checks, request.query.starts_with("?verbose"))};
   }

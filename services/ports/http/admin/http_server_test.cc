@@ -93,6 +93,16 @@ TEST_F(HttpServerTest, IsAliveUntilTheCoreStalls) {
   EXPECT_THAT(Get("/healthz"), StartsWith("HTTP/1.1 200"));
 }
 
+TEST_F(HttpServerTest, CanCountAStartButNoStallAsAlive) {
+  metrics_.RecordTurn({});
+  now_ = now_.load() + 2 * kCoreStallMax;
+  EXPECT_THAT(Get("/healthz"), StartsWith("HTTP/1.1 503"));
+  EXPECT_THAT(Get("/healthz?allow-starting"), StartsWith("HTTP/1.1 200"));
+  metrics_.RecordTurn(now_);
+  now_ = now_.load() + 2 * kCoreStallMax;
+  EXPECT_THAT(Get("/healthz?allow-starting"), StartsWith("HTTP/1.1 503"));
+}
+
 TEST_F(HttpServerTest, IsReadyWhileTheServerServes) {
   EXPECT_THAT(Get("/readyz"), HasSubstr("FAIL serving: the server is starting"));
   const model::Revision seven(7);

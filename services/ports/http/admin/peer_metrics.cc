@@ -111,6 +111,18 @@ void PeerMetrics::CollectProgress(std::vector<MetricFamily>* families) const {
     lag.metric.back().label = {LabelOf(one.peer)};
   }
   families->push_back(std::move(lag));
+
+  MetricFamily health = {"pando_peer_health",
+                         "1 for the leader's verdict on the peer, 0 for the other verdicts",
+                         MetricType::Gauge,
+                         {}};
+  for (const PeerProgress& one : progress_) {
+    for (prometheus::ClientMetric& sample : HealthSamples(one.health)) {
+      sample.label.push_back(LabelOf(one.peer));
+      health.metric.push_back(std::move(sample));
+    }
+  }
+  families->push_back(std::move(health));
 }
 
 void PeerMetrics::Collect(std::vector<MetricFamily>* families) const {

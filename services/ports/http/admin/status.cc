@@ -19,7 +19,9 @@ void StatusBoard::Publish(model::ServerStatus server) {
 Status StatusBoard::Read(base::Instant now) const {
   const base::Instant last_turn{base::Duration(last_turn_ns_.load(std::memory_order_relaxed))};
   base::MutexLock lock(&mutex_);
-  return {.server = server_, .since_turn = now - std::min(last_turn, now)};
+  return {.server = server_,
+          .since_turn = now - std::min(last_turn, now),
+          .starting = last_turn.since_start.count() == 0};
 }
 
 }  // namespace pando::admin

@@ -22,6 +22,7 @@ inline constexpr base::Duration kCoreStallMax = std::chrono::seconds(10);
 struct Status {
   model::ServerStatus server;
   base::Duration since_turn{0};  // how long ago the core loop last ran
+  bool starting = false;         // the core loop has not run yet
 
   bool alive() const { return since_turn <= kCoreStallMax; }
   bool ready() const { return alive() && server.not_serving.empty(); }
