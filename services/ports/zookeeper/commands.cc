@@ -114,12 +114,12 @@ Json Monitor(const Overview& overview) {
   return out;
 }
 
-// The learners that follow this server if it is the leader. Other servers report none, as in
-// ZooKeeper.
+// The healthy learners, if this server is the leader. Other servers report none, as in ZooKeeper.
 Json Observers(const Overview& overview) {
   Json observers = Json::array();
   for (const model::EnsembleStatus::Member& member : overview.ensemble->status.members) {
-    const bool follows = overview.facts.status.role == Role::kLeader && member.reachable;
+    const bool follows =
+        overview.facts.status.role == Role::kLeader && member.health == model::Health::kHealthy;
     if (!follows || member.role != Role::kLearner) continue;
     observers.push_back({{"remote_socket_address", member.peer_address},
                          {"sid", member.id.value()},

@@ -192,11 +192,13 @@ TEST_F(CommandsTest, ReportsMembers) {
     member.role = id < 3 ? Member::Role::kVoter : Member::Role::kLearner;
     member.peer_address = absl::StrCat("10.0.0.", id, ":7401");
     if (id == 2) member.zookeeper_address = "10.0.0.2:7403";
-    ensemble.status.members.push_back({.id = member.id,
-                                       .role = id < 3 ? Role::kFollower : Role::kLearner,
-                                       .applied = model::Revision(40),
-                                       .reachable = id != 4,
-                                       .peer_address = member.peer_address});
+    ensemble.status.members.push_back(
+        {.id = member.id,
+         .role = id < 3 ? Role::kFollower : Role::kLearner,
+         .applied = model::Revision(40),
+         .reachable = true,
+         .peer_address = member.peer_address,
+         .health = id == 4 ? model::Health::kSlowDisk : model::Health::kHealthy});
   }
   EXPECT_EQ(Ask("voting_view"), R"({
   "current_config" : {

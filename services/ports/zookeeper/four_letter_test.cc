@@ -24,6 +24,9 @@ class FourLetterTest : public testing::Test {
     overview_.facts.status.members_reachable = 4;
     overview_.facts.status.learners = 2;
     overview_.facts.status.learners_reachable = 1;
+    overview_.facts.status.voters_healthy = 3;
+    overview_.facts.status.learners_healthy = 1;
+    overview_.facts.status.health = model::Health::kHealthy;
     overview_.facts.status.nodes = 17;
     overview_.zxid = model::Revision(0x2a);
     overview_.traffic.received = 5;
@@ -119,6 +122,15 @@ TEST_F(FourLetterTest, StatAndCons) {
             " /10.0.0.1:99[1](queued=0,recved=0,sent=0,sid=0x1f,lop=NA,est=0,to=4000,"
             "lzxid=0xffffffffffffffff,lresp=0,llat=0,minlat=0,avglat=0,maxlat=0)\n"
             " /10.0.0.2:7[1](queued=0,recved=0,sent=0)\n\n");
+}
+
+TEST_F(FourLetterTest, OnlyHealthyMembersAreSynced) {
+  overview_.facts.status.voters_healthy = 2;
+  overview_.facts.status.learners_healthy = 0;
+  EXPECT_THAT(Ask(Word::kMntr),
+              HasSubstr("zk_followers\t3\nzk_synced_followers\t1\nzk_synced_observers\t0\n"));
+  overview_.facts.status.health = model::Health::kSlowDisk;
+  EXPECT_THAT(Ask(Word::kMntr), HasSubstr("zk_synced_followers\t2\n"));
 }
 
 TEST_F(FourLetterTest, Mntr) {

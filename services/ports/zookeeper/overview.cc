@@ -120,8 +120,10 @@ std::vector<Measure> MeasuresOf(const Overview& overview) {
     const uint64_t following = facts.status.members_reachable - 1;
     measures.push_back({"learners", following});
     measures.push_back({"followers", following});
-    measures.push_back({"synced_followers", following - facts.status.learners_reachable});
-    measures.push_back({"synced_observers", facts.status.learners_reachable});
+    // The leader is no follower, but is among the healthy voters unless its own disk is slow.
+    const uint64_t itself = facts.status.health == model::Health::kHealthy ? 1 : 0;
+    measures.push_back({"synced_followers", facts.status.voters_healthy - itself});
+    measures.push_back({"synced_observers", facts.status.learners_healthy});
     measures.push_back({"pending_syncs", uint64_t{0}});
   }
   return measures;

@@ -9,6 +9,8 @@
 #include "base/check.h"
 #include "base/host_name.h"
 #include "model/config_text.h"
+#include "model/limits.h"
+#include "model/machine_version.h"
 #include "model/zookeeper.h"
 #include "zookeeper/errors.h"
 
@@ -34,15 +36,31 @@ Member NewLearner(const ListedServer& listed) {
   Member member;
   member.id = listed.id;
   member.role = Member::Role::kLearner;
+  member.becomes_voter = listed.votes;
   member.listing = ListingFrom(listed);
   member.peer_address = member.listing.peer_address;
   member.zookeeper_address = member.listing.zookeeper_address;
   return member;
 }
 
-bool IsReachable(const model::EnsembleStatus& status, ServerId id) {
-  return std::any_of(status.members.begin(), status.members.end(),
-                     [&](const auto& row) { return row.id == id && row.reachable; });
+// ZooKeeper's "connected and synced". During a rolling upgrade, a follower knows no verdict.
+bool IsSynced(const model::EnsembleStatus& status, ServerId id) {
+  return std::any_of(status.members.begin(), status.members.end(), [&](const auto& row) {
+    if (row.id != id) return false;
+    return row.health == model::Health::kUnknown ? row.reachable
+                                                 : row.health == model::Health::kHealthy;
+  });
+}
+
+bool IsParticipant(const Member& member) {
+  return member.role == Member::Role::kVoter || member.becomes_voter;
+}
+
+// A member that has never connected has told no version.
+bool SupportsLaterPromotion(const model::Membership& members) {
+  return std::all_of(members.members.begin(), members.members.end(), [](const Member& member) {
+    return member.version_max == 0 || member.version_max >= model::kSelfRepairVersion;
+  });
 }
 
 // Returns the members to remove, in the order of their removal.
@@ -63,27 +81,33 @@ std::vector<ServerId> Leaving(const WantedServers& wanted, const model::Membersh
   return leaving;
 }
 
-// Plans the change for one listed server, if it needs any, and applies it to `*next`. Returns false
-// if the server is to get a vote and cannot use it yet.
-bool PlanOne(const ListedServer& listed, const model::EnsembleStatus& status,
+// A synced learner gets its vote at once, because later changes of the same reconfig may need it.
+NewRole RoleChange(const Member& member, bool wants_vote, bool synced) {
+  if (!wants_vote) return IsParticipant(member) ? NewRole::kLearner : NewRole::kUnchanged;
+  if (member.role == Member::Role::kVoter) return NewRole::kUnchanged;
+  if (synced) return NewRole::kVoter;
+  return member.becomes_voter ? NewRole::kUnchanged : NewRole::kBecomesVoter;
+}
+
+// Plans the change for one listed server, if it needs any, and applies it to `*next`.
+void PlanOne(const ListedServer& listed, const model::EnsembleStatus& status,
              model::Membership* next, std::vector<io::AdminOperation>* operations) {
   Member* member = next->Find(listed.id);
   if (member == nullptr) {
+    // A server joins as a learner first: it must show the state of its disk before it may vote.
     operations->emplace_back(io::AddMember{NewLearner(listed)});
     next->members.push_back(NewLearner(listed));
-    // A server joins as a learner first: it must show the state of its disk before it may vote.
-    return !listed.votes;
+    return;
   }
-  io::ChangeMember change{.id = listed.id};
+  io::ChangeMember change{.id = listed.id,
+                          .role = RoleChange(*member, listed.votes, IsSynced(status, listed.id))};
   if (ListingFrom(listed) != model::ListingOf(*member)) change.listing = ListingFrom(listed);
-  if (listed.votes != (member->role == Member::Role::kVoter)) {
-    change.role = listed.votes ? NewRole::kVoter : NewRole::kLearner;
-  }
   if (change.role != NewRole::kUnchanged || !change.listing.empty())
     operations->emplace_back(change);
   member->peer_address = listed.peer_address;
-  member->role = listed.votes ? Member::Role::kVoter : Member::Role::kLearner;
-  return change.role != NewRole::kVoter || IsReachable(status, listed.id);
+  if (change.role == NewRole::kUnchanged) return;
+  member->role = change.role == NewRole::kVoter ? Member::Role::kVoter : Member::Role::kLearner;
+  member->becomes_voter = change.role == NewRole::kBecomesVoter;
 }
 
 // Votes are given before others are taken, so that there are never fewer than at the end.
@@ -100,20 +124,19 @@ bool SharesAnAddress(const model::Membership& members) {
   return false;
 }
 
-bool HasQuorum(const model::Membership& members, const model::EnsembleStatus& status) {
-  size_t voters = 0;
-  size_t reachable = 0;
-  for (const Member& member : members.members) {
-    if (member.role != Member::Role::kVoter) continue;
-    ++voters;
-    reachable += IsReachable(status, member.id);
+// As in ZooKeeper, a majority of the participants must be synced, and those that do not run yet
+// count against it. The synced ones are then a majority of the voters, too.
+ErrorCode CheckParticipants(const model::Membership& next, const model::EnsembleStatus& status,
+                            bool may_promote_later) {
+  size_t participants = 0;
+  size_t synced = 0;
+  for (const Member& member : next.members) {
+    if (member.becomes_voter && !may_promote_later) return ErrorCode::kNewConfigNoQuorum;
+    participants += IsParticipant(member);
+    synced += member.role == Member::Role::kVoter && IsSynced(status, member.id);
   }
-  return reachable > voters / 2;
-}
-
-bool HasVoters(const model::Membership& members) {
-  return std::any_of(members.members.begin(), members.members.end(),
-                     [](const Member& member) { return member.role == Member::Role::kVoter; });
+  if (participants == 0 || participants > model::kVotersMax) return ErrorCode::kBadArguments;
+  return synced > participants / 2 ? ErrorCode::kOk : ErrorCode::kNewConfigNoQuorum;
 }
 
 }  // namespace
@@ -126,14 +149,10 @@ ErrorCode PlanChanges(const WantedServers& wanted, const model::Membership& now,
   std::erase_if(next.members, [&](const Member& member) {
     return std::find(leaving.begin(), leaving.end(), member.id) != leaving.end();
   });
-  bool voters_are_ready = true;
-  for (const ListedServer& listed : wanted.joining) {
-    voters_are_ready &= PlanOne(listed, status, &next, operations);
-  }
+  for (const ListedServer& listed : wanted.joining) PlanOne(listed, status, &next, operations);
   if (SharesAnAddress(next)) return ErrorCode::kBadArguments;
-  if (!voters_are_ready) return ErrorCode::kNewConfigNoQuorum;
-  if (!HasVoters(next)) return ErrorCode::kBadArguments;
-  if (!HasQuorum(next, status)) return ErrorCode::kNewConfigNoQuorum;
+  const ErrorCode error = CheckParticipants(next, status, SupportsLaterPromotion(now));
+  if (error != ErrorCode::kOk) return error;
   std::stable_sort(operations->begin(), operations->end(),
                    [](const auto& a, const auto& b) { return StageOf(a) < StageOf(b); });
   for (const ServerId id : leaving) operations->emplace_back(io::RemoveMember{id});

@@ -25,10 +25,11 @@
 
 namespace pando::zookeeper {
 
-// Computes the changes that lead from `now` to the wanted servers. Returns kNewConfigNoQuorum if
-// too few of the new voters are reachable or a new voter is not a member yet. Members are removed
-// last: the leader after the others, and `self`, the server that handles the request, at the very
-// end. There is at least one change, because every reconfig makes a new version.
+// Computes the changes that lead from `now` to the wanted servers. A new participant that has not
+// caught up is a learner until it has. Returns kNewConfigNoQuorum unless a majority of the
+// participants is healthy. Members are removed last: the leader after the others, and `self`, the
+// server that handles the request, at the very end. There is at least one change, because every
+// reconfig makes a new version.
 jute::ErrorCode PlanChanges(const WantedServers& wanted, const model::Membership& now,
                             const model::EnsembleStatus& status, model::ServerId self,
                             std::vector<io::AdminOperation>* operations);

@@ -11,6 +11,8 @@
 #include "acl/permission.h"
 #include "acl/scheme.h"
 #include "model/config_text.h"
+#include "model/limits.h"
+#include "model/machine_version.h"
 #include "model/zookeeper.h"
 
 namespace pando::zookeeper {
@@ -27,10 +29,10 @@ constexpr int64_t kAnyConfig = -1;
 std::string Name(const io::AdminOperation& order) {
   if (const auto* add = std::get_if<io::AddMember>(&order)) {
     return absl::StrCat("add ", add->member.id.value(), " ", add->member.peer_address, " ",
-                        add->member.zookeeper_address);
+                        add->member.zookeeper_address, add->member.becomes_voter ? " to vote" : "");
   }
   if (const auto* change = std::get_if<io::ChangeMember>(&order)) {
-    const char* const verbs[] = {"keep ", "promote ", "demote "};
+    const char* const verbs[] = {"keep ", "promote ", "demote ", "promote later "};
     const model::Listing& at = change->listing;
     return absl::StrCat(verbs[static_cast<size_t>(change->role)], change->id.value(),
                         at.empty() ? ""
@@ -44,7 +46,7 @@ std::string Text(uint64_t id, const char* role) {
   return absl::StrCat("server.", id, "=host", id, ":1:3888:", role, ";host", id, ":3");
 }
 
-// An ensemble of voters 1, 2 (the leader) and 3, and learner 4. All are reachable.
+// An ensemble of voters 1, 2 (the leader) and 3, and learner 4. All are healthy.
 class ReconfigurationTest : public testing::Test {
  protected:
   ReconfigurationTest() {
@@ -53,8 +55,10 @@ class ReconfigurationTest : public testing::Test {
       now_.members.push_back({.id = ServerId(id),
                               .role = role,
                               .peer_address = absl::StrCat("host", id, ":1"),
-                              .zookeeper_address = absl::StrCat("host", id, ":3")});
-      status_.members.push_back({.id = ServerId(id), .reachable = true});
+                              .zookeeper_address = absl::StrCat("host", id, ":3"),
+                              .version_max = model::kSelfRepairVersion});
+      status_.members.push_back(
+          {.id = ServerId(id), .reachable = true, .health = model::Health::kHealthy});
     }
     status_.leader = ServerId(2);
   }
@@ -75,7 +79,9 @@ class ReconfigurationTest : public testing::Test {
   std::vector<std::string> Leave(const std::string& leaving, uint64_t self = 1) {
     return Plan({.leaving = leaving}, self);
   }
-  void MakeUnreachable(uint64_t id) { status_.members[id - 1].reachable = false; }
+  void MakeUnreachable(uint64_t id) {
+    status_.members[id - 1].health = model::Health::kUnreachable;
+  }
 
   model::Membership now_;
   model::EnsembleStatus status_;
@@ -110,11 +116,49 @@ TEST_F(ReconfigurationTest, CurrentConfigurationNeedsNoChange) {
   EXPECT_THAT(Plan({.new_members = model::ConfigText(now_, Revision(9))}), ElementsAre("keep 1"));
 }
 
-TEST_F(ReconfigurationTest, RefusesChangesThatLoseQuorum) {
+TEST_F(ReconfigurationTest, AcceptsParticipantsThatDoNotRun) {
   MakeUnreachable(4);
+  EXPECT_THAT(Join(Text(4, "participant")), ElementsAre("promote later 4"));
+  EXPECT_THAT(Plan({.joining = Text(9, "participant"), .leaving = "3"}),
+              ElementsAre("add 9 host9:1 host9:3 to vote", "remove 3"));
+}
+
+TEST_F(ReconfigurationTest, ParticipantsThatDoNotRunCountAgainstTheQuorum) {
+  const std::string two = Text(5, "participant") + "," + Text(6, "participant");
+  EXPECT_THAT(Join(two), testing::SizeIs(2));
+  EXPECT_THAT(Join(two + "," + Text(7, "participant")), ElementsAre("-13"));
+  EXPECT_THAT(Plan({.joining = two, .leaving = "3"}), ElementsAre("-13"));
+}
+
+TEST_F(ReconfigurationTest, LearnerThatAwaitsItsVoteIsAParticipant) {
+  now_.members[3].becomes_voter = true;
+  EXPECT_THAT(Join(Text(4, "participant")), ElementsAre("promote 4"));
+  MakeUnreachable(4);
+  EXPECT_THAT(Plan({.new_members = model::ConfigText(now_, Revision(9))}), ElementsAre("keep 1"));
+  EXPECT_THAT(Join(Text(4, "observer")), ElementsAre("demote 4"));
+  EXPECT_THAT(Leave("4"), ElementsAre("remove 4"));
+  EXPECT_THAT(Leave("1,3"), ElementsAre("-13"));
+}
+
+TEST_F(ReconfigurationTest, LimitsTheParticipants) {
+  for (uint64_t id = 11; now_.members.size() < model::kVotersMax; ++id) {
+    now_.members.push_back({.id = ServerId(id), .peer_address = absl::StrCat("host", id, ":1")});
+    status_.members.push_back({.id = ServerId(id), .health = model::Health::kHealthy});
+  }
+  EXPECT_THAT(Join(Text(4, "participant")), ElementsAre("promote 4"));
+  EXPECT_THAT(Join(Text(4, "participant") + "," + Text(5, "participant")), ElementsAre("-8"));
+}
+
+TEST_F(ReconfigurationTest, NewParticipantsMustRunDuringARollingUpgrade) {
+  now_.members[2].version_max = model::kSelfRepairVersion - 1;
+  for (auto& row : status_.members) row.health = model::Health::kUnknown;
+  EXPECT_THAT(Join(Text(4, "participant")), ElementsAre("promote 4"));
+  EXPECT_THAT(Join(Text(9, "participant")), ElementsAre("-13"));
+  status_.members[3].reachable = false;
   EXPECT_THAT(Join(Text(4, "participant")), ElementsAre("-13"));
-  EXPECT_THAT(Join(Text(9, "participant")), ElementsAre("-13"))
-      << "it is not known to be reachable";
+}
+
+TEST_F(ReconfigurationTest, RefusesChangesThatLoseQuorum) {
   MakeUnreachable(3);
   EXPECT_THAT(Leave("1"), ElementsAre("-13")) << "of the voters 2 and 3, only 2 is reachable";
   EXPECT_THAT(Leave("3"), ElementsAre("remove 3"));
