@@ -5,11 +5,13 @@
 #include <list>
 #include <optional>
 #include <thread>
+#include <tuple>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/status.h"
+#include "model/health.h"
 
 namespace pando::cli {
 namespace {
@@ -29,10 +31,12 @@ std::string RoleName(v1::ServerRole role) {
 
 const char* YesOrNo(bool yes) { return yes ? "yes" : "no"; }
 
-// Returns true if `a` is more recent: a leader of a later term replaces one of an earlier term.
+// Returns true if `a` is more recent: a leader of a later term replaces one of an earlier term, and
+// the others learn its verdicts after it.
 bool IsMoreRecent(const v1::StatusResponse& a, const v1::StatusResponse& b) {
   const auto rank = [](const v1::StatusResponse& response) {
-    return std::pair(response.leader_id() != 0, response.header().term());
+    return std::tuple(response.leader_id() != 0, response.header().term(),
+                      response.leader_id() == response.header().server_id());
   };
   return rank(a) > rank(b);
 }
@@ -50,7 +54,8 @@ std::string StatusJson(const EnsembleStatus& status) {
                        {"version", member.version()},
                        {"reachable", member.reachable()},
                        {"answers", status.answered.contains(member.id())},
-                       {"client", member.addresses().client()}});
+                       {"client", member.addresses().client()},
+                       {"health", HealthText(member.health())}});
   }
   const Json json = {{"cluster_id", ClusterIdText(view.header().cluster_id())},
                      {"leader_id", view.leader_id()},
@@ -108,11 +113,19 @@ EnsembleStatus CombineStatus(const v1::StatusResponse& first,
     const auto row = std::find_if(rows->begin(), rows->end(),
                                   [&](const v1::MemberStatus& r) { return r.id() == id; });
     if (own == response->members().end() || row == rows->end()) continue;
-    const bool reachable = row->reachable();
-    *row = *own;
-    row->set_reachable(reachable);
+    const v1::MemberStatus seen = std::exchange(*row, *own);
+    row->set_reachable(seen.reachable());
+    row->set_health(seen.health());
+    // A server that copies the log may still be at a membership in which it had a vote.
+    const bool lost_vote = status.view.leader_id() != 0 && seen.role() == v1::SERVER_ROLE_LEARNER;
+    if (lost_vote) row->set_role(seen.role());
   }
   return status;
+}
+
+std::string HealthText(v1::MemberHealth health) {
+  if (!v1::MemberHealth_IsValid(health)) return absl::StrCat(static_cast<int>(health));
+  return model::HealthName(static_cast<model::Health>(health));
 }
 
 std::string EnsembleStatusText(const EnsembleStatus& status, Format format) {
@@ -127,14 +140,16 @@ std::string EnsembleStatusText(const EnsembleStatus& status, Format format) {
                {"VERSION"},
                {"REACHABLE"},
                {"ANSWERS"},
-               {"CLIENTS AT"}});
+               {"CLIENTS AT"},
+               {"HEALTH"}});
   for (const v1::MemberStatus& member : view.members()) {
     const auto disk_bytes = static_cast<uint64_t>(member.disk_bytes());
     table.Add({absl::StrCat(member.id()), RoleName(member.role()), absl::StrCat(member.term()),
                absl::StrCat(member.applied_revision()), absl::StrCat(member.lag()),
                format == Format::kRaw ? absl::StrCat(disk_bytes) : BytesText(disk_bytes),
                member.version(), YesOrNo(member.reachable()),
-               YesOrNo(status.answered.contains(member.id())), member.addresses().client()});
+               YesOrNo(status.answered.contains(member.id())), member.addresses().client(),
+               HealthText(member.health())});
   }
   if (format == Format::kRaw) return table.Render(format);
   const std::string leader = view.leader_id() == 0

@@ -15,7 +15,7 @@ namespace pando::cli {
 
 struct EnsembleStatus {
   // The ensemble as seen by one server, preferably one that knows a leader. The entry of each
-  // server that answered is its own, except for `reachable`.
+  // server that answered is its own, except for `reachable`, `health` and the role LEARNER.
   v1::StatusResponse view;
   std::set<int64_t> answered;  // ids of the servers that answered
 };
@@ -27,6 +27,9 @@ absl::StatusOr<EnsembleStatus> FetchEnsembleStatus(Connection* connection);
 // Combines the responses. `first`: the response of the first server.
 EnsembleStatus CombineStatus(const v1::StatusResponse& first,
                              const std::vector<v1::StatusResponse>& others);
+
+// Returns a name such as "catching-up", as in the metrics.
+std::string HealthText(v1::MemberHealth health);
 
 std::string EnsembleStatusText(const EnsembleStatus& status, Format format);
 

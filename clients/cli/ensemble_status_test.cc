@@ -50,6 +50,17 @@ TEST(EnsembleStatus, CombinesOwnRolesWithTheLeadersReachability) {
   EXPECT_FALSE(status.answered.contains(2));
 }
 
+TEST(EnsembleStatus, HealthAndLearnersAreAsTheLeaderSays) {
+  v1::StatusResponse leader = MakeStatus(1, 2, 1, {1, 2, 3});
+  leader.mutable_members(2)->set_health(v1::MEMBER_HEALTH_CATCHING_UP);
+  leader.mutable_members(2)->set_role(v1::SERVER_ROLE_LEARNER);
+  v1::StatusResponse stale = MakeStatus(3, 2, 1, {1, 2, 3});
+  stale.mutable_members(2)->set_health(v1::MEMBER_HEALTH_HEALTHY);
+  const EnsembleStatus status = CombineStatus(stale, {leader});
+  EXPECT_EQ(status.view.members(2).role(), v1::SERVER_ROLE_LEARNER);
+  EXPECT_THAT(EnsembleStatusText(status, Format::kRaw), testing::EndsWith("\tcatching-up\n"));
+}
+
 TEST(EnsembleStatus, TextShowsWhetherThereIsALeader) {
   const auto text = [](const v1::StatusResponse& answer) {
     return EnsembleStatusText(CombineStatus(answer, {}), Format::kTable);

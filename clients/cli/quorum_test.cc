@@ -9,8 +9,8 @@
 namespace pando::cli {
 namespace {
 
-// One letter for each server from 1 on: Leader, Follower or Observer (a learner). A small letter
-// does not answer.
+// One letter for each server from 1 on: Leader, Follower, Observer (a learner), or a follower with
+// a Slow disk. A small letter does not answer.
 EnsembleStatus EnsembleOfLetters(std::string_view letters) {
   EnsembleStatus status;
   for (const char letter : letters) {
@@ -19,6 +19,7 @@ EnsembleStatus EnsembleOfLetters(std::string_view letters) {
     member->set_role(letter == 'O' || letter == 'o' ? v1::SERVER_ROLE_LEARNER
                                                     : v1::SERVER_ROLE_FOLLOWER);
     if (letter < 'a') status.answered.insert(member->id());
+    if (letter == 'S') member->set_health(v1::MEMBER_HEALTH_SLOW_DISK);
     if (letter != 'L') continue;
     member->set_role(v1::SERVER_ROLE_LEADER);
     status.view.set_leader_id(member->id());
@@ -32,8 +33,10 @@ std::string Shrink(std::string_view letters, int64_t count) {
                    : static_cast<std::string>(plan.status().message());
 }
 
-std::string RollingRestart(std::string_view letters, int64_t count) {
-  return std::string(CheckRollingRestart(EnsembleOfLetters(letters), count).message());
+std::string RollingRestart(std::string_view letters, int64_t count,
+                           const std::set<int64_t>& awaiting_vote = {}) {
+  return std::string(
+      CheckRollingRestart(EnsembleOfLetters(letters), awaiting_vote, count).message());
 }
 
 TEST(PlanShrink, RemovesThoseThatAreDownAndThenFromTheHighestDown) {
@@ -45,8 +48,9 @@ TEST(PlanShrink, RemovesThoseThatAreDownAndThenFromTheHighestDown) {
 TEST(PlanShrink, NeedsAMajorityOfVotersThatAnswer) {
   EXPECT_EQ(Shrink("LFfFF", 3), "{ 5, 4 }");
   EXPECT_THAT(Shrink("LffFF", 3),
-              testing::HasSubstr("only 1 vote and respond, and a majority is 2"));
+              testing::HasSubstr("only 1 vote and are healthy, and a majority is 2"));
   EXPECT_THAT(Shrink("LOfF", 3), testing::HasSubstr("only 1 vote"));
+  EXPECT_THAT(Shrink("LSSFF", 3), testing::HasSubstr("only 1 vote"));
   EXPECT_THAT(Shrink("FFFFF", 3), testing::HasSubstr("no leader"));
 }
 
@@ -57,6 +61,12 @@ TEST(CheckRollingRestart, RefusesWhileAVoterBelowARunningOneIsDown) {
   EXPECT_THAT(RollingRestart("LfF", 3), testing::StartsWith("server 2 does not respond"));
   EXPECT_THAT(RollingRestart("fFLFf", 5), testing::StartsWith("server 1 does not respond"));
   EXPECT_THAT(RollingRestart("FFF", 3), testing::HasSubstr("no leader"));
+}
+
+TEST(CheckRollingRestart, RefusesWhileAVoterIsNotHealthyOrIsBeingRepaired) {
+  EXPECT_THAT(RollingRestart("LSF", 3), testing::StartsWith("server 2 is not healthy (slow-disk)"));
+  EXPECT_THAT(RollingRestart("OLF", 3, {1}), testing::StartsWith("server 1 does not vote yet"));
+  EXPECT_EQ(RollingRestart("LFFoo", 5, {4, 5}), "");
 }
 
 // The highest server may be down because of the previous upgrade, which this one repairs.

@@ -1,5 +1,9 @@
 // member: lists and changes the members of the ensemble. All changes are idempotent.
+#include <chrono>
 #include <memory>
+#include <set>
+#include <thread>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
@@ -9,6 +13,7 @@
 #include "cli/commands/member_lifecycle.h"
 #include "cli/quorum.h"
 #include "cli/server_error.h"
+#include "model/machine_version.h"
 
 namespace pando::cli {
 namespace {
@@ -19,6 +24,8 @@ using Members = google::protobuf::RepeatedPtrField<v1::Member>;
 constexpr std::string_view kMemberRolePrefix = "MEMBER_ROLE_";
 // The limit of pandod's --id.
 constexpr int64_t kIdMax = 65'535;
+// How often `promote` asks whether the server has joined.
+constexpr std::chrono::milliseconds kJoinPause{200};
 
 std::string RoleName(v1::MemberRole role) {
   const std::string name = v1::MemberRole_Name(role);
@@ -31,7 +38,13 @@ std::string StorageText(uint64_t storage) { return storage == 0 ? "-" : ClusterI
 
 void PrintMembers(const Members& members, Format format) {
   Json json = Json::array();
-  Table table({{"ID", true}, {"ROLE"}, {"STORAGE"}, {"CLIENTS AT"}, {"PEERS AT"}, {"HTTP AT"}});
+  Table table({{"ID", true},
+               {"ROLE"},
+               {"STORAGE"},
+               {"CLIENTS AT"},
+               {"PEERS AT"},
+               {"HTTP AT"},
+               {"BECOMES VOTER"}});
   for (const v1::Member& member : members) {
     const v1::ServerAddresses& addresses = member.addresses();
     json.push_back({{"id", member.id()},
@@ -42,39 +55,49 @@ void PrintMembers(const Members& members, Format format) {
                     {"http", addresses.http()},
                     {"zookeeper", addresses.zookeeper()},
                     {"machine_version_min", member.machine_version_min()},
-                    {"machine_version_max", member.machine_version_max()}});
+                    {"machine_version_max", member.machine_version_max()},
+                    {"becomes_voter", member.becomes_voter()}});
     table.Add({absl::StrCat(member.id()), RoleName(member.role()), StorageText(member.storage_id()),
-               addresses.client(), addresses.peer(), addresses.http()});
+               addresses.client(), addresses.peer(), addresses.http(),
+               member.becomes_voter() ? "yes" : "no"});
   }
   Print(format == Format::kJson ? Line(json) + "\n" : table.Render(format));
 }
 
+absl::Status AskMembers(Connection* connection, v1::ListMembersResponse* response) {
+  return connection->Call(CallKind::kRead, &ClusterStub::ListMembers, v1::ListMembersRequest(),
+                          response);
+}
+
 absl::Status ListMembers(Connection* connection, const Globals& globals) {
   v1::ListMembersResponse response;
-  PANDO_RETURN_IF_ERROR(connection->Call(CallKind::kRead, &ClusterStub::ListMembers,
-                                         v1::ListMembersRequest(), &response));
+  PANDO_RETURN_IF_ERROR(AskMembers(connection, &response));
   PrintMembers(response.members(), globals.FormatOr(Format::kTable));
   return absl::OkStatus();
 }
 
-// How to start the server that was added, at the address `peer`.
-std::string HowToStart(int64_t id, const std::string& peer, const Members& members) {
+// How to start the server that was added. Empty if it has connected already.
+std::string HowToStart(int64_t id, const Members& members) {
   std::vector<std::string> peers;
+  v1::Member added;
   for (const v1::Member& member : members) {
-    if (member.id() != id) peers.push_back(member.addresses().peer());
+    if (member.id() == id) {
+      added = member;
+    } else {
+      peers.push_back(member.addresses().peer());
+    }
   }
-  return absl::StrCat("start it with `pandod --id ", id, " --data-dir DIR --listen-peer ", peer,
-                      " --join ", absl::StrJoin(peers, ","), "`, and then: pando member promote ",
-                      id);
+  if (added.storage_id() != 0) return "";
+  return absl::StrCat(
+      "start it with `pandod --id ", id, " --data-dir DIR --listen-peer ", added.addresses().peer(),
+      " --join ", absl::StrJoin(peers, ","), "`",
+      added.becomes_voter() ? "" : absl::StrCat(", and then: pando member promote ", id));
 }
 
 // Refuses an address of another member. Otherwise the ensemble would have a member that can never
 // start.
-absl::Status CheckPeer(Connection* connection, int64_t id, const std::string& peer) {
-  v1::ListMembersResponse response;
-  PANDO_RETURN_IF_ERROR(connection->Call(CallKind::kRead, &ClusterStub::ListMembers,
-                                         v1::ListMembersRequest(), &response));
-  for (const v1::Member& member : response.members()) {
+absl::Status CheckPeer(const Members& members, int64_t id, const std::string& peer) {
+  for (const v1::Member& member : members) {
     if (member.id() == id || !base::SameAddress(member.addresses().peer(), peer)) continue;
     return absl::FailedPreconditionError(
         absl::StrCat(peer, " is the address of member ", member.id()));
@@ -82,28 +105,59 @@ absl::Status CheckPeer(Connection* connection, int64_t id, const std::string& pe
   return absl::OkStatus();
 }
 
-absl::Status MemberAdd(const Globals& globals, int64_t id, const std::string& peer) {
+// An old server would ignore `becomes_voter`, and add a learner that never gets a vote.
+absl::Status CheckAllKnowBecomesVoter(const Members& members) {
+  for (const v1::Member& member : members) {
+    const auto version = static_cast<uint32_t>(member.machine_version_max());
+    if (version == 0 || version >= model::kSelfRepairVersion)
+      continue;  // 0: it has never connected
+    return absl::FailedPreconditionError(
+        absl::StrCat("server ", member.id(),
+                     " is too old for --voter: upgrade it first, or leave out --voter and use "
+                     "`pando member promote`"));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status MemberAdd(const Globals& globals, int64_t id, const std::string& peer, bool voter) {
   Connection connection = globals.Connect();
-  PANDO_RETURN_IF_ERROR(CheckPeer(&connection, id, peer));
+  v1::ListMembersResponse before;
+  PANDO_RETURN_IF_ERROR(AskMembers(&connection, &before));
+  PANDO_RETURN_IF_ERROR(CheckPeer(before.members(), id, peer));
+  if (voter) PANDO_RETURN_IF_ERROR(CheckAllKnowBecomesVoter(before.members()));
   v1::AddMemberRequest request;
   request.set_id(id);
   request.mutable_addresses()->set_peer(peer);
+  request.set_becomes_voter(voter);
   v1::AddMemberResponse response;
   PANDO_RETURN_IF_ERROR(
       connection.Call(CallKind::kRepeatableWrite, &ClusterStub::AddMember, request, &response));
   const Format format = globals.FormatOr(Format::kTable);
   PrintMembers(response.members(), format);
-  if (format == Format::kTable) Note(HowToStart(id, peer, response.members()));
+  const std::string how = HowToStart(id, response.members());
+  if (format == Format::kTable && !how.empty()) Note(how);
   return absl::OkStatus();
 }
 
+// The connection repeats the call while the learner is behind, and this loop while it is no member.
 absl::Status MemberPromote(const Globals& globals, int64_t id) {
   Connection connection = globals.Connect();
+  const auto deadline = Connection::Clock::now() + connection.options().timeout;
   v1::PromoteMemberRequest request;
   request.set_id(id);
   v1::PromoteMemberResponse response;
-  PANDO_RETURN_IF_ERROR(
-      connection.Call(CallKind::kRepeatableWrite, &ClusterStub::PromoteMember, request, &response));
+  for (bool told = false;; std::this_thread::sleep_for(kJoinPause)) {
+    absl::Status promoted = connection.Call(CallKind::kRepeatableWrite, &ClusterStub::PromoteMember,
+                                            request, &response);
+    if (promoted.ok()) break;
+    if (connection.refusal().reason != "NO_NODE") return promoted;
+    if (Connection::Clock::now() >= deadline) {
+      return absl::FailedPreconditionError(absl::StrCat(
+          "server ", id, " has not joined within --timeout; start it with --join, or see its log: ",
+          promoted.message()));
+    }
+    if (!std::exchange(told, true)) Note(absl::StrCat("waiting for server ", id, " to join"));
+  }
   PrintMembers(response.members(), globals.FormatOr(Format::kTable));
   return absl::OkStatus();
 }
@@ -148,7 +202,14 @@ absl::Status MemberShrink(const Globals& globals, int64_t count) {
 absl::Status MemberCheckRestart(const Globals& globals, int64_t count) {
   Connection connection = globals.Connect();
   const absl::StatusOr<EnsembleStatus> status = FetchEnsembleStatus(&connection);
-  return status.ok() ? CheckRollingRestart(*status, count) : status.status();
+  if (!status.ok()) return status.status();
+  v1::ListMembersResponse listed;
+  PANDO_RETURN_IF_ERROR(AskMembers(&connection, &listed));
+  std::set<int64_t> awaiting_vote;
+  for (const v1::Member& member : listed.members()) {
+    if (member.becomes_voter()) awaiting_vote.insert(member.id());
+  }
+  return CheckRollingRestart(*status, awaiting_vote, count);
 }
 
 void AddId(CLI::App* command, int64_t* id, const char* name = "ID",
@@ -171,23 +232,26 @@ void AddMember(CommandLine* line) {
 
   const auto id = std::make_shared<int64_t>(0);
   const auto peer = std::make_shared<std::string>();
-  CLI::App* add = AddCommand(line, member, "add",
-                             "Add a server as a learner, which gets all data but does not vote",
-                             [line, id, peer] { return MemberAdd(line->globals, *id, *peer); });
+  const auto voter = std::make_shared<bool>(false);
+  CLI::App* add = AddCommand(
+      line, member, "add", "Add a server as a learner, which gets all data but does not vote",
+      [line, id, peer, voter] { return MemberAdd(line->globals, *id, *peer, *voter); });
   AddId(add, id.get());
   add->add_option("PEER", *peer, "HOST:PORT at which other servers reach it")
       ->required()
       ->check(CheckEndpoint, "");
-  AddId(AddCommand(line, member, "promote",
-                   "Make a learner a voter. Waits up to --timeout until it has caught up",
-                   [line, id] { return MemberPromote(line->globals, *id); }),
+  add->add_flag("--voter", *voter, "Make it a voter as soon as it runs and has caught up");
+  AddId(AddCommand(
+            line, member, "promote",
+            "Make a learner a voter. Waits up to --timeout for it to join, and again to catch up",
+            [line, id] { return MemberPromote(line->globals, *id); }),
         id.get());
   AddId(AddCommand(line, member, "rm",
                    "Remove a member permanently. A leader transfers the leadership first",
                    [line, id] { return MemberRm(line->globals, *id); }),
         id.get());
   AddId(AddCommand(line, member, "shrink",
-                   "Remove all members but 1 to COUNT, if a majority of these votes and responds",
+                   "Remove all members but 1 to COUNT, if a majority of these votes and is healthy",
                    [line, id] { return MemberShrink(line->globals, *id); }),
         id.get(), "COUNT", "Number of servers that stay");
   AddId(AddCommand(line, member, "check-restart",

@@ -27,6 +27,8 @@ constexpr std::array kRows = {
     Row{"kill", Kind::kKill, true,
         "kill server N with SIGKILL; the others continue if they are a majority"},
     Row{"start", Kind::kStart, true, "start it again with its data"},
+    Row{"wipe", Kind::kWipe, true,
+        "kill it, delete its data and start it again; it repairs itself from the others"},
     Row{"partition", Kind::kPartition, true,
         "disconnect it from the other servers, but not from clients"},
     Row{"heal", Kind::kHeal, true, "reconnect it"},

@@ -10,9 +10,9 @@
 namespace pando::cli {
 
 struct DevCommand {
-  enum class Kind { kNothing, kKill, kStart, kPartition, kHeal, kStatus, kHelp, kQuit };
+  enum class Kind { kNothing, kKill, kStart, kWipe, kPartition, kHeal, kStatus, kHelp, kQuit };
   Kind kind = Kind::kNothing;
-  int server = 0;  // for the first four kinds
+  int server = 0;  // from kKill to kHeal
 };
 
 // INVALID_ARGUMENT: the command does not exist, or the server's number is above `servers`.

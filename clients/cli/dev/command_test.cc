@@ -13,6 +13,7 @@ TEST(DevCommand, ParsesAllCommands) {
   const std::pair<const char*, Kind> kCases[] = {{"kill 1", Kind::kKill},
                                                  {"  start\t3 ", Kind::kStart},
                                                  {"partition 2\r", Kind::kPartition},
+                                                 {"wipe 2", Kind::kWipe},
                                                  {"heal 2", Kind::kHeal}};
   for (const auto& [line, kind] : kCases) {
     const absl::StatusOr<DevCommand> command = ParseDevCommand(line, 3);
@@ -36,7 +37,7 @@ TEST(DevCommand, InvalidCommandsAreRejected) {
 
 TEST(DevCommand, HelpListsAllCommands) {
   for (const char* name :
-       {"kill N", "start N", "partition N", "heal N", "status", "help", "quit"}) {
+       {"kill N", "start N", "wipe N", "partition N", "heal N", "status", "help", "quit"}) {
     EXPECT_THAT(DevHelp(), HasSubstr(name));
   }
 }

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "base/check.h"
@@ -23,6 +24,7 @@
 #include "cli/dev/peer_network.h"
 #include "cli/dev/servers.h"
 #include "cli/ensemble_status.h"
+#include "cli/files.h"
 #include "cli/output.h"
 #include "cli/signals.h"
 
@@ -39,6 +41,8 @@ constexpr milliseconds kAskEvery{100};
 constexpr milliseconds kTellEvery{10'000};
 // How long `start N` waits for the server.
 constexpr milliseconds kStartMax{5'000};
+// How long `wipe N` waits for the server's vote.
+constexpr milliseconds kRepairMax{30'000};
 constexpr milliseconds kPromoteMax{60'000};
 constexpr milliseconds kStatusMax{2'000};
 constexpr milliseconds kConsoleCallMax{5'000};
@@ -247,6 +251,8 @@ class Dev {
         return Kill(command.server);
       case DevCommand::Kind::kStart:
         return StartAgain(command.server);
+      case DevCommand::Kind::kWipe:
+        return Wipe(command.server);
       case DevCommand::Kind::kPartition:
         return Partition(command.server);
       case DevCommand::Kind::kHeal:
@@ -287,6 +293,56 @@ class Dev {
       if (servers_.AnyEnded()) return absl::OkStatus();  // reported by the caller
     }
     Print(absl::StrCat("server ", id, " runs, and does not serve yet", LogHint(id), "\n"));
+    return absl::OkStatus();
+  }
+
+  // Refuses what the ensemble could not repair, because `pando dev` keeps no backup.
+  absl::Status CheckWipe(int id) const {
+    const int majority = options_.servers / 2 + 1;
+    if (options_.servers - 1 < majority) {
+      return absl::FailedPreconditionError(
+          "a repair needs a majority of servers that keep their data; start with --servers 3");
+    }
+    if (cut_.contains(id)) {
+      return absl::FailedPreconditionError(
+          absl::StrCat("server ", id, " is cut off; `heal ", id, "` first"));
+    }
+    int others = 0;
+    for (int other = 1; other <= options_.servers; ++other) {
+      if (other != id && !cut_.contains(other) && servers_.ServesAsVoter(other)) ++others;
+    }
+    if (others >= majority) return absl::OkStatus();
+    return absl::FailedPreconditionError(absl::StrCat(
+        "a repair needs ", majority, " other voters that work, not ", others, "; see `status`"));
+  }
+
+  absl::Status Wipe(int id) {
+    PANDO_RETURN_IF_ERROR(CheckWipe(id));
+    if (servers_.Runs(id)) PANDO_RETURN_IF_ERROR(Kill(id));
+    const std::string dir = DevDataDir(options_, id);
+    std::error_code error;
+    fs::remove_all(dir, error);
+    if (error) return LocalError("cannot delete", dir, error.value());
+    PANDO_RETURN_IF_ERROR(Start(id));
+    Print(absl::StrCat(dir, " is deleted\nserver ", id,
+                       " starts with its old flags, and copies the data from the others\n"));
+    FlushOutput();
+    return WatchRepair(id);
+  }
+
+  absl::Status WatchRepair(int id) {
+    const Clock::time_point began = Clock::now();
+    while (!servers_.ServesAsVoter(id)) {
+      if (signals_.Stopped() || servers_.AnyEnded()) return absl::OkStatus();  // reported by Serve
+      if (Clock::now() - began > kRepairMax) {
+        return absl::DeadlineExceededError(
+            absl::StrCat("server ", id, " does not vote yet", LogHint(id)));
+      }
+      signals_.Wait(kAskEvery);
+    }
+    const std::chrono::duration<double> taken = Clock::now() - began;
+    Print(absl::StrFormat("server %d has caught up and votes again, after %.1f s\n", id,
+                          taken.count()));
     return absl::OkStatus();
   }
 

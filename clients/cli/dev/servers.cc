@@ -19,6 +19,12 @@ using Clock = std::chrono::steady_clock;
 constexpr std::chrono::milliseconds kHealthMax{300};
 constexpr std::chrono::milliseconds kStopMax{10'000};
 
+Connection ConnectionTo(const DevOptions& options, int id) {
+  return Connection({.endpoints = {DevAddress(DevPortsOf(options, id).client)},
+                     .timeout = kHealthMax,
+                     .tls = DevClientTls(options)});
+}
+
 }  // namespace
 
 absl::Status DevServers::Start(int id) {
@@ -43,10 +49,21 @@ void DevServers::Kill(int id) {
 }
 
 bool DevServers::Serves(int id) const {
-  Connection connection({.endpoints = {DevAddress(DevPortsOf(options_, id).client)},
-                         .timeout = kHealthMax,
-                         .tls = DevClientTls(options_)});
+  Connection connection = ConnectionTo(options_, id);
   return CheckHealth(&connection).ok();
+}
+
+bool DevServers::ServesAsVoter(int id) const {
+  if (!Runs(id) || !Serves(id)) return false;
+  v1::ListMembersResponse listed;
+  const absl::Status asked = ConnectionTo(options_, id)
+                                 .Call(CallKind::kRead, &v1::ClusterService::Stub::ListMembers,
+                                       v1::ListMembersRequest(), &listed);
+  return asked.ok() && std::any_of(listed.members().begin(), listed.members().end(),
+                                   [&](const v1::Member& member) {
+                                     return member.id() == id &&
+                                            member.role() == v1::MEMBER_ROLE_VOTER;
+                                   });
 }
 
 bool DevServers::AnyEnded() {

@@ -27,6 +27,8 @@ class DevServers {
   pid_t Process(int id) const { return children_.at(id).pid(); }
   // Returns true if the server is ready for clients. Waits at most 300 ms.
   bool Serves(int id) const;
+  // Returns true if it is ready, and is a voter in its own list of the members.
+  bool ServesAsVoter(int id) const;
   // Returns a server that exited without Kill or Stop, once.
   struct Ended {
     int id;

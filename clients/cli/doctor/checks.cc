@@ -23,6 +23,7 @@ constexpr NamedCheck kChecks[] = {
     {"serving", Needs::kEachHttpPort, CheckServing},
     {"disk-speed", Needs::kEachHttpPort, CheckDiskSpeed},
     {"disk-space", Needs::kEachHttpPort, CheckDiskSpace},
+    {"damage", Needs::kEachHttpPort, CheckDamage},
     {"memory", Needs::kEachHttpPort, CheckMemory},
     {"files", Needs::kEachHttpPort, CheckFiles},
     {"clocks", Needs::kEachHttpPort, CheckClocks},

@@ -22,6 +22,7 @@ Findings CheckVersions(const Examination& examination);
 // resource_checks.cc
 Findings CheckServing(const Examination& examination);
 Findings CheckDiskSpeed(const Examination& examination);
+Findings CheckDamage(const Examination& examination);
 Findings CheckDiskSpace(const Examination& examination);
 Findings CheckMemory(const Examination& examination);
 Findings CheckFiles(const Examination& examination);

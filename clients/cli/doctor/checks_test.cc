@@ -72,6 +72,7 @@ TEST(DoctorChecks, EachBoundPassesAndOneBeyondDoesNot) {
       {&ServerDiagnostics::resident_bytes, 1'700, 1, "", "memory-low@2"},
       {&ServerDiagnostics::memory_bytes, 2'000, -1, "", "tree-limit-too-high@2"},
       {&ServerDiagnostics::open_files, 80, 1, "", "files-low@2"},
+      {&ServerDiagnostics::disk_wait_ms, 1'000, 1, "", "disk-stalled@2"},
   };
   for (const auto& one : cases) {
     Examination examination = Healthy();
@@ -134,6 +135,31 @@ TEST(DoctorChecks, SpareVotersAreThoseBeyondAMajority) {
   EXPECT_EQ(Codes(five), "no-spare-voter@ member-down@4 member-down@5");
   five.members[3].votes = five.members[4].votes = false;
   EXPECT_EQ(Codes(five), "member-down@4 member-down@5");
+}
+
+TEST(DoctorChecks, AVoterThatIsHeardButNotHealthyIsNoSpare) {
+  Examination examination = Healthy();
+  examination.members[1].health = v1::MEMBER_HEALTH_SLOW_DISK;
+  EXPECT_EQ(Codes(examination), "no-spare-voter@ member-unhealthy@2 disk-stalled@2");
+}
+
+TEST(DoctorChecks, ALearnerThatAwaitsItsVoteIsNoSpare) {
+  Examination examination = Healthy();
+  examination.members[2].votes = false;
+  examination.members[2].becomes_voter = true;
+  examination.servers[2].says.rejoining = true;
+  EXPECT_EQ(Codes(examination), "no-spare-voter@ repair-unfinished@3");
+}
+
+TEST(DoctorChecks, DamageIsReportedForADayAndUntilItIsRepaired) {
+  Examination examination = Healthy();
+  ServerDiagnostics& says = examination.servers[0].says;
+  says.last_damage_seconds_ago = 86'399;
+  EXPECT_EQ(Codes(examination), "damage-found@1");
+  says.last_damage_seconds_ago = 86'400;
+  EXPECT_EQ(Codes(examination), "");
+  says.set_aside = true;
+  EXPECT_EQ(Codes(examination), "repair-unfinished@1");
 }
 
 TEST(DoctorReport, TheExitStatusIsThatOfTheWorstResult) {

@@ -141,10 +141,15 @@ void AddMembers(Connection* connection, const v1::StatusResponse& first, Examina
     const v1::MemberStatus& row = RowOf(view, state.id);
     if (row.id() == 0) continue;  // it has been removed meanwhile
     state.votes = row.role() != v1::SERVER_ROLE_LEARNER;
-    state.heard = row.reachable();
+    state.health = row.health();
+    state.heard = row.health() == v1::MEMBER_HEALTH_UNSPECIFIED
+                      ? row.reachable()
+                      : row.health() != v1::MEMBER_HEALTH_UNREACHABLE;
     if (state.version.empty()) state.version = row.version();
     for (const v1::Member& member : listed.members()) {
-      if (member.id() == state.id) state.machine_version = member.machine_version_max();
+      if (member.id() != state.id) continue;
+      state.machine_version = member.machine_version_max();
+      state.becomes_voter = member.becomes_voter();
     }
     examination->members.push_back(std::move(state));
   }

@@ -20,7 +20,9 @@ inline constexpr std::chrono::milliseconds kMemberTimeMax{3'000};
 struct MemberState {
   int64_t id = 0;
   bool votes = false;
+  bool becomes_voter = false;
   std::string address;
+  v1::MemberHealth health = v1::MEMBER_HEALTH_UNSPECIFIED;  // the leader's verdict, if it sends one
   bool heard = false;    // by the leader; without one, by some member
   std::string silence;   // why it has not answered; empty: it has
   bool refused = false;  // it has answered that the caller is no administrator
@@ -30,6 +32,9 @@ struct MemberState {
   int machine_version = 0;  // the newest that it supports; 0: unknown
 
   bool works() const { return heard || silence.empty(); }
+  bool healthy() const {
+    return health == v1::MEMBER_HEALTH_UNSPECIFIED ? heard : health == v1::MEMBER_HEALTH_HEALTHY;
+  }
 };
 
 // From an HTTP port.

@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "cli/doctor/checks.h"
 #include "cli/doctor/wording.h"
+#include "cli/ensemble_status.h"
 
 namespace pando::cli::doctor {
 namespace {
@@ -40,6 +41,17 @@ std::optional<Finding> JudgeMember(const MemberState& member, bool has_leader) {
                    "Check the network between the peer ports, and the peer addresses in `pando "
                    "member ls`. The logs of both say if one refuses the other."};
   }
+  if (has_leader && !member.healthy()) {
+    return Finding{
+        Severity::kWarning,
+        "member-unhealthy",
+        {member.id},
+        "the leader does not count it as healthy: " + HealthText(member.health),
+        member.health == v1::MEMBER_HEALTH_CATCHING_UP
+            ? "It has just started or joined. Wait while its lag in `pando status` decreases."
+            : "Check its disk, its CPU and its network. It counts again by itself once it "
+              "acknowledges writes in time."};
+  }
   if (member.refused) {
     return Finding{Severity::kWarning,
                    "administrators-differ",
@@ -54,10 +66,12 @@ std::optional<Finding> JudgeMember(const MemberState& member, bool has_leader) {
 std::optional<Finding> JudgeMajority(const Examination& examination) {
   int voters = 0;
   int working = 0;
+  int awaiting_vote = 0;
   for (const MemberState& member : examination.members) {
+    if (!member.votes && member.becomes_voter) ++awaiting_vote;
     if (!member.votes) continue;
     ++voters;
-    if (examination.leader != 0 ? member.heard : member.works()) ++working;
+    if (examination.leader != 0 ? member.healthy() : member.works()) ++working;
   }
   const int majority = voters / 2 + 1;
   const std::string count = absl::StrCat(working, " of ", voters, " voters");
@@ -73,7 +87,7 @@ std::optional<Finding> JudgeMajority(const Examination& examination) {
             : "If this lasts, check the network between the peer ports. The logs say whom each "
               "server refuses."};
   }
-  if (voters > 2 && working <= majority) {
+  if (voters + awaiting_vote > 2 && working <= majority) {
     return Finding{Severity::kCritical,
                    "no-spare-voter",
                    {},
@@ -86,10 +100,9 @@ std::optional<Finding> JudgeMajority(const Examination& examination) {
                    {},
                    voters == 1 ? "the ensemble has one voter: if it fails, writes fail"
                                : "the ensemble has two voters: if either fails, writes fail",
-                   "For production, have three: start servers with --join, and run `pando member "
-                   "promote` for each."};
+                   "For production, have three: start servers with --join and --join-as voter."};
   }
-  if (voters % 2 == 0) {
+  if (voters % 2 == 0 && awaiting_vote == 0) {
     return Finding{Severity::kNote,
                    "even-voters",
                    {},

@@ -1,5 +1,6 @@
 // The checks of what a server can run out of.
 #include <cstdint>
+#include <map>
 #include <string>
 
 #include "absl/strings/str_cat.h"
@@ -13,9 +14,36 @@ constexpr int64_t kDiskFreeBytesMin = int64_t{1} << 30;
 // Every disk has an occasional slow sync, and of a few syncs that one is more than 1 %.
 constexpr int64_t kSlowSyncsMin = 3;
 constexpr int64_t kIdleMsMentioned = 60'000;
+constexpr int64_t kDiskWaitMsMax = 1'000;
+constexpr int64_t kDamageReportedSeconds = int64_t{24} * 3'600;
 
 std::string ShareText(int64_t used, int64_t limit) {
   return absl::StrCat(SizeText(used), ", ", used * 100 / limit, " % of ");
+}
+
+// The count of slow syncs misses a sync that never ends. Either source suffices: the server's HTTP
+// port may be out of reach, and the leader waits for --stall-timeout.
+Findings FindStalledDisks(const Examination& examination) {
+  std::map<int64_t, std::string> symptoms;
+  for (const MemberState& member : examination.members) {
+    if (member.health != v1::MEMBER_HEALTH_SLOW_DISK) continue;
+    symptoms[member.id] = "it does not store writes within --stall-timeout";
+  }
+  for (const ServerState& server : examination.servers) {
+    if (server.says.disk_wait_ms <= kDiskWaitMsMax) continue;
+    symptoms[server.says.id] =
+        "a write to the log has waited for " + SpanText(server.says.disk_wait_ms);
+  }
+  Findings findings;
+  for (const auto& [id, symptom] : symptoms) {
+    findings.push_back({Severity::kWarning,
+                        "disk-stalled",
+                        {id},
+                        "the disk hangs or is very slow: " + symptom,
+                        "Check the kernel's log and the volume. If the disk has failed, start the "
+                        "server with its old flags on an empty one."});
+  }
+  return findings;
 }
 
 }  // namespace
@@ -44,7 +72,7 @@ Findings CheckServing(const Examination& examination) {
 }
 
 Findings CheckDiskSpeed(const Examination& examination) {
-  Findings findings;
+  Findings findings = FindStalledDisks(examination);
   for (const ServerState& server : examination.servers) {
     const ServerDiagnostics& says = server.says;
     if (says.slow_syncs < kSlowSyncsMin || !IsAbove(says.slow_syncs, 1, says.syncs)) continue;
@@ -61,6 +89,38 @@ Findings CheckDiskSpeed(const Examination& examination) {
                           : "; it has been idle for " + SpanText(says.sync_idle_ms)),
          absl::StrCat(can_hand_over ? "It is the leader: run `pando leader transfer`. " : "",
                       "Find what else uses the disk, or move the data directory to a local SSD.")});
+  }
+  return findings;
+}
+
+Findings CheckDamage(const Examination& examination) {
+  Findings findings;
+  for (const ServerState& server : examination.servers) {
+    const ServerDiagnostics& says = server.says;
+    if (says.last_damage_seconds_ago && *says.last_damage_seconds_ago < kDamageReportedSeconds) {
+      findings.push_back(
+          {Severity::kWarning,
+           "damage-found",
+           {says.id},
+           absl::StrCat("it has found ", says.damaged_files,
+                        says.damaged_files == 1 ? " damaged file" : " damaged files",
+                        ", the last one ", SpanText(*says.last_damage_seconds_ago * 1'000),
+                        " ago in its ", says.last_damaged_part),
+           "Its log names the files, and what it has done about them. Check the disk, and replace "
+           "it if this repeats."});
+    }
+    // All servers of an ensemble that has yet to form wait for their places.
+    if (says.set_aside || (says.rejoining && examination.cluster != 0)) {
+      findings.push_back(
+          {Severity::kWarning,
+           "repair-unfinished",
+           {says.id},
+           says.set_aside
+               ? "it has set damaged files aside, and their repair has not ended"
+               : "it has started without its data, and has not taken its place in the ensemble yet",
+           "That ends by itself while a majority of the voters works. If it lasts, its log and its "
+           "/readyz say what it waits for: see docs/repair.md."});
+    }
   }
   return findings;
 }

@@ -52,6 +52,17 @@ class FieldReader {
   std::string wrong_key_;
 };
 
+void ReadRepairState(const nlohmann::json& all, FieldReader* read, ServerDiagnostics* server) {
+  server->rejoining = read->Flag(all, "rejoining");
+  const nlohmann::json& damage = read->Object(all, "damage");
+  server->damaged_files = read->Number(damage, "files");
+  server->set_aside = read->Flag(damage, "set_aside");
+  const auto has = [&](const char* key) { return damage.contains(key) && !damage[key].is_null(); };
+  if (has("last_seconds_ago"))
+    server->last_damage_seconds_ago = read->Number(damage, "last_seconds_ago");
+  if (has("last_part")) server->last_damaged_part = read->Text(damage, "last_part");
+}
+
 absl::StatusOr<ServerDiagnostics> FromJson(const nlohmann::json& all) {
   FieldReader read;
   ServerDiagnostics server;
@@ -68,6 +79,9 @@ absl::StatusOr<ServerDiagnostics> FromJson(const nlohmann::json& all) {
   server.slow_above_ms = read.Number(syncs, "slow_above_ms");
   server.longest_sync_ms = read.Number(syncs, "longest_ms");
   server.sync_idle_ms = read.Number(syncs, "idle_ms");
+  // Older servers send neither of these.
+  if (all.contains("disk_wait_ms")) server.disk_wait_ms = read.Number(all, "disk_wait_ms");
+  if (all.contains("damage")) ReadRepairState(all, &read, &server);
   const nlohmann::json& memory = read.Object(all, "memory");
   server.tree_bytes = read.Number(memory, "tree_bytes");
   server.tree_bytes_max = read.Number(memory, "tree_bytes_max");

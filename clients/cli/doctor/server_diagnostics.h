@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -41,6 +42,13 @@ struct ServerDiagnostics {
   int64_t slow_above_ms = 0;
   int64_t longest_sync_ms = 0;
   int64_t sync_idle_ms = 0;
+  int64_t disk_wait_ms = 0;  // of the oldest write to the log that is not synced yet
+
+  bool rejoining = false;  // it waits to become a member with its data directory, or for its vote
+  int64_t damaged_files = 0;  // found by this process
+  std::optional<int64_t> last_damage_seconds_ago;
+  std::string last_damaged_part;  // such as "log" or "tree"
+  bool set_aside = false;         // damaged files are kept, because the repair has not ended
 
   int64_t tree_bytes = 0;
   int64_t tree_bytes_max = 0;  // 0 while the server starts

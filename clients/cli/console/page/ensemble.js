@@ -2,7 +2,7 @@
 import { bands, chart, legend, lines, periodOf } from "./charts.js";
 import { badge, empty, facts, fill, h, heading, muted, problem } from "./dom.js";
 import { clock, number, size } from "./format.js";
-import { isOutage } from "./monitor.js";
+import { ailmentOf, isOutage } from "./monitor.js";
 
 const KINDS = { leader: "good", candidate: "warn", down: "bad" };
 
@@ -10,11 +10,11 @@ const roleOf = (member) => (member.answers ? member.role.toLowerCase() : "down")
 
 function memberCard(member) {
   const role = roleOf(member);
-  const isCutOff = member.answers && !member.reachable;
+  const ailment = member.answers && ailmentOf(member);
   const head = [
     h("h2", {}, `Server ${member.id}`),
     badge(role, KINDS[role]),
-    isCutOff && badge("cut off", "bad"),
+    ailment && badge(ailment, ailment === "catching up" ? "warn" : "bad"),
     h("span.spacer"),
     muted(member.client),
   ];

@@ -8,23 +8,37 @@ const EVENTS_MAX = 50;
 // Other errors say nothing about the servers.
 export const isOutage = (error) => error.reason !== "NO_CONSOLE" && !isFinal(error);
 
+// Returns the leader's verdict if it is a bad one. Without a verdict, the connection decides.
+export function ailmentOf({ health, reachable }) {
+  if (health === "unreachable" || (health === "unknown" && !reachable)) return "cut off";
+  return health === "healthy" || health === "unknown" ? null : health.replace("-", " ");
+}
+
 // Returns a level (good, warn or bad) and a few words.
 export function healthOf({ status }) {
   if (!status) return ["bad", "No answer"];
   const leader = status.members.find(({ id }) => id === status.leader_id);
   if (!leader?.answers) return ["bad", "No leader"];
-  const up = status.members.filter(({ answers, reachable }) => answers && reachable).length;
+  const up = status.members.filter((member) => member.answers && !ailmentOf(member)).length;
   return [up === status.members.length ? "good" : "warn", `${up} of ${status.members.length} up`];
+}
+
+function healthEvents(member) {
+  const ailment = ailmentOf(member);
+  if (ailment === "cut off") return [["bad", `Server ${member.id} is cut off`]];
+  if (ailment) return [["warn", `Server ${member.id} is not healthy: ${ailment}`]];
+  return member.health === "healthy" ? [["good", `Server ${member.id} is healthy`]] : [];
 }
 
 function changes(before, after) {
   const found = [];
-  for (const { id, answers, reachable } of after.members) {
+  for (const now of after.members) {
+    const { id, answers } = now;
     const was = before.members.find((member) => member.id === id);
     if (!was) found.push(["good", `Server ${id} has joined`]);
     else if (was.answers && !answers) found.push(["bad", `Server ${id} does not answer`]);
     else if (!was.answers && answers) found.push(["good", `Server ${id} answers again`]);
-    else if (answers && was.reachable && !reachable) found.push(["bad", `Server ${id} is cut off`]);
+    else if (answers && ailmentOf(was) !== ailmentOf(now)) found.push(...healthEvents(now));
   }
   for (const { id } of before.members) {
     const stays = after.members.some((member) => member.id === id);
