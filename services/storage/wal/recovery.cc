@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "model/limits.h"
+#include "model/mutant.h"
 #include "wal/marker.h"
 
 namespace pando::wal {
@@ -34,7 +35,11 @@ class Replayer {
       : keep_from_(keep_from), tail_bytes_max_(tail_bytes_max) {}
 
   // Returns "", or what is wrong with the batch.
-  std::string_view Apply(BatchPlace place, std::string_view body);
+  std::string_view Apply(BatchPlace place, const std::vector<Record>& records);
+  // Notes that batches are missing here, which may have changed anything.
+  void SkipDamage();
+  // True if the batches after the last damage have all that a start needs.
+  bool HasAllNeeded() const;
   Replayed Take() && { return std::move(out_); }
   Replayed* out() { return &out_; }
 
@@ -44,6 +49,7 @@ class Replayer {
   std::string_view ApplyRecord(const EntriesView& entries);
   std::string_view ApplyRecord(const ResetTo& reset);
   std::string_view ApplyRecord(const model::Formation& formation);
+  void BeginAfter(Position previous);
   void TruncateEntriesAfter(model::Revision index);
   void PopFrontEntry();
   void Trim();
@@ -52,34 +58,38 @@ class Replayer {
   const size_t tail_bytes_max_;
   Replayed out_;
   BatchPlace place_;
-  bool seen_head_ = false;
+  // Both are false before the first head, and after damage until a record gives the value.
+  bool knows_state_ = false;
+  bool knows_end_ = false;
   size_t tail_bytes_ = 0;  // total size of the entries below keep_from_
 };
 
-std::string_view Replayer::Apply(BatchPlace place, std::string_view body) {
-  const std::optional<std::vector<Record>> records = DecodeBody(body);
-  if (!records || records->empty())
-    return "has an unknown format; a newer version of Pando may have written it";
+std::string_view Replayer::Apply(BatchPlace place, const std::vector<Record>& records) {
   place_ = place;
-  for (size_t i = 0; i < records->size(); ++i) {
+  for (size_t i = 0; i < records.size(); ++i) {
     const bool head_due = place.offset == 0 && i == 0;
-    if (std::holds_alternative<Head>((*records)[i]) != head_due)
+    if (std::holds_alternative<Head>(records[i]) != head_due)
       return "lacks the segment header, or has a second one";
     const std::string_view wrong =
-        std::visit([this](const auto& record) { return ApplyRecord(record); }, (*records)[i]);
+        std::visit([this](const auto& record) { return ApplyRecord(record); }, records[i]);
     if (!wrong.empty()) return wrong;
   }
   Trim();
   return {};
 }
 
+void Replayer::SkipDamage() { knows_state_ = knows_end_ = false; }
+
+bool Replayer::HasAllNeeded() const {
+  // A server that has stored nothing may still need its formation, which batches do not repeat.
+  if (keep_from_ <= model::Revision(1) || !knows_state_ || !knows_end_) return false;
+  return out_.contents.previous().index < keep_from_ || Is(model::Mutant::kNeededDamageSkipped);
+}
+
 std::string_view Replayer::ApplyRecord(const Head& head) {
-  if (!seen_head_) {
-    // The earlier segments were dropped; this head holds their outcome.
-    seen_head_ = true;
-    out_.state = head.state;
-    out_.contents.Reset(head.last);
-  }
+  // The earlier segments were dropped or are damaged; this head holds their outcome.
+  if (!std::exchange(knows_state_, true)) out_.state = head.state;
+  if (!knows_end_) BeginAfter(head.last);
   if (head.state != out_.state || head.last != out_.contents.last()) {
     return "does not continue the segment before it";
   }
@@ -89,10 +99,12 @@ std::string_view Replayer::ApplyRecord(const Head& head) {
 std::string_view Replayer::ApplyRecord(const HardState& state) {
   if (state.start < out_.state.start) return "has a lower start count than the batch before it";
   out_.state = state;
+  knows_state_ = true;
   return {};
 }
 
 std::string_view Replayer::ApplyRecord(const EntriesView& entries) {
+  if (!knows_end_) BeginAfter(entries.previous);
   Contents& contents = out_.contents;
   // If `previous` is before contents.previous(), its segment was dropped and there is no term to
   // check.
@@ -117,10 +129,10 @@ std::string_view Replayer::ApplyRecord(const EntriesView& entries) {
 std::string_view Replayer::ApplyRecord(const ResetTo& reset) {
   Contents& contents = out_.contents;
   if (!reset.keeps_suffix) {
-    TruncateEntriesAfter(model::Revision());
-    contents.Reset(reset.last);
+    BeginAfter(reset.last);
     return {};
   }
+  if (!knows_end_) return {};
   // If the log begins after reset.last, the entries that this reset dropped are gone already.
   if (reset.last.index < contents.previous().index) return {};
   if (contents.TermAt(reset.last.index) != reset.last.term) {
@@ -134,6 +146,12 @@ std::string_view Replayer::ApplyRecord(const ResetTo& reset) {
 std::string_view Replayer::ApplyRecord(const model::Formation& formation) {
   out_.formation = formation;
   return {};
+}
+
+void Replayer::BeginAfter(Position previous) {
+  TruncateEntriesAfter(model::Revision());
+  out_.contents.Reset(previous);
+  knows_end_ = true;
 }
 
 void Replayer::TruncateEntriesAfter(model::Revision index) {
@@ -154,9 +172,20 @@ void Replayer::Trim() {
   while (tail_bytes_ > tail_bytes_max_) PopFrontEntry();
 }
 
-absl::Status Damage(const std::string& path, uint64_t offset, std::string_view what) {
-  return absl::DataLossError(
-      absl::StrCat(path, ": the batch at offset ", offset, " ", base::View(what)));
+std::string AboutBatch(const std::string& path, uint64_t offset, std::string_view what) {
+  return absl::StrCat(path, ": the batch at offset ", offset, " ", base::View(what));
+}
+
+absl::Status ReplayBatch(const std::string& path, BatchPlace place, std::string_view body,
+                         Replayer* replayer) {
+  const std::optional<std::vector<Record>> records = DecodeBody(body);
+  if (!records || records->empty()) {
+    return absl::FailedPreconditionError(AboutBatch(
+        path, place.offset, "has an unknown format; a newer version of Pando may have written it"));
+  }
+  const std::string_view wrong = replayer->Apply(place, *records);
+  return wrong.empty() ? absl::OkStatus()
+                       : absl::DataLossError(AboutBatch(path, place.offset, wrong));
 }
 
 // Replays the batches of `segment` that precede batch `end`. No `end`: it is the last segment.
@@ -165,27 +194,32 @@ absl::Status ReplaySegment(io::Disk* disk, const std::string& path, std::optiona
   const absl::StatusOr<std::unique_ptr<io::File>> file = disk->Open(path, io::OpenMode::kRead);
   if (!file.ok()) return file.status();
   SegmentReader reader(segment->name, file->get());
-  while (reader.next_number() != end) {
+  while (!end || reader.next_number() < *end) {
+    const uint64_t offset = reader.offset();
     const absl::StatusOr<std::optional<SegmentReader::Batch>> batch = reader.Next();
-    if (!batch.ok()) return base::Annotate(batch.status(), path);
-    if (!*batch) break;
-    const BatchPlace place{.segment = segment->name.first, .offset = (*batch)->offset};
-    const std::string_view wrong = replayer->Apply(place, (*batch)->body);
-    if (!wrong.empty()) return Damage(path, place.offset, wrong);
+    if (batch.ok() && *batch) {
+      const BatchPlace place{.segment = segment->name.first, .offset = offset};
+      PANDO_RETURN_IF_ERROR(ReplayBatch(path, place, (*batch)->body, replayer));
+      continue;
+    }
+    if (!batch.ok() && !absl::IsDataLoss(batch.status())) {
+      return base::Annotate(batch.status(), path);
+    }
+    const absl::StatusOr<bool> continues = reader.SkipToLaterBatch();
+    if (!continues.ok()) return base::Annotate(continues.status(), path);
+    if (batch.ok() && !*continues && !end) break;  // the end of the log, or a torn tail
+    std::string what = "is damaged, or the segment after this one is missing";
+    if (*continues)
+      what = absl::StrCat("is damaged; the log continues at offset ", reader.offset());
+    if (!batch.ok()) what = absl::StrCat("is unreadable: ", batch.status().message());
+    segment->damage = AboutBatch(path, offset, what);
+    replayer->SkipDamage();
+    if (!*continues) break;
   }
   segment->bytes = reader.offset();
   replayer->out()->next = reader.next_number();
-  if (end) {
-    if (reader.next_number() == *end) return absl::OkStatus();
-    return Damage(path, reader.offset(), "is damaged, or the segment after this one is missing");
-  }
+  if (end) return absl::OkStatus();
 
-  const absl::StatusOr<std::optional<uint64_t>> later = reader.FindLaterBatch();
-  if (!later.ok()) return base::Annotate(later.status(), path);
-  if (*later) {
-    return Damage(path, reader.offset(),
-                  absl::StrCat("is damaged; the log continues at offset ", **later));
-  }
   const absl::StatusOr<SegmentReader::Range> trailing_data = reader.FindTrailingData();
   if (!trailing_data.ok()) return base::Annotate(trailing_data.status(), path);
   replayer->out()->trailing_data = *trailing_data;
@@ -194,6 +228,13 @@ absl::Status ReplaySegment(io::Disk* disk, const std::string& path, std::optiona
 }
 
 }  // namespace
+
+absl::Status Replayed::skipped() const {
+  for (auto segment = segments.rbegin(); segment != segments.rend(); ++segment) {
+    if (!segment->damage.empty()) return absl::DataLossError(segment->damage);
+  }
+  return absl::OkStatus();
+}
 
 absl::StatusOr<Replayed> Replay(io::Disk* disk, const std::string& dir, model::Revision keep_from,
                                 size_t tail_bytes_max) {
@@ -210,10 +251,11 @@ absl::StatusOr<Replayed> Replay(io::Disk* disk, const std::string& dir, model::R
     // Only the very first segment of a log may lack its first batch: a segment is not dropped until
     // the next one has its head.
     if (i == 0 && segment.bytes == 0 && segment.name.first != BatchNumber(1)) {
-      return Damage(path, 0, "is damaged, or the segment before this one is missing");
+      segment.damage = AboutBatch(path, 0, "is damaged, or the segment before this one is missing");
     }
-    replayer.out()->segments.push_back(segment);
+    replayer.out()->segments.push_back(std::move(segment));
   }
+  if (!replayer.HasAllNeeded()) PANDO_RETURN_IF_ERROR(replayer.out()->skipped());
   return std::move(replayer).Take();
 }
 

@@ -10,6 +10,9 @@
 //   whole, whole, whole;  and a later segment begins        the third was torn when the disk was
 //                         with the number of the third      full, and rewritten in that segment
 //
+// Damage is skipped if nothing that it held is needed: later batches have the term and the vote,
+// and all entries from `keep_from` on. The log then begins after the damage.
+//
 // Corruption of the very last batch cannot be distinguished from a torn tail (docs/formats).
 #ifndef PANDO_WAL_RECOVERY_H_
 #define PANDO_WAL_RECOVERY_H_
@@ -35,11 +38,12 @@ namespace pando::wal {
 struct Segment {
   SegmentName name;
   uint64_t bytes = 0;  // total size of its batches; the file may be longer
+  std::string damage;  // names the file and a damaged batch in it; empty: none is known
 };
 
 struct Replayed {
   HardState state;
-  std::optional<model::Formation> formation;
+  std::optional<model::Formation> formation;  // skipped damage may hide a newer one
   Contents contents;
   // The newest entries of `contents`: all from `keep_from` on, and below that as many as fit into
   // `tail_bytes_max`.
@@ -50,10 +54,14 @@ struct Replayed {
   // batch; otherwise an earlier use of the file left them.
   SegmentReader::Range trailing_data;
   bool torn = false;
+
+  // DATA_LOSS for the newest damage that was skipped; OK if there is none.
+  absl::Status skipped() const;
 };
 
-// Returns DATA_LOSS if the log is damaged; the message names file and offset. A missing or empty
-// dir is an empty log.
+// Returns DATA_LOSS if a needed part of the log is damaged; the message names file and offset. All
+// of it is needed if `keep_from` is 1. Returns FAILED_PRECONDITION for an intact batch in an
+// unknown format. A missing or empty dir is an empty log.
 absl::StatusOr<Replayed> Replay(io::Disk* disk, const std::string& dir, model::Revision keep_from,
                                 size_t tail_bytes_max);
 

@@ -44,29 +44,40 @@ absl::StatusOr<std::optional<SegmentReader::Batch>> SegmentReader::Next() {
   return batch;
 }
 
-absl::StatusOr<std::optional<uint64_t>> SegmentReader::FindLaterBatch() {
-  for (uint64_t at = offset_;; at += model::kWalBlockBytes) {
+absl::StatusOr<bool> SegmentReader::SkipToLaterBatch() {
+  const absl::StatusOr<uint64_t> file_bytes = file_->Size();
+  if (!file_bytes.ok()) return file_bytes.status();
+  for (uint64_t at = offset_; at < *file_bytes; at += model::kWalBlockBytes) {
     const absl::StatusOr<std::string_view> bytes = View(at, kHeaderBytes);
+    if (absl::IsDataLoss(bytes.status())) continue;
     if (!bytes.ok()) return bytes.status();
-    if (bytes->size() < kHeaderBytes) return std::nullopt;
     const std::optional<BatchHeader> header = DecodeHeader(*bytes);
-    if (header && header->segment == name_.id && header->number > next_) return at;
+    if (!header || header->segment != name_.id || header->number <= next_) continue;
+    offset_ = at;
+    next_ = header->number;
+    return true;
   }
+  return false;
 }
 
 absl::StatusOr<SegmentReader::Range> SegmentReader::FindTrailingData() {
+  const absl::StatusOr<uint64_t> file_bytes = file_->Size();
+  if (!file_bytes.ok()) return file_bytes.status();
   const std::string zeros(kAheadBytes, '\0');
   Range trailing_data;
-  for (uint64_t at = offset_;;) {
+  for (uint64_t at = offset_; at < *file_bytes; at += kAheadBytes) {
     const absl::StatusOr<std::string_view> piece = View(at, kAheadBytes);
-    if (!piece.ok()) return piece.status();
-    if (piece->empty()) return trailing_data;
-    if (!zeros.starts_with(*piece)) {
-      if (trailing_data.end == 0) trailing_data.first = at + piece->find_first_not_of('\0');
-      trailing_data.end = at + piece->find_last_not_of('\0') + 1;
+    Range found{at, std::min(at + kAheadBytes, *file_bytes)};
+    if (piece.ok()) {
+      if (zeros.starts_with(*piece)) continue;
+      found = {at + piece->find_first_not_of('\0'), at + piece->find_last_not_of('\0') + 1};
+    } else if (!absl::IsDataLoss(piece.status())) {
+      return piece.status();
     }
-    at += piece->size();
+    if (trailing_data.end == 0) trailing_data.first = found.first;
+    trailing_data.end = found.end;
   }
+  return trailing_data;
 }
 
 absl::StatusOr<std::string_view> SegmentReader::View(uint64_t offset, size_t size) {
@@ -75,7 +86,11 @@ absl::StatusOr<std::string_view> SegmentReader::View(uint64_t offset, size_t siz
   if (!ahead) {
     ahead_.clear();
     ahead_offset_ = offset;
-    PANDO_RETURN_IF_ERROR(file_->ReadAt(offset, std::max(size, kAheadBytes), &ahead_));
+    if (reads_ahead_) {
+      reads_ahead_ = file_->ReadAt(offset, std::max(size, kAheadBytes), &ahead_).ok();
+    }
+    // An unreadable block must not fail the batches before it.
+    if (!reads_ahead_) PANDO_RETURN_IF_ERROR(file_->ReadAt(offset, size, &ahead_));
   }
   return std::string_view(ahead_).substr(static_cast<size_t>(offset - ahead_offset_), size);
 }
@@ -95,6 +110,17 @@ absl::StatusOr<std::string> ReadBatchBody(io::File* file, SegmentId id, uint64_t
     return absl::DataLossError(absl::StrCat("the batch at offset ", offset, " is damaged"));
   }
   return body;
+}
+
+absl::Status VerifySegment(io::File* file, SegmentName name, uint64_t bytes) {
+  for (SegmentReader reader(name, file); reader.offset() < bytes;) {
+    const absl::StatusOr<std::optional<SegmentReader::Batch>> batch = reader.Next();
+    if (!batch.ok()) return batch.status();
+    if (*batch) continue;
+    return absl::DataLossError(
+        absl::StrCat("the batch at offset ", reader.offset(), " is damaged"));
+  }
+  return absl::OkStatus();
 }
 
 }  // namespace pando::wal

@@ -29,17 +29,17 @@ class SegmentReader {
   SegmentReader(SegmentName name, io::File* file);
 
   // Reads the batch at offset() and moves past it. Returns none if offset() does not hold a
-  // complete batch with next_number(): the segment ends or is damaged there.
+  // complete batch with next_number(): the segment ends or is damaged there. Returns DATA_LOSS if
+  // the disk cannot read the batch.
   absl::StatusOr<std::optional<Batch>> Next();
   // True if the last Next() returned none but found the batch's header: its body is torn or
   // corrupt.
   bool torn() const { return torn_; }
-  // Searches from offset() on for the header of a batch later than next_number() and returns its
-  // offset. None: offset() is the end of the segment, or a torn batch that was never synced.
-  // REQUIRES: Next() returned none.
-  absl::StatusOr<std::optional<uint64_t>> FindLaterBatch();
-  // The range [first, end) that contains all non-zero bytes from offset() on; empty if there are
-  // none.
+  // Moves to the first readable header of a batch later than next_number(). Returns false, and does
+  // not move, if there is none. REQUIRES: Next() returned no batch.
+  absl::StatusOr<bool> SkipToLaterBatch();
+  // The range [first, end) that contains all non-zero or unreadable bytes from offset() on; empty
+  // if there are none.
   struct Range {
     uint64_t first = 0;
     uint64_t end = 0;
@@ -58,6 +58,7 @@ class SegmentReader {
   uint64_t offset_ = 0;
   BatchNumber next_;
   bool torn_ = false;
+  bool reads_ahead_ = true;  // until the disk has failed to read a block
   uint64_t ahead_offset_ = 0;
   std::string ahead_;
 };
@@ -65,6 +66,10 @@ class SegmentReader {
 // Reads and verifies the batch at `offset`. Returns DATA_LOSS if it is corrupt or of another
 // segment.
 absl::StatusOr<std::string> ReadBatchBody(io::File* file, SegmentId id, uint64_t offset);
+
+// Verifies the batches in the first `bytes` of a segment, which may be appended to meanwhile.
+// Returns DATA_LOSS, with the offset, if one is damaged.
+absl::Status VerifySegment(io::File* file, SegmentName name, uint64_t bytes);
 
 }  // namespace pando::wal
 

@@ -46,6 +46,7 @@ absl::StatusOr<bool> Spares::Take(const std::string& path) {
   if (!Move(State::kReady, State::kTaking)) return false;
   const absl::Status renamed = disk_->Rename(spare_, path);
   CHECK(Move(State::kTaking, State::kNone));
+  if (absl::IsNotFound(renamed)) return false;
   if (!renamed.ok()) return renamed;
   return true;
 }
@@ -88,6 +89,7 @@ absl::Status Spares::ClearRetired() {
 
 absl::Status Spares::ClearOne(const std::string& path) {
   const absl::StatusOr<uint64_t> bytes = FileBytes(disk_, path);
+  if (absl::IsNotFound(bytes.status())) return disk_->SyncDir(dir_);
   if (!bytes.ok()) return bytes.status();
   // The size differs if the segment was begun without a spare or holds one huge batch.
   const bool recycled = *bytes == segment_bytes_ && Move(State::kNone, State::kMaking);

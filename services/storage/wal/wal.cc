@@ -115,6 +115,7 @@ absl::Status Wal::Check(io::Disk* disk, const std::string& dir, CheckReport* rep
   const model::Revision none_kept(std::numeric_limits<uint64_t>::max());
   const absl::StatusOr<Replayed> replayed = Replay(disk, dir, none_kept, 0);
   if (!replayed.ok()) return replayed.status();
+  PANDO_RETURN_IF_ERROR(replayed->skipped());
   *report = CheckReport();
   report->segments = replayed->segments.size();
   report->state = replayed->state;
@@ -139,17 +140,13 @@ absl::Status Wal::Write(std::span<const io::Append> appends) {
   BeginBatch();
   for (const io::Append& append : appends) {
     if (append.vote) {
-      if (body_.size() + kRecordBytesMax > model::kWalBatchBytesMax) {
-        PANDO_RETURN_IF_ERROR(CommitBatch());
-      }
       batch_state_.term = append.vote->term;
       batch_state_.vote = append.vote->vote;
-      AppendRecord(batch_state_, &body_);
     }
     if (append.formation) PANDO_RETURN_IF_ERROR(AddFormation(*append.formation));
     PANDO_RETURN_IF_ERROR(AddEntries(append.entries));
   }
-  return body_.empty() ? absl::OkStatus() : CommitBatch();
+  return body_.empty() && batch_state_ == state_ ? absl::OkStatus() : CommitBatch();
 }
 
 absl::Status Wal::DropPrefix(model::Revision first_kept) {
@@ -173,11 +170,25 @@ absl::Status Wal::Reset(model::Revision last, model::Term last_term) {
   return absl::OkStatus();
 }
 
+void Wal::NoteDamage(const SegmentName& name, std::string_view damage) {
+  CHECK(!damage.empty());
+  for (Segment& segment : segments_) {
+    if (segment.name == name && segment.damage.empty()) segment.damage = damage;
+  }
+}
+
+absl::Status Wal::LeaveDamagedSegment() {
+  PANDO_RETURN_IF_ERROR(CheckUsable());
+  // An empty segment was begun by an attempt that found the disk full.
+  if (segments_.back().damage.empty() && segments_.back().bytes > 0) return absl::OkStatus();
+  BeginBatch();
+  return CommitBatch();
+}
+
 absl::Status Wal::RaiseStartCount() {
   BeginBatch();
   batch_state_.start =
       std::max(batch_state_.start + 1, model::StartCount(options_.start_count_min));
-  AppendRecord(batch_state_, &body_);
   return CommitBatch();
 }
 
@@ -244,6 +255,8 @@ void Wal::BeginBatch() {
 }
 
 absl::Status Wal::CommitBatch() {
+  // In every batch, so that a start does not need a damaged earlier one for the term and the vote.
+  AppendRecord(batch_state_, &body_);
   const absl::StatusOr<BatchPlace> place = WriteBatch();
   if (!place.ok()) return place.status();
   state_ = batch_state_;
@@ -258,7 +271,6 @@ absl::Status Wal::CommitBatch() {
 }
 
 absl::StatusOr<BatchPlace> Wal::WriteBatch() {
-  CHECK(!body_.empty());
   if (NeedsSegment()) PANDO_RETURN_IF_ERROR(Fail(BeginSegment()));
   Segment& segment = segments_.back();
   const BatchPlace place{.segment = segment.name.first, .offset = segment.bytes};
@@ -282,6 +294,7 @@ bool Wal::NeedsSegment() const {
   const uint64_t bytes = segments_.back().bytes;
   const uint64_t end = bytes + BatchBytes(body_.size());
   if (bytes == 0) return false;
+  if (!segments_.back().damage.empty()) return true;
   return end > options_.segment_bytes || (end > file_bytes_ && spares_.ready());
 }
 
@@ -343,7 +356,7 @@ absl::Status Wal::SyncTimed() {
 void Wal::RetireUpTo(model::Revision index) {
   // Only once the next segment has its head on disk: until then, this one alone records term and
   // vote.
-  while (segments_.size() > 1 && segments_[1].bytes > 0) {
+  while (segments_.size() > (segments_.back().bytes > 0 ? 1 : 2)) {
     const Segment& oldest = segments_.front();
     const model::Revision last = contents_.LastUpTo(oldest.name.first);
     if (last > index) return;
@@ -380,7 +393,12 @@ absl::StatusOr<std::vector<model::Entry>> Wal::Read(model::Revision first, size_
   for (model::Revision next = first;
        next <= last().index && (entries.empty() || bytes < bytes_max);) {
     const Contents::Extent& extent = contents_.Find(next);
-    PANDO_RETURN_IF_ERROR(ReadExtent(extent, next, bytes_max, &entries, &bytes));
+    const absl::Status read = ReadExtent(extent, next, bytes_max, &entries, &bytes);
+    if (absl::IsDataLoss(read) || absl::IsNotFound(read)) {
+      NoteDamage(NameOf(extent.place.segment), std::string(read.message()));
+      return absl::DataLossError(read.message());
+    }
+    PANDO_RETURN_IF_ERROR(read);
     CHECK(!entries.empty());
     const model::Revision reached = entries.back().index;
     if (reached < extent.last) break;

@@ -49,7 +49,7 @@ struct Options {
   // A batch that would not fit begins a new segment. A batch larger than this gets its own segment.
   uint64_t segment_bytes = uint64_t{64} << 20;
   // Open returns all entries from `keep_from` on, and below that the newest ones that fit into
-  // `tail_bytes_max`. It verifies all entries.
+  // `tail_bytes_max`. It verifies all entries, and skips damage below `keep_from` (recovery.h).
   model::Revision keep_from{1};
   size_t tail_bytes_max = model::kLogTailBytesMax;
   // Set if a snapshot was installed that the log may not know about: Open does a Reset() to this
@@ -105,14 +105,14 @@ class Wal {
  public:
   // Opens the log in `dir`, creating the directory if needed. Makes everything it read durable and
   // increments the start count. `disk` must outlive the Wal. `rng` generates segment ids; its seed
-  // must be random. Returns DATA_LOSS if the log is damaged; the message names file and offset.
+  // must be random. Errors as for Replay().
   static absl::StatusOr<std::unique_ptr<Wal>> Open(io::Disk* disk, std::string dir, Options options,
                                                    base::Rng rng, Recovered* recovered);
   // The same for a log that Replay() has already read, with the limits of `options`.
   static absl::StatusOr<std::unique_ptr<Wal>> Open(io::Disk* disk, std::string dir, Options options,
                                                    base::Rng rng, Replayed replayed,
                                                    Recovered* recovered);
-  // Verifies the log in `dir` without changing anything. Errors as for Open.
+  // Verifies the log in `dir` without changing anything. Errors as for Open, but it skips nothing.
   static absl::Status Check(io::Disk* disk, const std::string& dir, CheckReport* report);
 
   // Writes the appends and returns when they are on disk. They form one batch, or several in order
@@ -127,11 +127,18 @@ class Wal {
   [[nodiscard]] absl::Status Reset(model::Revision last, model::Term last_term);
   // Returns entries from `first` on, at least one, and at most `bytes_max` unless the first is
   // larger. Returns OUT_OF_RANGE if the log does not hold `first`; DATA_LOSS, with file and offset,
-  // if it is damaged; RESOURCE_EXHAUSTED if the segment cannot be opened now.
+  // if it is damaged, and notes that in segments(); RESOURCE_EXHAUSTED if the segment cannot be
+  // opened now.
   absl::StatusOr<std::vector<model::Entry>> Read(model::Revision first, size_t bytes_max);
+  // Notes `damage` in segments(), unless that segment is retired or known to be damaged.
+  void NoteDamage(const SegmentName& name, std::string_view damage);
+  // If the last segment is damaged, begins a new one. Its head has the term, the vote and the log's
+  // end, so that a start can skip the damage. Errors as for Write.
+  [[nodiscard]] absl::Status LeaveDamagedSegment();
 
   Position previous() const { return contents_.previous(); }
   Position last() const { return contents_.last(); }
+  const std::deque<Segment>& segments() const { return segments_; }
   // Total size of the batches in all segments that are kept.
   uint64_t bytes() const { return bytes_; }
   // What can still be written without allocating disk space: the rest of the last segment's file,

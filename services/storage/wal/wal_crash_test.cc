@@ -258,8 +258,6 @@ TEST(Rot, InconsistentBatchIsDataLoss) {
       {two_heads, false},
       {start_goes_back, false},
       {keeps_nothing, false},
-      {"", false},
-      {"no record", false},
   };
   sim::SimDisk disk;
   Opened opened = OpenWal(&disk, 1);
@@ -277,6 +275,20 @@ TEST(Rot, InconsistentBatchIsDataLoss) {
     const absl::Status status = OpenWal(damaged.get(), 2).status;
     EXPECT_EQ(status.code(), follows ? absl::StatusCode::kOk : absl::StatusCode::kDataLoss);
     EXPECT_EQ(std::string(status.message()).find(path) != std::string::npos, !follows) << status;
+  }
+}
+
+TEST(Rot, IntactBatchOfUnknownFormatIsNotDamage) {
+  for (const std::string body : {"", "no record"}) {
+    sim::SimDisk disk;
+    ASSERT_EQ(OpenWal(&disk, 1).status, absl::OkStatus());
+    const std::string path = PathOfSegment(&disk, 0);
+    const std::string frame = Frame(SegmentName::Parse(path.substr(4))->id, 2, body);
+    ASSERT_EQ(disk.Open(path, io::OpenMode::kReadWrite).value()->WriteAt(kBlock, frame),
+              absl::OkStatus());
+    const absl::Status status = OpenWal(&disk, 2).status;
+    EXPECT_EQ(status.code(), absl::StatusCode::kFailedPrecondition);
+    EXPECT_THAT(std::string(status.message()), HasSubstr(path));
   }
 }
 
