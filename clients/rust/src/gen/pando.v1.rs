@@ -428,6 +428,9 @@ pub struct MemberStatus {
     /// Addresses of the member.
     #[prost(message, optional, tag = "9")]
     pub addresses: ::core::option::Option<ServerAddresses>,
+    /// The leader's verdict on the member. Only healthy voters count when you ask whether one can stop.
+    #[prost(enumeration = "MemberHealth", tag = "10")]
+    pub health: i32,
 }
 /// Status of the ensemble.
 #[derive(Clone, PartialEq, ::prost::Message)]
@@ -464,6 +467,9 @@ pub struct Member {
     /// Highest state machine version that the member's binary supports.
     #[prost(int32, tag = "6")]
     pub machine_version_max: i32,
+    /// Whether the member is a learner that the leader promotes once it has caught up.
+    #[prost(bool, tag = "7")]
+    pub becomes_voter: bool,
 }
 /// Request for the members.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
@@ -498,6 +504,10 @@ pub struct AddMemberRequest {
     /// server first connects.
     #[prost(fixed64, tag = "4")]
     pub storage_id: u64,
+    /// If set, the leader promotes the learner once it has caught up; the server need not run yet. This
+    /// also applies to a learner that exists. INVALID_ARGUMENT until all servers support it.
+    #[prost(bool, tag = "5")]
+    pub becomes_voter: bool,
 }
 /// Confirms that the learner is a member.
 #[derive(Clone, PartialEq, ::prost::Message)]
@@ -694,6 +704,55 @@ impl MemberRole {
         }
     }
 }
+/// Whether the ensemble can rely on a member, as its leader judges it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum MemberHealth {
+    /// This server knows no verdict: there is no leader, or not all servers are upgraded.
+    Unspecified = 0,
+    /// It acknowledges writes in time.
+    Healthy = 1,
+    /// It has started or come back, and still lacks writes.
+    CatchingUp = 2,
+    /// The leader does not hear it.
+    Unreachable = 3,
+    /// It acknowledges or applies writes later than --stall-timeout allows.
+    Lagging = 4,
+    /// It lags because its disk is slow or hangs.
+    SlowDisk = 5,
+    /// It takes no writes because its disk is full.
+    DiskFull = 6,
+}
+impl MemberHealth {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Unspecified => "MEMBER_HEALTH_UNSPECIFIED",
+            Self::Healthy => "MEMBER_HEALTH_HEALTHY",
+            Self::CatchingUp => "MEMBER_HEALTH_CATCHING_UP",
+            Self::Unreachable => "MEMBER_HEALTH_UNREACHABLE",
+            Self::Lagging => "MEMBER_HEALTH_LAGGING",
+            Self::SlowDisk => "MEMBER_HEALTH_SLOW_DISK",
+            Self::DiskFull => "MEMBER_HEALTH_DISK_FULL",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "MEMBER_HEALTH_UNSPECIFIED" => Some(Self::Unspecified),
+            "MEMBER_HEALTH_HEALTHY" => Some(Self::Healthy),
+            "MEMBER_HEALTH_CATCHING_UP" => Some(Self::CatchingUp),
+            "MEMBER_HEALTH_UNREACHABLE" => Some(Self::Unreachable),
+            "MEMBER_HEALTH_LAGGING" => Some(Self::Lagging),
+            "MEMBER_HEALTH_SLOW_DISK" => Some(Self::SlowDisk),
+            "MEMBER_HEALTH_DISK_FULL" => Some(Self::DiskFull),
+            _ => None,
+        }
+    }
+}
 /// Generated client implementations.
 pub mod cluster_service_client {
     #![allow(
@@ -869,7 +928,7 @@ pub mod cluster_service_client {
                 .insert(GrpcMethod::new("pando.v1.ClusterService", "AddMember"));
             self.inner.unary(req, path, codec).await
         }
-        /// Promotes a learner to voter.
+        /// Promotes a learner to voter. A removed server that still runs is taken back as a learner first.
         /// Errors: NO_NODE (no such member), BEHIND (the learner has not caught up yet: retry),
         /// CONFIG_IN_PROGRESS, NO_LEADER, NO_SPACE.
         /// Ordering: linearizable; one membership change at a time.

@@ -140,6 +140,75 @@ func (MemberRole) EnumDescriptor() ([]byte, []int) {
 	return file_pando_v1_cluster_proto_rawDescGZIP(), []int{1}
 }
 
+// Whether the ensemble can rely on a member, as its leader judges it.
+type MemberHealth int32
+
+const (
+	// This server knows no verdict: there is no leader, or not all servers are upgraded.
+	MemberHealth_MEMBER_HEALTH_UNSPECIFIED MemberHealth = 0
+	// It acknowledges writes in time.
+	MemberHealth_MEMBER_HEALTH_HEALTHY MemberHealth = 1
+	// It has started or come back, and still lacks writes.
+	MemberHealth_MEMBER_HEALTH_CATCHING_UP MemberHealth = 2
+	// The leader does not hear it.
+	MemberHealth_MEMBER_HEALTH_UNREACHABLE MemberHealth = 3
+	// It acknowledges or applies writes later than --stall-timeout allows.
+	MemberHealth_MEMBER_HEALTH_LAGGING MemberHealth = 4
+	// It lags because its disk is slow or hangs.
+	MemberHealth_MEMBER_HEALTH_SLOW_DISK MemberHealth = 5
+	// It takes no writes because its disk is full.
+	MemberHealth_MEMBER_HEALTH_DISK_FULL MemberHealth = 6
+)
+
+// Enum value maps for MemberHealth.
+var (
+	MemberHealth_name = map[int32]string{
+		0: "MEMBER_HEALTH_UNSPECIFIED",
+		1: "MEMBER_HEALTH_HEALTHY",
+		2: "MEMBER_HEALTH_CATCHING_UP",
+		3: "MEMBER_HEALTH_UNREACHABLE",
+		4: "MEMBER_HEALTH_LAGGING",
+		5: "MEMBER_HEALTH_SLOW_DISK",
+		6: "MEMBER_HEALTH_DISK_FULL",
+	}
+	MemberHealth_value = map[string]int32{
+		"MEMBER_HEALTH_UNSPECIFIED": 0,
+		"MEMBER_HEALTH_HEALTHY":     1,
+		"MEMBER_HEALTH_CATCHING_UP": 2,
+		"MEMBER_HEALTH_UNREACHABLE": 3,
+		"MEMBER_HEALTH_LAGGING":     4,
+		"MEMBER_HEALTH_SLOW_DISK":   5,
+		"MEMBER_HEALTH_DISK_FULL":   6,
+	}
+)
+
+func (x MemberHealth) Enum() *MemberHealth {
+	p := new(MemberHealth)
+	*p = x
+	return p
+}
+
+func (x MemberHealth) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (MemberHealth) Descriptor() protoreflect.EnumDescriptor {
+	return file_pando_v1_cluster_proto_enumTypes[2].Descriptor()
+}
+
+func (MemberHealth) Type() protoreflect.EnumType {
+	return &file_pando_v1_cluster_proto_enumTypes[2]
+}
+
+func (x MemberHealth) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use MemberHealth.Descriptor instead.
+func (MemberHealth) EnumDescriptor() ([]byte, []int) {
+	return file_pando_v1_cluster_proto_rawDescGZIP(), []int{2}
+}
+
 // Addresses of a server, each HOST:PORT as other machines reach it. Empty: not served.
 type ServerAddresses struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -279,7 +348,9 @@ type MemberStatus struct {
 	// Whether the server that answered has heard from the member within an election timeout.
 	Reachable bool `protobuf:"varint,8,opt,name=reachable,proto3" json:"reachable,omitempty"`
 	// Addresses of the member.
-	Addresses     *ServerAddresses `protobuf:"bytes,9,opt,name=addresses,proto3" json:"addresses,omitempty"`
+	Addresses *ServerAddresses `protobuf:"bytes,9,opt,name=addresses,proto3" json:"addresses,omitempty"`
+	// The leader's verdict on the member. Only healthy voters count when you ask whether one can stop.
+	Health        MemberHealth `protobuf:"varint,10,opt,name=health,proto3,enum=pando.v1.MemberHealth" json:"health,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -377,6 +448,13 @@ func (x *MemberStatus) GetAddresses() *ServerAddresses {
 	return nil
 }
 
+func (x *MemberStatus) GetHealth() MemberHealth {
+	if x != nil {
+		return x.Health
+	}
+	return MemberHealth_MEMBER_HEALTH_UNSPECIFIED
+}
+
 // Status of the ensemble.
 type StatusResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -457,8 +535,10 @@ type Member struct {
 	MachineVersionMin int32 `protobuf:"varint,5,opt,name=machine_version_min,json=machineVersionMin,proto3" json:"machine_version_min,omitempty"`
 	// Highest state machine version that the member's binary supports.
 	MachineVersionMax int32 `protobuf:"varint,6,opt,name=machine_version_max,json=machineVersionMax,proto3" json:"machine_version_max,omitempty"`
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	// Whether the member is a learner that the leader promotes once it has caught up.
+	BecomesVoter  bool `protobuf:"varint,7,opt,name=becomes_voter,json=becomesVoter,proto3" json:"becomes_voter,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Member) Reset() {
@@ -531,6 +611,13 @@ func (x *Member) GetMachineVersionMax() int32 {
 		return x.MachineVersionMax
 	}
 	return 0
+}
+
+func (x *Member) GetBecomesVoter() bool {
+	if x != nil {
+		return x.BecomesVoter
+	}
+	return false
 }
 
 // Request for the members.
@@ -645,7 +732,10 @@ type AddMemberRequest struct {
 	Addresses *ServerAddresses `protobuf:"bytes,3,opt,name=addresses,proto3" json:"addresses,omitempty"`
 	// Storage id of the new server, which it prints when started with --join. 0: recorded when the
 	// server first connects.
-	StorageId     uint64 `protobuf:"fixed64,4,opt,name=storage_id,json=storageId,proto3" json:"storage_id,omitempty"`
+	StorageId uint64 `protobuf:"fixed64,4,opt,name=storage_id,json=storageId,proto3" json:"storage_id,omitempty"`
+	// If set, the leader promotes the learner once it has caught up; the server need not run yet. This
+	// also applies to a learner that exists. INVALID_ARGUMENT until all servers support it.
+	BecomesVoter  bool `protobuf:"varint,5,opt,name=becomes_voter,json=becomesVoter,proto3" json:"becomes_voter,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -706,6 +796,13 @@ func (x *AddMemberRequest) GetStorageId() uint64 {
 		return x.StorageId
 	}
 	return 0
+}
+
+func (x *AddMemberRequest) GetBecomesVoter() bool {
+	if x != nil {
+		return x.BecomesVoter
+	}
+	return false
 }
 
 // Confirms that the learner is a member.
@@ -1353,7 +1450,7 @@ const file_pando_v1_cluster_proto_rawDesc = "" +
 	"\x04http\x18\x03 \x01(\tR\x04http\x12\x1c\n" +
 	"\tzookeeper\x18\x04 \x01(\tR\tzookeeper\"@\n" +
 	"\rStatusRequest\x12/\n" +
-	"\x06header\x18\x01 \x01(\v2\x17.pando.v1.RequestHeaderR\x06header\"\xa9\x02\n" +
+	"\x06header\x18\x01 \x01(\v2\x17.pando.v1.RequestHeaderR\x06header\"\xd9\x02\n" +
 	"\fMemberStatus\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x03R\x02id\x12(\n" +
 	"\x04role\x18\x02 \x01(\x0e2\x14.pando.v1.ServerRoleR\x04role\x12\x12\n" +
@@ -1364,11 +1461,13 @@ const file_pando_v1_cluster_proto_rawDesc = "" +
 	"disk_bytes\x18\x06 \x01(\x03R\tdiskBytes\x12\x18\n" +
 	"\aversion\x18\a \x01(\tR\aversion\x12\x1c\n" +
 	"\treachable\x18\b \x01(\bR\treachable\x127\n" +
-	"\taddresses\x18\t \x01(\v2\x19.pando.v1.ServerAddressesR\taddresses\"\x91\x01\n" +
+	"\taddresses\x18\t \x01(\v2\x19.pando.v1.ServerAddressesR\taddresses\x12.\n" +
+	"\x06health\x18\n" +
+	" \x01(\x0e2\x16.pando.v1.MemberHealthR\x06health\"\x91\x01\n" +
 	"\x0eStatusResponse\x120\n" +
 	"\x06header\x18\x01 \x01(\v2\x18.pando.v1.ResponseHeaderR\x06header\x12\x1b\n" +
 	"\tleader_id\x18\x02 \x01(\x03R\bleaderId\x120\n" +
-	"\amembers\x18\x03 \x03(\v2\x16.pando.v1.MemberStatusR\amembers\"\xfa\x01\n" +
+	"\amembers\x18\x03 \x03(\v2\x16.pando.v1.MemberStatusR\amembers\"\x9f\x02\n" +
 	"\x06Member\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x03R\x02id\x12\x1d\n" +
 	"\n" +
@@ -1376,18 +1475,20 @@ const file_pando_v1_cluster_proto_rawDesc = "" +
 	"\x04role\x18\x03 \x01(\x0e2\x14.pando.v1.MemberRoleR\x04role\x127\n" +
 	"\taddresses\x18\x04 \x01(\v2\x19.pando.v1.ServerAddressesR\taddresses\x12.\n" +
 	"\x13machine_version_min\x18\x05 \x01(\x05R\x11machineVersionMin\x12.\n" +
-	"\x13machine_version_max\x18\x06 \x01(\x05R\x11machineVersionMax\"E\n" +
+	"\x13machine_version_max\x18\x06 \x01(\x05R\x11machineVersionMax\x12#\n" +
+	"\rbecomes_voter\x18\a \x01(\bR\fbecomesVoter\"E\n" +
 	"\x12ListMembersRequest\x12/\n" +
 	"\x06header\x18\x01 \x01(\v2\x17.pando.v1.RequestHeaderR\x06header\"s\n" +
 	"\x13ListMembersResponse\x120\n" +
 	"\x06header\x18\x01 \x01(\v2\x18.pando.v1.ResponseHeaderR\x06header\x12*\n" +
-	"\amembers\x18\x02 \x03(\v2\x10.pando.v1.MemberR\amembers\"\xab\x01\n" +
+	"\amembers\x18\x02 \x03(\v2\x10.pando.v1.MemberR\amembers\"\xd0\x01\n" +
 	"\x10AddMemberRequest\x12/\n" +
 	"\x06header\x18\x01 \x01(\v2\x17.pando.v1.RequestHeaderR\x06header\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\x03R\x02id\x127\n" +
 	"\taddresses\x18\x03 \x01(\v2\x19.pando.v1.ServerAddressesR\taddresses\x12\x1d\n" +
 	"\n" +
-	"storage_id\x18\x04 \x01(\x06R\tstorageId\"q\n" +
+	"storage_id\x18\x04 \x01(\x06R\tstorageId\x12#\n" +
+	"\rbecomes_voter\x18\x05 \x01(\bR\fbecomesVoter\"q\n" +
 	"\x11AddMemberResponse\x120\n" +
 	"\x06header\x18\x01 \x01(\v2\x18.pando.v1.ResponseHeaderR\x06header\x12*\n" +
 	"\amembers\x18\x02 \x03(\v2\x10.pando.v1.MemberR\amembers\"W\n" +
@@ -1436,7 +1537,15 @@ const file_pando_v1_cluster_proto_rawDesc = "" +
 	"MemberRole\x12\x1b\n" +
 	"\x17MEMBER_ROLE_UNSPECIFIED\x10\x00\x12\x15\n" +
 	"\x11MEMBER_ROLE_VOTER\x10\x01\x12\x17\n" +
-	"\x13MEMBER_ROLE_LEARNER\x10\x022\xe3\x04\n" +
+	"\x13MEMBER_ROLE_LEARNER\x10\x02*\xdb\x01\n" +
+	"\fMemberHealth\x12\x1d\n" +
+	"\x19MEMBER_HEALTH_UNSPECIFIED\x10\x00\x12\x19\n" +
+	"\x15MEMBER_HEALTH_HEALTHY\x10\x01\x12\x1d\n" +
+	"\x19MEMBER_HEALTH_CATCHING_UP\x10\x02\x12\x1d\n" +
+	"\x19MEMBER_HEALTH_UNREACHABLE\x10\x03\x12\x19\n" +
+	"\x15MEMBER_HEALTH_LAGGING\x10\x04\x12\x1b\n" +
+	"\x17MEMBER_HEALTH_SLOW_DISK\x10\x05\x12\x1b\n" +
+	"\x17MEMBER_HEALTH_DISK_FULL\x10\x062\xe3\x04\n" +
 	"\x0eClusterService\x12;\n" +
 	"\x06Status\x12\x17.pando.v1.StatusRequest\x1a\x18.pando.v1.StatusResponse\x12J\n" +
 	"\vListMembers\x12\x1c.pando.v1.ListMembersRequest\x1a\x1d.pando.v1.ListMembersResponse\x12D\n" +
@@ -1459,81 +1568,83 @@ func file_pando_v1_cluster_proto_rawDescGZIP() []byte {
 	return file_pando_v1_cluster_proto_rawDescData
 }
 
-var file_pando_v1_cluster_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
+var file_pando_v1_cluster_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
 var file_pando_v1_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 19)
 var file_pando_v1_cluster_proto_goTypes = []any{
 	(ServerRole)(0),                    // 0: pando.v1.ServerRole
 	(MemberRole)(0),                    // 1: pando.v1.MemberRole
-	(*ServerAddresses)(nil),            // 2: pando.v1.ServerAddresses
-	(*StatusRequest)(nil),              // 3: pando.v1.StatusRequest
-	(*MemberStatus)(nil),               // 4: pando.v1.MemberStatus
-	(*StatusResponse)(nil),             // 5: pando.v1.StatusResponse
-	(*Member)(nil),                     // 6: pando.v1.Member
-	(*ListMembersRequest)(nil),         // 7: pando.v1.ListMembersRequest
-	(*ListMembersResponse)(nil),        // 8: pando.v1.ListMembersResponse
-	(*AddMemberRequest)(nil),           // 9: pando.v1.AddMemberRequest
-	(*AddMemberResponse)(nil),          // 10: pando.v1.AddMemberResponse
-	(*PromoteMemberRequest)(nil),       // 11: pando.v1.PromoteMemberRequest
-	(*PromoteMemberResponse)(nil),      // 12: pando.v1.PromoteMemberResponse
-	(*RemoveMemberRequest)(nil),        // 13: pando.v1.RemoveMemberRequest
-	(*RemoveMemberResponse)(nil),       // 14: pando.v1.RemoveMemberResponse
-	(*TransferLeadershipRequest)(nil),  // 15: pando.v1.TransferLeadershipRequest
-	(*TransferLeadershipResponse)(nil), // 16: pando.v1.TransferLeadershipResponse
-	(*SnapshotRequest)(nil),            // 17: pando.v1.SnapshotRequest
-	(*SnapshotResponse)(nil),           // 18: pando.v1.SnapshotResponse
-	(*DigestRequest)(nil),              // 19: pando.v1.DigestRequest
-	(*DigestResponse)(nil),             // 20: pando.v1.DigestResponse
-	(*RequestHeader)(nil),              // 21: pando.v1.RequestHeader
-	(*ResponseHeader)(nil),             // 22: pando.v1.ResponseHeader
+	(MemberHealth)(0),                  // 2: pando.v1.MemberHealth
+	(*ServerAddresses)(nil),            // 3: pando.v1.ServerAddresses
+	(*StatusRequest)(nil),              // 4: pando.v1.StatusRequest
+	(*MemberStatus)(nil),               // 5: pando.v1.MemberStatus
+	(*StatusResponse)(nil),             // 6: pando.v1.StatusResponse
+	(*Member)(nil),                     // 7: pando.v1.Member
+	(*ListMembersRequest)(nil),         // 8: pando.v1.ListMembersRequest
+	(*ListMembersResponse)(nil),        // 9: pando.v1.ListMembersResponse
+	(*AddMemberRequest)(nil),           // 10: pando.v1.AddMemberRequest
+	(*AddMemberResponse)(nil),          // 11: pando.v1.AddMemberResponse
+	(*PromoteMemberRequest)(nil),       // 12: pando.v1.PromoteMemberRequest
+	(*PromoteMemberResponse)(nil),      // 13: pando.v1.PromoteMemberResponse
+	(*RemoveMemberRequest)(nil),        // 14: pando.v1.RemoveMemberRequest
+	(*RemoveMemberResponse)(nil),       // 15: pando.v1.RemoveMemberResponse
+	(*TransferLeadershipRequest)(nil),  // 16: pando.v1.TransferLeadershipRequest
+	(*TransferLeadershipResponse)(nil), // 17: pando.v1.TransferLeadershipResponse
+	(*SnapshotRequest)(nil),            // 18: pando.v1.SnapshotRequest
+	(*SnapshotResponse)(nil),           // 19: pando.v1.SnapshotResponse
+	(*DigestRequest)(nil),              // 20: pando.v1.DigestRequest
+	(*DigestResponse)(nil),             // 21: pando.v1.DigestResponse
+	(*RequestHeader)(nil),              // 22: pando.v1.RequestHeader
+	(*ResponseHeader)(nil),             // 23: pando.v1.ResponseHeader
 }
 var file_pando_v1_cluster_proto_depIdxs = []int32{
-	21, // 0: pando.v1.StatusRequest.header:type_name -> pando.v1.RequestHeader
+	22, // 0: pando.v1.StatusRequest.header:type_name -> pando.v1.RequestHeader
 	0,  // 1: pando.v1.MemberStatus.role:type_name -> pando.v1.ServerRole
-	2,  // 2: pando.v1.MemberStatus.addresses:type_name -> pando.v1.ServerAddresses
-	22, // 3: pando.v1.StatusResponse.header:type_name -> pando.v1.ResponseHeader
-	4,  // 4: pando.v1.StatusResponse.members:type_name -> pando.v1.MemberStatus
-	1,  // 5: pando.v1.Member.role:type_name -> pando.v1.MemberRole
-	2,  // 6: pando.v1.Member.addresses:type_name -> pando.v1.ServerAddresses
-	21, // 7: pando.v1.ListMembersRequest.header:type_name -> pando.v1.RequestHeader
-	22, // 8: pando.v1.ListMembersResponse.header:type_name -> pando.v1.ResponseHeader
-	6,  // 9: pando.v1.ListMembersResponse.members:type_name -> pando.v1.Member
-	21, // 10: pando.v1.AddMemberRequest.header:type_name -> pando.v1.RequestHeader
-	2,  // 11: pando.v1.AddMemberRequest.addresses:type_name -> pando.v1.ServerAddresses
-	22, // 12: pando.v1.AddMemberResponse.header:type_name -> pando.v1.ResponseHeader
-	6,  // 13: pando.v1.AddMemberResponse.members:type_name -> pando.v1.Member
-	21, // 14: pando.v1.PromoteMemberRequest.header:type_name -> pando.v1.RequestHeader
-	22, // 15: pando.v1.PromoteMemberResponse.header:type_name -> pando.v1.ResponseHeader
-	6,  // 16: pando.v1.PromoteMemberResponse.members:type_name -> pando.v1.Member
-	21, // 17: pando.v1.RemoveMemberRequest.header:type_name -> pando.v1.RequestHeader
-	22, // 18: pando.v1.RemoveMemberResponse.header:type_name -> pando.v1.ResponseHeader
-	6,  // 19: pando.v1.RemoveMemberResponse.members:type_name -> pando.v1.Member
-	21, // 20: pando.v1.TransferLeadershipRequest.header:type_name -> pando.v1.RequestHeader
-	22, // 21: pando.v1.TransferLeadershipResponse.header:type_name -> pando.v1.ResponseHeader
-	21, // 22: pando.v1.SnapshotRequest.header:type_name -> pando.v1.RequestHeader
-	22, // 23: pando.v1.SnapshotResponse.header:type_name -> pando.v1.ResponseHeader
-	21, // 24: pando.v1.DigestRequest.header:type_name -> pando.v1.RequestHeader
-	22, // 25: pando.v1.DigestResponse.header:type_name -> pando.v1.ResponseHeader
-	3,  // 26: pando.v1.ClusterService.Status:input_type -> pando.v1.StatusRequest
-	7,  // 27: pando.v1.ClusterService.ListMembers:input_type -> pando.v1.ListMembersRequest
-	9,  // 28: pando.v1.ClusterService.AddMember:input_type -> pando.v1.AddMemberRequest
-	11, // 29: pando.v1.ClusterService.PromoteMember:input_type -> pando.v1.PromoteMemberRequest
-	13, // 30: pando.v1.ClusterService.RemoveMember:input_type -> pando.v1.RemoveMemberRequest
-	15, // 31: pando.v1.ClusterService.TransferLeadership:input_type -> pando.v1.TransferLeadershipRequest
-	17, // 32: pando.v1.ClusterService.Snapshot:input_type -> pando.v1.SnapshotRequest
-	19, // 33: pando.v1.ClusterService.Digest:input_type -> pando.v1.DigestRequest
-	5,  // 34: pando.v1.ClusterService.Status:output_type -> pando.v1.StatusResponse
-	8,  // 35: pando.v1.ClusterService.ListMembers:output_type -> pando.v1.ListMembersResponse
-	10, // 36: pando.v1.ClusterService.AddMember:output_type -> pando.v1.AddMemberResponse
-	12, // 37: pando.v1.ClusterService.PromoteMember:output_type -> pando.v1.PromoteMemberResponse
-	14, // 38: pando.v1.ClusterService.RemoveMember:output_type -> pando.v1.RemoveMemberResponse
-	16, // 39: pando.v1.ClusterService.TransferLeadership:output_type -> pando.v1.TransferLeadershipResponse
-	18, // 40: pando.v1.ClusterService.Snapshot:output_type -> pando.v1.SnapshotResponse
-	20, // 41: pando.v1.ClusterService.Digest:output_type -> pando.v1.DigestResponse
-	34, // [34:42] is the sub-list for method output_type
-	26, // [26:34] is the sub-list for method input_type
-	26, // [26:26] is the sub-list for extension type_name
-	26, // [26:26] is the sub-list for extension extendee
-	0,  // [0:26] is the sub-list for field type_name
+	3,  // 2: pando.v1.MemberStatus.addresses:type_name -> pando.v1.ServerAddresses
+	2,  // 3: pando.v1.MemberStatus.health:type_name -> pando.v1.MemberHealth
+	23, // 4: pando.v1.StatusResponse.header:type_name -> pando.v1.ResponseHeader
+	5,  // 5: pando.v1.StatusResponse.members:type_name -> pando.v1.MemberStatus
+	1,  // 6: pando.v1.Member.role:type_name -> pando.v1.MemberRole
+	3,  // 7: pando.v1.Member.addresses:type_name -> pando.v1.ServerAddresses
+	22, // 8: pando.v1.ListMembersRequest.header:type_name -> pando.v1.RequestHeader
+	23, // 9: pando.v1.ListMembersResponse.header:type_name -> pando.v1.ResponseHeader
+	7,  // 10: pando.v1.ListMembersResponse.members:type_name -> pando.v1.Member
+	22, // 11: pando.v1.AddMemberRequest.header:type_name -> pando.v1.RequestHeader
+	3,  // 12: pando.v1.AddMemberRequest.addresses:type_name -> pando.v1.ServerAddresses
+	23, // 13: pando.v1.AddMemberResponse.header:type_name -> pando.v1.ResponseHeader
+	7,  // 14: pando.v1.AddMemberResponse.members:type_name -> pando.v1.Member
+	22, // 15: pando.v1.PromoteMemberRequest.header:type_name -> pando.v1.RequestHeader
+	23, // 16: pando.v1.PromoteMemberResponse.header:type_name -> pando.v1.ResponseHeader
+	7,  // 17: pando.v1.PromoteMemberResponse.members:type_name -> pando.v1.Member
+	22, // 18: pando.v1.RemoveMemberRequest.header:type_name -> pando.v1.RequestHeader
+	23, // 19: pando.v1.RemoveMemberResponse.header:type_name -> pando.v1.ResponseHeader
+	7,  // 20: pando.v1.RemoveMemberResponse.members:type_name -> pando.v1.Member
+	22, // 21: pando.v1.TransferLeadershipRequest.header:type_name -> pando.v1.RequestHeader
+	23, // 22: pando.v1.TransferLeadershipResponse.header:type_name -> pando.v1.ResponseHeader
+	22, // 23: pando.v1.SnapshotRequest.header:type_name -> pando.v1.RequestHeader
+	23, // 24: pando.v1.SnapshotResponse.header:type_name -> pando.v1.ResponseHeader
+	22, // 25: pando.v1.DigestRequest.header:type_name -> pando.v1.RequestHeader
+	23, // 26: pando.v1.DigestResponse.header:type_name -> pando.v1.ResponseHeader
+	4,  // 27: pando.v1.ClusterService.Status:input_type -> pando.v1.StatusRequest
+	8,  // 28: pando.v1.ClusterService.ListMembers:input_type -> pando.v1.ListMembersRequest
+	10, // 29: pando.v1.ClusterService.AddMember:input_type -> pando.v1.AddMemberRequest
+	12, // 30: pando.v1.ClusterService.PromoteMember:input_type -> pando.v1.PromoteMemberRequest
+	14, // 31: pando.v1.ClusterService.RemoveMember:input_type -> pando.v1.RemoveMemberRequest
+	16, // 32: pando.v1.ClusterService.TransferLeadership:input_type -> pando.v1.TransferLeadershipRequest
+	18, // 33: pando.v1.ClusterService.Snapshot:input_type -> pando.v1.SnapshotRequest
+	20, // 34: pando.v1.ClusterService.Digest:input_type -> pando.v1.DigestRequest
+	6,  // 35: pando.v1.ClusterService.Status:output_type -> pando.v1.StatusResponse
+	9,  // 36: pando.v1.ClusterService.ListMembers:output_type -> pando.v1.ListMembersResponse
+	11, // 37: pando.v1.ClusterService.AddMember:output_type -> pando.v1.AddMemberResponse
+	13, // 38: pando.v1.ClusterService.PromoteMember:output_type -> pando.v1.PromoteMemberResponse
+	15, // 39: pando.v1.ClusterService.RemoveMember:output_type -> pando.v1.RemoveMemberResponse
+	17, // 40: pando.v1.ClusterService.TransferLeadership:output_type -> pando.v1.TransferLeadershipResponse
+	19, // 41: pando.v1.ClusterService.Snapshot:output_type -> pando.v1.SnapshotResponse
+	21, // 42: pando.v1.ClusterService.Digest:output_type -> pando.v1.DigestResponse
+	35, // [35:43] is the sub-list for method output_type
+	27, // [27:35] is the sub-list for method input_type
+	27, // [27:27] is the sub-list for extension type_name
+	27, // [27:27] is the sub-list for extension extendee
+	0,  // [0:27] is the sub-list for field type_name
 }
 
 func init() { file_pando_v1_cluster_proto_init() }
@@ -1547,7 +1658,7 @@ func file_pando_v1_cluster_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_pando_v1_cluster_proto_rawDesc), len(file_pando_v1_cluster_proto_rawDesc)),
-			NumEnums:      2,
+			NumEnums:      3,
 			NumMessages:   19,
 			NumExtensions: 0,
 			NumServices:   1,

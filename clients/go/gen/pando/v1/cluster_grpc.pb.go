@@ -57,7 +57,7 @@ type ClusterServiceClient interface {
 	// Ordering: linearizable; one membership change at a time.
 	// Retries: safe; succeeds if the member already exists as requested.
 	AddMember(ctx context.Context, in *AddMemberRequest, opts ...grpc.CallOption) (*AddMemberResponse, error)
-	// Promotes a learner to voter.
+	// Promotes a learner to voter. A removed server that still runs is taken back as a learner first.
 	// Errors: NO_NODE (no such member), BEHIND (the learner has not caught up yet: retry),
 	// CONFIG_IN_PROGRESS, NO_LEADER, NO_SPACE.
 	// Ordering: linearizable; one membership change at a time.
@@ -212,7 +212,7 @@ type ClusterServiceServer interface {
 	// Ordering: linearizable; one membership change at a time.
 	// Retries: safe; succeeds if the member already exists as requested.
 	AddMember(context.Context, *AddMemberRequest) (*AddMemberResponse, error)
-	// Promotes a learner to voter.
+	// Promotes a learner to voter. A removed server that still runs is taken back as a learner first.
 	// Errors: NO_NODE (no such member), BEHIND (the learner has not caught up yet: retry),
 	// CONFIG_IN_PROGRESS, NO_LEADER, NO_SPACE.
 	// Ordering: linearizable; one membership change at a time.
