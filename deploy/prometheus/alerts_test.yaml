@@ -132,7 +132,46 @@ tests:
   - name: PandoNoSpareServer
     interval: 15s
     input_series:
-      # Three voters, of which the leader loses one, and two learners.
+      # All three voters are connected, but the disk of one hangs.
+      - series: 'pando_raft_members{ensemble="hung",job="pando",instance="g"}'
+        values: '3x64'
+      - series: 'pando_raft_members_heard{ensemble="hung",job="pando",instance="g"}'
+        values: '3x64'
+      - series: 'pando_raft_learners{ensemble="hung",job="pando",instance="g"}'
+        values: '0x64'
+      - series: 'pando_raft_learners_heard{ensemble="hung",job="pando",instance="g"}'
+        values: '0x64'
+      - series: 'pando_raft_voters_healthy{ensemble="hung",job="pando",instance="g"}'
+        values: '3x4 2x60'
+      - series: 'pando_raft_role{ensemble="hung",job="pando",instance="g",role="leader"}'
+        values: '1x64'
+      # One of three servers has lost its data, and is a learner.
+      - series: 'pando_raft_members{ensemble="repair",job="pando",instance="h"}'
+        values: '3x64'
+      - series: 'pando_raft_members_heard{ensemble="repair",job="pando",instance="h"}'
+        values: '3x64'
+      - series: 'pando_raft_learners{ensemble="repair",job="pando",instance="h"}'
+        values: '1x64'
+      - series: 'pando_raft_learners_heard{ensemble="repair",job="pando",instance="h"}'
+        values: '1x64'
+      - series: 'pando_raft_voters_healthy{ensemble="repair",job="pando",instance="h"}'
+        values: '3x4 2x60'
+      - series: 'pando_raft_role{ensemble="repair",job="pando",instance="h",role="leader"}'
+        values: '1x64'
+      # Two voters never have a spare.
+      - series: 'pando_raft_members{ensemble="two",job="pando",instance="i"}'
+        values: '2x64'
+      - series: 'pando_raft_members_heard{ensemble="two",job="pando",instance="i"}'
+        values: '2x64'
+      - series: 'pando_raft_learners{ensemble="two",job="pando",instance="i"}'
+        values: '0x64'
+      - series: 'pando_raft_learners_heard{ensemble="two",job="pando",instance="i"}'
+        values: '0x64'
+      - series: 'pando_raft_voters_healthy{ensemble="two",job="pando",instance="i"}'
+        values: '2x64'
+      - series: 'pando_raft_role{ensemble="two",job="pando",instance="i",role="leader"}'
+        values: '1x64'
+      # The others are older servers. Three voters, of which the leader loses one, and two learners.
       - series: 'pando_raft_members{ensemble="e",job="pando",instance="a"}'
         values: '5x64'
       - series: 'pando_raft_members_heard{ensemble="e",job="pando",instance="a"}'
@@ -197,7 +236,23 @@ tests:
               job: "pando"
               severity: "critical"
             exp_annotations:
-              summary: "e: only 2 voters are connected, which is just a majority"
+              summary: "e: only 2 voters are healthy, which is just a majority"
+              description: "If one more fails, writes fail."
+          - exp_labels:
+              ensemble: "hung"
+              instance: "g"
+              job: "pando"
+              severity: "critical"
+            exp_annotations:
+              summary: "hung: only 2 voters are healthy, which is just a majority"
+              description: "If one more fails, writes fail."
+          - exp_labels:
+              ensemble: "repair"
+              instance: "h"
+              job: "pando"
+              severity: "critical"
+            exp_annotations:
+              summary: "repair: only 2 voters are healthy, which is just a majority"
               description: "If one more fails, writes fail."
   - name: PandoDigestMismatch
     interval: 15s
@@ -284,6 +339,32 @@ tests:
             exp_annotations:
               summary: "e: 2 servers have no channel to server 3"
               description: "It is down or frozen, or there is a network problem."
+  - name: PandoMemberUnhealthy
+    interval: 15s
+    input_series:
+      - series: 'pando_raft_role{ensemble="e",job="pando",instance="a",role="leader"}'
+        values: '1x64'
+      - series: 'pando_peer_health{ensemble="e",job="pando",instance="a",peer="2",health="healthy"}'
+        values: '1x4 0x60'
+      - series: 'pando_peer_health{ensemble="e",job="pando",instance="a",peer="3",health="healthy"}'
+        values: '1x64'
+      # A follower that is cut off knows no verdicts.
+      - series: 'pando_raft_role{ensemble="e",job="pando",instance="b",role="leader"}'
+        values: '0x64'
+      - series: 'pando_peer_health{ensemble="e",job="pando",instance="b",peer="1",health="healthy"}'
+        values: '0x64'
+    alert_rule_test:
+      - {eval_time: 3m, alertname: PandoMemberUnhealthy}
+      - eval_time: 6m
+        alertname: PandoMemberUnhealthy
+        exp_alerts:
+          - exp_labels:
+              ensemble: "e"
+              peer: "2"
+              severity: "warning"
+            exp_annotations:
+              summary: "e: server 2 does not acknowledge writes in time"
+              description: "The column HEALTH of `pando status` has the reason."
   - name: PandoMemberLags
     interval: 15s
     input_series:
@@ -291,6 +372,11 @@ tests:
         values: '0x4 2500x60'
       - series: 'pando_raft_follower_lag_entries{ensemble="e",job="pando",instance="a",peer="3"}'
         values: '1000x64'
+      # Under load, a healthy follower may be further behind.
+      - series: 'pando_raft_follower_lag_entries{ensemble="e",job="pando",instance="a",peer="4"}'
+        values: '2500x64'
+      - series: 'pando_peer_health{ensemble="e",job="pando",instance="a",peer="4",health="healthy"}'
+        values: '1x64'
     alert_rule_test:
       - {eval_time: 3m, alertname: PandoMemberLags}
       - eval_time: 6m
@@ -366,6 +452,59 @@ tests:
             exp_annotations:
               summary: "e: server 3 cannot receive a snapshot"
               description: "The transfer has failed 4 times within an hour."
+  - name: PandoDamageFound
+    interval: 4m
+    input_series:
+      - series: 'pando_storage_damage_timestamp_seconds{ensemble="e",job="pando",instance="a"}'
+        values: '0x1 300x400'
+      - series: 'pando_storage_damage_timestamp_seconds{ensemble="e",job="pando",instance="b"}'
+        values: '0x400'
+    alert_rule_test:
+      - {eval_time: 4m, alertname: PandoDamageFound}
+      - {eval_time: 25h, alertname: PandoDamageFound}
+      - eval_time: 23h
+        alertname: PandoDamageFound
+        exp_alerts:
+          - exp_labels:
+              ensemble: "e"
+              instance: "a"
+              job: "pando"
+              severity: "warning"
+            exp_annotations:
+              summary: "a of e has found damaged data within the last day"
+              description: "Its log names the files, and what it has done about them. Check its disk."
+  - name: PandoRepairUnfinished
+    interval: 15s
+    input_series:
+      - series: 'pando_server_rejoining{ensemble="e",job="pando",instance="a"}'
+        values: '0x4 1x90'
+      - series: 'pando_storage_set_aside{ensemble="e",job="pando",instance="a"}'
+        values: '0x4 1x90'
+      - series: 'pando_storage_set_aside{ensemble="e",job="pando",instance="b"}'
+        values: '0x4 1x90'
+      - series: 'pando_server_rejoining{ensemble="e",job="pando",instance="c"}'
+        values: '0x4 1x40 0x50'
+    alert_rule_test:
+      - {eval_time: 15m, alertname: PandoRepairUnfinished}
+      - eval_time: 20m
+        alertname: PandoRepairUnfinished
+        exp_alerts:
+          - exp_labels:
+              ensemble: "e"
+              instance: "a"
+              job: "pando"
+              severity: "warning"
+            exp_annotations:
+              summary: "a of e has not finished its repair"
+              description: "Its log and /readyz say what it waits for."
+          - exp_labels:
+              ensemble: "e"
+              instance: "b"
+              job: "pando"
+              severity: "warning"
+            exp_annotations:
+              summary: "b of e has not finished its repair"
+              description: "Its log and /readyz say what it waits for."
   - name: PandoDiskNearlyFull
     interval: 15s
     input_series:
@@ -447,6 +586,27 @@ tests:
             exp_annotations:
               summary: "a of e: a sync takes 497.5ms"
               description: "Every write waits for a sync. The disk is slow, or other programs use it heavily."
+  - name: PandoDiskStalled
+    interval: 15s
+    input_series:
+      - series: 'pando_wal_wait_seconds{ensemble="e",job="pando",instance="a"}'
+        values: '0x4 30x60'
+      # One slow sync.
+      - series: 'pando_wal_wait_seconds{ensemble="e",job="pando",instance="b"}'
+        values: '0x12 3 0x50'
+    alert_rule_test:
+      - {eval_time: 3m, alertname: PandoDiskStalled}
+      - eval_time: 4m
+        alertname: PandoDiskStalled
+        exp_alerts:
+          - exp_labels:
+              ensemble: "e"
+              instance: "a"
+              job: "pando"
+              severity: "warning"
+            exp_annotations:
+              summary: "a of e: a write has waited 30s for the disk"
+              description: "The disk hangs or is very slow. The other servers go on without this one if they are a majority."
   - name: PandoSlowPeers
     interval: 15s
     input_series:

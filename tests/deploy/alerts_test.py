@@ -9,6 +9,7 @@ one.
 import contextlib
 import os
 import resource
+import shutil
 import signal
 import socket
 import subprocess
@@ -90,11 +91,12 @@ class Raised(harness.TestCase):
     def test_each_alert_fires_if_its_condition_is_caused(self):
         self.assertEqual(self.prometheus.firing("pando"), set())
         for cause in (self.member_stops, self.leaders_change, self.stranger_calls,
-                      self.disk_is_slow, self.namespace_fills, self.namespace_writes_fast,
-                      self.majority_dies):
+                      self.disk_is_slow, self.disk_hangs, self.namespace_fills,
+                      self.namespace_writes_fast, self.majority_dies, self.repair_waits):
             with self.subTest(cause.__name__):
                 cause()
                 self.wait_for_peace()
+        self.log_rots()
         self.disk_fills()
         self.tree_fills()
         self.certificate_ends()
@@ -113,7 +115,7 @@ class Raised(harness.TestCase):
             self.ensemble.pando("import", files, "/files", first=self.ensemble.leader())
             peer = str(stuck.id)
             self.wait_for(("PandoMemberLags", peer), ("PandoPeerUnreachable", peer),
-                          "PandoServerDown", "PandoNoSpareServer")
+                          ("PandoMemberUnhealthy", peer), "PandoServerDown", "PandoNoSpareServer")
         finally:
             stuck.process.send_signal(signal.SIGCONT)
 
@@ -136,12 +138,38 @@ class Raised(harness.TestCase):
         with self.slow_syncs(leader), self.all_the_while(self.write):
             self.wait_for("PandoSlowSync")
 
+    def disk_hangs(self):
+        hung, _ = self.ensemble.followers()
+        with self.slow_syncs(hung, delay_ms=25_000), self.all_the_while(self.write):
+            self.wait_for("PandoDiskStalled", ("PandoMemberUnhealthy", str(hung.id)),
+                          "PandoNoSpareServer")
+
+    def repair_waits(self):
+        """Without a leader, a server that has lost its data cannot take its place."""
+        wiped, down = self.ensemble.followers()
+        down.kill()
+        wiped.kill()
+        shutil.rmtree(wiped.data_dir)
+        wiped.spawn()
+        self.wait_for("PandoRepairUnfinished")
+        down.start()
+        wiped.wait_ready()
+
+    def log_rots(self):
+        """This alert lasts for a day."""
+        damaged, _ = self.ensemble.followers()
+        damaged.stop()
+        with open(min(damaged.data_dir.glob("wal/*.wal")), "r+b") as segment:
+            segment.write(b"rotten")
+        damaged.start()
+        self.wait_for("PandoDamageFound")
+
     @contextlib.contextmanager
-    def slow_syncs(self, server):
-        """Delays each sync of the log by 200 ms."""
+    def slow_syncs(self, server, delay_ms=200):
+        """Delays each sync of the log."""
         strace = subprocess.Popen(
             ["strace", "-f", "-qq", "-e", "trace=fdatasync", "-e",
-             "inject=fdatasync:delay_exit=200000", "-o", "/dev/null", "-p",
+             f"inject=fdatasync:delay_exit={delay_ms * 1000}", "-o", "/dev/null", "-p",
              str(server.process.pid)])
         try:
             yield

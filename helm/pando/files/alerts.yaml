@@ -52,17 +52,18 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} of {{ $labels.ensemble }} refuses writes with OVERLOADED"
           description: Writes arrive faster than the disk can store them.
+      # Older servers export no verdict. Two voters count if there is a third member, which may be under repair.
       - alert: PandoNoSpareServer
         expr: >-
-          pando_raft_members_heard - pando_raft_learners_heard
+          (pando_raft_voters_healthy or pando_raft_members_heard - pando_raft_learners_heard)
           <= (pando_raft_members - pando_raft_learners) / 2 + 1
-          and pando_raft_members - pando_raft_learners > 2
+          and pando_raft_members - pando_raft_learners > 1 and pando_raft_members > 2
           and on (namespace, ensemble, instance) pando_raft_role{role="leader"} == 1
         for: 5m
         labels:
           severity: critical
         annotations:
-          summary: "{{ $labels.ensemble }}: only {{ $value }} voters are connected, which is just a majority"
+          summary: "{{ $labels.ensemble }}: only {{ $value }} voters are healthy, which is just a majority"
           description: If one more fails, writes fail.
       - alert: PandoDigestMismatch
         expr: increase(pando_raft_digest_mismatches_total[1h]) > 0
@@ -97,8 +98,20 @@ groups:
         annotations:
           summary: "{{ $labels.ensemble }}: {{ $value }} servers have no channel to server {{ $labels.peer }}"
           description: It is down or frozen, or there is a network problem.
+      - alert: PandoMemberUnhealthy
+        expr: >-
+          max by (namespace, ensemble, peer) (pando_peer_health{health="healthy"}
+          and on (namespace, ensemble, instance) pando_raft_role{role="leader"} == 1) == 0
+        for: 3m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.ensemble }}: server {{ $labels.peer }} does not acknowledge writes in time"
+          description: The column HEALTH of `pando status` has the reason.
       - alert: PandoMemberLags
-        expr: pando_raft_follower_lag_entries > 1000
+        expr: >-
+          pando_raft_follower_lag_entries > 1000
+          unless on (namespace, ensemble, instance, peer) pando_peer_health{health="healthy"} == 1
         for: 3m
         labels:
           severity: warning
@@ -127,6 +140,24 @@ groups:
           summary: "{{ $labels.ensemble }}: server {{ $labels.peer }} cannot receive a snapshot"
           description: The transfer has failed {{ $value | humanize }} times within an hour.
 
+      # --- A server repairs itself -------------------------------------------------------------
+      # A timestamp, because a server may start again for the repair, which resets its counters.
+      - alert: PandoDamageFound
+        expr: time() - (pando_storage_damage_timestamp_seconds > 0) < 86400
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} of {{ $labels.ensemble }} has found damaged data within the last day"
+          description: Its log names the files, and what it has done about them. Check its disk.
+      - alert: PandoRepairUnfinished
+        expr: pando_server_rejoining == 1 or pando_storage_set_aside == 1
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} of {{ $labels.ensemble }} has not finished its repair"
+          description: Its log and /readyz say what it waits for.
+
       # --- A server is slow or full ------------------------------------------------------------
       - alert: PandoDiskNearlyFull
         expr: pando_disk_free_bytes < 1073741824
@@ -154,6 +185,15 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} of {{ $labels.ensemble }}: a sync takes {{ $value | humanizeDuration }}"
           description: Every write waits for a sync. The disk is slow, or other programs use it heavily.
+      # A sync that never ends is in no histogram.
+      - alert: PandoDiskStalled
+        expr: max_over_time(pando_wal_wait_seconds[1m]) > 1
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} of {{ $labels.ensemble }}: a write has waited {{ $value | humanizeDuration }} for the disk"
+          description: The disk hangs or is very slow. The other servers go on without this one if they are a majority.
       - alert: PandoSlowPeers
         expr: >-
           histogram_quantile(0.99, sum by (namespace, ensemble, instance, peer, le)
