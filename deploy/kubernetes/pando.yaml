@@ -245,11 +245,11 @@ spec:
             - |
               # Starts the server of this pod, with the script's arguments as further flags. Its id is the number in the pod's name.
               #
-              # At the very first start, servers 1 to $INITIAL_REPLICAS form the ensemble. All others join it, and so does any server
-              # whose volume is empty while the ensemble exists. pandod ignores both options once it is a member.
+              # At the very first start, servers 1 to $INITIAL_REPLICAS form the ensemble. All others join it and become voters, and
+              # so does any server whose volume is empty while the ensemble exists. pandod ignores both options once it is a member.
               id=${POD_NAME##*-}
 
-              # A server that was removed from the ensemble cannot use its data again. pre-stop.sh has marked them.
+              # Older versions of the chart put this mark on the data of a server that was removed from the ensemble.
               if [ -e "$PANDO_DATA_DIR/removed" ]; then mv "$PANDO_DATA_DIR" "$PANDO_DATA_DIR.removed"; fi
               rm -rf "$PANDO_DATA_DIR.removed"
 
@@ -258,7 +258,7 @@ spec:
                 --initial-count "$INITIAL_REPLICAS" --address-pattern "$POD_PREFIX{}.$POD_DOMAIN:7400" --known-host "$KNOWN_HOST") ||
                 [ -e "$PANDO_DATA_DIR/identity" ]
               if [ "$plan" = form ]; then exec pandod --id "$id" --initial-cluster "$INITIAL_CLUSTER" "$@"; fi
-              exec pandod --id "$id" --join "$JOIN_SERVICE" "$@"
+              exec pandod --id "$id" --join "$JOIN_SERVICE" --join-as voter "$@"
           env:
             - name: POD_NAME
               valueFrom:
@@ -309,10 +309,11 @@ spec:
             periodSeconds: 2
             timeoutSeconds: 2
             failureThreshold: 300
-          # Does not depend on the other servers: restarting a server that has no leader would not help.
+          # Does not depend on the other servers: restarting a server that has no leader would not help. A repair
+          # starts the server again inside its container, where the startup probe is over.
           livenessProbe:
             httpGet:
-              path: /healthz
+              path: /healthz?allow-starting
               port: http
             periodSeconds: 10
             timeoutSeconds: 5
@@ -335,11 +336,7 @@ spec:
                   - |
                     # Runs before the server of this pod is told to stop. If the server is the leader, it transfers the leadership first, so
                     # that writes need not wait for an election. A failure here does not prevent the stop.
-                    case $(pando --timeout 5s member role "${POD_NAME##*-}" --confirm-with "$CLIENT_SERVICE") in
-                      LEADER) pando --timeout 10s leader transfer ;;
-                      # Its data cannot be used again. The mark lets start.sh delete them when the ensemble is scaled up again.
-                      REMOVED) mkdir "$PANDO_DATA_DIR/removed" ;;
-                    esac
+                    if [ "$(pando --timeout 5s member role "${POD_NAME##*-}")" = LEADER ]; then pando --timeout 10s leader transfer; fi
                     exit 0
           resources:
             limits:

@@ -445,7 +445,7 @@ class StatefulSet(unittest.TestCase):
             "containers"][0]
         paths = {name: container[name + "Probe"]["httpGet"]
                  for name in ("liveness", "startup", "readiness")}
-        self.assertEqual(paths, {"liveness": {"path": "/healthz", "port": "http"},
+        self.assertEqual(paths, {"liveness": {"path": "/healthz?allow-starting", "port": "http"},
                                  "startup": {"path": "/healthz", "port": "http"},
                                  "readiness": {"path": "/readyz", "port": "http"}})
 

@@ -28,16 +28,6 @@ exit 69
 KNOWN_HOST = "kubernetes"
 
 
-def cluster(number):
-    """The output of `pando -o json status`, where 0 means that the server is not a member."""
-    return f'{{"cluster_id":"{number:016x}","leader_id":0,"members":[]}}\n'
-
-
-def members(*rows):
-    return "".join(f"{i}\t{role}\tab12\tpando-{i}:7400\tpando-{i}:7401\tpando-{i}:7402\n"
-                   for i, role in rows)
-
-
 class Script(unittest.TestCase):
     name = ""
     options = "-euc"
@@ -75,7 +65,7 @@ class Start(Script):
     environment = {"INITIAL_REPLICAS": "3", "INITIAL_CLUSTER": "1=a:7401,2=b:7401,3=c:7401",
                    "CLIENT_SERVICE": "pando:7400", "JOIN_SERVICE": "pando-join:7401",
                    "POD_PREFIX": "pando-", "POD_DOMAIN": "peers", "KNOWN_HOST": KNOWN_HOST}
-    JOINS = "--join pando-join:7401"
+    JOINS = "--join pando-join:7401 --join-as voter"
     FORMS = "--initial-cluster 1=a:7401,2=b:7401,3=c:7401"
 
     def setUp(self):
@@ -111,9 +101,9 @@ class Start(Script):
         for pod in ("pando-1", "pando-4"):
             _, output, _ = self.run_script("start", *flags, POD_NAME=pod,
                                            PANDO_DATA_DIR=str(self.data))
-            self.assertEqual(output.splitlines()[4:], flags)
+            self.assertEqual(output.splitlines()[-2:], flags)
 
-    def test_a_removed_server_starts_without_its_data(self):
+    def test_data_that_an_older_chart_has_marked_is_deleted(self):
         (self.data / "removed").mkdir(parents=True)
         (self.data / "wal").touch()
         self.assertEqual(self.started_with("pando-4"), self.JOINS)
@@ -133,14 +123,7 @@ class Start(Script):
 class PreStop(Script):
     name = "pre-stop.sh"
     options = "-uc"
-    environment = {"POD_NAME": "pando-2", "CLIENT_SERVICE": "pando:7400"}
-
-    def setUp(self):
-        super().setUp()
-        self.environment = {**self.environment, "PANDO_DATA_DIR": str(self.folder)}
-
-    def is_marked(self):
-        return (self.folder / "removed").exists()
+    environment = {"POD_NAME": "pando-2"}
 
     def test_a_leader_transfers_the_leadership(self):
         self.answer("member role 2", "LEADER\n")
@@ -155,15 +138,6 @@ class PreStop(Script):
         self.assertEqual(code, 0)
         self.assertEqual(len(calls), 1)
 
-    def test_a_removed_server_marks_its_data(self):
-        self.answer("member role 2 --confirm-with pando:7400", "REMOVED\n")
-        self.assertEqual(self.run_script()[0], 0)
-        self.assertTrue(self.is_marked())
-
-    def test_an_isolated_server_keeps_its_data(self):
-        self.assertEqual(self.run_script()[0], 0)
-        self.assertFalse(self.is_marked())
-
     def test_a_failure_does_not_prevent_the_stop(self):
         self.answer("member role 2", "LEADER\n")
         self.assertEqual(self.run_script()[0], 0)  # the transfer fails
@@ -173,6 +147,7 @@ class Resize(Script):
     name = "resize.sh"
     environment = {"REPLICAS": "3", "POD_PREFIX": "pando-", "POD_DOMAIN": "peers",
                    "KNOWN_HOST": KNOWN_HOST, "ALLOW_UNAVAILABLE": "false"}
+    ADDED = [f"add {i} pando-{i}.peers:7401 --voter" for i in (1, 2, 3)]
 
     def setUp(self):
         super().setUp()
@@ -181,7 +156,7 @@ class Resize(Script):
     def resize(self, when, **environment):
         code, output, calls = self.run_script("resize", when, **environment)
         changes = [call.removeprefix("pando member ") for call in calls
-                   if call.startswith("pando member") and " ls" not in call]
+                   if call.startswith("pando member")]
         return code, output, changes
 
     def running(self):
@@ -212,13 +187,22 @@ class Resize(Script):
 
     def test_unavailable_servers_can_be_allowed(self):
         self.running()
-        self.answer("member shrink")
-        self.assertEqual(self.resize("before", ALLOW_UNAVAILABLE="true")[::2], (0, ["shrink 3"]))
+        self.answer("member")
+        self.assertEqual(self.resize("before", ALLOW_UNAVAILABLE="true")[::2],
+                         (0, ["shrink 3", *self.ADDED]))
 
-    def test_surplus_servers_are_removed_before_the_change(self):
+    def test_servers_are_removed_and_added_before_the_change(self):
         self.running()
         self.answer("member")
-        self.assertEqual(self.resize("before")[::2], (0, ["check-restart 3", "shrink 3"]))
+        self.assertEqual(self.resize("before")[::2],
+                         (0, ["check-restart 3", "shrink 3", *self.ADDED]))
+
+    def test_servers_that_are_too_old_to_add_voters_can_be_upgraded(self):
+        self.running()
+        self.answer("member check-restart")
+        self.answer("member shrink")
+        self.assertEqual(self.resize("before")[::2],
+                         (0, ["check-restart 3", "shrink 3", self.ADDED[0]]))
 
     def test_without_a_leader_the_ensemble_does_not_shrink(self):
         self.answer("getent ahosts pando-5")
@@ -235,15 +219,6 @@ class Resize(Script):
         self.assertEqual(self.resize("after")[::2],
                          (0, ["shrink 3", "promote 1", "promote 2", "promote 3"]))
 
-    def test_a_server_with_the_data_of_a_removed_one_is_reported(self):
-        for words in ("5s status", "member shrink", "member promote 1", "member promote 2"):
-            self.answer(words)
-        self.answer("member ls", members((1, "VOTER"), (2, "VOTER")))
-        self.answer("--endpoints pando-3", cluster(7))
-        code, output, _ = self.resize("after")
-        self.assertEqual(code, 1)
-        self.assertIn("Delete the PersistentVolumeClaim data-pando-3 and the pod pando-3", output)
-
 
 class ResizeUp(Script):
     """With a fake in which the leader and server 5 are late."""
@@ -255,7 +230,6 @@ class ResizeUp(Script):
         (self.bin / "pando").write_text("""#!/bin/sh
             echo "$*" >> "$STATE/calls"
             case "$*" in
-              *json*) exit 69 ;;  # server 5 does not respond
               *status | "member promote 5") [ "$(grep -cx -- "$*" "$STATE/calls")" -gt 1 ] ;;
             esac
         """)

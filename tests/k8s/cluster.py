@@ -345,13 +345,16 @@ class Cluster:
         self._scale(self._take(values))
         return self.run_hooks("post-install")
 
-    def upgrade(self, values):
-        """Returns the exit status and the output. If the first hook fails, no pod changes."""
+    def upgrade(self, values, wait=False):
+        """Returns the exit status and the output. If the first hook fails, no pod changes. `wait`
+        is like Helm's --wait: the second hook runs only when all pods are ready."""
         replicas = self._take(values)
         status, before = self.run_hooks("pre-upgrade")
         if status != 0:
             return status, before
         going = self._scale(replicas)
+        if wait:
+            self.wait_ready()
         status, after = self.run_hooks("post-upgrade")
         for thread in going:
             thread.join()

@@ -115,12 +115,12 @@ class ChartLifecycle(unittest.TestCase):
         rows = [row.split("\t") for row in self.pando("-o", "raw", "status").splitlines()]
         return f"pando-{next(row[0] for row in rows if row[1] == 'LEADER')}"
 
-    def upgrade(self, **values):
-        status, output = self.try_upgrade(**values)
+    def upgrade(self, wait=False, **values):
+        status, output = self.try_upgrade(wait, **values)
         self.assertEqual(status, 0, output)
 
-    def try_upgrade(self, **values):
-        return self.cluster.upgrade({**self.VALUES, **values})
+    def try_upgrade(self, wait=False, **values):
+        return self.cluster.upgrade({**self.VALUES, **values}, wait)
 
     def client_files(self):
         """Returns {path: content} of the clients' files, all below /etc."""
@@ -164,7 +164,7 @@ class ChartLifecycle(unittest.TestCase):
 
     def scale_up(self):
         before = self.restarts()
-        self.upgrade(replicas=5)
+        self.upgrade(replicas=5, wait=True)
         self.assertEqual(self.members(), self.voters(5))
         self.assertEqual({name: self.restarts()[name] for name in before}, before)
 
@@ -207,14 +207,14 @@ class ChartLifecycle(unittest.TestCase):
                    "a leader")
         status, output = self.try_upgrade(replicas=3)
         self.assertEqual(status, 1, output)
-        self.assertIn("only 1 vote and respond, and a majority is 2", output)
+        self.assertIn("only 1 vote and are healthy, and a majority is 2", output)
         for pod in down:
             pod.let_run()
         self.cluster.wait_ready()
         self.assertEqual(self.members(), self.voters(5))
 
     def scale_down(self):
-        """The volumes remain, and the servers that use them again start without the old data."""
+        """The volumes remain, and the servers that use them again come back with the old data."""
         before = self.restarts()
         self.upgrade(replicas=3)
         self.assertEqual(self.members(), self.voters(3))
@@ -223,15 +223,14 @@ class ChartLifecycle(unittest.TestCase):
         self.assertEqual(len(self.cluster.volumes), 5)
 
     def lose_a_volume(self):
-        """The pod joins as soon as the server that had its id has been removed."""
-        pod = self.cluster.lose_volume("pando-3")
-        wait_until(lambda: "WRONG_STORAGE" in pod.log(10**6), 60, "a refusal")
-        self.assertFalse(pod.ready)
-        self.assertEqual(self.members(), self.voters(3))
-        self.pando("member", "rm", "3")
-        self.upgrade(replicas=3)
+        """The pod takes its place again without a command."""
+        self.wait_for_repair(self.cluster.lose_volume("pando-3"))
+
+    def wait_for_repair(self, pod):
         self.cluster.wait_ready()
-        self.assertEqual(self.members(), self.voters(3))
+        wait_until(lambda: pod.execute("pando", "--linearizable", "member", "check-voters",
+                                       "3")[0] == 0, 60, "three voters")
+        self.assertEqual(pod.restarts, 0)
 
 
 class LifecycleFromOneServer(ChartLifecycle):
@@ -251,12 +250,7 @@ class LifecycleFromOneServer(ChartLifecycle):
         pod = self.cluster.create_pod("pando-1")
         wait_until(lambda: "data dir opened" in pod.log(), 60, "server 1 runs")
         down.let_run()
-        self.cluster.wait_ready("pando-2", "pando-3")
-        self.assertFalse(pod.ready)
-        self.pando("member", "rm", "1", pod="pando-3")
-        self.upgrade()
-        self.cluster.wait_ready()
-        self.assertEqual(self.members(), self.voters(3))
+        self.wait_for_repair(pod)
 
 
 class LifecycleWithTls(ChartLifecycle):

@@ -1,7 +1,7 @@
 # Changes the members of the ensemble to servers 1 to $REPLICAS. $1 says when it runs:
 #   before   before the StatefulSet changes: removes the surplus servers from the ensemble, so that the others never
-#            need their votes
-#   after    after it has changed: makes the new servers voters
+#            need their votes, and adds the new ones
+#   after    after it has changed: waits until all servers vote
 # Environment:
 #   REPLICAS, POD_PREFIX, POD_DOMAIN   server N is at $POD_PREFIX$N.$POD_DOMAIN
 #   KNOWN_HOST                         a name that always exists
@@ -43,30 +43,21 @@ has_leader() {
   return 1
 }
 
-# Returns 0 if server $1 has data of an ensemble of which it is not a member.
-has_old_data() {
-  case $(pando --endpoints "$POD_PREFIX$1.$POD_DOMAIN:7400" --timeout 2s -o json status 2>/dev/null) in
-    *'"cluster_id":"0000000000000000"'*) return 1 ;;
-    *'"cluster_id"'*) ;;
-    *) return 1 ;;
-  esac
-  # Read after the status: if the server has joined in the meantime, it is listed.
-  members=$(pando --linearizable -o raw member ls) && ! echo "$members" | cut -f 1 | grep -qx "$1"
+# A server on the volume of one that was removed does not ask to join. Its pod is not ready until it is added, and
+# `helm upgrade --wait` runs "after" only then. Adding a voter again changes nothing.
+add_all() {
+  for id in $(seq "$REPLICAS"); do
+    if ! pando member add "$id" "$POD_PREFIX$id.$POD_DOMAIN:7401" --voter >/dev/null; then
+      say "new servers get their votes after the change"
+      return
+    fi
+  done
 }
 
-# A promotion fails until the server has joined and caught up, and succeeds for a voter.
+# A promotion succeeds at once for a voter. It is needed for the servers that "before" could not add.
 promote_all() {
-  id=1
-  while [ "$id" -le "$REPLICAS" ]; do
-    if pando member promote "$id" >/dev/null; then
-      id=$((id + 1))
-    elif has_old_data "$id"; then
-      fail "server $id cannot join: its volume has the data of a server that was removed. Delete the" \
-        "PersistentVolumeClaim data-$POD_PREFIX$id and the pod $POD_PREFIX$id, then upgrade again."
-    else
-      say "waiting for server $id to join and catch up"
-      sleep 2
-    fi
+  for id in $(seq "$REPLICAS"); do
+    until pando member promote "$id" >/dev/null; do sleep 2; done
   done
 }
 
@@ -80,6 +71,7 @@ case $1 in
         fail "this change may restart servers. Set resize.allowUnavailable=true to go on anyway. Nothing was changed."
       fi
       pando member shrink "$REPLICAS"
+      add_all
     elif pod_above "$REPLICAS"; then
       fail "the ensemble has no leader, so that no server can be removed. Nothing was changed."
     fi # Otherwise the change needs no leader, and may be what repairs the ensemble.

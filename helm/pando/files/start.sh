@@ -1,10 +1,10 @@
 # Starts the server of this pod, with the script's arguments as further flags. Its id is the number in the pod's name.
 #
-# At the very first start, servers 1 to $INITIAL_REPLICAS form the ensemble. All others join it, and so does any server
-# whose volume is empty while the ensemble exists. pandod ignores both options once it is a member.
+# At the very first start, servers 1 to $INITIAL_REPLICAS form the ensemble. All others join it and become voters, and
+# so does any server whose volume is empty while the ensemble exists. pandod ignores both options once it is a member.
 id=${POD_NAME##*-}
 
-# A server that was removed from the ensemble cannot use its data again. pre-stop.sh has marked them.
+# Older versions of the chart put this mark on the data of a server that was removed from the ensemble.
 if [ -e "$PANDO_DATA_DIR/removed" ]; then mv "$PANDO_DATA_DIR" "$PANDO_DATA_DIR.removed"; fi
 rm -rf "$PANDO_DATA_DIR.removed"
 
@@ -13,4 +13,4 @@ plan=$(pando --endpoints "$CLIENT_SERVICE" --timeout 2s member plan-start "$id" 
   --initial-count "$INITIAL_REPLICAS" --address-pattern "$POD_PREFIX{}.$POD_DOMAIN:7400" --known-host "$KNOWN_HOST") ||
   [ -e "$PANDO_DATA_DIR/identity" ]
 if [ "$plan" = form ]; then exec pandod --id "$id" --initial-cluster "$INITIAL_CLUSTER" "$@"; fi
-exec pandod --id "$id" --join "$JOIN_SERVICE" "$@"
+exec pandod --id "$id" --join "$JOIN_SERVICE" --join-as voter "$@"

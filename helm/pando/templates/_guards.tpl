@@ -28,7 +28,8 @@
 {{- end -}}
 {{- range $flag, $instead := dict
       "id" "pod N is server N" "data-dir" "the data is on the volume of `persistence`"
-      "initial-cluster" "set initialReplicas" "join" "set replicas" "super-digest" "set admin.existingSecret"
+      "initial-cluster" "set initialReplicas" "join" "set replicas" "join-as" "every pod is a voter"
+      "super-digest" "set admin.existingSecret"
       "listen-client" "the port is 7400" "listen-peer" "the port is 7401" "listen-http" "the port is 7402" -}}
 {{- if hasKey ($.Values.config | default dict) $flag -}}
 {{- fail (printf "config.%s cannot be set, because the chart manages this flag: %s" $flag $instead) -}}

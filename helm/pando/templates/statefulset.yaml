@@ -123,10 +123,11 @@ spec:
             periodSeconds: 2
             timeoutSeconds: 2
             failureThreshold: 300
-          # Does not depend on the other servers: restarting a server that has no leader would not help.
+          # Does not depend on the other servers: restarting a server that has no leader would not help. A repair
+          # starts the server again inside its container, where the startup probe is over.
           livenessProbe:
             httpGet:
-              path: /healthz
+              path: /healthz?allow-starting
               port: http
               {{- if .Values.tls.enabled }}
               scheme: HTTPS
