@@ -16,6 +16,12 @@ void Raft::ResetElectionTimer() {
       IsOnlyVoter() ? now_ : now_ + Uniform(config_.election_min, config_.election_max);
 }
 
+// Long enough for a pre-vote and a vote, this server's own or a rival's, to get their replies.
+base::Duration Raft::RetryDelay() {
+  return Uniform(config_.failover_again_min + 2 * round_trip_,
+                 config_.failover_again_max + 3 * round_trip_);
+}
+
 // Returns true if this server leads or has recently heard from a leader other than `candidate`. A
 // leader that asks for votes has stepped down.
 bool Raft::HasLeaderOtherThan(model::ServerId candidate) const {
@@ -31,8 +37,11 @@ void Raft::Campaign(bool pre, bool transfer) {
   Candidate candidate;
   candidate.transfer = transfer;
   candidate.again_at =
-      now_ + (pre && leader_gone_ ? Uniform(config_.failover_again_min, config_.failover_again_max)
-                                  : Uniform(config_.election_min, config_.election_max));
+      now_ + (pre && leader_gone_
+                  ? RetryDelay()
+                  : Uniform(config_.election_min, config_.election_max) + round_trip_);
+  const auto* before = std::get_if<Candidate>(&state_);
+  candidate.may_withdraw = before == nullptr || !before->withdrawn;
   candidate.pre = pre && !IsOnlyVoter() && !Is(model::Mutant::kPreVoteSkipped);
   if (candidate.pre) {
     candidate.granted.insert(config_.id);
@@ -46,7 +55,7 @@ void Raft::Campaign(bool pre, bool transfer) {
     for (const ReadId id : forwarded_reads_->reads) fresh_reads_.push_back(id);
     forwarded_reads_.reset();
   }
-  const bool again = std::holds_alternative<Candidate>(state_);
+  const bool again = before != nullptr;
   const bool reported = again && leader_ == model::ServerId();
   // The first pre-vote keeps leader_: the leader may still be there, although nothing relies on it.
   // A server that has to ask again has no leader, and its clients should use another server.
@@ -59,15 +68,30 @@ void Raft::Campaign(bool pre, bool transfer) {
   if (pre_vote) RequestVotes();
 }
 
-void Raft::RequestVotes() {
+// This server has granted `rival` a pre-vote. All followers see a leader's channel break at the
+// same moment, and far apart they would all get their pre-votes before any of them asks for a vote.
+void Raft::MakeWayFor(model::ServerId rival, const VoteRequest& request) {
+  auto* candidate = std::get_if<Candidate>(&state_);
+  if (candidate == nullptr || !candidate->pre || !candidate->may_withdraw) return;
+  const bool same_log = request.last == log_.last() && request.last_term == log_.last_term();
+  if (same_log && config_.id < rival) return;
+  candidate->may_withdraw = false;
+  candidate->withdrawn = true;
+  candidate->again_at = now_ + RetryDelay();
+}
+
+void Raft::RequestVote(model::ServerId voter) {
   const auto& candidate = std::get<Candidate>(state_);
+  Send(voter, VoteRequest{.term = candidate.pre ? term_ + 1 : term_,
+                          .pre_vote = candidate.pre,
+                          .transfer = candidate.transfer,
+                          .last = log_.last(),
+                          .last_term = log_.last_term()});
+}
+
+void Raft::RequestVotes() {
   for (const model::ServerId voter : members_.voters()) {
-    if (voter == config_.id) continue;
-    Send(voter, VoteRequest{.term = candidate.pre ? term_ + 1 : term_,
-                            .pre_vote = candidate.pre,
-                            .transfer = candidate.transfer,
-                            .last = log_.last(),
-                            .last_term = log_.last_term()});
+    if (voter != config_.id) RequestVote(voter);
   }
 }
 
@@ -92,6 +116,7 @@ void Raft::On(model::ServerId from, const VoteRequest& request) {
   if (request.pre_vote) {
     const bool granted = request.term > term_ && current && !HasLeaderOtherThan(from);
     SendOncePersisted(from, VoteReply{granted ? request.term : term_, true, granted});
+    if (granted) MakeWayFor(from, request);
     return;
   }
   if (request.term < term_) {
@@ -109,7 +134,8 @@ void Raft::On(model::ServerId from, const VoteRequest& request) {
 
 void Raft::On(model::ServerId from, const VoteReply& reply) {
   auto* candidate = std::get_if<Candidate>(&state_);
-  const bool asked = candidate != nullptr && candidate->pre == reply.pre_vote;
+  const bool asked =
+      candidate != nullptr && candidate->pre == reply.pre_vote && !candidate->withdrawn;
   if (asked && reply.granted && reply.term == (candidate->pre ? term_ + 1 : term_)) {
     candidate->granted.insert(from);
     CountVotes();
@@ -119,8 +145,7 @@ void Raft::On(model::ServerId from, const VoteReply& reply) {
     BecomeFollower(reply.term, {});
   } else if (asked && !reply.granted && !reply.pre_vote && reply.term == term_ && leader_gone_) {
     // Several servers have seen the leader go and stand at once. The vote may be split: retry soon.
-    candidate->again_at = std::min(candidate->again_at, now_ + Uniform(config_.failover_again_min,
-                                                                       config_.failover_again_max));
+    candidate->again_at = std::min(candidate->again_at, now_ + RetryDelay());
   }
 }
 

@@ -84,7 +84,8 @@ void Raft::On(model::ServerId from, AppendRequest& request) {
     return;
   }
   TakeEntries(request);
-  if (request.committed > committed_) CommitUpTo(std::min(request.committed, verified_));
+  // A heartbeat with a newer commit index may have overtaken these entries.
+  if (leader_committed_ > committed_) CommitUpTo(std::min(leader_committed_, verified_));
 }
 
 void Raft::TakeEntries(AppendRequest& request) {

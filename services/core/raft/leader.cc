@@ -43,8 +43,15 @@ void Raft::UpdateFollowers() {
   if (leader == nullptr) return;
   for (const model::Member& member : members_.current().members) {
     if (member.id == config_.id) continue;
-    const auto [follower, fresh] = leader->followers.try_emplace(member.id, log_.last() + 1);
-    if (fresh) follower->second.heard = now_;
+    const auto [place, fresh] = leader->followers.try_emplace(member.id, log_.last() + 1);
+    Progress& follower = place->second;
+    // With another storage it is another server, which has nothing of what the old one
+    // acknowledged.
+    const bool replaced = follower.storage && follower.storage != member.storage &&
+                          !Is(model::Mutant::kReplacementKeepsProgress);
+    if (replaced) follower = Progress(log_.last() + 1);
+    if (fresh || replaced) follower.heard = now_;
+    follower.storage = member.storage;
   }
   absl::erase_if(leader->followers, [this](const auto& follower) {
     return members_.current().Find(follower.first) == nullptr;
@@ -76,6 +83,10 @@ bool Raft::PeerStarted(base::Instant now, model::ServerId peer, model::StartCoun
 
 void Raft::PeerReady(base::Instant now, model::ServerId peer) {
   AdvanceClock(now);
+  const auto* candidate = std::get_if<Candidate>(&state_);
+  if (candidate != nullptr && !candidate->vote && !candidate->withdrawn && members_.IsVoter(peer)) {
+    RequestVote(peer);
+  }
   auto* leader = std::get_if<Leader>(&state_);
   if (leader == nullptr) return;
   const auto found = leader->followers.find(peer);
@@ -109,7 +120,6 @@ void Raft::On(model::ServerId from, const AppendReply& reply) {
   }
   // Only a follower with another history has more than its leader.
   if (reply.match > log_.last()) return;
-  follower.window.Acknowledged(now_, reply.match.value(), config_.queue_delay_max());
   if (follower.Acknowledged(reply.match)) TryCommit();
 }
 
@@ -186,7 +196,13 @@ void Raft::On(model::ServerId from, const HeartbeatReply& reply) {
   follower.stalled = reply.stalled;
   UpdateEnsembleCapacity();
   follower.heard = now_;
-  follower.HeartbeatAcknowledged(reply.round, std::min(reply.verified, log_.last()));
+  if (const auto check =
+          follower.HeartbeatAcknowledged(reply.round, std::min(reply.verified, log_.last()))) {
+    Send(from, AppendRequest{.term = term_,
+                             .previous = check->index,
+                             .previous_term = check->term,
+                             .committed = committed_});
+  }
   if (reply.round > follower.acked_round) {
     follower.acked_round = reply.round;
     ConfirmRounds();
@@ -268,7 +284,6 @@ void Raft::SendAppendsTo(model::ServerId to, Progress& follower) {
   const bool takes = follower.HasRoom() || (leader_no_space_ && !follower.stalled);
   while (follower.MaySend() && takes && !follower.waits_for_disk) {
     if (!probe && follower.next() > log_.last()) return;
-    if (follower.in_flight_bytes() >= follower.window.bytes()) return;
     const model::Revision previous = follower.next() - 1;
     const std::optional<model::Term> previous_term = log_.TermAt(previous);
     if (!previous_term) {
@@ -306,8 +321,9 @@ void Raft::SendEntries(model::ServerId to, Progress& follower, model::Revision p
                        model::Term previous_term, std::vector<EntryRef> entries) {
   size_t bytes = 0;
   for (const EntryRef& entry : entries) bytes += entry->bytes();
-  follower.Sent(previous + entries.size(), bytes, std::get<Leader>(state_).last_round);
-  follower.window.Sent(now_, (previous + entries.size()).value(), follower.in_flight_bytes());
+  const model::Term last_term = entries.empty() ? previous_term : entries.back()->term;
+  follower.Sent(previous_term, {previous + entries.size(), last_term}, bytes,
+                std::get<Leader>(state_).last_round);
   follower.sent_committed = committed_;
   Send(to, AppendRequest{.term = term_,
                          .previous = previous,
@@ -325,6 +341,9 @@ void Raft::EntriesRead(base::Instant now, model::Revision first,
   auto* leader = std::get_if<Leader>(&state_);
   if (leader == nullptr || leader->disk_read != first) return;
   leader->disk_read.reset();
+  if (entries.empty() && first >= first_on_disk_) {
+    first_on_disk_ = std::max(first_on_disk_, log_.first());
+  }
   std::vector<EntryRef> refs;
   size_t bytes = 0;
   for (model::Entry& entry : entries) {

@@ -20,17 +20,18 @@ bool Progress::MaySend() const {
   return false;
 }
 
-void Progress::Sent(model::Revision last, size_t bytes, uint64_t round) {
+void Progress::Sent(model::Term previous_term, Position last, size_t bytes, uint64_t round) {
   CHECK(MaySend());
-  CHECK(last + 1 >= next_);
+  CHECK(last.index + 1 >= next_);
   last_sent_round_ = round;
   if (state_ == State::kProbe) {
     probe_sent_ = true;
     probe_ = {last, bytes};
+    probe_previous_term_ = previous_term;
     return;
   }
-  if (last < next_) return;  // no entries, so no acknowledgement will follow
-  next_ = last + 1;
+  if (last.index < next_) return;  // no entries, so no acknowledgement will follow
+  next_ = last.index + 1;
   in_flight_.push_back({last, bytes});
   in_flight_bytes_ += bytes;
 }
@@ -43,7 +44,7 @@ bool Progress::Acknowledged(model::Revision match) {
     return news;
   }
   next_ = std::max(next_, match_ + 1);
-  while (!in_flight_.empty() && in_flight_.front().last <= match_) {
+  while (!in_flight_.empty() && in_flight_.front().last.index <= match_) {
     in_flight_bytes_ -= in_flight_.front().bytes;
     in_flight_.pop_front();
   }
@@ -55,13 +56,13 @@ bool Progress::Acknowledged(model::Revision match) {
 // Either the probe was accepted, or an earlier acknowledgement shows where the logs agree. If the
 // probe's entries follow that point, they are in flight and need not be sent again.
 void Progress::Replicate() {
-  const bool carries = probe_sent_ && match_ + 1 >= next_ && probe_.last > match_;
+  const bool carries = probe_sent_ && match_ + 1 >= next_ && probe_.last.index > match_;
   state_ = State::kReplicate;
   next_ = match_ + 1;
   if (!carries) return;
   in_flight_.push_back(probe_);
   in_flight_bytes_ = probe_.bytes;
-  next_ = probe_.last + 1;
+  next_ = probe_.last.index + 1;
 }
 
 void Progress::Refused(model::Revision previous, model::Revision hint) {
@@ -71,17 +72,16 @@ void Progress::Refused(model::Revision previous, model::Revision hint) {
   Probe(std::max(match_, std::min(hint, previous - 1)) + 1);
 }
 
-void Progress::HeartbeatAcknowledged(uint64_t round, model::Revision verified) {
-  if (round <= last_sent_round_) return;
-  if (state_ == State::kProbe) {
-    probe_sent_ = false;
-  } else if (state_ == State::kReplicate && verified + 1 < next_) {
-    Probe(match_ + 1);
-  } else if (state_ == State::kSnapshot && snapshot_deadline_ != base::kNever &&
-             verified > match_) {
+std::optional<Progress::Position> Progress::HeartbeatAcknowledged(uint64_t round,
+                                                                  model::Revision verified) {
+  if (round <= last_sent_round_) return std::nullopt;
+  if (state_ == State::kProbe && probe_sent_) return Position{next_ - 1, probe_previous_term_};
+  if (!in_flight_.empty() && verified < in_flight_.back().last.index) return in_flight_.back().last;
+  if (state_ == State::kSnapshot && snapshot_deadline_ != base::kNever && verified > match_) {
     // It has installed the snapshot, but its acknowledgement was lost.
     Probe(verified + 1);
   }
+  return std::nullopt;
 }
 
 void Progress::WaitForSnapshot() {

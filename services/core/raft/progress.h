@@ -15,16 +15,21 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <optional>
 
 #include "base/time.h"
 #include "model/ids.h"
-#include "raft/send_window.h"
 
 namespace pando::raft {
 
 class Progress {
  public:
   enum class State : uint8_t { kProbe, kReplicate, kSnapshot };
+  struct Position {
+    model::Revision index;
+    model::Term term;
+    friend bool operator==(const Position&, const Position&) = default;
+  };
 
   // A follower whose log may agree with all entries before `next`. Nothing else is known.
   explicit Progress(model::Revision next) : next_(next) {}
@@ -35,21 +40,23 @@ class Progress {
   // The next entry to send.
   model::Revision next() const { return next_; }
 
-  size_t in_flight_bytes() const { return in_flight_bytes_; }
-
   // Returns true if an AppendRequest may be sent.
   bool MaySend() const;
-  // An AppendRequest was sent during heartbeat round `round`. Its entries have `bytes` and end with
-  // `last` (next() - 1 if there are none).
-  void Sent(model::Revision last, size_t bytes, uint64_t round);
+  // An AppendRequest was sent during heartbeat round `round`. Its entries follow one of
+  // `previous_term`, have `bytes`, and end with `last` (at next() - 1 if there are none).
+  void Sent(model::Term previous_term, Position last, size_t bytes, uint64_t round);
 
   // The follower has everything up to `match` on disk. Returns false if that was known.
   bool Acknowledged(model::Revision match);
   // The follower refused the entries after `previous`. The logs may agree up to `hint`.
   void Refused(model::Revision previous, model::Revision hint);
   // The follower has answered heartbeat round `round`, and then had everything up to `verified`.
-  // Any other entries that were sent before that round are lost.
-  void HeartbeatAcknowledged(uint64_t round, model::Revision verified);
+  // Other entries that were sent before that round are lost, or the heartbeat has overtaken them.
+  // If there are any, returns the position for an AppendRequest without entries. That travels
+  // behind them, so its reply tells which it is, and nothing large is sent twice over a narrow
+  // link.
+  [[nodiscard]] std::optional<Position> HeartbeatAcknowledged(uint64_t round,
+                                                              model::Revision verified);
 
   // Everything in flight is lost: the channel is new, or a snapshot failed or took too long. Probes
   // at `next`, the end of the leader's log, because the follower may have more than it has
@@ -68,15 +75,15 @@ class Progress {
   uint64_t acked_round = 0;        // the newest heartbeat round that the follower answered
   base::Instant heard;             // when it last answered one, or when this leader got to know it
   model::Revision sent_committed;  // the newest commit index that was sent to it
+  model::StorageId storage;        // of its row in the membership
   model::StartCount start;         // the start of the follower that its acknowledgements come from
   bool no_space = false;           // reported by the follower: its disk is full
   bool stalled = false;            // reported by the follower: it accepts no entries at all
   bool waits_for_disk = false;     // the entries that it needs are being read
-  SendWindow window;
 
  private:
   struct InFlight {
-    model::Revision last;
+    Position last;
     size_t bytes = 0;
   };
   void Probe(model::Revision next);
@@ -87,6 +94,7 @@ class Progress {
   model::Revision next_;
   bool probe_sent_ = false;  // kProbe: a request is in flight
   InFlight probe_;           // the entries in it
+  model::Term probe_previous_term_;
   uint64_t last_sent_round_ = 0;
   std::deque<InFlight> in_flight_;  // kReplicate
   size_t in_flight_bytes_ = 0;

@@ -11,6 +11,10 @@ namespace {
 using model::Revision;
 using State = Progress::State;
 
+constexpr model::Term kBefore{1};
+
+Progress::Position At(uint64_t index) { return {Revision(index), model::Term(2)}; }
+
 Progress Replicating(uint64_t match) {
   Progress progress(Revision(match + 1));
   progress.Acknowledged(Revision(match));
@@ -20,7 +24,7 @@ Progress Replicating(uint64_t match) {
 TEST(Progress, SendsOneProbeUntilAcknowledged) {
   Progress progress(Revision(10));
   ASSERT_TRUE(progress.MaySend());
-  progress.Sent(Revision(12), 100, 1);
+  progress.Sent(kBefore, At(12), 100, 1);
   EXPECT_FALSE(progress.MaySend());
   EXPECT_EQ(progress.next(), Revision(10));
   EXPECT_TRUE(progress.Acknowledged(Revision(12)));
@@ -32,7 +36,7 @@ TEST(Progress, SendsOneProbeUntilAcknowledged) {
 // The follower may acknowledge earlier entries while it still writes those of the probe.
 TEST(Progress, DoesNotResendProbeEntries) {
   Progress progress(Revision(10));
-  progress.Sent(Revision(12), model::kInFlightBytesMax, 1);
+  progress.Sent(kBefore, At(12), model::kInFlightBytesMax, 1);
   EXPECT_TRUE(progress.Acknowledged(Revision(9)));
   EXPECT_EQ(progress.state(), State::kReplicate);
   EXPECT_EQ(progress.next(), Revision(13));
@@ -43,21 +47,21 @@ TEST(Progress, DoesNotResendProbeEntries) {
 
 TEST(Progress, OlderAcknowledgementDoesNotCoverProbe) {
   Progress progress(Revision(10));
-  progress.Sent(Revision(12), 100, 1);
+  progress.Sent(kBefore, At(12), 100, 1);
   EXPECT_TRUE(progress.Acknowledged(Revision(5)));
   EXPECT_EQ(progress.next(), Revision(6));
   progress.Refused(Revision(9), Revision(5));  // the reply to the probe
   EXPECT_EQ(progress.next(), Revision(6));
 }
 
-TEST(Progress, ResendsLostProbeAfterLaterRound) {
+TEST(Progress, RepeatsProbeWithoutEntriesAfterLaterRound) {
   Progress progress(Revision(10));
-  progress.Sent(Revision(12), 100, 3);
+  progress.Sent(kBefore, At(12), 100, 3);
   // A reply to a round that was sent before the probe.
-  progress.HeartbeatAcknowledged(3, Revision());
+  EXPECT_FALSE(progress.HeartbeatAcknowledged(3, Revision()));
+  EXPECT_EQ(progress.HeartbeatAcknowledged(4, Revision()),
+            (Progress::Position{Revision(9), kBefore}));
   EXPECT_FALSE(progress.MaySend());
-  progress.HeartbeatAcknowledged(4, Revision());
-  EXPECT_TRUE(progress.MaySend());
 }
 
 TEST(Progress, PipelinesUpToMessageLimit) {
@@ -65,23 +69,23 @@ TEST(Progress, PipelinesUpToMessageLimit) {
   uint64_t last = 0;
   for (size_t i = 0; i < model::kInFlightMessagesMax; ++i) {
     ASSERT_TRUE(progress.MaySend()) << i;
-    progress.Sent(Revision(++last), 1, 1);
+    progress.Sent(kBefore, At(++last), 1, 1);
   }
   EXPECT_FALSE(progress.MaySend());
   progress.Acknowledged(Revision(1));
   EXPECT_TRUE(progress.MaySend());
-  progress.Sent(Revision(++last), 1, 1);
+  progress.Sent(kBefore, At(++last), 1, 1);
   EXPECT_FALSE(progress.MaySend());
   progress.Acknowledged(Revision(last));  // one acknowledgement for all
-  for (size_t i = 0; i < model::kInFlightMessagesMax; ++i) progress.Sent(Revision(++last), 1, 1);
+  for (size_t i = 0; i < model::kInFlightMessagesMax; ++i) progress.Sent(kBefore, At(++last), 1, 1);
   EXPECT_FALSE(progress.MaySend());
 }
 
 TEST(Progress, PipelinesUpToByteLimit) {
   Progress progress = Replicating(0);
-  progress.Sent(Revision(1), model::kInFlightBytesMax - 1, 1);
+  progress.Sent(kBefore, At(1), model::kInFlightBytesMax - 1, 1);
   ASSERT_TRUE(progress.MaySend());
-  progress.Sent(Revision(2), 1, 1);
+  progress.Sent(kBefore, At(2), 1, 1);
   EXPECT_FALSE(progress.MaySend());
   progress.Acknowledged(Revision(1));
   EXPECT_TRUE(progress.MaySend());
@@ -89,7 +93,7 @@ TEST(Progress, PipelinesUpToByteLimit) {
 
 TEST(Progress, EmptyMessagesDoNotCountTowardLimits) {
   Progress progress = Replicating(5);
-  for (size_t i = 0; i < 2 * model::kInFlightMessagesMax; ++i) progress.Sent(Revision(5), 0, 1);
+  for (size_t i = 0; i < 2 * model::kInFlightMessagesMax; ++i) progress.Sent(kBefore, At(5), 0, 1);
   EXPECT_TRUE(progress.MaySend());
 }
 
@@ -107,7 +111,7 @@ TEST(Progress, RefusalMovesNextToHint) {
   };
   for (const Refusal& c : cases) {
     Progress progress = Replicating(c.match);
-    if (c.match < 9) progress.Sent(Revision(12), 10, 1);
+    if (c.match < 9) progress.Sent(kBefore, At(12), 10, 1);
     progress.Refused(Revision(c.previous), Revision(c.hint));
     EXPECT_EQ(progress.next(), Revision(c.next)) << c.what;
   }
@@ -115,24 +119,24 @@ TEST(Progress, RefusalMovesNextToHint) {
 
 TEST(Progress, RepeatedRefusalMovesProbeOnce) {
   Progress progress(Revision(10));
-  progress.Sent(Revision(9), 0, 1);
+  progress.Sent(kBefore, At(9), 0, 1);
   progress.Refused(Revision(9), Revision(5));
-  progress.Sent(Revision(5), 0, 1);
+  progress.Sent(kBefore, At(5), 0, 1);
   progress.Refused(Revision(9), Revision(5));
   EXPECT_EQ(progress.next(), Revision(6));
   EXPECT_FALSE(progress.MaySend());
 }
 
-TEST(Progress, ResendsEntriesMissingInLaterRound) {
+TEST(Progress, ResendsMissingEntriesOnlyOnceTheyAreKnownToBeLost) {
   Progress progress = Replicating(5);
-  progress.Sent(Revision(8), 100, 2);
-  progress.HeartbeatAcknowledged(2, Revision(5));
+  progress.Sent(kBefore, At(8), 100, 2);
+  EXPECT_FALSE(progress.HeartbeatAcknowledged(2, Revision(5)));
+  EXPECT_FALSE(progress.HeartbeatAcknowledged(3, Revision(8)));  // received, but not on disk yet
+  EXPECT_EQ(progress.HeartbeatAcknowledged(4, Revision(7)), At(8));
   EXPECT_EQ(progress.next(), Revision(9));
-  progress.HeartbeatAcknowledged(3, Revision(8));  // received, but not on disk yet
-  EXPECT_EQ(progress.next(), Revision(9));
-  progress.HeartbeatAcknowledged(4, Revision(7));
+  progress.Refused(Revision(8), Revision(7));
   EXPECT_EQ(progress.state(), State::kProbe);
-  EXPECT_EQ(progress.next(), Revision(6));
+  EXPECT_EQ(progress.next(), Revision(8));
 }
 
 TEST(Progress, WaitsForSnapshotUntilMatchAdvances) {
@@ -141,7 +145,7 @@ TEST(Progress, WaitsForSnapshotUntilMatchAdvances) {
   EXPECT_FALSE(progress.MaySend());
   progress.Acknowledged(Revision(5));
   progress.Refused(Revision(9), Revision(7));
-  progress.HeartbeatAcknowledged(99, Revision(5));
+  EXPECT_FALSE(progress.HeartbeatAcknowledged(99, Revision(5)));
   EXPECT_EQ(progress.state(), State::kSnapshot);
   progress.Acknowledged(Revision(20));
   EXPECT_EQ(progress.state(), State::kProbe);
@@ -150,7 +154,7 @@ TEST(Progress, WaitsForSnapshotUntilMatchAdvances) {
 
 TEST(Progress, OlderAcknowledgementDoesNotLowerMatch) {
   Progress progress = Replicating(9);
-  progress.Sent(Revision(12), 100, 1);
+  progress.Sent(kBefore, At(12), 100, 1);
   EXPECT_FALSE(progress.Acknowledged(Revision(3)));
   EXPECT_EQ(progress.match(), Revision(9));
   EXPECT_EQ(progress.next(), Revision(13));
@@ -158,12 +162,12 @@ TEST(Progress, OlderAcknowledgementDoesNotLowerMatch) {
 
 TEST(Progress, RestartClearsInFlightButKeepsMatch) {
   Progress progress = Replicating(9);
-  for (size_t i = 0; i < model::kInFlightMessagesMax; ++i) progress.Sent(Revision(10 + i), 1, 1);
+  for (size_t i = 0; i < model::kInFlightMessagesMax; ++i) progress.Sent(kBefore, At(10 + i), 1, 1);
   progress.Restart(Revision(500));
   EXPECT_TRUE(progress.MaySend());
   EXPECT_EQ(progress.match(), Revision(9));
   EXPECT_EQ(progress.next(), Revision(500));
-  progress.Sent(Revision(499), 0, 1);
+  progress.Sent(kBefore, At(499), 0, 1);
   progress.Acknowledged(Revision(9));
   EXPECT_EQ(progress.state(), State::kReplicate);
   EXPECT_TRUE(progress.MaySend());
@@ -173,10 +177,10 @@ TEST(Progress, HeartbeatReplyRevealsInstalledSnapshot) {
   Progress progress = Replicating(5);
   progress.WaitForSnapshot();
   // Not because of this snapshot, which is still being sent.
-  progress.HeartbeatAcknowledged(98, Revision(20));
+  EXPECT_FALSE(progress.HeartbeatAcknowledged(98, Revision(20)));
   EXPECT_EQ(progress.state(), State::kSnapshot);
   progress.SnapshotSent(base::Instant{std::chrono::seconds(60)});
-  progress.HeartbeatAcknowledged(99, Revision(20));
+  EXPECT_FALSE(progress.HeartbeatAcknowledged(99, Revision(20)));
   EXPECT_EQ(progress.state(), State::kProbe);
   EXPECT_EQ(progress.next(), Revision(21));
 }

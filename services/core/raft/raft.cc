@@ -212,9 +212,8 @@ void Raft::Compact(model::Revision stored) {
 }
 
 void Raft::DropPrefix(model::Revision first) {
-  CHECK(first >= first_on_disk_);
   CHECK(first <= committed_ + 1);
-  first_on_disk_ = first;
+  first_on_disk_ = std::max(first_on_disk_, first);
 }
 
 void Raft::Installed(base::Instant now, model::Revision index, model::Term term,

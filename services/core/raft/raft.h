@@ -20,6 +20,8 @@
 //   membership (4.1): in force when appended; changes one voter at a time, and only after the first
 //     entry of the term is committed
 //   fast failover: a follower whose channel from the leader breaks asks for pre-votes within 20 ms
+//   tie-break: of servers that ask for pre-votes at once, the one with the longest log and then the
+//     lowest id goes on. The others wait for it, so that the vote is not split
 //
 // Owned by the core thread.
 #ifndef PANDO_RAFT_RAFT_H_
@@ -59,7 +61,7 @@ struct Config {
   base::Duration election_min = std::chrono::milliseconds(400);
   base::Duration election_max = std::chrono::milliseconds(800);
   // Delays before a candidacy after the leader's channel broke: for the first, and for all later
-  // ones.
+  // ones, which also wait for two to three round trips.
   base::Duration failover_first_max = std::chrono::milliseconds(20);
   base::Duration failover_again_min = std::chrono::milliseconds(20);
   base::Duration failover_again_max = std::chrono::milliseconds(50);
@@ -71,9 +73,6 @@ struct Config {
   size_t append_bytes_max = model::kAppendBytesMax;
   // A leader accepts no commands while it has this much that is not committed.
   size_t uncommitted_bytes_max = model::kUncommittedBytesMax;
-
-  // How long other messages may queue behind the entries or commands for a peer; see SendWindow.
-  base::Duration queue_delay_max() const { return election_min / 4; }
 };
 
 // The durable state at the start.
@@ -129,7 +128,8 @@ class Raft {
   void Read(base::Instant now, ReadId id);
   // This append and all earlier ones are on disk.
   void Persisted(base::Instant now, AppendId id);
-  // The result of a LogRead. Empty: the log does not have the entries any more.
+  // The result of a LogRead. Empty: the log does not have the entries any more, or they are
+  // damaged. Followers that need them then get a snapshot.
   void EntriesRead(base::Instant now, model::Revision first, std::vector<model::Entry> entries);
   // Entries up to `stored` are needed in memory only for slow followers.
   void Compact(model::Revision stored);
@@ -151,6 +151,8 @@ class Raft {
 
   // Sets this server's capacity, which is reported to the leader, or by the leader to all.
   void SetCapacity(Capacity capacity);
+  // Sets the measured round trip to the farthest voter. Elections wait that long for their replies.
+  void SetRoundTrip(base::Duration round_trip) { round_trip_ = round_trip; }
 
   // --- Outputs --------------------------------------------------------------------------------
 
@@ -167,6 +169,11 @@ class Raft {
   model::ServerId vote() const { return vote_; }
   model::Revision committed() const { return committed_; }
   model::Revision last_index() const { return log_.last(); }
+  // The log up to here is on this server's disk.
+  model::Revision persisted() const { return persisted_; }
+  // The newest append that was handed to the disk, and the newest that is on it.
+  AppendId last_append() const { return last_append_; }
+  AppendId persisted_append() const { return persisted_append_; }
   // That of the newest membership entry in the log, committed or not.
   const model::Membership& membership() const { return members_.current(); }
   model::Revision membership_index() const { return members_.index(); }
@@ -176,6 +183,7 @@ class Raft {
   bool MayPropose() const;
   // Returns true if this server leads, and need not step down at `now`.
   bool HasQuorumAt(base::Instant now) const;
+  const Capacity& capacity() const { return capacity_; }
   // The size of a leader's uncommitted entries.
   size_t uncommitted_bytes() const { return uncommitted_bytes_; }
   // As last reported by the leader: it lacks room, or too many voters do for a majority.
@@ -184,6 +192,9 @@ class Raft {
   // The revision that this server must apply to be up to date, as far as it knows: the last commit
   // index from the leader, and for a leader also its own first entry.
   model::Revision known_committed() const;
+  // Returns true if an entry of this term is known to be committed. Until then, known_committed()
+  // may lack what earlier leaders have committed.
+  bool committed_in_term() const { return leader_ && log_.TermAt(committed_) == term_; }
   // Returns what this leader knows about a follower; null if it does not lead or does not know it.
   const Progress* FindProgress(model::ServerId peer) const;
   // Returns true if a majority of the voters of `next` has answered a recent heartbeat. A
@@ -209,6 +220,8 @@ class Raft {
   struct Candidate {  // also for pre-votes
     bool pre = true;
     bool transfer = false;
+    bool may_withdraw = true;  // not in two attempts in a row: the rival may be unable to win
+    bool withdrawn = false;    // it ignores the pre-votes of this attempt
     base::Instant again_at;
     AppendId vote;  // the append with its own vote; none once that is on disk
     absl::btree_set<model::ServerId> granted;
@@ -278,6 +291,9 @@ class Raft {
   // election.cc
   void ResetElectionTimer();
   void Campaign(bool pre, bool transfer);
+  base::Duration RetryDelay();
+  void MakeWayFor(model::ServerId rival, const VoteRequest& request);
+  void RequestVote(model::ServerId voter);
   void RequestVotes();
   void CountVotes();
   bool HasLeaderOtherThan(model::ServerId candidate) const;
@@ -336,6 +352,7 @@ class Raft {
   bool leader_overloaded_ = false;
   model::Revision leader_committed_;
   Capacity capacity_;
+  base::Duration round_trip_{0};
 
   model::Revision committed_;
   model::Revision delivered_;  // committed, also on this server's disk, and put into an Output

@@ -26,17 +26,18 @@ Forwarding::Forwarding(Context& ctx)
       send_again_after_(kSendAgainMin) {}
 
 void Forwarding::Send() {
-  // There is no reply to a forwarded command: it was lost if it is not applied in time.
+  const model::ServerId leader = ctx_.raft.leader();
+  // There is no reply to a forwarded command: it was lost if it is not applied in time, unless it
+  // still waits for a narrow link.
   if (ctx_.now >= send_again_) {
-    pending_.SendAgain();
+    if (!ctx_.adapters.peers->IsCongested(leader)) pending_.SendAgain();
     send_again_ = base::kNever;
     send_again_after_ = std::min(2 * send_again_after_, kSendAgainMax);
   }
-  const model::ServerId leader = ctx_.raft.leader();
   io::Forward forward;
   size_t bytes = 0;
   while (PendingCommand* pending = pending_.NextToSend()) {
-    if (pending_.sent_bytes() >= std::min(window_.bytes(), model::kForwardWindowBytesMax)) break;
+    if (pending_.sent_bytes() >= model::kForwardWindowBytesMax) break;
     ++forwarded_commands_;
     if (forward.commands.empty()) {
       forward.first = pending->command.number;
@@ -45,7 +46,6 @@ void Forwarding::Send() {
     forward.commands.push_back(codec::EncodeCommand(pending->command));
     bytes += forward.commands.back().size();
     pending_.Sent();
-    window_.Sent(ctx_.now, pending->command.number.value(), pending_.sent_bytes());
     if (bytes < model::kForwardBytesMax) continue;
     ctx_.Enqueue(leader, std::exchange(forward, {}));
     bytes = 0;
@@ -70,7 +70,6 @@ void Forwarding::OnApplied(const model::Command& command, model::Reply&& reply) 
         "copy of this data directory. Stop one of the two for good");
   }
   const PendingCommand pending = pending_.TakeApplied(command.number);
-  window_.Acknowledged(ctx_.now, command.number.value(), ctx_.options.raft.queue_delay_max());
   send_again_after_ = kSendAgainMin;
   send_again_ = pending_.oldest() == nullptr ? base::kNever : ctx_.now + send_again_after_;
   if (pending.answered) return ctx_.joins.OnEnded(pending.command);

@@ -11,7 +11,6 @@
 #include "model/command.h"
 #include "model/ids.h"
 #include "model/reply.h"
-#include "raft/send_window.h"
 #include "replica/context.h"
 #include "replica/pending.h"
 
@@ -38,7 +37,6 @@ class Forwarding {
  private:
   Context& ctx_;
   Pending pending_;
-  raft::SendWindow window_;
   // When to repeat commands if none is applied.
   base::Instant send_again_ = base::kNever;
   base::Duration send_again_after_;

@@ -25,6 +25,7 @@ struct RecordingPeers : io::Peers {
   void Send(model::ServerId, std::vector<io::PeerMessage> messages) override {
     for (io::PeerMessage& message : messages) sent.push_back(std::move(message));
   }
+  bool IsCongested(model::ServerId) override { return false; }
   void Refuse(io::ChannelId channel, io::Refusal refusal, std::string) override {
     refused.emplace_back(channel, refusal);
   }
