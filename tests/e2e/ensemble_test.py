@@ -286,15 +286,26 @@ class Members(EnsembleTest):
         self.assertEqual(done.returncode, REFUSED)
         self.assertRegex(done.stderr, r"no member 9 \(NO_NODE\)")
 
-    def test_member_without_its_data_is_refused(self):
+    def test_member_without_its_data_comes_back_by_itself(self):
+        self.ensemble.pando("create", "/a")
+        for wiped in (self.ensemble.followers()[0], self.ensemble.leader()):
+            before = self.members()[wiped.id]
+            wiped.kill()
+            shutil.rmtree(wiped.data_dir)
+            wiped.start()
+            self.assertEqual(wiped.pando("ls", "/").stdout, "a\n")
+            self.assertEqual(self.members()[wiped.id]["role"], "VOTER")
+            self.assertNotEqual(self.members()[wiped.id], before)
+
+    def test_member_without_its_data_is_refused_without_self_repair(self):
         wiped = self.ensemble.followers()[0]
         self.ensemble.pando("create", "/a")
         wiped.stop()
         shutil.rmtree(wiped.data_dir)
-        wiped.spawn()
+        wiped.spawn("--self-repair=off")
         harness.wait_until(lambda: "WRONG_STORAGE" in wiped.log(), 20, "it is refused")
-        self.assertIn(f"the data of server {wiped.id} is gone: remove it and add it again",
-                      wiped.log())
+        self.assertIn(f"the data of server {wiped.id} is gone, and --self-repair is not on: "
+                      "remove it and add it again", wiped.log())
         self.assertNotEqual(wiped.http("/readyz")[0], 200)
         wiped.close()
 
@@ -314,8 +325,8 @@ class UnusableServers(EnsembleTest):
         leader, gone = self.ensemble.leader(), self.ensemble.followers()[0]
         gone.stop()
         stranger = self.server(f"--initial-cluster={gone.id}=127.0.0.1:{gone.ports[1]}",
-                               server_id=gone.id, data_dir=self.folder / "stranger",
-                               ports=gone.ports).start()
+                               "--self-repair=off", server_id=gone.id,
+                               data_dir=self.folder / "stranger", ports=gone.ports).start()
         stranger.pando("create", "/theirs")
         harness.wait_until(lambda: "WRONG_CLUSTER" in leader.log(), 20, "it is refused")
         leader.pando("create", "/ours")

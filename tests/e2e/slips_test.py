@@ -64,9 +64,26 @@ class Slips(harness.TestCase):
         other.start()
 
         follower.data_dir = self.folder / "old"
-        status, output = follower.run_to_end()
+        status, output = follower.run_to_end("--self-repair=off")
         self.assertEqual(status, WRONG_DATA, output)
         self.assertIn("old copy of its data directory", output)
+
+        follower.start()
+        self.assertEqual(follower.pando("ls", "/").stdout, other.pando("ls", "/").stdout)
+        self.assertIn("has its data and its place in the ensemble back", follower.log())
+
+    def test_a_founder_that_began_alone_rejoins_after_it_was_wiped(self):
+        founder, *later = self.ensemble.servers.values()
+        founder.flags = []
+        founder.start().pando("create", "/kept")
+        for server in later:
+            server.flags = [f"--join=127.0.0.1:{founder.ports[1]}", "--join-as=voter"]
+            server.start()
+        founder.kill()
+        shutil.rmtree(founder.data_dir)
+        founder.start()
+        self.assertEqual(founder.pando("ls", "/").stdout, "kept\n")
+        self.assertEqual(founder.pando("member", "ls").stdout.count("VOTER"), 3)
 
     def test_a_clone_is_refused_and_the_member_stays(self):
         follower = self.ensemble.start().followers()[0]

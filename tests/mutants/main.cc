@@ -45,6 +45,14 @@ constexpr Hunt kHunts[] = {
     {Mutant::kUnverifiedCommitted, "unverified-committed", 60},
     {Mutant::kOldAppendCuts, "old-append-cuts", 20},
     {Mutant::kTwoChangesAtOnce, "two-changes-at-once", 150},
+    {Mutant::kNeededDamageSkipped, "needed-damage-skipped", 60},
+    {Mutant::kReplacementKeepsVote, "replacement-keeps-vote", 60},
+    {Mutant::kReplacementKeepsProgress, "replacement-keeps-progress", 60},
+    {Mutant::kPromotedTooEarly, "promoted-too-early", 60},
+    {Mutant::kLiveMemberReplaced, "live-member-replaced", 120},
+    {Mutant::kLostDataFounds, "lost-data-founds", 60},
+    {Mutant::kRepairEndsEarly, "repair-ends-early", 120},
+    {Mutant::kReadBeforeReplay, "read-before-replay", 20},
     {Mutant::kReadBeforeNoop, "read-before-noop", 300},
     {Mutant::kReadUnconfirmed, "read-unconfirmed", 200},
     {Mutant::kMinRevisionIgnored, "min-revision-ignored", 120},
@@ -57,7 +65,7 @@ constexpr Hunt kHunts[] = {
     {Mutant::kEventsSkipped, "events-skipped", 120},
     {Mutant::kNamespaceEventLeaks, "namespace-event-leaks", 120},
 };
-static_assert(std::size(kHunts) + 9 == static_cast<size_t>(Mutant::kCount));
+static_assert(std::size(kHunts) + 1 == static_cast<size_t>(Mutant::kCount));
 
 // A seed that takes longer does not count as found. Its process is killed, and the test fails.
 constexpr unsigned kSecondsMax = 60;

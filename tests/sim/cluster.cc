@@ -50,6 +50,7 @@ Cluster::Cluster(uint64_t seed, TraceLine trace)
   // In half of the runs, all servers begin with an older version and are upgraded one by one.
   const uint32_t old_version = seed % 2 == 0 ? kFirstVersion : kPreviousVersion;
   common_.machine_version_max = rng_.Chance(500) ? kNewVersion : old_version;
+  common_.self_repair = rng_.Chance(900);
   // In some runs every request is a job for the worker, in others those that touch several nodes.
   if (rng_.Chance(500)) common_.long_job_cost = rng_.Between(1, 3);
   common_.stall_timeout = milliseconds(rng_.Between(2'000, 10'000));
@@ -73,7 +74,7 @@ Cluster::Cluster(uint64_t seed, TraceLine trace)
 
   const uint64_t size = rng_.Between(1, 5);
   for (uint64_t id = 1; id <= size; ++id) initial_.emplace_back(id);
-  for (uint64_t id = 1; id <= size; ++id) AddServer(false);
+  for (uint64_t id = 1; id <= size; ++id) AddServer(Joins::kNo);
 }
 
 void Cluster::Trace(const std::string& line) {
@@ -82,14 +83,15 @@ void Cluster::Trace(const std::string& line) {
   }
 }
 
-Cluster::Server& Cluster::AddServer(bool joins) {
+Cluster::Server& Cluster::AddServer(Joins joins) {
   const model::ServerId id(servers_.size() + 1);
   SimServerOptions options = common_;
   options.id = id;
-  if (joins) {
+  if (joins != Joins::kNo) {
     options.machine_version_max = kNewVersion;
     options.initial.clear();
     options.join = Ids();
+    options.joins_as_voter = joins == Joins::kAsVoter;
   } else {
     options.initial = initial_;
   }
@@ -97,6 +99,8 @@ Cluster::Server& Cluster::AddServer(bool joins) {
   options.on_applied = [this](model::ServerId server, const io::StoreWrite& write) {
     truth_.Applied(server, write);
   };
+  options.on_data_lost = [this](model::ServerId server) { OnDataLost(server); };
+  options.on_repaired = [this](model::ServerId server) { OnRepaired(server); };
   if (trace_) {
     options.on_event = [this](model::ServerId server, const std::string& event) {
       Trace(absl::StrCat("server ", server.value(), ": ", event));
@@ -166,7 +170,9 @@ bool Cluster::CanLoseMember() {
   if (Voters() < 3 || servers_.size() >= kServersMax || !OperatorsAreIdle()) return false;
   for (const auto& [id, server] : servers_) {
     if (server.removed) continue;
-    if (server.lost() || server.leaving || server.rolled_back_in != 0) return false;
+    if (server.lost() || server.repairing || server.leaving || server.rolled_back_in != 0) {
+      return false;
+    }
   }
   return true;
 }
@@ -178,7 +184,7 @@ bool Cluster::OperatorsAreIdle() const {
 // --- After every event --------------------------------------------------------------------------
 
 void Cluster::Check() {
-  for (const auto& [id, server] : servers_) {
+  for (auto& [id, server] : servers_) {
     const std::string& why = server.server->stop_reason();
     if (!why.empty() && !server.wiped && !server.damaged) {
       FailInvariant(absl::StrCat("server ", id.value(), " has stopped for no reason: ", why));
@@ -188,7 +194,15 @@ void Cluster::Check() {
     invariants_.Check(id, replica.raft(), committed_before_);
     if (replica.raft().role() == raft::Role::kLeader) {
       truth_.CheckLeader(id, replica.raft().term());
+      CheckRepairs(replica.raft());
       totals_.terms = std::max(totals_.terms, replica.raft().term().value());
+    }
+    version_ = std::max(version_, replica.machine().version());
+    if (server.repairing) {
+      const model::Member* self = replica.machine().membership().Find(id);
+      server.repairing =
+          self == nullptr || self->storage != server.server->storage() || self->becomes_voter;
+      totals_.repaired += !server.repairing;
     }
     truth_.CheckState(id, replica.machine().applied(), replica.machine().digest());
     if (replica.machine().version() > server.server->machine_version_max()) {
@@ -200,8 +214,8 @@ void Cluster::Check() {
 
 void Cluster::OnMessageSent(model::ServerId from, model::ServerId to,
                             const raft::Message& message) {
-  if (!servers_.contains(from)) return;  // a clone
-  invariants_.OnMessageSent(from, to, message);
+  if (!servers_.contains(from)) return;  // a clone or an impostor
+  invariants_.OnMessageSent(from, servers_.at(from).server->storage(), to, message);
   const auto* vote = std::get_if<raft::VoteReply>(&message);
   if (vote == nullptr || !vote->granted || vote->pre_vote || healing_) return;
   if (!rng_.Chance(voter_crash_chance_)) return;
@@ -227,6 +241,7 @@ void Cluster::Heal() {
   network_.SetFaults({});
   network_.UnblockAll();
   context_.quick = true;
+  if (!impostors_.empty() && impostors_.back()->running()) impostors_.back()->Kill();
   for (auto& [id, server] : servers_) {
     server.server->SetDiskDelay(milliseconds(2));
     server.server->SetDiskSpace(SimServer::DiskSpace::kEnough);
@@ -246,8 +261,11 @@ bool Cluster::Converged() {
     const SimServer* const one = server.server.get();
     if (!one->running() || one->replica().machine().applied() != applied) return false;
     if (one->incarnation() == server.rolled_back_in) return false;  // it must be stopped
-    if (!one->gauges().not_serving.empty()) return false;
+    if (!one->gauges().not_serving.empty() || server.repairing || member.becomes_voter)
+      return false;
   }
+  const replica::Gauges gauges = Leader()->gauges();
+  if (gauges.voters_healthy + gauges.learners_healthy != gauges.members) return false;
   if (multiplexed_->seen() < applied) return false;
   return std::all_of(watchers_.begin(), watchers_.end(),
                      [&](const auto& watcher) { return watcher->seen() >= applied; });
@@ -324,8 +342,8 @@ std::string Cluster::Describe() {
   for (const auto& client : clients_) absl::StrAppend(&text, ", client done ", client->done());
   for (auto& [id, server] : servers_) {
     absl::StrAppend(&text, "\n  server ", id.value(), ": ", server.removed ? "removed " : "",
-                    server.wiped ? "wiped " : "", server.leaving ? "leaving " : "",
-                    server.server->stop_reason());
+                    server.wiped ? "wiped " : "", server.repairing ? "repairing " : "",
+                    server.leaving ? "leaving " : "", server.server->stop_reason());
     if (!server.server->running()) continue;
     const replica::Gauges gauges = server.server->gauges();
     absl::StrAppend(&text, raft::RoleName(gauges.role), " term ", gauges.term.value(),
@@ -424,6 +442,7 @@ ClusterTotals Cluster::Run() {
   CheckCloneIsRefused();
   CheckPreVote();
   CheckLeaderStepsDown();
+  CheckNothingIsFoundedAnew();
 
   for (const auto& client : clients_) client->Abandon();
   // A write without a known outcome took effect when its unique data was written, or never. For a

@@ -38,7 +38,14 @@ enum class Fault : uint8_t {
   kLowMemory,
   kNoDescriptors,
   kRollBack,
-  kClone,  // only after the other faults have ended
+  kHungDisk,
+  kFarApart,
+  kNarrowLinks,
+  kAppliedLogRot,
+  kImpostor,
+  // These two come only after the other faults have ended.
+  kClone,
+  kAllDamaged,
   kCount,
 };
 const char* FaultName(Fault fault);
@@ -65,7 +72,8 @@ struct ClusterTotals {
   uint64_t denials = 0;  // by namespaces
   uint64_t turns = 0;    // of all servers' cores
   uint64_t terms = 0;
-  uint64_t replaced = 0;
+  uint64_t replaced = 0;  // by the operator
+  uint64_t repaired = 0;  // from the other servers, without the operator
   uint64_t virtual_ms = 0;
 
   void Add(const ClusterTotals& other);

@@ -314,6 +314,11 @@ void ClusterClient::CheckRead(const model::Reply& reply) const {
   if (reply.revision < attempt.min_revision) {
     FailInvariant(attempt.call.name + ": read backwards");
   }
+  if (reply.revision < server_->written_before_start()) {
+    FailInvariant(absl::StrCat(attempt.call.name, ": server ", server_->id().value(),
+                               " reads revision ", reply.revision.value(), ", and was at ",
+                               server_->written_before_start().value(), " before its start"));
+  }
   if (attempt.in_history && reply.revision < attempt.acknowledged) {
     FailInvariant(absl::StrCat(attempt.call.name, ": a LINEARIZABLE read of revision ",
                                reply.revision.value(), ", but somebody was told ",

@@ -91,33 +91,9 @@ bool Cluster::Do(Fault fault) {
       one->MoveWallClock(milliseconds(static_cast<int64_t>(rng_.Below(20'000)) - 10'000));
       return true;
     case Fault::kLogRot:
-    case Fault::kTreeRot: {
-      if (!CanLoseMember()) return false;
-      one->Kill();
-      const bool damaged = fault == Fault::kLogRot ? one->DamageLog() : one->DamageTree();
-      const bool mended = damaged && fault == Fault::kTreeRot && rng_.Chance(500) && one->Recover();
-      server.damaged |= damaged && !mended;
-      one->Start();
-      if (mended) Trace(absl::StrCat("server ", one->id().value(), " goes back to its snapshot"));
-      if (mended && !one->running()) FailInvariant("a snapshot does not mend the tree");
-      if (damaged && !mended && one->running()) FailInvariant("damage was not found");
-      return damaged;
-    }
+    case Fault::kTreeRot:
     case Fault::kWipe:
-      // A server whose initial membership is itself alone forms a new ensemble after a wipe,
-      // because no other server can refuse it.
-      if (!CanLoseMember() || initial_.size() == 1) return false;
-      one->Kill();
-      one->Wipe();
-      server.wiped = true;
-      invariants_.OnWiped(one->id());
-      one->Start();
-      // Before an operator replaces it, it may be asked for its vote.
-      if (SimServer* const leader = Leader(); leader != nullptr && rng_.Chance(500)) {
-        leader->Kill();
-        Restart(servers_.at(leader->id()), down);
-      }
-      return true;
+      return DamageSome(fault, down);
     case Fault::kAddMember:
       if (servers_.size() >= kServersMax || Voters() >= 5 || !OperatorsAreIdle()) return false;
       Join();
@@ -128,14 +104,7 @@ bool Cluster::Do(Fault fault) {
       return true;
     case Fault::kRemoveMember:
       if (!CanLoseMember()) return false;
-      server.leaving = true;
-      operator_->Order(io::RemoveMember{one->id()}, [this, &server](bool good) {
-        server.leaving = false;
-        if (!good) return;
-        server.removed = true;
-        if (server.server->running()) server.server->Kill();
-        Trace(absl::StrCat("server ", server.server->id().value(), " is removed"));
-      });
+      RemoveMember(server);
       return true;
     case Fault::kDemote:
       if (!CanLoseMember()) return false;
@@ -166,42 +135,40 @@ bool Cluster::Do(Fault fault) {
       return true;
     case Fault::kRollBack:
       return RollBack(server, down);
+    case Fault::kHungDisk:
+      one->SetDiskDelay(while_it_lasts * 2, while_it_lasts);
+      schedule_.After(while_it_lasts, [this, one] { one->SetDiskDelay(common_.disk_delay_max); });
+      return true;
+    case Fault::kFarApart: {
+      NetworkFaults faults = faults_;
+      faults.delay_min = milliseconds(rng_.Between(20, 100));
+      faults.delay_max = faults.delay_min + faults_.delay_max;
+      ChangeNetwork(faults, while_it_lasts * 2);
+      return true;
+    }
+    case Fault::kNarrowLinks: {
+      NetworkFaults faults = faults_;
+      faults.bulk_bytes_per_second = rng_.Between(2'000, 50'000);
+      ChangeNetwork(faults, while_it_lasts);
+      return true;
+    }
+    case Fault::kAppliedLogRot:
+      return RotAppliedLogs();
+    case Fault::kImpostor:
+      return StartImpostor(one->id(), while_it_lasts);
     case Fault::kClone:
+    case Fault::kAllDamaged:
     case Fault::kCount:
       break;
   }
   return false;
 }
 
-// Only what can be detected is tried: all other servers have seen this one with more entries.
-bool Cluster::RollBack(Server& server, base::Duration leader_down) {
-  SimServer* const one = server.server.get();
-  // A copy from when it was the only voter would lead at once, without asking anybody.
-  const auto has_voters = [](const model::Membership& membership) {
-    return std::count_if(
-               membership.members.begin(), membership.members.end(),
-               [](const auto& member) { return member.role == model::Member::Role::kVoter; }) > 1;
-  };
-  if (!server.image && has_voters(one->replica().machine().membership()) &&
-      has_voters(one->replica().raft().membership())) {
-    server.image = one->TakeImage();
-  }
-  if (!server.image || !CanLoseMember()) return false;
-  for (const auto& [id, other] : servers_) {
-    if (id != one->id() && !other.removed && !other.server->KnowsToBeOld(*server.image))
-      return false;
-  }
-  one->Kill();
-  // The next leader has not seen its acknowledgements.
-  if (SimServer* const leader = Leader(); leader != nullptr && rng_.Chance(700)) {
-    leader->Kill();
-    Restart(servers_.at(leader->id()), leader_down);
-  }
-  server.damaged = true;
-  invariants_.OnRolledBack(one->id());
-  one->StartFrom(*server.image);
-  server.rolled_back_in = one->incarnation();
-  return true;
+void Cluster::ChangeNetwork(NetworkFaults faults, base::Duration duration) {
+  network_.SetFaults(faults);
+  schedule_.After(duration, [this] {
+    if (!healing_) network_.SetFaults(faults_);
+  });
 }
 
 void Cluster::Partition(bool one_way, bool isolate) {
@@ -234,18 +201,38 @@ void Cluster::Split(const std::set<model::ServerId>& side, bool one_way) {
 // --- The operator -------------------------------------------------------------------------------
 
 void Cluster::Join() {
-  const model::ServerId id = AddServer(true).server->id();
+  const bool as_voter = version_ >= model::kSelfRepairVersion && rng_.Chance(400);
+  const model::ServerId id = AddServer(as_voter ? Joins::kAsVoter : Joins::kAsLearner).server->id();
   Trace(absl::StrCat("server ", id.value(), " joins"));
   // Some joiners remain learners.
-  if (healing_ || rng_.Chance(700)) Promote(id);
+  if (!as_voter && (healing_ || rng_.Chance(700))) Promote(id);
+}
+
+// Some servers go on running, and are taken back with their data.
+void Cluster::RemoveMember(Server& server) {
+  const model::ServerId id = server.server->id();
+  server.leaving = true;
+  operator_->Order(io::RemoveMember{id}, [this, id, &server](bool good) {
+    if (good && version_ >= model::kSelfRepairVersion && rng_.Chance(300)) {
+      Trace(absl::StrCat("server ", id.value(), " is removed, and taken back"));
+      const model::Member member{
+          .id = id, .peer_address = absl::StrCat("sim:", id.value()), .becomes_voter = true};
+      return operator_->Order(io::AddMember{member}, [&server](bool) { server.leaving = false; });
+    }
+    server.leaving = false;
+    if (!good) return;
+    server.removed = true;
+    if (server.server->running()) server.server->Kill();
+    Trace(absl::StrCat("server ", id.value(), " is removed"));
+  });
 }
 
 // Two concurrent orders are to turn three voters into five, while the leader and the two new
 // servers are cut off from the other two voters. If both changes were in force at once, each side
 // could have a majority: one of the new voters, the other of the old ones (Raft thesis 4.1).
 void Cluster::PromoteConcurrently() {
-  const model::ServerId a = AddServer(true).server->id();
-  const model::ServerId b = AddServer(true).server->id();
+  const model::ServerId a = AddServer(Joins::kAsLearner).server->id();
+  const model::ServerId b = AddServer(Joins::kAsLearner).server->id();
   Trace(absl::StrCat("servers ", a.value(), " and ", b.value(), " join, and grow apart"));
   schedule_.After(seconds(4), [this, a, b] {
     SimServer* const leader = Leader();
@@ -258,7 +245,7 @@ void Cluster::PromoteConcurrently() {
 
 void Cluster::Promote(model::ServerId id) {
   schedule_.After(seconds(2), [this, id] {
-    if (servers_.at(id).lost()) return;
+    if (servers_.at(id).lost() || servers_.at(id).removed) return;
     operator_->Order(io::PromoteMember{id}, [this, id](bool) {
       Trace(absl::StrCat("server ", id.value(), " was promoted"));
     });
@@ -281,12 +268,12 @@ void Cluster::Demote(model::ServerId id) {
 // Replaces members that will never run again, one at a time.
 void Cluster::ReplaceLostMembers() {
   for (auto& [id, server] : servers_) {
-    if (!server.lost() || server.leaving || !OperatorsAreIdle()) continue;
+    if (!(server.lost() || server.removed) || server.leaving || !OperatorsAreIdle()) continue;
     // An operator reacts late; meanwhile the lost server may do harm.
     if (!healing_ && rng_.Chance(800)) continue;
     if (server.removed) {
-      // With an empty disk it may have joined again after its old identity was removed.
-      if (server.wiped && IsMember(id)) operator_->Order(io::RemoveMember{id}, nullptr);
+      // With an empty disk, or by a late promotion, it may have joined again before it was stopped.
+      if (IsMember(id)) operator_->Order(io::RemoveMember{id}, nullptr);
       continue;
     }
     server.leaving = true;

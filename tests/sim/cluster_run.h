@@ -36,14 +36,16 @@ class Cluster {
   static constexpr size_t kServersMax = 9;
   // Versions of the machine's behaviour.
   static constexpr uint32_t kFirstVersion = 1;
-  static constexpr uint32_t kPreviousVersion = model::kZooKeeperParityVersion;
-  static constexpr uint32_t kNewVersion = model::kNamespacesVersion;
+  static constexpr uint32_t kPreviousVersion = model::kNamespacesVersion;
+  static constexpr uint32_t kNewVersion = model::kNewestVersion;
 
   struct Server {
     std::unique_ptr<SimServer> server;
-    bool wiped = false;    // its data is gone and its id cannot be used again: it must be replaced
-    bool damaged = false;  // its data is damaged, and it may stop for good
-    bool leaving = false;  // is being removed from the ensemble
+    bool wiped = false;  // its data is gone and the ensemble cannot repair it: it must be replaced
+    bool repairing = false;  // its data is gone, and it must come back without the operator
+    model::Revision owed;    // what was committed when it last lost its data
+    bool damaged = false;    // its data is damaged, and it may stop for good
+    bool leaving = false;    // is being removed from the ensemble
     bool removed = false;
     std::optional<SimServer::Image> image;  // an earlier state of its data
     uint64_t rolled_back_in = 0;            // the incarnation that runs on that; 0: none
@@ -54,7 +56,8 @@ class Cluster {
 
   void Trace(const std::string& line);
   SimServerOptions ServerOptions(model::ServerId id);
-  Server& AddServer(bool joins);
+  enum class Joins : uint8_t { kNo, kAsLearner, kAsVoter };
+  Server& AddServer(Joins joins);
   SimServer* Pick();
   SimServer* PickRunning();
   SimServer* Leader();
@@ -72,7 +75,8 @@ class Cluster {
   void Nemesis();
   bool Do(Fault fault);
   void Restart(Server& server, base::Duration after);
-  bool RollBack(Server& server, base::Duration leader_down);
+  void ChangeNetwork(NetworkFaults faults, base::Duration duration);
+  void RemoveMember(Server& server);
   void Partition(bool one_way, bool isolate);
   void Split(const std::set<model::ServerId>& side, bool one_way);
   void ReplaceLostMembers();
@@ -80,6 +84,19 @@ class Cluster {
   void PromoteConcurrently();
   void Promote(model::ServerId id);
   void Demote(model::ServerId id);
+
+  // cluster_damage.cc
+  bool RepairsItself() const;
+  size_t MembersToLose();
+  bool DamageSome(Fault fault, base::Duration leader_down);
+  bool Damage(Server& server, Fault fault);
+  bool RotAppliedLogs();
+  bool RollBack(Server& server, base::Duration leader_down);
+  bool StartImpostor(model::ServerId id, base::Duration duration);
+  void OnDataLost(model::ServerId id);
+  void OnRepaired(model::ServerId id);
+  void CheckRepairs(const raft::Raft& leader);
+  void CheckNothingIsFoundedAnew();
 
   void Heal();
   void CheckCloneIsRefused();
@@ -105,6 +122,9 @@ class Cluster {
   Network network_;
   std::map<model::ServerId, Server> servers_;
   std::unique_ptr<SimServer> clone_;
+  // Processes with the id of a member and an empty disk. Only the last one may run.
+  std::vector<std::unique_ptr<SimServer>> impostors_;
+  uint32_t version_ = 0;  // the newest version of the machine that any server has applied
   std::vector<model::ServerId> initial_;
   std::vector<std::shared_ptr<ClusterClient>> clients_;
   std::vector<std::unique_ptr<Watcher>> watchers_;

@@ -27,7 +27,13 @@ constexpr const char* kFaultNames[kFaults] = {"kills",
                                               "low memories",
                                               "descriptor shortages",
                                               "rollbacks",
-                                              "clones"};
+                                              "hung disks",
+                                              "long delays",
+                                              "narrow links",
+                                              "rotten applied logs",
+                                              "impostors",
+                                              "clones",
+                                              "losses of all data"};
 
 }  // namespace
 
@@ -54,6 +60,7 @@ void ClusterTotals::Add(const ClusterTotals& other) {
   turns += other.turns;
   terms += other.terms;
   replaced += other.replaced;
+  repaired += other.repaired;
   virtual_ms += other.virtual_ms;
 }
 
@@ -63,9 +70,9 @@ std::string ClusterTotals::Line() const {
                    " calls (", history_calls, " in histories, ", history_given_up, " given up), ",
                    revisions, " revisions, ", terms, " terms");
   for (size_t i = 0; i < kFaults; ++i) absl::StrAppend(&line, ", ", faults[i], " ", kFaultNames[i]);
-  absl::StrAppend(&line, ", ", replaced, " replaced, ", messages, " messages, ", dropped,
-                  " dropped, ", duplicated, " duplicated, ", reordered, " reordered, ",
-                  channels_broken, " channels broken, ", snapshots, " snapshots, ",
+  absl::StrAppend(&line, ", ", replaced, " replaced, ", repaired, " repaired, ", messages,
+                  " messages, ", dropped, " dropped, ", duplicated, " duplicated, ", reordered,
+                  " reordered, ", channels_broken, " channels broken, ", snapshots, " snapshots, ",
                   snapshots_broken, " broken off, ", streams, " streams, ", moves,
                   " moves of sessions, ", denials, " denials by namespaces, ", turns, " turns");
   return line;

@@ -18,6 +18,17 @@ constexpr base::Duration kRefusedBackoff = milliseconds(1'000);
 constexpr size_t kChunksUnderWayMax = 4;
 constexpr char kAnonymous[] = "?";
 
+uint64_t BulkBytes(const io::PeerMessage& message) {
+  uint64_t bytes = 0;
+  if (const auto* forward = std::get_if<io::Forward>(&message)) {
+    for (const std::string& command : forward->commands) bytes += command.size();
+  } else if (io::IsBulk(message)) {
+    const auto& append = std::get<raft::AppendRequest>(std::get<raft::Message>(message));
+    for (const raft::EntryRef& entry : append.entries) bytes += entry->payload.size();
+  }
+  return bytes;
+}
+
 }  // namespace
 
 struct Network::Server {
@@ -37,6 +48,8 @@ struct Network::Channel {
   bool open = true;
   bool break_planned = false;
   base::Instant last_arrival;
+  base::Instant bulk_sent;  // when the last bulk message will have left the sender
+  base::Instant last_bulk_arrival;
   std::deque<io::Event> held;  // held back by a block
 };
 
@@ -68,7 +81,7 @@ class Network::SimPeers : public io::Peers {
     if (Server* self = network_->Find(id_, incarnation_))
       network_->Send(*self, to, std::move(messages));
   }
-  bool IsCongested(model::ServerId) override { return false; }
+  bool IsCongested(model::ServerId to) override { return network_->IsCongested(id_, to); }
   void Refuse(io::ChannelId channel, io::Refusal refusal, std::string detail) override {
     if (Server* self = network_->Find(id_, incarnation_)) {
       network_->Refuse(*self, channel, refusal, std::move(detail));
@@ -280,6 +293,7 @@ void Network::Send(Server& from, model::ServerId to, std::vector<io::PeerMessage
   std::vector<io::PeerMessage> together;
   for (io::PeerMessage& message : messages) {
     ++totals_.sent;
+    totals_.bulk_bytes += BulkBytes(message);
     if (probe_) probe_(from.endpoint.id, to, message);
     if (std::holds_alternative<raft::Message>(message)) {
       if (rng_.Chance(faults_.drop)) {
@@ -297,9 +311,33 @@ void Network::Send(Server& from, model::ServerId to, std::vector<io::PeerMessage
         continue;
       }
     }
-    together.push_back(std::move(message));
+    const bool narrow =
+        faults_.bulk_bytes_per_second != 0 || channel->last_bulk_arrival >= schedule_->now();
+    if (narrow && io::IsBulk(message)) {
+      PostBulk(channel, std::move(message));
+    } else {
+      together.push_back(std::move(message));
+    }
   }
   if (!together.empty()) Post(channel, std::move(together), base::Duration(0), true);
+}
+
+void Network::PostBulk(const std::shared_ptr<Channel>& channel, io::PeerMessage message) {
+  const uint64_t speed = faults_.bulk_bytes_per_second;
+  const std::chrono::microseconds transfer(speed == 0 ? 0 : BulkBytes(message) * 1'000'000 / speed);
+  channel->bulk_sent = std::max(channel->bulk_sent, schedule_->now()) + transfer;
+  channel->last_bulk_arrival =
+      std::max({channel->last_bulk_arrival, channel->last_arrival, channel->bulk_sent + Delay()});
+  schedule_->At(channel->last_bulk_arrival,
+                [this, channel,
+                 event = io::Event(io::PeerMessages{channel->id, {std::move(message)}})]() mutable {
+                  Arrive(channel, std::move(event));
+                });
+}
+
+bool Network::IsCongested(model::ServerId from, model::ServerId to) const {
+  const auto found = channels_.find({from, to});
+  return found != channels_.end() && found->second->bulk_sent > schedule_->now();
 }
 
 void Network::Post(const std::shared_ptr<Channel>& channel, std::vector<io::PeerMessage> messages,

@@ -45,12 +45,16 @@ struct NetworkFaults {
   base::Duration reorder_delay_max = std::chrono::milliseconds(100);
   // Chance in 1,000 that a channel breaks, for each send and each chunk of a snapshot.
   uint64_t break_channel = 0;
+  // The speed at which a channel carries entries and commands; 0: no limit. Other messages overtake
+  // them, as they do between real servers.
+  uint64_t bulk_bytes_per_second = 0;
   // Time until a channel is found dead that is blocked or leads to a silent server.
   base::Duration silence_max = std::chrono::seconds(3);
 };
 
 struct NetworkTotals {
-  uint64_t sent = 0;  // messages
+  uint64_t sent = 0;        // messages
+  uint64_t bulk_bytes = 0;  // of entries and commands
   uint64_t dropped = 0;
   uint64_t duplicated = 0;
   uint64_t reordered = 0;
@@ -120,6 +124,8 @@ class Network {
   void PlanConnect(model::ServerId from, model::ServerId to, base::Duration delay);
   void Connect(Server& from, model::ServerId to);
   void Send(Server& from, model::ServerId to, std::vector<io::PeerMessage> messages);
+  void PostBulk(const std::shared_ptr<Channel>& channel, io::PeerMessage message);
+  bool IsCongested(model::ServerId from, model::ServerId to) const;
   void Post(const std::shared_ptr<Channel>& channel, std::vector<io::PeerMessage> messages,
             base::Duration delay, bool in_order);
   void Arrive(const std::shared_ptr<Channel>& channel, io::Event event);

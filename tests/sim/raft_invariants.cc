@@ -9,22 +9,21 @@
 
 namespace pando::sim {
 
-void RaftInvariants::OnMessageSent(model::ServerId from, model::ServerId to,
-                                   const raft::Message& message) {
-  if (wiped_.contains(from)) return;
+void RaftInvariants::OnMessageSent(model::ServerId from, model::StorageId storage,
+                                   model::ServerId to, const raft::Message& message) {
   if (const auto* reply = std::get_if<raft::VoteReply>(&message)) {
-    if (reply->granted && !reply->pre_vote) RecordVote(from, to, reply->term);
+    if (reply->granted && !reply->pre_vote) RecordVote(from, storage, to, reply->term);
   } else if (const auto* request = std::get_if<raft::VoteRequest>(&message)) {
     // A candidate has voted for itself.
-    if (!request->pre_vote) RecordVote(from, from, request->term);
+    if (!request->pre_vote) RecordVote(from, storage, from, request->term);
   } else if (const auto* append = std::get_if<raft::AppendReply>(&message)) {
     if (append->accepted) RecordAcknowledgement(from, *append);
   }
 }
 
-void RaftInvariants::RecordVote(model::ServerId voter, model::ServerId candidate,
-                                model::Term term) {
-  votes_[{term, candidate}].insert(voter);
+void RaftInvariants::RecordVote(model::ServerId voter, model::StorageId storage,
+                                model::ServerId candidate, model::Term term) {
+  votes_[{term, candidate}].insert(storage);
   Promises& promises = promises_[voter];
   if (term > promises.voted_in) {
     promises.voted_in = term;
@@ -45,19 +44,9 @@ void RaftInvariants::RecordAcknowledgement(model::ServerId from, const raft::App
   }
 }
 
-void RaftInvariants::OnWiped(model::ServerId server) {
-  wiped_.insert(server);
-  promises_.erase(server);
-}
-
-void RaftInvariants::OnRolledBack(model::ServerId server) { promises_.erase(server); }
-
 void RaftInvariants::Check(model::ServerId server, const raft::Raft& raft,
                            model::Revision committed) {
   CheckPromises(server, raft);
-  if (raft.role() == raft::Role::kCandidate && wiped_.contains(server)) {
-    FailInvariant(absl::StrCat("server ", server.value(), " stands, but its data is gone"));
-  }
   if (raft.role() != raft::Role::kLeader) return;
   const auto [before, fresh] = committed_before_.try_emplace(raft.term(), raft.committed());
   if (fresh) CheckElected(server, raft);
@@ -99,7 +88,8 @@ void RaftInvariants::CheckElected(model::ServerId server, const raft::Raft& raft
   for (const model::Member& member : raft.membership().members) {
     if (member.role != model::Member::Role::kVoter) continue;
     ++voters;
-    granted += member.id == server || (votes != votes_.end() && votes->second.contains(member.id));
+    granted +=
+        member.id == server || (votes != votes_.end() && votes->second.contains(member.storage));
   }
   if (granted >= raft::Majority(voters)) return;
   FailInvariant(absl::StrCat("server ", server.value(), " leads in term ", raft.term().value(),

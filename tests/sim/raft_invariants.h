@@ -17,11 +17,10 @@ namespace pando::sim {
 class RaftInvariants {
  public:
   // Call for each message sent. Checks that a server votes only once per term.
-  void OnMessageSent(model::ServerId from, model::ServerId to, const raft::Message& message);
-  // The server has lost its data: it must never vote or be a candidate again.
-  void OnWiped(model::ServerId server);
-  // The server runs on an old copy of its data, and has forgotten its promises.
-  void OnRolledBack(model::ServerId server);
+  void OnMessageSent(model::ServerId from, model::StorageId storage, model::ServerId to,
+                     const raft::Message& message);
+  // The server has lost its data, or runs on an old copy of it, and has forgotten its promises.
+  void OnForgotten(model::ServerId server) { promises_.erase(server); }
 
   // Call after every event for each running server. `committed` is the newest revision that any
   // server had applied before the event.
@@ -34,14 +33,14 @@ class RaftInvariants {
     model::Term acknowledged_in;
     model::Revision acknowledged;
   };
-  void RecordVote(model::ServerId voter, model::ServerId candidate, model::Term term);
+  void RecordVote(model::ServerId voter, model::StorageId storage, model::ServerId candidate,
+                  model::Term term);
   void RecordAcknowledgement(model::ServerId from, const raft::AppendReply& reply);
   void CheckPromises(model::ServerId server, const raft::Raft& raft) const;
   void CheckElected(model::ServerId server, const raft::Raft& raft) const;
 
   std::map<model::ServerId, Promises> promises_;  // the newest promise of each kind
-  std::map<std::pair<model::Term, model::ServerId>, std::set<model::ServerId>> votes_;
-  std::set<model::ServerId> wiped_;
+  std::map<std::pair<model::Term, model::ServerId>, std::set<model::StorageId>> votes_;
   // The commit index of each term's leader when it was elected.
   std::map<model::Term, model::Revision> committed_before_;
 };

@@ -13,6 +13,7 @@ namespace pando::sim {
 struct SimLog::Core : std::enable_shared_from_this<SimLog::Core> {
   Schedule* schedule = nullptr;
   base::Rng rng{0};
+  base::Duration delay_min{0};
   base::Duration delay_max{0};
   std::unique_ptr<wal::Wal> wal;
   std::function<void(io::Event)> post;
@@ -27,8 +28,8 @@ struct SimLog::Core : std::enable_shared_from_this<SimLog::Core> {
   bool ended = false;
 
   base::Duration Delay() {
-    return base::Duration(
-        static_cast<int64_t>(rng.Below(static_cast<uint64_t>(delay_max.count()) + 1)));
+    const auto spread = static_cast<uint64_t>((delay_max - delay_min).count());
+    return delay_min + base::Duration(static_cast<int64_t>(rng.Below(spread + 1)));
   }
 
   void Start() {
@@ -103,7 +104,7 @@ void SimLog::Read(model::Revision first, size_t bytes_max) {
                            });
     return;
   }
-  CHECK(entries.ok() || absl::IsOutOfRange(entries.status()));
+  CHECK(entries.ok() || absl::IsOutOfRange(entries.status()) || absl::IsDataLoss(entries.status()));
   if (!entries.ok()) entries.emplace();
   core_->post(io::EntriesRead{first, *std::move(entries)});
 }
@@ -114,7 +115,10 @@ void SimLog::Reset(model::Revision last, model::Term last_term) {
   if (!core_->planned) core_->Start();
 }
 
-void SimLog::SetDelay(base::Duration delay_max) { core_->delay_max = delay_max; }
+void SimLog::SetDelay(base::Duration delay_min, base::Duration delay_max) {
+  core_->delay_min = delay_min;
+  core_->delay_max = delay_max;
+}
 
 const wal::Wal& SimLog::wal() const { return *core_->wal; }
 

@@ -7,6 +7,8 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "machine/machine.h"
+#include "model/machine_version.h"
+#include "model/zookeeper.h"
 #include "replica/machine_builder.h"
 
 namespace pando::sim {
@@ -115,11 +117,12 @@ replica::Options SimServer::ReplicaOptions(model::StartCount start) const {
   options.storage = storage_;
   options.start = start;
   options.version = "sim";
-  options.self = {.id = options_.id,
-                  .storage = storage_,
-                  .peer_address = AddressOf(host()),
-                  .version_min = 1,
-                  .version_max = options_.machine_version_max};
+  options.self = {
+      .id = options_.id,
+      .storage = storage_,
+      .peer_address = AddressOf(options_.advertised_host ? options_.advertised_host : host()),
+      .version_min = 1,
+      .version_max = options_.machine_version_max};
   for (const model::ServerId id : options_.initial) {
     options.initial_membership.members.push_back(
         id == options_.id ? options.self : model::Member{.id = id, .peer_address = AddressOf(id)});
@@ -128,6 +131,9 @@ replica::Options SimServer::ReplicaOptions(model::StartCount start) const {
     options.initial_membership.Find(id)->peer_address = address;
   }
   for (const model::ServerId id : options_.join) options.join_addresses.push_back(AddressOf(id));
+  options.self_repair = RepairsItself();
+  options.joins_as_voter =
+      options_.joins_as_voter && options_.machine_version_max >= model::kSelfRepairVersion;
   options.raft = options_.raft;
   options.raft.id = options_.id;
   options.value_bytes_max = options_.value_bytes_max;
@@ -144,6 +150,10 @@ replica::Options SimServer::ReplicaOptions(model::StartCount start) const {
 replica::Observer SimServer::Observer() {
   replica::Observer observer;
   observer.on_exit = [this](base::ExitStatus, const std::string& why) { stop_reason_ = why; };
+  observer.on_log_lost = [this](const std::string& why) {
+    stop_reason_ = why;
+    log_lost_ = true;
+  };
   observer.on_peer_positions = [this](const auto& positions) { peer_positions_ = positions; };
   observer.clock = [this] {
     if (job_delay_.second > options_.raft.heartbeat) turn_clock_ = turn_clock_ + job_delay_.second;
@@ -156,6 +166,44 @@ replica::Observer SimServer::Observer() {
   return observer;
 }
 
+bool SimServer::RepairsItself() const {
+  return options_.self_repair && options_.machine_version_max >= model::kSelfRepairVersion;
+}
+
+std::unique_ptr<machine::Machine> SimServer::LoadTree() const {
+  auto machine = std::make_unique<machine::Machine>();
+  for (const auto& [key, value] : stored_.records) {
+    if (!machine->Load(key, value).ok()) return nullptr;
+  }
+  return machine->FinishLoad(stored_.revision, stored_.digest).ok() ? std::move(machine) : nullptr;
+}
+
+// Returns false if the log does not continue the newest snapshot, or an empty tree if there is
+// none.
+bool SimServer::ReturnToSnapshot() {
+  StoredState state = stored_.snapshot != nullptr ? *stored_.snapshot : StoredState();
+  const absl::StatusOr<wal::Replayed> log = wal::Replay(disk_.get(), "wal", state.revision + 1, 0);
+  if (!log.ok() || log->contents.previous().index > state.revision) return false;
+  // The log was about to begin anew after a received state.
+  if (stored_.wal_reset && state.revision < stored_.wal_reset->first) return false;
+  state.snapshot = stored_.snapshot;
+  state.wal_reset = stored_.wal_reset;
+  state.changes.clear();
+  state.changes_bytes = 0;
+  state.changes_after = state.revision;
+  stored_ = std::move(state);
+  return true;
+}
+
+void SimServer::OnDamage(std::string why) {
+  stop_reason_ = std::move(why);
+  if (!RepairsItself()) return;
+  if (options_.on_event) options_.on_event(options_.id, "sets its data aside: " + stop_reason_);
+  Wipe();
+  has_set_aside_ = true;
+  Start();
+}
+
 void SimServer::Start() {
   CHECK(!running());
   CHECK(stop_reason_.empty());
@@ -165,18 +213,14 @@ void SimServer::Start() {
     if (process_ != nullptr && process_->number == number) Post(std::move(event));
   };
 
-  auto machine = std::make_unique<machine::Machine>();
-  for (const auto& [key, value] : stored_.records) {
-    const absl::Status loaded = machine->Load(key, value);
-    if (!loaded.ok()) stop_reason_ = "the tree is damaged";
-  }
-  if (stop_reason_.empty() && !machine->FinishLoad(stored_.revision, stored_.digest).ok()) {
-    stop_reason_ = "the tree is damaged";
-  }
-  if (!stop_reason_.empty()) return;
-
   // The disk has space during a start; it is full again right after.
   disk_->SetCapacity(std::numeric_limits<uint64_t>::max());
+  written_before_start_ = written_;
+  std::unique_ptr<machine::Machine> machine = LoadTree();
+  if (machine == nullptr && RepairsItself() && ReturnToSnapshot()) machine = LoadTree();
+  if (machine == nullptr) return OnDamage("the tree is damaged");
+  if (stored_.revision && !disk_->List("wal").ok()) return OnDamage("the log is missing");
+
   wal::Options wal_options;
   wal_options.segment_bytes = options_.wal_segment_bytes;
   // As in server/start.cc: an old copy of the data dir does not repeat a start count.
@@ -190,10 +234,7 @@ void SimServer::Start() {
   wal::Recovered log;
   absl::StatusOr<std::unique_ptr<wal::Wal>> wal =
       wal::Wal::Open(disk_.get(), "wal", wal_options, base::Rng(rng_.Next()), &log);
-  if (absl::IsDataLoss(wal.status())) {
-    stop_reason_ = std::string(wal.status().message());
-    return;
-  }
+  if (absl::IsDataLoss(wal.status())) return OnDamage(std::string(wal.status().message()));
   CHECK(wal.ok());
   CHECK(log.first_on_disk <= stored_.revision + 1);
   CHECK((*wal)->last().index >= stored_.revision);
@@ -206,6 +247,7 @@ void SimServer::Start() {
   recovered.oldest_change = stored_.changes_after + 1;
   recovered.formation = std::move(log.formation);
   recovered.peer_positions = peer_positions_;
+  recovered.lost_data = has_set_aside_;
   recovered.raft = {.term = log.term,
                     .vote = log.vote,
                     .previous = log.previous.index,
@@ -223,6 +265,7 @@ void SimServer::Start() {
   process->checked_store = std::make_unique<CheckedStore>(this, process->store.get());
   process->log = std::make_unique<SimLog>(schedule_, base::Rng(rng_.Next()), disk_delay_max_,
                                           *std::move(wal), post);
+  process->log->SetDelay(disk_delay_min_, disk_delay_max_);
   if (options_.network != nullptr) {
     process->peers = options_.network->Join(
         {.id = host(),
@@ -259,6 +302,8 @@ void SimServer::Wipe() {
   history_.clear();
   storage_ = model::StorageId(rng_.Next() | 1);
   stop_reason_.clear();
+  has_set_aside_ = false;
+  if (options_.on_data_lost) options_.on_data_lost(options_.id);
 }
 
 SimServer::Image SimServer::TakeImage() const {
@@ -278,6 +323,7 @@ void SimServer::StartFrom(const Image& image) {
   stored_ = image.stored;
   peer_positions_ = image.peer_positions;
   history_.clear();
+  written_ = {};
   Start();
 }
 
@@ -287,15 +333,31 @@ bool SimServer::KnowsToBeOld(const Image& image) const {
   });
 }
 
-bool SimServer::DamageLog() {
-  CHECK(!running());
-  absl::StatusOr<std::vector<std::string>> names = disk_->List("wal");
-  if (!names.ok()) return false;
-  std::erase_if(*names, [](const std::string& name) { return !name.ends_with(".wal"); });
-  // Damage in the last batch looks like a torn write; damage in an older segment is always found.
-  if (names->size() < 2) return false;
-  disk_->FlipBit("wal/" + (*names)[names->size() - 2], 0, 3);
+bool SimServer::DamageLog(Entries entries) {
+  const StoredState& stored = running() ? process_->store->stored() : stored_;
+  const absl::StatusOr<wal::Replayed> log = wal::Replay(disk_.get(), "wal", model::Revision(1), 0);
+  if (!log.ok() || stored.wal_reset || log->contents.empty()) return false;
+  const wal::Contents& contents = log->contents;
+  if (stored.revision <= contents.previous().index || stored.revision > contents.last().index) {
+    return false;
+  }
+  const bool needed = entries == Entries::kNeeded;
+  const model::Revision first = needed ? stored.revision + 1 : contents.previous().index + 1;
+  const model::Revision end = contents.Find(needed ? contents.last().index : stored.revision).first;
+  if (first >= end) return false;
+  const wal::BatchPlace place = contents.Find(first + rng_.Below(end - first)).place;
+  for (const wal::Segment& segment : log->segments) {
+    if (segment.name.first != place.segment) continue;
+    // In the header, or in the first bytes of the body.
+    disk_->FlipBit("wal/" + segment.name.ToString(),
+                   place.offset + rng_.Below(wal::kHeaderBytes + 4), 3);
+  }
   return true;
+}
+
+bool SimServer::DeleteLog() {
+  CHECK(!running());
+  return stored_.revision && disk_->DeleteTree("wal").ok();
 }
 
 bool SimServer::DamageTree() {
@@ -308,25 +370,10 @@ bool SimServer::DamageTree() {
   return false;
 }
 
-bool SimServer::Recover() {
-  CHECK(!running());
-  const std::shared_ptr<const StoredState> snapshot = stored_.snapshot;
-  // If the log began anew after a received state, or was about to, it has no earlier entries.
-  const bool too_old = snapshot == nullptr || snapshot->revision + 1 < log_begins_ ||
-                       (stored_.wal_reset && snapshot->revision < stored_.wal_reset->first);
-  if (too_old) return false;
-  StoredState state = *snapshot;
-  state.snapshot = snapshot;
-  state.changes.clear();
-  state.changes_bytes = 0;
-  state.changes_after = state.revision;
-  stored_ = std::move(state);
-  return true;
-}
-
-void SimServer::SetDiskDelay(base::Duration delay_max) {
+void SimServer::SetDiskDelay(base::Duration delay_max, base::Duration delay_min) {
+  disk_delay_min_ = delay_min;
   disk_delay_max_ = delay_max;
-  if (running()) process_->log->SetDelay(delay_max);
+  if (running()) process_->log->SetDelay(delay_min, delay_max);
 }
 
 void SimServer::SetDiskSpace(DiskSpace space) {
@@ -350,7 +397,6 @@ void SimServer::Crash(bool lose_power) {
   CHECK(running());
   if (options_.network != nullptr) options_.network->Leave(host(), lose_power);
   stored_ = process_->store->Crash();
-  log_begins_ = process_->log->wal().previous().index + 1;
   process_.reset();
   disk_ = lose_power ? disk_->Crash(&rng_) : disk_->Kill();
 }
@@ -386,7 +432,16 @@ void SimServer::Turn() {
     process->replica->Handle(schedule_->now(), Wall(), std::move(event));
   }
   process->replica->Flush(schedule_->now(), Wall());
-  if (!stop_reason_.empty()) return Kill();
+  if (!stop_reason_.empty()) {
+    Kill();
+    if (std::exchange(log_lost_, false)) OnDamage(stop_reason_);
+    return;
+  }
+  if (has_set_aside_) {
+    const replica::Gauges now = gauges();
+    has_set_aside_ = now.rejoining || !now.not_serving.empty();
+    if (!has_set_aside_ && options_.on_repaired) options_.on_repaired(options_.id);
+  }
   const base::Instant next = process->replica->NextDeadline();
   if (next == base::kNever) return;
   // A core that is always due at once would stop virtual time.
@@ -395,6 +450,9 @@ void SimServer::Turn() {
 
 void SimServer::Applied(const io::StoreWrite& write) {
   if (options_.on_applied) options_.on_applied(options_.id, write);
+  if (write.changes != nullptr && write.changes->changes.front().path != model::kConfigPath) {
+    written_ = std::max(written_, write.revision);
+  }
   const auto [place, fresh] =
       history_.try_emplace(write.revision, Record{write.digest, write.changes});
   if (fresh) return;

@@ -1,6 +1,9 @@
 // SimServer: one server under virtual time: the real replica and the real WAL on a simulated disk
 // and store. It can be killed or lose power at any moment, and be started again.
 //
+// Like pandod, it rebuilds a damaged tree from its snapshot and its log if they suffice, and
+// otherwise sets its data aside and starts without.
+//
 // Checks across all restarts that a revision applied again gives the same digest and the same
 // changes, and that applied entries are never lost.
 //
@@ -41,11 +44,17 @@ struct SimServerOptions {
   std::vector<model::ServerId> join;
   Network* network = nullptr;  // null: an ensemble of one server
   uint32_t machine_version_max = 1;
+  // Both have no effect on a binary before model::kSelfRepairVersion.
+  bool self_repair = true;
+  bool joins_as_voter = false;
   raft::Config raft;
   base::Duration wall_offset{0};
   // Called for every entry that this server applies, and for every event that the replica reports.
   std::function<void(model::ServerId, const io::StoreWrite&)> on_applied;
   std::function<void(model::ServerId, const std::string&)> on_event;
+  // Called when its data was wiped or set aside, and when it deletes what it has set aside.
+  std::function<void(model::ServerId)> on_data_lost;
+  std::function<void(model::ServerId)> on_repaired;
   base::Duration disk_delay_max = std::chrono::milliseconds(5);
   uint64_t wal_segment_bytes = uint64_t{256} << 10;
   SimStoreOptions store;
@@ -59,6 +68,8 @@ struct SimServerOptions {
   int64_t sessions_per_identity_max = 0;
   // Differs from `id` for a second process on a copy of a server's data; none: the same.
   model::ServerId host;
+  // The host whose address it advertises; none: its own.
+  model::ServerId advertised_host;
   // The peer addresses in `initial` that are not those of the servers.
   std::map<model::ServerId, std::string> mistyped;
 };
@@ -84,7 +95,7 @@ class SimServer {
   SimServer(Schedule* schedule, base::Rng rng, SimServerOptions options);
   ~SimServer();
 
-  // Starts the server. If its disk is damaged it does not run afterwards: see stop_reason().
+  // Starts the server. If it cannot repair its disk, it does not run afterwards: see stop_reason().
   void Start();
   // REQUIRES: the server is running. After a power loss, only some of the unsynced data is left.
   void Kill();
@@ -101,17 +112,17 @@ class SimServer {
   void StartFrom(const Image& image);
   // Returns true if this server has saved that the one of `image` has more than that.
   bool KnowsToBeOld(const Image& image) const;
-  // Damages a synced record of the log, or of the tree, so that the next start detects it. Returns
-  // false if there is nothing to damage that way. REQUIRES: the server is not running.
-  bool DamageLog();
+  // Flips a bit in a batch of the log other than the last, whose damage would look like a torn
+  // write. Its entries are below those that the tree needs, or among them. Returns false if there
+  // is no such batch, or if the log is damaged already.
+  enum class Entries : uint8_t { kApplied, kNeeded };
+  bool DamageLog(Entries entries);
+  // These return false if there is nothing to damage. REQUIRES: the server is not running.
   bool DamageTree();
-  // Returns to the newest snapshot, as `pandod --recover` does; the log has all later entries.
-  // Returns false if there is no snapshot that the log can continue. REQUIRES: the server is not
-  // running.
-  bool Recover();
+  bool DeleteLog();
   void MoveWallClock(base::Duration by) { wall_offset_ += by; }
-  // From now on, each batch of the log takes up to `delay_max`.
-  void SetDiskDelay(base::Duration delay_max);
+  // From now on, each batch of the log takes up to `delay_max`, and at least `delay_min`.
+  void SetDiskDelay(base::Duration delay_max, base::Duration delay_min = {});
   // From now on, each job of the worker takes between these times, and the turns of the core use up
   // their budget quickly if `max` is over a heartbeat.
   void SetJobDelay(base::Duration min, base::Duration max) { job_delay_ = {min, max}; }
@@ -146,6 +157,8 @@ class SimServer {
   const replica::Replica& replica() const;
   replica::Gauges gauges() const;
   const io::SharedNamespaces& namespaces() const;
+  // The last write to a node that this server had applied before its start, on whatever disk.
+  model::Revision written_before_start() const { return written_before_start_; }
   // Everything that this server has ever applied, by revision.
   const std::map<model::Revision, Record>& history() const { return history_; }
 
@@ -155,6 +168,11 @@ class SimServer {
   class Worker;
   struct Process;
 
+  bool RepairsItself() const;
+  // Returns null if the tree is damaged.
+  std::unique_ptr<machine::Machine> LoadTree() const;
+  bool ReturnToSnapshot();
+  void OnDamage(std::string why);
   void Crash(bool lose_power);
   void PlanTurn(base::Instant at);
   void Turn();
@@ -172,12 +190,16 @@ class SimServer {
   std::unique_ptr<SimDisk> disk_;
   StoredState stored_;  // while the server is not running
   std::vector<io::PeerPosition> peer_positions_;
-  model::Revision log_begins_;
+  bool has_set_aside_ = false;
+  bool log_lost_ = false;  // as the replica has just been told
+  model::Revision written_;
+  model::Revision written_before_start_;
   std::unique_ptr<Process> process_;
   uint64_t incarnation_ = 0;
   uint64_t turns_ = 0;
   base::Instant paused_until_;
   base::Duration wall_offset_{0};
+  base::Duration disk_delay_min_{0};
   base::Duration disk_delay_max_{0};
   std::pair<base::Duration, base::Duration> job_delay_{base::Duration(0),
                                                        std::chrono::microseconds(200)};

@@ -30,12 +30,24 @@ void AdminRequests::Add(io::Administer request, base::Instant deadline, Responde
   Send(id, pending);
 }
 
-// Until all servers are upgraded, there are no listings and no voter becomes a learner. Returns
-// false if it has answered the request.
+// Until all servers are upgraded, no learner becomes a voter by itself. Before that, there are no
+// listings either, and no voter becomes a learner. Returns false if it has answered the request.
 bool AdminRequests::AdaptToOlderServers(io::AdminOperation* operation, const Responder& responder) {
+  auto* const add = std::get_if<io::AddMember>(operation);
+  auto* const change = std::get_if<io::ChangeMember>(operation);
+  if (add != nullptr) add->member.role = model::Member::Role::kLearner;
+  if (ctx_.HasSelfRepairVersion()) return true;
+  if (add != nullptr && add->member.becomes_voter) {
+    ctx_.Refuse(responder, {.reason = model::Reason::kInvalidArgument,
+                            .detail = "no learner can become a voter by itself until all servers "
+                                      "are upgraded: add it as a learner, and promote it"});
+    return false;
+  }
+  if (change != nullptr && change->role == io::ChangeMember::Role::kBecomesVoter) {
+    change->role = io::ChangeMember::Role::kVoter;
+  }
   if (ctx_.state.summary().version >= model::Listing::kMachineVersion) return true;
-  if (auto* add = std::get_if<io::AddMember>(operation)) add->member.listing = {};
-  const auto* change = std::get_if<io::ChangeMember>(operation);
+  if (add != nullptr) add->member.listing = {};
   if (change == nullptr) return true;
   const model::Member* member = ctx_.raft.membership().Find(change->id);
   const bool demotes = member != nullptr && member->role == model::Member::Role::kVoter &&

@@ -30,6 +30,8 @@ class Channels {
     std::vector<io::ChannelId> ids;  // oldest first; never empty
     io::PeerHello hello;
     base::Instant heard;  // when the Hello or the last message arrived
+    // It has answered a heartbeat, so it is the process at the address of the member with its id.
+    bool has_address = false;
   };
 
   // Returns false if a later start of the peer is known. The channel does not count then.
@@ -39,7 +41,7 @@ class Channels {
     if (!fresh && newest.hello.storage == hello.storage && newest.hello.start > hello.start) {
       return false;
     }
-    if (!IsSameProcess(newest.hello, hello)) newest.ids.clear();
+    if (!IsSameProcess(newest.hello, hello)) newest = {};
     newest.ids.push_back(id);
     newest.hello = std::move(hello);
     newest.heard = now;
@@ -53,6 +55,7 @@ class Channels {
       channel.heard = now;
     }
   }
+  void AnsweredHeartbeat(model::ServerId peer) { by_peer_.at(peer).has_address = true; }
   // The peer is a member. If it is removed later, this channel is not a new request to join.
   void LetIn(model::ServerId peer, model::StorageId storage) {
     const auto found = by_peer_.find(peer);

@@ -14,21 +14,35 @@
 namespace pando::replica {
 namespace {
 
-// A server without a leader goes on serving for an election timeout, but at least this long.
-constexpr base::Duration kNoLeaderGraceMin = std::chrono::seconds(1);
 constexpr base::Duration kWarningInterval = std::chrono::minutes(1);
+
+model::Revision LastWrite(const std::vector<model::Entry>& entries) {
+  const auto last = std::find_if(entries.rbegin(), entries.rend(), [](const model::Entry& entry) {
+    return entry.kind == model::EntryKind::kCommand;
+  });
+  return last == entries.rend() ? model::Revision() : last->index;
+}
+
+// A server whose flags name only itself may have founded an ensemble that has grown since, and have
+// lost its data. So without data it forms its ensemble like any other, which gives its former peers
+// time to call (replica/founding.h).
+bool LeadsAtOnce(const Options& options, const Adapters& adapters, const Recovered& recovered) {
+  if (options.initial_membership.members.size() != 1 || recovered.lost_data) return false;
+  return !options.self_repair || adapters.peers == nullptr || recovered.machine->origin() != 0 ||
+         recovered.raft.vote == options.id;
+}
 
 // Sets the members if neither the log nor the store has them: those that have formed the ensemble,
 // or a server alone. There are none while this server still has to form or join an ensemble.
-raft::Recovered WithMembership(const Options& options, const Recovered& recovered,
-                               raft::Recovered raft) {
+raft::Recovered WithMembership(const Options& options, const Adapters& adapters,
+                               const Recovered& recovered, raft::Recovered raft) {
   const machine::Machine& machine = *recovered.machine;
   raft.applied = machine.applied();
   if (!machine.membership().members.empty()) {
     raft.membership = machine.membership();
   } else if (recovered.formation && recovered.formation->complete) {
     raft.membership = recovered.formation->members;
-  } else if (options.initial_membership.members.size() == 1) {
+  } else if (LeadsAtOnce(options, adapters, recovered)) {
     raft.membership = options.initial_membership;
   }
   return raft;
@@ -65,20 +79,26 @@ Context::Context(Options given_options, Recovered* recovered, Adapters given_ada
       started(start),
       recovered_term(recovered->raft.term),
       recovered_last(recovered->raft.previous + recovered->raft.entries.size()),
+      last_recovered_write(LastWrite(recovered->raft.entries)),
       now(start),
-      raft(RaftConfig(options), WithMembership(options, *recovered, std::move(recovered->raft)),
+      raft(RaftConfig(options),
+           WithMembership(options, adapters, *recovered, std::move(recovered->raft)),
            base::Rng(rng.Next()), now),
       state(std::make_shared<LendableState::Contents>(
           std::move(recovered->machine), sink, recovered->oldest_change, options.watch_no_leader,
           recovered->kept.get())),
+      lost_data(recovered->lost_data && !Is(model::Mutant::kLostDataFounds)),
       lanes(options.lane_unread_bytes_max),
-      serving(std::max(kNoLeaderGraceMin, options.raft.election_max), options.stall_timeout),
+      serving(silence_max(), options.stall_timeout),
       budget(observer.clock, options.raft.heartbeat / 5),
       shares(options.fair_namespaces) {
   CHECK(options.id);
   CHECK(options.storage);
   CHECK(options.start);
-  if (raft.membership().members.empty() && !options.initial_membership.members.empty()) {
+  const size_t founders = options.initial_membership.members.size();
+  // A lone server that has a term without having founded its ensemble has followed a leader.
+  lost_data |= founders == 1 && raft.membership().members.empty() && raft.term();
+  if (raft.membership().members.empty() && founders > 0 && !lost_data) {
     forming.emplace(options.id, options.initial_membership,
                     recovered->formation.value_or(model::Formation()));
   }
@@ -109,6 +129,12 @@ std::vector<model::ServerId> Context::Voters() const {
 model::Error Context::NotServing() const {
   if (shutting_down)
     return {.reason = model::Reason::kNoLeader, .detail = "the server is stopping"};
+  if (lost_data && !raft.leader()) {
+    return {.reason = model::Reason::kNoLeader,
+            .detail =
+                "this server has lost its data, and waits to get it back from a leader: that takes "
+                "a majority of the voters with their data intact"};
+  }
   return {.reason = model::Reason::kNoLeader,
           .detail = forming ? forming->DescribeMissing() : serving.reason()};
 }
@@ -155,6 +181,11 @@ void Context::LogEvent(const std::string& event) const {
 void Context::Warn(const std::string& warning) {
   absl::erase_if(warned_, [this](const auto& one) { return now >= one.second + kWarningInterval; });
   if (warned_.emplace(warning, now).second && observer.on_warning) observer.on_warning(warning);
+}
+
+void Context::StopToRepair(const std::string& why) {
+  if (!observer.on_log_lost) return Stop(base::ExitStatus::kWrongData, why);
+  if (!std::exchange(stopped_, true)) observer.on_log_lost(why);
 }
 
 void Context::Stop(base::ExitStatus status, const std::string& why) {

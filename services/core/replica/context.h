@@ -7,6 +7,7 @@
 #define PANDO_REPLICA_CONTEXT_H_
 
 #include <algorithm>
+#include <chrono>
 #include <optional>
 #include <string>
 #include <vector>
@@ -18,6 +19,7 @@
 #include "io/peers.h"
 #include "io/shared_namespaces.h"
 #include "model/ids.h"
+#include "model/machine_version.h"
 #include "model/membership.h"
 #include "model/reply.h"
 #include "raft/raft.h"
@@ -59,6 +61,12 @@ class Context {
   // The servers to connect to: those of the membership, or of the ensemble that is forming.
   const model::Membership& KnownMembers() const;
   std::vector<model::ServerId> Voters() const;
+  // Members can be replaced and promoted by the leader, and exchange HealthReports.
+  bool HasSelfRepairVersion() const { return state.summary().version >= model::kSelfRepairVersion; }
+  // A server that has been silent for this long is taken to be gone.
+  base::Duration silence_max() const {
+    return std::max<base::Duration>(std::chrono::seconds(1), options.raft.election_max);
+  }
   // The newest revision in the log, committed or not. Once a leader is confirmed, it knows by this
   // that no client has seen a newer one.
   model::Revision LastKnown() const { return std::max(raft.last_index(), state.applied()); }
@@ -91,6 +99,8 @@ class Context {
   // The same text is reported at most once a minute.
   void Warn(const std::string& warning);
   void Stop(base::ExitStatus status, const std::string& why);
+  // Stops, so that the driver starts this server again without its data.
+  void StopToRepair(const std::string& why);
   bool stopped() const { return stopped_; }
 
   // Stands in for that of the adapters, if they have none.
@@ -104,6 +114,7 @@ class Context {
   const base::Instant started;
   const model::Term recovered_term;
   const model::Revision recovered_last;
+  const model::Revision last_recovered_write;  // none: the log had no command
   // Of the event that is being handled.
   base::Instant now;
   base::WallTime wall;
@@ -112,6 +123,8 @@ class Context {
   LendableState state;
   EnsembleTime ensemble_time;
   std::optional<Forming> forming;  // none: the ensemble is formed, or this server joins one
+  // This server knows that a member with its id had other data, and has not taken its place yet.
+  bool lost_data;
   Lanes lanes;
   Serving serving;
   TurnBudget budget;

@@ -79,6 +79,7 @@ std::vector<model::ServerId> Forming::Missing() const {
 }
 
 std::string Forming::DescribeMissing() const {
+  if (Missing().empty()) return "the server has just started, and is about to form its ensemble";
   std::string text =
       "the ensemble forms once all servers of --initial-cluster have met; waiting for";
   const char* separator = " ";

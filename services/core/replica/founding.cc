@@ -7,12 +7,15 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/host_name.h"
+#include "model/mutant.h"
 
 namespace pando::replica {
 namespace {
 
 // Servers that are started together have met by then.
 constexpr base::Duration kFormingPatience = std::chrono::seconds(3);
+// Servers call a member that is down more often than this (peer::Options::backoff_max).
+constexpr base::Duration kLoneFounderWait = std::chrono::milliseconds(400);
 
 }  // namespace
 
@@ -21,9 +24,26 @@ constexpr base::Duration kFormingPatience = std::chrono::seconds(3);
 void Founding::CheckOwnPlace() {
   const model::Member* self = ctx_.raft.membership().Find(ctx_.options.id);
   const bool founder = !ctx_.options.initial_membership.members.empty();
-  if (!founder || self == nullptr || !self->storage || self->storage == ctx_.options.storage)
+  if (self == nullptr || !self->storage || self->storage == ctx_.options.storage) return;
+  if (founder || ctx_.options.self_repair) OnDataLost("the ensemble");
+}
+
+void Founding::CheckRejoined() {
+  if (ctx_.state.lent()) return;
+  const model::Member* self = ctx_.state.machine().membership().Find(ctx_.options.id);
+  const bool has_place = self != nullptr && self->storage == ctx_.options.storage;
+  if (Is(model::Mutant::kRepairEndsEarly) ? !ctx_.Follows() : !has_place || self->becomes_voter) {
     return;
-  StopForLostData("the ensemble");
+  }
+  rejoining_ = false;
+  if (std::exchange(ctx_.lost_data, false)) {
+    ctx_.LogEvent("this server has its data and its place in the ensemble back");
+  }
+}
+
+base::Instant Founding::next_deadline() const {
+  const base::Instant due = ctx_.started + kLoneFounderWait;
+  return ctx_.forming && ctx_.now < due ? due : base::kNever;
 }
 
 // If the leader's first heartbeat comes before any reply to its announcement, a founder without
@@ -33,15 +53,21 @@ void Founding::OnRefused(const io::PeerRefused& refused) {
       !ctx_.options.initial_membership.members.empty() && ctx_.raft.membership().members.empty();
   if (unplaced && refused.refusal == io::Refusal::kWrongStorage && ctx_.Follows() &&
       refused.peer == ctx_.raft.leader()) {
-    StopForLostData("the leader");
+    OnDataLost("the leader");
   }
 }
 
-void Founding::StopForLostData(const std::string& witness) {
-  ctx_.Stop(base::ExitStatus::kWrongData,
-            absl::StrCat(witness, " knows server ", ctx_.options.id.value(),
-                         " with another data directory, so the data of this one is gone: check "
-                         "--data-dir, or remove the member and start this server with --join"));
+void Founding::OnDataLost(const std::string& witness) {
+  const std::string what =
+      absl::StrCat(witness, " knows server ", ctx_.options.id.value(),
+                   " with another data directory, so the data of this one is gone: ");
+  if (!ctx_.options.self_repair) {
+    return ctx_.Stop(
+        base::ExitStatus::kWrongData,
+        what + "check --data-dir, or remove the member and start this server with --join");
+  }
+  if (!rejoining_ || std::exchange(ctx_.lost_data, true)) return;
+  ctx_.Warn(what + "it gets the data back from the others, once they have a leader");
 }
 
 // The flags for the first start stay in the configuration, and mean nothing later. That is worth a
@@ -69,7 +95,7 @@ void Founding::WarnOfIgnoredFlags() {
 void Founding::RemindMissingFounders() {
   // Members that have not replied may have had no channel to do so.
   for (const model::ServerId id : ctx_.forming->Missing()) Announce(id);
-  if (ctx_.now >= ctx_.started + kFormingPatience) ctx_.Warn(ctx_.forming->DescribeMissing());
+  if (ctx_.now >= ctx_.started + kFormingPatience) ctx_.Warn(ctx_.NotServing().detail);
 }
 
 void Founding::WarnOfOtherList(model::ServerId other, const model::Membership& list) {
@@ -117,7 +143,7 @@ void Founding::On(const io::PeerHello& from, const io::AnnounceReply& reply) {
     // The first release replies so to another list, too.
     const bool counts =
         ctx_.KnownMembers().Find(from.id) != nullptr && !ctx_.forming->Disagrees(from.id);
-    if (counts) StopForLostData(absl::StrCat("server ", from.id.value()));
+    if (counts) OnDataLost(absl::StrCat("server ", from.id.value()));
     return;
   }
   ctx_.forming->OnRecorded(from.id);
@@ -132,7 +158,23 @@ void Founding::OnPersisted(raft::AppendId id) {
 }
 
 void Founding::FormIfComplete() {
-  if (!ctx_.forming || !ctx_.forming->Complete()) return;
+  if (!ctx_.forming) return;
+  const model::Membership& founders = ctx_.forming->state().members;
+  // A member that joined later replies to no announcement, but it calls. A restored server has
+  // data.
+  for (const auto& [id, channel] : peers_.channels().all()) {
+    if (!ctx_.options.self_repair || !channel.hello.cluster || founders.Find(id) != nullptr ||
+        ctx_.state.summary().origin != 0) {
+      continue;
+    }
+    OnDataLost(absl::StrCat("server ", id.value(), " at ", channel.hello.self.peer_address));
+    ctx_.forming.reset();
+    return peers_.Invalidate();
+  }
+  const bool listens = founders.members.size() == 1 && ctx_.now < ctx_.started + kLoneFounderWait;
+  if (listens || !ctx_.forming->Complete()) return;
+  // If all servers have lost their data, those that knew better are gone.
+  ctx_.lost_data = false;
   ctx_.forming->SetComplete();
   ctx_.raft.PersistFormation(ctx_.now, ctx_.forming->state());
   ctx_.raft.SetInitialMembership(ctx_.now, ctx_.forming->state().members);

@@ -1,6 +1,10 @@
 // Founding: the first start of an ensemble: the messages of replica/formation.h, and what the
 // operator is told when the flags do not agree with other servers or with the data directory.
 //
+// A server without data cannot tell by itself whether it is new or has lost its data. If others
+// know better, it founds nothing, and waits for their leader to take it back
+// (membership_changes.h); without Options::self_repair it stops.
+//
 // Owned by the replica; core thread only.
 #ifndef PANDO_REPLICA_FOUNDING_H_
 #define PANDO_REPLICA_FOUNDING_H_
@@ -31,6 +35,13 @@ class Founding {
   void Announce(model::ServerId to);
   void RemindMissingFounders();
 
+  // Does nothing unless the ensemble is forming.
+  void FormIfComplete();
+  base::Instant next_deadline() const;
+  // As in model::ServerStatus.
+  bool rejoining() const { return rejoining_; }
+  void CheckRejoined();
+
   // Must be called when the membership has changed.
   void CheckOwnPlace();
   void WarnOfIgnoredFlags();
@@ -42,12 +53,12 @@ class Founding {
     io::AnnounceReply reply;
   };
 
-  void FormIfComplete();
-  void StopForLostData(const std::string& witness);
+  void OnDataLost(const std::string& witness);
   void WarnOfOtherList(model::ServerId other, const model::Membership& list);
 
   Context& ctx_;
   PeerDirectory& peers_;
+  bool rejoining_ = true;
   std::deque<Answering> answering_;  // replies that must wait until a record is on disk
 };
 

@@ -69,7 +69,8 @@ void Leadership::StartLeases() {
 void Leadership::Tick() {
   if (ctx_.raft.transferring()) return;
   membership_changes_.Tick();
-  storage_.TransferIfOverloaded();
+  storage_.TransferIfOverloaded(
+      slow_leader_.Update(ctx_.now, ctx_.raft.persisted(), ctx_.raft.committed()));
   if (!ctx_.raft.MayPropose() || ctx_.state.lent()) return;
   RaiseVersion();
   FollowWallClock();

@@ -24,6 +24,7 @@
 #include "replica/membership_changes.h"
 #include "replica/peer_directory.h"
 #include "replica/pending.h"
+#include "replica/slow_leader.h"
 #include "replica/storage.h"
 #include "session/leases.h"
 
@@ -76,6 +77,7 @@ class Leadership {
   // The next number that is accepted from each source.
   absl::btree_map<model::StorageId, std::pair<model::StartCount, model::SourceNumber>> taken_;
   GroupCommit group_commit_;
+  SlowLeader slow_leader_;
   std::vector<Forwarded> forwarded_;  // not proposed yet
   size_t forwarded_commands_ = 0;     // in forwarded_
   size_t forwarded_bytes_ = 0;

@@ -12,6 +12,7 @@
 #include "codec/membership.h"
 #include "model/config_text.h"
 #include "model/limits.h"
+#include "model/mutant.h"
 
 namespace pando::replica {
 namespace {
@@ -19,8 +20,6 @@ namespace {
 using model::Error;
 using model::Reason;
 
-// A learner at most this far behind the commit index is caught up.
-constexpr uint64_t kCaughtUpRevisions = 1'000;
 // A server that has asked for its own removal gets the reply before its channels are closed.
 constexpr base::Duration kFarewell = std::chrono::seconds(1);
 
@@ -43,6 +42,7 @@ model::Member Described(const model::Member& row, model::Member announced) {
   const bool as_listed = same_host && model::RunsAt(announced, row.listing);
   announced.id = row.id;
   announced.role = row.role;
+  announced.becomes_voter = row.becomes_voter;
   announced.listing = !moved || as_listed ? row.listing : model::Listing();
   return announced;
 }
@@ -81,15 +81,13 @@ void MembershipChanges::Execute(Origin origin, const io::AddMember& add) {
           .reason = Reason::kNodeExists,
           .detail = absl::StrCat("member ", known->id.value(), " is at ", known->peer_address)};
     }
+    if (same && add.member.becomes_voter && origin.id != 0) {
+      return Execute(
+          origin, io::ChangeMember{.id = known->id, .role = io::ChangeMember::Role::kBecomesVoter});
+    }
     return ReplyOnceApplied(origin, std::move(error));
   }
-  if (peers_.WasRemoved(add.member.storage)) {
-    Reply(origin,
-          {.reason = Reason::kInvalidArgument,
-           .detail = absl::StrCat("server ", add.member.id.value(),
-                                  " was removed: it can come back with an empty data dir")});
-    return;
-  }
+  if (origin.id == 0 && peers_.WasRemoved(add.member)) return;
   if (next.members.size() >= model::kMembersMax) {
     Reply(origin,
           {.reason = Reason::kInvalidArgument,
@@ -98,6 +96,10 @@ void MembershipChanges::Execute(Origin origin, const io::AddMember& add) {
   }
   model::Member member = add.member;
   member.role = model::Member::Role::kLearner;
+  if (Error error = CheckRoomForVoter(add.member); member.becomes_voter && !error.ok()) {
+    if (origin.id != 0) return Reply(origin, std::move(error));
+    member.becomes_voter = false;
+  }
   const auto place = std::find_if(next.members.begin(), next.members.end(),
                                   [&](const model::Member& other) { return other.id > member.id; });
   next.members.insert(place, std::move(member));
@@ -105,6 +107,7 @@ void MembershipChanges::Execute(Origin origin, const io::AddMember& add) {
 }
 
 void MembershipChanges::Execute(Origin origin, const io::PromoteMember& promote) {
+  if (ctx_.raft.membership().Find(promote.id) == nullptr) peers_.Invite(promote.id);
   Execute(origin, io::ChangeMember{.id = promote.id, .role = io::ChangeMember::Role::kVoter});
 }
 
@@ -116,7 +119,18 @@ void MembershipChanges::Execute(Origin origin, const io::ChangeMember& change) {
   const model::Member before = *member;
   const bool has_role = change.role != io::ChangeMember::Role::kUnchanged;
   if (has_role) {
-    member->role = change.role == io::ChangeMember::Role::kVoter ? Role::kVoter : Role::kLearner;
+    const bool votes = change.role != io::ChangeMember::Role::kLearner;
+    const bool may_vote = before.role == Role::kVoter || HasCaughtUp(before);
+    if (votes && !may_vote && change.role == io::ChangeMember::Role::kVoter) {
+      return Reply(
+          origin, {.reason = Reason::kBehind,
+                   .detail = absl::StrCat("member ", change.id.value(), " has not caught up yet")});
+    }
+    if (Error error = CheckRoomForVoter(before); votes && !error.ok()) {
+      return Reply(origin, std::move(error));
+    }
+    member->role = votes && may_vote ? Role::kVoter : Role::kLearner;
+    member->becomes_voter = votes && !may_vote;
   }
   if (!change.listing.empty()) member->listing = change.listing;
   if (*member == before && (has_role || !change.listing.empty())) {
@@ -127,22 +141,26 @@ void MembershipChanges::Execute(Origin origin, const io::ChangeMember& change) {
   if (!change.listing.empty() && !runs) member->peer_address = change.listing.peer_address;
   if (member->role != before.role) {
     if (change.id == ctx_.options.id) return HandOverFirst(origin);
-    if (member->role == Role::kVoter) {
-      if (Error error = CheckPromotion(before); !error.ok()) return Reply(origin, std::move(error));
-    }
     if (!ctx_.raft.HasRespondingMajority(next)) return Reply(origin, NoMajority());
   }
   Propose(origin, next);
 }
 
-Error MembershipChanges::CheckPromotion(const model::Member& learner) const {
-  const raft::Progress* progress = ctx_.raft.FindProgress(learner.id);
-  if (progress == nullptr || !learner.storage ||
-      progress->match() + kCaughtUpRevisions < ctx_.raft.committed()) {
-    return {.reason = Reason::kBehind,
-            .detail = absl::StrCat("member ", learner.id.value(), " has not caught up yet")};
+// To be healthy, it has reached what was the end of this leader's log after it got its place. That
+// includes all that a server with its id has ever acknowledged, and that was committed.
+bool MembershipChanges::HasCaughtUp(const model::Member& learner) const {
+  return peers_.health().Of(learner) == model::Health::kHealthy ||
+         Is(model::Mutant::kPromotedTooEarly);
+}
+
+// Learners that become voters count, so that none of them waits for ever.
+Error MembershipChanges::CheckRoomForVoter(const model::Member& learner) const {
+  size_t others = 0;
+  for (const model::Member& member : ctx_.raft.membership().members) {
+    others += member.id != learner.id &&
+              (member.role == model::Member::Role::kVoter || member.becomes_voter);
   }
-  if (ctx_.Voters().size() < model::kVotersMax) return {};
+  if (others < model::kVotersMax) return {};
   return {.reason = Reason::kInvalidArgument,
           .detail = absl::StrCat("an ensemble has at most ", model::kVotersMax, " voters")};
 }
@@ -230,6 +248,7 @@ void MembershipChanges::OnMembershipApplied(model::Revision revision) {
   }
   // Tells removed servers the reason.
   if (ctx_.IsLeader() && recheck_channels_at_ == base::kNever) peers_.RecheckChannels();
+  peers_.ReviewSoon();  // the next change may have waited for this one
 }
 
 void MembershipChanges::Tick() {
@@ -253,13 +272,46 @@ void MembershipChanges::FollowAnnouncements() {
     }
     model::Member described = Described(member, is_self ? ctx_.options.self : hello->self);
     if (!is_self) described.storage = hello->storage;
+    if (!is_self && !member.storage && hello->wants_vote && ctx_.HasSelfRepairVersion()) {
+      described.becomes_voter = CheckRoomForVoter(member).ok();
+    }
     if (member == described) continue;
     member = std::move(described);
     return Propose({}, next);
   }
   for (model::Member& joiner : peers_.Joiners()) {
-    if (peers_.WasRemoved(joiner.storage)) continue;
+    if (peers_.WasRemoved(joiner)) continue;
     return Execute(Origin{}, io::AddMember{std::move(joiner)});
+  }
+  RepairOrPromote();
+}
+
+void MembershipChanges::RepairOrPromote() {
+  using Role = model::Member::Role;
+  if (!ctx_.IsLeaderReady() || ctx_.raft.membership_index() > ctx_.raft.committed()) return;
+  for (const model::Member& member : ctx_.raft.membership().members) {
+    model::Member changed = member;
+    std::string event = absl::StrCat("server ", member.id.value());
+    if (const io::PeerHello* hello = peers_.FindReplacement(member)) {
+      changed = Described(member, hello->self);
+      changed.storage = hello->storage;
+      if (member.role == Role::kVoter && !Is(model::Mutant::kReplacementKeepsVote)) {
+        changed.role = Role::kLearner;
+        changed.becomes_voter = true;
+      }
+      event += " has come back without its data, and is a learner until it has caught up";
+    } else if (member.becomes_voter && HasCaughtUp(member)) {
+      changed.role = Role::kVoter;
+      changed.becomes_voter = false;
+      event += " has caught up, and becomes a voter";
+    } else {
+      continue;
+    }
+    model::Membership next = ctx_.raft.membership();
+    *next.Find(member.id) = std::move(changed);
+    if (!ctx_.raft.HasRespondingMajority(next)) continue;
+    ctx_.LogEvent(event);
+    return Propose({}, next);
   }
 }
 

@@ -1,6 +1,11 @@
 // MembershipChanges: a leader's side of requests to change the members or the leader. An operation
 // whose effect is already there succeeds, so that its sender can repeat it (admin_requests.h).
 //
+// A member that has lost its data has forgotten its votes and acknowledgements. So it comes back as
+// another server with the same id, in two ordinary changes of one voter each:
+//
+//   voter, old storage ──► learner that becomes a voter, new storage ── healthy ──► voter
+//
 // Owned by the leadership; core thread only.
 #ifndef PANDO_REPLICA_MEMBERSHIP_CHANGES_H_
 #define PANDO_REPLICA_MEMBERSHIP_CHANGES_H_
@@ -32,8 +37,9 @@ class MembershipChanges {
   void Execute(model::ServerId from, const io::AdminRequest& request);
   void ExecuteDeferred();
   void OnMembershipApplied(model::Revision revision);
-  // Adds servers that ask to join as learners, and updates members whose addresses or versions have
-  // changed. One change at a time, each in a log entry of its own.
+  // Adds servers that ask to join as learners, updates members whose addresses or versions have
+  // changed, replaces those that have lost their data, and promotes those that are to become
+  // voters. One change at a time, each in a log entry of its own.
   void FollowAnnouncements();
   // REQUIRES: this server leads, and no transfer is in progress.
   void Tick();
@@ -55,7 +61,9 @@ class MembershipChanges {
   void Execute(Origin origin, const io::ChangeMember& change);
   void Execute(Origin origin, const io::RemoveMember& remove);
   void Execute(Origin origin, const io::TransferLeadership& transfer);
-  model::Error CheckPromotion(const model::Member& learner) const;
+  void RepairOrPromote();
+  bool HasCaughtUp(const model::Member& learner) const;
+  model::Error CheckRoomForVoter(const model::Member& learner) const;
   model::Error CheckConfig(const Origin& origin) const;
   void HandOverFirst(Origin origin);
   void Propose(Origin origin, const model::Membership& next);

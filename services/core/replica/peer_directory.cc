@@ -7,19 +7,27 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "base/host_name.h"
 #include "model/config_text.h"
+#include "model/limits.h"
+#include "model/mutant.h"
 
 namespace pando::replica {
 namespace {
 
 constexpr base::Duration kReviewInterval = std::chrono::seconds(1);
+// A refused server calls again after two seconds.
+constexpr base::Duration kInvitationLifetime = std::chrono::seconds(5);
 
-std::string DescribeOldCopy(const io::PeerHello& hello, model::Revision acknowledged) {
-  return absl::StrCat("server ", hello.id.value(), " has acknowledged revision ",
-                      acknowledged.value(), ", but has started with a log that ends at ",
-                      hello.last.value(),
-                      ", so it runs on an old copy of its data directory: start it on the current "
-                      "one, or remove it and add it again with an empty one");
+std::string DescribeOldCopy(const io::PeerHello& hello, model::Revision acknowledged,
+                            io::Refusal refusal) {
+  return absl::StrCat(
+      "server ", hello.id.value(), " has acknowledged revision ", acknowledged.value(),
+      ", but has started with a log that ends at ", hello.last.value(),
+      refusal == io::Refusal::kLogLostRepair
+          ? ", so its log is damaged or it runs on an old copy of its data directory"
+          : ", so it runs on an old copy of its data directory: start it on the current "
+            "one, or remove it and add it again with an empty one");
 }
 
 }  // namespace
@@ -45,10 +53,14 @@ void PeerDirectory::UpdatePeers() {
   hello.last = ctx_.recovered_last;
   hello.joins =
       ctx_.options.initial_membership.members.empty() && ctx_.raft.membership().members.empty();
+  hello.repairs = ctx_.options.self_repair;
+  hello.wants_vote = hello.joins && ctx_.options.joins_as_voter;
   hello.self = ctx_.options.self;
 
   std::vector<io::PeerAddress> peers;
-  const model::Membership& members = ctx_.KnownMembers();
+  const bool placeless = ctx_.KnownMembers().members.empty();
+  const model::Membership& members =
+      placeless ? ctx_.options.initial_membership : ctx_.KnownMembers();
   for (const model::Member& member : members.members) {
     if (member.id != ctx_.options.id) peers.push_back({member.id, member.peer_address});
   }
@@ -56,7 +68,7 @@ void PeerDirectory::UpdatePeers() {
     const std::string& address = channel.hello.self.peer_address;
     if (members.Find(id) == nullptr && !address.empty()) peers.push_back({id, address});
   }
-  if (members.members.empty()) {
+  if (placeless) {
     for (const std::string& address : ctx_.options.join_addresses) peers.push_back({{}, address});
   }
   auto next = std::make_pair(std::move(hello), std::move(peers));
@@ -77,13 +89,16 @@ void PeerDirectory::OnRefused(const io::PeerRefused& refused) {
   // only voter has nobody to take it in.
   const bool taken_in = ctx_.serving.state() == Serving::State::kServing && ctx_.raft.leader() &&
                         ctx_.raft.leader() != refused.peer && ctx_.Voters().size() > 1;
-  const bool final = (refused.refusal == io::Refusal::kLogLost && !taken_in) ||
-                     refused.refusal == io::Refusal::kTooOld;
-  if (knows && final) {
-    ctx_.Stop(refused.refusal == io::Refusal::kTooOld ? base::ExitStatus::kBinaryTooOld
-                                                      : base::ExitStatus::kWrongData,
-              what);
-    return;
+  const bool log_lost = (refused.refusal == io::Refusal::kLogLost ||
+                         refused.refusal == io::Refusal::kLogLostRepair) &&
+                        !taken_in;
+  if (knows && refused.refusal == io::Refusal::kTooOld) {
+    return ctx_.Stop(base::ExitStatus::kBinaryTooOld, what);
+  }
+  if (knows && log_lost) {
+    const bool repairs = refused.refusal == io::Refusal::kLogLostRepair &&
+                         ctx_.options.self_repair && ctx_.Voters() != std::vector{ctx_.options.id};
+    return repairs ? ctx_.StopToRepair(what) : ctx_.Stop(base::ExitStatus::kWrongData, what);
   }
   if (ctx_.forming)
     absl::StrAppend(&what, "; --initial-cluster here is ", ListText(ctx_.KnownMembers()));
@@ -111,7 +126,7 @@ std::optional<PeerDirectory::Rejection> PeerDirectory::CheckHello(const io::Peer
                                   "restore the same one to all servers of a new ensemble")};
   }
   const model::Member* member = ctx_.raft.membership().Find(hello.id);
-  if (ctx_.IsLeader() && member == nullptr && !hello.joins) {
+  if (ctx_.IsLeader() && member == nullptr && !AsksToJoin(hello)) {
     return Rejection{io::Refusal::kNotAMember,
                      absl::StrCat("server ", hello.id.value(), " is not a member of the ensemble ",
                                   ListText(ctx_.raft.membership()))};
@@ -125,12 +140,18 @@ std::optional<PeerDirectory::Rejection> PeerDirectory::CheckHello(const io::Peer
                                   " supports up to ", hello.self.version_max)};
   }
   if (ctx_.IsLeader() && member != nullptr && member->storage && member->storage != hello.storage) {
-    return Rejection{io::Refusal::kWrongStorage,
-                     absl::StrCat("the data of server ", hello.id.value(),
-                                  " is gone: remove it and add it again")};
+    if (const std::string_view obstacle = CheckReplacement(hello); !obstacle.empty()) {
+      return Rejection{io::Refusal::kWrongStorage,
+                       absl::StrCat("the data of server ", hello.id.value(), " is gone, and ",
+                                    base::View(obstacle), ": remove it and add it again")};
+    }
   }
   const io::PeerHello* here = channels_.Of(hello.id);
-  if (here != nullptr && here->storage != hello.storage && ctx_.IsMember(*here)) {
+  // The channel of a machine that has lost power stays open for a while.
+  const bool outlived = here != nullptr && hello.repairs &&
+                        base::SameAddress(here->self.peer_address, hello.self.peer_address) &&
+                        ctx_.now >= channels_.all().at(hello.id).heard + ctx_.silence_max();
+  if (here != nullptr && here->storage != hello.storage && ctx_.IsMember(*here) && !outlived) {
     return Rejection{io::Refusal::kWrongStorage,
                      absl::StrCat("a member with the id ", hello.id.value(), " is connected from ",
                                   here->self.peer_address, ": check --id and --data-dir")};
@@ -144,9 +165,39 @@ std::optional<PeerDirectory::Rejection> PeerDirectory::CheckHello(const io::Peer
   }
   if (ctx_.IsMember(hello) &&
       !ctx_.raft.PeerStarted(ctx_.now, hello.id, hello.start, hello.term, hello.last)) {
-    return Rejection{io::Refusal::kLogLost, DescribeOldCopy(hello, progress->match())};
+    const io::Refusal refusal = RefusalOfOldCopy(hello);
+    return Rejection{refusal, DescribeOldCopy(hello, progress->match(), refusal)};
   }
   return std::nullopt;
+}
+
+// A server that was restored from a backup has another history, and no cluster id until it is part
+// of an ensemble.
+bool PeerDirectory::MayHaveOurLog(const io::PeerHello& hello) const {
+  return hello.cluster || hello.origin == 0 || hello.origin == ctx_.state.summary().origin;
+}
+
+std::string_view PeerDirectory::CheckReplacement(const io::PeerHello& hello) const {
+  if (!hello.repairs || !ctx_.options.self_repair) return "--self-repair is not on";
+  // A new leader may not have applied the version yet.
+  if (ctx_.IsLeaderReady() && !ctx_.HasSelfRepairVersion()) {
+    return "it cannot repair itself until all servers are upgraded";
+  }
+  if (!MayHaveOurLog(hello)) return "the caller was restored from a backup";
+  const model::Member* member = ctx_.raft.membership().Find(hello.id);
+  if (member == nullptr || !base::SameAddress(member->peer_address, hello.self.peer_address)) {
+    return "the caller does not have its peer address";
+  }
+  return {};
+}
+
+// A process that a later start has superseded is not the member's only one.
+io::Refusal PeerDirectory::RefusalOfOldCopy(const io::PeerHello& hello) const {
+  const io::PeerPosition* known = peer_positions_.FindContradiction(hello);
+  const bool superseded = known != nullptr && hello.start < known->start;
+  return !superseded && ctx_.HasSelfRepairVersion() && CheckReplacement(hello).empty()
+             ? io::Refusal::kLogLostRepair
+             : io::Refusal::kLogLost;
 }
 
 void PeerDirectory::OnOpened(io::PeerOpened opened) {
@@ -165,11 +216,13 @@ void PeerDirectory::EndProbations() {
         peer_positions_.Observe(hello, {});
         OpenChannel(std::move(decided->caller));
         break;
-      case Probation::Verdict::kOldCopy:
+      case Probation::Verdict::kOldCopy: {
+        const io::Refusal refusal = RefusalOfOldCopy(hello);
         ctx_.adapters.peers->Refuse(
-            channel, io::Refusal::kLogLost,
-            DescribeOldCopy(hello, peer_positions_.FindContradiction(hello)->revision));
+            channel, refusal,
+            DescribeOldCopy(hello, peer_positions_.FindContradiction(hello)->revision, refusal));
         break;
+      }
       case Probation::Verdict::kClone: {
         // Servers may disagree about which of two processes came first, and must not stop both. So
         // only the leader stops a clone; the others do if it is a clone of the leader.
@@ -196,7 +249,8 @@ void PeerDirectory::OpenChannel(io::PeerOpened opened) {
   // It may not know yet that it was added. After a removal, this is not a new request to join.
   if (ctx_.IsMember(opened.hello)) opened.hello.joins = false;
   const io::PeerHello* before = channels_.Of(peer);
-  const bool restarted = before != nullptr && before->start < opened.hello.start;
+  const bool restarted = before != nullptr && (before->start < opened.hello.start ||
+                                               before->storage != opened.hello.storage);
   std::vector<io::ChannelId> replaced;
   if (restarted) replaced = channels_.all().at(peer).ids;
   if (!channels_.Open(opened.channel, std::move(opened.hello), ctx_.now)) return;
@@ -257,6 +311,7 @@ void PeerDirectory::RecheckChannels() {
 // Not only when it is applied, which may be much later if this leader's disk is slow.
 void PeerDirectory::OnMembershipProposed(const model::Membership& membership) {
   retired_.Update(membership);
+  for (const model::Member& member : membership.members) invited_until_.erase(member.id);
   IntroducePeers();
   update_peers_ = true;
 }
@@ -295,15 +350,52 @@ std::vector<model::Member> PeerDirectory::Joiners() const {
   std::vector<model::Member> joiners;
   if (ctx_.raft.membership().members.empty()) return joiners;
   for (const auto& [id, channel] : channels_.all()) {
-    if (!channel.hello.joins || ctx_.raft.membership().Find(id) != nullptr) continue;
+    if (!AsksToJoin(channel.hello) || ctx_.raft.membership().Find(id) != nullptr) continue;
+    // Whether it can become a voter depends on the version, which a starting server may not know.
+    if (channel.hello.wants_vote && !ctx_.serving.readable()) continue;
     model::Member& joiner = joiners.emplace_back(channel.hello.self);
     joiner.id = id;
     joiner.storage = channel.hello.storage;
+    joiner.becomes_voter = channel.hello.wants_vote && ctx_.HasSelfRepairVersion();
+    if (joiner.becomes_voter) joiner.role = model::Member::Role::kLearner;
   }
   return joiners;
 }
 
+void PeerDirectory::Invite(model::ServerId id) {
+  absl::erase_if(invited_until_, [this](const auto& one) { return ctx_.now >= one.second; });
+  if (invited_until_.size() < model::kMembersMax)
+    invited_until_[id] = ctx_.now + kInvitationLifetime;
+  ReviewSoon();
+}
+
+bool PeerDirectory::IsInvited(model::ServerId id) const {
+  const auto found = invited_until_.find(id);
+  return found != invited_until_.end() && ctx_.now < found->second;
+}
+
+bool PeerDirectory::AsksToJoin(const io::PeerHello& hello) const {
+  return hello.joins || (IsInvited(hello.id) && MayHaveOurLog(hello));
+}
+
+void PeerDirectory::OnStrangerAnswered(model::ServerId id) {
+  channels_.AnsweredHeartbeat(id);
+  ReviewSoon();
+}
+
+const io::PeerHello* PeerDirectory::FindReplacement(const model::Member& member) const {
+  const auto found = channels_.all().find(member.id);
+  const raft::Progress* progress = ctx_.raft.FindProgress(member.id);
+  if (found == channels_.all().end() || progress == nullptr) return nullptr;
+  const io::PeerHello& hello = found->second.hello;
+  if (!member.storage || member.storage == hello.storage) return nullptr;
+  const bool gone = found->second.has_address && ctx_.now >= progress->heard + ctx_.silence_max();
+  if (!gone && !Is(model::Mutant::kLiveMemberReplaced)) return nullptr;
+  return ctx_.HasSelfRepairVersion() && CheckReplacement(hello).empty() ? &hello : nullptr;
+}
+
 void PeerDirectory::FillIn(Gauges* gauges) const {
+  health_.FillIn(gauges);
   gauges->members = ctx_.raft.membership().members.size();
   gauges->members_reachable = 1;
   for (const model::Member& member : ctx_.raft.membership().members) {

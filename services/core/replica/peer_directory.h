@@ -8,9 +8,11 @@
 #include <algorithm>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
+#include "absl/container/btree_map.h"
 #include "base/time.h"
 #include "io/event.h"
 #include "io/peer_position.h"
@@ -19,6 +21,7 @@
 #include "model/membership.h"
 #include "replica/channels.h"
 #include "replica/context.h"
+#include "replica/member_health.h"
 #include "replica/peer_positions.h"
 #include "replica/probation.h"
 #include "replica/reports.h"
@@ -60,10 +63,23 @@ class PeerDirectory {
   void ReviewSoon() { next_review_ = ctx_.now; }
   // The connected servers that ask to become members.
   std::vector<model::Member> Joiners() const;
-  bool WasRemoved(model::StorageId storage) const { return retired_.Has(storage); }
+  // Returns true if the server was removed, and so must not be added just because it asks.
+  bool WasRemoved(const model::Member& server) const {
+    return retired_.Has(server.storage) && !IsInvited(server.id);
+  }
+  // For a leader: a server with this id that calls within the next seconds counts as asking to
+  // join.
+  void Invite(model::ServerId id);
+  // For a leader: a server that is no member has answered a heartbeat.
+  void OnStrangerAnswered(model::ServerId id);
+  // For a leader: returns the connected server that is to replace `member`, or null. That is a
+  // server with its id and other data, which has answered at its address while the member is
+  // silent.
+  const io::PeerHello* FindReplacement(const model::Member& member) const;
 
   const Channels& channels() const { return channels_; }
   Reports& reports() { return reports_; }
+  MemberHealth& health() { return health_; }
   base::Instant next_deadline() const { return std::min(next_review_, reports_.next_deadline()); }
   void FillIn(Gauges* gauges) const;
 
@@ -74,6 +90,12 @@ class PeerDirectory {
   };
 
   std::optional<Rejection> CheckHello(const io::PeerHello& hello);
+  bool IsInvited(model::ServerId id) const;
+  bool AsksToJoin(const io::PeerHello& hello) const;
+  bool MayHaveOurLog(const io::PeerHello& hello) const;
+  // Returns why the caller cannot replace the member with its id; empty if it may.
+  std::string_view CheckReplacement(const io::PeerHello& hello) const;
+  io::Refusal RefusalOfOldCopy(const io::PeerHello& hello) const;
   void OpenChannel(io::PeerOpened opened);
   void WarnOfListing();
 
@@ -81,8 +103,10 @@ class PeerDirectory {
   Channels channels_;
   PeerPositions peer_positions_;
   Probation probation_{&channels_, &peer_positions_};
-  Reports reports_{ctx_, channels_, peer_positions_};
+  MemberHealth health_{ctx_, channels_};
+  Reports reports_{ctx_, channels_, peer_positions_, health_};
   Retired retired_;
+  absl::btree_map<model::ServerId, base::Instant> invited_until_;
   std::pair<io::PeerHello, std::vector<io::PeerAddress>> last_set_peers_;
   bool update_peers_ = true;
   base::Instant next_review_;

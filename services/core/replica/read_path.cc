@@ -31,6 +31,12 @@ bool AsksForStatus(const io::Request& request) {
          std::holds_alternative<io::GetMembers>(request.body);
 }
 
+bool ReadsNodes(const io::Request& request) {
+  return std::holds_alternative<model::Query>(request.body) ||
+         std::holds_alternative<io::LargeWalk>(request.body) ||
+         std::holds_alternative<io::ReadHistory>(request.body);
+}
+
 bool IsUrgent(const io::Request& request, const Responder& responder) {
   return !responder.lane &&
          (std::holds_alternative<io::KeepAlive>(request.body) || AsksForStatus(request));
@@ -45,13 +51,18 @@ void ReadPath::OnRead(io::Request&& request, Responder responder) {
   if (!Is(model::Mutant::kMinRevisionIgnored)) read.needs = request.min_revision;
   read.deadline = std::min(request.deadline,
                            ctx_.now + std::chrono::milliseconds(model::kMinRevisionWaitMsMax));
+  if (!ctx_.serving.readable() && ReadsNodes(request) && !Is(model::Mutant::kReadBeforeReplay)) {
+    if (read.granted && !read.needs)
+      read.deadline = std::min(read.deadline, ctx_.now + Serving::kStartWaitMax);
+    read.needs = std::max(read.needs, model::Revision(1));
+  }
   read.responder = std::move(responder);
   read.request = std::move(request);
-  if (Reads::Ready(read, ctx_.state.applied())) {
+  if (Reads::Ready(read, Readable())) {
     StartRead(std::move(read));
     return;
   }
-  if (read.granted && read.needs <= ctx_.state.applied()) {
+  if (read.granted && read.needs <= Readable()) {
     // It only waits for its place in the lane. The writes before it have a deadline.
     read.deadline = base::kNever;
   } else {
@@ -61,6 +72,11 @@ void ReadPath::OnRead(io::Request&& request, Responder responder) {
   const Responder place = read.responder;
   const Reads::Key key = reads_.Add(std::move(read));
   if (in_line) ctx_.lanes.RunAtFront(place, key);
+}
+
+// The newest revision that reads may see.
+inline model::Revision ReadPath::Readable() const {
+  return ctx_.serving.readable() ? ctx_.state.applied() : model::Revision();
 }
 
 void ReadPath::StartRound() {
@@ -81,7 +97,7 @@ void ReadPath::OnGrant(const raft::ReadGrant& grant) {
 void ReadPath::RunReady() {
   for (;;) {
     for (const Reads::Key key : ctx_.lanes.TakeFronts()) reads_.ReachedFront(key);
-    std::vector<Read> ready = reads_.TakeReady(ctx_.state.applied());
+    std::vector<Read> ready = reads_.TakeReady(Readable());
     if (ready.empty()) return;
     for (Read& read : ready) StartRead(std::move(read));
   }
@@ -231,7 +247,9 @@ bool ReadPath::RefuseIfExpired(const Read& read) {
 
 void ReadPath::RefuseExpired() {
   for (Read& read : reads_.TakeExpired(ctx_.now)) {
-    if (read.granted) {
+    if (!ctx_.serving.readable()) {
+      ctx_.Refuse(read.responder, ctx_.NotServing());
+    } else if (read.granted) {
       ctx_.Refuse(read.responder, {.reason = model::Reason::kBehind,
                                    .detail = absl::StrCat("revision ", read.needs.value(),
                                                           " is not applied here yet")});

@@ -1,5 +1,6 @@
 // ReadPath: requests that change nothing. Each waits for its place in its lane, for the leader's
 // confirmation if it is linearizable, for the revision that it needs, and for its turn on the core.
+// After a start, reads of nodes also wait until the state is readable (serving.h).
 //
 // Owned by the replica; core thread only.
 #ifndef PANDO_REPLICA_READ_PATH_H_
@@ -22,6 +23,7 @@
 namespace pando::replica {
 
 bool AsksForStatus(const io::Request& request);
+bool ReadsNodes(const io::Request& request);
 // Returns true if the request is cheap, and can be answered while the worker has the state.
 bool IsUrgent(const io::Request& request, const Responder& responder);
 
@@ -49,6 +51,7 @@ class ReadPath {
   base::Instant next_deadline() const { return reads_.next_deadline(); }
 
  private:
+  model::Revision Readable() const;
   uint64_t CostOf(const Read& read) const;
   bool RefuseIfExpired(const Read& read);
   void StartRead(Read&& read);

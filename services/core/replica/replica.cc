@@ -66,7 +66,10 @@ void Replica::Handle(base::Instant now, base::WallTime wall, io::Event event) {
   if (ctx_.stopped()) return;
   ctx_.now = now;
   ctx_.wall = wall;
-  if ((!postponed_.empty() || !ctx_.MayWork()) && NeedsState(event)) {
+  if (!ctx_.serving.readable() && WaitsForStart(event)) {
+    early_watches_until_ = std::min(early_watches_until_, now + Serving::kStartWaitMax);
+    early_watches_.push_back(std::move(event));
+  } else if ((!postponed_.empty() || !ctx_.MayWork()) && NeedsState(event)) {
     postponed_.push_back(std::move(event));
   } else {
     Dispatch(event);
@@ -144,7 +147,7 @@ void Replica::Dispatch(const io::PeerHello& from, io::PeerMessage& message) {
                  [&](io::RenewRequest& request) { sessions_.On(from, request); },
                  [&](io::RenewReply& reply) { sessions_.On(from, reply); },
                  [&](io::Report& report) { peers_.reports().On(from, std::move(report)); },
-                 [&](io::HealthReport&) {},
+                 [&](io::HealthReport& report) { peers_.health().On(from, std::move(report)); },
                  [&](io::DigestReport& report) { digests_.On(from, report); },
                  [&](io::DigestVerdict& verdict) { digests_.On(from, verdict); },
                  [&](io::AdminRequest& request) {
@@ -158,7 +161,12 @@ void Replica::Dispatch(const io::PeerHello& from, io::PeerMessage& message) {
 }
 
 void Replica::OnRaftMessage(const io::PeerHello& from, raft::Message message) {
-  if (!founding_.Admits(message) || !(ctx_.IsMember(from) || IsRequest(message))) return;
+  if (!founding_.Admits(message)) return;
+  if (!ctx_.IsMember(from) && !IsRequest(message)) {
+    const auto* reply = std::get_if<raft::HeartbeatReply>(&message);
+    if (reply != nullptr && ctx_.IsLeader()) peers_.OnStrangerAnswered(from.id);
+    return;
+  }
   const model::Revision before = ctx_.raft.membership_index();
   ctx_.raft.Receive(ctx_.now, from.id, std::move(message));
   if (ctx_.raft.membership_index() != before) founding_.CheckOwnPlace();
@@ -248,9 +256,9 @@ void Replica::Flush(base::Instant now, base::WallTime wall) {
       Process(std::move(output));
     }
     reads_.RunReady();
+    if (!ctx_.stopped()) UpdateServing();
   } while (requests_.TakeReleased());
   if (ctx_.stopped()) return;
-  UpdateServing();
   if (!ctx_.state.lent()) {
     admin_requests_.AnswerFinished();
     watches_.Work();
@@ -274,7 +282,12 @@ void Replica::RunPeriodicTasks() {
   forwarding_.RefuseExpired();
   reads_.RefuseExpired();
   peers_.EndProbations();
+  if (ctx_.forming) founding_.FormIfComplete();
   sessions_.SendRenewals();
+  if (peers_.health().Update()) {
+    peers_.reports().SendSoon();
+    peers_.ReviewSoon();
+  }
   peers_.reports().SendIfDue();
   if (peers_.TakeReview()) ReviewMembers();
   snapshots_.UpdatePins();
@@ -333,6 +346,7 @@ void Replica::OnRole(const raft::RoleChange& role) {
   // What was on its way to the last leader goes to the next one, or back to its caller.
   forwarding_.OnRoleChange();
   sessions_.FailAll();
+  peers_.health().OnRoleChange();
   peers_.reports().SendSoon();
   if (role.role == raft::Role::kLeader) {
     if (leadership_ == nullptr) {
@@ -348,14 +362,22 @@ void Replica::OnRole(const raft::RoleChange& role) {
 
 void Replica::UpdateServing() {
   const bool was_stale = ctx_.serving.stale();
+  const bool was_readable = ctx_.serving.readable();
+  if (founding_.rejoining()) founding_.CheckRejoined();
   ctx_.serving.Update(
       ctx_.now, {.has_leader = bool{ctx_.raft.leader()},
                  .has_cluster = bool{ctx_.state.cluster()},
                  .disk_full = storage_.no_space() && !ctx_.raft.leader_no_space(),
                  .stalled = ctx_.state.lent() && jobs_.elapsed() >= ctx_.options.stall_timeout,
                  .stopping = ctx_.shutting_down,
+                 .rejoining = founding_.rejoining(),
+                 .left_behind = peers_.health().left_behind(),
                  .applied = ctx_.state.applied(),
-                 .committed = ctx_.raft.known_committed()});
+                 .committed = ctx_.raft.known_committed(),
+                 .committed_in_term = ctx_.raft.committed_in_term(),
+                 .last_recovered_write = ctx_.last_recovered_write});
+  if (!was_readable && ctx_.serving.readable()) reads_.RunReady();
+  if (!early_watches_.empty()) ReleaseEarlyWatches();
   if (!was_stale && ctx_.serving.stale()) watches_.EndAll();
 }
 
@@ -366,11 +388,13 @@ base::Instant Replica::NextDeadline() const {
       std::min({ctx_.raft.NextDeadline(), forwarding_.next_deadline(), reads_.next_deadline(),
                 ctx_.state.lent() ? ctx_.now + ctx_.options.raft.heartbeat
                                   : ctx_.state.streams().NextDeadline()});
+  next = std::min(next, early_watches_until_);
   if (requests_.throttles()) next = std::min(next, requests_.NextDeadline());
   if (!ctx_.state.lent()) next = std::min(next, watches_.next_deadline());
   if (ctx_.IsLeader()) next = std::min(next, leadership_->NextDeadline());
   if (ctx_.adapters.peers == nullptr) return next;
-  next = std::min({next, peers_.next_deadline(), sessions_.next_deadline()});
+  next = std::min(
+      {next, peers_.next_deadline(), founding_.next_deadline(), sessions_.next_deadline()});
   // This Flush may have left something that is due at once.
   return std::max(next, ctx_.now + std::chrono::milliseconds(1));
 }
@@ -386,7 +410,8 @@ Gauges Replica::gauges() const {
   Gauges gauges;
   if (ctx_.serving.state() != Serving::State::kServing)
     gauges.not_serving = ctx_.NotServing().detail;
-  gauges.readable = bool{ctx_.state.cluster()};
+  gauges.readable = ctx_.serving.readable();
+  gauges.rejoining = founding_.rejoining();
   gauges.role = ctx_.raft.role();
   gauges.leader = ctx_.raft.leader();
   gauges.term = ctx_.raft.term();

@@ -16,6 +16,7 @@
 #include <cstdint>
 #include <deque>
 #include <memory>
+#include <vector>
 
 #include "base/rng.h"
 #include "base/time.h"
@@ -91,6 +92,8 @@ class Replica {
 
   // scheduling.cc: work that waits for its turn
   bool NeedsState(const io::Event& event) const;
+  bool WaitsForStart(const io::Event& event) const;
+  void ReleaseEarlyWatches();
   void WorkOffBacklog();
   bool HasWorkLeft() const;
   void StartJob();
@@ -119,6 +122,9 @@ class Replica {
   NamespaceGaugeCache namespace_gauges_{ctx_};
 
   std::deque<io::Event> postponed_;  // they need the state, and wait for a later turn
+  // Events of watches that have come before the state is readable, and when they stop waiting.
+  std::vector<io::Event> early_watches_;
+  base::Instant early_watches_until_ = base::kNever;
   bool last_job_was_query_ = false;
   model::ServerId last_leader_;
   uint64_t leader_changes_ = 0;

@@ -38,6 +38,7 @@ void Reports::SendIfDue() {
     report.heard_ns = heard ? found->second.report.sent_ns : 0;
     report.held_ns = heard ? Nanoseconds(ctx_.now - found->second.at) : 0;
     ctx_.Enqueue(member.id, report);
+    if (ctx_.HasSelfRepairVersion()) ctx_.Enqueue(member.id, health_.Report());
   }
 }
 
@@ -46,7 +47,8 @@ void Reports::ReportPeers() const {
   std::vector<PeerGauges> peers;
   for (const model::Member& member : ctx_.raft.membership().members) {
     if (member.id == ctx_.options.id) continue;
-    PeerGauges& peer = peers.emplace_back(PeerGauges{.id = member.id});
+    PeerGauges& peer =
+        peers.emplace_back(PeerGauges{.id = member.id, .health = health_.Of(member)});
     const raft::Progress* progress = ctx_.raft.FindProgress(member.id);
     if (progress != nullptr) peer.lag_entries = ctx_.raft.last_index() - progress->match();
   }
@@ -56,12 +58,30 @@ void Reports::ReportPeers() const {
 void Reports::On(const io::PeerHello& from, io::Report report) {
   const uint64_t now_ns = Nanoseconds(ctx_.now.since_start);
   const uint64_t away_ns = now_ns - std::min(report.heard_ns, now_ns);
-  if (ctx_.observer.on_round_trip && report.heard_ns != 0 && report.held_ns <= away_ns) {
-    ctx_.observer.on_round_trip(from.id, std::chrono::nanoseconds(away_ns - report.held_ns));
-  }
+  const bool measured = report.heard_ns != 0 && report.held_ns <= away_ns;
+  const std::chrono::nanoseconds round_trip(measured ? away_ns - report.held_ns : 0);
+  if (measured && ctx_.observer.on_round_trip) ctx_.observer.on_round_trip(from.id, round_trip);
   if (!ctx_.IsMember(from)) return;
   peer_positions_.Observe(from, report.applied);
-  reports_[from.id] = {std::move(report), ctx_.now};
+  ReceivedReport& received = reports_[from.id];
+  received.report = std::move(report);
+  received.at = ctx_.now;
+  if (measured) UpdateRoundTrip(&received, round_trip);
+}
+
+// A pause of either server lengthens a measurement, and nothing shortens one. So the estimate falls
+// at once, and rises slowly.
+void Reports::UpdateRoundTrip(ReceivedReport* peer, base::Duration measured) {
+  measured = std::min(measured, ctx_.options.raft.election_min);
+  base::Duration& estimate = peer->round_trip;
+  const bool falls = estimate == base::Duration::zero() || measured < estimate;
+  estimate = falls ? measured : estimate + (measured - estimate) / 8;
+  base::Duration farthest{0};
+  for (const model::ServerId voter : ctx_.Voters()) {
+    const auto found = reports_.find(voter);
+    if (found != reports_.end()) farthest = std::max(farthest, found->second.round_trip);
+  }
+  ctx_.raft.SetRoundTrip(farthest);
 }
 
 void Reports::OnReconnected(model::ServerId peer) {
@@ -78,6 +98,7 @@ model::Reply Reports::Status() const {
   for (const model::Member& member : ctx_.raft.membership().members) {
     model::EnsembleStatus::Member row;
     row.id = member.id;
+    row.health = health_.Of(member);
     row.client_address = member.client_address;
     row.peer_address = member.peer_address;
     row.http_address = member.http_address;

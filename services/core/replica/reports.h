@@ -12,14 +12,16 @@
 #include "model/reply.h"
 #include "replica/channels.h"
 #include "replica/context.h"
+#include "replica/member_health.h"
 #include "replica/peer_positions.h"
 
 namespace pando::replica {
 
 class Reports {
  public:
-  Reports(Context& ctx, const Channels& channels, PeerPositions& positions)
-      : ctx_(ctx), channels_(channels), peer_positions_(positions) {}
+  Reports(Context& ctx, const Channels& channels, PeerPositions& positions,
+          const MemberHealth& health)
+      : ctx_(ctx), channels_(channels), peer_positions_(positions), health_(health) {}
 
   void SendIfDue();
   void SendSoon() { next_report_ = ctx_.now; }
@@ -34,13 +36,16 @@ class Reports {
   struct ReceivedReport {
     io::Report report;
     base::Instant at;
+    base::Duration round_trip{0};  // zero: not measured yet
   };
 
   void ReportPeers() const;
+  void UpdateRoundTrip(ReceivedReport* peer, base::Duration measured);
 
   Context& ctx_;
   const Channels& channels_;
   PeerPositions& peer_positions_;
+  const MemberHealth& health_;
   absl::btree_map<model::ServerId, ReceivedReport> reports_;
   base::Instant next_report_;
 };

@@ -83,9 +83,7 @@ Error Requests::CheckServing(const io::Request& request) const {
   const bool needs_leader = std::holds_alternative<model::Command>(request.body) ||
                             std::holds_alternative<io::KeepAlive>(request.body) ||
                             request.consistency == io::Consistency::kLinearizable;
-  const bool reads_nodes = std::holds_alternative<model::Query>(request.body) ||
-                           std::holds_alternative<io::LargeWalk>(request.body);
-  return ctx_.RefusesAll() || needs_leader || (reads_nodes && ctx_.serving.stale())
+  return ctx_.RefusesAll() || needs_leader || (ReadsNodes(request) && ctx_.serving.outdated())
              ? ctx_.NotServing()
              : Error();
 }

@@ -15,7 +15,7 @@ namespace pando::replica {
 bool Replica::NeedsState(const io::Event& event) const {
   return std::visit(base::Overloaded{
                         [this](const io::WatchOpen& open) { return !watches_.Refuses(open); },
-                        [this](const io::MultiplexedOpen&) { return !ctx_.serving.stale(); },
+                        [this](const io::MultiplexedOpen&) { return !ctx_.serving.outdated(); },
                         [](const io::WatchUpdate&) { return true; },
                         [](const io::WatchClose&) { return true; },
                         [](const io::StreamDrained&) { return true; },
@@ -27,6 +27,29 @@ bool Replica::NeedsState(const io::Event& event) const {
                         [](const auto&) { return false; },
                     },
                     event);
+}
+
+// Later events of watches keep their place behind those that wait. The watch of a lock must be in
+// place before the reads that follow it, so it is refused instead.
+bool Replica::WaitsForStart(const io::Event& event) const {
+  if (ctx_.shutting_down || ctx_.serving.cut_off()) return false;
+  return std::visit(
+      base::Overloaded{
+          [](const io::WatchOpen& open) { return !open.is_internal && !open.ignores_acls; },
+          [](const io::MultiplexedOpen&) { return true; },
+          [this](const io::WatchUpdate&) { return !early_watches_.empty(); },
+          [this](const io::WatchClose&) { return !early_watches_.empty(); },
+          [](const auto&) { return false; },
+      },
+      event);
+}
+
+void Replica::ReleaseEarlyWatches() {
+  const bool over = ctx_.serving.readable() || ctx_.serving.cut_off() || ctx_.shutting_down ||
+                    ctx_.now >= early_watches_until_;
+  if (!over) return;
+  for (io::Event& event : std::exchange(early_watches_, {})) postponed_.push_back(std::move(event));
+  early_watches_until_ = base::kNever;
 }
 
 void Replica::WorkOffBacklog() {

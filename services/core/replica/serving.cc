@@ -1,5 +1,7 @@
 #include "replica/serving.h"
 
+#include <algorithm>
+
 namespace pando::replica {
 namespace {
 
@@ -14,37 +16,52 @@ bool HasLasted(bool condition, base::Duration duration, base::Instant now,
   return now - **since >= duration;
 }
 
+// A server knows of a full disk and of its catching up by itself.
+std::optional<Serving::State> StateFor(model::Health verdict) {
+  switch (verdict) {
+    case model::Health::kUnreachable:
+      return Serving::State::kUnheard;
+    case model::Health::kSlowDisk:
+      return Serving::State::kSlowDisk;
+    case model::Health::kLagging:
+      return Serving::State::kLate;
+    default:
+      return std::nullopt;
+  }
+}
+
 }  // namespace
 
-void Serving::Update(base::Instant now, const Facts& facts) { state_ = Decide(now, facts); }
+void Serving::Update(base::Instant now, const Facts& facts) {
+  if (!start_target_ && facts.committed_in_term) start_target_ = facts.committed;
+  state_ = Decide(now, facts);
+  if (readable_) return;
+  const bool replayed = facts.has_cluster && !facts.rejoining &&
+                        facts.applied >= std::max(facts.committed, facts.last_recovered_write);
+  readable_ = state_ == State::kServing || (state_ == State::kNoLeader && replayed);
+}
 
 Serving::State Serving::Decide(base::Instant now, const Facts& facts) {
   const bool no_leader = HasLasted(!facts.has_leader, no_leader_max_, now, &no_leader_since_);
   const bool disk_full = HasLasted(facts.disk_full, kDiskFullGrace, now, &disk_full_since_);
+  // A server that was only suspended reads old verdicts when it resumes, so a verdict must last.
+  const std::optional<State> verdict = facts.rejoining ? std::nullopt : StateFor(facts.left_behind);
+  const bool left_behind = HasLasted(verdict.has_value(), no_leader_max_, now, &left_behind_since_);
   if (facts.stopping) return State::kStopping;
   if (facts.stalled) return State::kStalled;
   if (no_leader) {
-    target_.reset();
+    lag_ = {};
     return State::kNoLeader;
   }
   if (!facts.has_leader) return state_;
   if (disk_full) return State::kDiskFull;
-  if (KeepsUp(now, facts) && facts.has_cluster) return State::kServing;
-  if (target_ && now - target_->since >= lag_max_) return State::kBehind;
-  return state_ == State::kServing || state_ == State::kBehind ? state_ : State::kCatchingUp;
-}
-
-// Under load a follower has never applied all that it knows to be committed. So it is given a fixed
-// target, and the next one when it has reached that.
-bool Serving::KeepsUp(base::Instant now, const Facts& facts) {
-  if (facts.applied >= facts.committed) {
-    target_.reset();
-    return true;
-  }
-  if (target_ && facts.applied < target_->revision) return false;
-  const bool in_time = target_ && now - target_->since <= kCaughtUpLagMax;
-  target_ = {facts.committed, now};
-  return in_time;
+  const bool started = facts.has_cluster && start_target_ && facts.applied >= *start_target_;
+  const bool keeps_up = lag_.Update(now, facts.applied, facts.committed) && started;
+  const bool behind = !keeps_up && (lag_.At(now) >= lag_max_ || state_ == State::kBehind);
+  if (left_behind && !(behind && verdict == State::kLate)) return *verdict;
+  if (behind) return State::kBehind;
+  if (keeps_up) return facts.rejoining ? State::kRejoining : State::kServing;
+  return state_ == State::kServing ? state_ : State::kCatchingUp;
 }
 
 const char* Serving::reason() const {
@@ -63,6 +80,14 @@ const char* Serving::reason() const {
       return "the server's disk is full and the ensemble goes on without it: free some space";
     case State::kStalled:
       return "the server has worked on one request for longer than --stall-timeout";
+    case State::kUnheard:
+      return "the leader does not hear this server: check that it can connect to the leader";
+    case State::kSlowDisk:
+      return "the server's disk is slow or hangs, and the ensemble goes on without it";
+    case State::kLate:
+      return "the server's acknowledgements reach the leader later than --stall-timeout allows";
+    case State::kRejoining:
+      return "the server has caught up, and waits for the leader to give it its place or its vote";
     case State::kStopping:
       return "the server is stopping";
   }

@@ -1,7 +1,7 @@
 // Serving: whether clients should use this server. Readiness, gRPC health, the four-letter words
 // and the refusal of requests all follow this one decision.
 //
-//   kStarting ──► kCatchingUp ──► kServing ──► kNoLeader, kBehind, kDiskFull, kStalled
+//   kStarting ──► kCatchingUp ──► kServing ──► kNoLeader, kBehind, kDiskFull, kStalled, kUnheard, …
 //                      ▲                                       │
 //                      └───────────────────────────────────────┘
 //
@@ -17,7 +17,9 @@
 #include <optional>
 
 #include "base/time.h"
+#include "model/health.h"
 #include "model/ids.h"
+#include "replica/lag.h"
 
 namespace pando::replica {
 
@@ -31,6 +33,10 @@ class Serving {
     kBehind,
     kDiskFull,
     kStalled,
+    kUnheard,  // by the leader's verdict, like the next two
+    kSlowDisk,
+    kLate,
+    kRejoining,  // it has caught up, and waits for its place or its vote
     kStopping,
   };
   struct Facts {
@@ -39,14 +45,21 @@ class Serving {
     bool disk_full = false;    // while the ensemble goes on
     bool stalled = false;      // one command or query has taken too long
     bool stopping = false;
+    bool rejoining = false;                               // as in model::ServerStatus
+    model::Health left_behind = model::Health::kHealthy;  // as in MemberHealth
     model::Revision applied;
-    model::Revision committed;  // as far as this server knows
+    model::Revision committed;       // as far as this server knows
+    bool committed_in_term = false;  // as in Raft
+    // The last write in the log at the start. This server may have acknowledged it to a client.
+    model::Revision last_recovered_write;
   };
 
   // Disks that fill up together are not noticed at the same moment.
   static constexpr base::Duration kDiskFullGrace = std::chrono::seconds(2);
-  // A server has caught up when it applies what is committed within this time.
-  static constexpr base::Duration kCaughtUpLagMax = std::chrono::seconds(1);
+
+  // How long a read or a watch waits until the state is readable. After that, another server will
+  // answer sooner.
+  static constexpr base::Duration kStartWaitMax = std::chrono::seconds(2);
 
   Serving(base::Duration no_leader_max, base::Duration lag_max)
       : no_leader_max_(no_leader_max), lag_max_(lag_max) {}
@@ -56,29 +69,31 @@ class Serving {
   State state() const { return state_; }
   // Why clients should use another server; empty if they need not.
   const char* reason() const;
+  // By its own account, this server does not apply entries in time.
+  bool lags() const { return state_ == State::kBehind || state_ == State::kStalled; }
   // The ensemble goes on without this server, so that its state gets older and older.
-  bool stale() const {
-    return state_ == State::kBehind || state_ == State::kDiskFull || state_ == State::kStalled;
-  }
+  bool stale() const { return state_ >= State::kBehind && state_ <= State::kLate; }
+  // Since its start this server has caught up once, or has found no leader and has applied all the
+  // writes in its log. Until then its state may be older than what it has told clients before.
+  bool readable() const { return readable_; }
+  // Its nodes must not be shown to clients.
+  bool outdated() const { return stale() || !readable_; }
   // A request that needs the leader would wait in vain.
   bool cut_off() const { return stale() || state_ == State::kNoLeader; }
 
  private:
-  // What was committed at some time, and is not applied yet.
-  struct Target {
-    model::Revision revision;
-    base::Instant since;
-  };
-
   State Decide(base::Instant now, const Facts& facts);
-  bool KeepsUp(base::Instant now, const Facts& facts);
 
   const base::Duration no_leader_max_;
   const base::Duration lag_max_;
   State state_ = State::kStarting;
   std::optional<base::Instant> no_leader_since_;
   std::optional<base::Instant> disk_full_since_;
-  std::optional<Target> target_;
+  std::optional<base::Instant> left_behind_since_;
+  Lag lag_;
+  // The commit index when this server first knew all that was committed before its start.
+  std::optional<model::Revision> start_target_;
+  bool readable_ = false;
 };
 
 }  // namespace pando::replica

@@ -99,17 +99,19 @@ void Storage::UpdateRefusals(size_t unapplied_bytes, bool split) {
 }
 
 // A leader whose disk is full transfers its leadership to a server with room. So does one whose
-// store or worker makes no progress. A store that only lags is no reason: after a large command all
-// stores do, and the next leader would be no better off.
-void Storage::TransferIfOverloaded() {
+// disk is much slower than the others', or whose store or worker makes no progress. A store that
+// only lags is no reason: after a large command all stores do, and the next leader would be no
+// better off.
+void Storage::TransferIfOverloaded(bool slow_disk) {
   const bool stuck = ctx_.now >= store_kept_up_ + ctx_.options.stall_timeout / 2;
-  if (!no_space_ && !stuck && !ctx_.serving.stale()) return;
+  if (!no_space_ && !slow_disk && !stuck && !ctx_.serving.stale()) return;
   if (ctx_.now < next_overload_transfer_ || !ctx_.raft.BestSuccessor()) return;
   next_overload_transfer_ = ctx_.now + kOverloadTransferInterval;
   const absl::Status started = ctx_.raft.TransferLeadership(ctx_.now, {});
-  const char* const why = no_space_ ? "its disk is full"
-                          : stuck   ? "its disk does not keep up"
-                                    : "it does not keep up with applying writes";
+  const char* const why = no_space_   ? "its disk is full"
+                          : slow_disk ? "its disk is much slower than those of the others"
+                          : stuck     ? "its disk does not keep up"
+                                      : "it does not keep up with applying writes";
   ctx_.Warn(absl::StrCat("this server hands over the leadership, because ", why,
                          started.ok() ? "" : ": ", started.message()));
 }

@@ -40,8 +40,8 @@ class Storage {
   void UpdateMemoryLimits();
   // Tells Raft whether to refuse writes. `split`: the members' digests have no majority.
   void UpdateRefusals(size_t unapplied_bytes, bool split);
-  // For a leader.
-  void TransferIfOverloaded();
+  // For a leader. `slow_disk`: as SlowLeader has found.
+  void TransferIfOverloaded(bool slow_disk);
 
   // The store lags so far behind that no entries are applied.
   bool Stalled() const { return unstored_bytes_ >= unstored_bytes_max_; }

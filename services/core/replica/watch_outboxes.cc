@@ -76,9 +76,9 @@ void WatchOutboxes::SendInitial(const io::WatchOpen& open) {
 }
 
 void WatchOutboxes::Open(const io::MultiplexedOpen& open) {
-  model::Error error = ctx_.serving.stale() ? ctx_.NotServing()
-                                            : ctx_.state.streams().AddMultiplexed(
-                                                  open.stream, open.session, open.identities);
+  model::Error error = ctx_.serving.outdated() ? ctx_.NotServing()
+                                               : ctx_.state.streams().AddMultiplexed(
+                                                     open.stream, open.session, open.identities);
   if (error.ok()) return updates_.Open(open);
   open.outbox->End(std::move(error));
 }

@@ -27,7 +27,7 @@ class WatchOutboxes : public watch::Streams::Sink {
   explicit WatchOutboxes(Context* ctx) : ctx_(*ctx), updates_(ctx) {}
 
   bool Refuses(const io::WatchOpen& open) const {
-    return ctx_.serving.stale() && !open.is_internal;
+    return ctx_.serving.outdated() && !open.is_internal;
   }
   void Open(const io::WatchOpen& open);
   void Open(const io::MultiplexedOpen& open);

@@ -1,0 +1,80 @@
+// MemberHealth: the one judgement of which members the ensemble can rely on (model/health.h). A
+// member is healthy if it acknowledges entries in time; an open connection proves nothing. Only the
+// leader sees acknowledgements, so it judges, and sends its verdicts to all others.
+//
+//   catching up ── reaches the end of the leader's log within a second ──► healthy
+//        ▲                                                                    │
+//        └──────── unreachable, lagging, slow disk, disk full ◄───────────────┘
+//
+// Owned by the directory of peers; core thread only.
+#ifndef PANDO_REPLICA_MEMBER_HEALTH_H_
+#define PANDO_REPLICA_MEMBER_HEALTH_H_
+
+#include <cstdint>
+#include <vector>
+
+#include "absl/container/btree_map.h"
+#include "base/time.h"
+#include "io/peers.h"
+#include "model/health.h"
+#include "model/ids.h"
+#include "model/membership.h"
+#include "replica/channels.h"
+#include "replica/context.h"
+#include "replica/lag.h"
+
+namespace pando::replica {
+
+class MemberHealth {
+ public:
+  MemberHealth(Context& ctx, const Channels& channels) : ctx_(ctx), channels_(channels) {}
+
+  // Called in every turn. Returns true if this server leads and a verdict has changed.
+  bool Update() { return ctx_.now >= next_update_ && UpdateNow(); }
+  // The verdicts of the last leader do not count any more.
+  void OnRoleChange();
+  void On(const io::PeerHello& from, io::HealthReport report);
+  // Returns what this server tells the others.
+  io::HealthReport Report() const;
+
+  model::Health Of(const model::Member& member) const;
+  // The verdict on this server if the ensemble goes on without it, else kHealthy. When no majority
+  // is healthy, its clients would find no better server.
+  model::Health left_behind() const { return left_behind_; }
+  void FillIn(Gauges* gauges) const;
+
+ private:
+  // What a leader knows of a member.
+  struct Observed {
+    model::StorageId storage;
+    Lag lag;
+    bool caught_up = false;
+    uint64_t disk_wait_ms = 0;  // as last reported, like `behind`
+    bool behind = false;
+    base::Instant reported;
+  };
+
+  bool UpdateNow();
+  void WatchOwnDisk();
+  bool JudgeAll();
+  model::Health Judge(const model::Member& member, Observed* observed) const;
+  void SetVerdicts(std::vector<io::HealthReport::Verdict> verdicts);
+  model::Health VerdictOn(model::ServerId id) const;
+
+  Context& ctx_;
+  const Channels& channels_;
+  base::Instant next_update_;
+  Lag own_disk_;
+  uint64_t disk_wait_ms_ = 0;
+  absl::btree_map<model::ServerId, Observed> observed_;  // empty unless this server leads
+  std::vector<io::HealthReport::Verdict> verdicts_;
+  // These follow from `verdicts_`.
+  uint64_t voters_healthy_ = 0;
+  uint64_t learners_healthy_ = 0;
+  model::Health own_ = model::Health::kUnknown;
+  model::Health left_behind_ = model::Health::kHealthy;
+};
+
+}  // namespace pando::replica
+
+#endif  // PANDO_REPLICA_MEMBER_HEALTH_H_

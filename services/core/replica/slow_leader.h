@@ -1,0 +1,46 @@
+// SlowLeader: notices that a leader's disk is much slower than those of a majority. The followers
+// then commit entries without it, but it cannot apply them, and so knows no new session and answers
+// no write. If all disks are slow, nothing is committed early, and another leader would not help.
+//
+// Pure; owned by the leadership.
+#ifndef PANDO_REPLICA_SLOW_LEADER_H_
+#define PANDO_REPLICA_SLOW_LEADER_H_
+
+#include <chrono>
+#include <optional>
+
+#include "base/time.h"
+#include "model/ids.h"
+
+namespace pando::replica {
+
+class SlowLeader {
+ public:
+  // A sync is slow if committed entries wait this long for it.
+  static constexpr base::Duration kSlowWait = std::chrono::milliseconds(100);
+  // The disk is slow once the waits for slow syncs in a row add up to this.
+  static constexpr base::Duration kWaitsMax = std::chrono::seconds(2);
+
+  // Returns true if the disk is slow. `persisted`: the log up to here is on the leader's own disk.
+  bool Update(base::Instant now, model::Revision persisted, model::Revision committed) {
+    base::Duration wait = waits_since_ ? now - *waits_since_ : base::Duration::zero();
+    if (wait < kSlowWait) wait = base::Duration::zero();
+    if (persisted != persisted_) {
+      waited_ = wait == base::Duration::zero() ? wait : waited_ + wait;
+      wait = base::Duration::zero();
+      persisted_ = persisted;
+      waits_since_.reset();
+    }
+    if (!waits_since_ && committed > persisted) waits_since_ = now;
+    return waited_ + wait >= kWaitsMax;
+  }
+
+ private:
+  model::Revision persisted_;
+  std::optional<base::Instant> waits_since_;  // for the sync in progress
+  base::Duration waited_{0};                  // for the slow syncs before it
+};
+
+}  // namespace pando::replica
+
+#endif  // PANDO_REPLICA_SLOW_LEADER_H_
