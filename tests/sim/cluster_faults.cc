@@ -213,7 +213,8 @@ void Cluster::RemoveMember(Server& server) {
   const model::ServerId id = server.server->id();
   server.leaving = true;
   operator_->Order(io::RemoveMember{id}, [this, id, &server](bool good) {
-    if (good && version_ >= model::kSelfRepairVersion && rng_.Chance(300)) {
+    const uint32_t version = std::min(version_, server.server->machine_version_max());
+    if (good && version >= model::kSelfRepairVersion && rng_.Chance(300)) {
       Trace(absl::StrCat("server ", id.value(), " is removed, and taken back"));
       const model::Member member{
           .id = id, .peer_address = absl::StrCat("sim:", id.value()), .becomes_voter = true};

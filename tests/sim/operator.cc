@@ -56,8 +56,8 @@ void Operator::End(bool good) {
   schedule_->After(milliseconds(1), [self = shared_from_this(), good] {
     const std::function<void(bool)> done = std::move(self->orders_.front().done);
     self->orders_.pop_front();
+    self->Try();  // first, because an order that `done` gives to an idle operator starts by itself
     if (done) done(good);
-    self->Try();
   });
 }
 
