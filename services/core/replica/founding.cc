@@ -32,9 +32,8 @@ void Founding::CheckRejoined() {
   if (ctx_.state.lent()) return;
   const model::Member* self = ctx_.state.machine().membership().Find(ctx_.options.id);
   const bool has_place = self != nullptr && self->storage == ctx_.options.storage;
-  if (Is(model::Mutant::kRepairEndsEarly) ? !ctx_.Follows() : !has_place || self->becomes_voter) {
-    return;
-  }
+  const bool early = Is(model::Mutant::kRepairEndsEarly) && ctx_.Follows();
+  if ((!has_place || self->becomes_voter) && !early) return;
   rejoining_ = false;
   if (std::exchange(ctx_.lost_data, false)) {
     ctx_.LogEvent("this server has its data and its place in the ensemble back");

@@ -51,7 +51,7 @@ void ReadPath::OnRead(io::Request&& request, Responder responder) {
   if (!Is(model::Mutant::kMinRevisionIgnored)) read.needs = request.min_revision;
   read.deadline = std::min(request.deadline,
                            ctx_.now + std::chrono::milliseconds(model::kMinRevisionWaitMsMax));
-  if (!ctx_.serving.readable() && ReadsNodes(request) && !Is(model::Mutant::kReadBeforeReplay)) {
+  if (!ctx_.serving.readable() && ReadsNodes(request)) {
     if (read.granted && !read.needs)
       read.deadline = std::min(read.deadline, ctx_.now + Serving::kStartWaitMax);
     read.needs = std::max(read.needs, model::Revision(1));

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "model/mutant.h"
+
 namespace pando::replica {
 namespace {
 
@@ -38,7 +40,8 @@ void Serving::Update(base::Instant now, const Facts& facts) {
   if (readable_) return;
   const bool replayed = facts.has_cluster && !facts.rejoining &&
                         facts.applied >= std::max(facts.committed, facts.last_recovered_write);
-  readable_ = state_ == State::kServing || (state_ == State::kNoLeader && replayed);
+  readable_ = state_ == State::kServing || (state_ == State::kNoLeader && replayed) ||
+              Is(model::Mutant::kReadBeforeReplay);
 }
 
 Serving::State Serving::Decide(base::Instant now, const Facts& facts) {
