@@ -320,6 +320,12 @@ const Flag kServerFlags[] = {
      "Time between writes to the tree on disk. A restart applies later changes from the "
      "write-ahead "
      "log"},
+    {"scrub-interval", "DURATION", "1h",
+     [](Text t, W* w) {
+       return SetDuration(t, base::Duration(0), kYear, &w->config.scrub_interval);
+     },
+     "Pause between passes of the background check for damaged files in the data directory. 0: no "
+     "such check"},
     {"disk-reserve", "SIZE", "256MiB",
      [](Text t, W* w) { return SetBytes(t, 0, kTiB, &w->config.disk_reserve_bytes); },
      "Refuse writes with NO_SPACE while less disk space than this is free"},
@@ -539,6 +545,9 @@ void WarnOfSlips(Written* written) {
            " matches no certificate: write the subject as 'pando whoami' prints it");
     }
   }
+  // --join-as voter is true of a server that forms an ensemble, so all servers can be given it.
+  if (written->given.contains("join-as") && !config.join_as_voter && config.join.empty())
+    warn("--join-as learner has no effect without --join: this server is a voter");
   if (written->given.contains("restore-above"))
     warn("--restore-above has no effect without --restore");
   const MemoryLimit memory = FindMemoryLimit();

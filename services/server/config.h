@@ -87,6 +87,7 @@ struct Config {
   base::Duration snapshot_interval{0};
   uint64_t snapshot_wal_bytes = 0;
   base::Duration store_interval{0};
+  base::Duration scrub_interval{0};  // 0: no scrub
   uint64_t disk_reserve_bytes = 0;
   base::Duration watch_no_leader{0};
   uint64_t tree_bytes_max = 0;           // the flag, or else a share of the memory limit

@@ -314,6 +314,7 @@ TEST(Config, WarnsOfSlips) {
       {{"--join=a:1", "--join=b:1"}, "only the last counts"},
       {{"--data-dir=~/pando"}, "does not expand ~"},
       {{"--restore-above=5"}, "no effect without --restore"},
+      {{"--join-as=learner"}, "no effect without --join"},
       {{"--max-tree-bytes=1000Ti"}, "can run out of memory"},
       {{"--admin-identity=x509:CN=a"}, "no effect without --tls-client-ca"},
       {{"--tls-cert=c", "--tls-key=k", "--tls-client-ca=a", "--admin-identity=x509:CN=a, O=b"},

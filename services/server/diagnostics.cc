@@ -46,6 +46,17 @@ void AddCertificates(const tls::Material* material, const char* own_flag, const 
   list->push_back({{"flag", ca_flag}, {"until_ms", until.ms}});
 }
 
+nlohmann::json DamageJson(const DamageRecord::Summary& damage) {
+  nlohmann::json json = {{"files", damage.files},
+                         {"last_seconds_ago", nullptr},
+                         {"last_part", nullptr},
+                         {"set_aside", damage.set_aside}};
+  if (!damage.last_part) return json;
+  json["last_seconds_ago"] = (posix::Now() - damage.last_at) / std::chrono::seconds(1);
+  json["last_part"] = PartName(*damage.last_part);
+  return json;
+}
+
 bool EveryoneAdministers(const Config& config) {
   return std::any_of(config.administrators.begin(), config.administrators.end(),
                      [](const model::AclEntry& entry) { return entry.identity == acl::kAnyone; });
@@ -94,6 +105,9 @@ std::string Diagnostics::ToJson(const Present& present) const {
       {"not_serving", present.status.alive() ? server.not_serving : "its core loop is stuck"},
       {"overloaded", server.overloaded},
       {"disk", {{"free_bytes", server.disk_free_bytes}}},
+      {"disk_wait_ms", server.disk_wait_ms},
+      {"rejoining", server.rejoining},
+      {"damage", DamageJson(present.damage)},
       {"syncs",
        {{"count", syncs.count},
         {"slow", syncs.slow},

@@ -16,6 +16,7 @@
 #include "admin/status.h"
 #include "base/time.h"
 #include "server/config.h"
+#include "server/damage.h"
 #include "server/reach.h"
 #include "tls/material.h"
 
@@ -29,6 +30,7 @@ class Diagnostics {
     admin::Status status;
     std::shared_ptr<const tls::Material> client_tls;  // null: the port has no TLS
     std::shared_ptr<const tls::Material> peer_tls;
+    DamageRecord::Summary damage;
   };
 
   // `config` must outlive this. Resolves the host names that the server listens on.

@@ -12,6 +12,7 @@
 #include "base/log.h"
 #include "posix/volume.h"
 #include "store/data_dir.h"
+#include "store/set_aside.h"
 
 namespace pando::server {
 namespace {
@@ -99,7 +100,9 @@ std::string AdviceOnContents(posix::PosixDisk* disk, const std::vector<std::stri
 absl::Status CheckForeignFiles(posix::PosixDisk* disk) {
   absl::StatusOr<std::vector<std::string>> names = ListContents(disk);
   if (!names.ok()) return names.status();
-  const bool adopted = std::ranges::find(*names, "identity") != names->end();
+  const bool adopted = std::ranges::any_of(*names, [](const std::string& name) {
+    return name == store::kIdentityFile || store::IsSetAsideEntry(name);
+  });
   std::erase_if(*names, [](const std::string& name) { return store::IsDataDirEntry(name); });
   if (names->empty()) return absl::OkStatus();
   const Program* const program = FindProgram(*disk, *names);

@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "server/backup.h"
 #include "server/config.h"
+#include "server/restart.h"
 #include "server/restore.h"
 #include "server/server.h"
 #include "server/signals.h"
@@ -21,23 +22,26 @@ constexpr int kCannotStart = 1;
 // The disk is full (EX_TEMPFAIL): trying again later may succeed.
 constexpr int kDiskFull = 75;
 
-int Serve(const Config& config) {
-  absl::StatusOr<std::unique_ptr<Server>> server = Server::Start(config);
+int Serve(const Config& config, Restart* restart) {
+  absl::StatusOr<std::unique_ptr<Server>> server = Server::Start(config, restart);
   if (!server.ok()) {
     base::Log(base::Severity::kError, "cannot start",
               {{"error", std::string(server.status().message())}});
     return absl::IsResourceExhausted(server.status()) ? kDiskFull : kCannotStart;
   }
-  WaitForStopSignal([&server] {
+  WaitForStopSignal([&server, restart] {
+    restart->RunIfRequested();
     base::Log(base::Severity::kInfo, "SIGHUP: reopening the audit log and reloading certificates");
     (*server)->Reload();
   });
+  restart->Forbid();
   (*server)->Stop();
   return 0;
 }
 
-int Main(int argc, const char* const* argv) {
+int Main(int argc, char* const* argv) {
   BlockReloadSignal();
+  Restart restart(argv);
   // In Debian's build of abseil, every lock that gRPC takes searches for deadlocks, under a global
   // lock.
   absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);
@@ -56,7 +60,7 @@ int Main(int argc, const char* const* argv) {
       for (const std::string& warning : config.warnings) {
         base::Log(base::Severity::kWarning, "check the configuration", {{"problem", warning}});
       }
-      return Serve(config);
+      return Serve(config, &restart);
     case Config::Action::kCheck:
       return CheckDataDir(config);
     case Config::Action::kRecover:

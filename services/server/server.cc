@@ -16,7 +16,9 @@
 #include "replica/machine_builder.h"
 #include "server/machine_version.h"
 #include "server/metric_sources.h"
+#include "server/scrubbed_files.h"
 #include "server/version.h"
+#include "store/set_aside.h"
 #include "zookeeper/opcode.h"
 
 namespace pando::server {
@@ -47,8 +49,9 @@ std::vector<std::string> RequestNames() {
 
 }  // namespace
 
-Server::Server(const Config& config)
+Server::Server(const Config& config, Restart* restart)
     : config_(config),
+      restart_(*restart),
       descriptors_(ReserveDescriptors(config.connections_max,
                                       {.per_address = config.connections_per_address_max,
                                        .per_identity = config.connections_per_identity_max,
@@ -62,8 +65,8 @@ Server::Server(const Config& config)
 
 Server::~Server() = default;
 
-absl::StatusOr<std::unique_ptr<Server>> Server::Start(const Config& config) {
-  auto server = std::unique_ptr<Server>(new Server(config));
+absl::StatusOr<std::unique_ptr<Server>> Server::Start(const Config& config, Restart* restart) {
+  auto server = std::unique_ptr<Server>(new Server(config, restart));
   PANDO_RETURN_IF_ERROR(server->StartTls());
   PANDO_RETURN_IF_ERROR(server->StartSasl());
   PANDO_RETURN_IF_ERROR(server->StartHttp());
@@ -75,6 +78,7 @@ absl::StatusOr<std::unique_ptr<Server>> Server::Start(const Config& config) {
   // Last of those that can fail: once it has started, only Stop() ends it.
   PANDO_RETURN_IF_ERROR(server->StartApi());
   server->StartCore();
+  server->StartScrubber();
   server->zookeeper_->Start();
   server->facts_.commands = server->zookeeper_.get();
   server->metrics_.ports().SetSource([s = server.get()] { return s->PortStats(); });
@@ -132,7 +136,8 @@ absl::Status Server::StartHttp() {
     return diagnostics_.ToJson({.cluster = facts_.cluster.load(),
                                 .status = metrics_.status().Read(posix::Now()),
                                 .client_tls = client_tls_ ? client_tls_->current() : nullptr,
-                                .peer_tls = peer_tls_ ? peer_tls_->current() : nullptr});
+                                .peer_tls = peer_tls_ ? peer_tls_->current() : nullptr,
+                                .damage = damage_.summary()});
   };
   absl::StatusOr<std::unique_ptr<admin::HttpServer>> http =
       admin::HttpServer::Start(std::move(options));
@@ -153,12 +158,15 @@ void Server::AnswerCommand(const std::string& name, admin::HttpServer::Reply rep
 
 absl::Status Server::Open() {
   const base::Instant started = posix::Now();
-  absl::StatusOr<Opened> opened = OpenDataDir(config_, [this](base::Duration taken) {
+  const auto on_sync = [this](base::Duration taken) {
     metrics_.Observe(Timing::kWalSync, taken);
     diagnostics_.RecordSync(taken);
-  });
+  };
+  absl::StatusOr<Opened> opened =
+      OpenDataDir(config_, {.on_sync = on_sync, .record = &damage_, .known = restart_.cause()});
   if (!opened.ok()) return opened.status();
   opened_ = *std::move(opened);
+  awaits_repair_ = damage_.summary().set_aside;
   const auto took = std::chrono::duration_cast<std::chrono::milliseconds>(posix::Now() - started);
   base::Log(base::Severity::kInfo, "data dir opened",
             {{"data_dir", config_.data_dir},
@@ -295,13 +303,17 @@ store::StoreOptions Server::StoreOptionsWith(const Config& config) {
   store::StoreOptions options;
   options.interval = config.store_interval;
   options.window_bytes = model::BufferBytesMax(model::kStoreWindowBytesMax, config.tree_bytes_max);
-  options.states = StateOptionsOf(config);
+  options.states = StateOptionsOf(config, &damage_);
   options.builder = [] { return std::make_shared<replica::MachineBuilder>(); };
   options.snapshots.interval = config.snapshot_interval;
   options.snapshots.wal_bytes = config.snapshot_wal_bytes;
   options.snapshots.at_once =
       opened_.recovered.snapshot_revision + 1 < opened_.recovered.raft.first_on_disk;
   options.snapshots.wal_bytes_written = [this] { return disk_thread_->gauges().written_bytes; };
+  options.snapshots.wanted = [this] { return disk_thread_->gauges().above_damage; };
+  options.snapshots.on_damaged_tree = [this](const std::string& what) {
+    RestartToRepair(DamagedPart::kTree, what);
+  };
   options.snapshots.cluster = [this] { return model::ClusterId(facts_.cluster.load()); };
   options.snapshots.digest = codec::RecordDigest;
   options.snapshots.on_snapshot = [this](base::Duration taken, uint64_t) {
@@ -358,12 +370,42 @@ replica::Options Server::ReplicaOptions() const {
 
 void Server::StartStorage() {
   const auto post = [this](io::Event event) { inbox_.Post(std::move(event)); };
-  disk_thread_ =
-      std::make_unique<posix::DiskThread>(std::move(opened_.wal), opened_.disk.get(), &inbox_);
+  posix::DiskThreadOptions log;
+  log.free_reserve_bytes = [this] { return opened_.disk->FreeReserveBytes(); };
+  log.on_damage = [this](const std::string& what) { damage_.Add({DamagedPart::kLog, what}); };
+  log.on_missing = [this](const std::string& why) { RestartToRepair(DamagedPart::kLog, why); };
+  disk_thread_ = std::make_unique<posix::DiskThread>(std::move(opened_.wal), opened_.disk.get(),
+                                                     &inbox_, std::move(log));
   store_thread_ = std::make_unique<store::StoreThread>(
       opened_.disk.get(), opened_.data_dir.get(), std::move(opened_.state),
       opened_.recovered.snapshot_revision, StoreOptionsWith(config_), post);
   facts_.disk_bytes = opened_.disk->UsedBytes().value_or(0);
+}
+
+void Server::StartScrubber() {
+  if (config_.scrub_interval == base::Duration(0)) return;
+  const FileOwners owners{.disk = opened_.disk.get(),
+                          .data_dir = opened_.data_dir.get(),
+                          .log = disk_thread_.get(),
+                          .store = store_thread_.get(),
+                          .record = &damage_,
+                          .restart = config_.self_repair ? &restart_ : nullptr};
+  scrubber_ = std::make_unique<Scrubber>(
+      opened_.disk.get(), config_.scrub_interval, [owners] { return ListScrubbedFiles(owners); },
+      &metrics_);
+}
+
+void Server::RestartToRepair(DamagedPart part, const std::string& what) {
+  if (config_.self_repair) restart_.Request({part, what});
+}
+
+void Server::DeleteSetAside() {
+  if (const absl::Status deleted = store::DeleteSetAside(opened_.disk.get()); !deleted.ok()) {
+    return base::Log(base::Severity::kWarning, "cannot delete the files that were set aside",
+                     {{"error", std::string(deleted.message())}});
+  }
+  base::Log(base::Severity::kInfo, "repair complete, deleted the files that were set aside");
+  damage_.SetHasSetAside(false);
 }
 
 absl::Status Server::StartPeers() {
@@ -489,6 +531,10 @@ replica::Observer Server::Observe() {
                 {{"error", std::string(marked.message())}});
     }
   };
+  observer.on_log_lost = [this](const std::string& why) {
+    RestartToRepair(DamagedPart::kLog, why);
+    base::Exit(base::ExitStatus::kWrongData, why);
+  };
   observer.on_exit = [](base::ExitStatus status, const std::string& why) {
     base::Exit(status, why);
   };
@@ -500,6 +546,10 @@ void Server::Publish(const replica::Gauges& gauges) {
   facts_.term = gauges.term.value();
   facts_.applied = gauges.applied.value();
   tree_limit_.Update(posix::Now(), gauges.tree_bytes);
+  if (awaits_repair_ && gauges.not_serving.empty() && !gauges.rejoining) {
+    awaits_repair_ = false;
+    cleaner_ = std::make_unique<posix::Thread>("pando-clean", [this] { DeleteSetAside(); });
+  }
 
   const posix::DiskGauges disk = disk_thread_->gauges();
   metrics_.SetTotal(Counter::kWalBytes, disk.written_bytes);
@@ -540,10 +590,12 @@ Serving::Outputs Server::ServingOutputs() {
 
 bool Server::Stop() {
   base::Log(base::Severity::kInfo, "stopping");
+  scrubber_.reset();
   api_->BeginShutdown();
   serving_->BeginStop();
   const bool answered = core_->Stop(kAnswerTimeout);
   worker_.reset();
+  cleaner_.reset();
   // At once: broken channels tell the others that this server is gone, if it could not hand over.
   // Before the store: snapshots go through both.
   peers_->Shutdown();

@@ -23,10 +23,13 @@
 #include "server/audit_log.h"
 #include "server/config.h"
 #include "server/core_thread.h"
+#include "server/damage.h"
 #include "server/diagnostics.h"
 #include "server/egress_router.h"
 #include "server/file_descriptors.h"
 #include "server/memory_limit.h"
+#include "server/restart.h"
+#include "server/scrubber.h"
 #include "server/serving.h"
 #include "server/start.h"
 #include "server/worker_thread.h"
@@ -40,8 +43,9 @@ namespace pando::server {
 
 class Server {
  public:
-  // Serves from its return on; /readyz and gRPC health say when it can answer.
-  static absl::StatusOr<std::unique_ptr<Server>> Start(const Config& config);
+  // Serves from its return on; /readyz and gRPC health say when it can answer. `restart` must
+  // outlive it.
+  static absl::StatusOr<std::unique_ptr<Server>> Start(const Config& config, Restart* restart);
   // Stop() was called.
   ~Server();
 
@@ -63,7 +67,7 @@ class Server {
     std::atomic<zookeeper::Server*> commands{nullptr};  // whom to ask; null: it does not run
   };
 
-  explicit Server(const Config& config);
+  Server(const Config& config, Restart* restart);
   absl::Status StartTls();
   absl::Status StartSasl();
   absl::Status Open();
@@ -81,10 +85,16 @@ class Server {
   void StartStorage();
   absl::Status StartPeers();
   void StartCore();
+  void StartScrubber();
+  void DeleteSetAside();
+  // Returns only if --self-repair is off.
+  void RestartToRepair(DamagedPart part, const std::string& what);
 
   const Config config_;
+  Restart& restart_;
   const DescriptorBudget descriptors_;
   admin::Metrics metrics_;
+  DamageRecord damage_{&metrics_};
   Diagnostics diagnostics_{&config_};
   Facts facts_;
   TreeLimit tree_limit_{config_.tree_bytes_max, config_.tree_bytes_derived};
@@ -112,7 +122,10 @@ class Server {
   std::unique_ptr<admin::HttpServer> http_;
   std::unique_ptr<Serving> serving_;
   std::unique_ptr<WorkerThread> worker_;
+  bool awaits_repair_ = false;              // files are set aside; core thread only
+  std::unique_ptr<posix::Thread> cleaner_;  // deletes them
   std::unique_ptr<CoreThread> core_;
+  std::unique_ptr<Scrubber> scrubber_;  // null: it is turned off
 };
 
 }  // namespace pando::server

@@ -68,6 +68,8 @@ std::map<std::string, std::string> SharedSettings(const Config& config) {
        SortedList({config.sasl.strip.host ? "host" : "", config.sasl.strip.realm ? "realm" : ""})},
       {"sasl-super-users", ItemCount(config.sasl.super_users.size())},
       {"sasl-users", SetOrNot(config.sasl.users_file)},
+      {"scrub-interval", FormatDuration(config.scrub_interval)},
+      {"self-repair", config.self_repair ? "on" : "off"},
       {"snapshot-interval", FormatDuration(config.snapshot_interval)},
       {"snapshot-wal-bytes", FormatBytes(config.snapshot_wal_bytes)},
       {"stall-timeout", FormatDuration(config.stall_timeout)},

@@ -14,48 +14,39 @@
 #include "posix/thread.h"
 #include "server/foreign_files.h"
 #include "server/log_check.h"
-#include "server/machine_version.h"
 #include "server/offline.h"
+#include "server/repair.h"
 #include "store/peers_file.h"
 #include "store/recover.h"
+#include "store/set_aside.h"
 #include "store/snapshot_file.h"
 
 namespace pando::server {
 namespace {
 
-absl::StatusOr<store::State> OpenState(const Config& config, io::Disk* disk,
+absl::StatusOr<store::State> OpenState(const store::StateOptions& options, io::Disk* disk,
                                        store::DataDir* data_dir) {
   if (data_dir->current()) {
     const std::string dir = data_dir->current()->state_dir();
-    absl::StatusOr<store::State> state = store::OpenState(disk, dir, StateOptionsOf(config));
+    absl::StatusOr<store::State> state = store::OpenState(disk, dir, options);
     if (!absl::IsResourceExhausted(state.status())) return state;
     // LevelDB writes a table when it is opened. A state that was being received may fill the disk.
     PANDO_RETURN_IF_ERROR(data_dir->DeleteOtherStates());
-    state = store::OpenState(disk, dir, StateOptionsOf(config));
+    state = store::OpenState(disk, dir, options);
     if (!absl::IsResourceExhausted(state.status())) return state;
     base::Log(base::Severity::kWarning,
               "disk full, the store starts read-only until there is space",
               {{"error", std::string(state.status().message())}});
-    return store::OpenStateOnFullDisk(disk, dir, StateOptionsOf(config));
+    return store::OpenStateOnFullDisk(disk, dir, options);
   }
   const absl::StatusOr<uint64_t> number = data_dir->NextStateNumber();
   if (!number.ok()) return number.status();
   const store::Current current{.state = *number};
   absl::StatusOr<store::State> state =
-      store::CreateState(disk, current.state_dir(), model::Revision(), StateOptionsOf(config));
-  if (!state.ok()) return state.status();
-  PANDO_RETURN_IF_ERROR(disk->SyncDir("."));
-  PANDO_RETURN_IF_ERROR(data_dir->SetCurrent(current));
+      store::CreateState(disk, current.state_dir(), model::Revision(), options);
+  if (!state.ok()) return store::WriteFailed(state.status());
+  PANDO_RETURN_IF_ERROR(store::WriteFailed(data_dir->SetCurrent(current)));
   return state;
-}
-
-absl::StatusOr<std::unique_ptr<machine::Machine>> LoadMachine(const store::State& state) {
-  auto machine = std::make_unique<machine::Machine>();
-  PANDO_RETURN_IF_ERROR(state.tree->Load(
-      [&](std::string_view key, std::string_view value) { return machine->Load(key, value); }));
-  const io::StateMark mark = state.tree->mark();
-  PANDO_RETURN_IF_ERROR(machine->FinishLoad(mark.revision, mark.digest));
-  return machine;
 }
 
 wal::Options WalOptionsOf(const Config& config, const store::Current& current,
@@ -99,6 +90,194 @@ absl::Status DamagedLog(const Config& config, const absl::Status& status) {
       "is the only one, restore a backup (docs/backups.md)"));
 }
 
+// Opens the parts of a locked data dir, and repairs them. Each repair is tried once:
+//
+//   load ── damaged ──► rebuild the tree, load ── damaged ──► set all data aside, load
+class Loader {
+ public:
+  Loader(const Config& config, const OpenOptions& options, Opened* opened)
+      : config_(config), options_(options), opened_(*opened), disk_(opened->disk.get()) {}
+
+  absl::Status LoadOrRepair();
+
+ private:
+  // Sets `damage_` if it fails for a reason that a repair may remove.
+  absl::Status Load();
+  absl::Status OpenIdentity();
+  absl::Status LoadTreeAndLog();
+  absl::Status CheckLog(const absl::StatusOr<wal::Replayed>& log, const machine::Machine& machine);
+  absl::Status OpenLog(const wal::Options& options, wal::Replayed replayed);
+  // Notes that `part` is damaged if `status` is DATA_LOSS. Returns it with advice.
+  absl::Status Blame(DamagedPart part, const absl::Status& status);
+  // Returns false if the dir's own files do not suffice.
+  absl::StatusOr<bool> RebuildTree();
+  absl::Status StartEmpty(const Damage& damage);
+
+  const Config& config_;
+  const OpenOptions& options_;
+  Opened& opened_;
+  posix::PosixDisk* const disk_;
+  std::optional<Damage> damage_;
+  model::Revision stored_;  // of the tree; zero if that is unreadable
+};
+
+absl::Status Loader::LoadOrRepair() {
+  PANDO_RETURN_IF_ERROR(store::ResumeSettingAside(disk_));
+  const std::optional<Damage>& known = options_.known;
+  if (known && absl::IsNotFound(disk_->List(kWalDir).status()) &&
+      absl::IsNotFound(store::DataDir::OpenToRecover(disk_).status())) {
+    // The dir was deleted under the running server, which must not serve an empty tree now.
+    options_.record->Add(*known);
+    return StartEmpty(*known);
+  }
+  absl::Status status = OpenIdentity();
+  if (status.ok() && known && known->part != DamagedPart::kIdentity) {
+    status = Blame(known->part, absl::DataLossError(known->what));
+  } else if (status.ok()) {
+    if (known) options_.record->Add(*known);
+    status = LoadTreeAndLog();
+  }
+  if (!damage_ || !config_.self_repair) return status;
+
+  options_.record->Add(*damage_);
+  opened_.state = {};
+  if (damage_->part == DamagedPart::kTree) {
+    const absl::StatusOr<bool> rebuilt = RebuildTree();
+    if (!rebuilt.ok()) return rebuilt.status();
+    if (*rebuilt) status = Load();
+    if (!damage_) return status;
+    opened_.state = {};
+  }
+  const absl::StatusOr<bool> has_peers = CanRepairFromPeers(config_, disk_);
+  if (!has_peers.ok()) return base::Annotate(has_peers.status(), config_.data_dir);
+  return *has_peers ? StartEmpty(*damage_) : status;
+}
+
+absl::Status Loader::StartEmpty(const Damage& damage) {
+  PANDO_RETURN_IF_ERROR(store::SetDataAside(disk_, damage.what));
+  base::Log(base::Severity::kWarning,
+            "set the damaged data aside; this server starts empty, and has no vote until it has "
+            "got the data from the other servers",
+            {{"moved_to", std::string(absl::StrCat(config_.data_dir, "/", store::kDamagedDir))}});
+  return Load();
+}
+
+absl::StatusOr<bool> Loader::RebuildTree() {
+  const absl::StatusOr<model::Revision> snapshot = FindSnapshotToRebuildFrom(disk_, stored_);
+  if (absl::IsDataLoss(snapshot.status())) {
+    base::Log(base::Severity::kWarning, "cannot rebuild the tree from a snapshot and the log",
+              {{"error", std::string(snapshot.status().message())}});
+    return false;
+  }
+  if (!snapshot.ok()) return snapshot.status();
+  PANDO_RETURN_IF_ERROR(store::Recover(disk_, *snapshot, StateOptionsOf(config_)).status());
+  PANDO_RETURN_IF_ERROR(store::SetTreeAside(disk_, *snapshot));
+  base::Log(base::Severity::kInfo, "rebuilt the tree; the rest of the log is applied to it",
+            {{"snapshot_revision", *snapshot}});
+  return true;
+}
+
+absl::Status Loader::Blame(DamagedPart part, const absl::Status& status) {
+  if (!absl::IsDataLoss(status)) return status;
+  damage_ = Damage{part, std::string(status.message())};
+  return part == DamagedPart::kTree ? DamagedTree(config_, status) : DamagedLog(config_, status);
+}
+
+absl::Status Loader::Load() {
+  damage_.reset();
+  PANDO_RETURN_IF_ERROR(OpenIdentity());
+  return LoadTreeAndLog();
+}
+
+absl::Status Loader::OpenIdentity() {
+  absl::StatusOr<store::DataDir> dir =
+      store::DataDir::Open(disk_, config_.id, model::StorageId(posix::RandomNumber()));
+  if (dir.ok()) {
+    opened_.data_dir = std::make_unique<store::DataDir>(*std::move(dir));
+    // Before the tree is opened or rebuilt, which needs space on the disk.
+    PANDO_RETURN_IF_ERROR(wal::Spares(disk_, kWalDir, config_.wal_segment_bytes).Clear());
+    return store::DeleteUnfinishedSnapshots(disk_);
+  }
+  // DATA_LOSS may also come from a failed sync, so the two files are read once more.
+  const absl::Status identity = store::DataDir::OpenToRecover(disk_).status();
+  const bool lost = absl::IsNotFound(identity) && absl::IsFailedPrecondition(dir.status());
+  if (lost) {
+    damage_ = Damage{DamagedPart::kIdentity, absl::StrCat(store::kIdentityFile, ": missing")};
+  } else if (absl::IsDataLoss(dir.status()) &&
+             absl::IsDataLoss(store::DataDir::OpenExisting(disk_).status())) {
+    damage_ = Damage{identity.ok() ? DamagedPart::kTree : DamagedPart::kIdentity,
+                     std::string(dir.status().message())};
+  }
+  return base::Annotate(dir.status(), config_.data_dir);
+}
+
+absl::Status Loader::LoadTreeAndLog() {
+  absl::StatusOr<store::State> state =
+      OpenState(StateOptionsOf(config_, options_.record), disk_, opened_.data_dir.get());
+  if (!state.ok()) return Blame(DamagedPart::kTree, state.status());
+  opened_.state = *std::move(state);
+  const io::StateMark mark = opened_.state.tree->mark();
+  stored_ = mark.revision;
+  const wal::Options options =
+      WalOptionsOf(config_, *opened_.data_dir->current(), mark, options_.on_sync);
+
+  // The log is read while the tree is loaded, but not written before the tree is known to be good.
+  absl::StatusOr<wal::Replayed> replayed;
+  posix::Thread replay("pando-replay", [&] {
+    disk_->DropCached(kWalDir);
+    replayed = wal::Replay(disk_, kWalDir, options.keep_from, options.tail_bytes_max);
+  });
+  absl::StatusOr<std::unique_ptr<machine::Machine>> machine = LoadMachine(
+      config_, [this](const auto& read) { return opened_.state.tree->Load(read); }, mark);
+  replay.Join();
+  if (!machine.ok()) return Blame(DamagedPart::kTree, machine.status());
+  PANDO_RETURN_IF_ERROR(CheckCanJoin(config_, **machine));
+  const absl::StatusOr<model::Revision> snapshot = store::NewestSnapshot(disk_);
+  if (!snapshot.ok()) return snapshot.status();
+  if (const absl::Status fits = CheckLog(replayed, **machine); !fits.ok()) {
+    // A tree that has lost its newest writes needs more of the log than it should.
+    const bool snapshot_fills_gap =
+        stored_ < *snapshot && FindSnapshotToRebuildFrom(disk_, stored_).ok();
+    return Blame(snapshot_fills_gap ? DamagedPart::kTree : DamagedPart::kLog, fits);
+  }
+  PANDO_RETURN_IF_ERROR(OpenLog(options, *std::move(replayed)));
+  opened_.recovered.machine = *std::move(machine);
+  opened_.recovered.snapshot_revision = *snapshot;
+  opened_.recovered.oldest_change = opened_.state.changes->oldest();
+  opened_.recovered.kept = opened_.state.changes->kept();
+  opened_.recovered.peer_positions = store::ReadPeerPositions(disk_);
+  return absl::OkStatus();
+}
+
+absl::Status Loader::CheckLog(const absl::StatusOr<wal::Replayed>& log,
+                              const machine::Machine& machine) {
+  if (!log.ok()) return log.status();
+  // Until the tree has the members, the formation is needed, which the damage may hide.
+  if (machine.membership().members.empty()) PANDO_RETURN_IF_ERROR(log->skipped());
+  return CheckLogContinues(RangeOf(*log, *opened_.data_dir), stored_);
+}
+
+absl::Status Loader::OpenLog(const wal::Options& options, wal::Replayed replayed) {
+  wal::Recovered log;
+  absl::StatusOr<std::unique_ptr<wal::Wal>> wal = wal::Wal::Open(
+      disk_, kWalDir, options, base::Rng(posix::RandomNumber()), std::move(replayed), &log);
+  if (!wal.ok()) return wal.status();
+  opened_.wal = *std::move(wal);
+  opened_.last_entry = opened_.wal->last().index;
+  if (const store::Current current = *opened_.data_dir->current(); current.wal_reset) {
+    PANDO_RETURN_IF_ERROR(opened_.data_dir->SetCurrent({.state = current.state}));
+  }
+  opened_.start = log.start_count;
+  opened_.recovered.formation = std::move(log.formation);
+  opened_.recovered.raft = {.term = log.term,
+                            .vote = log.vote,
+                            .previous = log.previous.index,
+                            .previous_term = log.previous.term,
+                            .entries = std::move(log.entries),
+                            .first_on_disk = log.first_on_disk};
+  return opened_.data_dir->DeleteOtherStates();
+}
+
 }  // namespace
 
 store::StateOptions StateOptionsOf(const Config& config) {
@@ -109,8 +288,15 @@ store::StateOptions StateOptionsOf(const Config& config) {
   return options;
 }
 
-absl::StatusOr<Opened> OpenDataDir(const Config& config,
-                                   std::function<void(base::Duration)> on_sync) {
+store::StateOptions StateOptionsOf(const Config& config, DamageRecord* record) {
+  store::StateOptions options = StateOptionsOf(config);
+  options.changes.on_damage = [record](const std::string& what) {
+    record->Add({DamagedPart::kChanges, what});
+  };
+  return options;
+}
+
+absl::StatusOr<Opened> OpenDataDir(const Config& config, const OpenOptions& options) {
   Opened opened;
   absl::StatusOr<std::unique_ptr<posix::PosixDisk>> disk = posix::PosixDisk::Open(
       config.data_dir, posix::PosixDisk::IfMissing::kCreate, config.disk_reserve_bytes);
@@ -122,67 +308,12 @@ absl::StatusOr<Opened> OpenDataDir(const Config& config,
   opened.lock = *std::move(lock);
   opened.disk->ReclaimGradually();
 
-  absl::StatusOr<store::DataDir> data_dir =
-      store::DataDir::Open(opened.disk.get(), config.id, model::StorageId(posix::RandomNumber()));
-  if (!data_dir.ok()) return base::Annotate(data_dir.status(), config.data_dir);
-  opened.data_dir = std::make_unique<store::DataDir>(*std::move(data_dir));
-  // Before the tree is opened, which needs space on the disk.
-  PANDO_RETURN_IF_ERROR(wal::Spares(opened.disk.get(), kWalDir, config.wal_segment_bytes).Clear());
-  PANDO_RETURN_IF_ERROR(store::DeleteUnfinishedSnapshots(opened.disk.get()));
-  absl::StatusOr<store::State> state = OpenState(config, opened.disk.get(), opened.data_dir.get());
-  if (!state.ok()) return DamagedTree(config, state.status());
-  opened.state = *std::move(state);
-  const io::StateMark mark = opened.state.tree->mark();
-  const store::Current current = *opened.data_dir->current();
-  const wal::Options options = WalOptionsOf(config, current, mark, std::move(on_sync));
-
-  // The log is read while the tree is loaded, but not written before the tree is known to be good.
-  absl::StatusOr<wal::Replayed> replayed;
-  posix::Thread replay("pando-replay", [&, files = opened.disk.get()] {
-    files->DropCached(kWalDir);
-    replayed = wal::Replay(files, kWalDir, options.keep_from, options.tail_bytes_max);
-  });
-  absl::StatusOr<std::unique_ptr<machine::Machine>> machine = LoadMachine(opened.state);
-  replay.Join();
-  if (!machine.ok()) return DamagedTree(config, machine.status());
-  PANDO_RETURN_IF_ERROR(CheckMachineVersion(config.data_dir, (*machine)->version()));
-  PANDO_RETURN_IF_ERROR(CheckCanJoin(config, **machine));
-  if (!replayed.ok()) return DamagedLog(config, replayed.status());
-  const absl::StatusOr<model::Revision> snapshot = store::NewestSnapshot(opened.disk.get());
-  if (!snapshot.ok()) return snapshot.status();
-  const LogRange range = RangeOf(*replayed, *opened.data_dir);
-  if (const absl::Status gap = CheckLogContinues(range, mark.revision); !gap.ok()) {
-    const bool snapshot_fills_gap =
-        mark.revision < range.previous && CheckLogContinues(range, *snapshot).ok();
-    return snapshot_fills_gap ? DamagedTree(config, gap) : DamagedLog(config, gap);
-  }
-
-  wal::Recovered log;
-  absl::StatusOr<std::unique_ptr<wal::Wal>> wal =
-      wal::Wal::Open(opened.disk.get(), kWalDir, options, base::Rng(posix::RandomNumber()),
-                     *std::move(replayed), &log);
-  if (!wal.ok()) return wal.status();
-  opened.wal = *std::move(wal);
-  opened.last_entry = opened.wal->last().index;
-  if (current.wal_reset) {
-    PANDO_RETURN_IF_ERROR(opened.data_dir->SetCurrent({.state = current.state}));
-  }
-  PANDO_RETURN_IF_ERROR(opened.data_dir->DeleteOtherStates());
+  PANDO_RETURN_IF_ERROR(Loader(config, options, &opened).LoadOrRepair());
+  const absl::StatusOr<store::SetAside> set_aside = store::FindSetAside(opened.disk.get());
+  if (!set_aside.ok()) return set_aside.status();
+  opened.recovered.lost_data = set_aside->data;
+  options.record->SetHasSetAside(set_aside->data || set_aside->tree);
   opened.disk->WaitWithoutLimit();
-
-  opened.start = log.start_count;
-  opened.recovered.machine = *std::move(machine);
-  opened.recovered.snapshot_revision = *snapshot;
-  opened.recovered.oldest_change = opened.state.changes->oldest();
-  opened.recovered.kept = opened.state.changes->kept();
-  opened.recovered.peer_positions = store::ReadPeerPositions(opened.disk.get());
-  opened.recovered.formation = std::move(log.formation);
-  opened.recovered.raft = {.term = log.term,
-                           .vote = log.vote,
-                           .previous = log.previous.index,
-                           .previous_term = log.previous.term,
-                           .entries = std::move(log.entries),
-                           .first_on_disk = log.first_on_disk};
   return opened;
 }
 
@@ -209,19 +340,6 @@ void PrintRemarks(const wal::CheckReport& log, const LogRange& range,
                            "write is lost, and the next start takes a new snapshot")
                   .c_str());
   }
-}
-
-// A tree must not be replaced by an older one that the log cannot bring up to date.
-absl::Status CheckCanRecover(const Config& config, io::Disk* disk) {
-  const absl::StatusOr<store::DataDir> dir = store::DataDir::OpenToRecover(disk);
-  if (!dir.ok()) return dir.status();
-  wal::CheckReport log;
-  PANDO_RETURN_IF_ERROR(DamagedLog(config, wal::Wal::Check(disk, kWalDir, &log)));
-  const absl::StatusOr<model::Revision> snapshot =
-      store::NewestGoodSnapshot(disk, codec::RecordDigest);
-  if (!snapshot.ok()) return snapshot.status();
-  return base::Annotate(DamagedLog(config, CheckLogContinues(RangeOf(log, *dir), *snapshot)),
-                        "a tree rebuilt from the newest snapshot could not be used");
 }
 
 }  // namespace
@@ -251,17 +369,27 @@ int CheckDataDir(const Config& config) {
                          log.last.index.value(), ", ", result->snapshots.size(), " snapshots")
                 .c_str());
   PrintRemarks(log, range, *result);
+  if (store::FindSetAside(disk).value_or(store::SetAside()).data) {
+    std::puts(absl::StrCat("a repair has not ended: the earlier data is in ", config.data_dir, "/",
+                           store::kDamagedDir, ", which is a data directory of its own")
+                  .c_str());
+  }
   return 0;
 }
 
 int RecoverDataDir(const Config& config) {
   const absl::StatusOr<Offline> offline = OpenOffline(config.data_dir, OfflineAccess::kWrite);
   if (!offline.ok()) return PrintFailure(offline.status());
-  if (const absl::Status possible = CheckCanRecover(config, offline->disk.get()); !possible.ok()) {
-    return PrintFailure(possible);
+  // A tree must not be replaced by an older one that the log cannot bring up to date.
+  const absl::StatusOr<model::Revision> snapshot =
+      FindSnapshotToRebuildFrom(offline->disk.get(), model::Revision());
+  if (!snapshot.ok()) {
+    return PrintFailure(
+        base::Annotate(DamagedLog(config, snapshot.status()),
+                       "a tree rebuilt from the newest snapshot could not be used"));
   }
   const absl::StatusOr<io::StateMark> mark =
-      store::Recover(offline->disk.get(), codec::RecordDigest, StateOptionsOf(config));
+      store::Recover(offline->disk.get(), *snapshot, StateOptionsOf(config));
   if (!mark.ok()) return PrintFailure(mark.status());
   std::printf("rebuilt the tree at revision %s; the next start applies the rest of the log\n",
               absl::StrCat(mark->revision.value()).c_str());

@@ -1,10 +1,12 @@
 // Opens a data dir: lock, identity, tree and WAL, in this order, and loads what the replica starts
-// with. Parts that do not match each other are refused, and the error names them.
+// with. Parts that are damaged or do not match each other are repaired if --self-repair allows it
+// (docs/repair.md). Otherwise they are refused, and the error names them.
 #ifndef PANDO_SERVER_START_H_
 #define PANDO_SERVER_START_H_
 
 #include <functional>
 #include <memory>
+#include <optional>
 
 #include "base/status.h"
 #include "base/time.h"
@@ -13,6 +15,7 @@
 #include "posix/posix_disk.h"
 #include "replica/replica.h"
 #include "server/config.h"
+#include "server/damage.h"
 #include "store/data_dir.h"
 #include "store/state.h"
 #include "wal/wal.h"
@@ -32,12 +35,21 @@ struct Opened {
 };
 
 store::StateOptions StateOptionsOf(const Config& config);
+// Like StateOptionsOf, for a running server. `record` must outlive the state.
+store::StateOptions StateOptionsOf(const Config& config, DamageRecord* record);
 
-// Opens the data dir, or creates it. `on_sync` is called after every sync of the WAL with the time
-// it took. Returns RESOURCE_EXHAUSTED if the disk is full, after deleting what earlier crashes
-// left.
-absl::StatusOr<Opened> OpenDataDir(const Config& config,
-                                   std::function<void(base::Duration)> on_sync);
+struct OpenOptions {
+  // Called after every sync of the WAL with the time it took.
+  std::function<void(base::Duration)> on_sync;
+  // Hears of all damage but that in segments of the WAL which stay. Must outlive the result.
+  DamageRecord* record = nullptr;
+  // What made the server restart. A tree or log that it names is not used again.
+  std::optional<Damage> known;
+};
+
+// Opens the data dir, or creates it. Returns RESOURCE_EXHAUSTED if the disk is full, after deleting
+// what earlier crashes left.
+absl::StatusOr<Opened> OpenDataDir(const Config& config, const OpenOptions& options);
 
 // Run pandod --check and --recover. Return the exit status: 0, or 1 after printing what is damaged.
 int CheckDataDir(const Config& config);

@@ -1,5 +1,5 @@
-"""Tests damaged data and full disks. Damage must be reported, and repaired if other files have the
-same data."""
+"""Tests damaged data with --self-repair off, and full disks. Damage must be reported, and --recover
+must repair it if other files have the same data. repair_test.py tests the default."""
 
 import os
 import re
@@ -21,7 +21,7 @@ class DamageTest(harness.TestCase):
 
     def filled(self, *flags):
         """Returns a server with 400 KB of data."""
-        server = self.server(*flags).start()
+        server = self.server("--self-repair=off", *flags).start()
         source = self.folder / "source"
         source.mkdir()
         for i in range(200):
@@ -118,11 +118,12 @@ class Wal(DamageTest):
                 if data[at:at + 16] == self.MAGIC + series]
 
     def test_corrupt_batch_is_located(self):
-        server = self.filled()
-        server.pando("create", "/later")
+        server = self.filled("--store-interval=1m")  # so that the batch is needed
+        for name in ("/late", "/later", "/latest"):
+            server.pando("create", name)
         server.kill()
-        segment = self.segments(server)[0]
-        batch = self.batches(segment)[1]
+        segment, batch = [(segment, batch) for segment in self.segments(server)
+                          for batch in self.batches(segment)][-2]
         self.flip(segment, batch + 49)  # the batch's body, which may be short
         for text in (self.assert_check_names(server, segment.name),
                      self.assert_start_refuses(server, segment.name)):
@@ -267,7 +268,7 @@ class Store(DamageTest):
         snapshots = sorted((server.data_dir / "snapshots").iterdir())
         self.flip(snapshots[-1], snapshots[-1].stat().st_size // 2)
         self.assert_check_names(server, snapshots[-1].name)
-        # Nothing is lost: the server runs, and the next snapshot will replace this one.
+        # Nothing is lost: the server runs, and the scrub will replace this snapshot.
         server.start()
         self.assert_same(server.before, self.export(server, "after"))
 

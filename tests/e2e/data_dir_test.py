@@ -84,7 +84,8 @@ class OtherFiles(DataDirTest):
 class MissingFiles(DataDirTest):
     def filled(self):
         """Returns a server whose writes are only in its log, in several segments."""
-        server = self.server("--wal-segment-bytes=64KiB", "--store-interval=1m").start()
+        server = self.server("--wal-segment-bytes=64KiB", "--store-interval=1m",
+                             "--self-repair=off").start()
         client = self.client(server)
         for i in range(12):
             client.create(f"/n{i}", bytes(10_000))

@@ -139,8 +139,8 @@ class OneServer(DoctorCase):
         page = (harness.ROOT / "docs/configuration.md").read_text()
         flags = set(re.findall(r"^\| `--([\w-]+)` \| `PANDO_", page, re.MULTILINE))
         self.assertEqual(compared.keys() - flags, set())
-        own = (r"id|data-dir|(listen|advertise|log)-\w+|initial-cluster|join|.*-key|peer-tls-ca|"
-               r"sasl-(section|principal)")
+        own = (r"id|data-dir|(listen|advertise|log)-\w+|initial-cluster|join(-as)?|.*-key|"
+               r"peer-tls-ca|sasl-(section|principal)")
         self.assertEqual({flag for flag in flags - compared.keys() if not re.fullmatch(own, flag)},
                          set(), "add them to services/server/shared_settings.cc")
 

@@ -41,4 +41,11 @@ absl::Status ErrnoStatus(int error, std::string_view call, std::string_view path
                                                   std::generic_category().message(error)));
 }
 
+absl::Status ReadFailed(int error, std::string_view path) {
+  absl::Status status = ErrnoStatus(error, "read", path);
+  // The last two come from file systems that have checksums of their own.
+  const bool damaged = error == EIO || error == EBADMSG || error == EUCLEAN;
+  return damaged ? absl::DataLossError(status.message()) : status;
+}
+
 }  // namespace pando::posix

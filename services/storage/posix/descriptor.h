@@ -34,6 +34,9 @@ class Descriptor {
 // errno.
 absl::Status ErrnoStatus(int error, std::string_view call, std::string_view path);
 
+// Like ErrnoStatus, for a read. A block that the disk cannot read is DATA_LOSS, like any damage.
+absl::Status ReadFailed(int error, std::string_view path);
+
 }  // namespace pando::posix
 
 #endif  // PANDO_POSIX_DESCRIPTOR_H_

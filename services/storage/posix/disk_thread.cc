@@ -20,12 +20,6 @@ namespace {
 // Not reported as reserve: a full server must still be able to vote, and to start.
 constexpr uint64_t kKeptForVotesBytes = 16 * model::kWalBlockBytes;
 
-[[noreturn]] void Stop(const absl::Status& status, std::string_view what) {
-  const std::string why = absl::StrCat("cannot ", base::View(what), ": ", status.message());
-  if (absl::IsPermissionDenied(status)) base::Exit(base::ExitStatus::kSystemRefused, why);
-  base::Fatal(why);
-}
-
 size_t BytesOf(const io::Append& append) {
   size_t bytes = 0;
   for (const raft::EntryRef& entry : append.entries) bytes += entry->bytes();
@@ -39,17 +33,14 @@ DiskThread::DiskThread(std::unique_ptr<wal::Wal> wal, io::Disk* disk, io::Inbox*
     : wal_(std::move(wal)),
       disk_(disk),
       inbox_(inbox),
-      options_(options),
+      options_(std::move(options)),
+      segments_(wal_->segments().begin(), wal_->segments().end()),
       wal_bytes_(wal_->bytes()),
       written_bytes_(wal_->stats().written_bytes),
       batches_(wal_->stats().batches),
       retired_segments_(wal_->stats().retired_segments),
       disk_thread_("pando-disk", [this] { Run(); }),
       spare_thread_("pando-spare", [this] { RunSpares(); }) {}
-
-DiskThread::DiskThread(std::unique_ptr<wal::Wal> wal, PosixDisk* disk, io::Inbox* inbox)
-    : DiskThread(std::move(wal), disk, inbox,
-                 {.free_reserve_bytes = [disk] { return disk->FreeReserveBytes(); }}) {}
 
 DiskThread::~DiskThread() {
   {
@@ -76,7 +67,24 @@ DiskGauges DiskThread::gauges() const {
   return {.wal_bytes = wal_bytes_.load(std::memory_order_relaxed),
           .written_bytes = written_bytes_.load(std::memory_order_relaxed),
           .batches = batches_.load(std::memory_order_relaxed),
-          .retired_segments = retired_segments_.load(std::memory_order_relaxed)};
+          .retired_segments = retired_segments_.load(std::memory_order_relaxed),
+          .above_damage = model::Revision(above_damage_.load(std::memory_order_relaxed))};
+}
+
+std::vector<wal::Segment> DiskThread::segments() const {
+  const base::MutexLock lock(&segments_mutex_);
+  return segments_;
+}
+
+void DiskThread::NoteDamage(wal::SegmentName segment, std::string damage) {
+  Push(DamageTask{segment, std::move(damage)});
+}
+
+void DiskThread::Stop(const absl::Status& status, std::string_view what) const {
+  const std::string why = absl::StrCat("cannot ", base::View(what), ": ", status.message());
+  if (absl::IsPermissionDenied(status)) base::Exit(base::ExitStatus::kSystemRefused, why);
+  if (absl::IsNotFound(status) && options_.on_missing) options_.on_missing(why);
+  base::Fatal(why);
 }
 
 // Notifies after the lock is released: the woken thread needs it and would block again at once.
@@ -95,6 +103,7 @@ void DiskThread::Push(Task task) {
 
 void DiskThread::Run() {
   ReportFreeSpace(/*due=*/true);
+  HandleDamage();
   std::deque<Task> tasks;
   while (WaitForTasks(&tasks)) {
     Execute(&tasks);
@@ -129,6 +138,9 @@ void DiskThread::Execute(std::deque<Task>* tasks) {
         DropTo(drop->first_kept);
       } else if (const auto* read = std::get_if<ReadTask>(&task)) {
         ReadFrom(*read, tasks);
+      } else if (const auto* found = std::get_if<DamageTask>(&task)) {
+        wal_->NoteDamage(found->segment, found->damage);
+        HandleDamage();
       } else {
         ResetTo(std::get<ResetTask>(task).last, tasks);
       }
@@ -186,11 +198,28 @@ void DiskThread::ReadFrom(const ReadTask& task, std::deque<Task>* tasks) {
   absl::StatusOr<std::vector<model::Entry>> entries;
   const auto read = [&] {
     entries = wal_->Read(task.first, task.bytes_max);
-    return entries.status();
+    const bool lacks = absl::IsDataLoss(entries.status()) || absl::IsOutOfRange(entries.status());
+    return lacks ? absl::OkStatus() : entries.status();
   };
   if (!RetryWhileDiskFull(tasks, "read the log", read, [] {})) return;
-  CHECK(!entries->empty());
+  if (!entries.ok()) {
+    HandleDamage();
+    entries.emplace();
+  }
   inbox_->Post(io::EntriesRead{task.first, *std::move(entries)});
+}
+
+void DiskThread::HandleDamage() {
+  // On a full disk, the next batch leaves the segment.
+  const absl::Status left = wal_->LeaveDamagedSegment();
+  if (!left.ok() && !absl::IsResourceExhausted(left)) Stop(left, "begin a new log segment");
+  for (const wal::Segment& segment : wal_->segments()) {
+    if (segment.damage.empty() || !damaged_.insert(segment.name.first).second) continue;
+    above_damage_.store(wal_->last().index.value() + 1, std::memory_order_relaxed);
+    if (options_.on_damage) options_.on_damage(segment.damage);
+  }
+  const base::MutexLock lock(&segments_mutex_);
+  segments_.assign(wal_->segments().begin(), wal_->segments().end());
 }
 
 // Calls `step` until it succeeds, and `meanwhile` after each wait on a full disk. Returns false if
@@ -287,6 +316,14 @@ void DiskThread::UpdateGauges() {
   written_bytes_.store(stats.written_bytes, std::memory_order_relaxed);
   batches_.store(stats.batches, std::memory_order_relaxed);
   retired_segments_.store(stats.retired_segments, std::memory_order_relaxed);
+  const std::deque<wal::Segment>& segments = wal_->segments();
+  const base::MutexLock lock(&segments_mutex_);
+  if (segments_.front().name == segments.front().name &&
+      segments_.back().name == segments.back().name) {
+    segments_.back().bytes = segments.back().bytes;
+  } else {
+    segments_.assign(segments.begin(), segments.end());
+  }
 }
 
 void DiskThread::WakeSpares() {

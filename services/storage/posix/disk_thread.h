@@ -8,7 +8,10 @@
 // (kUncommittedBytesMax) and has at most one read per follower outstanding.
 //
 // When the disk is full, the batch is retried every `full_retry`. Only a DropPrefix, which frees
-// space, may overtake it. Any other failure stops the process.
+// space, may overtake it. Any other failure of a write stops the process.
+//
+// Damage that is found in a segment stops nothing, because the core has all entries that it still
+// needs in memory. A read gets no entries, and the segment takes no more batches.
 //
 // DiskSpace::reserve_bytes is the room in the log's own files, which no other program can take,
 // plus what is free of the disk's reserve, less some blocks that are kept for votes.
@@ -22,6 +25,8 @@
 #include <deque>
 #include <functional>
 #include <memory>
+#include <set>
+#include <string>
 #include <string_view>
 #include <variant>
 #include <vector>
@@ -32,7 +37,6 @@
 #include "io/inbox.h"
 #include "io/log.h"
 #include "model/ids.h"
-#include "posix/posix_disk.h"
 #include "posix/thread.h"
 #include "wal/wal.h"
 
@@ -46,6 +50,10 @@ struct DiskThreadOptions {
   uint64_t space_step_bytes = uint64_t{16} << 20;
   // Returns the free space that Disk::FreeBytes() does not count. Null: there is none.
   std::function<absl::StatusOr<uint64_t>()> free_reserve_bytes = nullptr;
+  // Called on pando-disk, once for each damaged segment. May be null.
+  std::function<void(const std::string& damage)> on_damage = nullptr;
+  // Called if a write finds that the log's directory is gone. The process stops if it returns.
+  std::function<void(const std::string& why)> on_missing = nullptr;
 };
 
 // Numbers for metrics. Thread-safe.
@@ -54,6 +62,8 @@ struct DiskGauges {
   uint64_t written_bytes = 0;
   uint64_t batches = 0;
   uint64_t retired_segments = 0;
+  // Once a snapshot has this revision, all damaged segments can be dropped. Zero: there were none.
+  model::Revision above_damage;
 };
 
 class DiskThread : public io::Log {
@@ -61,8 +71,6 @@ class DiskThread : public io::Log {
   // `disk` is the one that `wal` is on. `disk` and `inbox` must outlive this object.
   DiskThread(std::unique_ptr<wal::Wal> wal, io::Disk* disk, io::Inbox* inbox,
              DiskThreadOptions options);
-  // With the default options, and the reserve of `disk`.
-  DiskThread(std::unique_ptr<wal::Wal> wal, PosixDisk* disk, io::Inbox* inbox);
   // Writes everything queued, but does not wait for space on a full disk; then joins the threads.
   ~DiskThread() override;
 
@@ -72,6 +80,11 @@ class DiskThread : public io::Log {
   void Reset(model::Revision last, model::Term last_term) override PANDO_EXCLUDES(mutex_);
 
   DiskGauges gauges() const;
+  // The segments of the log as of the last batch. Thread-safe.
+  std::vector<wal::Segment> segments() const PANDO_EXCLUDES(segments_mutex_);
+  // Reports damage that another thread has found. It is ignored if the segment has been retired
+  // since, because its file may then have been reused. Thread-safe.
+  void NoteDamage(wal::SegmentName segment, std::string damage) PANDO_EXCLUDES(mutex_);
 
  private:
   struct DropTask {
@@ -84,9 +97,14 @@ class DiskThread : public io::Log {
   struct ResetTask {
     wal::Position last;
   };
-  using Task = std::variant<io::Append, DropTask, ReadTask, ResetTask>;
+  struct DamageTask {
+    wal::SegmentName segment;
+    std::string damage;
+  };
+  using Task = std::variant<io::Append, DropTask, ReadTask, ResetTask, DamageTask>;
 
   void Push(Task task) PANDO_EXCLUDES(mutex_);
+  [[noreturn]] void Stop(const absl::Status& status, std::string_view what) const;
   // Called on pando-disk.
   void Run();
   bool WaitForTasks(std::deque<Task>* tasks) PANDO_EXCLUDES(mutex_);
@@ -95,6 +113,7 @@ class DiskThread : public io::Log {
   void ResetTo(wal::Position last, std::deque<Task>* tasks);
   void DropTo(model::Revision first_kept);
   void ReadFrom(const ReadTask& task, std::deque<Task>* tasks);
+  void HandleDamage() PANDO_EXCLUDES(segments_mutex_);
   bool RetryWhileDiskFull(std::deque<Task>* tasks, std::string_view what,
                           const std::function<absl::Status()>& step,
                           const std::function<void()>& meanwhile);
@@ -103,7 +122,7 @@ class DiskThread : public io::Log {
   void DropAhead(const std::vector<io::Append>& batch, const std::deque<Task>& tasks);
   void ReportFreeSpace(bool due);
   uint64_t ReserveBytes() const;
-  void UpdateGauges();
+  void UpdateGauges() PANDO_EXCLUDES(segments_mutex_);
   void WakeSpares() PANDO_EXCLUDES(mutex_);
   // Called on pando-spare.
   void RunSpares();
@@ -122,7 +141,11 @@ class DiskThread : public io::Log {
   bool stopping_ PANDO_GUARDED_BY(mutex_) = false;
   bool maintain_spares_ PANDO_GUARDED_BY(mutex_) = true;
 
+  mutable base::Mutex segments_mutex_;
+  std::vector<wal::Segment> segments_ PANDO_GUARDED_BY(segments_mutex_);
+
   // Used by pando-disk only.
+  std::set<wal::BatchNumber> damaged_;  // the segments that were passed to `on_damage`
   io::DiskSpace reported_;
   bool waits_for_space_ = false;
   base::Instant reported_at_;
@@ -131,6 +154,7 @@ class DiskThread : public io::Log {
   std::atomic<uint64_t> written_bytes_;
   std::atomic<uint64_t> batches_;
   std::atomic<uint64_t> retired_segments_;
+  std::atomic<uint64_t> above_damage_ = 0;
 
   // Declared last: the threads start here and use the members above.
   Thread disk_thread_;

@@ -327,6 +327,39 @@ TEST_F(DiskThreadTest, ResetWaitsForSpaceOnFullDisk) {
   EXPECT_EQ(StopAndRecover().previous, (wal::Position{R(100), T(7)}));
 }
 
+// --- Damage -----------------------------------------------------------------------------------
+
+TEST_F(DiskThreadTest, ReadOfDamagedSegmentIsEmptyAndReportedOnce) {
+  std::vector<std::string> reported;
+  options_.on_damage = [&](const std::string& damage) { reported.push_back(damage); };
+  Start();
+  WriteSegments(3);
+  const std::string name = log_->segments().at(1).name.ToString();
+  auto file = posix_disk_->Open(std::string(kDir) + "/" + name, io::OpenMode::kReadWrite);
+  ASSERT_EQ((*file)->WriteAt(1'000, "rot"), absl::OkStatus());
+  for (int i = 0; i < 2; ++i) {
+    log_->Read(R(1), 1);
+    const io::EntriesRead read = NextRead();
+    EXPECT_EQ(read.first, R(1));
+    EXPECT_TRUE(read.entries.empty());
+  }
+  EXPECT_THAT(reported, ElementsAre(::testing::HasSubstr(name)));
+  EXPECT_EQ(log_->gauges().above_damage, R(4));
+  log_->Read(R(2), 1);
+  EXPECT_THAT(IndicesOf(NextRead().entries), ElementsAre(2));
+}
+
+TEST_F(DiskThreadTest, DamageOfRetiredSegmentIsIgnored) {
+  Start();
+  WriteSegments(3);
+  const wal::SegmentName retired = log_->segments().at(1).name;
+  log_->DropPrefix(R(3));
+  log_->NoteDamage(retired, "its file was reused");
+  log_->Read(R(1), 1);
+  EXPECT_TRUE(NextRead().entries.empty());
+  EXPECT_EQ(log_->gauges().above_damage, R(0));
+}
+
 // --- Failed syncs -----------------------------------------------------------------------------
 
 using DiskThreadDeathTest = DiskThreadTest;

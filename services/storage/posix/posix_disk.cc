@@ -81,7 +81,7 @@ class PosixFile : public io::File {
         if (wait.Again(errno)) continue;
         const int error = errno;
         out->resize(before);
-        return ErrnoStatus(error, "read", name_);
+        return ReadFailed(error, name_);
       }
       if (got == 0) break;
       read += static_cast<size_t>(got);

@@ -129,6 +129,7 @@ absl::Status ChangeLog::Load(model::Revision stored) {
                       "revisions"
                     : "change log is damaged; watches cannot resume from before the damage",
                 {{"stored", stored}, {"damage", status.ToString()}});
+      if (options_.on_damage) options_.on_damage(std::string(status.message()));
       break;
     }
     last = segment->header.after;
@@ -387,6 +388,7 @@ void ChangeLog::DiscardDamaged(model::Revision through, const absl::Status& why)
   base::Log(base::Severity::kError,
             "change log is damaged; watches cannot resume from before the damage",
             {{"damage", why.ToString()}});
+  if (options_.on_damage) options_.on_damage(std::string(why.message()));
   model::KeptHistory kept{.after = through};
   const base::MutexLock lock(&mutex_);
   kept.Add(*kept_);

@@ -43,6 +43,8 @@ struct ChangeLogOptions {
   base::Duration age_max = std::chrono::hours(1);
   // Gives each segment its creation time, from which its age is computed.
   std::function<base::WallTime()> wall_clock;
+  // Called when changes are dropped because of damage, on the thread that found it. May be null.
+  std::function<void(const std::string& damage)> on_damage = nullptr;
 };
 
 class ChangeLog final : public io::ChangeSource {
@@ -84,12 +86,17 @@ class ChangeLog final : public io::ChangeSource {
   model::Revision SegmentStart(model::Revision revision) const override PANDO_EXCLUDES(mutex_);
   base::WallTime MadeBy(model::Revision revision) const override PANDO_EXCLUDES(mutex_);
 
+  // For a scrub. All three are thread-safe.
+  const std::string& dir() const { return dir_; }
+  Segments segments() const PANDO_EXCLUDES(mutex_);
+  // Drops the changes up to revision `through`. Trim deletes their segments.
+  void DiscardDamaged(model::Revision through, const absl::Status& why) PANDO_EXCLUDES(mutex_);
+
  private:
   ChangeLog(io::Disk* disk, std::string dir, ChangeLogOptions options);
   uint64_t segment_bytes() const;
   // True if `created` is at least age_max / parts ago.
   bool IsOld(base::WallTime created, int64_t parts) const;
-  Segments segments() const PANDO_EXCLUDES(mutex_);
   // Makes readers use `segments`, and tells them what these lack.
   void Publish(Segments segments) PANDO_EXCLUDES(mutex_);
 
@@ -117,7 +124,6 @@ class ChangeLog final : public io::ChangeSource {
   Found Scan(model::Revision from, const ReadSegment& read) PANDO_EXCLUDES(mutex_);
   // Returns null if the log does not have `revision`.
   std::shared_ptr<const Segment> SegmentOf(model::Revision revision) const PANDO_EXCLUDES(mutex_);
-  void DiscardDamaged(model::Revision through, const absl::Status& why) PANDO_EXCLUDES(mutex_);
 
   io::Disk* const disk_;
   const std::string dir_;

@@ -351,6 +351,13 @@ absl::StatusOr<std::vector<Segment>> ListSegments(io::Disk* disk, const std::str
   return run;
 }
 
+absl::Status VerifySegment(io::Disk* disk, const std::string& dir, const Segment& segment,
+                           bool closed) {
+  Segment found = segment;
+  PANDO_RETURN_IF_ERROR(IdentifySegment(disk, dir, &found));
+  return CheckOneSegment(disk, dir, segment, segment.summary.last, closed);
+}
+
 absl::Status CheckSegments(io::Disk* disk, const std::string& dir, model::Revision stored) {
   absl::Status torn;
   PANDO_RETURN_IF_ERROR(CheckSegmentHeaders(disk, dir, &torn));

@@ -90,6 +90,10 @@ class SegmentReader {
 [[nodiscard]] absl::StatusOr<std::vector<Segment>> ListSegments(io::Disk* disk,
                                                                 const std::string& dir);
 
+// Verifies a segment of an open log, as far as its summary reaches. `closed`: it is not the newest.
+[[nodiscard]] absl::Status VerifySegment(io::Disk* disk, const std::string& dir,
+                                         const Segment& segment, bool closed);
+
 // Verifies every block up to `stored` without changing anything. DATA_LOSS names file and offset.
 [[nodiscard]] absl::Status CheckSegments(io::Disk* disk, const std::string& dir,
                                          model::Revision stored);

@@ -7,34 +7,39 @@
 #include "base/check.h"
 #include "store/checked_text.h"
 #include "store/peers_file.h"
+#include "store/set_aside.h"
 #include "store/snapshot_file.h"
 
 namespace pando::store {
 namespace {
 
-constexpr char kIdentityFile[] = "identity";
-constexpr char kCurrentFile[] = "CURRENT";
 constexpr char kCondemnedFile[] = "condemned";
 constexpr char kStatePrefix[] = "state-";
 
-// Returns the N of "state-N", or zero for any other name.
+// Returns FAILED_PRECONDITION if `text`, which could not be parsed, has the right checksum.
+absl::Status CheckNotNewer(const char* name, std::string_view text) {
+  std::vector<std::string> lines;
+  if (!CheckedLines(text, &lines)) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      absl::StrCat(name, ": has an unknown format; a newer version of Pando may have written it"));
+}
+
+}  // namespace
+
 uint64_t StateOf(std::string_view name) {
   if (!name.starts_with(kStatePrefix)) return 0;
   uint64_t state = 0;
   return ParseDecimal(name.substr(sizeof(kStatePrefix) - 1), &state) ? state : 0;
 }
 
-// True for the entries that must not be there without an identity.
 bool IsStoredData(std::string_view name) {
   return name == kCurrentFile || name == "wal" || name == kSnapshotDir || StateOf(name) != 0;
 }
 
-}  // namespace
-
 bool IsDataDirEntry(std::string_view name) {
   if (name.ends_with(".new")) name.remove_suffix(4);  // of io::ReplaceFile
   return IsStoredData(name) || name == kIdentityFile || name == kCondemnedFile ||
-         name == kPeersFile || name == "lock";
+         name == kPeersFile || name == "lock" || IsSetAsideEntry(name);
 }
 
 absl::Status CheckNotCondemned(io::Disk* disk) {
@@ -117,13 +122,15 @@ absl::StatusOr<DataDir> DataDir::Open(io::Disk* disk, model::ServerId server,
   const absl::Status read = dir.ReadIdentity();
   if (read.ok()) {
     PANDO_RETURN_IF_ERROR(CheckNotCondemned(disk));
+    if (dir.identity_.server != server) {
+      return absl::FailedPreconditionError(
+          absl::StrCat("data dir belongs to server ", dir.identity_.server.value(), ", not ",
+                       server.value(), "; check --id and --data-dir"));
+    }
     PANDO_RETURN_IF_ERROR(dir.ReadCurrent());
     // A crash between rename and sync may have left what was read in the page cache only.
     PANDO_RETURN_IF_ERROR(disk->SyncDir("."));
-    if (dir.identity_.server == server) return dir;
-    return absl::FailedPreconditionError(
-        absl::StrCat("data dir belongs to server ", dir.identity_.server.value(), ", not ",
-                     server.value(), "; check --id and --data-dir"));
+    return dir;
   }
   if (!absl::IsNotFound(read)) return read;
   // The dir has no identity. If it has a WAL or a state, the identity was lost: do not reuse the
@@ -158,8 +165,9 @@ absl::Status DataDir::ReadIdentity() {
   const absl::StatusOr<std::string> identity = io::ReadFile(disk_, kIdentityFile);
   if (!identity.ok()) return identity.status();
   if (!ParseIdentity(*identity, &identity_)) {
-    return absl::DataLossError(absl::StrCat(
-        kIdentityFile, ": damaged, or written by another program or by a newer version of Pando"));
+    PANDO_RETURN_IF_ERROR(CheckNotNewer(kIdentityFile, *identity));
+    return absl::DataLossError(
+        absl::StrCat(kIdentityFile, ": damaged, or written by another program"));
   }
   return absl::OkStatus();
 }
@@ -175,6 +183,7 @@ absl::Status DataDir::ReadCurrent() {
   if (!text.ok()) return text.status();
   Current current;
   if (!ParseCurrent(*text, &current)) {
+    PANDO_RETURN_IF_ERROR(CheckNotNewer(kCurrentFile, *text));
     return absl::DataLossError(
         absl::StrCat(kCurrentFile, ": damaged; `pandod --recover` makes a new one"));
   }
@@ -190,6 +199,7 @@ absl::Status DataDir::JoinCluster(model::ClusterId cluster) {
                                                       Hex(identity_.cluster.value()), ", not ",
                                                       Hex(cluster.value())));
   }
+  const base::MutexLock lock(mutex_.get());
   Identity joined = identity_;
   joined.cluster = cluster;
   PANDO_RETURN_IF_ERROR(io::ReplaceFile(disk_, kIdentityFile, FormatIdentity(joined)));
@@ -201,6 +211,7 @@ absl::Status DataDir::SetCurrent(const Current& current) {
   CHECK(current.state != 0);
   // The directory's name must be on disk before CURRENT refers to it.
   PANDO_RETURN_IF_ERROR(disk_->SyncDir("."));
+  const base::MutexLock lock(mutex_.get());
   PANDO_RETURN_IF_ERROR(io::ReplaceFile(disk_, kCurrentFile, FormatCurrent(current)));
   current_ = current;
   return absl::OkStatus();
@@ -223,6 +234,28 @@ absl::Status DataDir::DeleteOtherStates() {
     PANDO_RETURN_IF_ERROR(disk_->DeleteTree(name));
   }
   return absl::OkStatus();
+}
+
+std::string DataDir::TextOf(const std::string& name) const {
+  CHECK(current_.has_value());
+  return name == kIdentityFile ? FormatIdentity(identity_) : FormatCurrent(*current_);
+}
+
+absl::Status DataDir::Verify(io::Disk* disk, const std::string& name) const {
+  const auto expected = [&] {
+    const base::MutexLock lock(mutex_.get());
+    return TextOf(name);
+  };
+  // The read may be slow, so it does not hold the mutex. The file may be replaced meanwhile.
+  const std::string before = expected();
+  const absl::StatusOr<std::string> text = io::ReadFile(disk, name);
+  if (expected() != before || (text.ok() && *text == before)) return absl::OkStatus();
+  return text.ok() ? absl::DataLossError(absl::StrCat(name, ": damaged")) : text.status();
+}
+
+absl::Status DataDir::Rewrite(const std::string& name) {
+  const base::MutexLock lock(mutex_.get());
+  return io::ReplaceFile(disk_, name, TextOf(name));
 }
 
 }  // namespace pando::store

@@ -8,25 +8,32 @@
 //   snapshots/
 //   peers         how far the other members' logs reach (peers_file.h); may be missing
 //   condemned     why the data must not be used again; usually missing
+//   damaged/, damaged-tree/, setting-aside
+//                 files that wait for a repair to end (set_aside.h); usually missing
 //
 // identity and CURRENT are short text files with a checksum in the last line. They are replaced
 // atomically.
 //
 // After Open, one thread may call JoinCluster() while another calls the methods about states: they
-// share no data.
+// share no data. A third may call Verify() and Rewrite().
 #ifndef PANDO_STORE_DATA_DIR_H_
 #define PANDO_STORE_DATA_DIR_H_
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 
+#include "base/mutex.h"
 #include "base/status.h"
 #include "io/disk.h"
 #include "model/ids.h"
 
 namespace pando::store {
+
+inline constexpr char kIdentityFile[] = "identity";
+inline constexpr char kCurrentFile[] = "CURRENT";
 
 struct Identity {
   model::ServerId server;
@@ -55,6 +62,10 @@ struct Current {
 std::string FormatCurrent(const Current& current);
 bool ParseCurrent(std::string_view text, Current* current);
 
+// Returns the N of "state-N", or zero for any other name.
+uint64_t StateOf(std::string_view name);
+// True for the entries that must not be there without an identity.
+bool IsStoredData(std::string_view name);
 // True for the names listed above, and for their temporary files.
 bool IsDataDirEntry(std::string_view name);
 // Returns FAILED_PRECONDITION, with the reason, if DataDir::Condemn was called for the dir.
@@ -64,8 +75,8 @@ class DataDir {
  public:
   // Opens the data dir of `server`. An empty dir is initialised for this server with the storage id
   // `fresh_storage`; the caller must then create state-1. Returns FAILED_PRECONDITION if the dir
-  // belongs to another server, is condemned or has data but no identity; DATA_LOSS if identity or
-  // CURRENT is damaged or missing.
+  // belongs to another server, is condemned, has an unknown format, or has data but no identity;
+  // DATA_LOSS if identity or CURRENT is damaged, or CURRENT is missing.
   static absl::StatusOr<DataDir> Open(io::Disk* disk, model::ServerId server,
                                       model::StorageId fresh_storage);
   // Opens the dir whatever server it belongs to; NOT_FOUND if it has no identity. For offline
@@ -95,12 +106,20 @@ class DataDir {
   // match that state, or to make room: if CURRENT is lost, the state must not be lost too.
   [[nodiscard]] absl::Status DeleteOtherStates();
 
+  // For a scrub; `name` is kIdentityFile or kCurrentFile. REQUIRES: there is a current state.
+  // Verify reads the file from `disk`, and returns DATA_LOSS if it differs from what is in memory.
+  [[nodiscard]] absl::Status Verify(io::Disk* disk, const std::string& name) const;
+  [[nodiscard]] absl::Status Rewrite(const std::string& name);
+
  private:
   explicit DataDir(io::Disk* disk) : disk_(disk) {}
   absl::Status ReadIdentity();
   absl::Status ReadCurrent();
+  std::string TextOf(const std::string& name) const;
 
   io::Disk* disk_;
+  // Held while identity or CURRENT and its field are replaced, and by a scrub to read the field.
+  std::unique_ptr<base::Mutex> mutex_ = std::make_unique<base::Mutex>();
   Identity identity_;
   std::optional<Current> current_;
 };

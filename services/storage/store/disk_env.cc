@@ -173,16 +173,16 @@ class EnvWritableFile final : public leveldb::WritableFile {
   leveldb::Status Sync() override {
     if (leveldb::Status status = WriteBuffer(); !status.ok()) return status;
     if (absl::Status synced = file_->Sync(); !synced.ok()) {
-      return errors_->Translate(synced, absl::StrCat("sync ", path_));
+      return errors_->Translate(WriteFailed(synced), absl::StrCat("sync ", path_));
     }
     if (IsManifest(path_)) {
       const absl::Status written = WriteSyncedLength(disk_, path_, offset_);
-      if (!written.ok()) return errors_->Translate(written, LengthPath(path_));
+      if (!written.ok()) return errors_->Translate(WriteFailed(written), LengthPath(path_));
     }
     if (named_) return leveldb::Status::OK();
     // Without its name a file is lost: sync the directory together with the first bytes.
     if (absl::Status synced = disk_->SyncDir(Folder(path_)); !synced.ok()) {
-      return errors_->Translate(synced, absl::StrCat("sync folder of ", path_));
+      return errors_->Translate(WriteFailed(synced), absl::StrCat("sync folder of ", path_));
     }
     named_ = true;
     return leveldb::Status::OK();
@@ -191,7 +191,7 @@ class EnvWritableFile final : public leveldb::WritableFile {
  private:
   leveldb::Status WriteBuffer() {
     if (buffer_.empty() || file_ == nullptr) return leveldb::Status::OK();
-    const absl::Status status = file_->WriteAt(offset_, buffer_);
+    const absl::Status status = WriteFailed(file_->WriteAt(offset_, buffer_));
     if (!status.ok()) return errors_->Translate(status, absl::StrCat(path_, " at ", offset_));
     offset_ += buffer_.size();
     buffer_.clear();
@@ -264,7 +264,7 @@ class DiskEnv::Impl final : public leveldb::EnvWrapper {
     return leveldb::Status::NotSupported(path);
   }
   bool FileExists(const std::string& path) override {
-    return disk_->Open(path, io::OpenMode::kRead).ok();
+    return errors_.Translate(disk_->Open(path, io::OpenMode::kRead).status(), path).ok();
   }
   leveldb::Status GetChildren(const std::string& dir, std::vector<std::string>* result) override {
     absl::StatusOr<std::vector<std::string>> names = disk_->List(dir);
@@ -299,7 +299,7 @@ class DiskEnv::Impl final : public leveldb::EnvWrapper {
   leveldb::Status RenameFile(const std::string& from, const std::string& to) override {
     if (absl::Status s = disk_->Rename(from, to); !s.ok()) return errors_.Translate(s, from);
     // LevelDB then deletes the file that CURRENT named before, so the new name must be on disk.
-    return errors_.Translate(disk_->SyncDir(Folder(to)), to);
+    return errors_.Translate(WriteFailed(disk_->SyncDir(Folder(to))), to);
   }
   leveldb::Status LockFile(const std::string&, leveldb::FileLock** lock) override {
     *lock = new NoLock;
@@ -360,6 +360,10 @@ class DiskEnv::Impl final : public leveldb::EnvWrapper {
   bool stopping_ PANDO_GUARDED_BY(mutex_) = false;
   std::thread worker_;  // last: uses all members above
 };
+
+absl::Status WriteFailed(const absl::Status& status) {
+  return absl::IsDataLoss(status) ? absl::InternalError(status.message()) : status;
+}
 
 DiskEnv::DiskEnv(io::Disk* disk) : impl_(std::make_unique<Impl>(disk)) {}
 DiskEnv::~DiskEnv() = default;

@@ -26,6 +26,10 @@ class Logger;
 
 namespace pando::store {
 
+// A failed write or sync is DATA_LOSS for io::Disk. This makes it INTERNAL, so that for the users
+// of a state DATA_LOSS only ever means a damaged file, which can be repaired.
+absl::Status WriteFailed(const absl::Status& status);
+
 class DiskEnv {
  public:
   // `disk` must outlive this object, which must outlive every database opened with it.

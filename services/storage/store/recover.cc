@@ -55,22 +55,6 @@ void CheckTree(io::Disk* disk, const std::string& dir, const RecordDigest& diges
   if (digest && tables.ok()) Add(CheckDigest(sum, result->mark, path), result);
 }
 
-absl::Status CheckSnapshot(io::Disk* disk, model::Revision revision, const RecordDigest& digest) {
-  const std::string path = SnapshotPath(revision);
-  uint64_t sum = 0;
-  const absl::StatusOr<SnapshotHeader> header =
-      ReadSnapshot(disk, path, [&](std::string_view key, std::string_view value) -> absl::Status {
-        if (digest) sum += digest(key, value);
-        return absl::OkStatus();
-      });
-  if (!header.ok()) return header.status();
-  if (header->mark.revision != revision) {
-    return absl::DataLossError(
-        absl::StrCat(path, ": holds revision ", header->mark.revision.value()));
-  }
-  return digest ? CheckDigest(sum, header->mark, path) : absl::OkStatus();
-}
-
 // Builds the state of `snapshot` in `dir`; an empty state if `snapshot` is zero.
 absl::StatusOr<io::StateMark> BuildState(io::Disk* disk, model::Revision snapshot,
                                          const std::string& dir, const StateOptions& options) {
@@ -97,6 +81,22 @@ absl::StatusOr<io::StateMark> BuildState(io::Disk* disk, model::Revision snapsho
 }
 
 }  // namespace
+
+absl::Status CheckSnapshot(io::Disk* disk, model::Revision revision, const RecordDigest& digest) {
+  const std::string path = SnapshotPath(revision);
+  uint64_t sum = 0;
+  const absl::StatusOr<SnapshotHeader> header =
+      ReadSnapshot(disk, path, [&](std::string_view key, std::string_view value) -> absl::Status {
+        if (digest) sum += digest(key, value);
+        return absl::OkStatus();
+      });
+  if (!header.ok()) return header.status();
+  if (header->mark.revision != revision) {
+    return absl::DataLossError(
+        absl::StrCat(path, ": holds revision ", header->mark.revision.value()));
+  }
+  return digest ? CheckDigest(sum, header->mark, path) : absl::OkStatus();
+}
 
 absl::StatusOr<model::Revision> NewestGoodSnapshot(io::Disk* disk, const RecordDigest& digest) {
   const absl::StatusOr<std::vector<model::Revision>> revisions = ListSnapshots(disk);
@@ -135,12 +135,10 @@ absl::StatusOr<CheckResult> Check(io::Disk* disk, const RecordDigest& digest) {
   return result;
 }
 
-absl::StatusOr<io::StateMark> Recover(io::Disk* disk, const RecordDigest& digest,
+absl::StatusOr<io::StateMark> Recover(io::Disk* disk, model::Revision snapshot,
                                       const StateOptions& options) {
   absl::StatusOr<DataDir> dir = DataDir::OpenToRecover(disk);
   if (!dir.ok()) return dir.status();
-  const absl::StatusOr<model::Revision> snapshot = NewestGoodSnapshot(disk, digest);
-  if (!snapshot.ok()) return snapshot.status();
   PANDO_RETURN_IF_ERROR(DeleteUnfinishedSnapshots(disk));
   // A crash may have left the CURRENT that was read in the page cache only. Sync it before the
   // state that an older one names is deleted. Without CURRENT, any state may be the one that was in
@@ -152,7 +150,7 @@ absl::StatusOr<io::StateMark> Recover(io::Disk* disk, const RecordDigest& digest
   Current current{*number, std::nullopt};
   if (dir->current()) current.wal_reset = dir->current()->wal_reset;
   const absl::StatusOr<io::StateMark> mark =
-      BuildState(disk, *snapshot, current.state_dir(), options);
+      BuildState(disk, snapshot, current.state_dir(), options);
   if (!mark.ok()) {
     // The next attempt may need the space. It also deletes what remains if this fails.
     static_cast<void>(disk->DeleteTree(current.state_dir()));

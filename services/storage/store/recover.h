@@ -36,17 +36,21 @@ struct CheckResult {
 // at all.
 [[nodiscard]] absl::StatusOr<CheckResult> Check(io::Disk* disk, const RecordDigest& digest);
 
+// Reads a whole snapshot. DATA_LOSS names the file.
+[[nodiscard]] absl::Status CheckSnapshot(io::Disk* disk, model::Revision revision,
+                                         const RecordDigest& digest);
+
 // Returns the revision of the newest undamaged snapshot, or zero if no snapshot was ever taken.
 // DATA_LOSS: all are damaged.
 [[nodiscard]] absl::StatusOr<model::Revision> NewestGoodSnapshot(io::Disk* disk,
                                                                  const RecordDigest& digest);
 
-// Builds a new state from the newest undamaged snapshot and puts it in force; an empty state if no
-// snapshot was ever taken. Also repairs a damaged CURRENT. First deletes what a crash left behind,
+// Builds a new state from `snapshot`, which is undamaged, and puts it in force; an empty state if
+// `snapshot` is zero. Also repairs a damaged CURRENT. First deletes what a crash left behind,
 // to make room. On failure the old state stays in force. The next start then applies the WAL's
 // entries above it, and fails if the WAL does not reach back that far. Watches with an older cursor
 // end with COMPACTED. Returns the mark of the new state.
-[[nodiscard]] absl::StatusOr<io::StateMark> Recover(io::Disk* disk, const RecordDigest& digest,
+[[nodiscard]] absl::StatusOr<io::StateMark> Recover(io::Disk* disk, model::Revision snapshot,
                                                     const StateOptions& options);
 
 }  // namespace pando::store

@@ -46,6 +46,11 @@ class RecoverTest : public ::testing::Test {
     }
     ASSERT_TRUE((*writer)->Finish().ok());
   }
+  absl::StatusOr<io::StateMark> RecoverFromNewest() {
+    const absl::StatusOr<model::Revision> snapshot = NewestGoodSnapshot(&disk_, Digest);
+    if (!snapshot.ok()) return snapshot.status();
+    return Recover(&disk_, *snapshot, options_);
+  }
   std::string FindTable() {
     const absl::StatusOr<std::vector<std::string>> names = disk_.List("state-1/tree");
     for (const std::string& name : *names) {
@@ -137,7 +142,7 @@ TEST_F(RecoverTest, CheckComparesDigests) {
 TEST_F(RecoverTest, RebuildsFromNewestSnapshotAfterTableLoss) {
   ASSERT_TRUE(disk_.Delete(FindTable()).ok());
   ASSERT_TRUE(absl::IsDataLoss(OpenState(&disk_, "state-1", options_).status()));
-  const absl::StatusOr<io::StateMark> mark = Recover(&disk_, Digest, options_);
+  const absl::StatusOr<io::StateMark> mark = RecoverFromNewest();
   ASSERT_TRUE(mark.ok()) << mark.status();
   EXPECT_EQ(mark->revision, R(15));
   ExpectState(15);
@@ -151,7 +156,7 @@ TEST_F(RecoverTest, RebuildsFromNewestSnapshotAfterTableLoss) {
 
 TEST_F(RecoverTest, SkipsDamagedSnapshot) {
   disk_.Flip(SnapshotPath(R(15)), 1000);
-  EXPECT_EQ(Recover(&disk_, Digest, options_)->revision, R(10));
+  EXPECT_EQ(RecoverFromNewest()->revision, R(10));
   ExpectState(10);
 }
 
@@ -159,7 +164,7 @@ TEST_F(RecoverTest, FailsIfAllSnapshotsAreDamaged) {
   disk_.Flip(SnapshotPath(R(15)), 1000);
   disk_.Flip(SnapshotPath(R(10)), 1000);
   const Records before = Files();
-  const absl::Status status = Recover(&disk_, Digest, options_).status();
+  const absl::Status status = RecoverFromNewest().status();
   EXPECT_TRUE(absl::IsDataLoss(status)) << status;
   EXPECT_NE(status.message().find(SnapshotPath(R(15))), absl::string_view::npos);
   EXPECT_EQ(Files(), before);
@@ -167,14 +172,14 @@ TEST_F(RecoverTest, FailsIfAllSnapshotsAreDamaged) {
 
 TEST_F(RecoverTest, StartsEmptyWithoutSnapshots) {
   ASSERT_TRUE(disk_.DeleteTree("snapshots").ok());
-  EXPECT_EQ(Recover(&disk_, Digest, options_)->revision, R(0));
+  EXPECT_EQ(RecoverFromNewest()->revision, R(0));
   ExpectState(0);
 }
 
 TEST_F(RecoverTest, RepairsDamagedCurrentFile) {
   disk_.Flip("CURRENT", 3);
   ASSERT_TRUE(absl::IsDataLoss(DataDir::OpenExisting(&disk_).status()));
-  const absl::StatusOr<io::StateMark> mark = Recover(&disk_, Digest, options_);
+  const absl::StatusOr<io::StateMark> mark = RecoverFromNewest();
   ASSERT_TRUE(mark.ok()) << mark.status();
   ExpectState(15);
   EXPECT_TRUE(disk_.List("state-1").ok()) << "it may be needed if the log does not match";
@@ -184,12 +189,12 @@ TEST_F(RecoverTest, LeavesNoFilesWhenDiskIsFull) {
   ASSERT_TRUE(disk_.MakeDir("state-7").ok());  // as a crash leaves it
   disk_.SetFreeBytes(100'000);
   for (int i = 0; i < 2; ++i) {
-    EXPECT_TRUE(absl::IsResourceExhausted(Recover(&disk_, Digest, options_).status()));
+    EXPECT_TRUE(absl::IsResourceExhausted(RecoverFromNewest().status()));
     const std::vector<std::string> names = *disk_.List(".");
     EXPECT_EQ(names, (std::vector<std::string>{"CURRENT", "identity", "snapshots", "state-1"}));
   }
   disk_.SetFreeBytes(uint64_t{1} << 30);
-  EXPECT_TRUE(Recover(&disk_, Digest, options_).ok());
+  EXPECT_TRUE(RecoverFromNewest().ok());
   ExpectState(15);
 }
 
@@ -197,7 +202,7 @@ TEST_F(RecoverTest, PowerCutLeavesOldOrNewState) {
   for (uint64_t cut = 1;; ++cut) {
     CrashDisk fresh;
     disk_.CutAfter(cut);
-    const absl::StatusOr<io::StateMark> mark = Recover(&disk_, Digest, options_);
+    const absl::StatusOr<io::StateMark> mark = RecoverFromNewest();
     const bool cut_off = disk_.cut();
     disk_.LosePower(cut);
     const absl::StatusOr<DataDir> dir = DataDir::OpenExisting(&disk_);
@@ -218,7 +223,7 @@ TEST_F(RecoverTest, PowerCutLeavesOldOrNewState) {
 TEST_F(RecoverTest, RefusesDirWithoutIdentity) {
   CrashDisk empty;
   EXPECT_TRUE(absl::IsNotFound(Check(&empty, Digest).status()));
-  EXPECT_TRUE(absl::IsNotFound(Recover(&empty, Digest, options_).status()));
+  EXPECT_TRUE(absl::IsNotFound(Recover(&empty, R(0), options_).status()));
 }
 
 }  // namespace

@@ -36,6 +36,11 @@ base::Duration BehindAfter(base::Duration before, const std::vector<model::Recor
 
 }  // namespace
 
+void StopForDamagedTree(const SnapshotOptions& options, const std::string& damage) {
+  if (options.on_damaged_tree) options.on_damaged_tree(damage);
+  base::Fatal(damage);
+}
+
 // Writes all records of a scan to a snapshot file, at a limited rate.
 class ScanThread::SnapshotSink final : public io::ScanSink {
  public:
@@ -83,8 +88,9 @@ class ScanThread::SnapshotSink final : public io::ScanSink {
     if (status_.ok()) status_ = std::move(status);
     if (!status_.ok()) return;
     if (options_.digest && digest_ != header_.mark.digest) {
-      base::Fatal(absl::StrCat("store: the tree on disk does not have the digest of revision ",
-                               header_.mark.revision.value(), "; pandod --check names the file"));
+      StopForDamagedTree(
+          options_, absl::StrCat("store: the tree on disk does not have the digest of revision ",
+                                 header_.mark.revision.value(), "; pandod --check names the file"));
     }
     status_ = writer_->Finish();
     if (status_.ok()) status_ = DeleteOldSnapshots(disk_);
@@ -112,11 +118,11 @@ ScanThread::ScanThread(io::Disk* disk, const State& state, model::Revision newes
       options_(std::move(options)),
       post_(std::move(post)),
       source_{state.tree.get(), state.changes.get()},
-      newest_snapshot_(newest_snapshot),
       snapshot_at_(options_.at_once ? Now() - options_.interval : Now()),
       snapshot_not_before_(snapshot_at_),
       snapshot_wal_bytes_(options_.wal_bytes_written ? options_.wal_bytes_written() : 0),
       stored_(state.tree->mark().revision),
+      newest_snapshot_(newest_snapshot),
       thread_([this] { Run(); }) {}
 
 ScanThread::~ScanThread() {
@@ -182,6 +188,18 @@ void ScanThread::SwitchTo(const State& state) {
   work_pending_ = true;
   changed_.NotifyOne();
   while (next_source_.tree != nullptr) switched_.Wait(&mutex_);
+}
+
+model::Revision ScanThread::newest_snapshot() const {
+  const base::MutexLock lock(&mutex_);
+  return newest_snapshot_;
+}
+
+void ScanThread::ReplaceSnapshot(model::Revision damaged) {
+  const base::MutexLock lock(&mutex_);
+  damaged_snapshots_.push_back(damaged);
+  work_pending_ = true;
+  changed_.NotifyOne();
 }
 
 void ScanThread::Run() {
@@ -313,15 +331,19 @@ void ScanThread::StartSnapshotIfDue() {
   if (snapshot_) return;
   const base::Instant now = Now();
   const uint64_t wal_bytes = options_.wal_bytes_written ? options_.wal_bytes_written() : 0;
+  const model::Revision wanted = options_.wanted ? options_.wanted() : model::Revision();
+  bool due = now >= snapshot_at_ + options_.interval ||
+             wal_bytes >= snapshot_wal_bytes_ + options_.wal_bytes;
   {
     const base::MutexLock lock(&mutex_);
-    if (stored_ <= newest_snapshot_) return;
+    const bool replaces = !damaged_snapshots_.empty();
+    if (stored_ < newest_snapshot_ || (stored_ == newest_snapshot_ && !replaces)) return;
+    due = due || replaces || newest_snapshot_ < wanted;
   }
-  const bool due = now >= snapshot_at_ + options_.interval ||
-                   wal_bytes >= snapshot_wal_bytes_ + options_.wal_bytes;
   if (!due || now < snapshot_not_before_) return;
   const model::ClusterId cluster = options_.cluster ? options_.cluster() : model::ClusterId();
   absl::StatusOr<std::unique_ptr<TreeDb::View>> view = source_.tree->TakeView();
+  StopIfTreeIsDamaged(view.status());
   // The disk is full, or the cluster id is not known yet.
   if (!view.ok() || !cluster) return;
 
@@ -346,6 +368,7 @@ bool ScanThread::Step(Job* job) {
   if (job->view == nullptr) {
     absl::StatusOr<std::unique_ptr<TreeDb::View>> view = source_.tree->TakeView();
     if (!view.ok()) {
+      StopIfTreeIsDamaged(view.status());
       End(job, view.status());
       return true;
     }
@@ -355,6 +378,7 @@ bool ScanThread::Step(Job* job) {
   const absl::Status filled =
       job->view->stale() ? absl::UnavailableError("the store has to be reopened") : FillOffer(job);
   if (!filled.ok() || job->offered.empty()) {
+    StopIfTreeIsDamaged(filled);
     End(job, filled);
     return true;
   }
@@ -395,6 +419,10 @@ absl::Status ScanThread::FillOffer(Job* job) {
   return absl::OkStatus();
 }
 
+void ScanThread::StopIfTreeIsDamaged(const absl::Status& read) const {
+  if (absl::IsDataLoss(read)) StopForDamagedTree(options_, absl::StrCat("store: ", read.message()));
+}
+
 void ScanThread::End(Job* job, const absl::Status& status) {
   CHECK(!job->ended);
   job->ended = true;
@@ -415,11 +443,24 @@ void ScanThread::End(Job* job, const absl::Status& status) {
     snapshot_not_before_ = Now() + options_.retry;
     return;
   }
-  newest_snapshot_ = revision;
+  AdoptSnapshot(revision);
   snapshot_at_ = Now();
   snapshot_wal_bytes_ = sink.wal_bytes();
   post_(io::SnapshotTaken{revision});
   if (options_.on_snapshot) options_.on_snapshot(sink.taken(), sink.bytes());
+}
+
+void ScanThread::AdoptSnapshot(model::Revision revision) {
+  std::vector<model::Revision> damaged;
+  {
+    const base::MutexLock lock(&mutex_);
+    newest_snapshot_ = revision;
+    damaged.swap(damaged_snapshots_);
+  }
+  for (const model::Revision old : damaged) {
+    // If the file stays, it is deleted with the other old snapshots.
+    if (old != revision) disk_->Delete(SnapshotPath(old)).IgnoreError();
+  }
 }
 
 }  // namespace pando::store

@@ -17,6 +17,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <string>
 #include <string_view>
 #include <thread>
 #include <vector>
@@ -53,16 +54,23 @@ struct SnapshotOptions {
   base::Duration retry = std::chrono::seconds(30);
   // Total bytes ever written to the WAL. Null: `wal_bytes` is ignored.
   std::function<uint64_t()> wal_bytes_written;
+  // Snapshots are taken without waiting for `interval` until one has this revision. May be null.
+  std::function<model::Revision()> wanted;
   // The cluster id for the snapshot's header. No snapshot is taken while this returns none.
   std::function<model::ClusterId()> cluster;
   // The digest of one record; a state's digest is the sum over its records. If set, a snapshot with
-  // the wrong digest stops the process instead of replacing a good snapshot.
+  // the wrong digest counts as damage of the tree, and never replaces a good snapshot.
   std::function<uint64_t(std::string_view key, std::string_view value)> digest;
   // Called after each snapshot; may be null.
   std::function<void(base::Duration taken, uint64_t bytes)> on_snapshot;
+  // Called by the thread that finds the tree damaged. The process stops if it is null or returns.
+  std::function<void(const std::string& damage)> on_damaged_tree;
   // Also limits the scans.
   std::function<base::Instant()> clock = SteadyNow;
 };
+
+// Passes `damage` to `options.on_damaged_tree`, and stops the process.
+[[noreturn]] void StopForDamagedTree(const SnapshotOptions& options, const std::string& damage);
 
 class ScanThread {
  public:
@@ -85,6 +93,11 @@ class ScanThread {
   // UNAVAILABLE. The contents of `state` must outlive this object or the next switch. Store thread
   // only.
   void SwitchTo(const State& state) PANDO_EXCLUDES(mutex_);
+
+  // Zero if there is none.
+  model::Revision newest_snapshot() const PANDO_EXCLUDES(mutex_);
+  // Takes a new snapshot soon, and then deletes the damaged one.
+  void ReplaceSnapshot(model::Revision damaged) PANDO_EXCLUDES(mutex_);
 
  private:
   class SnapshotSink;
@@ -128,7 +141,9 @@ class ScanThread {
   // Does one chunk of work. Returns true if the scan made progress.
   bool Step(Job* job);
   absl::Status FillOffer(Job* job);
+  void StopIfTreeIsDamaged(const absl::Status& read) const;
   void End(Job* job, const absl::Status& status) PANDO_EXCLUDES(mutex_);
+  void AdoptSnapshot(model::Revision revision) PANDO_EXCLUDES(mutex_);
 
   io::Disk* const disk_;
   const SnapshotOptions options_;
@@ -140,12 +155,11 @@ class ScanThread {
   std::vector<std::unique_ptr<Job>> running_;
   std::array<size_t, kPools> lacking_slot_ = {};  // waiting scans that are otherwise ready
   std::unique_ptr<Job> snapshot_;
-  model::Revision newest_snapshot_;
   base::Instant snapshot_at_;  // when the last one was taken, or this thread started
   base::Instant snapshot_not_before_;
   uint64_t snapshot_wal_bytes_ = 0;
 
-  base::Mutex mutex_;
+  mutable base::Mutex mutex_;
   base::CondVar changed_;
   base::CondVar switched_;
   Source next_source_ PANDO_GUARDED_BY(mutex_);  // null unless a switch is requested
@@ -153,6 +167,8 @@ class ScanThread {
   std::array<size_t, kPools> unfinished_ PANDO_GUARDED_BY(mutex_) = {};  // waiting or running
   std::vector<ChangesRequest> changes_ PANDO_GUARDED_BY(mutex_);
   model::Revision stored_ PANDO_GUARDED_BY(mutex_);
+  model::Revision newest_snapshot_ PANDO_GUARDED_BY(mutex_);
+  std::vector<model::Revision> damaged_snapshots_ PANDO_GUARDED_BY(mutex_);
   bool work_pending_ PANDO_GUARDED_BY(mutex_) = false;
   bool stopping_ PANDO_GUARDED_BY(mutex_) = false;
   std::thread thread_;  // last: uses all members above

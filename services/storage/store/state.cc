@@ -15,7 +15,7 @@ absl::StatusOr<State> WithChanges(io::Disk* disk, const std::string& dir,
   if (!tree.ok()) return tree.status();
   absl::StatusOr<std::unique_ptr<ChangeLog>> changes =
       ChangeLog::Open(disk, ChangesDir(dir), (*tree)->mark().revision, options.changes);
-  if (!changes.ok()) return changes.status();
+  if (!changes.ok()) return WriteFailed(changes.status());
   return State{*std::move(tree), *std::move(changes)};
 }
 
@@ -43,7 +43,7 @@ absl::StatusOr<State> OpenStateOnFullDisk(io::Disk* disk, const std::string& dir
 }
 
 absl::Status StoreWindow(const State& state, const std::vector<io::StoreWrite>& window) {
-  PANDO_RETURN_IF_ERROR(state.changes->Append(window));
+  PANDO_RETURN_IF_ERROR(WriteFailed(state.changes->Append(window)));
   CHECK(state.changes->last() == window.back().revision);
   PANDO_RETURN_IF_ERROR(state.tree->Write(window));
   // Not before: a start after a crash needs a block that ends at the tree's revision.

@@ -39,8 +39,8 @@ struct State {
                                                         const StateOptions& options);
 
 // Writes `window` and syncs. Writes the changes first, so that the change log never ends before the
-// tree's revision. RESOURCE_EXHAUSTED: the disk is full; call again with the same window. After any
-// other error the process must stop.
+// tree's revision. RESOURCE_EXHAUSTED: the disk is full; call again with the same window. DATA_LOSS
+// or NOT_FOUND: the state is damaged. After any other error the process must stop.
 [[nodiscard]] absl::Status StoreWindow(const State& state,
                                        const std::vector<io::StoreWrite>& window);
 

@@ -110,6 +110,23 @@ void StoreThread::SavePeerPositions(std::vector<io::PeerPosition> positions) {
   due_.NotifyOne();
 }
 
+StoreThread::Files StoreThread::files() const {
+  const base::MutexLock lock(&state_mutex_);
+  Files files{state_.tree->LiveFiles(), state_.changes->dir(), state_.changes->segments(),
+              scans_->newest_snapshot()};
+  std::erase_if(files.changes, [after = state_.changes->kept()->after](const auto& segment) {
+    return segment->header.after < after || segment->summary.last == after;
+  });
+  return files;
+}
+
+void StoreThread::DiscardChanges(const std::string& changes_dir, const Segment& segment,
+                                 const absl::Status& damage) {
+  const base::MutexLock lock(&state_mutex_);
+  if (state_.changes->dir() != changes_dir) return;
+  state_.changes->DiscardDamaged(segment.summary.last, damage);
+}
+
 // --- Snapshots that arrive ---------------------------------------------------------------------
 
 absl::StatusOr<std::unique_ptr<io::SnapshotReceiver>> StoreThread::Receive(
@@ -262,11 +279,15 @@ void StoreThread::ReclaimSpace(const Window& window) {
 bool StoreThread::ActivateState(Installing installing) {
   const Current old = *dir_->current();
   ReceivedState& received = installing.received;
-  const bool done = RetryWhileDiskFull([&] { return dir_->SetCurrent(received.ToCurrent()); },
-                                       /*window=*/nullptr);
+  const bool done =
+      RetryWhileDiskFull([&] { return WriteFailed(dir_->SetCurrent(received.ToCurrent())); },
+                         /*window=*/nullptr);
   if (!done) return false;
   scans_->SwitchTo(received.state);
-  std::swap(state_, received.state);
+  {
+    const base::MutexLock lock(&state_mutex_);
+    std::swap(state_, received.state);
+  }
   {
     const base::MutexLock lock(&mutex_);
     installing_ = false;
@@ -290,6 +311,9 @@ bool StoreThread::RetryWhileDiskFull(const std::function<absl::Status()>& step,
     if (!absl::IsResourceExhausted(status)) {
       const std::string why = absl::StrCat("cannot store the tree: ", status.message());
       if (absl::IsPermissionDenied(status)) base::Exit(base::ExitStatus::kSystemRefused, why);
+      if (absl::IsDataLoss(status) || absl::IsNotFound(status)) {
+        StopForDamagedTree(options_.snapshots, why);
+      }
       base::Fatal(why);
     }
     uint64_t suppressed = 0;

@@ -9,7 +9,8 @@
 // one or when it reaches `window_bytes`; only the last write of each key in it goes to
 // LevelDB. A scan causes everything written so far to be stored at once. If the disk is full, the
 // store retries until there is space: nothing is lost, but Stored is delayed. Scans meanwhile read
-// the waiting windows from memory (backlog.h). Any other disk error stops the process.
+// the waiting windows from memory (backlog.h). Any other disk error stops the process;
+// SnapshotOptions::on_damaged_tree hears of damage first.
 #ifndef PANDO_STORE_STORE_THREAD_H_
 #define PANDO_STORE_STORE_THREAD_H_
 
@@ -20,6 +21,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <string>
 #include <thread>
 #include <vector>
 
@@ -84,6 +86,20 @@ class StoreThread final : public io::Store {
   // Writes the file `peers` soon, at the latest in the destructor. Never blocks. Thread-safe.
   void SavePeerPositions(std::vector<io::PeerPosition> positions) PANDO_EXCLUDES(mutex_);
 
+  // The files that the store relies on at this moment. A file leaves this list before it is
+  // deleted. This method and the next two are for a scrub, and are thread-safe.
+  struct Files {
+    std::vector<std::string> tree;  // TreeDb::LiveFiles()
+    std::string changes_dir;
+    Segments changes;  // without those that are known to be damaged
+    model::Revision newest_snapshot;
+  };
+  Files files() const PANDO_EXCLUDES(state_mutex_);
+  // Drops the changes of a damaged segment in `changes_dir`, and all older ones.
+  void DiscardChanges(const std::string& changes_dir, const Segment& segment,
+                      const absl::Status& damage) PANDO_EXCLUDES(state_mutex_);
+  void ReplaceSnapshot(model::Revision damaged) { scans_->ReplaceSnapshot(damaged); }
+
   // io::ReceiveSnapshot. Thread-safe.
   absl::StatusOr<std::unique_ptr<io::SnapshotReceiver>> Receive(const io::StateMark& mark)
       PANDO_EXCLUDES(mutex_);
@@ -132,8 +148,10 @@ class StoreThread final : public io::Store {
   DataDir* const dir_;
   const StoreOptions options_;
   const std::function<void(io::Event)> post_;
-  // Store thread only.
+  // Only the store thread replaces the state. It holds the mutex for that, and others to read.
+  mutable base::Mutex state_mutex_;
   State state_;
+  // Store thread only.
   base::Instant last_window_at_;
   uint64_t deleted_bytes_ = 0;  // of nodes, since the disk became full or the last compaction
   model::Revision readable_;    // scans can read everything up to here

@@ -11,7 +11,9 @@
 #include <utility>
 
 #include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "base/check.h"
 #include "base/hash.h"
 #include "base/log.h"
@@ -59,15 +61,35 @@ std::string EncodeMark(const io::StateMark& mark) {
   return bytes;
 }
 
+bool HasMarkChecksum(std::string_view bytes) {
+  if (bytes.size() <= sizeof(uint64_t)) return false;
+  const size_t checked = bytes.size() - sizeof(uint64_t);
+  return base::Reader(bytes.substr(checked)).Fixed64() == base::Hash64(bytes.substr(0, checked));
+}
+
 bool DecodeMark(std::string_view bytes, io::StateMark* mark) {
   base::Reader reader(bytes);
   const uint8_t format = reader.Byte();
   mark->revision = model::Revision(reader.Fixed64());
   mark->term = model::Term(reader.Fixed64());
   mark->digest = reader.Fixed64();
-  const uint64_t checksum = reader.Fixed64();
-  return reader.done() && format == kMarkFormat &&
-         checksum == base::Hash64(bytes.substr(0, bytes.size() - sizeof(checksum)));
+  reader.Fixed64();  // the checksum
+  return reader.done() && format == kMarkFormat;
+}
+
+// LevelDB reports a table that has been deleted under it as not found.
+bool IsDamage(const leveldb::Status& status) {
+  return status.IsCorruption() || status.IsNotFound();
+}
+
+// Returns the path of the manifest that LevelDB's CURRENT in `dir` names.
+absl::StatusOr<std::string> ManifestOf(io::Disk* disk, const std::string& dir) {
+  const absl::StatusOr<std::string> named = io::ReadFile(disk, absl::StrCat(dir, "/CURRENT"));
+  if (!named.ok()) return named.status();
+  if (!named->starts_with("MANIFEST-") || !named->ends_with('\n')) {
+    return absl::DataLossError(absl::StrCat(dir, "/CURRENT: names no manifest"));
+  }
+  return absl::StrCat(dir, "/", named->substr(0, named->size() - 1));
 }
 
 void Put(const model::RecordWrite& write, leveldb::WriteBatch* batch) {
@@ -212,7 +234,11 @@ absl::StatusOr<io::StateMark> TreeDb::ReadMark(const leveldb::Snapshot* snapshot
   if (!status.ok())
     return ConvertError(absl::StrCat("cannot read the stored revision: ", status.ToString()), true);
   io::StateMark mark;
-  if (!DecodeMark(bytes, &mark)) return ConvertError("the stored revision is damaged", true);
+  if (!HasMarkChecksum(bytes)) return ConvertError("the stored revision is damaged", true);
+  if (!DecodeMark(bytes, &mark)) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        dir_, ": has an unknown format; a newer version of Pando may have written it"));
+  }
   return mark;
 }
 
@@ -242,7 +268,7 @@ absl::Status TreeDb::WriteBatch(leveldb::WriteBatch* batch, const io::StateMark&
   synced.sync = true;
   const leveldb::Status status = db_->Write(synced, batch);
   if (!status.ok()) {
-    NoteFailure(ConvertError(status.ToString(), status.IsCorruption()));
+    NoteFailure(ConvertError(status.ToString(), IsDamage(status)));
     // Views go on reading. Their errors must not be taken for this one.
     env_->ClearError();
     return failure_;
@@ -378,6 +404,36 @@ absl::Status TreeDb::CheckTables() {
   return absl::OkStatus();
 }
 
+std::vector<std::string> TreeDb::LiveFiles() const {
+  std::string listing;
+  {
+    // Reopen does not touch the database before it has set `reopening_`.
+    const base::MutexLock lock(&mutex_);
+    if (reopening_ || closed_ || overlay_ != nullptr) return {};
+    CHECK(db_->GetProperty("leveldb.sstables", &listing));
+  }
+  std::vector<std::string> paths = {absl::StrCat(dir_, "/CURRENT")};
+  // The line of a table is " NUMBER:SIZE[KEYS]", with the keys escaped.
+  for (const absl::string_view line : absl::StrSplit(listing, '\n')) {
+    uint64_t number = 0;
+    if (!absl::SimpleAtoi(line.substr(0, line.find(':')), &number)) continue;
+    paths.push_back(absl::StrCat(dir_, "/", absl::Dec(number, absl::kZeroPad6), ".ldb"));
+  }
+  return paths;
+}
+
+absl::Status VerifyTreeFile(io::Disk* disk, const std::string& path) {
+  if (!IsTable(path)) {
+    const absl::StatusOr<std::string> manifest = ManifestOf(disk, path.substr(0, path.rfind('/')));
+    return manifest.ok() ? disk->Open(*manifest, io::OpenMode::kRead).status() : manifest.status();
+  }
+  DiskEnv env(disk);
+  const leveldb::Status status = CheckTable(&env, path);
+  PANDO_RETURN_IF_ERROR(env.last_error());
+  return status.ok() ? absl::OkStatus()
+                     : absl::DataLossError(absl::StrCat(path, ": ", status.ToString()));
+}
+
 absl::Status TreeDb::ConvertError(const std::string& what, bool corruption) {
   // If the disk failed, its error names the file.
   if (absl::Status error = env_->last_error(); !error.ok()) return error;
@@ -386,17 +442,13 @@ absl::Status TreeDb::ConvertError(const std::string& what, bool corruption) {
   if (absl::StrContains(what, "missing files")) return absl::DataLossError(what);
   if (absl::Status damage = CheckTables(); !damage.ok()) return damage;
   // All tables are fine, so the list of tables is damaged.
-  std::string current = "CURRENT";
-  if (absl::StatusOr<std::string> named = io::ReadFile(files(), absl::StrCat(dir_, "/CURRENT"));
-      named.ok() && named->starts_with("MANIFEST-") && named->ends_with('\n')) {
-    current = named->substr(0, named->size() - 1);
-  }
-  return absl::DataLossError(absl::StrCat(dir_, "/", current, ": ", what));
+  const std::string list = ManifestOf(files(), dir_).value_or(absl::StrCat(dir_, "/CURRENT"));
+  return absl::DataLossError(absl::StrCat(list, ": ", what));
 }
 
 absl::Status TreeDb::CheckComplete(const leveldb::Iterator& it) {
   const leveldb::Status status = it.status();
-  return status.ok() ? absl::OkStatus() : ConvertError(status.ToString(), status.IsCorruption());
+  return status.ok() ? absl::OkStatus() : ConvertError(status.ToString(), IsDamage(status));
 }
 
 TreeDb::View::View(TreeDb* tree) : tree_(tree), reading_(std::make_unique<Reading>()) {

@@ -101,6 +101,9 @@ class TreeDb {
 
   // Verifies every table completely, which LevelDB does not do by itself. OK: none is damaged.
   [[nodiscard]] absl::Status CheckTables();
+  // The paths of LevelDB's CURRENT and of the tables in use, which are complete and never change.
+  // Empty while the database is not open for writing. Thread-safe.
+  std::vector<std::string> LiveFiles() const PANDO_EXCLUDES(mutex_);
 
  private:
   TreeDb(io::Disk* disk, std::string dir, TreeDbOptions options);
@@ -175,6 +178,9 @@ class TreeDb::View {
   io::StateMark mark_;
   std::unique_ptr<Reading> reading_;
 };
+
+// Verifies one of TreeDb::LiveFiles(). DATA_LOSS or NOT_FOUND: it is damaged.
+[[nodiscard]] absl::Status VerifyTreeFile(io::Disk* disk, const std::string& path);
 
 }  // namespace pando::store
 

@@ -44,6 +44,14 @@ constexpr Described kCounters[] = {
      "Snapshots whose transfer to a member failed or was refused"},
     {"pando_peer_snapshot_receive_failures_total",
      "Snapshots whose transfer to this server failed or was refused"},
+    {"pando_scrub_bytes_total", "Bytes that the background scrub has read from the data directory"},
+    {"pando_scrub_passes_total", "Completed passes of the background scrub"},
+    {"pando_storage_damage_total", "Files found damaged by the start, by a read or by the scrub"},
+};
+constexpr Described kGauges[] = {
+    {"pando_storage_damage_timestamp_seconds",
+     "Unix time at which this process last found a damaged file; 0 if it has found none"},
+    {"pando_storage_set_aside", "1 while damaged files are kept until a repair ends, otherwise 0"},
 };
 constexpr Described kTimings[] = {
     {"pando_wal_sync_seconds", "Duration of a sync of the write-ahead log"},
@@ -56,6 +64,7 @@ constexpr Described kTimings[] = {
     {"pando_peer_snapshot_receive_seconds", "Time to receive a snapshot until it is on disk"},
 };
 static_assert(std::size(kCounters) == static_cast<size_t>(Counter::kCounterCount));
+static_assert(std::size(kGauges) == static_cast<size_t>(Gauge::kGaugeCount));
 static_assert(std::size(kTimings) == static_cast<size_t>(Timing::kTimingCount));
 
 // The possible outcomes of a request, as reported to clients. Unknown ones are counted as the last.
@@ -175,6 +184,11 @@ std::string Metrics::Scrape(base::Instant now) const {
   for (size_t i = 0; i < std::size(kCounters); ++i) {
     MetricFamily family = Family(kCounters[i], MetricType::Counter);
     family.metric.push_back(CounterOf(counters_[i].load(std::memory_order_relaxed)));
+    families.push_back(std::move(family));
+  }
+  for (size_t i = 0; i < std::size(kGauges); ++i) {
+    MetricFamily family = Family(kGauges[i], MetricType::Gauge);
+    family.metric.push_back(GaugeOf(gauges_[i].load(std::memory_order_relaxed)));
     families.push_back(std::move(family));
   }
   for (size_t i = 0; i < std::size(kTimings); ++i) {

@@ -39,8 +39,14 @@ enum class Counter : uint8_t {
   kSnapshotReceivedBytes,
   kSnapshotSendFailures,
   kSnapshotReceiveFailures,
+  kScrubBytes,
+  kScrubPasses,
+  kDamagedFiles,
   kCounterCount
 };
+
+// Current values, besides those of the status.
+enum class Gauge : uint8_t { kDamageTimestamp, kSetAside, kGaugeCount };
 
 // Durations.
 enum class Timing : uint8_t {
@@ -71,6 +77,9 @@ class Metrics {
   void SetTotal(Counter counter, uint64_t total) {
     counters_[static_cast<size_t>(counter)].store(total, std::memory_order_relaxed);
   }
+  void Set(Gauge gauge, int64_t value) {
+    gauges_[static_cast<size_t>(gauge)].store(value, std::memory_order_relaxed);
+  }
   void Observe(Timing timing, base::Duration duration) {
     timings_[static_cast<size_t>(timing)].Observe(duration);
   }
@@ -98,6 +107,7 @@ class Metrics {
 
   const std::string version_;
   std::array<std::atomic<uint64_t>, static_cast<size_t>(Counter::kCounterCount)> counters_{};
+  std::array<std::atomic<int64_t>, static_cast<size_t>(Gauge::kGaugeCount)> gauges_{};
   std::array<Histogram, static_cast<size_t>(Timing::kTimingCount)> timings_;
   StatusBoard status_;
   PeerMetrics peers_;

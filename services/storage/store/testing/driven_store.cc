@@ -73,11 +73,11 @@ class DrivenThread final : public Driven {
     StateOptions options;
     options.changes.wall_clock = [] { return base::WallTime{1'000'000}; };
     options.changes.bytes_max = kChangesBytesMax;
-    dir_ = *dir;
-    const Current current = dir->current().value_or(Current{1, std::nullopt});
+    dir_ = *std::move(dir);
+    const Current current = dir_->current().value_or(Current{1, std::nullopt});
     wal_reset_at_start_.reset();
     if (const auto& reset = current.wal_reset) wal_reset_at_start_ = {reset->revision, reset->term};
-    absl::StatusOr<State> state = dir->current()
+    absl::StatusOr<State> state = dir_->current()
                                       ? OpenState(&disk_, current.state_dir(), options)
                                       : CreateState(&disk_, current.state_dir(), R(0), options);
     ASSERT_TRUE(state.ok()) << state.status();

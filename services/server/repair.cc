@@ -1,0 +1,140 @@
+#include "server/repair.h"
+
+#include <algorithm>
+#include <limits>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "codec/record.h"
+#include "server/log_check.h"
+#include "server/machine_version.h"
+#include "store/data_dir.h"
+#include "store/peers_file.h"
+#include "store/recover.h"
+#include "store/set_aside.h"
+#include "store/snapshot_file.h"
+#include "wal/recovery.h"
+
+namespace pando::server {
+namespace {
+
+using LoadedMachine = absl::StatusOr<std::unique_ptr<machine::Machine>>;
+
+bool HasDigest(const RecordSource& records, uint64_t digest) {
+  uint64_t sum = 0;
+  const absl::Status read = records([&](std::string_view key, std::string_view value) {
+    sum += codec::RecordDigest(key, value);
+    return absl::OkStatus();
+  });
+  return read.ok() && sum == digest;
+}
+
+LoadedMachine LoadFromState(const Config& config, io::Disk* disk, const std::string& state) {
+  const absl::StatusOr<std::unique_ptr<store::TreeDb>> tree =
+      store::TreeDb::OpenReadOnly(disk, absl::StrCat(state, "/tree"), store::TreeDbOptions());
+  if (!tree.ok()) return tree.status();
+  return LoadMachine(
+      config, [&](const auto& read) { return (*tree)->Load(read); }, (*tree)->mark());
+}
+
+LoadedMachine LoadFromSnapshot(const Config& config, io::Disk* disk, model::Revision revision) {
+  const std::string path = store::SnapshotPath(revision);
+  const absl::StatusOr<store::SnapshotHeader> header = store::ReadSnapshotHeader(disk, path);
+  if (!header.ok()) return header.status();
+  return LoadMachine(
+      config, [&](const auto& read) { return store::ReadSnapshot(disk, path, read).status(); },
+      header->mark);
+}
+
+// Returns the members according to a readable tree, or else the newest readable snapshot. Returns
+// no members if there is neither.
+absl::StatusOr<model::Membership> ReadStoredMembers(const Config& config, io::Disk* disk) {
+  const absl::StatusOr<std::vector<std::string>> names = disk->List(".");
+  if (!names.ok()) return names.status();
+  const absl::StatusOr<std::vector<model::Revision>> snapshots = store::ListSnapshots(disk);
+  if (!snapshots.ok()) return snapshots.status();
+  std::vector<std::function<LoadedMachine()>> sources;
+  // CURRENT may be unreadable. A state that is not complete fails its digest.
+  for (const std::string& name : *names) {
+    if (store::StateOf(name) == 0) continue;
+    sources.emplace_back([&] { return LoadFromState(config, disk, name); });
+  }
+  for (auto revision = snapshots->rbegin(); revision != snapshots->rend(); ++revision) {
+    sources.emplace_back([&, revision] { return LoadFromSnapshot(config, disk, *revision); });
+  }
+  for (const auto& load : sources) {
+    const LoadedMachine machine = load();
+    if (absl::IsFailedPrecondition(machine.status())) return machine.status();
+    if (machine.ok() && !(*machine)->membership().members.empty()) return (*machine)->membership();
+  }
+  return model::Membership();
+}
+
+// A restore writes neither a log nor a cluster id, and another program has neither.
+bool HasServerRun(io::Disk* disk) {
+  const absl::StatusOr<store::DataDir> dir = store::DataDir::OpenToRecover(disk);
+  if (dir.ok() && dir->identity().cluster) return true;
+  const absl::StatusOr<std::vector<std::string>> files = disk->List(kWalDir);
+  return files.ok() && std::any_of(files->begin(), files->end(), [](const std::string& file) {
+           return wal::SegmentName::Parse(file).has_value();
+         });
+}
+
+}  // namespace
+
+LoadedMachine LoadMachine(const Config& config, const RecordSource& records,
+                          const io::StateMark& mark) {
+  auto machine = std::make_unique<machine::Machine>();
+  absl::Status loaded = records(
+      [&](std::string_view key, std::string_view value) { return machine->Load(key, value); });
+  if (loaded.ok()) loaded = machine->FinishLoad(mark.revision, mark.digest);
+  if (absl::IsDataLoss(loaded) && HasDigest(records, mark.digest)) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        config.data_dir, ": ", loaded.message(),
+        ". The tree matches its digest, so it is not damaged: install a newer pandod"));
+  }
+  PANDO_RETURN_IF_ERROR(loaded);
+  PANDO_RETURN_IF_ERROR(CheckMachineVersion(config.data_dir, machine->version()));
+  return machine;
+}
+
+absl::StatusOr<model::Revision> FindSnapshotToRebuildFrom(io::Disk* disk, model::Revision stored) {
+  const absl::StatusOr<store::DataDir> dir = store::DataDir::OpenToRecover(disk);
+  if (!dir.ok()) return dir.status();
+  const model::Revision none_kept(std::numeric_limits<uint64_t>::max());
+  const absl::StatusOr<wal::Replayed> log = wal::Replay(disk, kWalDir, none_kept, 0);
+  if (!log.ok()) return log.status();
+  const absl::StatusOr<model::Revision> good = store::NewestGoodSnapshot(disk, codec::RecordDigest);
+  if (!good.ok() && !absl::IsDataLoss(good.status())) return good.status();
+  const model::Revision snapshot = good.value_or(model::Revision());
+  const LogRange range = RangeOf(*log, *dir);
+  // Damage explains a gap better than its revisions do. Without a snapshot, a start skips none.
+  if (range.previous > snapshot || !snapshot) PANDO_RETURN_IF_ERROR(log->skipped());
+  if (range.previous > snapshot) PANDO_RETURN_IF_ERROR(good.status());
+  PANDO_RETURN_IF_ERROR(CheckLogContinues(range, snapshot));
+  PANDO_RETURN_IF_ERROR(CheckLogContinues(range, std::max(snapshot, stored)));
+  // The tree of a restored dir came from no log.
+  if (!range.last) return absl::DataLossError(absl::StrCat(kWalDir, ": the log has no entries"));
+  return snapshot;
+}
+
+absl::StatusOr<bool> CanRepairFromPeers(const Config& config, io::Disk* disk) {
+  PANDO_RETURN_IF_ERROR(store::CheckNotCondemned(disk));
+  if (!HasServerRun(disk)) return false;
+  const absl::StatusOr<model::Membership> stored = ReadStoredMembers(config, disk);
+  if (!stored.ok()) return stored.status();
+  if (!stored->members.empty()) {
+    return std::any_of(stored->members.begin(), stored->members.end(), [&](const auto& member) {
+      return member.id != config.id && member.role == model::Member::Role::kVoter;
+    });
+  }
+  const absl::StatusOr<store::SetAside> set_aside = store::FindSetAside(disk);
+  if (!set_aside.ok()) return set_aside.status();
+  return set_aside->data || !config.join.empty() || config.initial_cluster.size() > 1 ||
+         !store::ReadPeerPositions(disk).empty();
+}
+
+}  // namespace pando::server

@@ -1,0 +1,36 @@
+// What a start can do about a damaged data dir (docs/repair.md): rebuild the tree from the dir's
+// own files, or find out whether other servers can supply the data.
+//
+// REQUIRES: the caller holds the dir's lock, and has neither the tree nor the log open.
+#ifndef PANDO_SERVER_REPAIR_H_
+#define PANDO_SERVER_REPAIR_H_
+
+#include <memory>
+
+#include "base/status.h"
+#include "io/disk.h"
+#include "io/store.h"
+#include "machine/machine.h"
+#include "model/ids.h"
+#include "server/changed_records.h"
+#include "server/config.h"
+
+namespace pando::server {
+
+// Returns DATA_LOSS if the records are damaged, and FAILED_PRECONDITION if they are intact but need
+// a newer version of Pando.
+absl::StatusOr<std::unique_ptr<machine::Machine>> LoadMachine(const Config& config,
+                                                              const RecordSource& records,
+                                                              const io::StateMark& mark);
+
+// Returns the revision of the newest undamaged snapshot, or zero for none, if the log continues it
+// without a gap up to revision `stored` at least. Returns DATA_LOSS if it does not.
+absl::StatusOr<model::Revision> FindSnapshotToRebuildFrom(io::Disk* disk, model::Revision stored);
+
+// Returns true if a server has run on the dir, and its ensemble has another voter. Returns an error
+// if the data must be left alone because it is condemned or of a newer version.
+absl::StatusOr<bool> CanRepairFromPeers(const Config& config, io::Disk* disk);
+
+}  // namespace pando::server
+
+#endif  // PANDO_SERVER_REPAIR_H_
