@@ -128,6 +128,7 @@ sim:
 	@scripts/sim $(ARGS)
 
 cluster: release
+	@scripts/install-deps cluster
 	@scripts/cluster $(ARGS)
 
 fuzz:

@@ -64,7 +64,12 @@ add_custom_target(pando_cluster ALL DEPENDS ${binaries})
 # The server of the next version: it supports one more version of the machine.
 add_executable(pandod_next ${CMAKE_SOURCE_DIR}/services/server/main.cc next_version.cc)
 target_link_libraries(pandod_next PRIVATE pando_server pando_warnings)
-add_dependencies(pando_cluster pandod pandod_next)
+
+# The library that slows a server's disk. The tests look for it beside the programs.
+add_library(cluster_faults MODULE ${CMAKE_SOURCE_DIR}/tests/doctor/faults.cc)
+set_target_properties(cluster_faults PROPERTIES
+  LIBRARY_OUTPUT_DIRECTORY ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
+add_dependencies(pando_cluster pandod pandod_next cluster_faults)
 
 # Runs alone, because the servers must notice faults in time.
 add_test(NAME pando_cluster_short COMMAND ${cluster} -test.v -test.run "^TestShort$"

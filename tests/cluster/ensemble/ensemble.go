@@ -1,9 +1,11 @@
-// Package ensemble runs the servers of one ensemble on loopback, connected by a Network.
+// Package ensemble runs the servers of one ensemble on loopback, connected by a Network, or on a
+// LAN.
 package ensemble
 
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"path/filepath"
 	"strings"
 	"sync"
@@ -16,14 +18,15 @@ import (
 
 // small makes events happen within seconds that are rare with the default sizes: new segments of
 // the log, snapshots, and followers that are behind the start of the log.
-var small = []string{
-	"--wal-segment-bytes=1MiB", "--snapshot-wal-bytes=2MiB", "--disk-reserve=16MiB",
+var small = map[string]string{
+	"wal-segment-bytes": "1MiB", "snapshot-wal-bytes": "2MiB", "disk-reserve": "16MiB",
 }
 
 // Ensemble is an ensemble of servers. Only Endpoints is safe for concurrent use.
 type Ensemble struct {
 	Network *network.Network
-	Members []*Member // without those that were removed
+	LAN     *network.LAN // nil without UseLAN
+	Members []*Member    // without those that were removed
 
 	folder, binaries string
 	pool             *client.Pool
@@ -39,20 +42,49 @@ func New(folder, binaries string, servers int) (*Ensemble, error) {
 	e := &Ensemble{
 		Network: network.New(), folder: folder, binaries: binaries,
 		pool: client.NewPool(), ports: pandod.NewPorts()}
-	var list []string
 	for id := 1; id <= servers; id++ {
 		member, err := e.newMember(id)
 		if err != nil {
 			return nil, err
 		}
 		e.Members = append(e.Members, member)
-		list = append(list, fmt.Sprintf("%d=%s", id, member.PeerAddress()))
+	}
+	e.setInitialCluster()
+	e.publish()
+	return e, nil
+}
+
+func (e *Ensemble) setInitialCluster() {
+	var list []string
+	for _, member := range e.Members {
+		list = append(list, fmt.Sprintf("%d=%s", member.ID, member.PeerAddress()))
 	}
 	for _, member := range e.Members {
 		member.origin = "--initial-cluster=" + strings.Join(list, ",")
 	}
-	e.publish()
-	return e, nil
+}
+
+// UseLAN gives each member a host of its own on a LAN. The cuts of Network then have no effect. It
+// requires root. Call it before the members are started for the first time.
+func (e *Ensemble) UseLAN() (err error) {
+	if e.LAN, err = network.NewLAN(); err != nil {
+		return err
+	}
+	for _, member := range e.Members {
+		if member.host, err = e.LAN.AddHost(member.ID); err != nil {
+			return err
+		}
+		member.client.SetHost(member.host)
+	}
+	e.setInitialCluster()
+	return nil
+}
+
+// SetFlag sets a flag of all members, from their next start on.
+func (e *Ensemble) SetFlag(name, value string) {
+	for _, member := range e.Members {
+		member.SetFlag(name, value)
+	}
 }
 
 func (e *Ensemble) newMember(id int) (*Member, error) {
@@ -62,7 +94,7 @@ func (e *Ensemble) newMember(id int) (*Member, error) {
 		DataDir:  filepath.Join(e.folder, fmt.Sprintf("data-%d", id)),
 		Log:      filepath.Join(e.folder, fmt.Sprintf("pandod-%d.log", id)),
 		ensemble: e,
-		flags:    append([]string{}, small...),
+		flags:    maps.Clone(small),
 		binary:   "pandod",
 	}
 	var err error
@@ -142,6 +174,9 @@ func (e *Ensemble) Close() error {
 		failed = errors.Join(failed, member.unmountDisk())
 		member.client.Close()
 		member.peer.Close()
+	}
+	if e.LAN != nil {
+		e.LAN.Close()
 	}
 	e.pool.Close()
 	return failed

@@ -1,10 +1,16 @@
 package ensemble
 
 import (
+	"context"
 	"fmt"
+	"io"
+	"maps"
+	"net"
+	"net/http"
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"syscall"
 	"time"
@@ -19,6 +25,9 @@ const (
 	stopTimeout = 10 * time.Second
 )
 
+// PeerPort is the peer port of every member on a LAN.
+const PeerPort = 7401
+
 // Member is one server of an ensemble. Its data directory and its two addresses stay the same when
 // its process is restarted.
 type Member struct {
@@ -26,42 +35,72 @@ type Member struct {
 	DataDir string
 	Log     string
 
-	ensemble     *Ensemble
-	client, peer *network.Front
-	origin       string   // --initial-cluster or --join with its value, or empty
-	flags        []string // additional flags
-	binary       string   // file name
-	disk         string   // mount point of its own disk, or empty
-	process      *pandod.Process
+	ensemble        *Ensemble
+	client, peer    *network.Front
+	origin          string             // --initial-cluster or --join with its value, or empty
+	flags           map[string]string  // additional flags, by name
+	environment     []string           // additional variables
+	binary          string             // file name
+	disk            string             // mount point of its own disk, or empty
+	host            *network.Namespace // nil on loopback
+	process         *pandod.Process
+	http, zookeeper string // where the process listens
 }
 
 // ClientAddress returns its address for clients.
 func (m *Member) ClientAddress() string { return m.client.Address() }
 
 // PeerAddress returns its address for other members.
-func (m *Member) PeerAddress() string { return m.peer.Address() }
+func (m *Member) PeerAddress() string {
+	if m.host != nil {
+		return m.onLAN(PeerPort)
+	}
+	return m.peer.Address()
+}
+
+func (m *Member) onLAN(port int) string { return fmt.Sprintf("%s:%d", network.IP(m.ID), port) }
+
+// listenAddresses returns addresses for its client, peer, HTTP and ZooKeeper ports.
+func (m *Member) listenAddresses() ([]string, error) {
+	if m.host != nil {
+		return []string{m.onLAN(7400), m.onLAN(PeerPort), m.onLAN(7402), m.onLAN(7403)}, nil
+	}
+	return m.ensemble.ports.Free(4)
+}
+
+// SetFlag sets a flag, whose name is given without dashes, from its next start on.
+func (m *Member) SetFlag(name, value string) { m.flags[name] = value }
 
 // Running reports whether its process exists. The process may be paused.
 func (m *Member) Running() bool { return m.process != nil && m.process.Running() }
 
 // Spawn starts the process without waiting until it is ready.
 func (m *Member) Spawn(more ...string) error {
-	listen, err := m.ensemble.ports.Free(4)
+	listen, err := m.listenAddresses()
 	if err != nil {
 		return err
 	}
-	client, peer, http, zookeeper := listen[0], listen[1], listen[2], listen[3]
-	flags := append([]string{
-		"--id=" + strconv.Itoa(m.ID), "--data-dir=" + m.DataDir,
-		"--listen-client=" + client, "--advertise-client=" + m.client.Address(),
-		"--listen-peer=" + peer, "--advertise-peer=" + m.peer.Address(),
-		"--listen-http=" + http, "--listen-zookeeper=" + zookeeper,
-	}, m.flags...)
+	client, peer := listen[0], listen[1]
+	m.http, m.zookeeper = listen[2], listen[3]
+	values := map[string]string{
+		"id": strconv.Itoa(m.ID), "data-dir": m.DataDir,
+		"listen-client": client, "advertise-client": m.ClientAddress(),
+		"listen-peer": peer, "advertise-peer": m.PeerAddress(),
+		"listen-http": m.http, "listen-zookeeper": m.zookeeper,
+	}
+	maps.Copy(values, m.flags)
+	var flags []string
+	for _, name := range slices.Sorted(maps.Keys(values)) {
+		flags = append(flags, "--"+name+"="+values[name])
+	}
 	if m.origin != "" {
 		flags = append(flags, m.origin)
 	}
-	m.process, err = pandod.Start(filepath.Join(m.ensemble.binaries, m.binary), http, m.Log,
-		append(flags, more...)...)
+	err = m.host.Do(func() (err error) {
+		m.process, err = pandod.Start(filepath.Join(m.ensemble.binaries, m.binary), m.Log,
+			m.environment, append(flags, more...)...)
+		return err
+	})
 	if err != nil {
 		return err
 	}
@@ -80,14 +119,40 @@ func (m *Member) Start(more ...string) error {
 }
 
 // Ready reports whether it is ready to serve clients.
-func (m *Member) Ready() bool { return m.Running() && m.process.Ready() }
+func (m *Member) Ready() bool {
+	status, _ := m.Readiness()
+	return status == http.StatusOK
+}
+
+// Readiness returns the status and the text of /readyz. The status is 0 if there is no answer.
+func (m *Member) Readiness() (int, string) {
+	if !m.Running() {
+		return 0, "it does not run"
+	}
+	client := http.Client{Timeout: time.Second, Transport: &http.Transport{
+		DisableKeepAlives: true,
+		DialContext: func(_ context.Context, _, address string) (net.Conn, error) {
+			return m.host.Dial(address)
+		},
+	}}
+	response, err := client.Get("http://" + m.http + "/readyz")
+	if err != nil {
+		return 0, err.Error()
+	}
+	defer response.Body.Close()
+	text, err := io.ReadAll(response.Body)
+	if err != nil {
+		return 0, err.Error()
+	}
+	return response.StatusCode, string(text)
+}
 
 func (m *Member) AwaitReady() error {
 	return await(readyTimeout, fmt.Sprintf("server %d is ready", m.ID), func() (bool, error) {
 		if !m.process.Running() {
 			return false, fmt.Errorf("server %d ended; see %s", m.ID, m.Log)
 		}
-		return m.process.Ready(), nil
+		return m.Ready(), nil
 	})
 }
 

@@ -15,6 +15,15 @@ const changeTimeout = 30 * time.Second
 
 // Join starts a new server with an empty disk that joins the ensemble. Once ready, it is a learner.
 func (e *Ensemble) Join() (*Member, error) {
+	member, err := e.NewJoiner()
+	if err != nil {
+		return nil, err
+	}
+	return member, member.Spawn()
+}
+
+// NewJoiner prepares a new server that joins the ensemble when it is started.
+func (e *Ensemble) NewJoiner() (*Member, error) {
 	member, err := e.newMember(e.lastID + 1)
 	if err != nil {
 		return nil, err
@@ -22,7 +31,7 @@ func (e *Ensemble) Join() (*Member, error) {
 	member.origin = e.joinFlag()
 	e.Members = append(e.Members, member)
 	e.publish()
-	return member, member.Spawn()
+	return member, nil
 }
 
 func (e *Ensemble) joinFlag() string {
@@ -31,6 +40,45 @@ func (e *Ensemble) joinFlag() string {
 		peers = append(peers, other.PeerAddress())
 	}
 	return "--join=" + strings.Join(peers, ",")
+}
+
+// AddParticipant adds a learner that becomes a voter once it has caught up. It need not run yet.
+func (e *Ensemble) AddParticipant(member *Member) error {
+	return e.change(fmt.Sprintf("add server %d", member.ID),
+		func(ctx context.Context, service pandov1.ClusterServiceClient) error {
+			_, err := service.AddMember(ctx, &pandov1.AddMemberRequest{
+				Id: int64(member.ID), BecomesVoter: true,
+				Addresses: &pandov1.ServerAddresses{Peer: member.PeerAddress()}})
+			return err
+		})
+}
+
+// Row returns what the committed membership says about a member, or nil if it has no such member.
+func (e *Ensemble) Row(id int) (row *pandov1.Member, err error) {
+	err = e.change("list the members",
+		func(ctx context.Context, service pandov1.ClusterServiceClient) error {
+			list, err := service.ListMembers(ctx, &pandov1.ListMembersRequest{
+				Header: &pandov1.RequestHeader{Consistency: pandov1.Consistency_CONSISTENCY_LINEARIZABLE}})
+			for _, member := range list.GetMembers() {
+				if member.Id == int64(id) {
+					row = member
+				}
+			}
+			return err
+		})
+	return row, err
+}
+
+// AwaitVoter waits until a member is ready and a voter. Readiness comes first, because until then
+// the membership may still show the voter that the member was before it lost its data.
+func (e *Ensemble) AwaitVoter(member *Member) error {
+	if err := member.AwaitReady(); err != nil {
+		return err
+	}
+	return await(changeTimeout, fmt.Sprintf("server %d is a voter", member.ID), func() (bool, error) {
+		row, err := e.Row(member.ID)
+		return row.GetRole() == pandov1.MemberRole_MEMBER_ROLE_VOTER, err
+	})
 }
 
 // Promote makes a learner a voter. It waits until the learner has caught up.

@@ -2,6 +2,7 @@ package load
 
 import (
 	"context"
+	"crypto/rand"
 	"fmt"
 	"time"
 
@@ -15,6 +16,24 @@ import (
 const bulkRoot = "/bulk"
 
 const bulkTimeout = 2 * time.Minute
+
+// Large creates a node with `bytes` of random data through one server. It makes one attempt and
+// waits long for the answer, since a retry would only add to what a narrow link has to carry.
+func (l *Load) Large(address string, bytes int) error {
+	ctx, cancel := context.WithTimeout(context.Background(), finishTimeout)
+	defer cancel()
+	connection, err := l.pool.Get(address)
+	if err != nil {
+		return err
+	}
+	data := make([]byte, bytes)
+	if _, err := rand.Read(data); err != nil {
+		return err
+	}
+	_, err = pandov1.NewTreeServiceClient(connection).Create(ctx, &pandov1.CreateRequest{
+		Path: bulkRoot + "/" + rand.Text(), Data: data, CreateParents: true})
+	return err
+}
 
 // Bulk makes `times` sequential writes of `bytes` each.
 func (l *Load) Bulk(times, bytes int) error {

@@ -4,6 +4,7 @@ import (
 	"io"
 	"net"
 	"sync"
+	"time"
 )
 
 // Front is a TCP proxy that gives a member a fixed address, while its process gets new ports with
@@ -14,7 +15,8 @@ type Front struct {
 	listener net.Listener
 
 	mutex  sync.Mutex
-	target string // if empty, connections are reset
+	target string     // if empty, connections are reset
+	host   *Namespace // where the target is
 }
 
 // NewFront starts a proxy for a member, on a free port of loopback.
@@ -37,6 +39,13 @@ func (f *Front) SetTarget(address string) {
 	f.target = address
 }
 
+// SetHost sets the namespace in which the target is dialled.
+func (f *Front) SetHost(host *Namespace) {
+	f.mutex.Lock()
+	defer f.mutex.Unlock()
+	f.host = host
+}
+
 // Close stops accepting connections. Open ones continue until one of their ends closes.
 func (f *Front) Close() { f.listener.Close() }
 
@@ -53,14 +62,15 @@ func (f *Front) serve() {
 func (f *Front) connect(dialer *net.TCPConn) {
 	from := f.network.dialerOf(dialer)
 	f.network.await(direction{from, f.member})
+	time.Sleep(2 * f.network.delayOf(direction{from, f.member})) // TCP's handshake
 	f.mutex.Lock()
-	target := f.target
+	target, host := f.target, f.host
 	f.mutex.Unlock()
 	if target == "" {
 		reset(dialer)
 		return
 	}
-	dialled, err := net.Dial("tcp4", target)
+	dialled, err := host.Dial(target)
 	if err != nil {
 		reset(dialer)
 		return
@@ -76,9 +86,15 @@ func (f *Front) connect(dialer *net.TCPConn) {
 // pump forwards one direction of a connection until it ends, and then closes or resets the other
 // side.
 func (n *Network) pump(from, to *net.TCPConn, way direction) {
+	source := io.Reader(from)
+	if delay := n.delayOf(way); delay > 0 {
+		late := delayed(from, delay)
+		defer late.Close()
+		source = late
+	}
 	buffer := make([]byte, 64<<10)
 	for {
-		count, err := from.Read(buffer)
+		count, err := source.Read(buffer)
 		n.await(way)
 		if _, failed := to.Write(buffer[:count]); failed != nil {
 			reset(from)

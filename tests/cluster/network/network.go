@@ -1,5 +1,5 @@
 // Package network connects servers through TCP proxies (Front), and can cut any direction between
-// two of them.
+// two of them. A LAN connects them through the kernel instead, for faults that act on packets.
 //
 // As with a real network failure under TCP, a cut loses nothing: data and the ends of connections
 // are delayed, and arrive when the cut is healed, unless the connection was closed before.
@@ -8,6 +8,7 @@ package network
 import (
 	"net"
 	"sync"
+	"time"
 )
 
 // Outside stands for all processes that are not members, such as clients. It is never cut off.
@@ -22,6 +23,7 @@ type Network struct {
 	cut     map[direction]bool
 	members map[int]int       // ids of the running members, by pid
 	open    map[net.Conn]bool // connections between members
+	delay   time.Duration     // of each direction between members
 }
 
 func New() *Network {
@@ -44,6 +46,22 @@ func (n *Network) Heal() {
 	defer n.mutex.Unlock()
 	clear(n.cut)
 	n.changed.Broadcast()
+}
+
+// SetRoundTrip sets the round-trip time of new connections between members.
+func (n *Network) SetRoundTrip(roundTrip time.Duration) {
+	n.mutex.Lock()
+	defer n.mutex.Unlock()
+	n.delay = roundTrip / 2
+}
+
+func (n *Network) delayOf(way direction) time.Duration {
+	if way.from == Outside || way.to == Outside {
+		return 0
+	}
+	n.mutex.Lock()
+	defer n.mutex.Unlock()
+	return n.delay
 }
 
 // Break breaks all connections between members.

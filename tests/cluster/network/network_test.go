@@ -166,3 +166,29 @@ func TestBreakClosesConnectionsBetweenMembers(t *testing.T) {
 		t.Fatal(err)
 	}
 }
+
+func TestRoundTripDelaysDataAndEnd(t *testing.T) {
+	n, front := member(t, 2)
+	n.SetRoundTrip(silence)
+	connection, err := dialV4(front.listener.Addr())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer connection.Close()
+	if err := echo(connection, 5*time.Second); err != nil {
+		t.Fatal(err)
+	}
+	sent := time.Now()
+	if err := echo(connection, 5*time.Second); err != nil {
+		t.Fatal(err)
+	}
+	if err := connection.(*net.TCPConn).CloseWrite(); err != nil {
+		t.Fatal(err)
+	}
+	if err := hear(connection, 5*time.Second); err != io.EOF {
+		t.Fatal(err)
+	}
+	if taken := time.Since(sent); taken < 2*silence {
+		t.Fatalf("two round trips of %v took %v", silence, taken)
+	}
+}

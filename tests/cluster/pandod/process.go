@@ -4,7 +4,6 @@ package pandod
 import (
 	"errors"
 	"fmt"
-	"net/http"
 	"os"
 	"os/exec"
 	"strings"
@@ -16,13 +15,12 @@ import (
 type Process struct {
 	command *exec.Cmd
 	ended   chan struct{} // closed when the process has ended
-	http    string        // HOST:PORT
 	log     string        // path
 }
 
-// Start starts `binary FLAG…` and appends its output to the file `log`. httpAddress is the value of
-// --listen-http.
-func Start(binary, httpAddress, log string, flags ...string) (*Process, error) {
+// Start starts `binary FLAG…` and appends its output to the file `log`. `environment` has further
+// variables, as NAME=VALUE.
+func Start(binary, log string, environment []string, flags ...string) (*Process, error) {
 	out, err := os.OpenFile(log, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644)
 	if err != nil {
 		return nil, err
@@ -30,13 +28,13 @@ func Start(binary, httpAddress, log string, flags ...string) (*Process, error) {
 	defer out.Close()
 	command := exec.Command(binary, flags...)
 	command.Stdout, command.Stderr = out, out
-	command.Env = withoutPandoVariables(os.Environ())
+	command.Env = append(withoutPandoVariables(os.Environ()), environment...)
 	// Kills the server when the test ends, however that happens.
 	command.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	if err := command.Start(); err != nil {
 		return nil, err
 	}
-	p := &Process{command: command, ended: make(chan struct{}), http: httpAddress, log: log}
+	p := &Process{command: command, ended: make(chan struct{}), log: log}
 	go func() {
 		_ = command.Wait() // ProcessState has the exit status
 		close(p.ended)
@@ -92,15 +90,4 @@ func (p *Process) Kill() error {
 	}
 	_, err := p.Wait(10 * time.Second)
 	return err
-}
-
-// Ready reports whether /readyz returns 200.
-func (p *Process) Ready() bool {
-	client := http.Client{Timeout: time.Second}
-	response, err := client.Get("http://" + p.http + "/readyz")
-	if err != nil {
-		return false
-	}
-	response.Body.Close()
-	return response.StatusCode == http.StatusOK
 }

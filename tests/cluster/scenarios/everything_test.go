@@ -18,6 +18,8 @@ func TestEverything(t *testing.T) {
 			func() { r.randomCuts(4) },
 			func() { r.handOver(2) },
 			func() { r.replace(r.follower()) },
+			func() { r.wipe(r.leader()) },
+			r.rollBack,
 		}
 		r.random.Shuffle(len(faults), func(i, j int) { faults[i], faults[j] = faults[j], faults[i] })
 		for _, fault := range faults {

@@ -1,6 +1,7 @@
 package scenarios
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -27,15 +28,41 @@ func TestReplacedAfterMove(t *testing.T) {
 	})
 }
 
-// replace wipes the disk of a member. The member must be refused when it returns with its old id,
-// and its vote must not count. Then a new server with a new id takes its place.
+// A participant is added before it runs. It must not count for the majority until it has caught up.
+func TestParticipantAddedEarly(t *testing.T) {
+	onThree(t, (*run).start, func(r *run) {
+		added, err := r.NewJoiner()
+		r.must(err)
+		r.inject("add server %d, which does not run, as a participant", added.ID)
+		r.must(r.AddParticipant(added))
+		// Two of four voters would be no majority. The next leader must know of the wish for a vote.
+		r.killLeader(1)
+		r.inject("start server %d", added.ID)
+		r.must(added.Spawn())
+		r.votes(added)
+	})
+}
+
+func TestJoinAsVoter(t *testing.T) {
+	onThree(t, (*run).start, func(r *run) {
+		joined, err := r.NewJoiner()
+		r.must(err)
+		r.inject("server %d joins as a voter", joined.ID)
+		r.must(joined.Spawn("--join-as=voter"))
+		r.votes(joined)
+	})
+}
+
+// replace wipes the disk of a member that does not repair itself. The member must be refused when
+// it returns with its old id, and its vote must not count. Then a new server with a new id takes its
+// place.
 func (r *run) replace(victim *ensemble.Member) {
 	r.inject("kill -9 of server %d, and its disk is wiped", victim.ID)
 	r.must(victim.Kill())
 	r.must(victim.Wipe())
 	r.writes()
 	r.inject("start server %d on the empty disk", victim.ID)
-	r.must(victim.Spawn())
+	r.must(victim.Spawn("--self-repair=off"))
 	r.awaitLog(victim, "the data of (this one|server [0-9]+) is gone")
 	r.writes()
 	r.withoutMajorityBut(victim)
@@ -72,8 +99,8 @@ func (r *run) withoutMajorityBut(wiped *ensemble.Member) {
 
 // withoutAsManyAsMayFailBut kills members until only a bare majority is left, which includes
 // `counts`. Writes must continue, which proves that `counts` takes part.
-func (r *run) withoutAsManyAsMayFailBut(counts *ensemble.Member) {
-	killed := r.killBut(counts)
+func (r *run) withoutAsManyAsMayFailBut(counts ...*ensemble.Member) {
+	killed := r.killBut(counts...)
 	r.writes()
 	r.rest(1)
 	for _, member := range killed {
@@ -95,10 +122,12 @@ func (r *run) move(member *ensemble.Member) {
 }
 
 // killBut kills the largest possible minority, without `spared`. It returns the killed members.
-func (r *run) killBut(spared *ensemble.Member) []*ensemble.Member {
-	killed := r.others(spared)[:(len(r.Members)-1)/2]
+func (r *run) killBut(spared ...*ensemble.Member) []*ensemble.Member {
+	killed := slices.DeleteFunc(r.Running(), func(member *ensemble.Member) bool {
+		return slices.Contains(spared, member)
+	})[:(len(r.Members)-1)/2]
 	for _, member := range killed {
-		r.inject("kill -9 of server %d: server %d makes the majority", member.ID, spared.ID)
+		r.inject("kill -9 of server %d: server %d makes the majority", member.ID, spared[0].ID)
 		r.must(member.Kill())
 	}
 	return killed

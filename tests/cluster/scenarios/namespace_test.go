@@ -13,7 +13,7 @@ const inside = "PANDO_CLUSTER_NAMESPACE"
 
 // TestMain runs the tests in their own mount namespace. They can mount small disks there, and
 // nothing remains mounted however they end. Without root, this requires a user namespace. If the
-// kernel does not allow one, only the scenarios with full disks fail.
+// kernel does not allow one, only the scenarios that mount disks fail.
 func TestMain(m *testing.M) {
 	if os.Getenv(inside) != "" {
 		os.Exit(m.Run())

@@ -105,17 +105,19 @@ func (r *run) must(err error) {
 	}
 }
 
-// writes waits until a write that was sent after the last fault is acknowledged, and logs the time.
-func (r *run) writes() {
+// writes waits until a write that was sent after the last fault is acknowledged, and logs and returns
+// how long that took.
+func (r *run) writes() time.Duration {
 	r.Helper()
 	for r.clock.Now()-r.last < writesAgain {
 		if at, found := r.load.FirstWrite(r.last); found {
 			r.say("a write is acknowledged again after %.3f s", (at - r.last).Seconds())
-			return
+			return at - r.last
 		}
 		time.Sleep(time.Millisecond)
 	}
 	r.Fatalf("no write was acknowledged within %v", writesAgain)
+	return 0
 }
 
 // stalls checks that no write that is sent within the next two seconds is acknowledged.
@@ -171,9 +173,14 @@ func (r *run) finish() {
 	r.say("checked: all promises are kept")
 }
 
+func (r *run) start() { r.must(r.Start()) }
+
+// onThree runs a scenario on three servers only, which `start` starts.
+func onThree(t *testing.T, start, scenario func(*run)) { underLoad(t, 3, start, scenario) }
+
 // onBoth runs a scenario on three servers and on five.
 func onBoth(t *testing.T, scenario func(*run)) {
-	onEach(t, func(r *run) { r.must(r.Start()) }, scenario)
+	onEach(t, (*run).start, scenario)
 }
 
 // onEach does the same, but starts the ensembles with `start`.

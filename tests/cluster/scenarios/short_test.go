@@ -12,6 +12,6 @@ func TestShort(t *testing.T) {
 		r.muteLeader()
 		r.deafenFollower()
 		r.rollingRestart()
-		r.replace(r.follower())
+		r.wipe(r.follower())
 	})
 }
