@@ -416,6 +416,7 @@ absl::Status Server::StartPeers() {
   options.connections_max = descriptors_.peer_connections_max;
   if (peer_tls_ != nullptr) options.tls = [this] { return peer_tls_->current(); };
   options.names = config_.peer_names;
+  options.ping_timeout = 2 * config_.election_timeout;
   options.now = posix::Now;
   options.seed = posix::RandomNumber();
   options.receive_snapshot = [this](const io::StateMark& mark) {

@@ -1,7 +1,10 @@
-// Fuzzes the frames of a channel between servers: the first one, and those that follow.
+// Fuzzes the frames of a channel between servers: the first one, those that follow, and their
+// fragments.
+#include <string>
 #include <vector>
 
 #include "fuzz.h"
+#include "protocol/fragments.h"
 #include "protocol/wire.h"
 
 namespace {
@@ -44,6 +47,26 @@ void TryFrame(std::string_view bytes, size_t choice) {
   if (cut < one.size()) CHECK(!DecodeFrame(std::string_view(one).substr(0, cut), &part));
 }
 
+// Frames that are cut at any places are joined to the same frames. The bytes choose the places.
+void TryFragments(std::string_view bytes, size_t choice) {
+  const size_t middle = choice % (bytes.size() + 1);
+  const std::vector<std::string> frames = {std::string(bytes.substr(0, middle)),
+                                           std::string(bytes.substr(middle))};
+  pando::protocol::FragmentQueue queue;
+  for (const std::string& frame : frames) queue.Push(frame);
+  pando::protocol::Reassembly reassembly;
+  std::vector<std::string> joined;
+  for (size_t i = 0; !queue.empty(); ++i) {
+    const auto fragment = queue.Front(size_t{1} + static_cast<uint8_t>(bytes[i % bytes.size()]));
+    CHECK(fragment.first == (reassembly.bytes() == 0));
+    CHECK(reassembly.Add(std::string(fragment.bytes)));
+    if (fragment.last) joined.push_back(reassembly.Take());
+    queue.Pop(fragment);
+  }
+  CHECK(queue.bytes() == 0);
+  CHECK(joined == frames);
+}
+
 }  // namespace
 
 FUZZ(bytes) {
@@ -51,4 +74,5 @@ FUZZ(bytes) {
   const auto choice = static_cast<uint8_t>(bytes[0]);
   TryGreeting(bytes.substr(1));
   TryFrame(bytes.substr(1), choice);
+  TryFragments(bytes, choice);
 }

@@ -35,6 +35,12 @@ void ClientSocket::Close() {
   socket_.close(ignored);
 }
 
+void ClientSocket::Abort() {
+  asio::error_code ignored;
+  socket_.set_option(asio::socket_base::linger(true, 0), ignored);
+  Close();
+}
+
 void ClientSocket::StartTls(const tls::Material& material, const std::string& host,
                             std::function<void(const absl::Status&)> done) {
   tls_ = tls::MakeClientConnection(material, host);

@@ -33,6 +33,8 @@ class ClientSocket {
   void StartTls(const tls::Material& material, const std::string& host,
                 std::function<void(const absl::Status&)> done);
   void Close();
+  // Like Close, but the kernel discards what it has not sent yet, and resets the connection.
+  void Abort();
 
   // Neither blocks. They return 0 if there is nothing to read or no room to write, and UNAVAILABLE
   // if the connection is over. With TLS, `buffer` must hold a record of 16 KiB, because AwaitInput

@@ -16,6 +16,7 @@ namespace pando::rpc {
 class Body {
  public:
   void Append(std::string_view message) { AppendMessage(message, &bytes_); }
+  void AppendBytes(std::string_view bytes) { bytes_.append(bytes); }
 
   // Moves as many bytes as fit into `buffer`, and returns their number.
   size_t Read(uint8_t* buffer, size_t room) {

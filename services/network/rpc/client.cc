@@ -1,6 +1,7 @@
 #include "rpc/client.h"
 
 #include <array>
+#include <cstring>
 #include <utility>
 
 #include "absl/strings/numbers.h"
@@ -65,6 +66,14 @@ struct Client::Callbacks {
     return 0;
   }
 
+  static int OnFrame(nghttp2_session*, const nghttp2_frame* frame, void* client) {
+    if (frame->hd.type != NGHTTP2_PING || (frame->hd.flags & NGHTTP2_FLAG_ACK) == 0) return 0;
+    uint64_t id = 0;
+    std::memcpy(&id, frame->ping.opaque_data, sizeof id);
+    static_cast<Client*>(client)->receiver_->OnPingAck(id);
+    return 0;
+  }
+
   static int OnClosed(nghttp2_session* session, int32_t stream, uint32_t error, void* client) {
     Call* const call = CallOf(session, stream);
     if (call != nullptr) static_cast<Client*>(client)->OnClosed(call, error);
@@ -78,6 +87,7 @@ Client::Client(Receiver* receiver, Options options) : receiver_(receiver), optio
   nghttp2_session_callbacks_set_on_begin_headers_callback(callbacks, Callbacks::OnBegin);
   nghttp2_session_callbacks_set_on_header_callback(callbacks, Callbacks::OnHeader);
   nghttp2_session_callbacks_set_on_data_chunk_recv_callback(callbacks, Callbacks::OnData);
+  nghttp2_session_callbacks_set_on_frame_recv_callback(callbacks, Callbacks::OnFrame);
   nghttp2_session_callbacks_set_on_stream_close_callback(callbacks, Callbacks::OnClosed);
   nghttp2_option* option = nullptr;
   CHECK(nghttp2_option_new(&option) == 0);
@@ -141,6 +151,12 @@ void Client::Send(Call* call, std::string_view message) {
   Resume(call);
 }
 
+void Client::SendBytes(Call* call, std::string_view bytes) {
+  CHECK(!call->last);
+  call->out.AppendBytes(bytes);
+  Resume(call);
+}
+
 void Client::Finish(Call* call) {
   call->last = true;
   Resume(call);
@@ -151,7 +167,10 @@ void Client::Resume(Call* call) {
   CHECK(nghttp2_session_resume_data(session_.get(), call->stream) == 0);
 }
 
-void Client::Ping() { CHECK(nghttp2_submit_ping(session_.get(), NGHTTP2_FLAG_NONE, nullptr) == 0); }
+void Client::Ping(uint64_t id) {
+  const auto* const opaque = reinterpret_cast<const uint8_t*>(&id);
+  CHECK(nghttp2_submit_ping(session_.get(), NGHTTP2_FLAG_NONE, opaque) == 0);
+}
 
 size_t Client::UnsentBytes(const Call* call) { return call->out.size(); }
 

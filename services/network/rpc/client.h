@@ -31,6 +31,8 @@ class Client {
     virtual void OnMetadata(uint64_t /*cookie*/, std::string_view /*name*/,
                             std::string_view /*value*/) {}
     virtual void OnMessage(uint64_t cookie, std::string_view message) = 0;
+    // The server has answered a Ping, or claims so.
+    virtual void OnPingAck(uint64_t /*id*/) {}
     // The call has ended. `status` has a message unless it is OK.
     virtual void OnEnd(uint64_t cookie, const absl::Status& status) = 0;
   };
@@ -55,10 +57,12 @@ class Client {
   // Starts a call whose messages are sent by Send. The result is valid until OnEnd.
   Call* StartStream(std::string_view method, uint64_t cookie);
   void Send(Call* call, std::string_view message);
+  // Sends a piece of the call's stream of messages, which the caller has framed by AppendMessage.
+  void SendBytes(Call* call, std::string_view bytes);
   // Closes the sending side of the call.
   void Finish(Call* call);
-  // Sends an HTTP/2 PING.
-  void Ping();
+  // Sends an HTTP/2 PING, ahead of all messages that Write has not written yet.
+  void Ping(uint64_t id = 0);
   // Bytes of the call's messages that Write has not written yet, because of flow control or because
   // it was not called.
   static size_t UnsentBytes(const Call* call);

@@ -85,7 +85,9 @@ void Connection::OnInput() {
   reading_ = false;
   input->clear();
   closing_ = closing_ || !read.ok();
-  CountUnfinished(server_.unfinished_bytes());
+  size_t unfinished = server_.unfinished_bytes();
+  for (const auto& [id, call] : calls_) unfinished += call.reassembly.bytes();
+  CountUnfinished(unfinished);
   // Lets the core process the messages before anything else: a client's write may wait for them.
   shared_->inbox->RunInline();
   ResumeReading();
@@ -157,7 +159,7 @@ void Connection::OnMessage(rpc::CallId id, std::string_view message) {
   if (call.is_snapshot) {
     shared_->installations.at(call.number)->Take(std::string(message));
   } else {
-    OnFrame(id, &call, message);
+    OnRequest(id, &call, message);
   }
 }
 
@@ -288,7 +290,8 @@ void Connection::OnHello(rpc::CallId id, Call* call, std::string_view message) {
   shared_->inbox->Post(io::PeerOpened{number, std::move(greeting.hello)});
   server_.SetWindow(id, kChannelWindowBytes);
   server_.Consume(id, message.size() + rpc::kPrefixBytes);
-  server_.SendInitialMetadata(id, {{protocol::kReadyMetadata, "1"}});
+  server_.SendInitialMetadata(
+      id, {{protocol::kReadyMetadata, "1"}, {protocol::kFragmentsMetadata, "1"}});
   if (const auto older = shared_->callers.OldestExcessChannelOf(caller)) {
     older->connection->Refuse(older->id, Refusals::Reason::kCrowded,
                               absl::ResourceExhaustedError(absl::StrCat(
@@ -297,20 +300,38 @@ void Connection::OnHello(rpc::CallId id, Call* call, std::string_view message) {
   }
 }
 
-void Connection::OnFrame(rpc::CallId id, Call* call, std::string_view message) {
+void Connection::OnRequest(rpc::CallId id, Call* call, std::string_view message) {
   ChannelRequest request;
+  if (!request.ParseFromArray(message.data(), static_cast<int>(message.size())) ||
+      (request.has_fragment() && !request.frame().empty())) {
+    return Refuse(id, Refusals::Reason::kUnreadable,
+                  absl::InvalidArgumentError(
+                      absl::StrCat("a message of ", message.size(), " bytes is malformed")));
+  }
+  const size_t wire_bytes = message.size() + rpc::kPrefixBytes;
+  if (!request.has_fragment()) return OnFrame(id, call, request.frame(), wire_bytes);
+  if (!call->reassembly.Add(std::move(*request.mutable_fragment()->mutable_part()))) {
+    return Refuse(
+        id, Refusals::Reason::kUnreadable,
+        absl::InvalidArgumentError(absl::StrCat("the fragments of a frame exceed the limit of ",
+                                                model::kPeerMessageBytesMax, " bytes")));
+  }
+  call->reassembly_wire_bytes += wire_bytes;
+  if (!request.fragment().last()) return;
+  OnFrame(id, call, call->reassembly.Take(), std::exchange(call->reassembly_wire_bytes, 0));
+}
+
+void Connection::OnFrame(rpc::CallId id, Call* call, std::string_view frame, size_t wire_bytes) {
   io::PeerMessages event{call->number, {}, nullptr};
   size_t parts = 0;
-  const bool read = request.ParseFromArray(message.data(), static_cast<int>(message.size())) &&
-                    protocol::DecodeFrame(request.frame(), &event.messages, &parts);
-  const size_t bytes = request.frame().size();
-  if (!read) {
+  const size_t bytes = frame.size();
+  if (!protocol::DecodeFrame(frame, &event.messages, &parts)) {
     return Refuse(
         id, Refusals::Reason::kUnreadable,
         absl::InvalidArgumentError(absl::StrCat("a frame of ", bytes, " bytes is malformed")));
   }
   CountReceived(*call, bytes, event.messages.size());
-  event.held = call->credit->Hold(message.size() + rpc::kPrefixBytes, parts);
+  event.held = call->credit->Hold(wire_bytes, parts);
   shared_->inbox->Post(std::move(event), bytes <= io::Inbox::kInlineBytesMax
                                              ? io::Inbox::HandledBy::kCaller
                                              : io::Inbox::HandledBy::kCore);

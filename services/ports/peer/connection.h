@@ -28,6 +28,7 @@
 #include "peer/member_names.h"
 #include "peer/options.h"
 #include "peer/refusals.h"
+#include "protocol/fragments.h"
 #include "rpc/server.h"
 #include "tls/openssl.h"
 
@@ -83,6 +84,8 @@ class Connection : private rpc::Server::Service {
     bool known = false;              // whether the caller has identified itself
     model::ServerId from;            // set once known
     std::shared_ptr<Credit> credit;  // set once known, for channels only
+    protocol::Reassembly reassembly;
+    size_t reassembly_wire_bytes = 0;  // what its fragments take of the flow-control window
   };
 
   void OnCall(rpc::CallId id, std::string_view method) override;
@@ -97,7 +100,8 @@ class Connection : private rpc::Server::Service {
   void CountUnfinished(size_t bytes);
 
   void OnHello(rpc::CallId id, Call* call, std::string_view message);
-  void OnFrame(rpc::CallId id, Call* call, std::string_view message);
+  void OnRequest(rpc::CallId id, Call* call, std::string_view message);
+  void OnFrame(rpc::CallId id, Call* call, std::string_view frame, size_t wire_bytes);
   void OnSnapshotHello(rpc::CallId id, Call* call, std::string_view message);
   void OnInstalled(rpc::CallId id, const absl::Status& status);
   void ReleaseWindow(rpc::CallId id, size_t bytes);

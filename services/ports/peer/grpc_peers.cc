@@ -128,13 +128,17 @@ std::shared_ptr<io::ScanSink> GrpcPeers::SendSnapshot(model::ServerId to) {
 // Called on the scan thread.
 std::shared_ptr<OutgoingCall> GrpcPeers::MakeSnapshotCall(model::ServerId to) {
   const std::shared_ptr<Link> link = LinkTo(to);
+  if (link == nullptr) return nullptr;
+  const std::optional<base::Duration> round_trip = link->round_trip_min();
   const base::MutexLock lock(&mutex_);
-  if (stopping_ || link == nullptr) return nullptr;
+  if (stopping_) return nullptr;
   const auto call = std::make_shared<OutgoingCall>(
       context_, OutgoingCall::Options{.address = link->address().address,
                                       .known = link->known_addresses(),
                                       .method = SnapshotSink::method(),
-                                      .tls = options_.current_tls()});
+                                      .tls = options_.current_tls(),
+                                      .ping_timeout = options_.ping_timeout,
+                                      .paced_round_trip = round_trip});
   std::erase_if(snapshot_calls_, [](const auto& weak) { return weak.expired(); });
   snapshot_calls_.push_back(call);
   return call;

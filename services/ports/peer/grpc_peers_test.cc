@@ -9,6 +9,7 @@
 #include <atomic>
 #include <chrono>
 #include <functional>
+#include <future>
 #include <memory>
 #include <numeric>
 #include <string>
@@ -252,13 +253,50 @@ TEST(GrpcPeers, DeliversLargestMessage) {
   // The encoding adds a tag, the first number, a flag, a count, and a length of four bytes.
   const std::string command(model::kPeerMessageBytesMax - 8, 'c');
   a.Send(b, {io::Forward{model::SourceNumber(1), false, {command}}, Numbered(1)});
+  EXPECT_EQ(b.NextNumbers(opened.channel, 1), std::vector<uint64_t>{1});
   const auto event = b.Next<io::PeerMessages>();
   ASSERT_EQ(event.messages.size(), 1u);
   EXPECT_EQ(std::get<io::Forward>(event.messages[0]).commands[0], command);
-  EXPECT_EQ(b.NextNumbers(opened.channel, 1), std::vector<uint64_t>{1});
   EXPECT_EQ(b.peers().counters(ServerId(1))->received_bytes,
             a.peers().counters(ServerId(2))->sent_bytes +
                 protocol::EncodeGreeting({.to = ServerId(2), .hello = a.hello()}).size());
+}
+
+// Describes the next `count` messages: a Forward by its first number, as a negative number.
+std::vector<int64_t> NextKinds(Server* server, size_t count) {
+  std::vector<int64_t> kinds;
+  while (kinds.size() < count) {
+    for (const io::PeerMessage& message : server->Await<io::PeerMessages>().messages) {
+      const auto* forward = std::get_if<io::Forward>(&message);
+      kinds.push_back(forward != nullptr
+                          ? -static_cast<int64_t>(forward->first.value())
+                          : static_cast<int64_t>(
+                                std::get<raft::ReadRequest>(std::get<raft::Message>(message)).id));
+    }
+  }
+  return kinds;
+}
+
+io::Forward ForwardOf(uint64_t number, size_t bytes) {
+  return {model::SourceNumber(number), false, {std::string(bytes, 'c')}};
+}
+
+TEST(GrpcPeers, SmallBulkMessagesShareTheFrameOfTheirTurn) {
+  Server a(1), b(2);
+  a.Call({b.address()});
+  a.Next<io::PeerReady>();
+  a.Send(b, {Numbered(1), ForwardOf(2, 100), Numbered(3)});
+  EXPECT_FALSE(a.peers().IsCongested(ServerId(2)));
+  EXPECT_EQ(NextKinds(&b, 1), (std::vector<int64_t>{1, -2, 3}));
+}
+
+TEST(GrpcPeers, SmallMessagesOvertakeBulkOnesWhichKeepTheirOrder) {
+  Server a(1), b(2);
+  a.Call({b.address()});
+  a.Next<io::PeerReady>();
+  a.Send(b, {ForwardOf(1, 100), ForwardOf(2, model::kMiB), ForwardOf(3, 100), Numbered(4)});
+  a.Send(b, {ForwardOf(5, 100)});
+  EXPECT_EQ(NextKinds(&b, 5), (std::vector<int64_t>{-1, 4, -2, -3, -5}));
 }
 
 TEST(GrpcPeers, StartErrorNamesPortInUse) {
@@ -318,6 +356,45 @@ TEST(GrpcPeers, FullSendQueueBreaksTheChannel) {
   server->Shutdown(std::chrono::system_clock::now());
 }
 
+// --- An older peer ----------------------------------------------------------------------------
+
+// It does not announce fragments.
+class OlderService : public internal::v1::PeerService::Service {
+ public:
+  grpc::Status Channel(grpc::ServerContext* context,
+                       grpc::ServerReaderWriter<ChannelResponse, ChannelRequest>* stream) override {
+    ChannelRequest request;
+    stream->Read(&request);
+    context->AddInitialMetadata(protocol::kReadyMetadata, "1");
+    stream->SendInitialMetadata();
+    stream->Read(&request);
+    first_frame.set_value(request.frame());
+    while (stream->Read(&request)) {
+    }
+    return grpc::Status::OK;
+  }
+  std::promise<std::string> first_frame;
+};
+
+TEST(GrpcPeers, OlderPeerGetsWholeMessagesInOrder) {
+  OlderService service;
+  int port = 0;
+  grpc::ServerBuilder builder;
+  builder.AddListeningPort("127.0.0.1:0", grpc::InsecureServerCredentials(), &port);
+  builder.RegisterService(&service);
+  const std::unique_ptr<grpc::Server> server = builder.BuildAndStart();
+  Server a(1);
+  a.Call({{ServerId(2), "127.0.0.1:" + std::to_string(port)}});
+  a.Next<io::PeerReady>();
+  const std::vector<io::PeerMessage> messages = {ForwardOf(1, model::kMiB), Numbered(2)};
+  a.peers().Send(ServerId(2), messages);
+  std::string frame;
+  for (const io::PeerMessage& message : messages) protocol::EncodeMessage(message, &frame);
+  EXPECT_TRUE(service.first_frame.get_future().get() == frame);
+  a.Stop();
+  server->Shutdown(std::chrono::system_clock::now());
+}
+
 // --- A slow core ------------------------------------------------------------------------------
 
 TEST(GrpcPeers, StopsReadingWhileCoreIsBehind) {
@@ -349,13 +426,27 @@ class Nonsense : public testing::Test {
  protected:
   // Opens a channel, sends `frames`, and returns the status of the call.
   grpc::Status SendFrames(const std::vector<std::string>& frames) {
+    std::vector<ChannelRequest> requests;
+    for (const std::string& frame : frames) requests.push_back(Whole(frame));
+    return SendRequests(requests);
+  }
+  static ChannelRequest Whole(const std::string& frame) {
+    ChannelRequest request;
+    request.set_frame(frame);
+    return request;
+  }
+  static ChannelRequest Piece(const std::string& part, bool last) {
+    ChannelRequest request;
+    request.mutable_fragment()->set_part(part);
+    request.mutable_fragment()->set_last(last);
+    return request;
+  }
+  grpc::Status SendRequests(const std::vector<ChannelRequest>& requests) {
     auto stub = internal::v1::PeerService::NewStub(
         grpc::CreateChannel(b_.address().address, grpc::InsecureChannelCredentials()));
     grpc::ClientContext context;
     auto stream = stub->Channel(&context);
-    for (const std::string& frame : frames) {
-      ChannelRequest request;
-      request.set_frame(frame);
+    for (const ChannelRequest& request : requests) {
       if (!stream->Write(request)) break;
     }
     response_.Clear();
@@ -414,6 +505,29 @@ TEST_F(Nonsense, RejectsInvalidFrame) {
   const auto opened = b_.Next<io::PeerOpened>();
   EXPECT_EQ(b_.NextNumbers(opened.channel, 1), std::vector<uint64_t>{4});
   EXPECT_EQ(b_.Next<io::PeerClosed>().channel, opened.channel);
+}
+
+TEST_F(Nonsense, JoinsFragmentsAroundWholeFramesAndRejectsAMixOfBoth) {
+  std::string first, second;
+  protocol::EncodeMessage(Numbered(1), &first);
+  protocol::EncodeMessage(Numbered(2), &second);
+  ChannelRequest both = Piece(first, true);
+  both.set_frame(first);
+  EXPECT_EQ(SendRequests({Whole(Hello()), Piece(second.substr(0, 2), false), Whole(first),
+                          Piece(second.substr(2), true), both})
+                .error_code(),
+            grpc::INVALID_ARGUMENT);
+  const auto opened = b_.Next<io::PeerOpened>();
+  EXPECT_EQ(b_.NextNumbers(opened.channel, 2), (std::vector<uint64_t>{1, 2}));
+  b_.Next<io::PeerClosed>();
+}
+
+TEST_F(Nonsense, RejectsFragmentsBeyondTheLargestFrame) {
+  const ChannelRequest half = Piece(std::string(model::kPeerMessageBytesMax / 2, 'c'), false);
+  EXPECT_EQ(SendRequests({Whole(Hello()), half, half, Piece("c", false)}).error_message(),
+            "the fragments of a frame exceed the limit of 8388608 bytes");
+  b_.Next<io::PeerOpened>();
+  b_.Next<io::PeerClosed>();
 }
 
 TEST_F(Nonsense, RejectsUnsupportedProtocolVersion) {

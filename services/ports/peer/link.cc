@@ -26,6 +26,14 @@ std::string RequestOf(std::string frame) {
   return request.SerializeAsString();
 }
 
+// Removes the bytes of `*frame` from `position` on, and returns them.
+std::string CutOff(std::string* frame, size_t position) {
+  if (position == 0) return std::exchange(*frame, {});
+  std::string rest = frame->substr(position);
+  frame->resize(position);
+  return rest;
+}
+
 }  // namespace
 
 Link::Link(const Shared& shared, io::PeerAddress address, uint64_t seed)
@@ -46,22 +54,37 @@ void Link::Send(const std::vector<io::PeerMessage>& messages) {
   // Pack the messages into as few frames as the limits allow.
   std::string frame;
   size_t parts = 0;
+  size_t bulk_bytes = 0;  // in `frame`
+  size_t room = std::any_of(messages.begin(), messages.end(), io::IsBulk) ? call->BulkRoom() : 0;
+  std::vector<std::string> held_back;
   for (const io::PeerMessage& message : messages) {
     const size_t before = frame.size();
     const size_t added = protocol::EncodeMessage(message, &frame);
+    const size_t bytes = frame.size() - before;
     // Not a CHECK: a message can hold what another server has sent.
-    if (frame.size() - before > model::kPeerMessageBytesMax || added > model::kPeerFramePartsMax) {
-      return Break(call.get(), "a message is too large to be sent", frame.size() - before);
+    if (bytes > model::kPeerMessageBytesMax || added > model::kPeerFramePartsMax) {
+      return Break(call.get(), "a message is too large to be sent", bytes);
+    }
+    const size_t bulk = io::IsBulk(message) ? bytes : 0;
+    if (bulk > room) {
+      held_back.push_back(CutOff(&frame, before));
+      room = 0;  // later bulk messages must not overtake this one
+      continue;
     }
     if (frame.size() > model::kPeerMessageBytesMax || parts + added > model::kPeerFramePartsMax) {
-      std::string next = frame.substr(before);
-      frame.resize(before);
-      SendFrame(call.get(), std::exchange(frame, std::move(next)));
+      std::string next = CutOff(&frame, before);
+      SendFrame(call.get(), std::exchange(frame, std::move(next)), std::exchange(bulk_bytes, 0));
       parts = 0;
     }
     parts += added;
+    bulk_bytes += bulk;
+    room -= bulk;
   }
-  SendFrame(call.get(), std::move(frame));
+  if (!frame.empty()) SendFrame(call.get(), std::move(frame), bulk_bytes);
+  for (std::string& message : held_back) {
+    counters_->sent_bytes += message.size();
+    call->Queue(std::move(message));
+  }
   counters_->sent_messages += messages.size();
 
   const size_t waiting = call->unsent_bytes();
@@ -76,9 +99,9 @@ void Link::Break(OutgoingCall* call, std::string_view why, size_t bytes) {
   call->Cancel();
 }
 
-void Link::SendFrame(OutgoingCall* call, std::string frame) {
+void Link::SendFrame(OutgoingCall* call, std::string frame, size_t bulk_bytes) {
   counters_->sent_bytes += frame.size();
-  call->Send(RequestOf(std::move(frame)));
+  call->Send(RequestOf(std::move(frame)), bulk_bytes);
 }
 
 std::shared_ptr<OutgoingCall> Link::open_call() const {
@@ -99,6 +122,11 @@ PeerAddresses Link::known_addresses() const {
 size_t Link::queued_bytes() const {
   const std::shared_ptr<OutgoingCall> call = open_call();
   return call == nullptr ? 0 : call->unsent_bytes();
+}
+
+std::optional<base::Duration> Link::round_trip_min() const {
+  const std::shared_ptr<OutgoingCall> call = open_call();
+  return call == nullptr ? std::nullopt : call->round_trip_min();
 }
 
 // --- Connecting -------------------------------------------------------------------------------
@@ -129,7 +157,8 @@ void Link::Connect() {
       shared_.context, OutgoingCall::Options{.address = address_.address,
                                              .known = known_addresses(),
                                              .method = kMethod,
-                                             .tls = shared_.options.current_tls()});
+                                             .tls = shared_.options.current_tls(),
+                                             .ping_timeout = shared_.options.ping_timeout});
   const auto self = shared_from_this();
   call_->Start({.on_ready = [self] { self->OnReady(); },
                 .on_message = [self](std::string_view answer) { self->OnAnswer(answer); },
@@ -172,6 +201,14 @@ void Link::OnEnd(const absl::Status& status) {
     const base::MutexLock lock(&mutex_);
     known_.OnFailed(*connected_to);
   }
+  // The peer can send this status, too, so the time is checked: it must not cause a tight loop.
+  const auto lasted = asio::steady_timer::clock_type::now() - called_at_;
+  if (opened_at_ > base::Instant() && absl::IsDeadlineExceeded(status) &&
+      lasted >= shared_.options.ping_timeout) {
+    base::Log(base::Severity::kInfo, "replacing the connection to a peer that does not answer",
+              {{"peer", address_.id}, {"address", address_.address}});
+    return Connect();
+  }
   const std::string why(status.message());
   // The core logs a refusal, with the peer's reason.
   const bool warn = !refused_ && outage_.OnFailure(shared_.options.now(), why);
@@ -187,13 +224,12 @@ void Link::ConnectAt(asio::steady_timer::time_point time) {
   });
 }
 
-// The backoff is reset only if the channel stayed open for backoff_max. A peer that accepts and
+// The backoff is reset only if the channel stayed open for a while. A peer that accepts and
 // then disconnects is therefore not called in a tight loop.
 base::Duration Link::NextDelay() {
   const Options& options = shared_.options;
   if (refused_) return options.refused_delay;
-  const bool lasted =
-      opened_at_ > base::Instant() && options.now() - opened_at_ >= options.backoff_max;
+  const bool lasted = opened_at_ > base::Instant() && options.now() - opened_at_ >= Outage::kGrace;
   backoff_ = lasted ? base::Duration(0) : backoff_;
   backoff_ = std::clamp(2 * backoff_, options.backoff_min, options.backoff_max);
   const auto half = static_cast<uint64_t>(backoff_.count() / 2);

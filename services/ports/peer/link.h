@@ -13,6 +13,7 @@
 #include <cstddef>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -46,7 +47,8 @@ class Link : public std::enable_shared_from_this<Link> {
   PeerAddresses known_addresses() const PANDO_EXCLUDES(mutex_);
 
   // Drops the messages unless the channel is open. Breaks the channel if more than
-  // kPeerQueueBytesMax are unsent, so that both sides notice.
+  // kPeerQueueBytesMax are unsent, so that both sides notice. Bulk messages that the send window
+  // has no room for wait, and the others overtake them.
   void Send(const std::vector<io::PeerMessage>& messages) PANDO_EXCLUDES(mutex_);
   // Starts to connect. Must be called once.
   void Start();
@@ -59,6 +61,8 @@ class Link : public std::enable_shared_from_this<Link> {
   bool open() const PANDO_EXCLUDES(mutex_) { return open_call() != nullptr; }
   // Bytes that the network or the peer has not taken yet.
   size_t queued_bytes() const PANDO_EXCLUDES(mutex_);
+  // The shortest round trip, or nothing unless the channel is open and paced.
+  std::optional<base::Duration> round_trip_min() const PANDO_EXCLUDES(mutex_);
 
  private:
   // Called on the context's thread.
@@ -69,7 +73,7 @@ class Link : public std::enable_shared_from_this<Link> {
   base::Duration NextDelay();
   void ConnectAt(asio::steady_timer::time_point time);
 
-  void SendFrame(OutgoingCall* call, std::string frame);
+  void SendFrame(OutgoingCall* call, std::string frame, size_t bulk_bytes);
   void Break(OutgoingCall* call, std::string_view why, size_t bytes) PANDO_EXCLUDES(mutex_);
   // Marks the channel as not open.
   void MarkBroken() PANDO_EXCLUDES(mutex_);

@@ -18,7 +18,7 @@
 
 namespace pando::peer {
 
-// How often the calling side of a connection sends a ping.
+// The calling side of a connection sends a ping at least this often.
 inline constexpr base::Duration kPingInterval = std::chrono::seconds(10);
 
 struct Options {
@@ -27,10 +27,14 @@ struct Options {
   std::function<base::Instant()> now;  // called from any thread; must not block
   uint64_t seed = 0;                   // for the jitter of reconnects
   // Delays between attempts to connect. They double from backoff_min to backoff_max; after a
-  // refusal the delay is refused_delay.
+  // refusal the delay is refused_delay. A new server that is alone listens for its former peers
+  // for one election timeout, so backoff_max must be shorter than that.
   base::Duration backoff_min = std::chrono::milliseconds(20);
-  base::Duration backoff_max = std::chrono::seconds(1);
+  base::Duration backoff_max = std::chrono::milliseconds(250);
   base::Duration refused_delay = std::chrono::seconds(2);
+  // A channel is replaced if its pings are not answered for this long plus two round trips: twice
+  // the election timeout. Bulk data may delay heartbeats by a quarter of it.
+  base::Duration ping_timeout = std::chrono::milliseconds(800);
   // Creates the receivers of incoming snapshots. Null: snapshots are not accepted.
   io::ReceiveSnapshot receive_snapshot;
   // Reports a completed or failed snapshot transfer. Called from any thread, and must not block;

@@ -1,5 +1,5 @@
-// Outage: decides which failed calls to one peer are worth a warning. A link retries every second,
-// for days if need be, and the log should have each reason once. Not thread-safe.
+// Outage: decides which failed calls to one peer are worth a warning. A link retries several times
+// a second, for days if need be, and the log should have each reason once. Not thread-safe.
 #ifndef PANDO_PEER_OUTAGE_H_
 #define PANDO_PEER_OUTAGE_H_
 

@@ -1,6 +1,8 @@
 #include "peer/outgoing_call.h"
 
+#include <algorithm>
 #include <array>
+#include <limits>
 #include <utility>
 
 #include "base/check.h"
@@ -20,6 +22,8 @@ constexpr size_t kAnswerBytesMax = 64 * model::kKiB;
 constexpr size_t kReadBytes = 16 * model::kKiB;
 constexpr size_t kWriteBytes = 256 * model::kKiB;
 
+base::Instant ReadClock() { return {std::chrono::steady_clock::now().time_since_epoch()}; }
+
 absl::Status Broken(std::string_view why) { return absl::UnavailableError(base::View(why)); }
 
 absl::Status Cancelled() { return absl::CancelledError("this server closed the connection"); }
@@ -34,7 +38,11 @@ OutgoingCall::OutgoingCall(std::shared_ptr<asio::io_context> context, Options op
       socket_(context.get()),
       client_(this, {.scheme = options_.tls == nullptr ? "http" : "https",
                      .message_bytes_max = kAnswerBytesMax}),
-      call_(client_.StartStream(options_.method, 0)) {}
+      call_(client_.StartStream(options_.method, 0)) {
+  if (!options_.paced_round_trip) return;
+  const base::MutexLock lock(&mutex_);
+  StartPacing(Pacer::Pieces::kBytes, *options_.paced_round_trip);
+}
 
 // --- Public methods ---------------------------------------------------------------------------
 
@@ -48,10 +56,28 @@ void OutgoingCall::Start(Events events, std::string_view first) {
   });
 }
 
-bool OutgoingCall::Send(std::string_view message) {
+bool OutgoingCall::Send(std::string_view message, size_t bulk_bytes) {
   const base::MutexLock lock(&mutex_);
   if (over_ || finished_) return false;
   client_.Send(call_, message);
+  if (pacer_) pacer_->OnBypassed(bulk_bytes);
+  WriteOut();
+  return !over_;
+}
+
+size_t OutgoingCall::BulkRoom() {
+  const base::MutexLock lock(&mutex_);
+  return pacer_ && !over_ ? pacer_->Room(ReadClock()) : std::numeric_limits<size_t>::max();
+}
+
+bool OutgoingCall::Queue(std::string data) {
+  const base::MutexLock lock(&mutex_);
+  if (over_ || finished_) return false;
+  if (pacer_) {
+    pacer_->Queue(std::move(data));
+  } else {
+    client_.Send(call_, data);
+  }
   WriteOut();
   return !over_;
 }
@@ -59,7 +85,6 @@ bool OutgoingCall::Send(std::string_view message) {
 void OutgoingCall::Finish() {
   const base::MutexLock lock(&mutex_);
   if (over_ || std::exchange(finished_, true)) return;
-  client_.Finish(call_);
   WriteOut();
 }
 
@@ -78,7 +103,13 @@ bool OutgoingCall::over() const {
 
 size_t OutgoingCall::unsent_bytes() const {
   const base::MutexLock lock(&mutex_);
-  return over_ ? 0 : out_.size() + rpc::Client::UnsentBytes(call_);
+  if (over_) return 0;
+  return out_.size() + rpc::Client::UnsentBytes(call_) + (pacer_ ? pacer_->queued_bytes() : 0);
+}
+
+std::optional<base::Duration> OutgoingCall::round_trip_min() const {
+  const base::MutexLock lock(&mutex_);
+  return pacer_ ? std::optional(pacer_->window().round_trip_min()) : std::nullopt;
 }
 
 // --- Connecting -------------------------------------------------------------------------------
@@ -145,6 +176,11 @@ void OutgoingCall::OnReadable() {
       broken = Broken("the peer does not speak HTTP/2: is this its --listen-peer port?");
     received = std::exchange(received_, {});
   }
+  if (received.takes_fragments) {
+    takes_fragments_ = true;
+    ping_interval_ = std::min(ping_interval_, options_.ping_timeout / 4);
+    Ping();  // measures the round trip before any data is in its way
+  }
   if (received.ready && events_.on_ready) events_.on_ready();
   for (const std::string& message : received.messages) {
     if (events_.on_message) events_.on_message(message);
@@ -154,18 +190,41 @@ void OutgoingCall::OnReadable() {
   WaitToRead();
 }
 
-// Detects connections that are alive but lead nowhere, because a proxy or the kernel of a machine
-// with a hung server keeps them open.
+// Detects connections that lead nowhere: a firewall has forgotten them, or a proxy or the kernel of
+// a machine with a hung server keeps them open. Counts pings instead of reading the clock, so that
+// a process that was suspended does not blame its peers.
 void OutgoingCall::OnPingTimer() {
-  if (!std::exchange(received_since_ping_, false)) {
-    return End(absl::DeadlineExceededError("the peer does not answer"));
+  const bool received = std::exchange(received_since_ping_, false);
+  silence_ = received ? base::Duration(0) : silence_ + ping_interval_;
+  // Rounds to the nearest number of pings.
+  if (silence_ + ping_interval_ / 2 < SilenceMax()) return Ping();
+  {
+    // What the kernel still holds would compete with the next connection for a narrow link.
+    const base::MutexLock lock(&mutex_);
+    open_ = false;
+    socket_.Abort();
   }
+  End(absl::DeadlineExceededError("the peer does not answer"));
+}
+
+base::Duration OutgoingCall::SilenceMax() const {
+  if (!takes_fragments_) return ping_interval_;
+  const base::MutexLock lock(&mutex_);
+  return options_.ping_timeout + 2 * pacer_->window().round_trip() + pacer_->invested();
+}
+
+void OutgoingCall::Ping() {
   {
     const base::MutexLock lock(&mutex_);
-    client_.Ping();
+    if (over_) return;
+    if (pacer_) {
+      pacer_->Ping(ReadClock());
+    } else {
+      client_.Ping();
+    }
     WriteOut();
   }
-  SetPingTimer(options_.ping_interval);
+  SetPingTimer(ping_interval_);
 }
 
 void OutgoingCall::SetPingTimer(base::Duration wait) {
@@ -177,6 +236,14 @@ void OutgoingCall::SetPingTimer(base::Duration wait) {
 
 void OutgoingCall::OnMetadata(uint64_t, std::string_view name, std::string_view) {
   if (name == protocol::kReadyMetadata) received_.ready = true;
+  if (name == protocol::kFragmentsMetadata && !pacer_) {
+    received_.takes_fragments = true;
+    StartPacing(Pacer::Pieces::kFragments, SendWindow::kUnknown);
+  }
+}
+
+void OutgoingCall::OnPingAck(uint64_t id) {
+  if (pacer_) pacer_->OnPingAck(ReadClock(), id);
 }
 
 void OutgoingCall::OnMessage(uint64_t, std::string_view message) {
@@ -188,9 +255,20 @@ void OutgoingCall::OnEnd(uint64_t, const absl::Status& status) {
   received_.end = status;
 }
 
+void OutgoingCall::StartPacing(Pacer::Pieces pieces, base::Duration round_trip_min) {
+  pacer_.emplace(&client_, call_, pieces, SendWindow(options_.ping_timeout / 4, round_trip_min));
+}
+
+void OutgoingCall::FillOut() {
+  do {
+    if (finished_ && (!pacer_ || pacer_->queued_bytes() == 0)) client_.Finish(call_);
+    client_.Write(&out_, kWriteBytes);
+  } while (pacer_ && !over_ && out_.size() < kWriteBytes && pacer_->Advance(ReadClock()));
+}
+
 void OutgoingCall::WriteOut() {
   while (open_ && !over_ && !waits_to_write_) {
-    if (out_.empty()) client_.Write(&out_, kWriteBytes);
+    if (out_.empty()) FillOut();
     if (out_.empty()) return;
     const absl::StatusOr<size_t> count = socket_.WriteSome(out_);
     if (!count.ok()) {

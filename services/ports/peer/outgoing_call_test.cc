@@ -19,6 +19,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "peer/testing/server.h"
+#include "protocol/wire.h"
 #include "rpc/server.h"
 
 // How often once.test was asked for.
@@ -238,17 +239,21 @@ TEST_F(OutgoingCallTest, TimesOutIfPeerNeverResponds) {
 // Accepts the next connection and speaks HTTP/2 on it, until `mute_after` has passed.
 class FakePeer : private rpc::Server::Service {
  public:
-  FakePeer(tcp::acceptor* acceptor, std::chrono::milliseconds mute_after)
-      : mute_at_(std::chrono::steady_clock::now() + mute_after) {
+  FakePeer(tcp::acceptor* acceptor, std::chrono::milliseconds mute_after,
+           rpc::Metadata metadata = {})
+      : mute_at_(std::chrono::steady_clock::now() + mute_after), metadata_(std::move(metadata)) {
     acceptor->async_accept([this](const asio::error_code&, tcp::socket socket) {
       socket_.emplace(std::move(socket));
       Read();
     });
   }
   size_t answers() const { return answers_; }
+  void Mute() { mute_at_ = {}; }
 
  private:
-  void OnCall(rpc::CallId, std::string_view) override {}
+  void OnCall(rpc::CallId call, std::string_view) override {
+    server_.SendInitialMetadata(call, metadata_);
+  }
   void OnMessage(rpc::CallId, std::string_view) override {}
   void OnUnreadable(rpc::CallId, const absl::Status&) override {}
   void OnHalfClose(rpc::CallId) override {}
@@ -267,7 +272,8 @@ class FakePeer : private rpc::Server::Service {
                              });
   }
 
-  const std::chrono::steady_clock::time_point mute_at_;
+  std::chrono::steady_clock::time_point mute_at_;
+  const rpc::Metadata metadata_;
   std::optional<tcp::socket> socket_;
   std::array<char, 4096> buffer_;
   rpc::Server server_{this, {}};
@@ -279,6 +285,63 @@ TEST_F(OutgoingCallTest, TimesOutIfPeerStopsResponding) {
   const FakePeer peer(&acceptor, std::chrono::milliseconds(1'000));
   EXPECT_EQ(RunCall(Make(AddressOf(acceptor))).message(), "the peer does not answer");
   EXPECT_GT(peer.answers(), 3u);  // to pings
+}
+
+// The call and its peer share this thread, so that a busy machine delays both alike.
+class ShortPingTimeout : public OutgoingCallTest {
+ protected:
+  static constexpr std::chrono::milliseconds kTimeout{40};
+
+  // Returns once the peer has sent its metadata.
+  void Open(rpc::Metadata metadata) {
+    metadata.emplace_back(protocol::kReadyMetadata, "1");
+    peer_.emplace(&acceptor_, std::chrono::hours(1), std::move(metadata));
+    call_->Start({.on_ready = [this] { ready_ = true; },
+                  .on_end = [this](const absl::Status& status) { end_ = status; }},
+                 "first");
+    while (!ready_ && !end_) context_->run_one();
+  }
+  ~ShortPingTimeout() override {
+    call_->Cancel();
+    while (!end_) context_->run_one();
+  }
+
+  tcp::acceptor acceptor_ = Listen();
+  std::optional<FakePeer> peer_;
+  const std::shared_ptr<OutgoingCall> call_ = std::make_shared<OutgoingCall>(
+      context_, OutgoingCall::Options{.address = AddressOf(acceptor_),
+                                      .method = "/p.S/M",
+                                      .tls = nullptr,
+                                      .ping_interval = std::chrono::hours(1),
+                                      .ping_timeout = kTimeout});
+  bool ready_ = false;
+  std::optional<absl::Status> end_;
+};
+
+TEST_F(ShortPingTimeout, EndsTheCallToASilentPeer) {
+  Open({{protocol::kFragmentsMetadata, "1"}});
+  peer_->Mute();
+  EXPECT_TRUE(call_->Queue(std::string(100'000, 'x')));
+  EXPECT_EQ(call_->unsent_bytes(), 100'000 - SendWindow::kBytesMin);
+  EXPECT_EQ(call_->BulkRoom(), 0u);
+  while (!end_) context_->run_one();
+  EXPECT_EQ(end_->message(), "the peer does not answer");
+}
+
+TEST_F(ShortPingTimeout, DoesNotApplyToAnOlderPeer) {
+  Open({});
+  peer_->Mute();
+  context_->run_for(5 * kTimeout);
+  EXPECT_EQ(end_, std::nullopt);
+}
+
+TEST_F(ShortPingTimeout, SuspendedProcessDoesNotBlameItsPeer) {
+  Open({{protocol::kFragmentsMetadata, "1"}});
+  for (int i = 0; i < 12; ++i) {
+    if (i % 4 == 0) std::this_thread::sleep_for(2 * kTimeout);
+    context_->run_one();
+  }
+  EXPECT_EQ(end_, std::nullopt);
 }
 
 // The queued data delays the pings, which must not count as silence.

@@ -52,8 +52,8 @@ io::TakeResult SnapshotSink::Take(model::Revision, const std::vector<model::Reco
     out->set_value(*record.value);
     *bytes_ += out->key().size() + out->value().size();
   }
-  return call_->Send(part.SerializeAsString()) ? io::TakeResult::kAccepted
-                                               : io::TakeResult::kCancelled;
+  return call_->Queue(part.SerializeAsString()) ? io::TakeResult::kAccepted
+                                                : io::TakeResult::kCancelled;
 }
 
 // If there is a call, its on_end posts SnapshotSent.
@@ -63,7 +63,7 @@ void SnapshotSink::Finish(model::Revision, absl::Status status) {
   } else if (status.ok()) {
     InstallRequest last;
     last.set_last(true);
-    call_->Send(last.SerializeAsString());
+    call_->Queue(last.SerializeAsString());
     call_->Finish();
   } else {
     call_->Cancel();

@@ -1,5 +1,5 @@
 // SnapshotSink: streams the whole state to a peer that installs it, on a connection of its own, so
-// that heartbeats do not wait behind it.
+// that heartbeats do not wait behind it. The call is paced, because both share the network.
 //
 //   pando-scan ── Begin, Take … Finish ──► SnapshotSink ──► OutgoingCall ──► socket
 //                                              the call has ended: SnapshotSent ──► Inbox

@@ -26,6 +26,8 @@ inline constexpr uint64_t kProtocol = 3;
 
 // Initial metadata from the called server: it has read the Hello and is ready for messages.
 inline constexpr char kReadyMetadata[] = "pando-listens";
+// Comes with kReadyMetadata from a server that accepts fragments (fragments.h) and frequent pings.
+inline constexpr char kFragmentsMetadata[] = "pando-fragments";
 
 // The first frame of a channel.
 struct Greeting {

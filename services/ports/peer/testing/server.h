@@ -39,6 +39,7 @@ class Server {
     options.refused_delay = refused_delay;
     options.backoff_min = backoff_min;
     options.backoff_max = std::max(options.backoff_max, backoff_min);
+    options.ping_timeout = std::chrono::minutes(1);  // a busy machine must not break a channel
     options.receive_snapshot = std::move(receive_snapshot);
     auto started = GrpcPeers::Start(std::move(options), &inbox_);
     CHECK(started.ok());
