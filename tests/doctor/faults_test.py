@@ -6,7 +6,6 @@ systems reach nothing else. FIRST_RELEASE_BIN names a folder with the pandod of 
 
 import json
 import os
-import pathlib
 import resource
 import signal
 import subprocess
@@ -27,14 +26,6 @@ def run(*words):
 
 
 class FaultCase(DoctorCase):
-    def faulty(self, **variables):
-        """Returns an environment with faults.cc."""
-        library = self.folder / "faults.so"
-        if not library.exists():
-            run("c++", "-shared", "-fPIC", "-o", library,
-                pathlib.Path(__file__).with_name("faults.cc"))
-        return {**harness.clean_environment(), "LD_PRELOAD": str(library), **variables}
-
     def restart(self, server, *flags, **popen):
         server.stop()
         return server.start(*flags, **popen)

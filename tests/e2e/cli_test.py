@@ -507,13 +507,13 @@ class Clusters(CliTest):
                         shown)
         self.assertIn("LEADER", shown)
         self.assertIn(self.pandod.endpoint, shown)
-        self.assertEqual(len(self.out("status", "-o", "raw").split("\t")), 10)
+        self.assertEqual(len(self.out("status", "-o", "raw").split("\t")), 11)
 
     def test_member_ls(self):
         members = self.json("member", "ls")
         self.assertEqual([list(member) for member in members],
                          [["id", "role", "storage_id", "client", "peer", "http", "zookeeper",
-                           "machine_version_min", "machine_version_max"]])
+                           "machine_version_min", "machine_version_max", "becomes_voter"]])
         self.assertEqual((members[0]["id"], members[0]["role"], members[0]["client"]),
                          (1, "VOTER", self.pandod.endpoint))
         self.assertRegex(members[0]["storage_id"], r"\A[0-9a-f]{16}\Z")
@@ -541,7 +541,6 @@ class Clusters(CliTest):
         self.assertEqual(self.json("leader", "transfer", 1), {"leader_id": 1})
         self.assert_ends(REFUSED, ["leader", "transfer"], r"\(INVALID_ARGUMENT\)")
         self.assert_ends(REFUSED, ["member", "rm", 1], r"\(INVALID_ARGUMENT\)")
-        self.assert_ends(REFUSED, ["member", "promote", 2], r"no member 2 \(NO_NODE\)")
 
     def test_health(self):
         self.assertEqual(self.out("health"), "SERVING\n")

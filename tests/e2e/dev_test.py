@@ -196,6 +196,41 @@ class Ensemble(harness.TestCase):
         self.assertEqual(dev.process.wait(harness.STOP_S), OK)
         self.assertTrue(dev.all_stopped())
 
+    def wipe(self, dev, server_id):
+        def storage():
+            members = json.loads(dev.pando("member", "ls", "-o", "json", to=[server_id]).stdout)
+            self.assertEqual(members[server_id - 1]["role"], "VOTER")
+            return members[server_id - 1]["storage_id"]
+
+        for server in dev.servers.values():
+            harness.wait_until(lambda server=server: server.metrics()["pando_raft_voters_healthy"]
+                               == 3, 20, "three healthy voters")
+        before = storage()
+        dev.say(f"wipe {server_id}", f"server {server_id} has caught up and votes again", 40)
+        self.assertNotEqual(storage(), before)
+        self.assertEqual(dev.pando("get", "/kept", to=[server_id]).stdout, "x")
+
+    def test_a_wiped_server_returns_as_a_voter(self):
+        dev = self.dev()
+        dev.started()
+        dev.pando("create", "/kept", "x")
+        self.wipe(dev, dev.leader())
+        dev.say("partition 1", "is cut off")
+        dev.say("wipe 1", "`heal 1` first")
+        dev.say("wipe 2", "a repair needs 2 other voters that work")
+
+    def test_the_server_that_began_alone_can_be_wiped(self):
+        alone = self.dev(servers=1)
+        alone.wait_for("stops it")
+        alone.pando("create", "/kept", "x")
+        alone.say("wipe 1", "start with --servers 3")
+        alone.process.send_signal(signal.SIGINT)
+        self.assertEqual(alone.process.wait(harness.STOP_S), OK)
+        dev = self.dev()
+        dev.started()
+        self.wipe(dev, 1)
+        self.wipe(dev, 3)
+
     def test_partitioned_leader_is_replaced_and_catches_up(self):
         dev = self.dev()
         dev.started()

@@ -12,8 +12,8 @@ from harness.doctor import DoctorCase
 
 # What depends on the machine that runs the test.
 MACHINE = "disk-speed,disk-space"
-HTTP_CHECKS = ["serving", "disk-speed", "disk-space", "memory", "files", "clocks", "settings",
-               "certificates", "access"]
+HTTP_CHECKS = ["serving", "disk-speed", "disk-space", "damage", "memory", "files", "clocks",
+               "settings", "certificates", "access"]
 SOON = "--timeout=1s"
 
 
@@ -24,8 +24,8 @@ class Ensembles(DoctorCase):
                                     "--skip", f"{MACHINE},sessions")
         self.assertEqual((report["findings"], report["unchecked"]), ([], []))
         self.assertEqual(report["passed"], [
-            "members", "lag", "versions", "serving", "memory", "files", "clocks", "settings",
-            "certificates", "access", "namespaces"])
+            "members", "lag", "versions", "serving", "damage", "memory", "files", "clocks",
+            "settings", "certificates", "access", "namespaces"])
 
         first, second = ensemble.followers()
         first.kill()

@@ -1,6 +1,7 @@
-"""`pando member plan-start`, `role` and `check-voters`, on which the chart's pods rely."""
+"""The commands of `pando member` on which the chart's pods rely."""
 
 import json
+import subprocess
 import unittest
 
 import harness
@@ -56,6 +57,46 @@ class Lifecycle(harness.TestCase):
         refused = server.pando("member", "check-voters", 2, check=False)
         self.assertEqual(refused.returncode, 1)
         self.assertIn("the number of voters is 1, not 2", refused.stderr)
+
+    def joiner(self, first, server_id, *flags):
+        return self.server(f"--join=127.0.0.1:{first.ports[1]}", *flags, server_id=server_id,
+                           data_dir=self.folder / f"data-{server_id}")
+
+    def wait_for_voters(self, server, count):
+        harness.wait_until(
+            lambda: server.pando("member", "check-voters", count, check=False).returncode == 0,
+            20, f"{count} voters")
+
+    def test_promote_waits_for_the_join(self):
+        first = self.server().start()
+        late = first.pando("member", "promote", 2, "--timeout=1s", check=False)
+        self.assertEqual(late.returncode, 1)
+        self.assertRegex(late.stderr, r"server 2 has not joined within --timeout.*\(NO_NODE\)")
+        promote = self.popen([harness.PANDO, "member", "promote", 2, "--timeout=30s"],
+                             stdout=subprocess.DEVNULL, stderr=subprocess.PIPE,
+                             env=first.environment())
+        self.assertIn("waiting for server 2 to join", harness.Lines(promote.stderr).next())
+        self.joiner(first, 2).spawn()
+        self.assertEqual(promote.wait(60), 0)
+        first.pando("member", "check-voters", 2, "--linearizable")
+
+    def test_servers_become_voters_without_a_promotion(self):
+        first = self.server().start()
+        self.joiner(first, 3, "--join-as=voter").spawn()
+        self.wait_for_voters(first, 2)
+        second = self.joiner(first, 2)
+        added = first.pando("member", "add", 2, f"127.0.0.1:{second.ports[1]}", "--voter")
+        self.assertRegex(added.stdout, r"\n +2 +LEARNER .* yes\n")
+        self.assertNotIn("promote", added.stderr)
+        first.pando("member", "check-voters", 2)
+
+        def refuses_a_restart():
+            done = first.pando("member", "check-restart", 3, check=False)
+            return done.returncode == 1 and "server 2 does not vote yet" in done.stderr
+
+        harness.wait_until(refuses_a_restart, 20, "a refusal")
+        second.spawn()
+        self.wait_for_voters(first, 3)
 
 
 if __name__ == "__main__":

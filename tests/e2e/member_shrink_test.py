@@ -14,7 +14,7 @@ class Shrink(harness.TestCase):
         first.kill()
         ensemble.leader(other_than=first)
         for command, cause in ((("check-restart", 3), "server 1 does not respond"),
-                               (("shrink", 1), "only 0 vote and respond")):
+                               (("shrink", 1), "only 0 vote and are healthy")):
             refused = ensemble.pando("member", *command, check=False)
             self.assertEqual(refused.returncode, 1)
             self.assertIn(cause, refused.stderr)

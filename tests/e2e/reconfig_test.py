@@ -3,6 +3,7 @@
 import base64
 import hashlib
 import json
+import shutil
 import unittest
 
 import harness
@@ -52,6 +53,9 @@ class Reconfig(harness.TestCase):
         listed = json.loads(self.ensemble.pando("member", "ls", "-o", "json", first=asked).stdout)
         return next(member for member in listed if member["id"] == server.id)
 
+    def wait_for_vote(self, server, asked):
+        harness.wait_until(lambda: self.member(server, asked)["role"] == "VOTER", 20, "a voter")
+
     def test_members_are_shown_as_given_and_every_reconfig_makes_a_version(self):
         client = self.client(self.ensemble.followers()[0])
         joining = "server.100=127.0.0.1:1:2345:observer;0.0.0.0:3456"
@@ -68,7 +72,43 @@ class Reconfig(harness.TestCase):
         self.assertEqual(self.member(leader, leader)["role"], "LEARNER")
         client.create("/through-an-observer")
         self.assertIn(line(leader), self.reconfig(client, line(leader)))
-        self.assertEqual(self.member(leader, leader)["role"], "VOTER")
+        self.wait_for_vote(leader, leader)
+
+    def test_a_participant_is_accepted_before_it_runs(self):
+        asked, leaving = self.ensemble.followers()
+        client = self.client(asked)
+        new = self.ensemble.make(4, f"--join=127.0.0.1:{asked.ports[1]}")
+        self.addCleanup(new.close)
+        config = self.reconfig(client, line(new), str(leaving.id))
+        self.assertIn(line(new), config.split("\n"))
+        self.assertNotIn(f"server.{leaving.id}=", config)
+        waiting = self.member(new, asked)
+        self.assertEqual((waiting["role"], waiting["becomes_voter"]), ("LEARNER", True))
+        # Tools send back the whole configuration that they have read.
+        again = self.reconfig(client, members=config)
+        self.assertEqual(again.split("\n")[:-1], config.split("\n")[:-1])
+        self.assertIn(line(new, "observer"), self.reconfig(client, line(new, "observer")))
+        self.assertIn(line(new), self.reconfig(client, line(new)))
+        new.start()
+        self.wait_for_vote(new, asked)
+        self.assertIn(line(new), client.get("/zookeeper/config")[0].decode())
+
+    def test_a_removed_server_is_taken_back(self):
+        asked, removed = self.ensemble.followers()
+        client = self.client(asked)
+        for state in ("running", "stopped", "empty"):
+            self.reconfig(client, leaving=str(removed.id))
+            if state != "running":
+                removed.stop()
+            if state == "empty":
+                shutil.rmtree(removed.data_dir)
+            client.create(f"/{state}", b"missed")
+            self.assertIn(line(removed), self.reconfig(client, line(removed)))
+            if state != "running":
+                removed.spawn()
+            self.wait_for_vote(removed, asked)
+            removed.wait_ready()
+            self.assertEqual(removed.pando("get", "--linearizable", f"/{state}").stdout, "missed")
 
     def test_a_member_moves(self):
         moving, staying = self.ensemble.followers()

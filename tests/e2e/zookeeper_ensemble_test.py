@@ -128,7 +128,7 @@ class ZooKeeperEnsemble(harness.TestCase):
         joiner = self.joiner(ensemble, 4)
         wanted = self.joining(joiner, "participant")
         self.assert_fails(zk.BAD_VERSION, client.reconfig, wanted, config=version)
-        absent = "server.5=127.0.0.1:1:1:participant;127.0.0.1:2"
+        absent = ",".join(f"server.{i}=127.0.0.1:{i}:1:participant;2" for i in (5, 6, 7))
         self.assert_fails(zk.NO_QUORUM, client.reconfig, absent)
         self.assert_fails(zk.UNIMPLEMENTED, client.reconfig, "server.5=a:1:2|b:1:2:observer;3")
 
@@ -142,6 +142,7 @@ class ZooKeeperEnsemble(harness.TestCase):
         text = harness.wait_until(changed, 20, "the members changed")
         self.assertIn(wanted, text.split("\n"))
         self.assertNotIn(f"server.{leaving.id}=", text)
+        harness.wait_until(lambda: follower.metrics()["pando_raft_voters"] == 3, 20, "its vote")
         members = json.loads(ensemble.pando("member", "ls", "-o", "json", first=follower).stdout)
         self.assertEqual({member["id"]: member["role"] for member in members},
                          {member: "VOTER" for member in {1, 2, 3, 4} - {leaving.id}})

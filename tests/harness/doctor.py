@@ -1,9 +1,10 @@
 """Runs `pando doctor`, and reads its report."""
 
 import json
+import subprocess
 
 from .pando import Ensemble, TestCase
-from .system import wait_until
+from .system import ROOT, clean_environment, wait_until
 
 FOUND_S = 40
 EXIT_STATUS = {"ok": 0, "incomplete": 3, "warning": 4, "critical": 5}
@@ -33,6 +34,14 @@ class DoctorCase(TestCase):
         ensemble = Ensemble(self.folder, *flags, count=count)
         self.addCleanup(ensemble.close)
         return ensemble
+
+    def faulty(self, **variables: str) -> dict[str, str]:
+        """Returns an environment with tests/doctor/faults.cc."""
+        library = self.folder / "faults.so"
+        if not library.exists():
+            subprocess.run(["c++", "-shared", "-fPIC", "-o", library,
+                            ROOT / "tests/doctor/faults.cc"], check=True)
+        return {**clean_environment(), "LD_PRELOAD": str(library), **variables}
 
     def examine(self, patient, *words):
         """`patient` is a Server or an Ensemble."""

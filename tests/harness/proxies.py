@@ -119,10 +119,12 @@ def owns(server, port):
 class Network:
     """Puts a Front before each peer port of an ensemble that has not started yet.
 
-    The traffic to and from the server in `cut_off` is dropped without a trace."""
+    The traffic to and from the server in `cut_off` is dropped without a trace. So is the traffic on
+    the connections that the server in `unheard` opens, which carry its messages to the others."""
 
     def __init__(self, ensemble, bytes_per_second=None):
         self.cut_off = None
+        self.unheard = None
         self._ensemble = ensemble
         self._fronts = {
             server.id: Front(server.ports[1], lambda port, callee=server: self._link(callee, port),
@@ -139,5 +141,5 @@ class Network:
             front.close()
 
     def _link(self, callee, port):
-        ends = [callee, *(one for one in self._ensemble.running() if owns(one, port))]
-        return lambda: self.cut_off not in ends
+        callers = [one for one in self._ensemble.running() if owns(one, port)]
+        return lambda: self.cut_off not in (callee, *callers) and self.unheard not in callers
