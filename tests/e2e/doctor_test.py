@@ -83,7 +83,7 @@ class OneServer(DoctorCase):
         self.assertRegex(
             server.pando("doctor", "--only=members,lag").stdout,
             r"^cluster [0-9a-f]{16}: ok\n\nNOTE +the ensemble has one voter.*\n  to do +For "
-            r"production.*\n.*\n\nPASSED +members, lag\n$")
+            r"production.*\n(?: +.*\n)?\nPASSED +members, lag\n$")
         raw = server.pando("doctor", "--only=members", "-o", "raw").stdout
         self.assertRegex(raw, r"^note\ttoo-few-voters\t\t[^\t\n]+\t[^\t\n]+\n$")
         for words, error in ((["--only=disc"], "there is no check 'disc'; the checks are members"),
@@ -243,7 +243,8 @@ class Catalogue(unittest.TestCase):
         page = read("docs/operations.md").split("\n## pando doctor\n")[1].split("\n## ")[0]
         rows = re.findall(r"^\|[^|]*\|([^|]*)\|", page, re.MULTILINE)
         self.assertEqual(set(re.findall(r"`([a-z-]+)`", "".join(rows))), codes)
-        tests = read("tests/e2e/doctor_test.py", "tests/doctor/*_test.py")
+        tests = read("tests/e2e/doctor_test.py", "tests/e2e/health_test.py",
+                     "tests/doctor/*_test.py")
         self.assertEqual({code for code in codes if f'"{code}": [' not in tests}, set())
 
 

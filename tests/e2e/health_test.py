@@ -59,7 +59,8 @@ class Health(DoctorCase):
 
         self.wait_for_verdict(ensemble, hung, "slow-disk")
         self.wait_for_counts(ensemble, voters=2, learners=1)
-        for server, series in ((leader, f'pando_peer_health{{health="slow-disk",peer="{hung.id}"}}'),
+        of_peer = f'pando_peer_health{{health="slow-disk",peer="{hung.id}"}}'
+        for server, series in ((leader, of_peer),
                                (hung, 'pando_server_health{health="slow-disk"}'),
                                (hung, "pando_wal_wait_seconds")):
             harness.wait_until(lambda server=server, series=series: server.metrics()[series] >= 1,
