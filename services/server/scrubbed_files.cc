@@ -20,22 +20,19 @@ Damage DamageOf(DamagedPart part, const absl::Status& status) {
   return {part, std::string(status.message())};
 }
 
-// The next program records the damage.
-void RestartOrRecord(const FileOwners& owners, const Damage& damage) {
-  if (owners.restart != nullptr) owners.restart->Request(damage);
-  owners.record->Add(damage);
-}
-
 ScrubbedFile TextFile(const FileOwners& owners, const std::string& name, DamagedPart part) {
   const auto verify = [=](io::Disk* disk) { return owners.data_dir->Verify(disk, name); };
   const auto repair = [=](const absl::Status& damage) {
     const absl::Status written = owners.data_dir->Rewrite(name);
-    // The data dir itself is gone.
-    if (absl::IsNotFound(written)) return RestartOrRecord(owners, DamageOf(part, damage));
+    if (absl::IsNotFound(written) && owners.restart != nullptr) {
+      owners.restart->Request(DamageOf(part, damage));  // the data dir itself is gone
+    }
     owners.record->Add(DamageOf(part, damage));
-    if (written.ok()) return;
-    base::Log(base::Severity::kError, "cannot replace a damaged file",
-              {{"error", std::string(written.message())}});
+    if (!written.ok()) {
+      base::Log(base::Severity::kError, "cannot replace a damaged file",
+                {{"error", std::string(written.message())}});
+    }
+    return written.ok();
   };
   return {name, verify, repair};
 }
@@ -49,6 +46,7 @@ ScrubbedFile LogSegment(const FileOwners& owners, const wal::Segment& segment) {
   };
   const auto repair = [=](const absl::Status& damage) {
     owners.log->NoteDamage(segment.name, std::string(damage.message()));
+    return true;
   };
   return {path, verify, repair};
 }
@@ -60,6 +58,7 @@ ScrubbedFile Snapshot(const FileOwners& owners, model::Revision revision) {
   const auto repair = [=](const absl::Status& damage) {
     owners.record->Add(DamageOf(DamagedPart::kSnapshot, damage));
     owners.store->ReplaceSnapshot(revision);
+    return true;
   };
   return {store::SnapshotPath(revision), verify, repair};
 }
@@ -67,7 +66,9 @@ ScrubbedFile Snapshot(const FileOwners& owners, model::Revision revision) {
 ScrubbedFile TreeFile(const FileOwners& owners, const std::string& path) {
   const auto verify = [=](io::Disk* disk) { return store::VerifyTreeFile(disk, path); };
   const auto repair = [=](const absl::Status& damage) {
-    RestartOrRecord(owners, DamageOf(DamagedPart::kTree, damage));
+    if (owners.restart != nullptr) owners.restart->Request(DamageOf(DamagedPart::kTree, damage));
+    owners.record->Add(DamageOf(DamagedPart::kTree, damage));
+    return false;
   };
   return {path, verify, repair};
 }
@@ -79,6 +80,7 @@ ScrubbedFile ChangeSegment(const FileOwners& owners, const std::string& dir,
   };
   const auto repair = [=](const absl::Status& damage) {
     owners.store->DiscardChanges(dir, *segment, damage);
+    return true;
   };
   return {absl::StrCat(dir, "/", segment->name()), verify, repair};
 }
@@ -98,6 +100,7 @@ std::vector<ScrubbedFile> ListScrubbedFiles(const FileOwners& owners) {
   if (const auto found = store::ListSnapshots(owners.disk); found.ok()) {
     snapshots.insert(found->begin(), found->end());
   }
+  for (const model::Revision revision : stored.damaged_snapshots) snapshots.erase(revision);
   for (const model::Revision revision : snapshots) {
     if (revision) files.push_back(Snapshot(owners, revision));
   }

@@ -46,9 +46,9 @@ bool Scrubber::RunPass() {
     if (absl::IsCancelled(status)) return false;
     if (status.ok()) continue;
     failed.insert(file.path);
-    if (MeansDamage(status) && !reported_.contains(file.path)) LookAgain(file.path);
+    if (MeansDamage(status) && !unrepaired_.contains(file.path)) LookAgain(file.path);
   }
-  std::erase_if(reported_, [&](const std::string& path) { return !failed.contains(path); });
+  std::erase_if(unrepaired_, [&](const std::string& path) { return !failed.contains(path); });
   return true;
 }
 
@@ -58,8 +58,7 @@ void Scrubber::LookAgain(const std::string& path) {
   if (!file) return;
   const absl::Status status = file->verify(&disk_);
   if (!MeansDamage(status) || !Find(path)) return;
-  reported_.insert(path);
-  file->repair(status);
+  if (!file->repair(status)) unrepaired_.insert(path);
 }
 
 std::optional<ScrubbedFile> Scrubber::Find(const std::string& path) const {

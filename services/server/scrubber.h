@@ -35,8 +35,9 @@ struct ScrubbedFile {
   std::string path;
   // DATA_LOSS or NOT_FOUND: the file is damaged. Other errors say nothing about it.
   std::function<absl::Status(io::Disk*)> verify;
-  // Called once, until the file has been found intact again.
-  std::function<void(const absl::Status& damage)> repair;
+  // Returns false if the file stays damaged and listed. It is then not called again for that
+  // damage.
+  std::function<bool(const absl::Status& damage)> repair;
 };
 
 class Scrubber {
@@ -63,7 +64,7 @@ class Scrubber {
   const ListFiles list_;
   admin::Metrics& metrics_;
   posix::UncachedDisk disk_;
-  std::set<std::string> reported_;  // the damaged files of the last pass and of this one
+  std::set<std::string> unrepaired_;
 
   base::Mutex mutex_;
   base::CondVar stopped_;

@@ -591,12 +591,10 @@ Serving::Outputs Server::ServingOutputs() {
 
 bool Server::Stop() {
   base::Log(base::Severity::kInfo, "stopping");
-  scrubber_.reset();
   api_->BeginShutdown();
   serving_->BeginStop();
   const bool answered = core_->Stop(kAnswerTimeout);
   worker_.reset();
-  cleaner_.reset();
   // At once: broken channels tell the others that this server is gone, if it could not hand over.
   // Before the store: snapshots go through both.
   peers_->Shutdown();
@@ -605,10 +603,12 @@ bool Server::Stop() {
   api_->Shutdown(kCallGrace);
   metrics_.peers().SetSource({});
   metrics_.ports().SetSource(nullptr);
+  scrubber_.reset();
   store_thread_.reset();
   write_audit_.reset();
   peers_.reset();
   disk_thread_.reset();
+  cleaner_.reset();
   http_.reset();
   base::Log(base::Severity::kInfo, "stopped", {{"all_answered", answered}});
   return answered;

@@ -195,6 +195,11 @@ model::Revision ScanThread::newest_snapshot() const {
   return newest_snapshot_;
 }
 
+std::vector<model::Revision> ScanThread::damaged_snapshots() const {
+  const base::MutexLock lock(&mutex_);
+  return damaged_snapshots_;
+}
+
 void ScanThread::ReplaceSnapshot(model::Revision damaged) {
   const base::MutexLock lock(&mutex_);
   damaged_snapshots_.push_back(damaged);
@@ -451,16 +456,16 @@ void ScanThread::End(Job* job, const absl::Status& status) {
 }
 
 void ScanThread::AdoptSnapshot(model::Revision revision) {
-  std::vector<model::Revision> damaged;
-  {
-    const base::MutexLock lock(&mutex_);
-    newest_snapshot_ = revision;
-    damaged.swap(damaged_snapshots_);
-  }
-  for (const model::Revision old : damaged) {
+  const std::vector<model::Revision> replaced = damaged_snapshots();
+  for (const model::Revision old : replaced) {
     // If the file stays, it is deleted with the other old snapshots.
     if (old != revision) disk_->Delete(SnapshotPath(old)).IgnoreError();
   }
+  const base::MutexLock lock(&mutex_);
+  newest_snapshot_ = revision;
+  // More may have been added at the end meanwhile.
+  damaged_snapshots_.erase(damaged_snapshots_.begin(),
+                           damaged_snapshots_.begin() + std::ssize(replaced));
 }
 
 }  // namespace pando::store

@@ -98,6 +98,8 @@ class ScanThread {
   model::Revision newest_snapshot() const PANDO_EXCLUDES(mutex_);
   // Takes a new snapshot soon, and then deletes the damaged one.
   void ReplaceSnapshot(model::Revision damaged) PANDO_EXCLUDES(mutex_);
+  // Those for which that is not done yet.
+  std::vector<model::Revision> damaged_snapshots() const PANDO_EXCLUDES(mutex_);
 
  private:
   class SnapshotSink;

@@ -113,7 +113,7 @@ void StoreThread::SavePeerPositions(std::vector<io::PeerPosition> positions) {
 StoreThread::Files StoreThread::files() const {
   const base::MutexLock lock(&state_mutex_);
   Files files{state_.tree->LiveFiles(), state_.changes->dir(), state_.changes->segments(),
-              scans_->newest_snapshot()};
+              scans_->newest_snapshot(), scans_->damaged_snapshots()};
   std::erase_if(files.changes, [after = state_.changes->kept()->after](const auto& segment) {
     return segment->header.after < after || segment->summary.last == after;
   });

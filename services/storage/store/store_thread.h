@@ -93,6 +93,7 @@ class StoreThread final : public io::Store {
     std::string changes_dir;
     Segments changes;  // without those that are known to be damaged
     model::Revision newest_snapshot;
+    std::vector<model::Revision> damaged_snapshots;  // those that are being replaced
   };
   Files files() const PANDO_EXCLUDES(state_mutex_);
   // Drops the changes of a damaged segment in `changes_dir`, and all older ones.

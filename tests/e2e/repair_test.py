@@ -1,0 +1,431 @@
+"""Tests that servers repair damaged files by themselves, at the start and while they run, and that
+they leave alone what they cannot repair (docs/repair.md)."""
+
+import itertools
+import json
+import os
+import pathlib
+import re
+import shutil
+import subprocess
+import time
+import unittest
+
+import harness
+from harness import zookeeper_client
+
+FLAGS = ("--wal-segment-bytes=64KiB", "--store-interval=5ms", "--scrub-interval=50ms")
+BLOCK = 4096
+FOUND = "found damage"
+
+
+def place_in(path):
+    """Returns an offset that the file's checksums cover: in a log segment, of its last batch."""
+    data = path.read_bytes()
+    if path.suffix != ".wal":
+        return len(data) // 2
+    return max(at for at in range(0, len(data), BLOCK) if data[at:at + 16] == data[:16]) + 49
+
+
+def flip(path):
+    offset = place_in(path)
+    with open(path, "r+b") as file:
+        byte = os.pread(file.fileno(), 1, offset)[0]
+        os.pwrite(file.fileno(), bytes([byte ^ 4]), offset)
+
+
+def truncate(path):
+    os.truncate(path, place_in(path))
+
+
+def delete(path):
+    path.unlink()
+
+
+HARMS = (flip, truncate, delete)
+
+
+def largest(pattern):
+    return lambda server: max(server.data_dir.glob(pattern), key=lambda path: path.stat().st_size)
+
+
+def segments(server):
+    return sorted(server.data_dir.glob("wal/*.wal"))
+
+
+FILES = {
+    "identity": largest("identity"),
+    "CURRENT": largest("CURRENT"),
+    "table": largest("state-*/tree/*.ldb"),
+    "manifest": largest("state-*/tree/MANIFEST-??????"),
+    "LevelDB's CURRENT": largest("state-*/tree/CURRENT"),
+    "LevelDB's log": largest("state-*/tree/*.log"),
+    "changes": lambda server: max(server.data_dir.glob("state-*/changes/*")),
+    "snapshot": lambda server: max(server.data_dir.glob("snapshots/*.snapshot")),
+    "old segment": lambda server: segments(server)[1],
+    "newest segment": lambda server: segments(server)[-1],
+}
+
+
+def offline(flag, data_dir):
+    return subprocess.run([harness.PANDOD, flag, str(data_dir)], capture_output=True, timeout=60,
+                          env=harness.clean_environment())
+
+
+def storage_id(server):
+    return (server.data_dir / "identity").read_text().splitlines()[2]
+
+
+def whole_log(server):
+    return server.log_path.read_text(errors="replace")
+
+
+def damage_of(server):
+    status, body = server.http("/diagnostics")
+    return json.loads(body)["damage"] if status == 200 else {}
+
+
+class RepairTest(harness.TestCase):
+    def setUp(self):
+        super().setUp()
+        self.nodes = {}
+
+    def ensemble(self, *flags):
+        ensemble = harness.Ensemble(self.folder, *FLAGS, *flags)
+        self.addCleanup(ensemble.close)
+        return list(ensemble.start().servers.values())
+
+    def client(self, server):
+        client = zookeeper_client.Client(server)
+        self.addCleanup(client.close)
+        client.connect(timeout_ms=600_000)
+        return client
+
+    def wait(self, server, condition, what):
+        def met():
+            self.assertIsNone(server.process.poll(), "the server has ended")
+            return condition()
+
+        try:
+            harness.wait_until(met, 30, what)
+        except AssertionError as error:
+            raise AssertionError(f"{error}\n{server.log()}") from None
+
+    def write(self, server, count=1, size=1000):
+        """Creates nodes, and waits until the server has stored them."""
+        for _ in range(count):
+            name, data = f"n{len(self.nodes):03}", os.urandom(size // 2).hex()
+            server.pando("create", "--timeout", "30s", f"/{name}", data)
+            self.nodes[name] = data
+        self.wait_stored(server)
+
+    def wait_stored(self, server):
+        def stored():
+            metrics = server.metrics()
+            return metrics["pando_store_stored_revision"] == metrics["pando_raft_applied_revision"]
+
+        self.wait(server, stored, "the writes stored")
+
+    def fill_segments(self, server):
+        self.write(server, 5, 40_000)
+
+    def give_files(self, server):
+        """Restarts the server until it has a snapshot and a table."""
+        server.stop()
+        server.start("--snapshot-interval=1s")
+        self.wait(server, lambda: server.metrics()["pando_store_snapshots_total"], "a snapshot")
+        server.stop()
+        server.start()
+
+    def assert_repaired(self, server):
+        """Waits until the server has every node and a vote, and keeps no damaged files."""
+        def done():
+            status, body = server.http("/diagnostics")
+            state = json.loads(body) if status == 200 else None
+            return state and not (state["not_serving"] or state["rejoining"] or
+                                  state["damage"]["set_aside"])
+
+        self.wait(server, done, "the repair")
+        self.assertEqual(list(server.data_dir.glob("damaged*")), [])
+        self.write(server)
+        client = self.client(server)
+        self.assertEqual({name: client.get(f"/{name}")[0].decode() for name in self.nodes},
+                         self.nodes)
+        members = json.loads(server.pando("status", "-o", "json").stdout)["members"]
+        self.assertNotIn("learner", [member["role"].lower() for member in members])
+        self.wait_stored(server)
+
+    def assert_intact(self, server):
+        """Waits until the damaged files are gone, and stops the server."""
+        def intact():
+            self.write(server)
+            server.stop()
+            if offline("--check", server.data_dir).returncode == 0:
+                return True
+            server.start()
+            return False
+
+        harness.wait_until(intact, 30, "a data directory without damage")
+
+
+class OwnFiles(RepairTest):
+    """The server's own files suffice, so it keeps its storage id. Two servers are hit at once."""
+
+    def test_at_the_start(self):
+        victims = self.ensemble()[:2]
+        self.write(victims[0], 3)
+        self.give_files(victims[0])  # the other rebuilds its tree from the log alone
+        victims[1].stop()
+        victims[1].start()
+        before = [storage_id(server) for server in victims]
+        kinds = ("table", "manifest", "LevelDB's CURRENT", "LevelDB's log", "CURRENT", "changes")
+        for harm, kind in itertools.product(HARMS, kinds):
+            self.write(victims[0])
+            for server in victims:
+                server.stop()
+                harm(FILES[kind](server))
+            for server in victims:
+                server.spawn()
+            for server in victims:
+                self.assert_repaired(server)
+            self.assertEqual([storage_id(server) for server in victims], before, (kind, harm))
+        for server in victims:
+            self.assertIn("rebuilt the tree", whole_log(server))
+            self.assert_intact(server)
+            server.start()
+
+    def test_old_log_segment_stops_nothing(self):
+        servers = self.ensemble("--self-repair=off")
+        for harm in HARMS:
+            self.fill_segments(servers[0])
+            for server in servers:
+                self.assert_repaired(server)
+            for server in servers:
+                server.stop()
+                harm(FILES["old segment"](server))
+                self.assertEqual(offline("--check", server.data_dir).returncode, 1)
+                self.assertEqual(offline("--backup", server.data_dir).returncode, 0)
+            for server in servers:
+                server.spawn()
+            for server in servers:
+                self.assert_repaired(server)
+                self.assertEqual(damage_of(server)["last_part"], "log")
+            for server in servers:
+                self.assert_intact(server)
+                server.start()
+
+    def test_while_running_without_a_restart(self):
+        server = self.ensemble()[0]
+        self.write(server)
+        self.give_files(server)
+        intact = {name: FILES[name](server).read_bytes() for name in ("identity", "CURRENT")}
+        parts = {"identity": "identity", "CURRENT": "tree", "snapshot": "snapshot",
+                 "changes": "changes", "newest segment": "log"}
+        for count, ((kind, part), harm) in enumerate(itertools.product(parts.items(), HARMS), 1):
+            self.write(server)
+            snapshots = server.metrics()["pando_store_snapshots_total"]
+            harm(FILES[kind](server))
+            self.wait(server, lambda n=count: damage_of(server)["files"] >= n, f"{kind}, {harm}")
+            self.assertEqual(damage_of(server)["last_part"], part)
+            if kind == "snapshot":
+                self.wait(server, lambda n=snapshots:
+                          server.metrics()["pando_store_snapshots_total"] > n, "a new snapshot")
+            elif kind in ("identity", "CURRENT"):
+                self.assertEqual(FILES[kind](server).read_bytes(), intact[kind])
+        metrics = server.metrics()
+        self.assertEqual(metrics["pando_storage_damage_total"], len(parts) * len(HARMS))
+        self.assertGreater(metrics["pando_storage_damage_timestamp_seconds"], 1e9)
+        self.assertNotIn("restarting", whole_log(server))
+        self.assert_repaired(server)
+        self.assert_intact(server)
+
+    def test_damaged_tree_restarts_the_process_in_place(self):
+        victims = self.ensemble()[:2]
+        self.write(victims[0], 3)
+        for server in victims:
+            server.stop()
+            server.start()
+        before = [storage_id(server) for server in victims]
+        for count, harm in enumerate(HARMS, 1):
+            for server in victims:
+                harm(FILES["table"](server))
+            for server in victims:
+                self.wait(server, lambda s=server, n=count:
+                          whole_log(s).count("rebuilt the tree") == n, "a new tree")
+            for server in victims:
+                self.assert_repaired(server)
+                self.assertEqual(damage_of(server)["last_part"], "tree")
+                name = pathlib.Path(f"/proc/{server.process.pid}/comm").read_text()
+                self.assertEqual(name, "pandod\n")
+            # The rebuilt tree has the nodes in LevelDB's log, until it is opened again.
+            for server in victims:
+                self.assertEqual(server.stop(), 0)
+                server.start()
+        self.assertEqual([storage_id(server) for server in victims], before)
+
+
+class FromPeers(RepairTest):
+    def test_at_the_start(self):
+        servers = self.ensemble()
+        cases = itertools.product(("identity", "newest segment"), HARMS)
+        for server, (kind, harm) in zip(itertools.cycle(servers), cases):
+            self.write(server)
+            before = storage_id(server)
+            server.kill()  # so that the last batch has the write, and not a vote for a successor
+            harm(FILES[kind](server))
+            server.spawn()
+            self.assert_repaired(server)
+            self.assertNotEqual(storage_id(server), before, (kind, harm))
+
+    def test_while_another_server_rebuilds_its_tree(self):
+        first, second, third = self.ensemble()
+        self.write(first, 3)
+        for server in (first, second):
+            server.stop()
+        shutil.rmtree(first.data_dir / "wal")
+        shutil.rmtree(next(second.data_dir.glob("state-*")))
+        first.spawn()
+        second.spawn()
+        for server in (first, second, third):
+            self.assert_repaired(server)
+
+    def test_directory_is_deleted_while_running(self):
+        server = self.ensemble()[0]
+        self.write(server, 3)
+        before = storage_id(server)
+        gone = server.data_dir.rename(self.folder / "gone")
+        harness.wait_until(lambda: shutil.rmtree(gone, ignore_errors=True) or not gone.exists(), 30,
+                           "the directory deleted")
+        self.wait(server, lambda: whole_log(server).count("data dir opened") == 2, "a restart")
+        self.assert_repaired(server)
+        self.assertNotEqual(storage_id(server), before)
+
+    def test_old_copy_is_replaced(self):
+        server, other, _ = self.ensemble()
+        self.write(server)
+        server.stop()
+        copy = shutil.copytree(server.data_dir, self.folder / "copy")
+        server.start()
+        self.write(server, 3)
+        self.wait_stored(other)
+        server.stop()
+        shutil.rmtree(server.data_dir)
+        copy.rename(server.data_dir)
+        # The others tell two starts apart by their counts, which follow the clock's seconds.
+        last_start = int(re.findall(r" start=(\d+)", whole_log(server))[-1])
+        harness.wait_until(lambda: time.time() >= last_start + 1, 10, "the next second")
+        server.spawn()
+        self.wait(server, lambda: "set the damaged data aside" in whole_log(server), "a restart")
+        self.assert_repaired(server)
+
+    def test_without_an_intact_majority_all_wait_and_keep_their_data(self):
+        servers = self.ensemble()
+        self.write(servers[0], 3)
+        for server in servers:
+            self.assert_repaired(server)
+        for server in servers:
+            server.stop()
+        newest = {server: FILES["newest segment"](server) for server in servers}
+        for server, path in newest.items():
+            path.rename(self.folder / f"segment-{server.id}")
+        for _ in ("with damage", "with an empty directory"):
+            for server in servers:
+                server.spawn()
+            # Long enough for new servers to form an ensemble, which these must not do.
+            done = servers[0].pando("ls", "/", "--timeout", "2s", check=False)
+            self.assertNotEqual(done.returncode, 0, done.stdout)
+            for server in servers:
+                self.assertEqual(server.http("/readyz")[0], 503)
+                self.assertEqual(server.metrics()["pando_storage_set_aside"], 1)
+                server.stop()
+        # An operator finds the missing files, and moves the data back.
+        for server, path in newest.items():
+            kept = (server.data_dir / "damaged").rename(self.folder / "kept")
+            self.assertIn(path.name, (kept / "why").read_text())
+            shutil.rmtree(server.data_dir)
+            kept.rename(server.data_dir)
+            (self.folder / f"segment-{server.id}").rename(path)
+            server.spawn()
+        for server in servers:
+            self.assert_repaired(server)
+
+
+class LeftAlone(RepairTest):
+    def assert_refused(self, server, says):
+        status, text = server.run_to_end()
+        self.assertEqual(status, 1, text)
+        self.assertIn(says, text)
+        self.assertFalse((server.data_dir / "damaged").exists())
+
+    def test_only_voter_rebuilds_its_tree_but_sets_no_data_aside(self):
+        server = self.server(*FLAGS).start()
+        self.write(server, 3)
+        server.stop()
+        shutil.rmtree(server.data_dir / "state-1")
+        server.spawn()
+        self.assert_repaired(server)
+        server.stop()
+        flip(server.data_dir / "identity")
+        self.assert_refused(server, "identity")
+        flip(server.data_dir / "identity")
+        delete(FILES["newest segment"](server))
+        self.assert_refused(server, "is missing")
+
+    def test_directory_that_is_not_this_members_data(self):
+        first, second, third = self.ensemble()
+        self.write(first)
+        backup = self.folder / "backup"
+        first.pando("snapshot", "save", backup)
+        for server in (first, second, third):
+            server.stop()
+            flip(server.data_dir / "CURRENT")
+            shutil.rmtree(server.data_dir / "wal")
+        (first.data_dir / "condemned").write_text("it has diverged")
+        flip(first.data_dir / "identity")
+        self.assert_refused(first, "it has diverged")
+        second.data_dir = third.data_dir
+        self.assert_refused(second, "belongs to server 3")
+        third.data_dir = self.folder / "restored"
+        first.pando("snapshot", "restore", backup, "--data-dir", third.data_dir, "--id", 3)
+        delete(third.data_dir / "identity")
+        self.assert_refused(third, "a restore was interrupted")
+
+    def test_scrub_only_reports_a_damaged_tree_if_repair_is_off(self):
+        server = self.server(*FLAGS, "--self-repair=off").start()
+        self.write(server, 3)
+        server.stop()
+        server.start()
+        flip(FILES["table"](server))
+        self.wait(server, lambda: damage_of(server)["last_part"] == "tree", "the scrub")
+        passes = server.metrics()["pando_scrub_passes_total"]
+        self.wait(server, lambda: server.metrics()["pando_scrub_passes_total"] > passes + 2, "more")
+        self.assertEqual(damage_of(server)["files"], 1)
+        self.write(server)
+
+    def test_damage_that_keeps_coming_back_stops_the_server(self):
+        server = self.server(*FLAGS).start()
+        self.write(server)
+        for count in range(1, 7):
+            self.wait(server, lambda n=count: whole_log(server).count(" serving ") == n, "serving")
+            delete(FILES["LevelDB's CURRENT"](server))
+        self.assertEqual(server.process.wait(30), 70)
+        self.assertIn("replace the disk", server.log())
+
+    def test_scrub_finds_nothing_in_files_that_change(self):
+        server = self.server("--wal-segment-bytes=64KiB", "--store-interval=1ms",
+                             "--scrub-interval=1ms", "--snapshot-wal-bytes=256KiB",
+                             "--changes-bytes=256KiB").start()
+        client = self.client(server)
+        client.create("/a")
+        written = 0
+        # Enough for LevelDB to write tables and compact them.
+        while written < 500 or server.metrics()["pando_scrub_passes_total"] < 5:
+            client.set("/a", os.urandom(100_000))
+            written += 1
+        self.assertGreater(server.metrics()["pando_scrub_bytes_total"], 0)
+        self.assertEqual(server.stop(), 0)
+        self.assertNotIn(FOUND, whole_log(server))
+
+
+if __name__ == "__main__":
+    unittest.main()
