@@ -1,7 +1,5 @@
 #include "watch/target_index.h"
 
-#include <algorithm>
-
 #include "base/check.h"
 #include "base/status.h"
 #include "model/path.h"
@@ -10,9 +8,11 @@ namespace pando::watch {
 
 void TargetIndex::Insert(const model::WatchTarget& target, Place place, Watch* watch) {
   ByPath& by_path = OfKind(target.kind);
-  by_path.path_bytes_max = std::max(by_path.path_bytes_max, target.path.size());
   Targets& targets = by_path.shards[ShardOf(HashOf(target.path))][target.path];
-  if (targets.empty()) ++by_path.paths;
+  if (targets.empty()) {
+    ++by_path.paths;
+    by_path.lengths.Add(target.path);
+  }
   const bool added = targets.emplace(place, watch).second;
   CHECK(added);
   ++size_;
@@ -30,25 +30,22 @@ void TargetIndex::Erase(const model::WatchTarget& target, Place place) {
   if (!found->second.empty()) return;
   shard.erase(found);
   if (shard.empty()) shard.rehash(0);  // frees its memory
-  if (--by_path.paths == 0) by_path.path_bytes_max = 0;
+  --by_path.paths;
+  by_path.lengths.Remove(target.path);
 }
 
 void TargetIndex::Find(const model::Change& change, std::vector<const Targets*>* found) const {
   found->clear();
-  FindAt(nodes_, change.path, found);
+  if (nodes_.lengths.MayHave(change.path)) FindAt(nodes_, change.path, found);
   const bool of_children =
       change.kind == model::ChangeKind::kCreated || change.kind == model::ChangeKind::kDeleted;
   // The root is not a child, although ParentPath returns the root for it.
   if (of_children && children_.paths > 0 && change.path != "/") {
-    FindAt(children_, model::ParentPath(change.path), found);
+    const std::string_view parent = model::ParentPath(change.path);
+    if (children_.lengths.MayHave(parent)) FindAt(children_, parent, found);
   }
-  if (subtrees_.paths == 0) return;
-  std::string_view ancestor = change.path;
-  FindAt(subtrees_, ancestor, found);
-  while (ancestor != "/") {
-    ancestor = model::ParentPath(ancestor);
-    FindAt(subtrees_, ancestor, found);
-  }
+  subtrees_.lengths.ForEachEnclosing(change.path,
+                                     [&](std::string_view top) { FindAt(subtrees_, top, found); });
 }
 
 void TargetIndex::FindWatchersOf(const std::string& path,
@@ -74,7 +71,6 @@ TargetIndex::ByPath& TargetIndex::OfKind(model::WatchTarget::Kind kind) {
 
 void TargetIndex::FindAt(const ByPath& by_path, std::string_view path,
                          std::vector<const Targets*>* found) {
-  if (path.size() > by_path.path_bytes_max) return;
   const size_t hash = HashOf(path);
   const Shard& shard = by_path.shards[ShardOf(hash)];
   const auto at = shard.find(base::View(path), hash);

@@ -16,6 +16,7 @@
 #include "absl/container/flat_hash_map.h"
 #include "model/change.h"
 #include "model/ids.h"
+#include "model/path_lengths.h"
 #include "model/watch.h"
 
 namespace pando::watch {
@@ -55,9 +56,7 @@ class TargetIndex {
   struct ByPath {
     std::array<Shard, size_t{1} << kShardBits> shards;
     size_t paths = 0;
-    // No path in `shards` is longer, so a longer one need not be hashed. Targets are mostly near
-    // the root, like that of the ZooKeeper port, and one command may change 100,000 nodes.
-    size_t path_bytes_max = 0;
+    model::PathLengths lengths;
   };
 
   static size_t HashOf(std::string_view path);

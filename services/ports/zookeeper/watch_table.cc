@@ -67,9 +67,11 @@ bool WatchTable::AddWithin(const WatchLimits& limits, Kind kind, std::string_vie
   ++held.watches;
   held.path_bytes += new_bytes;
   if (before == 0) held.paths.emplace(path);
-  paths_[base::View(path)][watcher] = before | BitOf(kind);
+  Watchers& watchers = paths_[base::View(path)];
+  if (watchers.empty()) lengths_.Add(path);
+  watchers[watcher] = before | BitOf(kind);
   ++watches_;
-  if (kind == Kind::kRecursive) ++recursive_;
+  if (kind == Kind::kRecursive) recursive_lengths_.Add(path);
   return true;
 }
 
@@ -103,7 +105,7 @@ bool WatchTable::Drop(std::string_view path, Kinds kinds, WatcherId watcher) {
   if (found == watchers->second.end() || (found->second & kinds) == 0) return false;
   const Kinds dropped = found->second & kinds;
   watches_ -= static_cast<size_t>(std::popcount(dropped));
-  if ((dropped & BitOf(Kind::kRecursive)) != 0) --recursive_;
+  if ((dropped & BitOf(Kind::kRecursive)) != 0) recursive_lengths_.Remove(path);
   if (dropped_) dropped_(path, watcher, static_cast<size_t>(std::popcount(dropped)));
   found->second &= static_cast<Kinds>(~kinds);
   const bool last = found->second == 0;
@@ -117,12 +119,15 @@ bool WatchTable::Drop(std::string_view path, Kinds kinds, WatcherId watcher) {
   }
   if (!last) return true;
   watchers->second.erase(found);
-  if (watchers->second.empty()) paths_.erase(watchers);
+  if (!watchers->second.empty()) return true;
+  lengths_.Remove(path);
+  paths_.erase(watchers);
   return true;
 }
 
 void WatchTable::Collect(std::string_view path, Kinds kinds, Kinds spent,
                          std::vector<WatcherId>* out) {
+  if (!lengths_.MayHave(path)) return;
   const auto watchers = paths_.find(base::View(path));
   if (watchers == paths_.end()) return;
   std::vector<WatcherId> spending;
@@ -135,15 +140,13 @@ void WatchTable::Collect(std::string_view path, Kinds kinds, Kinds spent,
 
 // A recursive watch gets the events of its path and of all descendants.
 void WatchTable::CollectRecursive(std::string_view path, std::vector<WatcherId>* out) const {
-  if (recursive_ == 0) return;
-  for (std::string_view at = path;; at = model::ParentPath(at)) {
-    if (const auto watchers = paths_.find(base::View(at)); watchers != paths_.end()) {
-      for (const auto& [watcher, held] : watchers->second) {
-        if ((held & BitOf(Kind::kRecursive)) != 0) out->push_back(watcher);
-      }
+  recursive_lengths_.ForEachEnclosing(path, [&](std::string_view top) {
+    const auto watchers = paths_.find(base::View(top));
+    if (watchers == paths_.end()) return;
+    for (const auto& [watcher, held] : watchers->second) {
+      if ((held & BitOf(Kind::kRecursive)) != 0) out->push_back(watcher);
     }
-    if (at == "/") return;
-  }
+  });
 }
 
 void WatchTable::Fire(const model::Change& change, std::vector<Firing>* out) {

@@ -26,6 +26,7 @@
 #include "jute/records.h"
 #include "model/acl.h"
 #include "model/change.h"
+#include "model/path_lengths.h"
 
 namespace pando::zookeeper {
 
@@ -124,7 +125,8 @@ class WatchTable {
   absl::flat_hash_map<std::string, Watchers> paths_;
   absl::flat_hash_map<WatcherId, Held> held_;
   size_t watches_ = 0;
-  size_t recursive_ = 0;  // number of recursive watches
+  model::PathLengths lengths_;            // of paths_
+  model::PathLengths recursive_lengths_;  // of the recursive watches
 };
 
 }  // namespace pando::zookeeper
