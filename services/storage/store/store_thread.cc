@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/exit.h"
 #include "base/log.h"
+#include "codec/key_reference.h"
 #include "model/limits.h"
 #include "store/background.h"
 #include "store/peers_file.h"
@@ -22,6 +23,13 @@ constexpr int kPausePerAttempt = 10;
 // A compaction rewrites the whole tree, so it waits until a share of it is deleted.
 constexpr uint64_t kReclaimBytesMin = model::kMiB;
 constexpr uint64_t kReclaimShare = 32;
+
+// REQUIRES: the core adds no more writes. Scans may be reading them if they are resolved already.
+void ResolveKeys(std::vector<io::StoreWrite>* writes) {
+  for (io::StoreWrite& write : *writes) {
+    if (write.changes != nullptr) codec::ResolveKeyReferences(*write.changes, &write.delta);
+  }
+}
 
 }  // namespace
 
@@ -211,24 +219,29 @@ void StoreThread::Run() {
 }
 
 bool StoreThread::TakeWork(Work* work) {
-  const base::MutexLock lock(&mutex_);
-  base::Duration early{0};
-  while (!install_ && discarded_.empty() && !peers_ && !WindowIsDue(&early)) {
-    if (!windows_.empty()) {
-      due_.WaitFor(&mutex_, early);
-      continue;
+  std::shared_ptr<Window> window;
+  {
+    const base::MutexLock lock(&mutex_);
+    base::Duration early{0};
+    while (!install_ && discarded_.empty() && !peers_ && !WindowIsDue(&early)) {
+      if (!windows_.empty()) {
+        due_.WaitFor(&mutex_, early);
+        continue;
+      }
+      flush_asked_ = false;
+      if (stopping_) return false;
+      due_.Wait(&mutex_);
     }
-    flush_asked_ = false;
-    if (stopping_) return false;
-    due_.Wait(&mutex_);
+    // Before any window: the windows queued now are for the state to be installed.
+    work->install = std::exchange(install_, std::nullopt);
+    work->discarded.swap(discarded_);
+    work->peers = std::exchange(peers_, std::nullopt);
+    if (work->install || !work->discarded.empty() || !WindowIsDue(&early)) return true;
+    window = std::move(windows_.front());
+    windows_.pop_front();
   }
-  // Before any window: the windows queued now are for the state to be installed.
-  work->install = std::exchange(install_, std::nullopt);
-  work->discarded.swap(discarded_);
-  work->peers = std::exchange(peers_, std::nullopt);
-  if (work->install || !work->discarded.empty() || !WindowIsDue(&early)) return true;
-  work->window = std::move(windows_.front());
-  windows_.pop_front();
+  ResolveKeys(&window->writes);
+  work->window = std::move(window);
   return true;
 }
 
@@ -348,7 +361,7 @@ StoreThread::Woken StoreThread::WaitToRetry(base::Instant until, bool for_old_st
 
 // Lets scans read `first`, which waits for space, and all windows behind it.
 void StoreThread::ShowBacklog(const std::shared_ptr<const Window>& first) {
-  std::vector<std::shared_ptr<const WindowWrites>> waiting = {{first, &first->writes}};
+  std::vector<std::shared_ptr<Window>> behind;
   {
     const base::MutexLock lock(&mutex_);
     // The queued windows are for the state to be installed.
@@ -357,8 +370,13 @@ void StoreThread::ShowBacklog(const std::shared_ptr<const Window>& first) {
     if (written_ <= readable_) return;
     for (const std::shared_ptr<Window>& window : windows_) {
       window->closed = true;
-      waiting.emplace_back(window, &window->writes);
+      behind.push_back(window);
     }
+  }
+  std::vector<std::shared_ptr<const WindowWrites>> waiting = {{first, &first->writes}};
+  for (const std::shared_ptr<Window>& window : behind) {
+    ResolveKeys(&window->writes);
+    waiting.emplace_back(window, &window->writes);
   }
   auto backlog = std::make_shared<const Backlog>(std::move(waiting));
   const model::Revision revision = backlog->mark().revision;
