@@ -1,6 +1,6 @@
 // The end of a session. Other clients wait for it, and it may delete 100,000 nodes. So siblings are
 // erased together: their parent is looked up once, and each of them is visited and decoded once.
-#include <algorithm>
+// Their paths move from the session to the changes, and long ones are never copied.
 #include <span>
 #include <utility>
 
@@ -22,56 +22,55 @@ std::vector<std::string> State::TakeEphemerals(model::SessionId id) {
   return paths;
 }
 
-void State::EraseEphemerals(std::span<std::string> paths, tree::Tree::LeafVisitor visit) {
-  tree_.EraseLeaves(
-      paths, [&](std::string& path, tree::DetachedNode& node, const codec::NodeRecord& record) {
-        if (const tree::Directory* directory = node->directory()) {
-          AddToDelta(codec::DirectoryKey(path), codec::EncodeDirectory(directory->record()),
-                     std::nullopt);
-        }
-        AddToDelta(codec::NodeKey(path), node->value(), std::nullopt);
-        IndexEphemeral(path, record.owner, node->value().size(), false);
-        IndexQuota(path, std::nullopt);
-        MarkQuotasDirty(path);
-        visit(path, node, record);
-        if (record.acl == 0) return;
-        --acls_.at(record.acl).users;
-        EraseAclIfUnused(record.acl);
-      });
+void State::EraseEphemerals(std::span<std::string> paths, uint32_t first_change,
+                            tree::Tree::LeafVisitor on_leaf, tree::Tree::ParentVisitor on_parent) {
+  using Of = codec::KeyReference::Of;
+  uint32_t change = first_change;
+  std::string dirty;  // a subtree whose quotas are all marked; empty: none
+  const auto erase = [&](const tree::Tree::Leaf& leaf) {
+    if (const tree::Directory* directory = leaf.node->directory()) {
+      AddToDelta({Of::kDirectory, change}, leaf.path, codec::EncodeDirectory(directory->record()),
+                 std::nullopt);
+    }
+    AddToDelta({Of::kNode, change++}, leaf.path, leaf.node->value(), std::nullopt);
+    IndexEphemeral(leaf.path, leaf.record.owner, leaf.node->value().size(), false);
+    IndexQuota(leaf.path, std::nullopt);
+    if (!quotas_.empty() && (dirty.empty() || !model::IsWithin(leaf.path, dirty))) {
+      MarkQuotasDirty(leaf.path);
+      dirty = quotas_.InnermostOf(leaf.path);
+    }
+    on_leaf(leaf);
+    if (leaf.record.acl == 0) return;
+    --acls_.at(leaf.record.acl).users;
+    EraseAclIfUnused(leaf.record.acl);
+  };
+  tree_.EraseLeaves(paths, erase, on_parent);
 }
 
 void Execution::EndSession(model::SessionId id) {
   std::vector<std::string> paths = state_->TakeEphemerals(id);
   if (changes_->size() < paths.size()) changes_->reserve(changes_->size() + paths.size());
-  // Short runs are still in the cache when they are erased, after their end has been found.
-  constexpr ptrdiff_t kRunMax = 256;
-  int64_t erased = 0;
-  for (auto begin = paths.begin(); begin != paths.end();) {
-    const std::string parent(model::ParentPath(*begin));
-    const auto is_child = [&](const std::string& path) {
-      return model::ParentPath(path) == parent;
-    };
-    const auto end =
-        std::find_if_not(begin + 1, begin + std::min(kRunMax, paths.end() - begin), is_child);
-    const auto parent_acl = state_->AclOf(state_->tree().Find(parent)->acl());
-    state_->EraseEphemerals({begin, end}, [&](std::string& path, tree::DetachedNode& node,
-                                              const codec::NodeRecord& record) {
-      const model::NamespaceId space = NamespaceIdOf(path);
-      const NodeKeeper keeper = KeeperFor(record);
-      changes_->push_back({.revision = revision_,
-                           .kind = model::ChangeKind::kDeleted,
-                           .path = std::move(path),
-                           .stat = node->stat(record),
-                           .acl = state_->AclOf(record.acl),
-                           .parent_acl = parent_acl,
-                           .space = space,
-                           .previous = KeepPrevious(record, keeper)});
-      if (keeper) *keeper = std::move(node);
-    });
-    erased += end - begin;
-    begin = end;
-    if (end == paths.end() || !is_child(*end)) CountChildren(parent, 0, std::exchange(erased, 0));
-  }
+  const auto next_change = [this] { return static_cast<uint32_t>(changes_->size()); };
+  const model::Namespace* space = nullptr;  // of the last node, and usually of the next one
+  const auto record_change = [&](const tree::Tree::Leaf& leaf) {
+    if (space == nullptr || !model::IsWithin(leaf.path, space->path)) {
+      space = namespaces().Of(leaf.path);
+    }
+    const NodeKeeper keeper = KeeperFor(leaf.record);
+    changes_->push_back({.revision = revision_,
+                         .kind = model::ChangeKind::kDeleted,
+                         .path = std::move(leaf.path),
+                         .stat = leaf.node->stat(leaf.record),
+                         .acl = state_->AclOf(leaf.record.acl),
+                         .parent_acl = state_->AclOf(leaf.parent_acl),
+                         .space = space == nullptr ? model::NamespaceId() : space->id,
+                         .previous = KeepPrevious(leaf.record, keeper)});
+    if (keeper) *keeper = std::move(leaf.node);
+  };
+  const auto count_in_parent = [&](std::string_view parent, int64_t erased) {
+    CountChildren(parent, 0, erased, next_change() - 1);
+  };
+  state_->EraseEphemerals(paths, next_change(), record_change, count_in_parent);
   state_->EraseSession(id);
 }
 

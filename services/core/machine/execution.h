@@ -158,7 +158,9 @@ class Execution {
   void DeleteNode(std::string path);
   // Deletes the nodes from the last to the first.
   void DeleteNodes(std::vector<std::string> paths);
-  void CountChildren(std::string_view parent, int64_t creates, int64_t deletes);
+  // `child_change` is as for State::PutDirectory.
+  void CountChildren(std::string_view parent, int64_t creates, int64_t deletes,
+                     std::optional<uint32_t> child_change = {});
 
   // end_session.cc
   // Deletes the session and its ephemeral nodes, all at one revision.

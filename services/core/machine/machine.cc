@@ -72,6 +72,13 @@ Applied Machine::Apply(model::Revision revision, const model::Command& command) 
   return End(Execution(&state_, revision, command, &changes_->changes).Run());
 }
 
+Applied Machine::ApplyWithKeyReferences(model::Revision revision, const model::Command& command) {
+  state_.AllowKeyReferences(true);
+  Applied applied = Apply(revision, command);
+  state_.AllowKeyReferences(false);
+  return applied;
+}
+
 void Machine::NameAuthor(const model::Command& command) {
   model::Author& author = changes_->author;
   author.identities = acl::Describe(command.identities);

@@ -53,8 +53,11 @@ class Machine {
 
   // --- Applying -------------------------------------------------------------------------------
 
-  // REQUIRES: revisions strictly increase over all four methods.
+  // REQUIRES: revisions strictly increase over all five methods.
   Applied Apply(model::Revision revision, const model::Command& command);
+  // As Apply, but faster for long paths: the delta may have references to the changes in the place
+  // of keys (codec/key_reference.h), which the store resolves.
+  Applied ApplyWithKeyReferences(model::Revision revision, const model::Command& command);
   Applied ApplyMembership(model::Revision revision, const model::Membership& membership);
   Applied ApplyNoop(model::Revision revision);
   // Turns the state of a restored backup into the first state of a new ensemble: keeps the nodes,

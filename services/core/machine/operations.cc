@@ -238,7 +238,8 @@ codec::AclId Execution::InternAcl(const model::Acl& acl) {
   return id;
 }
 
-void Execution::CountChildren(std::string_view parent, int64_t creates, int64_t deletes) {
+void Execution::CountChildren(std::string_view parent, int64_t creates, int64_t deletes,
+                              std::optional<uint32_t> child_change) {
   const tree::Node* node = state_->tree().Find(parent);
   CHECK(node != nullptr);
   codec::DirectoryRecord directory;
@@ -246,7 +247,7 @@ void Execution::CountChildren(std::string_view parent, int64_t creates, int64_t 
   directory.children_revision = revision_;
   directory.creates += creates;
   directory.deletes += deletes;
-  state_->PutDirectory(parent, directory);
+  state_->PutDirectory(parent, directory, child_change);
 }
 
 // --- Create -----------------------------------------------------------------------------------

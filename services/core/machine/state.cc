@@ -94,6 +94,20 @@ const std::optional<std::string>& State::AddToDelta(std::string key,
   return delta_.writes.back().value;
 }
 
+void State::AddToDelta(codec::KeyReference key, std::string_view path,
+                       std::optional<std::string_view> before, std::optional<std::string> after) {
+  CHECK(!in_transaction_);
+  // A shorter key is built faster than its parts are hashed.
+  constexpr size_t kCopiedPathBytesMax = 256;
+  if (key_references_allowed_ && path.size() > kCopiedPathBytesMax) {
+    digest_ += codec::DigestOfWrite(key.of, path, before, after);
+    delta_.writes.push_back({codec::EncodeKeyReference(key), std::move(after)});
+    return;
+  }
+  const bool of_node = key.of == codec::KeyReference::Of::kNode;
+  AddToDelta(of_node ? codec::NodeKey(path) : codec::DirectoryKey(path), before, std::move(after));
+}
+
 void State::Record(std::string key, std::optional<std::string_view> before,
                    std::optional<std::string> after) {
   if (in_transaction_)
@@ -152,7 +166,8 @@ void State::EraseNode(std::string_view path, NodeKeeper keeper) {
   MarkQuotasDirty(path);
 }
 
-void State::PutDirectory(std::string_view path, const codec::DirectoryRecord& directory) {
+void State::PutDirectory(std::string_view path, const codec::DirectoryRecord& directory,
+                         std::optional<uint32_t> child_change) {
   const tree::Node* node = tree_.Find(path);
   CHECK(node != nullptr);
   // The directory exists before its record: a node gets its first child first.
@@ -160,7 +175,12 @@ void State::PutDirectory(std::string_view path, const codec::DirectoryRecord& di
   if (node->directory() != nullptr && node->directory()->has_record()) {
     before = codec::EncodeDirectory(node->directory()->record());
   }
-  Record(codec::DirectoryKey(path), before, codec::EncodeDirectory(directory));
+  if (child_change) {
+    AddToDelta({codec::KeyReference::Of::kParentDirectory, *child_change}, path, before,
+               codec::EncodeDirectory(directory));
+  } else {
+    Record(codec::DirectoryKey(path), before, codec::EncodeDirectory(directory));
+  }
   SetDirectory(path, &directory);
 }
 
@@ -443,7 +463,9 @@ void State::IndexForReap(std::string_view path, bool present) {
   ReapIndex& index =
       node.record().kind == NodeKind::kTtl ? childless_ttl_nodes_ : emptied_containers_;
   if (present) {
-    index.emplace(*due, path);
+    // A container that was just emptied usually belongs at the end. The hint saves comparisons of
+    // its path with those of all others of its revision.
+    index.emplace_hint(index.end(), *due, path);
     index_bytes_ += IndexedBytes(path);
   } else {
     CHECK(index.erase({*due, std::string(path)}) == 1);

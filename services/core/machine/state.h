@@ -27,6 +27,7 @@
 #include "absl/container/flat_hash_map.h"
 #include "base/status.h"
 #include "base/time.h"
+#include "codec/key_reference.h"
 #include "codec/record.h"
 #include "machine/clock_offsets.h"
 #include "model/acl.h"
@@ -94,7 +95,10 @@ class State {
   // Deletes the node's record and its directory's, if it has one. REQUIRES: it has no children.
   // The node goes to `keeper`, if there is one; in a transaction, at the latest when that commits.
   void EraseNode(std::string_view path, NodeKeeper keeper);
-  void PutDirectory(std::string_view path, const codec::DirectoryRecord& directory);
+  // `child_change`, if set, is the index of a change of one of the node's children; it REQUIRES
+  // that there is no transaction.
+  void PutDirectory(std::string_view path, const codec::DirectoryRecord& directory,
+                    std::optional<uint32_t> child_change = {});
   // Returns the id by which nodes refer to `acl`; records the ACL if it is new.
   codec::AclId InternAcl(const model::Acl& acl);
 
@@ -102,9 +106,11 @@ class State {
   // Returns the paths of the session's ephemeral nodes in ascending order, and empties its index
   // of them at once. REQUIRES: no transaction; the caller erases all these nodes next.
   std::vector<std::string> TakeEphemerals(model::SessionId id);
-  // Erases some of these: siblings, in their order. Does not count them in their parent's
-  // directory. `visit` is as for Tree::EraseLeaves; it may look up the node's ACL.
-  void EraseEphemerals(std::span<std::string> paths, tree::Tree::LeafVisitor visit);
+  // Erases these nodes, with visitors as for Tree::EraseLeaves. `on_leaf` may look up ACLs, and
+  // adds one change for each node; the first gets the index `first_change`. `on_parent` counts the
+  // nodes in their parent's directory.
+  void EraseEphemerals(std::span<std::string> paths, uint32_t first_change,
+                       tree::Tree::LeafVisitor on_leaf, tree::Tree::ParentVisitor on_parent);
   // Deletes the session and its kept replies. REQUIRES: it owns no ephemeral nodes.
   void EraseSession(model::SessionId id);
   void PutKeptReply(model::SessionId id, model::RequestId request,
@@ -128,6 +134,8 @@ class State {
   // Deletes the ensemble's id, its members, and the last numbers of their commands.
   void EraseEnsemble();
 
+  // Whether the delta may have references in the place of long keys (codec/key_reference.h).
+  void AllowKeyReferences(bool allowed) { key_references_allowed_ = allowed; }
   // Ends a command: returns everything written since the last call. Before that, updates the nodes
   // that show the usage of quotas: once per command, however many nodes it has changed.
   model::Delta TakeDelta();
@@ -166,6 +174,10 @@ class State {
   const std::optional<std::string>& AddToDelta(std::string key,
                                                std::optional<std::string_view> before,
                                                std::optional<std::string> after);
+  // The same for a record of the node at `path`, whose key follows from a change. REQUIRES: no
+  // transaction.
+  void AddToDelta(codec::KeyReference key, std::string_view path,
+                  std::optional<std::string_view> before, std::optional<std::string> after);
   // Updates digest, delta and journal for a record that is not a node.
   void Record(std::string key, std::optional<std::string_view> before,
               std::optional<std::string> after);
@@ -238,6 +250,7 @@ class State {
 
   uint64_t digest_ = 0;
   model::Delta delta_;
+  bool key_references_allowed_ = false;
   bool in_transaction_ = false;
   // The size of delta_ and the digest when the transaction began.
   size_t delta_before_ = 0;

@@ -42,6 +42,12 @@ std::vector<std::string_view> Quotas::Of(std::string_view path) const {
   return paths;
 }
 
+std::string_view Quotas::InnermostOf(std::string_view path) const {
+  const std::vector<Branch*> along = Along(path);
+  if (along.empty() || !along.back()->children.empty()) return {};
+  return along.back()->top;
+}
+
 void Quotas::Put(std::string_view path, const Limits& limits) {
   CHECK(path != "/");
   Branch* at = &root_;

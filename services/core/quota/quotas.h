@@ -31,6 +31,9 @@ class Quotas {
   // The paths of the quotas that apply to the node at `path`, the nearest first. Valid until a
   // quota is erased.
   std::vector<std::string_view> Of(std::string_view path) const;
+  // Returns the one of these that has no other quota below it; empty if there is none. All paths
+  // within it have the same quotas.
+  std::string_view InnermostOf(std::string_view path) const;
 
   void Put(std::string_view path, const Limits& limits);
   // Has no effect if there is none.

@@ -121,7 +121,7 @@ void Applier::StartJob() {
   jobs_.Start(
       [entry, command, applied](LendableState::Contents& lent) {
         const std::shared_ptr<const model::Namespaces> before = lent.machine->namespaces();
-        *applied = lent.machine->Apply(entry->index, *command);
+        *applied = lent.machine->ApplyWithKeyReferences(entry->index, *command);
         if (lent.machine->namespaces() != before) return;
         lent.streams.Match(entry->index, applied->changes);
       },

@@ -18,6 +18,14 @@ model::Usage OwnUsage(std::string_view value) {
   return {.nodes = 1, .bytes = static_cast<int64_t>(model::DataBytes(record.data))};
 }
 
+// Starts to load memory into the cache. It need not belong to the process.
+void Prefetch(const void* begin, size_t bytes) {
+  constexpr size_t kCacheLineBytes = 64;
+  for (size_t at = 0; at < bytes; at += kCacheLineBytes) {
+    __builtin_prefetch(static_cast<const char*>(begin) + at);
+  }
+}
+
 }  // namespace
 
 // --- Node -------------------------------------------------------------------------------------
@@ -296,21 +304,73 @@ DetachedNode Tree::EraseNode(std::string_view path) {
   return Detach(node);
 }
 
+// Counts changes in usage below a sequence of parents. A directory is updated once, when the
+// sequence leaves its subtree, and not once for each parent below it.
+class Tree::DeferredUsage {
+ public:
+  explicit DeferredUsage(Tree* tree) : tree_(tree) {}
+
+  // `links` lead from the root to the parent.
+  void Add(std::span<const Link> links, const model::Usage& change) {
+    while (!pending_.empty() && (pending_.size() > links.size() ||
+                                 pending_.back().node != links[pending_.size() - 1].node())) {
+      CountLast();
+    }
+    for (const Link& link : links.subspan(pending_.size())) pending_.push_back({link.node(), {}});
+    pending_.back().change += change;
+  }
+  void CountAll() {
+    while (!pending_.empty()) CountLast();
+  }
+
+ private:
+  struct Pending {
+    Node* node;
+    model::Usage change;
+  };
+
+  void CountLast() {
+    Pending last = pending_.back();
+    pending_.pop_back();
+    if (!pending_.empty()) pending_.back().change += last.change;
+    const Link link{&last.node, 0};
+    Count({&link, 1}, last.change);
+    tree_->DropIfUnused(last.node);
+  }
+
+  Tree* const tree_;
+  std::vector<Pending> pending_;  // from the root on
+};
+
+void Tree::EraseLeaves(std::span<std::string> paths, LeafVisitor on_leaf, ParentVisitor on_parent) {
+  DeferredUsage usage(this);
+  std::string parent_path;
+  while (!paths.empty()) {
+    parent_path = model::ParentPath(paths.front());
+    const Trail trail = Descend(parent_path);
+    CHECK(trail.complete);
+    finger_.resize(trail.links.size());
+    const model::Usage change = EraseSiblings(trail.last(), parent_path, &paths, on_leaf);
+    usage.Add(trail.links, change);
+    on_parent(parent_path, -change.nodes);
+  }
+  usage.CountAll();
+}
+
 // Adjacent children leave the B-tree together: one by one, each would move its neighbours.
-void Tree::EraseLeaves(std::span<std::string> paths, LeafVisitor visit) {
-  CHECK(!paths.empty());
-  const std::string_view parent_path = model::ParentPath(paths.front());
+model::Usage Tree::EraseSiblings(Node* parent, std::string_view parent_path,
+                                 std::span<std::string>* paths, LeafVisitor on_leaf) {
   const size_t name_at = parent_path == "/" ? 1 : parent_path.size() + 1;
-  const Trail trail = Descend(parent_path);
-  CHECK(trail.complete);
-  finger_.resize(trail.links.size());
-  Node* parent = trail.last();
+  const codec::AclId parent_acl = parent->acl();
   Children& children = parent->directory_->children_;
   model::Usage change;
   // The children from `first` up to `next` are freed. No search may see them.
   auto first = children.end();
   auto next = first;
-  for (std::string& path : paths) {
+  do {
+    std::string& path = paths->front();
+    *paths = paths->subspan(1);
+    if (!paths->empty()) Prefetch(paths->front().data(), paths->front().size());
     const std::string_view name = std::string_view(path).substr(name_at);
     if (next == children.end() || next->node->name() != name) {
       children.refs_.erase(first, next);
@@ -318,7 +378,7 @@ void Tree::EraseLeaves(std::span<std::string> paths, LeafVisitor visit) {
       CHECK(next != children.end());
     }
     DetachedNode node = Detach((next++)->node);
-    if (next != children.end()) __builtin_prefetch(next->node);
+    if (next != children.end()) Prefetch(next->node, sizeof(Node) + name.size());
     if (node->directory_ != nullptr) {
       CHECK(node->directory_->children_.empty());
       heap_bytes_ -= kDirectoryHeapBytes;
@@ -326,11 +386,10 @@ void Tree::EraseLeaves(std::span<std::string> paths, LeafVisitor visit) {
     const codec::NodeRecord record = node->record();
     change -= {.nodes = 1, .bytes = static_cast<int64_t>(model::DataBytes(record.data))};
     children.name_bytes_ -= name.size();
-    visit(path, node, record);
-  }
+    on_leaf({path, node, record, parent_acl});
+  } while (!paths->empty() && model::ParentPath(paths->front()) == parent_path);
   children.refs_.erase(first, next);
-  Count(finger_, change);
-  DropIfUnused(parent);
+  return change;
 }
 
 void Tree::PutDirectory(std::string_view path, const codec::DirectoryRecord& record) {

@@ -185,12 +185,21 @@ class Tree {
   void Restore(std::string_view path, DetachedNode node);
   // REQUIRES: the node exists and has neither children nor a directory record.
   DetachedNode EraseNode(std::string_view path);
-  // Erases siblings in one pass over their directory, and frees them. Calls `visit` for each first,
-  // which may take the path and the node but must not use the tree. REQUIRES: `paths` are in
-  // ascending order, and their nodes exist and have no children.
-  using LeafVisitor = absl::FunctionRef<void(std::string& path, DetachedNode& node,
-                                             const codec::NodeRecord& record)>;
-  void EraseLeaves(std::span<std::string> paths, LeafVisitor visit);
+  // Erases nodes and frees them, adjacent siblings in one pass over their directory. REQUIRES:
+  // `paths` are in ascending order, and their nodes exist and have no children.
+  //
+  // `on_leaf` is called for each node before it is freed. It may take the path and the node, but
+  // must not use the tree. `on_parent` is called after each run of siblings, with their number. It
+  // may look up nodes and put directories, but usages are only right again at the end.
+  struct Leaf {
+    std::string& path;
+    DetachedNode& node;
+    const codec::NodeRecord& record;
+    codec::AclId parent_acl;
+  };
+  using LeafVisitor = absl::FunctionRef<void(const Leaf& leaf)>;
+  using ParentVisitor = absl::FunctionRef<void(std::string_view parent, int64_t erased)>;
+  void EraseLeaves(std::span<std::string> paths, LeafVisitor on_leaf, ParentVisitor on_parent);
   // REQUIRES: the node exists.
   void PutDirectory(std::string_view path, const codec::DirectoryRecord& record);
   // REQUIRES: the node exists and has a directory record but no children.
@@ -221,11 +230,17 @@ class Tree {
     std::span<const Link> above_last() const { return links.first(links.size() - 1); }
   };
 
+  class DeferredUsage;
+
   Trail Descend(std::string_view path) const;
   Node* FindMutable(std::string_view path) const;
   // Puts `node` at `path`, to which `trail` leads. Returns the node that was there, or null.
   DetachedNode Attach(const Trail& trail, std::string_view path, Node* node);
   DetachedNode Detach(Node* node);
+  // Erases the children of `parent` with which `*paths` begins, and removes them from `*paths`.
+  // Returns the change in usage, which is not counted yet.
+  model::Usage EraseSiblings(Node* parent, std::string_view parent_path,
+                             std::span<std::string>* paths, LeafVisitor on_leaf);
   Directory* DirectoryOf(Node* node);
   void DropIfUnused(Node* node);
   // Adds `change`, the change in usage of a node, to the directories of its ancestors.

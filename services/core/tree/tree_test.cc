@@ -1,5 +1,6 @@
 #include "tree/tree.h"
 
+#include <algorithm>
 #include <map>
 #include <set>
 #include <string>
@@ -56,33 +57,45 @@ TEST(Tree, ErasingLeavesTogetherEqualsErasingThemOneByOne) {
   for (uint64_t seed = 0; seed < 20; ++seed) {
     SCOPED_TRACE(testing::Message() << "seed " << seed);
     base::Rng rng(seed);
-    const std::string parent = seed % 2 == 0 ? "/" : "/p";
+    const std::vector<std::string> parents = {"/", "/1200p", "/1200p/1100q", "/1200p/1100q/r",
+                                              "/s"};
     Tree together;
     Tree singly;
     std::vector<std::string> all;
     std::vector<std::string> erased;
-    for (int i = 1'000; i < 1'400; ++i) all.push_back(model::JoinPath(parent, std::to_string(i)));
+    for (const std::string& parent : parents) {
+      for (int i = 1'000; i < 1'400; ++i) all.push_back(model::JoinPath(parent, std::to_string(i)));
+    }
+    std::sort(all.begin(), all.end());
     for (Tree* tree : {&together, &singly}) {
-      tree->PutNode("/", Value(""));
-      tree->PutNode("/p", Value(""));
+      for (const std::string& path : parents) tree->PutNode(path, Value(""));
       for (const std::string& path : all) tree->PutNode(path, Value(path));
     }
     for (const std::string& path : all) {
-      if (seed < 2 || rng.Below(20) < seed) erased.push_back(path);
+      if (seed == 0 || rng.Below(20) < seed) erased.push_back(path);
     }
-    for (const std::string& path : erased) singly.EraseNode(path);
+    std::map<std::string, int64_t> uncounted;
+    for (const std::string& path : erased) {
+      singly.EraseNode(path);
+      ++uncounted[std::string(model::ParentPath(path))];
+    }
     std::vector<std::string> paths = erased;
     std::vector<std::string> visited;
-    together.EraseLeaves(paths,
-                         [&](std::string& path, DetachedNode&, const codec::NodeRecord& node) {
-                           EXPECT_EQ(node.data, path);
-                           visited.push_back(std::move(path));
-                         });
+    together.EraseLeaves(
+        paths,
+        [&](const Tree::Leaf& leaf) {
+          EXPECT_EQ(leaf.record.data, leaf.path);
+          visited.push_back(std::move(leaf.path));
+        },
+        [&](std::string_view parent, int64_t count) { uncounted[std::string(parent)] -= count; });
     EXPECT_EQ(visited, erased);
     for (const std::string& path : all) {
       EXPECT_EQ(together.Find(path) != nullptr, singly.Find(path) != nullptr) << path;
     }
-    EXPECT_EQ(together.UsageOf("/"), singly.UsageOf("/"));
+    for (const std::string& parent : parents) {
+      EXPECT_EQ(uncounted[parent], 0) << parent;
+      EXPECT_EQ(together.UsageOf(parent), singly.UsageOf(parent)) << parent;
+    }
     EXPECT_EQ(together.heap_bytes(), singly.heap_bytes());
     EXPECT_EQ(together.Find("/")->directory()->children().name_bytes(),
               singly.Find("/")->directory()->children().name_bytes());
