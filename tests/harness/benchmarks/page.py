@@ -76,7 +76,7 @@ def long_requests(saved):
         if row.figure.startswith("longest wait"):
             waits.setdefault(row.what, []).append(cell(row))
     return markdown(("case", "once, ms", "ten times at once, ms"),
-                    ((what, *cells) for what, cells in waits.items()))
+                    ((what, *cells, "")[:3] for what, cells in waits.items()))
 
 
 def lower_bounds(saved):
