@@ -87,10 +87,11 @@ class Readme(harness.TestCase):
                     dev.stdin.write(command + "\n")
                     dev.stdin.flush()
                     answer = {"kill": "is killed", "start": "serves", "partition": "is cut off",
-                              "heal": "reaches the others", "status": "LEADER"}
+                              "heal": "reaches the others", "status": "LEADER",
+                              "wipe": "votes again"}
                     self.wait_for(lines, answer[command.split()[0]])
                     typed.append(command.split()[0])
-        self.assertEqual(set(typed), {"kill", "start", "partition", "heal", "status"})
+        self.assertEqual(set(typed), {"kill", "start", "partition", "heal", "status", "wipe"})
         for change in ("CREATED      /still-here", "DELETED      /still-here"):
             harness.wait_until(lambda: change in watched(), 20, change)
             self.assertEqual(watched().count(change), 1)
