@@ -428,9 +428,6 @@ pub struct MemberStatus {
     /// Addresses of the member.
     #[prost(message, optional, tag = "9")]
     pub addresses: ::core::option::Option<ServerAddresses>,
-    /// The leader's verdict on the member. Only healthy voters count when you ask whether one can stop.
-    #[prost(enumeration = "MemberHealth", tag = "10")]
-    pub health: i32,
 }
 /// Status of the ensemble.
 #[derive(Clone, PartialEq, ::prost::Message)]
@@ -467,9 +464,6 @@ pub struct Member {
     /// Highest state machine version that the member's binary supports.
     #[prost(int32, tag = "6")]
     pub machine_version_max: i32,
-    /// Whether the member is a learner that the leader promotes once it has caught up.
-    #[prost(bool, tag = "7")]
-    pub becomes_voter: bool,
 }
 /// Request for the members.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
@@ -504,10 +498,6 @@ pub struct AddMemberRequest {
     /// server first connects.
     #[prost(fixed64, tag = "4")]
     pub storage_id: u64,
-    /// If set, the leader promotes the learner once it has caught up; the server need not run yet. This
-    /// also applies to a learner that exists. INVALID_ARGUMENT until all servers support it.
-    #[prost(bool, tag = "5")]
-    pub becomes_voter: bool,
 }
 /// Confirms that the learner is a member.
 #[derive(Clone, PartialEq, ::prost::Message)]

@@ -14,10 +14,13 @@ use tonic_prost_build::{configure, Config, FileDescriptorSet};
 
 /// The fields that messages of release 0.1.0 have gained.
 const ADDED_FIELDS: &[(&str, &[&str])] = &[
+    ("AddMemberRequest", &["becomes_voter"]),
     ("CampaignRequest", &["claim_id"]),
     ("DescribeResponse", &["other_holders", "holders_count"]),
     ("LockPlace", &["mode", "permits"]),
     ("LockRequest", &["mode", "permits", "claim_id"]),
+    ("Member", &["becomes_voter"]),
+    ("MemberStatus", &["health"]),
     ("ResignRequest", &["name", "claim_id"]),
     ("TransactOperation", &["import_stat"]),
     ("TransactResult", &["import_stat"]),

@@ -19,6 +19,26 @@ fn literals_of_the_first_release_are_the_same_requests() {
     let v1::LockPlace { session_id: _, ownership_path: _, fencing_token: _, since_ms: _, data: _ } =
         Default::default();
     let v1::WalkEntry { path: _, stat: _, data: _, acl: _ } = Default::default();
+    let v1::AddMemberRequest { header: _, id: _, addresses: _, storage_id: _ } = Default::default();
+    let v1::Member {
+        id: _,
+        storage_id: _,
+        role: _,
+        addresses: _,
+        machine_version_min: _,
+        machine_version_max: _,
+    } = Default::default();
+    let v1::MemberStatus {
+        id: _,
+        role: _,
+        term: _,
+        applied_revision: _,
+        lag: _,
+        disk_bytes: _,
+        version: _,
+        reachable: _,
+        addresses: _,
+    } = Default::default();
     let pando::Options {
         endpoints: _,
         session_timeout: _,
