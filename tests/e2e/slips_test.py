@@ -1,5 +1,6 @@
 """Slips of an operator, with real servers: lists of members, old copies of data, and clones."""
 
+import json
 import shutil
 import unittest
 
@@ -83,7 +84,8 @@ class Slips(harness.TestCase):
         shutil.rmtree(founder.data_dir)
         founder.start()
         self.assertEqual(founder.pando("ls", "/").stdout, "kept\n")
-        self.assertEqual(founder.pando("member", "ls").stdout.count("VOTER"), 3)
+        members = json.loads(founder.pando("member", "ls", "-o", "json").stdout)
+        self.assertEqual([member["role"] for member in members], ["VOTER"] * 3)
 
     def test_a_clone_is_refused_and_the_member_stays(self):
         follower = self.ensemble.start().followers()[0]

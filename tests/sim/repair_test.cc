@@ -242,6 +242,22 @@ TEST_F(RepairTest, ARemovedServerIsTakenBackOnlyOnRequest) {
   EXPECT_TRUE(Write(follower_, "x")->ok());
 }
 
+TEST_F(RepairTest, AFutureVotersPlaceIsNotFilledByAServerElsewhere) {
+  StartThree();
+  ASSERT_TRUE(Administer(leader_, io::RemoveMember{ServerId(follower_)})->ok());
+  ServerOf(follower_).Kill();
+  ASSERT_TRUE(Administer(leader_, NewVoter(follower_))->ok());
+  SimServerOptions options = options_;
+  options.id = ServerId(follower_);
+  options.host = ServerId(100);
+  SimServer impostor(&schedule_, base::Rng(100), options);
+  impostor.Start();
+  schedule_.RunFor(seconds(3));
+  Start(follower_);
+  schedule_.RunFor(seconds(5));
+  EXPECT_TRUE(VotesWithItsDisk(follower_));
+}
+
 // An operator's script removes a server that has just repaired itself, and then promotes it.
 TEST_F(RepairTest, APromotionTakesBackARemovedServerThatStillRuns) {
   StartThree();

@@ -30,7 +30,11 @@ void Founding::CheckOwnPlace() {
 
 void Founding::CheckRejoined() {
   if (ctx_.state.lent()) return;
-  const model::Member* self = ctx_.state.machine().membership().Find(ctx_.options.id);
+  // The log of a restored ensemble may have no membership until that changes.
+  const model::Membership& applied = ctx_.state.machine().membership();
+  const bool only_initial = applied.members.empty() && ctx_.state.cluster();
+  const model::Member* self =
+      (only_initial ? ctx_.raft.membership() : applied).Find(ctx_.options.id);
   const bool has_place = self != nullptr && self->storage == ctx_.options.storage;
   const bool early = Is(model::Mutant::kRepairEndsEarly) && ctx_.Follows();
   if ((!has_place || self->becomes_voter) && !early) return;

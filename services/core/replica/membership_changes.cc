@@ -265,11 +265,9 @@ void MembershipChanges::FollowAnnouncements() {
   if (ctx_.raft.transferring()) return;
   model::Membership next = ctx_.raft.membership();
   for (model::Member& member : next.members) {
-    const io::PeerHello* hello = peers_.channels().Of(member.id);
+    const io::PeerHello* hello = peers_.FindServerOf(member);
     const bool is_self = member.id == ctx_.options.id;
-    if (!is_self && (hello == nullptr || (member.storage && member.storage != hello->storage))) {
-      continue;
-    }
+    if (!is_self && hello == nullptr) continue;
     model::Member described = Described(member, is_self ? ctx_.options.self : hello->self);
     if (!is_self) described.storage = hello->storage;
     if (!is_self && !member.storage && hello->wants_vote && ctx_.HasSelfRepairVersion()) {

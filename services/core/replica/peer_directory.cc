@@ -383,6 +383,18 @@ void PeerDirectory::OnStrangerAnswered(model::ServerId id) {
   ReviewSoon();
 }
 
+// A vote is not given away to whoever has the id: that server must ask to join, or be at the
+// address.
+const io::PeerHello* PeerDirectory::FindServerOf(const model::Member& member) const {
+  const auto found = channels_.all().find(member.id);
+  if (found == channels_.all().end()) return nullptr;
+  const io::PeerHello& hello = found->second.hello;
+  const bool fits = member.storage
+                        ? member.storage == hello.storage
+                        : !member.becomes_voter || hello.joins || found->second.has_address;
+  return fits ? &hello : nullptr;
+}
+
 const io::PeerHello* PeerDirectory::FindReplacement(const model::Member& member) const {
   const auto found = channels_.all().find(member.id);
   const raft::Progress* progress = ctx_.raft.FindProgress(member.id);

@@ -72,6 +72,8 @@ class PeerDirectory {
   void Invite(model::ServerId id);
   // For a leader: a server that is no member has answered a heartbeat.
   void OnStrangerAnswered(model::ServerId id);
+  // For a leader: returns the connected server that is `member`, or is to fill its empty place.
+  const io::PeerHello* FindServerOf(const model::Member& member) const;
   // For a leader: returns the connected server that is to replace `member`, or null. That is a
   // server with its id and other data, which has answered at its address while the member is
   // silent.
