@@ -22,6 +22,7 @@ from harness import http2
 from harness import zookeeper_client as zk
 from harness.protobuf import field, varint
 
+FUTURE_VOTER = 9
 CLOCK_AHEAD = """
 #include <sys/syscall.h>
 #include <time.h>
@@ -74,11 +75,17 @@ def write_kinds_of_version_4(server, top):
         reader.call(zk.CLOSE)
 
 
+def write_kinds_of_version_5(server):
+    """The server never runs, so the membership keeps a learner that becomes a voter."""
+    contents.pando(server, "member", "add", FUTURE_VOTER, "127.0.0.1:17491", "--voter")
+
+
 def describe(server, folder, owners):
     """`owners` is {the top of a call of write_every_kind: its session}, the oldest first."""
     last = f"{list(owners)[-1]}/members/a"
     expected = {"owners": owners, "nodes": contents.nodes(server),
-                "history": contents.history(server, "/app", last=last)}
+                "history": contents.history(server, "/app", last=last),
+                "future_voter": FUTURE_VOTER}
     (folder / "expected.json").write_text(json.dumps(expected))
 
 
@@ -90,6 +97,7 @@ def store(top, name, count):
         owners = {"/app/old": contents.write_every_kind(servers[0], "/app/old")}
         write_kinds_of_version_3(servers[0], "/app/old")
         write_kinds_of_version_4(servers[0], "/app/old")
+        write_kinds_of_version_5(servers[0])
         for server in servers:
             harness.wait_until(lambda at=server.data_dir: list(at.glob("snapshots/*.snapshot")), 30,
                                "a snapshot")

@@ -75,6 +75,11 @@ class StoredData(harness.TestCase):
                     if f"{top}/shared" in expected["nodes"]:
                         self.assert_namespace_holds(servers[-1], f"{top}/shared")
                     self.assert_session_continues(servers[-1], top, *session)
+                if expected.get("future_voter"):
+                    listed = contents.pando(servers[0], "member", "ls", "-o", "json")
+                    members = json.loads(listed.stdout)
+                    self.assertEqual([one["id"] for one in members if one["becomes_voter"]],
+                                     [expected["future_voter"]])
                 changed = contents.nodes(servers[0])
             # What today's server has added to the old files, it reads again.
             with running(folder, count) as servers:
