@@ -17,7 +17,7 @@ namespace pando::server {
 namespace {
 
 Damage DamageOf(DamagedPart part, const absl::Status& status) {
-  return {part, std::string(status.message())};
+  return {part, absl::StrCat(status.message())};
 }
 
 ScrubbedFile TextFile(const FileOwners& owners, const std::string& name, DamagedPart part) {
@@ -30,7 +30,7 @@ ScrubbedFile TextFile(const FileOwners& owners, const std::string& name, Damaged
     owners.record->Add(DamageOf(part, damage));
     if (!written.ok()) {
       base::Log(base::Severity::kError, "cannot replace a damaged file",
-                {{"error", std::string(written.message())}});
+                {{"error", absl::StrCat(written.message())}});
     }
     return written.ok();
   };
@@ -45,7 +45,7 @@ ScrubbedFile LogSegment(const FileOwners& owners, const wal::Segment& segment) {
     return base::Annotate(wal::VerifySegment(file->get(), segment.name, segment.bytes), path);
   };
   const auto repair = [=](const absl::Status& damage) {
-    owners.log->NoteDamage(segment.name, std::string(damage.message()));
+    owners.log->NoteDamage(segment.name, absl::StrCat(damage.message()));
     return true;
   };
   return {path, verify, repair};

@@ -68,8 +68,9 @@ class DamagedWal : public testing::Test {
     wal_.reset();
     const Options options{.segment_bytes = 4 * kBlock, .keep_from = model::Revision(stored + 1)};
     auto wal = Wal::Open(disk_.get(), "wal", options, base::Rng(++seed_), &recovered_);
-    if (wal.ok()) wal_ = *std::move(wal);
-    return wal.status();
+    if (!wal.ok()) return wal.status();
+    wal_ = *std::move(wal);
+    return absl::OkStatus();
   }
   void Write(io::Append append) {
     ASSERT_EQ(wal_->Write(std::vector{std::move(append)}), absl::OkStatus());
