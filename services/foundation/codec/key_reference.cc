@@ -28,7 +28,7 @@ std::string EncodeKeyReference(KeyReference reference) {
 void ResolveKeyReferences(const model::ChangeBatch& changes, model::Delta* delta) {
   for (model::RecordWrite& write : delta->writes) {
     if (!write.key.starts_with(kReferenceMark)) continue;
-    base::Reader reader(std::string_view(write.key).substr(1));
+    base::Reader reader(std::string_view{write.key}.substr(1));
     const auto of = static_cast<KeyReference::Of>(reader.Byte());
     const uint32_t change = reader.Fixed32();
     CHECK(reader.done());
