@@ -8,6 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
+#include "model/limits.h"
 #include "model/memory.h"
 
 namespace pando::replica {
@@ -15,6 +16,10 @@ namespace {
 
 // The time between two attempts to hand over.
 constexpr base::Duration kOverloadTransferInterval = std::chrono::seconds(5);
+// The effects of one command can exceed the limit of the store's lag by themselves: the end of a
+// session has all its paths. Refusing writes would not free that memory any sooner, and would stop
+// all clients for the seconds that the store needs. So one write above this size is not counted.
+constexpr size_t kOutsizedBytesMin = 4 * model::kCommandBytesMax;
 
 }  // namespace
 
@@ -31,6 +36,7 @@ void Storage::Write(const model::Entry& entry, model::Delta&& delta,
   const size_t bytes = delta.bytes() + (changes ? changes->bytes() : 0);
   unstored_.emplace_back(entry.index, bytes);
   unstored_bytes_ += bytes;
+  if (bytes > kOutsizedBytesMin && bytes > outsized_.second) outsized_ = unstored_.back();
   ctx_.adapters.store->Write({.revision = entry.index,
                               .term = entry.term,
                               .digest = ctx_.state.machine().digest(),
@@ -46,6 +52,7 @@ void Storage::OnStored(const io::Stored& stored) {
     unstored_bytes_ -= unstored_.front().second;
     unstored_.pop_front();
   }
+  if (outsized_.first <= stored_) outsized_ = {};
   ctx_.state.streams().Stored(stored.revision, stored.oldest_change, stored.kept.get());
 }
 
@@ -54,6 +61,7 @@ void Storage::OnInstalled(model::Revision revision) {
   first_kept_ = std::max(first_kept_, revision + 1);
   unstored_.clear();
   unstored_bytes_ = 0;
+  outsized_ = {};
 }
 
 void Storage::OnDiskSpace(const io::DiskSpace& space) {
@@ -86,7 +94,7 @@ void Storage::UpdateMemoryLimits() {
 // to a quarter. So refusals start early and do not flicker.
 void Storage::UpdateRefusals(size_t unapplied_bytes, bool split) {
   no_space_ = disk_free_bytes_ == 0;
-  store_lags_ = unstored_bytes_ > unstored_bytes_max_ / (store_lags_ ? 4 : 2);
+  store_lags_ = LagBytes() > unstored_bytes_max_ / (store_lags_ ? 4 : 2);
   if (!store_lags_) store_kept_up_ = ctx_.now;
   overloaded_ = store_lags_ || split ||
                 std::max(ctx_.raft.uncommitted_bytes(), unapplied_bytes) > entry_bytes_max_ / 2;

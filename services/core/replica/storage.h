@@ -44,7 +44,7 @@ class Storage {
   void TransferIfOverloaded(bool slow_disk);
 
   // The store lags so far behind that no entries are applied.
-  bool Stalled() const { return unstored_bytes_ >= unstored_bytes_max_; }
+  bool Stalled() const { return LagBytes() >= unstored_bytes_max_; }
   // The ensemble's disks are full, and this server can still write what frees space.
   bool MayUseReserve() const { return ctx_.raft.leader_no_space() && (!no_space_ || has_reserve_); }
   bool no_space() const { return no_space_; }
@@ -54,6 +54,8 @@ class Storage {
   void FillIn(Gauges* gauges) const;
 
  private:
+  size_t LagBytes() const { return unstored_bytes_ - outsized_.second; }
+
   Context& ctx_;
   // The first entry that the log on disk must have. Earlier ones may be deleted.
   model::Revision first_kept_;
@@ -63,6 +65,8 @@ class Storage {
   // Written to the store but not stored yet, oldest first.
   std::deque<std::pair<model::Revision, size_t>> unstored_;
   size_t unstored_bytes_ = 0;
+  // One of these that is far larger than any command, or none. It does not count as lag.
+  std::pair<model::Revision, size_t> outsized_;
   uint64_t tree_bytes_max_ = 0;
   size_t unstored_bytes_max_ = 0;
   size_t entry_bytes_max_ = 0;  // of entries that are not committed, and of those not applied
