@@ -6,6 +6,7 @@
 #include "api/errors.h"
 #include "api/raw.h"
 #include "api/to_proto.h"
+#include "base/check.h"
 #include "model/limits.h"
 #include "model/watch_output.h"
 
@@ -137,7 +138,7 @@ bool WatchCall::WriteNext() {
 
 void WatchCall::OnWritten(bool ok) {
   messages_.pop_front();
-  if (!messages_.empty()) return;
+  if (!messages_.empty() || partly_sent_ > 0) return;
   const base::Instant oldest = queue_.front().taken;
   size_t events = 0;
   for (; sending_ > 0; --sending_, queue_.pop_front()) {
@@ -182,13 +183,15 @@ void WatchCall::ExpandEvents() {
   for (size_t i = 0; i < sending_; ++i) {
     const auto& batch = std::get<model::StreamBatch>(queue_[i].body);
     revision = batch.revision;
-    for (const model::StreamBatch::Selected& selected : batch.selected) {
-      grpc::Slice event = server_->event_cache()->Serialize(*batch.batch, selected, call_.root());
+    for (size_t next = std::exchange(partly_sent_, 0); next < batch.selected.size(); ++next) {
+      grpc::Slice event =
+          server_->event_cache()->Serialize(*batch.batch, batch.selected[next], call_.root());
       if (!events.empty() && bytes + event.size() > model::kWatchMessageBytesMax) {
+        CHECK(sending_ == 1);  // by kBatchedBytesMax
+        partly_sent_ = next;
         v1::WatchResponse message;
         message.set_partial(true);
-        AddMessage(revision, std::move(message), std::exchange(events, {}));
-        bytes = kHeaderBytesMax;
+        return AddMessage(revision, std::move(message), std::move(events));
       }
       bytes += event.size();
       events.push_back(std::move(event));

@@ -63,7 +63,8 @@ class WatchCall : public WatchStreamCall, public io::Stream {
   void DropIncompleteInitial() PANDO_REQUIRES(mutex_);
   // Returns how many items at the front of the queue are sent together.
   size_t CountSendable() const PANDO_REQUIRES(mutex_);
-  // Convert the items that are being sent to messages.
+  // Convert the items that are being sent to messages. ExpandEvents makes only the next one: a
+  // revision can have hundreds of megabytes of events, and all calls share this thread.
   void ExpandEvents() PANDO_REQUIRES(mutex_);
   void ExpandInitial(const Initial& initial) PANDO_REQUIRES(mutex_);
   // Adds a message with the fields of `message`, a header, the progress and `events`.
@@ -78,7 +79,9 @@ class WatchCall : public WatchStreamCall, public io::Stream {
 
   std::deque<Item> queue_ PANDO_GUARDED_BY(mutex_);
   size_t sending_ PANDO_GUARDED_BY(mutex_) = 0;  // the first so many items are in messages_
-  size_t bytes_ PANDO_GUARDED_BY(mutex_) = 0;    // size of queue_
+  // How many events of a revision that is split have been put into `partial` messages.
+  size_t partly_sent_ PANDO_GUARDED_BY(mutex_) = 0;
+  size_t bytes_ PANDO_GUARDED_BY(mutex_) = 0;                       // size of queue_
   std::deque<grpc::ByteBuffer> messages_ PANDO_GUARDED_BY(mutex_);  // the first is being written
   model::Revision progress_ PANDO_GUARDED_BY(mutex_);
 };
