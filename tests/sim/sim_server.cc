@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
+#include "codec/key_reference.h"
 #include "machine/machine.h"
 #include "model/machine_version.h"
 #include "model/zookeeper.h"
@@ -44,6 +45,7 @@ class SimServer::CheckedStore : public io::Store {
  public:
   CheckedStore(SimServer* server, SimStore* store) : server_(server), store_(store) {}
   void Write(io::StoreWrite write) override {
+    if (write.changes != nullptr) codec::ResolveKeyReferences(*write.changes, &write.delta);
     server_->Applied(write);
     store_->Write(std::move(write));
   }
