@@ -57,7 +57,7 @@ wal::Options WalOptionsOf(const Config& config, const store::Current& current,
   if (current.wal_reset) {
     options.reset = wal::Position{current.wal_reset->revision, current.wal_reset->term};
   }
-  options.start_count_min = static_cast<uint64_t>(posix::WallNow().ms / 1'000);
+  options.start_count_min = static_cast<uint64_t>(posix::WallNow().ms);
   options.clock = posix::Now;
   options.on_sync = std::move(on_sync);
   return options;

@@ -5,10 +5,8 @@ import itertools
 import json
 import os
 import pathlib
-import re
 import shutil
 import subprocess
-import time
 import unittest
 
 import harness
@@ -311,9 +309,6 @@ class FromPeers(RepairTest):
         server.stop()
         shutil.rmtree(server.data_dir)
         copy.rename(server.data_dir)
-        # The others tell two starts apart by their counts, which follow the clock's seconds.
-        last_start = int(re.findall(r" start=(\d+)", whole_log(server))[-1])
-        harness.wait_until(lambda: time.time() >= last_start + 1, 10, "the next second")
         server.spawn()
         self.wait(server, lambda: "set the damaged data aside" in whole_log(server), "a restart")
         self.assert_repaired(server)
