@@ -1,6 +1,7 @@
 """Tests an ensemble whose servers are connected by a narrow link, or through a firewall."""
 
 import concurrent.futures
+import signal
 import threading
 import unittest
 
@@ -65,6 +66,18 @@ class Firewall(Case):
             8, "all connections replaced")
         for server in servers:
             server.pando("create", f"/n{server.id}")
+
+    def test_a_server_that_was_suspended_does_not_blame_its_peers(self):
+        ensemble = self.ensemble().start()
+        leader, suspended = ensemble.leader(), ensemble.followers()[0]
+        replaced = "replacing the connection"
+        suspended.process.send_signal(signal.SIGSTOP)
+        try:
+            harness.wait_until(lambda: replaced in leader.log(), 20, "the leader gives it up")
+        finally:
+            suspended.process.send_signal(signal.SIGCONT)
+        suspended.pando("create", "/resumed")
+        self.assertNotIn(replaced, suspended.log())
 
 
 class ForgetfulNetwork(proxies.Network):

@@ -335,15 +335,6 @@ TEST_F(ShortPingTimeout, DoesNotApplyToAnOlderPeer) {
   EXPECT_EQ(end_, std::nullopt);
 }
 
-TEST_F(ShortPingTimeout, SuspendedProcessDoesNotBlameItsPeer) {
-  Open({{protocol::kFragmentsMetadata, "1"}});
-  for (int i = 0; i < 12; ++i) {
-    if (i % 4 == 0) std::this_thread::sleep_for(2 * kTimeout);
-    context_->run_one();
-  }
-  EXPECT_EQ(end_, std::nullopt);
-}
-
 // The queued data delays the pings, which must not count as silence.
 TEST_F(OutgoingCallTest, SlowTransferDoesNotTimeOut) {
   tcp::acceptor acceptor = Listen();

@@ -54,8 +54,8 @@ func TestJoinAsVoter(t *testing.T) {
 }
 
 // replace wipes the disk of a member that does not repair itself. The member must be refused when
-// it returns with its old id, and its vote must not count. Then a new server with a new id takes its
-// place.
+// it returns with its old id, and its vote must not count. Then a new server with a new id takes
+// its place.
 func (r *run) replace(victim *ensemble.Member) {
 	r.inject("kill -9 of server %d, and its disk is wiped", victim.ID)
 	r.must(victim.Kill())

@@ -36,7 +36,8 @@ func (r *run) wipe(victims ...*ensemble.Member) {
 	r.returns(victims...)
 }
 
-// rollBack starts a member on an old copy of its data, which lacks entries that it has acknowledged.
+// rollBack starts a member on an old copy of its data, which lacks entries that it has
+// acknowledged.
 func (r *run) rollBack() {
 	victim := r.follower()
 	r.inject("SIGTERM of server %d, and its data is copied", victim.ID)

@@ -105,8 +105,8 @@ func (r *run) must(err error) {
 	}
 }
 
-// writes waits until a write that was sent after the last fault is acknowledged, and logs and returns
-// how long that took.
+// writes waits until a write that was sent after the last fault is acknowledged, and logs and
+// returns how long that took.
 func (r *run) writes() time.Duration {
 	r.Helper()
 	for r.clock.Now()-r.last < writesAgain {
