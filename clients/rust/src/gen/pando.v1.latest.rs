@@ -29,7 +29,8 @@ pub struct MemberStatus {
     /// Addresses of the member.
     #[prost(message, optional, tag = "9")]
     pub addresses: ::core::option::Option<crate::v1::ServerAddresses>,
-    /// The leader's verdict on the member. Only healthy voters count when you ask whether one can stop.
+    /// The leader's verdict on the member. Only healthy voters count when you ask whether one can
+    /// stop.
     #[prost(enumeration = "crate::v1::MemberHealth", tag = "10")]
     pub health: i32,
 }
@@ -98,8 +99,8 @@ pub struct AddMemberRequest {
     /// server first connects.
     #[prost(fixed64, tag = "4")]
     pub storage_id: u64,
-    /// If set, the leader promotes the learner once it has caught up; the server need not run yet. This
-    /// also applies to a learner that exists. INVALID_ARGUMENT until all servers support it.
+    /// If set, the leader promotes the learner once it has caught up; the server need not run yet.
+    /// This also applies to a learner that exists. INVALID_ARGUMENT until all servers support it.
     #[prost(bool, tag = "5")]
     pub becomes_voter: bool,
 }

@@ -349,7 +349,8 @@ type MemberStatus struct {
 	Reachable bool `protobuf:"varint,8,opt,name=reachable,proto3" json:"reachable,omitempty"`
 	// Addresses of the member.
 	Addresses *ServerAddresses `protobuf:"bytes,9,opt,name=addresses,proto3" json:"addresses,omitempty"`
-	// The leader's verdict on the member. Only healthy voters count when you ask whether one can stop.
+	// The leader's verdict on the member. Only healthy voters count when you ask whether one can
+	// stop.
 	Health        MemberHealth `protobuf:"varint,10,opt,name=health,proto3,enum=pando.v1.MemberHealth" json:"health,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -733,8 +734,8 @@ type AddMemberRequest struct {
 	// Storage id of the new server, which it prints when started with --join. 0: recorded when the
 	// server first connects.
 	StorageId uint64 `protobuf:"fixed64,4,opt,name=storage_id,json=storageId,proto3" json:"storage_id,omitempty"`
-	// If set, the leader promotes the learner once it has caught up; the server need not run yet. This
-	// also applies to a learner that exists. INVALID_ARGUMENT until all servers support it.
+	// If set, the leader promotes the learner once it has caught up; the server need not run yet.
+	// This also applies to a learner that exists. INVALID_ARGUMENT until all servers support it.
 	BecomesVoter  bool `protobuf:"varint,5,opt,name=becomes_voter,json=becomesVoter,proto3" json:"becomes_voter,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
