@@ -79,7 +79,8 @@ std::vector<io::PeerMessage> Samples() {
           5, io::ChangeMember{ServerId(4), io::ChangeMember::Role::kLearner, {"a:1", 2, "a:3"}}},
       io::AdminReply{1, error, Revision(5), ServerId(2)},
       io::Announce{model::StorageId(9), members},
-      io::AnnounceReply{model::StorageId(9), true}};
+      io::AnnounceReply{model::StorageId(9), true},
+      io::HealthReport{7, true, {{ServerId(2), model::Health::kHealthy}}}};
 }
 
 std::string Encode(const std::vector<io::PeerMessage>& messages) {
@@ -152,6 +153,12 @@ TEST(Wire, FieldsRoundTrip) {
   EXPECT_EQ(std::get<io::AdminReply>(messages[20]).error,
             std::get<io::AdminReply>(Samples()[20]).error);
   EXPECT_EQ(std::get<io::Announce>(messages[21]).initial.members[1], SampleMember());
+  const auto& health = std::get<io::HealthReport>(messages[23]);
+  EXPECT_EQ(health.disk_wait_ms, 7u);
+  EXPECT_TRUE(health.behind);
+  ASSERT_EQ(health.verdicts.size(), 1u);
+  EXPECT_EQ(health.verdicts[0].id, ServerId(2));
+  EXPECT_EQ(health.verdicts[0].health, model::Health::kHealthy);
 }
 
 TEST(Wire, GreetingRoundTrips) {
