@@ -418,6 +418,7 @@ class LeftAlone(RepairTest):
             client.set("/a", os.urandom(100_000))
             written += 1
         self.assertGreater(server.metrics()["pando_scrub_bytes_total"], 0)
+        self.wait_stored(server)
         self.assertEqual(server.stop(), 0)
         self.assertNotIn(FOUND, whole_log(server))
 
