@@ -19,7 +19,7 @@
 
 namespace pando::replica {
 
-// Two processes that start in the same second have the same start count.
+// Two processes that start in the same millisecond have the same start count.
 inline bool IsSameProcess(const io::PeerHello& a, const io::PeerHello& b) {
   return a.storage == b.storage && a.start == b.start && a.last == b.last && a.self == b.self;
 }

@@ -56,8 +56,8 @@ struct Options {
   // position before it returns entries. If the log already begins here or later, the reset was done
   // before, and entries appended since may have been dropped from the front.
   std::optional<Position> reset;
-  // The count of this start is at least this. With the wall clock in seconds, the start of a server
-  // on an old copy of its files is told from the starts that the copy does not know.
+  // The count of this start is at least this. With the wall clock in milliseconds, the start of a
+  // server on an old copy of its files is told from the starts that the copy does not know.
   uint64_t start_count_min = 0;
   // Returns the time, to measure the sync of each batch. Null: syncs are not timed.
   std::function<base::Instant()> clock;
