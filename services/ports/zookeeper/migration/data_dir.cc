@@ -24,7 +24,6 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr char kVersionFolder[] = "version-2";
 constexpr std::string_view kSnapshotPrefix = "snapshot.";
 constexpr std::string_view kLogPrefix = "log.";
 constexpr size_t kEpochFileBytesMax = 64;
@@ -69,7 +68,7 @@ absl::Status ListFiles(const std::string& folder, std::string_view prefix, std::
        entry.increment(error)) {
     const std::string path = entry->path().string();
     const std::string name = entry->path().filename().string();
-    if (!name.starts_with(prefix)) continue;
+    if (!name.starts_with(prefix) || name == kFenceFile) continue;
     const std::optional<Zxid> zxid = ParseFileZxid(
         static_cast<std::string_view>(name).substr(prefix.size()), prefix == kSnapshotPrefix);
     if (!zxid) {

@@ -18,6 +18,11 @@
 
 namespace pando::migration {
 
+// A file of this name in a folder version-2 keeps ZooKeeper from starting: it takes the file for
+// its newest log, and cannot read it (docs/formats/data-dir.md).
+inline constexpr char kFenceFile[] = "log.7fffffffffffffff";
+inline constexpr char kVersionFolder[] = "version-2";
+
 struct File {
   std::string path;
   Zxid zxid = 0;  // in its name
