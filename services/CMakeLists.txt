@@ -71,7 +71,7 @@ if(PANDO_GRPC)
   pando_module(ports/peer DEPS base model raft io protocol rpc tls net
                LIBS pando_protos absl::btree absl::flat_hash_map)
   pando_module(server DEPS base model codec acl raft machine session watch io wal replica
-               posix store sasl tls net jute transport admin api peer zookeeper LIBS CLI11::CLI11)
+               posix store sasl tls net jute transport admin api peer zookeeper migration LIBS CLI11::CLI11)
   add_executable(pandod server/main.cc)
   target_link_libraries(pandod PRIVATE pando_server pando_warnings absl::synchronization)
   # See docs/decisions/0004. A sanitizer brings its own allocator.

@@ -2,12 +2,14 @@
 
 #include <algorithm>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "acl/scheme.h"
 #include "base/text.h"
+#include "server/administrators.h"
 
 namespace pando::server {
 namespace {
@@ -50,7 +52,24 @@ absl::Status SetRequiredSchemes(std::string_view text, std::vector<std::string>*
   return absl::OkStatus();
 }
 
+template <class Value>
+absl::Status SetParsed(absl::StatusOr<Value> parsed, Value* to) {
+  if (parsed.ok()) *to = *std::move(parsed);
+  return parsed.status();
+}
+
 const Flag kAuthenticationFlags[] = {
+    {"super-digest", "USER:HASH", nullptr,
+     [](std::string_view t, Written* w) {
+       return SetParsed(ParseSuperDigest(t), &w->config.super_digest);
+     },
+     "The superuser, who bypasses all ACLs, as printed by 'pando acl digest USER'"},
+    {"admin-identity", "SCHEME:ID;…", nullptr,
+     [](std::string_view t, Written* w) {
+       return SetParsed(ParseAdministrators(t), &w->config.administrators);
+     },
+     "Identities of further administrators. Without this, --super-digest and --sasl-super-users, "
+     "everyone is an administrator"},
     {"require-auth", "SCHEME,…", nullptr,
      [](std::string_view t, Written* w) {
        return SetRequiredSchemes(t, &w->config.required_schemes);
@@ -95,6 +114,10 @@ std::span<const Flag> AuthenticationFlags() { return kAuthenticationFlags; }
 
 absl::Status CheckAuthenticationFlags(Written* written) {
   Config& config = written->config;
+  if (config.super_digest.empty() && config.administrators.empty() &&
+      config.sasl.super_users.empty()) {
+    config.administrators = {{model::kAdmin, acl::kAnyone}};
+  }
   for (const char* flag : {"sasl-principal", "sasl-strip", "sasl-super-users"}) {
     if (written->given.contains(flag) && !config.sasl.enabled()) return NeedsSasl(flag);
   }

@@ -4,6 +4,7 @@
 #define PANDO_SERVER_CONFIG_H_
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -13,8 +14,10 @@
 #include "base/log.h"
 #include "base/quantity.h"
 #include "base/time.h"
+#include "migration/replaced_server.h"
 #include "model/acl.h"
 #include "model/ids.h"
+#include "model/membership.h"
 #include "sasl/options.h"
 #include "tls/material.h"
 #include "zookeeper/four_letter.h"
@@ -41,22 +44,34 @@ struct InitialMember {
 struct Config {
   enum class Action : uint8_t {
     kServe,
-    kCheck,       // verify data_dir offline
-    kRecover,     // rebuild data_dir's store from its newest snapshot
-    kRestore,     // make data_dir from restore_file
-    kBackup,      // write a backup of data_dir to stdout
-    kBackupTree,  // the same, without the log
+    kCheckConfig,  // try the configuration and the files that it names
+    kCheck,        // verify data_dir offline
+    kRecover,      // rebuild data_dir's store from its newest snapshot
+    kRestore,      // make data_dir from restore_file
+    kBackup,       // write a backup of data_dir to stdout
+    kBackupTree,   // the same, without the log
   };
   Action action = Action::kServe;
 
   model::ServerId id;
   std::string data_dir;
+  std::optional<migration::ReplacedServer> replaced;  // by --from-zookeeper
   std::string restore_file;
   model::Revision restore_above;  // last revision of the ensemble that is being replaced
   Port client, peer, http, zookeeper;
   std::optional<Address> zookeeper_tls;  // nullopt: disabled
+  // Stands in for ZooKeeper's AdminServer. It may be the same as http.listen.
+  std::optional<Address> zookeeper_admin;
+  bool http_uses_tls = true;  // if client_tls has a certificate
   // Certificate and client CAs of the HTTP port.
-  tls::Files http_tls() const { return {client_tls.certificate, client_tls.key, http_client_ca}; }
+  tls::Files http_tls() const {
+    return {.certificate = client_tls.certificate,
+            .key = client_tls.key,
+            .ca = http_client_ca,
+            .key_password = client_tls.key_password};
+  }
+  // What /zookeeper/config shows for members, instead of their advertised addresses.
+  std::map<model::ServerId, model::Listing> listings;
   // Sorted by id, including this server. Empty if it joins an ensemble.
   std::vector<InitialMember> initial_cluster;
   std::vector<Address> join;  // peer addresses of the ensemble to join
@@ -97,6 +112,7 @@ struct Config {
   base::Duration stall_timeout{0};       // at least twice election_timeout
 
   std::string super_digest;                      // USER:HASH; empty: no superuser
+  std::string digest_algorithm;                  // for acl::DigestOf
   model::Acl administrators;                     // identities with ADMIN are administrators
   std::vector<zookeeper::Word> zookeeper_words;  // that the ZooKeeper port answers
   bool zookeeper_reconfig = false;               // ZooKeeper clients can change the membership

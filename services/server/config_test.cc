@@ -133,6 +133,26 @@ TEST(Config, ConfigurationOfZooKeeperIsRefusedWithTheCommandThatConvertsIt) {
   EXPECT_THAT(Refusal({"conf/zoo.cfg"}), HasSubstr("'pando config from-zookeeper conf/zoo.cfg'"));
 }
 
+TEST(Config, FlagsOverrideTheSettingsOfZooKeeper) {
+  const TextFile file(
+      "dataDir=/zk\ndataLogDir=/log\nclientPort=2181\ntickTime=2000\n"
+      "server.7=0.0.0.0:2888:3888\n");
+  const auto parsed = Parse({"--from-zookeeper", file.path(), "--advertise-peer", "a:2888",
+                             "--zookeeper-max-session-timeout", "1m"});
+  ASSERT_TRUE(std::holds_alternative<Config>(parsed)) << std::get<Exit>(parsed).text;
+  const Config& config = std::get<Config>(parsed);
+  EXPECT_EQ(config.data_dir, "/zk/pando");
+  EXPECT_EQ(config.initial_cluster,
+            (std::vector<InitialMember>{{model::ServerId(7), {"a", 2888}}}));
+  EXPECT_EQ(config.zookeeper.listen.ToString(), "0.0.0.0:2181");
+  EXPECT_EQ(config.zookeeper_session_timeout_min, std::chrono::seconds(4));
+  EXPECT_EQ(config.zookeeper_session_timeout_max, std::chrono::minutes(1));
+  ASSERT_TRUE(config.replaced);
+  EXPECT_EQ(config.replaced->log_dir, "/log");
+  EXPECT_EQ(config.replaced->listen_election, (Address{"0.0.0.0", 3888}));
+  EXPECT_THAT(Refusal({"--from-zookeeper", file.path()}), HasSubstr("the data of server 7"));
+}
+
 TEST(Config, TlsFlagsRequireEachOther) {
   const Config config =
       Serve({"--tls-cert", "c", "--tls-key", "k", "--tls-client-ca", "a", "--http-tls-client-ca",

@@ -23,7 +23,7 @@ struct Written {
 
 struct Flag {
   const char* name;
-  const char* type;           // type of the value in --help
+  const char* type;           // type of the value in --help; null: the flag takes none
   const char* default_value;  // null: none
   absl::Status (*set)(std::string_view text, Written* written);
   const char* help;

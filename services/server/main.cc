@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "server/backup.h"
 #include "server/config.h"
+#include "server/config_check.h"
 #include "server/restart.h"
 #include "server/restore.h"
 #include "server/server.h"
@@ -53,7 +54,14 @@ int Main(int argc, char* const* argv) {
   const Config& config = std::get<Config>(parsed);
   base::ConfigureLog(config.log_format, config.log_level);
   switch (config.action) {
+    case Config::Action::kCheckConfig:
+      return CheckConfig(config);
     case Config::Action::kServe:
+      if (config.replaced) {
+        base::Log(base::Severity::kError, "cannot start",
+                  {{"error", "--from-zookeeper works only with --check-config or --restore"}});
+        return kCannotStart;
+      }
       // Before any other thread is started: they inherit the signal mask.
       BlockStopSignals();
       base::Log(base::Severity::kInfo, "starting", {{"version", kVersion}, {"id", config.id}});

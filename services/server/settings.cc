@@ -36,7 +36,7 @@ constexpr char kFooter[] =
     "and SASL users.";
 
 ValueKind KindOf(const FlagSyntax& flag) {
-  const std::string_view type = flag.type;
+  const std::string_view type = flag.type != nullptr ? flag.type : "";
   if (type == "FILE" || type == "DIR") return ValueKind::kPath;
   if (type == "USER:HASH") return ValueKind::kText;
   if (type.ends_with(";…")) return ValueKind::kIdentities;
@@ -125,6 +125,11 @@ absl::StatusOr<CommandLine> ParseCommandLine(std::span<const FlagSyntax> flags, 
   app.allow_extras();
   std::vector<CLI::Option*> options;
   for (const FlagSyntax& flag : flags) {
+    if (flag.type == nullptr) {
+      options.push_back(app.add_flag(absl::StrCat("--", flag.name))->description(flag.help));
+      options.back()->disable_flag_override();
+      continue;
+    }
     CLI::Option* option = app.add_option(absl::StrCat("--", flag.name))->description(flag.help);
     option->type_name(flag.type)->take_last();
     if (flag.default_value != nullptr) option->default_str(flag.default_value);
@@ -228,7 +233,7 @@ absl::StatusOr<std::vector<Setting>> ReadConfigFile(std::span<const FlagSyntax> 
           absl::StrCat(origin, ": --", flag.name, " can only be given on the command line"));
     }
     if (!entry.warning.empty()) warnings->push_back(absl::StrCat(origin, ": ", entry.warning));
-    settings[entry.key] = {std::move(entry.value), origin};
+    settings[entry.key] = {.value = std::move(entry.value), .origin = origin, .given = true};
   }
   return settings;
 }
@@ -244,7 +249,7 @@ Setting Override(const FlagSyntax& flag, Setting setting, const std::vector<std:
       warnings->push_back(absl::StrCat(setting.origin, ": ", flag.name, " has no effect, because ",
                                        variable, " is set to another value"));
     }
-    setting = {value, variable};
+    setting = {.value = value, .origin = variable, .given = true};
   }
   if (given.empty()) return setting;
   const bool is_list =
@@ -253,10 +258,11 @@ Setting Override(const FlagSyntax& flag, Setting setting, const std::vector<std:
     warnings->push_back(
         absl::StrCat("--", flag.name, " is given ", given.size(),
                      " times, and only the last counts: put all items in one list"));
-  } else if (given.size() == 1 && given[0].empty() && setting.value.empty()) {
-    warnings->push_back(absl::StrCat("--", flag.name, " is empty and has no effect"));
   }
-  return {WithoutStrayBlanks(flag, given.back()), ""};
+  return {.value = WithoutStrayBlanks(flag, given.back()),
+          .origin = "",
+          .given = true,
+          .hides_another = given.size() > 1 || !setting.value.empty()};
 }
 
 void WarnOfShellSyntax(const FlagSyntax& flag, const std::string& path,
@@ -289,6 +295,9 @@ absl::StatusOr<Settings> CollectSettings(std::span<const FlagSyntax> flags, int 
   const std::string path = Override(kConfigFlag, {}, line->values[0], &settings.warnings).value;
   if (line->values[0].size() > 1) {
     return absl::InvalidArgumentError("--config is given more than once: pandod reads one file");
+  }
+  if (path.empty() && !line->values[0].empty()) {
+    settings.warnings.emplace_back("--config is empty and has no effect");
   }
   if (!path.empty()) {
     absl::StatusOr<std::vector<Setting>> of_file = ReadConfigFile(flags, path, &settings.warnings);

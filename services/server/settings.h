@@ -1,5 +1,5 @@
 // Settings: the text of each flag, collected from the command line, the environment and the file of
-// --config, in this order of precedence. config.cc says which flags exist and what they mean.
+// --config, in this order of precedence. The files …_flags.cc say which flags exist.
 #ifndef PANDO_SERVER_SETTINGS_H_
 #define PANDO_SERVER_SETTINGS_H_
 
@@ -14,15 +14,17 @@ namespace pando::server {
 
 struct FlagSyntax {
   const char* name;
-  const char* type;           // in --help; also tells paths and lists from other values
+  const char* type;  // in --help; also tells paths and lists from other values; null: no value
   const char* default_value;  // null: none
   const char* help;
   bool has_variable;  // can also be set in the environment or the file
 };
 
 struct Setting {
-  std::string value;   // empty: the default applies
-  std::string origin;  // "PANDO_ID" or "pandod.conf:3"; empty for the command line
+  std::string value;           // empty: the default applies
+  std::string origin;          // "PANDO_ID" or "pandod.conf:3"; empty for the command line
+  bool given = false;          // by a flag, a variable or the file, even if as an empty value
+  bool hides_another = false;  // a source of lower precedence has a value, too
 };
 
 struct Settings {

@@ -140,7 +140,7 @@ class OneServer(DoctorCase):
         flags = set(re.findall(r"^\| `--([\w-]+)` \| `PANDO_", page, re.MULTILINE))
         self.assertEqual(compared.keys() - flags, set())
         own = (r"id|data-dir|(listen|advertise|log)-\w+|initial-cluster|join(-as)?|.*-key|"
-               r"peer-tls-ca|sasl-(section|principal)")
+               r"peer-tls-ca|sasl-(section|principal)|from-zookeeper")
         self.assertEqual({flag for flag in flags - compared.keys() if not re.fullmatch(own, flag)},
                          set(), "add them to services/server/shared_settings.cc")
 

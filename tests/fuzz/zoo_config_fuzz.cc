@@ -30,7 +30,7 @@ void CheckReadsBack(const Configuration& configuration) {
 void Run(std::string_view bytes) {
   std::vector<std::string> parts = absl::StrSplit(base::View(bytes), absl::MaxSplits('\f', 2));
   parts.resize(3, "1");
-  const FileSystem files{
+  const Surroundings files{
       .exists = [](const std::string& path) { return path.size() % 2 == 0; },
       .read_text =
           [&](const std::string& path) {

@@ -1,9 +1,7 @@
 // snapshot from-zookeeper and config from-zookeeper: convert the files of a ZooKeeper server.
 #include <unistd.h>
 
-#include <array>
 #include <chrono>
-#include <climits>
 #include <filesystem>
 #include <memory>
 #include <optional>
@@ -74,14 +72,9 @@ struct ZooConfigOptions {
   migration::ConfigurationOptions more;
 };
 
-std::string ThisHostName() {
-  std::array<char, HOST_NAME_MAX + 1> name = {};
-  return ::gethostname(name.data(), name.size() - 1) == 0 ? name.data() : "localhost";
-}
-
 absl::Status CompleteOptions(migration::ConfigurationOptions* options) {
   if (options->host.empty()) {
-    options->host = ThisHostName();
+    options->host = migration::ThisProcess().host_name;
   } else {
     const bool bare = options->host.find(':') != std::string::npos && options->host[0] != '[';
     const absl::StatusOr<base::Address> address =
@@ -113,14 +106,8 @@ Json ConfigurationJson(const migration::Configuration& configuration) {
 
 absl::Status ConvertZooConfig(const Globals& globals, ZooConfigOptions options) {
   PANDO_RETURN_IF_ERROR(CompleteOptions(&options.more));
-  const migration::FileSystem files{
-      .exists = [](const std::string& path) { return ::access(path.c_str(), F_OK) == 0; },
-      .read_text =
-          [](const std::string& path) {
-            return base::ReadTextFile(path, migration::kZooFileBytesMax);
-          }};
   absl::StatusOr<migration::ZooConfig> config =
-      migration::ZooConfig::Read(options.path, options.id, files);
+      migration::ZooConfig::Read(options.path, options.id, migration::ThisProcess());
   if (!config.ok()) return config.status();
   const absl::StatusOr<migration::Configuration> configuration =
       migration::ConvertConfiguration(*std::move(config), options.more);
@@ -151,7 +138,7 @@ void AddConfig(CommandLine* line) {
       ->type_name("ID");
   command
       ->add_option("--data-dir", options->more.data_dir,
-                   "Data directory of pandod (default: the dataDir, followed by -pando)")
+                   "Data directory of pandod (default: pando in the dataDir)")
       ->type_name("DIR");
   command
       ->add_option("--host", options->more.host,

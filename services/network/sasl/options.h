@@ -20,6 +20,7 @@ struct Options {
   Acceptor acceptor;               // each field overrides that of a JAAS file, unless it is empty
   Strip strip;
   std::vector<std::string> super_users;  // names after stripping
+  std::string super_password;  // of the user "super", instead of that in the file; empty: none
   base::Duration reload_interval = std::chrono::seconds(1);
 };
 

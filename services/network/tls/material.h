@@ -10,11 +10,17 @@
 
 namespace pando::tls {
 
-// Paths of PEM files. An empty path means that there is no such file.
+// Paths of PEM files, or of key stores (key_store.h). An empty path means that there is no such
+// file.
 struct Files {
   std::string certificate;  // followed by any intermediate certificates
   std::string key;
-  std::string ca;  // one or more trusted CAs
+  std::string ca;        // one or more trusted CAs
+  std::string crl = {};  // revocation lists of these CAs
+  // Where the passwords are, as ReadPassword takes it. The first is also that of `certificate`.
+  std::string key_password = {};
+  std::string ca_password = {};
+  bool verify_hosts = true;  // the other side's certificate must be valid for its host
 
   friend bool operator==(const Files&, const Files&) = default;
 };
@@ -23,10 +29,11 @@ struct Files {
 struct Material {
   std::string certificate_pem;
   std::string key_pem;
-  std::string ca_pem;
-  Certificate own;  // describes certificate_pem; empty if there is none
+  std::string ca_pem;  // followed by the revocation lists
+  Certificate own;     // describes certificate_pem; empty if there is none
   // Of `own` and the CAs in certificate_pem that it depends on, the one that expires first.
   Certificate first_to_end = {};
+  bool verify_hosts = true;  // as in Files
 
   bool CaEndsFirst() const { return first_to_end.not_after < own.not_after; }
   bool SameAs(const Material& other) const {

@@ -36,12 +36,14 @@ std::string MillisecondsText(int64_t ms) {
   return base::FormatDuration(std::chrono::milliseconds(ms));
 }
 
+// Within ZooKeeper's, which is often a volume of its own.
 void ChooseDataDir(Draft* draft) {
   std::string dir = draft->options.data_dir;
   if (dir.empty()) {
-    dir = std::filesystem::path(draft->from.data_dir()).lexically_normal().string();
+    dir = std::filesystem::path(draft->from.server().data_dir).lexically_normal().string();
     dir.erase(dir.find_last_not_of('/') + 1);
-    dir = dir.empty() || dir.ends_with('.') ? dir + "/pando" : dir + "-pando";
+    // An earlier release chose the directory beside it, and a script may convert at every start.
+    dir += draft->from.surroundings().exists(dir + "-pando/identity") ? "-pando" : "/pando";
   }
   draft->Set("data-dir", dir);
 }
@@ -108,6 +110,9 @@ void ConvertLimits(Draft* draft) {
     draft->Set("max-connections-per-address",
                absl::StrCat(std::clamp<int64_t>(*count, 0, kConnectionsMax)));
   }
+  const Property* const quotas = draft->from.Find("enforceQuota");
+  draft->to.replaced.enforces_quotas =
+      quotas != nullptr && absl::AsciiStrToLower(quotas->value) == "true";
   if (draft->from.TakeFlag("reconfigEnabled")) draft->Set("zookeeper-enable", "reconfig");
 }
 
@@ -138,6 +143,7 @@ std::string SettingValueText(const std::string& value) {
 absl::StatusOr<Configuration> ConvertConfiguration(ZooConfig config,
                                                    const ConfigurationOptions& options) {
   Draft draft{.from = std::move(config), .options = options};
+  draft.to.replaced = draft.from.server();
   ChooseDataDir(&draft);
   PANDO_RETURN_IF_ERROR(ConvertEnsemble(&draft));
   PANDO_RETURN_IF_ERROR(ConvertTimeouts(&draft));

@@ -14,7 +14,7 @@ namespace pando::migration {
 
 // What zoo.cfg does not say.
 struct ConfigurationOptions {
-  std::string data_dir;   // Pando's; empty: ZooKeeper's with "-pando" after it
+  std::string data_dir;   // Pando's; empty: "pando" in ZooKeeper's
   std::string host;       // takes the place of 0.0.0.0 in a line server.N
   std::string jaas_file;  // may be empty
 };
@@ -29,6 +29,7 @@ struct Configuration {
     std::string why;
   };
 
+  ReplacedServer replaced;
   std::vector<Setting> settings;
   std::vector<Omission> omissions;
   // What the operator has to do or to know before the start.

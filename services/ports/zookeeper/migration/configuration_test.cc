@@ -52,11 +52,11 @@ class ConfigurationTest : public ::testing::Test {
  protected:
   absl::Status Try(const std::string& lines) {
     files_["conf/zoo.cfg"] = "dataDir=/zk/\n" + lines;
-    const FileSystem system{[&](const std::string& path) { return files_.contains(path); },
-                            [&](const std::string& path) -> absl::StatusOr<std::string> {
-                              if (files_.contains(path)) return files_[path];
-                              return absl::NotFoundError("cannot read " + path);
-                            }};
+    const Surroundings system{[&](const std::string& path) { return files_.contains(path); },
+                              [&](const std::string& path) -> absl::StatusOr<std::string> {
+                                if (files_.contains(path)) return files_[path];
+                                return absl::NotFoundError("cannot read " + path);
+                              }};
     absl::StatusOr<ZooConfig> config = ZooConfig::Read("conf/zoo.cfg", id_, system);
     if (!config.ok()) return config.status();
     const absl::StatusOr<Configuration> result = ConvertConfiguration(*std::move(config), options_);
@@ -94,7 +94,7 @@ TEST_F(ConfigurationTest, CarriesAnEnsemble) {
                      "4lw.commands.whitelist=ruok, mntr\njute.maxbuffer=0x200000\n"
                      "server.1=a:2888:3888\nserver.2=b:2888:3888\nserver.3=c:2888:3888"),
             (Strings{{"id", "2"},
-                     {"data-dir", "/zk-pando"},
+                     {"data-dir", "/zk/pando"},
                      {"listen-peer", "b:2888"},
                      {"advertise-peer", "b:2888"},
                      {"initial-cluster", "1=a:2888,2=b:2888,3=c:2888"},

@@ -1,8 +1,7 @@
 // The part of a configuration that says who the server is, and where it and its peers listen.
 #include <algorithm>
-#include <map>
 #include <optional>
-#include <set>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -15,24 +14,10 @@
 namespace pando::migration {
 namespace {
 
-constexpr int64_t kServerIdMax = 65535;
 // Pando's ports for clients, peers, HTTP and ZooKeeper follow one another. Further servers on a
 // machine get them in steps, as from `pando dev`.
 constexpr int kFirstPort = 7400;
 constexpr int kPortStep = 10;
-
-// ZooKeeper's ids can be 0, or any other number. Each server's conversion gives the same answer.
-std::map<int64_t, int64_t> NewIds(const ZooConfig& config) {
-  std::set<int64_t> old_ids = {config.id()};
-  for (const ZooServer& server : config.servers()) old_ids.insert(server.id);
-  std::map<int64_t, int64_t> ids;
-  int64_t unused = 1;
-  for (const int64_t id : old_ids) {
-    while (old_ids.contains(unused)) ++unused;
-    ids[id] = id >= 1 && id <= kServerIdMax ? id : unused++;
-  }
-  return ids;
-}
 
 bool IsOnThisMachine(const base::Address& address) {
   const std::string host = base::CanonicalHost(address.host);
@@ -61,8 +46,12 @@ base::Address Reachable(base::Address address, const Draft& draft) {
   return address;
 }
 
-absl::Status ConvertMembers(const ZooServer& own, const std::map<int64_t, int64_t>& ids,
-                            Draft* draft) {
+absl::Status ConvertMembers(const ZooServer& own, Draft* draft) {
+  for (const ZooServer& server : draft->from.servers()) {
+    if (std::cmp_equal(server.id, server.pando_id.value())) continue;
+    draft->Warn(absl::StrCat("server ", server.id, " becomes server ", server.pando_id.value(),
+                             ": Pando's ids are 1 to ", kServerIdMax));
+  }
   std::vector<std::string> voters;
   for (const ZooServer& server : draft->from.servers()) {
     const std::string key = absl::StrCat("server.", server.id);
@@ -73,7 +62,7 @@ absl::Status ConvertMembers(const ZooServer& own, const std::map<int64_t, int64_
     }
     if (server.more_addresses) draft->omitted[key] = "only its first address is carried";
     if (!server.observer) {
-      voters.push_back(own.observer ? peer : absl::StrCat(ids.at(server.id), "=", peer));
+      voters.push_back(own.observer ? peer : absl::StrCat(server.pando_id.value(), "=", peer));
     } else if (&server != &own) {
       draft->omitted[key] = "an observer joins by itself, as a learner";
     }
@@ -86,6 +75,9 @@ absl::Status ConvertMembers(const ZooServer& own, const std::map<int64_t, int64_
   base::Address listen = own.peer;
   if (draft->from.TakeFlag("quorumListenOnAllIPs")) listen.host = "0.0.0.0";
   draft->Set("listen-peer", ForFamilyOf(&own, listen).ToString());
+  if (own.election) {
+    draft->to.replaced.listen_election = ForFamilyOf(&own, {listen.host, own.election->port});
+  }
   draft->Set("advertise-peer", Reachable(own.peer, *draft).ToString());
   draft->Set(own.observer ? "join" : "initial-cluster", absl::StrJoin(voters, ","));
   if (own.observer) {
@@ -104,6 +96,7 @@ void ConvertPorts(Draft* draft) {
   };
   std::optional<base::Address> client = from.TakeAddress("clientPortAddress", "clientPort");
   if (own != nullptr && own->client) client = own->client;
+  draft->to.replaced.client = client;
   if (!client) {
     draft->Warn("there is no clientPort, so the port without TLS is open only to this machine");
   }
@@ -125,15 +118,13 @@ void ConvertPorts(Draft* draft) {
 }  // namespace
 
 absl::Status ConvertEnsemble(Draft* draft) {
-  const std::map<int64_t, int64_t> ids = NewIds(draft->from);
-  draft->Set("id", absl::StrCat(ids.at(draft->from.id())));
-  for (const auto& [old_id, id] : ids) {
-    if (id == old_id) continue;
-    draft->Warn(absl::StrCat("server ", old_id, " becomes server ", id, ": Pando's ids are 1 to ",
-                             kServerIdMax));
-  }
-  if (const ZooServer* const own = draft->from.own()) {
-    PANDO_RETURN_IF_ERROR(ConvertMembers(*own, ids, draft));
+  const ZooServer* const own = draft->from.own();
+  if (own == nullptr) {
+    const int64_t id = draft->from.server().id;
+    draft->Set("id", absl::StrCat(id >= 1 && id <= kServerIdMax ? id : 1));
+  } else {
+    draft->Set("id", absl::StrCat(own->pando_id.value()));
+    PANDO_RETURN_IF_ERROR(ConvertMembers(*own, draft));
   }
   ConvertPorts(draft);
   return absl::OkStatus();

@@ -57,6 +57,7 @@ bool ConvertClientTls(Draft* draft) {
   ZooConfig& from = draft->from;
   const std::optional<base::Address> port =
       from.TakeAddress("secureClientPortAddress", "secureClientPort");
+  draft->to.replaced.secure_client = port;
   if (!port) return false;
   const bool wanted = HasValue(from, "ssl.clientAuth", "want");
   const bool required = !wanted && !HasValue(from, "ssl.clientAuth", "none");

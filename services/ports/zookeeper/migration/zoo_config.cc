@@ -50,7 +50,10 @@ std::optional<ZooServer> ParseZooServer(const std::string& text) {
     if (parts.size() < 2 || parts.size() > 4) return std::nullopt;
     const std::optional<base::Address> peer = AddressOf(parts[0], parts[1]);
     if (!peer || (parts.size() > 2 && !AddressOf(parts[0], parts[2]))) return std::nullopt;
-    if (&address == &addresses.front()) server.peer = *peer;
+    if (&address == &addresses.front()) {
+      server.peer = *peer;
+      if (parts.size() > 2) server.election = AddressOf(parts[0], parts[2]);
+    }
     if (parts.size() < 4) continue;
     server.observer = absl::EqualsIgnoreCase(parts[3], "observer");
     if (!server.observer && !absl::EqualsIgnoreCase(parts[3], "participant")) return std::nullopt;
@@ -63,7 +66,7 @@ std::optional<ZooServer> ParseZooServer(const std::string& text) {
 
 // ZooKeeper takes a relative path from the directory in which it was started. That is usually the
 // folder of zoo.cfg, or the one above it.
-std::string Locate(const std::string& named, const std::string& config, const FileSystem& files) {
+std::string Locate(const std::string& named, const std::string& config, const Surroundings& files) {
   const path folder = path(config).parent_path();
   for (const path& start : {path(), folder, folder / ".."}) {
     if (files.exists((start / named).string())) return (start / named).lexically_normal().string();
@@ -74,8 +77,10 @@ std::string Locate(const std::string& named, const std::string& config, const Fi
 }  // namespace
 
 absl::StatusOr<ZooConfig> ZooConfig::Read(const std::string& file, std::optional<int64_t> id,
-                                          const FileSystem& files) {
+                                          const Surroundings& files) {
   ZooConfig config;
+  config.surroundings_ = files;
+  config.server_.config_file = file;
   PANDO_RETURN_IF_ERROR(config.Add(file, files));
   const Property* const data_dir = config.Find("dataDir");
   if (data_dir == nullptr) {
@@ -83,7 +88,9 @@ absl::StatusOr<ZooConfig> ZooConfig::Read(const std::string& file, std::optional
         base::FileDisplayName(file),
         " has no dataDir, which every zoo.cfg has; upper and lower case matter in its keys"));
   }
-  config.data_dir_ = Locate(data_dir->value, file, files);
+  config.server_.data_dir = Locate(data_dir->value, file, files);
+  const Property* const log_dir = config.Find("dataLogDir");
+  config.server_.log_dir = Locate((log_dir != nullptr ? log_dir : data_dir)->value, file, files);
   if (const Property* const dynamic = config.Take("dynamicConfigFile")) {
     std::string located = Locate(dynamic->value, file, files);
     // Both files may have been copied from their machine.
@@ -97,7 +104,7 @@ absl::StatusOr<ZooConfig> ZooConfig::Read(const std::string& file, std::optional
   return config;
 }
 
-absl::Status ZooConfig::Add(const std::string& file, const FileSystem& files) {
+absl::Status ZooConfig::Add(const std::string& file, const Surroundings& files) {
   const absl::StatusOr<std::string> text = files.read_text(file);
   if (!text.ok()) return absl::InvalidArgumentError(text.status().message());
   const absl::StatusOr<std::vector<Property>> parsed =
@@ -134,18 +141,25 @@ absl::Status ZooConfig::ReadServers() {
     by_id.emplace(server->id, *server);
     used_.insert(property.key);
   }
-  for (const auto& [id, server] : by_id) servers_.push_back(server);
+  // ZooKeeper's ids can be 0, or any other number. Every server comes to the same new ones.
+  int64_t unused = 1;
+  for (auto& [id, server] : by_id) {
+    while (by_id.contains(unused)) ++unused;
+    const bool fits = id >= 1 && id <= kServerIdMax;
+    server.pando_id = model::ServerId(static_cast<uint64_t>(fits ? id : unused++));
+    server_.servers.push_back(server);
+  }
   return absl::OkStatus();
 }
 
-absl::Status ZooConfig::ReadId(std::optional<int64_t> given, const FileSystem& files) {
-  const std::string file = (path(data_dir_) / "myid").string();
+absl::Status ZooConfig::ReadId(std::optional<int64_t> given, const Surroundings& files) {
+  const std::string file = (path(server_.data_dir) / "myid").string();
   const std::string origin = given ? "--id" : base::FileDisplayName(file);
   if (given) {
-    id_ = *given;
-  } else if (servers_.size() == 1) {
-    id_ = servers_[0].id;  // ZooKeeper needs no myid then
-  } else if (!servers_.empty() || files.exists(file)) {
+    server_.id = *given;
+  } else if (server_.servers.size() == 1) {
+    server_.id = server_.servers[0].id;  // ZooKeeper needs no myid then
+  } else if (!server_.servers.empty() || files.exists(file)) {
     const absl::StatusOr<std::string> text = files.read_text(file);
     if (!text.ok()) {
       return absl::InvalidArgumentError(absl::StrCat(
@@ -153,19 +167,14 @@ absl::Status ZooConfig::ReadId(std::optional<int64_t> given, const FileSystem& f
     }
     const std::vector<base::Line> lines = base::NonBlankLines(*text);
     const std::string_view first = lines.empty() ? "" : base::TrimBlanks(lines[0].text);
-    if (!absl::SimpleAtoi(base::View(first), &id_)) {
+    if (!absl::SimpleAtoi(base::View(first), &server_.id)) {
       return absl::InvalidArgumentError(absl::StrCat(
           origin, " has ", base::Quoted(first), " instead of the number of the server; see --id"));
     }
   }
-  if (servers_.empty() || own() != nullptr) return absl::OkStatus();
-  return absl::InvalidArgumentError(
-      absl::StrCat(origin, " names server ", id_, ", but there is no line server.", id_));
-}
-
-const ZooServer* ZooConfig::own() const {
-  const auto found = std::ranges::find(servers_, id_, &ZooServer::id);
-  return found == servers_.end() ? nullptr : &*found;
+  if (server_.servers.empty() || own() != nullptr) return absl::OkStatus();
+  return absl::InvalidArgumentError(absl::StrCat(origin, " names server ", server_.id,
+                                                 ", but there is no line server.", server_.id));
 }
 
 const Property* ZooConfig::Find(std::string_view key) const {

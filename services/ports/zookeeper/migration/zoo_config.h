@@ -16,40 +16,24 @@
 #include "base/quantity.h"
 #include "base/status.h"
 #include "migration/properties.h"
+#include "migration/replaced_server.h"
+#include "migration/surroundings.h"
 
 namespace pando::migration {
 
-// Of zoo.cfg, the dynamic file and myid, each.
-inline constexpr size_t kZooFileBytesMax = size_t{1} << 20;
-
-// The line server.ID=HOST:PORT:PORT[:ROLE][|…][;[HOST:]PORT].
-struct ZooServer {
-  int64_t id = 0;
-  base::Address peer;
-  bool observer = false;
-  bool more_addresses = false;
-  std::optional<base::Address> client;
-};
-
-// The files of the machine.
-struct FileSystem {
-  std::function<bool(const std::string& path)> exists;
-  // As base::ReadTextFile.
-  std::function<absl::StatusOr<std::string>(const std::string& path)> read_text;
-};
+inline constexpr int64_t kServerIdMax = 65535;  // of Pando
 
 class ZooConfig {
  public:
   // `id` takes the place of the file myid. INVALID_ARGUMENT: ZooKeeper would refuse the files, too.
   static absl::StatusOr<ZooConfig> Read(const std::string& file, std::optional<int64_t> id,
-                                        const FileSystem& files);
+                                        const Surroundings& files);
 
-  // Ascending by id; none for a standalone server.
-  const std::vector<ZooServer>& servers() const { return servers_; }
-  int64_t id() const { return id_; }
-  // Null for a standalone server.
-  const ZooServer* own() const;
-  const std::string& data_dir() const { return data_dir_; }
+  // Without the addresses for clients.
+  const ReplacedServer& server() const { return server_; }
+  const std::vector<ZooServer>& servers() const { return server_.servers; }
+  const ZooServer* own() const { return server_.own(); }
+  const Surroundings& surroundings() const { return surroundings_; }
 
   // Of a repeated key, the last one counts. Null if it is missing or has no value.
   const Property* Find(std::string_view key) const;
@@ -70,17 +54,16 @@ class ZooConfig {
   bool IsUsed(std::string_view key) const { return used_.contains(key); }
 
  private:
-  absl::Status Add(const std::string& file, const FileSystem& files);
+  absl::Status Add(const std::string& file, const Surroundings& files);
   absl::Status ReadServers();
-  absl::Status ReadId(std::optional<int64_t> given, const FileSystem& files);
+  absl::Status ReadId(std::optional<int64_t> given, const Surroundings& files);
 
   std::vector<Property> properties_;
   std::map<std::string, size_t, std::less<>> last_;  // the index of each key's last line
   std::set<std::string, std::less<>> used_;
   absl::Status status_;
-  std::vector<ZooServer> servers_;
-  int64_t id_ = 1;
-  std::string data_dir_;
+  ReplacedServer server_;
+  Surroundings surroundings_;
 };
 
 }  // namespace pando::migration

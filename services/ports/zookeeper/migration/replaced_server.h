@@ -1,0 +1,51 @@
+// ReplacedServer: the ZooKeeper server whose place a pandod takes, as its configuration describes
+// it.
+#ifndef PANDO_MIGRATION_REPLACED_SERVER_H_
+#define PANDO_MIGRATION_REPLACED_SERVER_H_
+
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/quantity.h"
+#include "model/ids.h"
+
+namespace pando::migration {
+
+// The line server.ID=HOST:PORT:PORT[:ROLE][|…][;[HOST:]PORT].
+struct ZooServer {
+  int64_t id = 0;
+  model::ServerId pando_id;  // the same, unless that is outside 1 to 65535
+  base::Address peer;        // the quorum port; its host may be 0.0.0.0 in a server's own line
+  std::optional<base::Address> election;  // optional in ZooKeeper 3.4
+  bool observer = false;
+  bool more_addresses = false;
+  std::optional<base::Address> client;  // only if the line has one
+};
+
+struct ReplacedServer {
+  // Null for a standalone server.
+  const ZooServer* own() const {
+    const auto found = std::ranges::find(servers, id, &ZooServer::id);
+    return found == servers.end() ? nullptr : &*found;
+  }
+
+  std::string config_file;
+  // Each has a folder version-2. They are the same unless zoo.cfg has a dataLogDir.
+  std::string data_dir;
+  std::string log_dir;
+  int64_t id = 1;  // myid
+  // Ascending by id; none for a standalone server. A quorum is a majority of the voters.
+  std::vector<ZooServer> servers;
+  std::optional<base::Address> listen_election;  // none for a standalone server
+  // Where ZooKeeper listens for clients, without and with TLS.
+  std::optional<base::Address> client;
+  std::optional<base::Address> secure_client;
+  bool enforces_quotas = false;
+};
+
+}  // namespace pando::migration
+
+#endif  // PANDO_MIGRATION_REPLACED_SERVER_H_

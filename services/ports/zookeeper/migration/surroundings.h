@@ -1,0 +1,34 @@
+// Surroundings: what the conversion of a configuration reads of its machine and its process. Tests
+// provide their own.
+#ifndef PANDO_MIGRATION_SURROUNDINGS_H_
+#define PANDO_MIGRATION_SURROUNDINGS_H_
+
+#include <cstddef>
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/status.h"
+
+namespace pando::migration {
+
+// Of zoo.cfg, the dynamic file, myid and java.env, each.
+inline constexpr size_t kZooFileBytesMax = size_t{1} << 20;
+
+struct Surroundings {
+  std::function<bool(const std::string& path)> exists;
+  // As base::ReadTextFile.
+  std::function<absl::StatusOr<std::string>(const std::string& path)> read_text;
+  // The names in a folder; none if it cannot be read.
+  std::function<std::vector<std::string>(const std::string& folder)> list;
+  // Of the environment.
+  std::function<std::optional<std::string>(const std::string& name)> variable;
+  std::string host_name;
+};
+
+Surroundings ThisProcess();
+
+}  // namespace pando::migration
+
+#endif  // PANDO_MIGRATION_SURROUNDINGS_H_

@@ -1,0 +1,93 @@
+#include "server/tls_flags.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "base/host_name.h"
+#include "base/text.h"
+
+namespace pando::server {
+namespace {
+
+// HOST,*.DOMAIN,…
+absl::Status SetNames(std::string_view text, std::vector<std::string>* to) {
+  to->clear();
+  PANDO_RETURN_IF_ERROR(CheckList(text));
+  for (const std::string_view part : base::SplitList(text)) {
+    const std::string_view pattern = part.starts_with("*.") ? "*." : "";
+    const std::string host = base::CanonicalHost(part.substr(pattern.size()));
+    const bool is_host = !host.empty() && std::all_of(host.begin(), host.end(), [](char c) {
+      return absl::ascii_isalnum(static_cast<unsigned char>(c)) || absl::StrContains("-_.:", c);
+    });
+    if (!is_host) return InvalidValue(text, "expected host names, or patterns like *.example.com");
+    to->push_back(absl::StrCat(base::View(pattern), host));
+  }
+  return absl::OkStatus();
+}
+
+const Flag kTlsFlags[] = {
+    {"tls-cert", "FILE", nullptr,
+     [](std::string_view t, Written* w) { return SetFile(t, &w->config.client_tls.certificate); },
+     "PEM certificate of this server for clients. Enables TLS on the client and HTTP ports. "
+     "Reloaded "
+     "when it changes, and on SIGHUP"},
+    {"tls-key", "FILE", nullptr,
+     [](std::string_view t, Written* w) { return SetFile(t, &w->config.client_tls.key); },
+     "PEM private key of --tls-cert"},
+    {"tls-client-ca", "FILE", nullptr,
+     [](std::string_view t, Written* w) { return SetFile(t, &w->config.client_tls.ca); },
+     "PEM certificates of CAs. Clients must present a certificate from one of them"},
+    {"http-tls-client-ca", "FILE", nullptr,
+     [](std::string_view t, Written* w) { return SetFile(t, &w->config.http_client_ca); },
+     "PEM certificates of CAs for clients of the HTTP port. Without it, anyone who can reach the "
+     "port can use it"},
+    {"peer-tls-cert", "FILE", nullptr,
+     [](std::string_view t, Written* w) { return SetFile(t, &w->config.peer_tls.certificate); },
+     "PEM certificate of this server for the other servers. Its names must include the host of "
+     "--advertise-peer. Enables TLS between servers"},
+    {"peer-tls-key", "FILE", nullptr,
+     [](std::string_view t, Written* w) { return SetFile(t, &w->config.peer_tls.key); },
+     "PEM private key of --peer-tls-cert"},
+    {"peer-tls-ca", "FILE", nullptr,
+     [](std::string_view t, Written* w) { return SetFile(t, &w->config.peer_tls.ca); },
+     "PEM certificates of the CAs that issued the servers' certificates"},
+    {"peer-names", "NAME,…", nullptr,
+     [](std::string_view t, Written* w) { return SetNames(t, &w->config.peer_names); },
+     "Host names, or *.DOMAIN, of which a peer's certificate must have one. Without it, anyone "
+     "with a "
+     "certificate from --peer-tls-ca can act as a server"},
+};
+
+}  // namespace
+
+std::span<const Flag> TlsFlags() { return kTlsFlags; }
+
+absl::Status CheckTlsFlags(const Config& config) {
+  const tls::Files& client = config.client_tls;
+  if (client.certificate.empty() != client.key.empty()) {
+    return absl::InvalidArgumentError("--tls-cert and --tls-key must be used together");
+  }
+  for (const auto& [ca, flag] : {std::pair(&client.ca, "--tls-client-ca"),
+                                 std::pair(&config.http_client_ca, "--http-tls-client-ca")}) {
+    if (ca->empty() || !client.certificate.empty()) continue;
+    return absl::InvalidArgumentError(absl::StrCat(flag, " requires --tls-cert and --tls-key"));
+  }
+  if (config.zookeeper_tls && client.certificate.empty()) {
+    return absl::InvalidArgumentError("--listen-zookeeper-tls requires --tls-cert and --tls-key");
+  }
+  const tls::Files& peer = config.peer_tls;
+  const bool all = !peer.certificate.empty() && !peer.key.empty() && !peer.ca.empty();
+  if (!config.peer_names.empty() && !all) {
+    return absl::InvalidArgumentError(
+        "--peer-names needs --peer-tls-cert, --peer-tls-key and --peer-tls-ca");
+  }
+  if (all || peer == tls::Files()) return absl::OkStatus();
+  return absl::InvalidArgumentError(
+      "--peer-tls-cert, --peer-tls-key and --peer-tls-ca must be used together");
+}
+
+}  // namespace pando::server
