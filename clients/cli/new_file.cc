@@ -23,7 +23,8 @@ std::string FolderOf(const std::string& path) {
 
 std::string PathOfDescriptor(int fd) { return absl::StrCat("/proc/self/fd/", fd); }
 
-// Syncs the folder, so that the new name is durable.
+}  // namespace
+
 absl::Status SyncFolder(const std::string& folder) {
   const int fd = ::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
   if (fd < 0) return LocalError("cannot sync", folder, errno);
@@ -31,8 +32,6 @@ absl::Status SyncFolder(const std::string& folder) {
   ::close(fd);
   return error == 0 ? absl::OkStatus() : LocalError("cannot sync", folder, error);
 }
-
-}  // namespace
 
 absl::StatusOr<std::unique_ptr<NewFile>> NewFile::Create(const std::string& path) {
   struct stat there {};

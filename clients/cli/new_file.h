@@ -11,6 +11,9 @@
 
 namespace pando::cli {
 
+// Makes the names in the folder durable.
+absl::Status SyncFolder(const std::string& folder);
+
 // Writes to a temporary file in the same folder, which gets its final name once it is synced. The
 // destructor deletes an unfinished file. Where the file system allows it, that file has no name, so
 // that not even a killed process leaves it behind. Only the owner can read the file. Errors are as

@@ -34,42 +34,44 @@ absl::StatusOr<Child> StartBackup(const DataDirSource& source, int pipe) {
   return base::Annotate(child.status(), "pandod must be in the same folder as pando");
 }
 
-absl::Status CopyBackup(int pipe, SnapshotCheck* check, SnapshotOutput* output,
-                        Progress* progress) {
+absl::Status CopyBackup(int pipe, const std::function<absl::Status(std::string_view)>& take) {
   std::string buffer(kPipeReadBytes, '\0');
   while (true) {
     const ssize_t size = ::read(pipe, buffer.data(), buffer.size());
     if (size == 0) return absl::OkStatus();
     if (size < 0 && errno == EINTR) continue;
     if (size < 0) return LocalError("cannot read the output of", "pandod", errno);
-    const std::string_view bytes(buffer.data(), static_cast<size_t>(size));
-    PANDO_RETURN_IF_ERROR(check->Feed(bytes));
-    PANDO_RETURN_IF_ERROR(output->Write(bytes));
-    progress->Step(bytes.size());
+    PANDO_RETURN_IF_ERROR(take({buffer.data(), static_cast<size_t>(size)}));
   }
 }
 
 }  // namespace
 
-absl::StatusOr<SnapshotFacts> SaveDataDir(const DataDirSource& source, const std::string& path,
-                                          Progress* progress) {
-  const absl::StatusOr<std::unique_ptr<SnapshotOutput>> output = SnapshotOutput::Open(path);
-  if (!output.ok()) return output.status();
+absl::Status ReadDataDir(const DataDirSource& source,
+                         const std::function<absl::Status(std::string_view)>& take) {
   int pipe[2];
   if (::pipe2(pipe, O_CLOEXEC) != 0) return LocalError("cannot run", "pandod", errno);
   absl::StatusOr<Child> child = StartBackup(source, pipe[1]);
   ::close(pipe[1]);
-  SnapshotCheck check("the output of pandod");
-  const absl::Status copied =
-      child.ok() ? CopyBackup(pipe[0], &check, output->get(), progress) : child.status();
+  const absl::Status copied = child.ok() ? CopyBackup(pipe[0], take) : child.status();
   if (child.ok() && !copied.ok()) child->Send(SIGTERM);
   ::close(pipe[0]);
   const int end = child.ok() ? child->WaitForEnd() : 0;
   PANDO_RETURN_IF_ERROR(copied);
-  if (end != 0) {
-    return absl::InternalError(
-        absl::StrCat("no backup was saved: pandod ended with ", EndText(end)));
-  }
+  if (end == 0) return absl::OkStatus();
+  return absl::InternalError(absl::StrCat("no backup was saved: pandod ended with ", EndText(end)));
+}
+
+absl::StatusOr<SnapshotFacts> SaveDataDir(const DataDirSource& source, const std::string& path,
+                                          Progress* progress) {
+  const absl::StatusOr<std::unique_ptr<SnapshotOutput>> output = SnapshotOutput::Open(path);
+  if (!output.ok()) return output.status();
+  SnapshotCheck check("the output of pandod");
+  PANDO_RETURN_IF_ERROR(ReadDataDir(source, [&](std::string_view bytes) {
+    PANDO_RETURN_IF_ERROR(check.Feed(bytes));
+    progress->Step(bytes.size());
+    return (*output)->Write(bytes);
+  }));
   absl::StatusOr<SnapshotFacts> facts = check.Finish();
   if (facts.ok()) PANDO_RETURN_IF_ERROR((*output)->Finish());
   return facts;

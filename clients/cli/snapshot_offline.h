@@ -2,7 +2,9 @@
 #ifndef PANDO_CLIENTS_CLI_SNAPSHOT_OFFLINE_H_
 #define PANDO_CLIENTS_CLI_SNAPSHOT_OFFLINE_H_
 
+#include <functional>
 #include <string>
+#include <string_view>
 
 #include "absl/status/statusor.h"
 #include "cli/progress.h"
@@ -16,7 +18,11 @@ struct DataDirSource {
 };
 
 // Runs `pandod --backup`, which knows the formats of a data directory and prints its own remarks
-// and errors. Otherwise like SaveSnapshot.
+// and errors. Passes the backup to `take` in pieces, and stops at its first error.
+absl::Status ReadDataDir(const DataDirSource& source,
+                         const std::function<absl::Status(std::string_view)>& take);
+
+// Writes that backup to `path`, like SaveSnapshot.
 absl::StatusOr<SnapshotFacts> SaveDataDir(const DataDirSource& source, const std::string& path,
                                           Progress* progress);
 

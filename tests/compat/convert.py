@@ -1,11 +1,12 @@
 #!/usr/bin/env python3
-"""Compares `pando snapshot from-zookeeper` with real ZooKeepers, of each minor version.
+"""Compares `pando snapshot from-zookeeper` and `to-zookeeper` with real ZooKeepers of each minor version.
 
 Each gets random writes, takes many snapshots meanwhile, and is killed twice: in the middle of a
 burst, and when it is idle. After each kill, its files are converted and restored. Pando must have
 every node as ZooKeeper has it after its restart, or had it before the second kill; take every
 session; and give each node the same next version and sequence number. Since 3.6, the backup must
-also be the same whichever snapshot the conversion starts from.
+also be the same whichever snapshot the conversion starts from. Those releases then take
+Pando's state back (compat/way_back.py).
 """
 
 import argparse
@@ -18,7 +19,7 @@ import sys
 import tempfile
 
 import harness
-from compat import tree_dump
+from compat import tree_dump, way_back
 from compat.random_writes import Writer
 from compat.released_zookeeper import SESSION_TIMEOUT_MS, ReleasedZooKeeper, superuser
 from harness import servers
@@ -126,8 +127,11 @@ def kill_and_compare(zookeeper: ReleasedZooKeeper, writer: Writer, folder: pathl
             return found
         with contextlib.closing(superuser(zookeeper.port)) as old, \
                 contextlib.closing(superuser(pando.ports[3])) as new:
-            return tree_dump.differences(tree_dump.count_on(old, theirs),
-                                         tree_dump.count_on(new, theirs))
+            found = tree_dump.differences(tree_dump.count_on(old, theirs),
+                                          tree_dump.count_on(new, theirs))
+        if found or minor(zookeeper.version) < 6:
+            return found
+        return way_back.compare(pando, zookeeper, writer)
 
 
 def run(version: str, seed: int, writes: int, folder: pathlib.Path) -> list[str]:

@@ -49,6 +49,7 @@ class ReleasedZooKeeper:
                            "DigestAuthenticationProvider.superDigest": servers.SUPER_DIGEST,
                            "4lw.commands.whitelist": "*", "jmx.log4j.disable": "true", **properties}
         self.java = JAVA
+        self.reap_interval_ms = 100_000_000  # of containers and TTL nodes
         self.process: subprocess.Popen[bytes] | None = None
         self.port, quorum, election = harness.free_ports(3)
         shutil.rmtree(folder, ignore_errors=True)
@@ -66,7 +67,7 @@ class ReleasedZooKeeper:
         options = [f"-Dzookeeper.{name}={value}" for name, value in self.properties.items()]
         with open(self.folder / "zookeeper.log", "ab") as log:
             process = self.process = subprocess.Popen(
-                [*self.java, *options, "-Dznode.container.checkIntervalMs=100000000",
+                [*self.java, *options, f"-Dznode.container.checkIntervalMs={self.reap_interval_ms}",
                  "-Dfile.encoding=UTF-8", "-cp", class_path(self.version),
                  "org.apache.zookeeper.server.quorum.QuorumPeerMain", str(self.folder / "zoo.cfg")],
                 stdout=log, stderr=log)

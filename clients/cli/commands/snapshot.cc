@@ -1,4 +1,4 @@
-// snapshot: saves, inspects and restores backups.
+// snapshot: saves, inspects and restores backups, and converts them to ZooKeeper's files.
 #include <unistd.h>
 
 #include <cerrno>
@@ -8,12 +8,14 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "base/text.h"
 #include "cli/child.h"
 #include "cli/commands/command.h"
 #include "cli/files.h"
 #include "cli/snapshot_check.h"
 #include "cli/snapshot_offline.h"
 #include "cli/snapshot_save.h"
+#include "cli/snapshot_to_zookeeper.h"
 
 namespace pando::cli {
 namespace {
@@ -122,6 +124,55 @@ absl::Status Restore(const RestoreOptions& options) {
   return LocalError("pandod must be in the same folder as pando: cannot run", binary, errno);
 }
 
+absl::Status ToZooKeeper(const Globals& globals, const WayBack& way) {
+  const absl::StatusOr<WrittenFiles> written = WriteZooKeeperFiles(way);
+  if (!written.ok()) return written.status();
+  const migration::ZooKeeperState& state = written->state;
+  for (const std::string& warning : state.warnings) Note(warning);
+  if (globals.format == Format::kJson) {
+    Print(Line(Json{{"snapshot", written->snapshot},
+                    {"zxid", state.zxid},
+                    {"revision", state.backup.mark.revision.value()},
+                    {"nodes", state.tree.nodes()},
+                    {"sessions", state.tree.sessions().size()},
+                    {"sessions_with_random_passwords", state.sessions_with_random_passwords},
+                    {"set_aside", written->set_aside}}) +
+          "\n");
+    return absl::OkStatus();
+  }
+  Print(absl::StrFormat("wrote %d nodes and %d sessions of revision %d to %s\n", state.tree.nodes(),
+                        state.tree.sessions().size(), state.backup.mark.revision.value(),
+                        base::Printable(written->snapshot)));
+  for (const std::string& folder : written->set_aside) {
+    Print(absl::StrCat("moved the earlier files to ", base::Printable(folder), "\n"));
+  }
+  return absl::OkStatus();
+}
+
+void AddToZooKeeper(CommandLine* line, CLI::App* snapshot) {
+  const auto way = std::make_shared<WayBack>();
+  CLI::App* command =
+      AddCommand(line, snapshot, "to-zookeeper", "Write the files on which a ZooKeeper starts",
+                 [line, way] { return ToZooKeeper(line->globals, *way); });
+  command
+      ->add_option("FILE", way->source,
+                   "The data directory of a stopped server, or a backup; - is the standard input")
+      ->required();
+  command->add_option("DATA_DIR", way->data_dir, "ZooKeeper's dataDir")->required();
+  command
+      ->add_option_function<std::string>(
+          "--log-dir", [way](const std::string& dir) { way->log_dir = dir; },
+          "ZooKeeper's dataLogDir, if it has one")
+      ->type_name("DIR");
+  command->add_flag("--namespaces-as-acls", way->namespaces_as_acls,
+                    "Limit the ACLs in each namespace to its members, instead of refusing");
+  command->footer(
+      "For ZooKeeper 3.6 or newer. Nodes keep their data, ACLs, Stats, sequence numbers and kinds, "
+      "and sessions\ngo on. Run it on each server, after pandod has stopped there. What `pandod "
+      "--from-zookeeper` has left in\nDATA_DIR is moved to a folder in it; any other files of "
+      "ZooKeeper are refused.");
+}
+
 }  // namespace
 
 void AddSnapshot(CommandLine* line) {
@@ -175,6 +226,7 @@ void AddSnapshot(CommandLine* line) {
       "except those that `from-zookeeper --keep-sessions` has kept.");
 
   AddSnapshotFromZooKeeper(line, snapshot);
+  AddToZooKeeper(line, snapshot);
 }
 
 }  // namespace pando::cli
