@@ -835,3 +835,37 @@ tests:
             exp_annotations:
               summary: "a of e refuses connections to its client port: CERTIFICATE"
               description: "1 per second. The log has the addresses and the reasons."
+  - name: PandoSequenceEnding
+    interval: 1m
+    input_series:
+      - series: 'pando_tree_high_sequence{ensemble="e",job="pando",instance="a"}'
+        values: '0 0 1610612736 1610612736'
+    alert_rule_test:
+      - {eval_time: 1m, alertname: PandoSequenceEnding}
+      - eval_time: 3m
+        alertname: PandoSequenceEnding
+        exp_alerts:
+          - exp_labels:
+              ensemble: "e"
+              severity: "warning"
+            exp_annotations:
+              summary: "e: a node has used 75% of its sequence numbers"
+              description: "At their end, locks and elections below it fail. The log and pando doctor name the node."
+  - name: PandoMoveLostWrites
+    interval: 1m
+    input_series:
+      - series: 'pando_move_refused_clients_total{ensemble="e",job="pando",instance="a"}'
+        values: '0 0 1 1'
+    alert_rule_test:
+      - {eval_time: 1m, alertname: PandoMoveLostWrites}
+      - eval_time: 3m
+        alertname: PandoMoveLostWrites
+        exp_alerts:
+          - exp_labels:
+              ensemble: "e"
+              instance: "a"
+              job: "pando"
+              severity: "critical"
+            exp_annotations:
+              summary: "a of e has refused clients that have seen writes which the move from ZooKeeper lacks"
+              description: "The move was made from a server that lagged, or while ZooKeeper still ran."

@@ -117,7 +117,8 @@ struct Config {
   std::vector<zookeeper::Word> zookeeper_words;  // that the ZooKeeper port answers
   bool zookeeper_reconfig = false;               // ZooKeeper clients can change the membership
   bool zookeeper_keeper = false;                 // requests of ClickHouse Keeper are supported
-  uint64_t zookeeper_reply_bytes = 0;            // limit for replies to reads
+  bool zookeeper_new_errors = false;
+  uint64_t zookeeper_reply_bytes = 0;  // limit for replies to reads
   base::Duration zookeeper_session_timeout_min{0};
   base::Duration zookeeper_session_timeout_max{0};
   std::string audit_log;  // file name, or "-" for stderr; empty: none

@@ -108,6 +108,7 @@ std::string Diagnostics::ToJson(const Present& present) const {
       {"disk_wait_ms", server.disk_wait_ms},
       {"rejoining", server.rejoining},
       {"damage", DamageJson(present.damage)},
+      {"lost_write_refusals", present.lost_write_refusals},
       {"syncs",
        {{"count", syncs.count},
         {"slow", syncs.slow},

@@ -48,4 +48,34 @@ admin::PortStats PortStatsOf(const net::Refusals& refusals,
   return port;
 }
 
+zookeeper::Totals TotalsOf(const admin::Metrics& metrics, const admin::LeaderHistory& history,
+                           base::Instant now) {
+  const auto latency = [](const admin::Durations& all) {
+    return zookeeper::Latency{.count = all.count, .min = all.min, .max = all.max, .sum = all.sum};
+  };
+  return {.commits = metrics.Get(admin::Counter::kAppliedEntries),
+          .proposals = history.proposals,
+          .log_catch_ups = metrics.peers().log_catch_ups(),
+          .snapshot_catch_ups = metrics.Summarize(admin::Timing::kSnapshotSend).count,
+          .leading = now - history.leading_since.value_or(now),
+          .syncs = latency(metrics.Summarize(admin::Timing::kWalSync)),
+          .snapshots = latency(metrics.Summarize(admin::Timing::kSnapshot)),
+          .elections = latency(history.elections)};
+}
+
+admin::ZooKeeperValues ValuesOf(const zookeeper::Measurements& measurements) {
+  admin::ZooKeeperValues values;
+  for (const zookeeper::Measure& measure : measurements.values) {
+    if (const auto* whole = std::get_if<uint64_t>(&measure.value)) {
+      values.numbers.push_back({measure.name, static_cast<double>(*whole), measure.is_counter});
+    } else if (const auto* real = std::get_if<double>(&measure.value)) {
+      values.numbers.push_back({measure.name, *real, measure.is_counter});
+    }
+  }
+  for (const auto& [name, timing] : measurements.timings) {
+    values.summaries.push_back({name, {timing.count, timing.min, timing.max, timing.sum}});
+  }
+  return values;
+}
+
 }  // namespace pando::server

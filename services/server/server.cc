@@ -82,6 +82,8 @@ absl::StatusOr<std::unique_ptr<Server>> Server::Start(const Config& config, Rest
   server->zookeeper_->Start();
   server->facts_.commands = server->zookeeper_.get();
   server->metrics_.ports().SetSource([s = server.get()] { return s->PortStats(); });
+  server->metrics_.zookeeper().SetSource(
+      [s = server.get()] { return ValuesOf(s->zookeeper_->Measure()); });
   return server;
 }
 
@@ -137,7 +139,8 @@ absl::Status Server::StartHttp() {
                                 .status = metrics_.status().Read(posix::Now()),
                                 .client_tls = client_tls_ ? client_tls_->current() : nullptr,
                                 .peer_tls = peer_tls_ ? peer_tls_->current() : nullptr,
-                                .damage = damage_.summary()});
+                                .damage = damage_.summary(),
+                                .lost_write_refusals = metrics_.Get(Counter::kLostWriteRefusals)});
   };
   absl::StatusOr<std::unique_ptr<admin::HttpServer>> http =
       admin::HttpServer::Start(std::move(options));
@@ -151,9 +154,10 @@ void Server::AnswerCommand(const std::string& name, admin::HttpServer::Reply rep
   if (zookeeper == nullptr) {
     return reply({503, "text/plain", "the server is starting or stopping\n"});
   }
-  zookeeper->Command(name, [reply = std::move(reply)](zookeeper::CommandAnswer answer) {
-    reply({answer.status, answer.type, std::move(answer.body)});
-  });
+  zookeeper->Command(name, zookeeper::CommandScope::kEnabledWords,
+                     [reply = std::move(reply)](zookeeper::CommandAnswer answer) {
+                       reply({answer.status, answer.type, std::move(answer.body)});
+                     });
 }
 
 absl::Status Server::Open() {
@@ -263,6 +267,8 @@ absl::Status Server::ListenZooKeeper() {
   options.server = config_.id;
   options.reconfig = config_.zookeeper_reconfig;
   options.keeper = config_.zookeeper_keeper;
+  options.new_errors = config_.zookeeper_new_errors;
+  options.on_lost_writes = [this] { metrics_.Add(Counter::kLostWriteRefusals); };
   options.facts = [this] {
     admin::Status status = metrics_.status().Read(posix::Now());
     const bool stalled = !status.alive();
@@ -271,7 +277,8 @@ absl::Status Server::ListenZooKeeper() {
                             .data_dir = config_.data_dir,
                             .disk_bytes = facts_.disk_bytes.load(),
                             .status = std::move(status.server),
-                            .stalled = stalled};
+                            .stalled = stalled,
+                            .totals = TotalsOf(metrics_, status.history, posix::Now())};
   };
   options.open_files = [] {
     const admin::OpenFiles files = admin::CountOpenFiles();
@@ -425,6 +432,7 @@ absl::Status Server::StartPeers() {
   options.on_snapshot = [this](const peer::Options::SnapshotEnd& end) {
     metrics_.Add(end.sent ? Counter::kSnapshotSentBytes : Counter::kSnapshotReceivedBytes,
                  end.bytes);
+    if (end.good && end.sent) metrics_.peers().CountSnapshotSent();
     if (end.good) {
       metrics_.Observe(end.sent ? Timing::kSnapshotSend : Timing::kSnapshotReceive, end.taken);
     } else {
@@ -603,6 +611,7 @@ bool Server::Stop() {
   api_->Shutdown(kCallGrace);
   metrics_.peers().SetSource({});
   metrics_.ports().SetSource(nullptr);
+  metrics_.zookeeper().SetSource(nullptr);
   scrubber_.reset();
   store_thread_.reset();
   write_audit_.reset();

@@ -27,8 +27,10 @@ absl::Status SetEnabled(std::string_view text, Config* to) {
       to->zookeeper_reconfig = true;
     } else if (name == "keeper") {
       to->zookeeper_keeper = true;
+    } else if (name == "error-codes-3.7") {
+      to->zookeeper_new_errors = true;
     } else if (!name.empty()) {
-      return InvalidValue(text, "must be reconfig, keeper, or both");
+      return InvalidValue(text, "must be some of reconfig, keeper and error-codes-3.7");
     }
   }
   return absl::OkStatus();
@@ -63,7 +65,8 @@ const Flag kZooKeeperFlags[] = {
     {"zookeeper-enable", "NAME,…", nullptr,
      [](std::string_view t, Written* w) { return SetEnabled(t, &w->config); },
      "Additional features for ZooKeeper clients: reconfig, changing the membership; keeper, the "
-     "requests of ClickHouse Keeper"},
+     "requests of ClickHouse Keeper; error-codes-3.7, QuotaExceeded and Throttled at every limit, "
+     "which older clients do not know"},
 };
 
 }  // namespace

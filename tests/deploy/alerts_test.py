@@ -33,6 +33,7 @@ NOT_CAUSED = {
     "PandoPeerQueue": "needs a backlog of 16 MiB for a network",
     "PandoSlowPeers": "needs a slow network",
     "PandoSnapshotsFail": "needs a member that fails three times",
+    "PandoMoveLostWrites": "needs a moved ensemble; tests/e2e/after_move_test.py checks its metric",
     "PandoDigestMismatch": "needs a bug",
 }
 
@@ -92,7 +93,8 @@ class Raised(harness.TestCase):
         self.assertEqual(self.prometheus.firing("pando"), set())
         for cause in (self.member_stops, self.leaders_change, self.stranger_calls,
                       self.disk_is_slow, self.disk_hangs, self.namespace_fills,
-                      self.namespace_writes_fast, self.majority_dies, self.repair_waits):
+                      self.namespace_writes_fast, self.sequence_ends, self.majority_dies,
+                      self.repair_waits):
             with self.subTest(cause.__name__):
                 cause()
                 self.wait_for_peace()
@@ -118,6 +120,14 @@ class Raised(harness.TestCase):
                           ("PandoMemberUnhealthy", peer), "PandoServerDown", "PandoNoSpareServer")
         finally:
             stuck.process.send_signal(signal.SIGCONT)
+
+    def sequence_ends(self):
+        dump = self.folder / "queue.dump"
+        dump.write_text('{"format":"pando-dump","version":1,"path":"/queue"}\n'
+                        '{"path":"/queue","data":null,"next_sequence":2000000000}\n{"end":true}\n')
+        self.ensemble.pando("load", dump)
+        self.wait_for("PandoSequenceEnding")
+        self.ensemble.pando("rm", "/queue")
 
     def leaders_change(self):
         for _ in range(6):

@@ -68,7 +68,7 @@ class LimitsTest(harness.TestCase):
         with self.assertRaises(zk.Failed) as failed:
             for i in range(200):
                 self.zookeeper.create(f"/n{i}", data)
-        self.assertEqual(failed.exception.code, zk.QUOTA_EXCEEDED)
+        self.assertEqual(failed.exception.code, zk.SYSTEM_ERROR)
         self.assertGreater(i * len(data), 12 << 20)
         message = self.refused("QUOTA_EXCEEDED", "create", "/g", data.decode())
         self.assertIn("--max-tree-bytes", message)
@@ -76,7 +76,7 @@ class LimitsTest(harness.TestCase):
         later = self.connect()
         self.assertEqual(later.get("/n0")[0], data)
         later.set("/n0", b"y" * len(data))
-        self.fails(zk.QUOTA_EXCEEDED, later.set, "/n0", 3 * data)
+        self.fails(zk.SYSTEM_ERROR, later.set, "/n0", 3 * data)
         self.one.pando("rm", "/n1")
         later.delete("/n2")
         later.create("/again", data)

@@ -182,10 +182,13 @@ class Observability(harness.TestCase):
         kinds = dict(re.findall(r"^# TYPE (\w+) (\w+)$", body, re.MULTILINE))
         page = (harness.ROOT / "docs" / "metrics.md").read_text()
         rows = dict(re.findall(r"^\| `(\w+)` \| (\w+) \|", page, re.MULTILINE))
+        for kind, names in re.findall(r"^\| (gauge|counter|summary) \| (.*) \|$", page, re.MULTILINE):
+            rows.update(dict.fromkeys(re.findall(r"`(\w+)`", names), kind))
         self.assertEqual(kinds, rows)
 
     def test_metric_names_follow_prometheus_conventions(self):
-        body = self.server().start().http("/metrics")[1]
+        families = re.split(r"(?m)^(?=# HELP )", self.server().start().http("/metrics")[1])
+        body = "".join(family for family in families if "As in ZooKeeper" not in family)
         kinds = dict(re.findall(r"^# TYPE (\w+) (\w+)$", body, re.MULTILINE))
         helped = set(re.findall(r"^# HELP (\w+) \S", body, re.MULTILINE))
         self.assertEqual(helped, set(kinds))

@@ -226,7 +226,7 @@ class ZooKeeperEnsemble(harness.TestCase):
     def test_clickhouse_keeper_requests(self):
         server = self.server("--zookeeper-enable=keeper").start()
         client = self.client(server)
-        self.assertEqual(client.get("/keeper/feature_flags")[0][0], 0b10111000)
+        self.assertEqual(client.get("/keeper/feature_flags")[0], bytes([0b11111110, 0b11100000]))
         client.create("/a")
         client.create("/a/kept")
         client.create("/a/brief", flags=zk.EPHEMERAL)

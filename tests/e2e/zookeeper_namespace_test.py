@@ -228,7 +228,7 @@ class Namespaces(unittest.TestCase):
         self.ann.get(self.node, watch=True)
         for opcode, record in ((zk.EXISTS, watched), (ADD_WATCH, with_number(0))):
             self.assertEqual(answer_of(self.ann, opcode, record(f"{self.top}/a")),
-                             zk.QUOTA_EXCEEDED)
+                             zk.SYSTEM_ERROR)
         self.ann.set(self.node, b"uses up the watch")
         self.ann.call(ADD_WATCH, with_number(0)(self.top))
         self.ann.close()
@@ -239,7 +239,7 @@ class Namespaces(unittest.TestCase):
         second = self.client("ann")
         for opcode, record in ((zk.GET_DATA, watched), (zk.SET_DATA, set_data),
                                (ADD_WATCH, with_number(0))):
-            self.assertEqual(answer_of(second, opcode, record(self.node)), zk.QUOTA_EXCEEDED)
+            self.assertEqual(answer_of(second, opcode, record(self.node)), zk.SYSTEM_ERROR)
         self.ann.call(zk.CLOSE)
         second.call(ADD_WATCH, with_number(0)(self.node))
         harness.wait_until(lambda: self.admin("namespace", "show", self.top)["usage"]["sessions"],

@@ -251,6 +251,22 @@ groups:
           summary: "{{ $labels.ensemble }}: the namespace {{ $labels.path }} writes at {{ $value | humanizePercentage }} of its rate limit"
           description: At the limit, its writes wait. Other namespaces are not affected.
 
+      # --- ZooKeeper clients -------------------------------------------------------------------
+      - alert: PandoSequenceEnding
+        expr: max by (namespace, ensemble) (pando_tree_high_sequence) / 2147483647 > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.ensemble }}: a node has used {{ $value | humanizePercentage }} of its sequence numbers"
+          description: At their end, locks and elections below it fail. The log and pando doctor name the node.
+      - alert: PandoMoveLostWrites
+        expr: pando_move_refused_clients_total > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.instance }} of {{ $labels.ensemble }} has refused clients that have seen writes which the move from ZooKeeper lacks"
+          description: The move was made from a server that lagged, or while ZooKeeper still ran.
+
       # --- Certificates ------------------------------------------------------------------------
       - alert: PandoCertificateExpiresSoon
         expr: pando_certificate_expiry_timestamp_seconds - time() < 7 * 86400

@@ -152,7 +152,12 @@ uint64_t CostOfQuery(const State& state, const model::List& list) {
 uint64_t CostOfQuery(const State& state, const model::ListNames& list) {
   const tree::Directory* directory = DirectoryAt(state, list.path);
   if (directory == nullptr) return 1;
-  return 1 + directory->children().size() + CostOfBytes(directory->children().name_bytes());
+  const uint64_t data_bytes =
+      list.with_data ? std::min(static_cast<uint64_t>(directory->descendant_usage().bytes),
+                                list.data_bytes_max + model::kValueBytesHardMax)
+                     : 0;
+  return 1 + directory->children().size() +
+         CostOfBytes(directory->children().name_bytes() + data_bytes);
 }
 
 uint64_t CostOfQuery(const State& state, const model::Walk& walk) {
@@ -183,6 +188,14 @@ uint64_t CostOfQuery(const State&, const model::GetStats& get) { return 1 + get.
 uint64_t CostOfQuery(const State&, const model::GetAcl&) { return 1; }
 uint64_t CostOfQuery(const State&, const model::CountDescendants&) { return 1; }
 uint64_t CostOfQuery(const State&, const model::GetRevision&) { return 1; }
+
+uint64_t CostOfQuery(const State& state, const model::ReadMany& many) {
+  uint64_t cost = 1;
+  for (const auto& read : many.reads) {
+    cost += std::visit([&state](const auto& one) { return CostOfQuery(state, one); }, read);
+  }
+  return cost;
+}
 
 }  // namespace
 

@@ -4,6 +4,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "acl/digest.h"
+#include "acl/session_password.h"
 #include "base/check.h"
 #include "codec/reply.h"
 #include "model/limits.h"
@@ -139,6 +141,15 @@ Reply Execution::Execute(const model::SetClockOffset& set) {
   return {};
 }
 
+Reply Execution::Execute(const model::FinalizeMove& finalize) {
+  std::optional<model::Move> move = state_->move();
+  if (!move) return {};
+  move->reversible = false;
+  if (finalize.enforce_quotas) move->quotas = model::Move::Quotas::kAll;
+  state_->PutMove(*move);
+  return {};
+}
+
 // Also updates the node that shows the members, as if its data had been set, so that watches of
 // ZooKeeper clients fire.
 void Execution::ApplyMembership(const model::Membership& membership) {
@@ -193,12 +204,18 @@ Reply Execution::Execute(const model::OpenSession& open) {
   }
   // The connection that opened the session is attached until another one attaches.
   const model::Attachment attachment(revision_.value());
+  const bool derived =
+      state_->move() && state_->move()->reversible && open.protocol == model::Protocol::kZooKeeper;
   state_->PutSession(
-      id, {.timeout_ms = open.timeout_ms, .token_hash = open.token_hash, .attachment = attachment});
+      id, {.timeout_ms = open.timeout_ms,
+           .token_hash = derived ? acl::Sha256(acl::SessionPassword(id.value())) : open.token_hash,
+           .attachment = attachment});
   RecordNewClient(id, open);
   Reply reply;
-  reply.result =
-      model::SessionResult{.session = id, .attachment = attachment, .timeout_ms = open.timeout_ms};
+  reply.result = model::SessionResult{.session = id,
+                                      .attachment = attachment,
+                                      .timeout_ms = open.timeout_ms,
+                                      .derived_token = derived};
   return reply;
 }
 

@@ -62,6 +62,7 @@ class Execution {
   model::Reply Execute(const model::Bootstrap& bootstrap);
   model::Reply Execute(const model::SetMachineVersion& set);
   model::Reply Execute(const model::SetClockOffset& set);
+  model::Reply Execute(const model::FinalizeMove& finalize);
   model::Reply Execute(const model::Create& create) { return ToReply(Perform(create)); }
   model::Reply Execute(const model::Set& set) { return ToReply(Perform(set)); }
   model::Reply Execute(const model::Delete& del) { return ToReply(Perform(del)); }
@@ -128,6 +129,10 @@ class Execution {
   model::OperationResult Apply(const model::Check& check) const;
   model::OperationResult Apply(const model::CheckAbsent& check) const;
   model::OperationResult Apply(const model::Get& get) const;
+  model::OperationResult DeleteOrFail(const model::Delete& del);
+  bool CameFromZooKeeper(const tree::Node& node) const;
+  // False if a new node at `path` leaves its parent's next sequence number as it is.
+  bool TakesNumber(const std::string& path, const model::Create& create) const;
   model::Error CheckCreate(const model::Create& create) const;
   // Returns QUOTA_EXCEEDED if a quota forbids the change. Arguments as for quota::Quotas::Exceeded.
   model::Error CheckQuota(std::string_view path, int64_t nodes, int64_t bytes) const;

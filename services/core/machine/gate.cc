@@ -22,6 +22,16 @@ const model::Namespace* NamespaceOf(const model::Namespaces& namespaces,
   return create.sequential ? namespaces.Of(create.path + "0000000000") : namespaces.Of(create.path);
 }
 
+const model::Namespace* NamespaceOf(const model::Namespaces& namespaces,
+                                    const model::ReadMany& many) {
+  for (const auto& read : many.reads) {
+    const model::Namespace* space =
+        std::visit([&](const auto& one) { return namespaces.Of(one.path); }, read);
+    if (space != nullptr) return space;
+  }
+  return nullptr;
+}
+
 std::vector<const model::Namespace*> NamespacesEntered(
     const model::Namespaces& namespaces, const model::CommandBody& body,
     const std::vector<model::Identity>& identities) {

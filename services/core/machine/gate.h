@@ -23,6 +23,9 @@ const model::Namespace* NamespaceOf(const model::Namespaces& namespaces,
 }
 const model::Namespace* NamespaceOf(const model::Namespaces& namespaces,
                                     const model::Create& create);
+// Of the first read that is in one.
+const model::Namespace* NamespaceOf(const model::Namespaces& namespaces,
+                                    const model::ReadMany& many);
 
 // Returns the namespaces of the nodes that a command names and that `identities` may enter, each
 // once, in the order of their first use.

@@ -7,7 +7,10 @@
 #include <vector>
 
 #include "machine/machine.h"
+#include "machine/testing/machine_fixture.h"
 #include "model/limits.h"
+#include "model/machine_version.h"
+#include "model/zookeeper.h"
 
 namespace pando::machine {
 namespace {
@@ -88,6 +91,67 @@ TEST_F(KeeperOperations, ListNamesFiltersByKind) {
   EXPECT_THAT(Names(Only::kAll), ElementsAre("container", "ephemeral", "persistent"));
   EXPECT_THAT(Names(Only::kPersistent), ElementsAre("container", "persistent"));
   EXPECT_THAT(Names(Only::kEphemeral), ElementsAre("ephemeral"));
+}
+
+using NewerKeeperOperations = MachineFixture;
+
+TEST_F(NewerKeeperOperations, TryRemoveDeletesOnlyWhatADeleteCould) {
+  Create("/a/b", "", {.create_parents = true});
+  const auto try_remove = [this](const char* path, std::optional<int64_t> version = {}) {
+    EXPECT_TRUE(
+        Do(model::Delete{.path = path, .expected_version = version, .if_possible = true}).ok());
+    return changes_;
+  };
+  EXPECT_THAT(try_remove("/missing/too"), ElementsAre());
+  EXPECT_THAT(try_remove("/a"), ElementsAre());
+  EXPECT_THAT(try_remove("/a/b", 7), ElementsAre());
+  EXPECT_THAT(try_remove("/a/b", 0), ElementsAre("deleted /a/b"));
+}
+
+TEST_F(NewerKeeperOperations, CheckStatComparesEachFieldThatIsGiven) {
+  Create("/a", "data");
+  const std::vector<int64_t> actual = model::ZooKeeperFieldsOf(StatOf("/a"));
+  const auto check = [this](std::vector<int64_t> stat) {
+    return Do(model::Transaction{.then_operations = {model::Check{"/a", {}, std::move(stat)}}})
+        .error.reason;
+  };
+  for (size_t field = 0; field < model::Check::kStatFields; ++field) {
+    std::vector<int64_t> stat(model::Check::kStatFields, -1);
+    stat[field] = actual[field];
+    EXPECT_EQ(check(stat), Reason::kOk) << field;
+    ++stat[field];
+    EXPECT_EQ(check(stat), Reason::kBadVersion) << field;
+  }
+}
+
+TEST_F(NewerKeeperOperations, AListWithDataNeedsEveryChildToBeReadable) {
+  Create("/a/open", "12345", {.create_parents = true});
+  const auto list = [this](uint64_t bytes_max) {
+    return machine_.Query(
+        {.identities = {{"world", "anyone"}},
+         .body = model::ListNames{.path = "/a", .with_data = true, .data_bytes_max = bytes_max}});
+  };
+  EXPECT_EQ(std::get<model::ListResult>(list(5).result).children.at(0).data, "12345");
+  EXPECT_EQ(list(4).error.reason, Reason::kTooLarge);
+  Create("/a/secret", "", {.acl = {{model::kRead, {"ip", "10.0.0.1"}}}});
+  EXPECT_EQ(list(5).error.reason, Reason::kPermissionDenied);
+}
+
+TEST_F(NewerKeeperOperations, EachOfManyReadsFailsByItselfAndPassesItsGate) {
+  Do(model::SetMachineVersion{model::kMoveVersion});
+  Create("/a", "12345");
+  ASSERT_TRUE(Do(model::CreateNamespace{.top = "/closed"}).ok());
+  const auto read = [this](uint64_t bytes_max) {
+    return machine_.Query(
+        {.identities = {{"world", "anyone"}},
+         .body = model::ReadMany{
+             {model::Get{"/gone"}, model::Get{"/a"}, model::ListNames{"/closed"}}, bytes_max}});
+  };
+  const auto parts = std::get<model::ManyResult>(read(5).result).parts;
+  EXPECT_EQ(std::get<model::Error>(parts.at(0)).reason, Reason::kNoNode);
+  EXPECT_EQ(std::get<model::OperationResult>(parts.at(1)).data, "12345");
+  EXPECT_EQ(std::get<model::Error>(parts.at(2)).reason, Reason::kPermissionDenied);
+  EXPECT_EQ(read(4).error.reason, Reason::kTooLarge);
 }
 
 }  // namespace

@@ -115,6 +115,10 @@ Applied Machine::ResetForNewEnsemble(model::Revision revision, uint64_t origin,
   execution.ApplyMembership({});  // the node that shows the members must not show the old ones
   state_.EraseEnsemble();
   state_.PutOrigin(origin);
+  if (std::optional<model::Move> move = state_.move(); move && !move->first_revision) {
+    move->first_revision = revision;
+    state_.PutMove(*move);
+  }
   return End(std::move(reply));
 }
 
@@ -148,14 +152,26 @@ model::Revision Machine::config_revision() const {
   return config == nullptr ? model::Revision() : config->record().modify_revision;
 }
 
+std::vector<model::HighSequence> Machine::HighSequences() const {
+  std::vector<model::HighSequence> listed;
+  const auto& all = state_.high_sequences();
+  for (auto one = all.rbegin(); one != all.rend(); ++one) {
+    if (listed.size() == model::kHighSequencesListedMax) break;
+    listed.push_back({one->second, one->first});
+  }
+  return listed;
+}
+
 Machine::Counts Machine::counts() const {
+  const auto& high = state_.high_sequences();
   const model::Usage all = state_.tree().UsageOf("/");
   return {.nodes = static_cast<uint64_t>(all.nodes),
           .data_bytes = static_cast<uint64_t>(all.bytes),
           .ephemerals = state_.ephemerals(),
           .sessions = state_.sessions().size(),
           .tree_bytes = state_.heap_bytes(),
-          .session_bytes = state_.session_bytes()};
+          .session_bytes = state_.session_bytes(),
+          .high_sequence = high.empty() ? 0 : static_cast<uint64_t>(high.rbegin()->first)};
 }
 
 }  // namespace pando::machine

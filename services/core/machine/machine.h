@@ -24,9 +24,11 @@
 #include "model/command.h"
 #include "model/ids.h"
 #include "model/membership.h"
+#include "model/move.h"
 #include "model/query.h"
 #include "model/record.h"
 #include "model/reply.h"
+#include "model/sequence.h"
 
 namespace pando::machine {
 
@@ -125,6 +127,10 @@ class Machine {
   model::ClusterId cluster() const { return state_.cluster(); }
   // Identifies the backup that the ensemble began with; 0 if it began empty.
   uint64_t origin() const { return state_.origin(); }
+  // None unless the ensemble's data has come from ZooKeeper.
+  const std::optional<model::Move>& move() const { return state_.move(); }
+  // At most kHighSequencesListedMax, the highest first.
+  std::vector<model::HighSequence> HighSequences() const;
   const model::Membership& membership() const { return state_.membership(); }
   // Revision of the data of /zookeeper/config; none if there is no such node.
   model::Revision config_revision() const;
@@ -142,6 +148,7 @@ class Machine {
     // An estimate of the memory of the whole state. The same on all servers at one revision.
     uint64_t tree_bytes = 0;
     uint64_t session_bytes = 0;  // the part of it that sessions and their kept replies take
+    uint64_t high_sequence = 0;  // the first of HighSequences(); 0: there is none
   };
   Counts counts() const;
 
@@ -149,6 +156,7 @@ class Machine {
   void Begin(model::Revision revision);
   Applied End(model::Reply&& reply);
   model::Reply AnswerQuery(const model::Query& query) const;
+  model::Reply AnswerEach(const model::Query& query, const model::ReadMany& many) const;
   void NameAuthor(const model::Command& command);
   bool InOrder(const model::Command& command) const;
 

@@ -1,6 +1,5 @@
 // Operations on nodes. The order of the checks is ZooKeeper's.
 #include <algorithm>
-#include <limits>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -12,6 +11,7 @@
 #include "machine/execution.h"
 #include "model/limits.h"
 #include "model/path.h"
+#include "model/sequence.h"
 #include "model/usage.h"
 #include "model/zookeeper.h"
 #include "quota/nodes.h"
@@ -53,6 +53,13 @@ Error CheckVersion(std::string_view path, std::optional<int64_t> expected, int64
           .detail = absl::StrCat("expected version ", *expected, ", but it is ", actual),
           .expected = expected,
           .actual = actual};
+}
+
+// `expected` is as in model::Check.
+bool MatchesStat(const model::Stat& stat, const std::vector<int64_t>& expected) {
+  return std::ranges::equal(
+      expected, model::ZooKeeperFieldsOf(stat),
+      [](int64_t wanted, int64_t is) { return wanted == -1 || wanted == is; });
 }
 
 Error CheckData(const model::NodeBytes& data) {
@@ -154,17 +161,22 @@ Error Execution::CheckQuota(std::string_view path, int64_t nodes, int64_t bytes)
     if (Error error = CheckNamespaceSize(path, nodes, bytes); !error.ok()) return error;
   }
   if (state_->quotas().empty()) return {};
+  using Enforced = model::Move::Quotas;
+  const Enforced enforced = state_->move() ? state_->move()->quotas : Enforced::kAll;
+  if (enforced == Enforced::kNone) return {};
   const std::vector<model::Usage> usages = state_->tree().UsagesAlong(path);
   const int64_t depth = std::count(path.begin(), path.end(), '/');
+  const auto usage_above = [&](int64_t levels) {
+    const auto at = static_cast<size_t>(depth - levels);
+    return at < usages.size() ? usages[at] : model::Usage();
+  };
   const std::string_view exceeded =
-      state_->quotas().Exceeded(path, nodes, bytes, [&](int64_t levels) {
-        const auto at = static_cast<size_t>(depth - levels);
-        return at < usages.size() ? usages[at] : model::Usage();
-      });
+      state_->quotas().Exceeded(path, nodes, bytes, usage_above, enforced == Enforced::kNearest);
   if (exceeded.empty()) return {};
   return {.reason = Reason::kQuotaExceeded,
           .path = std::string(path),
-          .detail = absl::StrCat("the quota of ", base::View(exceeded), " is used up")};
+          .detail = absl::StrCat("the quota of ", base::View(exceeded), " is used up"),
+          .by_quota_node = true};
 }
 
 // `paths` are all nodes of a subtree. A permission that is needed on the parent of a deleted node
@@ -323,8 +335,11 @@ OperationResult Execution::Apply(const model::Create& create) {
   if (create.sequential) {
     // The number of creates so far, of any kind of node, as in ZooKeeper; 0 for a new parent.
     const bool counted = missing.empty() && parent->directory() != nullptr;
-    const int64_t number = counted ? parent->directory()->record().creates : 0;
-    if (create.sequence_is_int32 && number > std::numeric_limits<int32_t>::max()) {
+    int64_t number = counted ? parent->directory()->record().creates : 0;
+    if (create.sequence_is_int32 && CameFromZooKeeper(*parent)) {
+      number = static_cast<int32_t>(number);
+    }
+    if (create.sequence_is_int32 && number > model::kSequenceInt32Max) {
       return Failure({.reason = Reason::kQuotaExceeded,
                       .path = ancestor,
                       .detail = "the node's next sequence number has more than 31 bits"});
@@ -368,6 +383,21 @@ OperationResult Execution::Apply(const model::Create& create) {
   return result;
 }
 
+bool Execution::CameFromZooKeeper(const tree::Node& node) const {
+  return state_->move() && node.record().create_revision <= state_->move()->last_zxid;
+}
+
+// As in ZooKeeper, its predefined nodes take none, and its counters stop at their largest value:
+// only old versions of it wrap them to negative numbers. Pando's own clients need unique numbers.
+bool Execution::TakesNumber(const std::string& path, const model::Create& create) const {
+  if (IsPredefined(path) && HasParity()) return false;
+  if (state_->high_sequences().empty()) return true;
+  if (create.sequential && !create.sequence_is_int32) return true;
+  const tree::Node& parent = *state_->tree().Find(model::ParentPath(path));
+  return parent.directory()->record().creates != model::kSequenceInt32Max ||
+         !CameFromZooKeeper(parent);
+}
+
 void Execution::CreateNode(const std::string& path, const model::Create& create, NodeKind kind,
                            codec::AclId acl) {
   codec::NodeRecord node;
@@ -385,10 +415,10 @@ void Execution::CreateNode(const std::string& path, const model::Create& create,
     directory.creates = directory.deletes = create.creates_min;
     state_->PutDirectory(path, directory);
   }
-  if (IsPredefined(path) && HasParity()) {
-    CountChildren(model::ParentPath(path), 0, -1);  // as in ZooKeeper, it takes no number
-  } else {
+  if (TakesNumber(path, create)) {
     CountChildren(model::ParentPath(path), 1, 0);
+  } else {
+    CountChildren(model::ParentPath(path), 0, -1);
   }
   RecordChange(ChangeKind::kCreated, path, *state_->tree().Find(path));
 }
@@ -439,6 +469,16 @@ OperationResult Execution::Apply(const model::Set& set) {
 // --- Delete -----------------------------------------------------------------------------------
 
 OperationResult Execution::Apply(const model::Delete& del) {
+  OperationResult result = DeleteOrFail(del);
+  const Reason reason = result.error.reason;
+  if (del.if_possible &&
+      (reason == Reason::kNoNode || reason == Reason::kBadVersion || reason == Reason::kNotEmpty)) {
+    result = {.path = del.path.substr(0, model::kPathBytesMax)};
+  }
+  return result;
+}
+
+OperationResult Execution::DeleteOrFail(const model::Delete& del) {
   for (Error error : {CheckHasParent(del.path), CheckExpected(del.expected_version)}) {
     if (!error.ok()) return Failure(std::move(error));
   }
@@ -573,6 +613,10 @@ OperationResult Execution::Apply(const model::Check& check) const {
   if (node == nullptr) return Failure(NoNode(check.path));
   Error denied = Permit(acl::Needs(check), check.path, *node);
   if (!denied.ok()) return Failure(std::move(denied));
+  if (!check.expected_stat.empty() && !MatchesStat(node->stat(), check.expected_stat)) {
+    return Failure(
+        {.reason = Reason::kBadVersion, .path = check.path, .detail = "the node has another Stat"});
+  }
   const int64_t version = node->record().version;
   return Failure(CheckVersion(check.path, check.expected_version, version));
 }

@@ -10,6 +10,7 @@
 #include "acl/permission.h"
 #include "acl/scheme.h"
 #include "base/check.h"
+#include "base/overloaded.h"
 #include "machine/execution.h"
 #include "machine/gate.h"
 #include "machine/inspection.h"
@@ -197,9 +198,38 @@ bool Wants(model::ListNames::Only only, const tree::Node& node) {
   return ephemeral == (only == model::ListNames::Only::kEphemeral);
 }
 
+Reply ListWithDetails(const Permissions& permissions, const model::ListNames& list,
+                      const tree::Node& parent) {
+  model::ListResult result{.parent = parent.stat()};
+  if (parent.directory() == nullptr) return {.result = std::move(result)};
+  uint64_t data_bytes = 0;
+  for (const tree::ChildRef& child : parent.directory()->children()) {
+    const tree::Node& node = *child.node;
+    if (!Wants(list.only, node)) continue;
+    std::string path = model::JoinPath(list.path, node.name());
+    if (!MayRead(permissions, node) || !permissions.MayEnter(path)) {
+      return Reply::Failure({.reason = Reason::kPermissionDenied,
+                             .path = std::move(path),
+                             .detail = "the caller may not read this child"});
+    }
+    model::ListResult::Child& row = result.children.emplace_back();
+    row.name = node.name();
+    if (list.with_stat) row.stat = node.stat();
+    if (list.with_data) row.data = node.record().data.value_or("");
+    data_bytes += model::DataBytes(row.data);
+    if (data_bytes > list.data_bytes_max) {
+      return Reply::Failure({.reason = Reason::kTooLarge,
+                             .path = list.path,
+                             .detail = "the children have too much data for one answer"});
+    }
+  }
+  return {.result = std::move(result)};
+}
+
 Reply Answer(const State& state, const Permissions& permissions, const model::ListNames& list) {
   Found found = Find(state, permissions, list);
   if (!found.error.ok()) return Reply::Failure(std::move(found.error));
+  if (list.with_stat || list.with_data) return ListWithDetails(permissions, list, *found.node);
   model::NamesResult result;
   result.parent = found.node->stat();
   if (const tree::Directory* directory = found.node->directory()) {
@@ -263,10 +293,34 @@ Reply Answer(const State& state, const Permissions& permissions,
   return Inspect(state, permissions, list);
 }
 
+model::ManyResult::Part AsPart(Reply&& reply) {
+  if (!reply.ok()) return std::move(reply.error);
+  if (auto* names = std::get_if<model::NamesResult>(&reply.result)) return std::move(*names);
+  if (auto* list = std::get_if<model::ListResult>(&reply.result)) return std::move(*list);
+  return std::get<model::OperationResult>(std::move(reply.result));
+}
+
 }  // namespace
 
+// Each read passes the gate of its own namespace.
+Reply Machine::AnswerEach(const model::Query& query, const model::ReadMany& many) const {
+  model::Query one{.identities = query.identities, .session = query.session};
+  model::ManyResult result;
+  for (const auto& read : many.reads) {
+    std::visit([&one](const auto& body) { one.body = body; }, read);
+    Reply reply = Query(one);
+    result.bytes += model::BytesOf(reply);
+    if (result.bytes > many.bytes_max) {
+      return Reply::Failure(
+          {.reason = Reason::kTooLarge, .detail = "the results are too large for one answer"});
+    }
+    result.parts.push_back(AsPart(std::move(reply)));
+  }
+  return {.result = std::move(result)};
+}
+
 Reply Machine::Query(const model::Query& query) const {
-  if (!namespaces()->empty()) {
+  if (!namespaces()->empty() && !std::holds_alternative<model::ReadMany>(query.body)) {
     const model::Namespace* space = std::visit(
         [this](const auto& body) { return machine::NamespaceOf(*namespaces(), body); }, query.body);
     if (space != nullptr) {
@@ -279,8 +333,10 @@ Reply Machine::Query(const model::Query& query) const {
 
 Reply Machine::AnswerQuery(const model::Query& query) const {
   const Permissions permissions(state_, query.identities);
-  Reply reply =
-      std::visit([&](const auto& body) { return Answer(state_, permissions, body); }, query.body);
+  Reply reply = std::visit(
+      base::Overloaded{[&](const model::ReadMany& many) { return AnswerEach(query, many); },
+                       [&](const auto& body) { return Answer(state_, permissions, body); }},
+      query.body);
   if (!reply.ok()) Reword(&reply);
   reply.revision = applied_;
   return reply;

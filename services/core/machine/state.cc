@@ -8,9 +8,11 @@
 #include "base/check.h"
 #include "base/wire.h"
 #include "codec/membership.h"
+#include "codec/move.h"
 #include "machine/footprint.h"
 #include "model/limits.h"
 #include "model/path.h"
+#include "model/sequence.h"
 
 namespace pando::machine {
 namespace {
@@ -255,6 +257,9 @@ void State::PutCluster(model::ClusterId cluster) {
 void State::PutOrigin(uint64_t origin) {
   PutScalar(codec::kOriginScalar, codec::EncodeNumber(origin));
 }
+void State::PutMove(const model::Move& move) {
+  PutScalar(codec::kMoveScalar, codec::EncodeMove(move));
+}
 void State::PutStamp(base::WallTime stamp) {
   PutScalar(codec::kStampScalar, codec::EncodeNumber(static_cast<uint64_t>(stamp.ms)));
 }
@@ -431,7 +436,11 @@ void State::SetDirectory(std::string_view path, const codec::DirectoryRecord* di
   const tree::Node* node = tree_.Find(path);
   const bool reapable = IsReapable(node->record().kind);
   if (reapable) IndexForReap(path, false);
+  if (!high_sequences_.empty() && node->directory() != nullptr) {
+    IndexSequence(path, node->directory()->record().creates, false);
+  }
   if (directory != nullptr) {
+    IndexSequence(path, directory->creates, true);
     tree_.PutDirectory(path, *directory);
   } else {
     tree_.EraseDirectory(path);
@@ -469,6 +478,17 @@ void State::IndexForReap(std::string_view path, bool present) {
     index_bytes_ += IndexedBytes(path);
   } else {
     CHECK(index.erase({*due, std::string(path)}) == 1);
+    index_bytes_ -= IndexedBytes(path);
+  }
+}
+
+void State::IndexSequence(std::string_view path, int64_t next, bool present) {
+  if (next < model::kSequenceHighMin) return;
+  if (present) {
+    high_sequences_.emplace(next, path);
+    index_bytes_ += IndexedBytes(path);
+  } else {
+    CHECK(high_sequences_.erase({next, std::string(path)}) == 1);
     index_bytes_ -= IndexedBytes(path);
   }
 }
@@ -528,6 +548,9 @@ bool State::ApplyScalar(std::string_view name, std::optional<std::string_view> v
     std::vector<codec::ClockOffset> offsets;
     if (value && !codec::DecodeClockOffsets(*value, &offsets)) return false;
     clock_.Assign(offsets);
+  } else if (name == codec::kMoveScalar) {
+    move_.reset();
+    if (value && !codec::DecodeMove(*value, &move_.emplace())) return false;
   } else {
     if (value && !codec::DecodeNumber(*value, &number)) return false;
     if (name == codec::kClusterScalar) {

@@ -33,6 +33,7 @@
 #include "model/acl.h"
 #include "model/ids.h"
 #include "model/membership.h"
+#include "model/move.h"
 #include "model/namespace.h"
 #include "model/record.h"
 #include "quota/quotas.h"
@@ -59,6 +60,7 @@ class State {
   codec::SourceRecord SourceOf(model::StorageId storage) const;
   model::ClusterId cluster() const { return cluster_; }
   uint64_t origin() const { return origin_; }
+  const std::optional<model::Move>& move() const { return move_; }
   base::WallTime stamp() const { return stamp_; }
   const ClockOffsets& clock() const { return clock_; }
   // The ctime or mtime of a node that is written now.
@@ -86,6 +88,8 @@ class State {
   const ReapIndex& childless_ttl_nodes() const { return childless_ttl_nodes_; }
   // Containers that have had a child and have none now, by the revision at which they lost it.
   const ReapIndex& emptied_containers() const { return emptied_containers_; }
+  // The nodes whose next sequence number is at least model::kSequenceHighMin, by that number.
+  const auto& high_sequences() const { return high_sequences_; }
 
   // --- Writing --------------------------------------------------------------------------------
 
@@ -127,6 +131,7 @@ class State {
   void PutSource(model::StorageId storage, const codec::SourceRecord& source);
   void PutCluster(model::ClusterId cluster);
   void PutOrigin(uint64_t origin);
+  void PutMove(const model::Move& move);
   void PutStamp(base::WallTime stamp);
   void PutClockOffset(codec::ClockOffset offset);
   void PutVersion(uint32_t version);
@@ -215,6 +220,7 @@ class State {
   void IndexEphemeral(std::string_view path, model::SessionId owner, size_t record_bytes,
                       bool present);
   void IndexForReap(std::string_view path, bool present);
+  void IndexSequence(std::string_view path, int64_t next, bool present);
   // Deletes the ACL's record when no node uses it.
   void EraseAclIfUnused(codec::AclId id);
   void PutScalar(std::string_view name, std::string value);
@@ -229,6 +235,7 @@ class State {
   std::map<std::string, std::string, std::less<>> scalars_;
   ReapIndex childless_ttl_nodes_;
   ReapIndex emptied_containers_;
+  absl::btree_set<std::pair<int64_t, std::string>> high_sequences_;
   size_t ephemerals_ = 0;
   size_t index_bytes_ = 0;  // memory of the ACLs, and of the paths in indexes
   size_t kept_reply_bytes_ = 0;
@@ -243,6 +250,7 @@ class State {
 
   model::ClusterId cluster_;
   uint64_t origin_ = 0;
+  std::optional<model::Move> move_;
   base::WallTime stamp_;
   ClockOffsets clock_;
   uint32_t version_ = 0;

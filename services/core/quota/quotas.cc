@@ -72,7 +72,7 @@ void Quotas::Erase(std::string_view path) {
 }
 
 std::string_view Quotas::Exceeded(std::string_view path, int64_t nodes, int64_t bytes,
-                                  UsageAbove usage_above) const {
+                                  UsageAbove usage_above, bool only_nearest) const {
   const std::vector<Branch*> along = Along(path);
   int64_t levels = std::count(path.begin(), path.end(), '/') - std::ssize(along);
   for (auto branch = along.rbegin(); branch != along.rend(); ++branch, ++levels) {
@@ -85,6 +85,7 @@ std::string_view Quotas::Exceeded(std::string_view path, int64_t nodes, int64_t 
         within > 0 && limits.nodes_max && usage.nodes + within > *limits.nodes_max;
     const bool too_much = bytes > 0 && limits.bytes_max && usage.bytes + bytes > *limits.bytes_max;
     if (too_many || too_much) return (*branch)->top;
+    if (only_nearest) break;
   }
   return {};
 }

@@ -43,7 +43,7 @@ class Quotas {
   // adds `bytes` to `path`, and creates `nodes`: `path` itself and the missing parents above it, or
   // none if it exists. A change that adds nothing is always allowed, even above the limit.
   std::string_view Exceeded(std::string_view path, int64_t nodes, int64_t bytes,
-                            UsageAbove usage_above) const;
+                            UsageAbove usage_above, bool only_nearest = false) const;
 
  private:
   // A trie of the components of the quotas' paths. Every leaf has a quota.

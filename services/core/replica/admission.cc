@@ -155,15 +155,30 @@ Error CheckWithoutNamespaces(const model::CommandBody& body) {
   return is_new ? machine::NeedsUpgrade("a namespace") : Error();
 }
 
+Error NoEnsembleYet() {
+  return {.reason = Reason::kNoLeader,
+          .detail = "the server does not know its ensemble yet: it has just started"};
+}
+
 Error CheckVersion(const model::Command& command, const machine::Machine& machine) {
   Error error = CheckWithoutNamespaces(command.body);
   if (error.ok() && machine.version() < model::kZooKeeperParityVersion) {
     error = CheckForOlderMembers(command, machine);
   }
   // A new ensemble sets its version before its id.
-  if (error.ok() || machine.cluster()) return error;
-  return {.reason = Reason::kNoLeader,
-          .detail = "the server does not know its ensemble yet: it has just started"};
+  return error.ok() || machine.cluster() ? error : NoEnsembleYet();
+}
+
+// Returns true for an operation that servers before kMoveVersion cannot decode.
+bool NeedsMoveVersion(const model::Delete& del) { return del.if_possible; }
+bool NeedsMoveVersion(const model::Check& check) { return !check.expected_stat.empty(); }
+bool NeedsMoveVersion(const auto&) { return false; }
+
+// REQUIRES: the machine's version is below kMoveVersion.
+Error CheckBeforeMoveVersion(const model::CommandBody& body) {
+  bool is_new = false;
+  ForEachOperation(body, [&](const auto& one) { is_new = is_new || NeedsMoveVersion(one); });
+  return is_new ? machine::NeedsUpgrade("TryRemove or CheckStat") : Error();
 }
 
 // The ACLs of a command, as the nodes will have them: a short auth entry can stand for 16 KiB. An
@@ -277,6 +292,14 @@ Error Admit(const model::Command& command, size_t value_bytes_max, const machine
   if (Error error = CheckCounts(command.body); !error.ok()) return error;
   if (machine.version() < model::kNamespacesVersion) {
     if (Error error = CheckVersion(command, machine); !error.ok()) return error;
+  }
+  if (machine.version() < model::kMoveVersion) {
+    if (Error error = CheckBeforeMoveVersion(command.body); !error.ok()) return error;
+  }
+  if (std::holds_alternative<model::FinalizeMove>(command.body) && !machine.move()) {
+    if (!machine.cluster()) return NoEnsembleYet();
+    return {.reason = Reason::kInvalidArgument,
+            .detail = "this ensemble has no move from ZooKeeper to finalize"};
   }
   if (Error error = CheckOperations(command, value_bytes_max, machine); !error.ok()) return error;
   const uint64_t bytes = budget.bytes_max == 0 ? 0 : machine.GrowthOf(command);

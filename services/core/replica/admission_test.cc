@@ -59,6 +59,19 @@ TEST_F(AdmissionTest, AnOutsidersMissingParentsDoNotShowWhatExists) {
   EXPECT_EQ(ReasonFor(probe), Reason::kTooLarge);
 }
 
+TEST_F(AdmissionTest, KeepsFromTheLogWhatVersion5CannotDecode) {
+  const model::Delete try_remove{.path = "/a", .if_possible = true};
+  const model::Transaction check_stat{
+      .then_operations = {model::Check{"/a", {}, std::vector<int64_t>(model::Check::kStatFields)}}};
+  Apply(model::SetMachineVersion{model::kMoveVersion - 1});
+  EXPECT_EQ(ReasonFor(try_remove), Reason::kInvalidArgument);
+  EXPECT_EQ(ReasonFor(check_stat), Reason::kInvalidArgument);
+  EXPECT_EQ(ReasonFor(model::FinalizeMove{}), Reason::kInvalidArgument);
+  Apply(model::SetMachineVersion{model::kMoveVersion});
+  EXPECT_EQ(ReasonFor(try_remove), Reason::kOk);
+  EXPECT_EQ(ReasonFor(check_stat), Reason::kOk);
+}
+
 TEST_F(AdmissionTest, RejectsValuesOverLimit) {
   EXPECT_EQ(ReasonFor(model::Set{.path = "/a", .data = std::string(100, 'x')}), Reason::kOk);
   EXPECT_EQ(ReasonFor(model::Set{.path = "/a", .data = std::string(101, 'x')}), Reason::kTooLarge);

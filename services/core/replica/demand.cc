@@ -159,6 +159,11 @@ std::optional<Demand> DemandOf(const model::Namespaces& namespaces, const model:
           if (body.paths.empty()) return std::nullopt;
           return DemandOfRead(namespaces, body.paths.front(), query.identities,
                               static_cast<int64_t>(body.paths.size()));
+        } else if constexpr (requires { body.reads; }) {
+          if (body.reads.empty()) return std::nullopt;
+          const std::string_view first = std::visit(
+              [](const auto& one) -> std::string_view { return one.path; }, body.reads.front());
+          return DemandOfRead(namespaces, first, query.identities, std::ssize(body.reads));
         }
         return std::nullopt;
       },

@@ -34,6 +34,7 @@ LendableState::Summary LendableState::summary() const {
           .cluster = machine.cluster(),
           .origin = machine.origin(),
           .version = machine.version(),
+          .move = machine.move(),
           .counts = machine.counts(),
           .streams = contents_->streams.size(),
           .watches = contents_->streams.targets()};

@@ -18,6 +18,7 @@
 #include "codec/record.h"
 #include "machine/machine.h"
 #include "model/ids.h"
+#include "model/move.h"
 #include "model/namespace.h"
 #include "watch/streams.h"
 
@@ -40,6 +41,7 @@ class LendableState {
     model::ClusterId cluster;
     uint64_t origin = 0;
     uint32_t version = 0;
+    std::optional<model::Move> move;
     machine::Machine::Counts counts;
     size_t streams = 0;
     size_t watches = 0;

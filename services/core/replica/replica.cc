@@ -423,6 +423,9 @@ Gauges Replica::gauges() const {
   gauges.tree_bytes = counts.tree_bytes;
   gauges.ephemerals = counts.ephemerals;
   gauges.sessions = counts.sessions;
+  gauges.high_sequence = counts.high_sequence;
+  gauges.machine_version = summary.version;
+  gauges.move = summary.move;
   gauges.streams = summary.streams;
   gauges.watches = summary.watches;
   gauges.pending_requests = ctx_.lanes.outstanding();

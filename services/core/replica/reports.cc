@@ -21,6 +21,7 @@ void Reports::SendIfDue() {
   if (ctx_.now < next_report_) return;
   next_report_ = ctx_.now + kReportInterval;
   ReportPeers();
+  sequences_.Update();
   const std::vector<io::PeerPosition>* positions = peer_positions_.TakeToSave(ctx_.now);
   if (positions != nullptr && ctx_.observer.on_peer_positions)
     ctx_.observer.on_peer_positions(*positions);
@@ -95,6 +96,8 @@ model::Reply Reports::Status() const {
   status.cluster = ctx_.state.cluster();
   status.leader = ctx_.raft.leader();
   status.term = ctx_.raft.term();
+  status.move = ctx_.state.summary().move;
+  status.high_sequences = sequences_.listed();
   for (const model::Member& member : ctx_.raft.membership().members) {
     model::EnsembleStatus::Member row;
     row.id = member.id;

@@ -14,6 +14,7 @@
 #include "replica/context.h"
 #include "replica/member_health.h"
 #include "replica/peer_positions.h"
+#include "replica/sequence_warnings.h"
 
 namespace pando::replica {
 
@@ -47,6 +48,7 @@ class Reports {
   PeerPositions& peer_positions_;
   const MemberHealth& health_;
   absl::btree_map<model::ServerId, ReceivedReport> reports_;
+  SequenceWarnings sequences_{ctx_};
   base::Instant next_report_;
 };
 

@@ -26,6 +26,13 @@ constexpr uint8_t kSequential = 1;
 constexpr uint8_t kSequentialInt32 = 2;
 constexpr uint8_t kHasCreatesMin = 4;
 
+// Flags of a Check.
+constexpr uint8_t kHasExpectedVersion = 1;
+constexpr uint8_t kHasExpectedStat = 2;
+
+// The last field of a Delete with if_possible: the number after those of all recursive ones.
+constexpr uint64_t kDeleteIfPossible = (uint64_t{1} << 32) + 1;
+
 // --- Operations -------------------------------------------------------------------------------
 
 void Write(Writer* w, const model::Create& create) {
@@ -76,15 +83,17 @@ void Read(Reader* r, model::Set* set) {
 void Write(Writer* w, const model::Delete& del) {
   w->Bytes(del.path);
   codec::Write(w, del.expected_version);
+  if (del.if_possible) return w->Varint(kDeleteIfPossible);
   w->Varint(del.recursive ? uint64_t{1} + del.nodes_max : 0);
 }
 void Read(Reader* r, model::Delete* del) {
   del->path = ReadString(r);
   codec::Read(r, &del->expected_version);
   const uint64_t recursive = r->Varint();
-  if (recursive > uint64_t{1} + ~uint32_t{0}) r->Fail();
-  del->recursive = recursive > 0;
-  del->nodes_max = recursive > 0 ? static_cast<uint32_t>(recursive - 1) : 0;
+  if (recursive > kDeleteIfPossible) r->Fail();
+  del->if_possible = recursive == kDeleteIfPossible;
+  del->recursive = recursive > 0 && !del->if_possible;
+  del->nodes_max = del->recursive ? static_cast<uint32_t>(recursive - 1) : 0;
 }
 
 void Write(Writer* w, const model::SetAcl& set) {
@@ -102,11 +111,18 @@ void Read(Reader* r, model::SetAcl* set) {
 
 void Write(Writer* w, const model::Check& check) {
   w->Bytes(check.path);
-  codec::Write(w, check.expected_version);
+  w->Byte(static_cast<uint8_t>((check.expected_version ? kHasExpectedVersion : 0) |
+                               (check.expected_stat.empty() ? 0 : kHasExpectedStat)));
+  if (check.expected_version) w->Signed(*check.expected_version);
+  for (const int64_t field : check.expected_stat) w->Signed(field);
 }
 void Read(Reader* r, model::Check* check) {
   check->path = ReadString(r);
-  codec::Read(r, &check->expected_version);
+  const uint8_t flags = r->Byte();
+  if (flags > (kHasExpectedVersion | kHasExpectedStat)) r->Fail();
+  if ((flags & kHasExpectedVersion) != 0) check->expected_version = r->Signed();
+  if ((flags & kHasExpectedStat) != 0) check->expected_stat.resize(model::Check::kStatFields);
+  for (int64_t& field : check->expected_stat) field = r->Signed();
 }
 
 void Write(Writer* w, const model::CheckAbsent& check) {
@@ -235,6 +251,9 @@ void Read(Reader* r, model::Reap::Node* node) {
 
 void Write(Writer*, const model::IdentifySession&) {}
 void Read(Reader*, model::IdentifySession*) {}
+
+void Write(Writer* w, const model::FinalizeMove& finalize) { w->Bool(finalize.enforce_quotas); }
+void Read(Reader* r, model::FinalizeMove* finalize) { finalize->enforce_quotas = r->Bool(); }
 
 // --- Namespaces -------------------------------------------------------------------------------
 

@@ -2,6 +2,7 @@
 #ifndef PANDO_MODEL_COMMAND_H_
 #define PANDO_MODEL_COMMAND_H_
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -25,7 +26,8 @@ struct Create {
   NodeBytes data;
   NodeKind kind = NodeKind::kPersistent;
   bool sequential = false;
-  // Fail with QUOTA_EXCEEDED if the number exceeds 31 bits: the client reads no larger ones.
+  // Fail with QUOTA_EXCEEDED if the number exceeds 31 bits: the client reads no larger ones. Below
+  // a node that has come from ZooKeeper, the numbers go on as they do there.
   bool sequence_is_int32 = false;
   int64_t ttl_ms = 0;  // kTtl only: 1..kTtlMsMax
   Acl acl;             // empty: OpenAcl()
@@ -50,6 +52,9 @@ struct Delete {
   // applies. With a limit, this is ClickHouse Keeper's RemoveRecursive: from
   // kZooKeeperParityVersion on, it succeeds if the node is missing.
   uint32_t nodes_max = 0;
+  // Not recursive only: succeed and change nothing if the node is missing, has another version or
+  // has children. ClickHouse Keeper's TryRemove, from kMoveVersion on.
+  bool if_possible = false;
 };
 
 struct SetAcl {
@@ -61,8 +66,13 @@ struct SetAcl {
 
 // Fails unless the node exists, at `expected_version` if set. ZooKeeper's check, for transactions.
 struct Check {
+  static constexpr size_t kStatFields = 11;
+
   std::string path;
   std::optional<int64_t> expected_version;
+  // Empty, or the fields of a Stat as in ZooKeeperFieldsOf; -1 matches any value.
+  // ClickHouse Keeper's CheckStat, from kMoveVersion on.
+  std::vector<int64_t> expected_stat = {};
 };
 
 // Fails if the node exists, at `expected_version` if set. ClickHouse Keeper's checkNotExists.
@@ -182,6 +192,14 @@ struct SetNamespaceRole {
   bool by_administrator = false;
 };
 
+// --- The move from ZooKeeper ------------------------------------------------------------------
+
+// Ends Move::reversible. The ports let only the ensemble's administrators send it, and it gets
+// into the log only if there is a Move.
+struct FinalizeMove {
+  bool enforce_quotas = false;  // false: they stay as they are
+};
+
 // --- Internal commands ------------------------------------------------------------------------
 
 // The first command of every log: creates the root node and sets the ensemble's cluster id.
@@ -219,7 +237,7 @@ using CommandBody =
     std::variant<Noop, Refuse, Bootstrap, SetMachineVersion, Create, Set, Delete, SetAcl,
                  Transaction, OpenSession, AttachSession, CloseSession, ExpireSessions, Reap,
                  ReattachSession, SetClockOffset, IdentifySession, JoinNamespace, CreateNamespace,
-                 SetNamespaceLimits, RemoveNamespace, SetNamespaceRole>;
+                 SetNamespaceLimits, RemoveNamespace, SetNamespaceRole, FinalizeMove>;
 
 // One start of one server: the sender of numbered commands.
 struct Source {

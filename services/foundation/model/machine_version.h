@@ -19,7 +19,11 @@ inline constexpr uint32_t kNamespacesVersion = 4;
 // member that has lost its data.
 inline constexpr uint32_t kSelfRepairVersion = 5;
 
-inline constexpr uint32_t kNewestVersion = kSelfRepairVersion;
+// Adds the record of a move from ZooKeeper (model/move.h), and ClickHouse Keeper's TryRemove and
+// CheckStat.
+inline constexpr uint32_t kMoveVersion = 6;
+
+inline constexpr uint32_t kNewestVersion = kMoveVersion;
 
 }  // namespace pando::model
 

@@ -55,6 +55,11 @@ struct ListNames {
   enum class Only : uint8_t { kAll = 0, kPersistent = 1, kEphemeral = 2 };
   std::string path;
   Only only = Only::kAll;  // kPersistent includes every node that is not ephemeral
+  // With either, it returns a ListResult instead, and needs READ on each of these children. Null
+  // data is returned as empty.
+  bool with_stat = false;
+  bool with_data = false;
+  uint64_t data_bytes_max = 0;  // TOO_LARGE if the children have more data
 };
 // The number of nodes below the node. Returns a CountResult. Visits each of them.
 struct CountDescendants {
@@ -72,12 +77,18 @@ struct GetStats {
   std::vector<std::string> paths;
 };
 
+// Several reads at one revision, each of which succeeds or fails by itself. Returns a ManyResult.
+struct ReadMany {
+  std::vector<std::variant<Get, ListNames>> reads;
+  uint64_t bytes_max = 0;  // TOO_LARGE if the results have more data and names
+};
+
 // Returns only the revision: Sync.
 struct GetRevision {};
 
 using QueryBody =
     std::variant<GetRevision, Get, List, GetAcl, Walk, ListSessions, ListNames, CountDescendants,
-                 ListEphemerals, GetStats, InspectSessions, ListNamespaces>;
+                 ListEphemerals, GetStats, InspectSessions, ListNamespaces, ReadMany>;
 
 struct Query {
   std::vector<Identity> identities;

@@ -74,6 +74,8 @@ size_t BytesOf(const Reply& reply) {
     }
   } else if (const auto* names = std::get_if<NamesResult>(&reply.result)) {
     for (const std::string& name : names->names) bytes += name.size();
+  } else if (const auto* many = std::get_if<ManyResult>(&reply.result)) {
+    bytes = many->bytes;
   }
   return bytes;
 }

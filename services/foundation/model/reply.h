@@ -15,7 +15,9 @@
 #include "model/ids.h"
 #include "model/inspection.h"
 #include "model/membership.h"
+#include "model/move.h"
 #include "model/node.h"
+#include "model/sequence.h"
 
 namespace pando::model {
 
@@ -59,6 +61,8 @@ struct Error {
   Revision oldest;                  // kCompacted: the oldest revision from which a watch can start
   // True if the command may have taken effect despite the error, or may still do so.
   bool maybe_applied = false;
+  // kQuotaExceeded: by a quota below /zookeeper/quota, not by another limit. Not in kept replies.
+  bool by_quota_node = false;
 
   bool ok() const { return reason == Reason::kOk; }
   friend bool operator==(const Error&, const Error&) = default;
@@ -91,6 +95,8 @@ struct SessionResult {
   Attachment attachment;     // OpenSession, AttachSession, ReattachSession
   int64_t timeout_ms = 0;    // as granted
   int64_t time_left_ms = 0;  // KeepAlive: time until the session expires
+  // OpenSession: its token is not the one that was asked for, but acl::SessionPassword of its id.
+  bool derived_token = false;
   friend bool operator==(const SessionResult&, const SessionResult&) = default;
 };
 
@@ -156,6 +162,13 @@ struct StatsResult {
   friend bool operator==(const StatsResult&, const StatsResult&) = default;
 };
 
+struct ManyResult {
+  using Part = std::variant<Error, OperationResult, NamesResult, ListResult>;
+  std::vector<Part> parts;
+  size_t bytes = 0;  // the sum of BytesOf for all parts
+  friend bool operator==(const ManyResult&, const ManyResult&) = default;
+};
+
 // The state of the ensemble as seen by one server.
 struct EnsembleStatus {
   enum class Role : uint8_t { kLeader = 1, kFollower = 2, kLearner = 3, kCandidate = 4 };
@@ -179,6 +192,8 @@ struct EnsembleStatus {
   ServerId leader;  // none: unknown
   Term term;
   std::vector<Member> members;  // sorted by id; includes unreachable ones
+  std::optional<Move> move = {};
+  std::vector<HighSequence> high_sequences = {};  // the highest first
   friend bool operator==(const EnsembleStatus&, const EnsembleStatus&) = default;
 };
 
@@ -195,7 +210,7 @@ struct Reply {
   std::variant<std::monostate, OperationResult, TransactionResult, SessionResult, ListResult,
                AclResult, WalkResult, SessionsResult, EnsembleStatus, Membership, DigestResult,
                NamesResult, CountResult, StatsResult, NamespacesResult, InspectedSessions,
-               InspectedWatches, SessionActivity>
+               InspectedWatches, SessionActivity, ManyResult>
       result;
 
   static Reply Failure(Error error) {

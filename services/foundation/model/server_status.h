@@ -5,12 +5,14 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "model/health.h"
 #include "model/ids.h"
 #include "model/inspection.h"
+#include "model/move.h"
 #include "model/reply.h"
 
 namespace pando::model {
@@ -31,6 +33,9 @@ struct ServerStatus {
   uint64_t tree_bytes_max = 0;  // its limit, which the replica leaves to its caller
   uint64_t ephemerals = 0;
   uint64_t sessions = 0;
+  uint64_t high_sequence = 0;  // the highest of model/sequence.h; 0: there is none
+  uint32_t machine_version = 0;
+  std::optional<Move> move;
   uint64_t streams = 0;
   uint64_t watches = 0;
   uint64_t pending_requests = 0;

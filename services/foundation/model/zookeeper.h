@@ -3,6 +3,11 @@
 #ifndef PANDO_MODEL_ZOOKEEPER_H_
 #define PANDO_MODEL_ZOOKEEPER_H_
 
+#include <cstdint>
+#include <vector>
+
+#include "model/node.h"
+
 namespace pando::model {
 
 inline constexpr char kZooKeeperPath[] = "/zookeeper";
@@ -10,6 +15,9 @@ inline constexpr char kZooKeeperPath[] = "/zookeeper";
 inline constexpr char kConfigPath[] = "/zookeeper/config";
 // The quota of /a/b is stored below this node, in a/b/zookeeper_limits and a/b/zookeeper_stats.
 inline constexpr char kQuotaPath[] = "/zookeeper/quota";
+
+// The fields of a Stat in the order of ZooKeeper's protocol, which has 32 bits for counters.
+std::vector<int64_t> ZooKeeperFieldsOf(const Stat& stat);
 
 }  // namespace pando::model
 

@@ -164,6 +164,7 @@ std::unique_ptr<Connection> Clients::MakeConnection(WatcherId id, Admission admi
   options.reply_bytes_max = std::min(options_.reply_bytes_max, replies_.bytes_max());
   options.reconfig = options_.reconfig;
   options.keeper = options_.keeper;
+  options.new_errors = options_.new_errors;
   options.server = options_.server;
   options.timeout_ms_min = options_.session_timeout_min / std::chrono::milliseconds(1);
   options.timeout_ms_max = options_.session_timeout_max / std::chrono::milliseconds(1);

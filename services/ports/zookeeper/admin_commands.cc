@@ -20,14 +20,16 @@ void AdminCommands::AnswerWord(Word word, std::function<void(std::string)> reply
   });
 }
 
-void AdminCommands::AnswerCommand(std::string_view name, std::function<void(CommandAnswer)> reply) {
-  if (name.empty()) return reply({.type = "text/html", .body = ListCommands(enabled_)});
+void AdminCommands::AnswerCommand(std::string_view name, std::function<void(CommandAnswer)> reply,
+                                  CommandScope scope) {
+  const std::vector<Word> enabled = scope == CommandScope::kAll ? *ParseWords("*") : enabled_;
+  if (name.empty()) return reply({.type = "text/html", .body = ListCommands(enabled)});
   const Command* command = FindCommand(name);
   if (command == nullptr) {
     return reply({.body = RefuseCommand(name, "Unknown command: " + std::string(name))});
   }
   const Word word = WordOf(*command);
-  if (!IsEnabled(word, enabled_)) {
+  if (!IsEnabled(word, enabled)) {
     return reply({.status = kForbidden, .body = RefuseCommand(name, NotEnabled(word))});
   }
   Act(word);

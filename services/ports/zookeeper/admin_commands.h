@@ -30,6 +30,9 @@ struct CommandAnswer {
   std::string body;
 };
 
+// Which of the AdminServer's commands are answered. ZooKeeper's whitelist does not apply to them.
+enum class CommandScope : uint8_t { kEnabledWords, kAll };
+
 class AdminCommands {
  public:
   // What the commands need from the server.
@@ -58,7 +61,8 @@ class AdminCommands {
   // Calls `reply` with the answer, immediately or later.
   void AnswerWord(Word word, std::function<void(std::string)> reply);
   // `name` is what follows /commands/ in the URL; "" lists the commands.
-  void AnswerCommand(std::string_view name, std::function<void(CommandAnswer)> reply);
+  void AnswerCommand(std::string_view name, std::function<void(CommandAnswer)> reply,
+                     CommandScope scope = CommandScope::kEnabledWords);
 
   // Returns false if the completion is for another lane.
   bool OnCompletion(io::Completion* completion);

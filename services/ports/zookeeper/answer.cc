@@ -23,12 +23,14 @@ std::optional<std::string_view> View(const model::NodeBytes& data) {
   return data ? std::optional<std::string_view>(*data) : std::nullopt;
 }
 
-ErrorCode CodeOf(Opcode type, const model::Error& error) {
+ErrorCode CodeOf(Opcode type, const model::Error& error, bool knows_new_errors) {
+  if (error.ok()) return ErrorCode::kOk;
   // ZooKeeper does not validate the path of a read, and so reports no node for an invalid one. The
   // exception is `exists`, which rejects a path that contains a null character.
   const bool seen = type == Opcode::kExists && error.path.find('\0') != std::string::npos;
   if (error.reason == Reason::kInvalidPath && OnlyReads(type) && !seen) return ErrorCode::kNoNode;
-  return zookeeper::CodeOf(error.reason);
+  if (error.reason == Reason::kTooLarge && OnlyReads(type)) return ErrorCode::kMarshallingError;
+  return ForClient(zookeeper::CodeOf(error.reason), knows_new_errors || error.by_quota_node);
 }
 
 void WriteOperation(Opcode type, const model::OperationResult& result, FrameWriter* out) {
@@ -54,6 +56,30 @@ void WriteOperation(Opcode type, const model::OperationResult& result, FrameWrit
   }
 }
 
+// The names and the parent's Stat as for getChildren2, then the children's Stats and their data.
+// A list that was not asked for is empty.
+void WriteDetailedList(const Reply& reply, FrameWriter* out) {
+  if (const auto* names = std::get_if<model::NamesResult>(&reply.result)) {
+    out->Strings(names->names);
+    out->Stat(names->parent);
+    out->Int(0);
+    return out->Int(0);
+  }
+  const auto& list = std::get<model::ListResult>(reply.result);
+  const auto count = static_cast<int32_t>(list.children.size());
+  out->Int(count);
+  for (const model::ListResult::Child& child : list.children) out->String(child.name);
+  out->Stat(list.parent);
+  out->Int(count > 0 && list.children.front().stat ? count : 0);
+  for (const model::ListResult::Child& child : list.children) {
+    if (child.stat) out->Stat(*child.stat);
+  }
+  out->Int(count > 0 && list.children.front().data ? count : 0);
+  for (const model::ListResult::Child& child : list.children) {
+    if (child.data) out->String(*child.data);
+  }
+}
+
 void WriteRecord(const PendingRequest& pending, const Reply& reply, FrameWriter* out) {
   switch (pending.type) {
     case Opcode::kGetChildren:
@@ -64,6 +90,8 @@ void WriteRecord(const PendingRequest& pending, const Reply& reply, FrameWriter*
       out->Strings(names.names);
       return out->Stat(names.parent);
     }
+    case Opcode::kDetailedList:
+      return WriteDetailedList(reply, out);
     case Opcode::kGetAcl: {
       const auto& acl = std::get<model::AclResult>(reply.result);
       out->Acl(acl.acl);
@@ -86,7 +114,8 @@ void WriteRecord(const PendingRequest& pending, const Reply& reply, FrameWriter*
 }
 
 // A failed multi has no error in its header. Its parts have errors as their results.
-void WriteMulti(const PendingRequest::Parts& parts, const Reply& reply, FrameWriter* out) {
+void WriteMulti(const PendingRequest& pending, const Reply& reply, FrameWriter* out) {
+  const PendingRequest::Parts& parts = *pending.parts;
   const auto& transaction = std::get<model::TransactionResult>(reply.result);
   const size_t failed = transaction.failed_operation.value_or(parts.types.size());
   for (size_t i = 0; i < parts.types.size(); ++i) {
@@ -101,7 +130,7 @@ void WriteMulti(const PendingRequest::Parts& parts, const Reply& reply, FrameWri
     ErrorCode error = i < failed ? ErrorCode::kOk : ErrorCode::kRuntimeInconsistency;
     if (i == failed) {
       const bool here = parts.refused != ErrorCode::kOk && i == parts.refused_at;
-      error = here ? parts.refused : CodeOf(parts.types[i], reply.error);
+      error = here ? parts.refused : CodeOf(parts.types[i], reply.error, pending.knows_new_errors);
     }
     out->MultiHeader(Opcode::kError, false, error);
     out->Int(static_cast<int32_t>(error));
@@ -109,7 +138,8 @@ void WriteMulti(const PendingRequest::Parts& parts, const Reply& reply, FrameWri
   out->MultiHeader(Opcode::kError, true, ErrorCode::kSystemError);
 }
 
-void WriteMultiRead(const PendingRequest::Parts& parts, FrameWriter* out) {
+void WriteMultiRead(const PendingRequest& pending, FrameWriter* out) {
+  const PendingRequest::Parts& parts = *pending.parts;
   CHECK(parts.replies.size() == parts.types.size());
   for (size_t i = 0; i < parts.types.size(); ++i) {
     const Reply& reply = parts.replies[i];
@@ -119,9 +149,9 @@ void WriteMultiRead(const PendingRequest::Parts& parts, FrameWriter* out) {
       out->MultiHeader(one.type, false, ErrorCode::kOk);
       WriteRecord(one, reply, out);
     } else {
-      const ErrorCode error = CodeOf(parts.types[i], reply.error);
-      out->MultiHeader(Opcode::kError, false, error);
-      out->Int(static_cast<int32_t>(error));
+      const ErrorCode error = CodeOf(parts.types[i], reply.error, pending.knows_new_errors);
+      out->MultiHeader(parts.of_keeper ? parts.types[i] : Opcode::kError, false, error);
+      if (!parts.of_keeper) out->Int(static_cast<int32_t>(error));
     }
   }
   out->MultiHeader(Opcode::kError, true, ErrorCode::kSystemError);
@@ -131,19 +161,19 @@ void WriteMultiRead(const PendingRequest::Parts& parts, FrameWriter* out) {
 
 void AppendAnswer(const PendingRequest& pending, const Reply& reply, int64_t zxid,
                   std::string* out) {
-  ErrorCode error = pending.refused;
+  ErrorCode error = ForClient(pending.refused, pending.knows_new_errors);
   const bool parted = pending.type == Opcode::kMulti || pending.type == Opcode::kMultiRead;
   const bool told_by_part = std::holds_alternative<model::TransactionResult>(reply.result) &&
                             std::get<model::TransactionResult>(reply.result).failed_operation;
-  if (error == ErrorCode::kOk && !(parted && told_by_part) && pending.type != Opcode::kMultiRead) {
-    error = CodeOf(pending.type, reply.error);
+  if (error == ErrorCode::kOk && !(parted && told_by_part)) {
+    error = CodeOf(pending.type, reply.error, pending.knows_new_errors);
   }
   FrameWriter frame(out, {pending.xid, zxid, error});
   if (error != ErrorCode::kOk) return;
   if (pending.type == Opcode::kMulti) {
-    WriteMulti(*pending.parts, reply, &frame);
+    WriteMulti(pending, reply, &frame);
   } else if (pending.type == Opcode::kMultiRead) {
-    WriteMultiRead(*pending.parts, &frame);
+    WriteMultiRead(pending, &frame);
   } else {
     WriteRecord(pending, reply, &frame);
   }

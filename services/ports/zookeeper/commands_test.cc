@@ -51,6 +51,7 @@ class CommandsTest : public testing::Test {
     watches_.Add(WatchTable::Kind::kData, "/a", WatcherId(1));
     watches_.Add(WatchTable::Kind::kChildren, "/b", WatcherId(1));
     overview_.watches = &watches_;
+    overview_.watch_count = 2;
   }
   json Ask(const char* name) { return json::parse(AnswerCommand(*FindCommand(name), overview_)); }
 

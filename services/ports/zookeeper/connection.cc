@@ -9,6 +9,7 @@
 #include "acl/names.h"
 #include "acl/permission.h"
 #include "base/check.h"
+#include "base/overloaded.h"
 #include "jute/decode.h"
 #include "jute/encode.h"
 #include "jute/frame.h"
@@ -124,6 +125,8 @@ void Connection::CountReply(const Outstanding& entry, model::Reason reason) {
   const base::Duration taken = last_.at - entry.began;
   traffic_.latency.Add(taken);
   state_->traffic.latency.Add(taken);
+  const bool updates = NeedsMajority(entry.request.type);
+  (updates ? state_->traffic.updates : state_->traffic.reads).Add(taken);
   host_->Answered(entry.request.type, taken, reason);
 }
 
@@ -209,6 +212,7 @@ size_t Connection::Consume(std::string_view bytes) {
     paused_ = !PortHasRoomFor(*length);
     if (paused_) break;
     taken += jute::kLengthBytes + *length;
+    state_->traffic.received_bytes += jute::kLengthBytes + *length;
     CountReceived();
     const std::string_view payload = rest.substr(jute::kLengthBytes, *length);
     if (phase_ == Phase::kHandshake) {
@@ -236,9 +240,11 @@ void Connection::OnFrame(std::string_view payload) {
   }
   if (must_authenticate_) return RefuseUnauthenticated(header);
   if (on_trial() && !PassesTrial(header.type)) return;
-  if (!options_.keeper && IsKeeperExtension(request)) {
-    const bool part = header.type == Opcode::kMulti;
-    decoded = part ? jute::Decoded::kMalformed : jute::Decoded::kUnknownOpcode;
+  const bool reads_keeper_node = options_.keeper && ReadsKeeperNode(request);
+  if (reads_keeper_node || IsKeeperExtension(request)) {
+    speaks_keeper_ = options_.keeper;
+    const bool part = header.type == Opcode::kMulti || header.type == Opcode::kMultiRead;
+    if (!speaks_keeper_) decoded = part ? jute::Decoded::kMalformed : jute::Decoded::kUnknownOpcode;
   }
 
   Outstanding entry;
@@ -252,19 +258,21 @@ void Connection::OnFrame(std::string_view payload) {
     entry.request.ends_connection = unknown;
   } else if (read_only_ && (header.type == Opcode::kCloseSession || NeedsMajority(header.type))) {
     RefuseReadOnly(header.type, &entry.request);
-  } else if (auto own = options_.keeper ? KeeperNode(request) : std::nullopt) {
+  } else if (reads_keeper_node) {
     entry.request.type = header.type;
-    entry.request.own_node = std::move(own);
+    entry.request.own_node = KeeperNode(request, state_->status().machine_version);
     entry.request.answers = 1;
     // Keeps its place in the order of replies.
     core_requests.push_back({model::QueryBody(model::GetRevision{})});
   } else if (auto* reconfig = std::get_if<jute::Reconfig>(&request)) {
     Reconfigure(std::move(*reconfig), &entry.request);
   } else {
-    entry.request = Translate(std::move(request), session_, &core_requests);
+    entry.request = Translate(std::move(request),
+                              {session_, speaks_keeper_, options_.reply_bytes_max}, &core_requests);
     if (header.type == Opcode::kAddWatch) EnterNamespaceOfWatch(&entry.request, &core_requests);
   }
   entry.request.xid = header.xid;
+  entry.request.knows_new_errors = options_.new_errors;
   if (entry.request.ends_connection) phase_ = Phase::kClosing;
   entry.bytes = payload.size() + core_requests.size() * IdentityBytes();
   if (!core_requests.empty() && !std::exchange(has_requests_, true)) {
@@ -449,8 +457,12 @@ void Connection::OnCompletion(io::Completion&& completion) {
     phase_ = Phase::kOpen;
   }
   --entry.request.answers;
-  if (entry.request.type == Opcode::kMultiRead) {
+  if (entry.request.type == Opcode::kMultiRead && !entry.request.parts->of_keeper) {
     TakePart(entry.request, std::move(completion.reply));
+    return Advance();
+  }
+  if (auto* all = std::get_if<model::ManyResult>(&completion.reply.result)) {
+    TakeAllParts(entry.request, std::move(*all));
     return Advance();
   }
   if (entry.request.type == Opcode::kAddWatch &&
@@ -513,6 +525,22 @@ void Connection::TakePart(const PendingRequest& pending, model::Reply reply) {
   }
 }
 
+void Connection::TakeAllParts(const PendingRequest& pending, model::ManyResult all) {
+  const PendingRequest::Parts& parts = *pending.parts;
+  for (size_t i = 0; i < all.parts.size(); ++i) {
+    model::Reply reply =
+        std::visit(base::Overloaded{
+                       [](model::Error& error) { return model::Reply::Failure(std::move(error)); },
+                       [](auto& result) { return model::Reply{.result = std::move(result)}; }},
+                   all.parts[i]);
+    if (const std::optional<std::string>& path = parts.watched[i]) {
+      const model::Reason refusal = SetReadWatch(parts.types[i], *path, reply);
+      if (refusal != model::Reason::kOk) reply.error = {.reason = refusal, .path = *path};
+    }
+    TakePart(pending, std::move(reply));
+  }
+}
+
 void Connection::Advance() {
   while (!ended() && !outstanding_.empty() && outstanding_.front().request.answers == 0) {
     const Outstanding answered = std::move(outstanding_.front());
@@ -553,7 +581,7 @@ void Connection::Finish(const Outstanding& entry, const model::Reply* reply) {
   const size_t of_parts = pending.parts == nullptr ? 0 : pending.parts->bytes;
   const auto fail_instead = [&](ErrorCode error, model::Reason why) {
     output_.resize(before);
-    jute::AppendReply({pending.xid, Zxid(zxid_), error}, &output_);
+    jute::AppendReply({pending.xid, Zxid(zxid_), ForClient(error, options_.new_errors)}, &output_);
     reason = why;
     if (why == model::Reason::kPermissionDenied) Deny(pending.type, pending.path, why);
   };
@@ -561,7 +589,7 @@ void Connection::Finish(const Outstanding& entry, const model::Reply* reply) {
   if (IsTooLarge(pending.type, bytes)) {
     fail_instead(ErrorCode::kMarshallingError, model::Reason::kTooLarge);
   } else if (const model::Reason why = pending.watch && reply != nullptr
-                                           ? SetReadWatch(pending, *reply)
+                                           ? SetReadWatch(pending.type, pending.path, *reply)
                                            : model::Reason::kOk;
              why != model::Reason::kOk) {
     fail_instead(CodeOf(why), why);

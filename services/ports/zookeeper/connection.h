@@ -83,6 +83,7 @@ class Connection {
     bool sasl = false;  // the host answers TakeSaslToken()
     // Requests need an identity of one of these schemes, unless there are none.
     std::vector<std::string> required_schemes = {};
+    bool new_errors = false;  // all clients know the error codes of ZooKeeper 3.7 (errors.h)
   };
 
   // Limit of the first frame's payload. That of a handshake has 45 bytes.
@@ -215,6 +216,7 @@ class Connection {
     kCheckingNodes,       // looks for ZooKeeper's predefined nodes
     kCreating,            // creates them
     kSyncing,             // waits until this server is up to date, before it resumes a session
+    kLostWrites,          // its client has seen writes that the move lacks: looks for its session
     kAttaching,           // opens or resumes a session
     kCheckingContenders,  // of a resumed session (contenders.h)
     kCheckingSession,     // checks a session against this server's state only, in read-only mode
@@ -256,6 +258,9 @@ class Connection {
   // Both return false if they have ended the connection.
   bool OnNewIdentities();
   bool PassesTrial(jute::Opcode type);
+  // Returns true, and tells the operator, if the client has seen a write that the move lacks.
+  bool HasSeenLostWrites() const;
+  void OnSynced();
   void Attach();
   void CheckContenders();
   void Open(const model::Reply& reply);
@@ -311,12 +316,13 @@ class Connection {
   void Finish(const Outstanding& entry, const model::Reply* reply);
   model::Reason FinishLocally(const PendingRequest& pending);
   void TakePart(const PendingRequest& pending, model::Reply reply);
+  void TakeAllParts(const PendingRequest& pending, model::ManyResult all);
   bool IsTooLarge(jute::Opcode type, size_t bytes) const;
   // Adds the query that checks an addWatch against its namespace's limit of sessions.
   void EnterNamespaceOfWatch(PendingRequest* pending, std::vector<CoreRequest>* core_requests);
   model::Reason AddWatch(const PendingRequest& pending, jute::ErrorCode* error);
   // Returns why no watch is set, as NamespaceWatches::Add does.
-  model::Reason SetReadWatch(const PendingRequest& pending, const model::Reply& reply);
+  model::Reason SetReadWatch(jute::Opcode type, const std::string& path, const model::Reply& reply);
   // Returns false if there are too many watches to restore.
   bool RestoreWatches(const PendingRequest& pending, const model::Reply& reply);
   // Returns the zxid for the header of a reply that shows `revision`. Clients take it for the
@@ -337,6 +343,7 @@ class Connection {
   bool wants_session_ = false;
   bool read_only_ = false;
   bool local_session_ = false;  // the session exists on this read-only connection only
+  bool speaks_keeper_ = false;  // keeper.h
   bool must_authenticate_ = false;
   Admission admission_;
   std::string session_refusal_;  // why its session is over a limit; empty: it is not

@@ -135,7 +135,37 @@ TEST_F(KeeperExtensions, AreSupported) {
   jute::Reader results(frames[3].record);
   EXPECT_EQ(results.Part().error, ErrorCode::kNodeExists);
   EXPECT_EQ(frames[4].zxid, 24);
-  EXPECT_EQ(frames[4].record.substr(0, 6), std::string("\0\0\0\2\xb8\0", 6));
+  EXPECT_EQ(frames[4].record.substr(0, 6), std::string("\0\0\0\2\xfc\xa0", 6));
+}
+
+TEST_F(KeeperExtensions, AMultiReadIsOneQueryAndSetsWatches) {
+  Open();
+  Send(1, jute::MultiRead{{{Opcode::kExists, "/gone", /*watch=*/true}, {Opcode::kGetData, "/a"}}});
+  ASSERT_EQ(asked_.size(), 1u);
+  model::ManyResult all{
+      .parts = {model::Error{.reason = Reason::kNoNode}, model::OperationResult{.data = "x"}}};
+  Answer({.result = std::move(all)}, 20);
+  const std::vector<Frame> frames = Receive();
+  ASSERT_EQ(frames.size(), 1u);
+  jute::Reader results(frames[0].record);
+  const jute::PartHeader failed = results.Part();
+  EXPECT_EQ(failed.type, Opcode::kExists) << "not kError, and no record follows";
+  EXPECT_EQ(failed.error, ErrorCode::kNoNode);
+  EXPECT_EQ(results.Part().type, Opcode::kGetData);
+  EXPECT_EQ(results.String(), "x");
+  EXPECT_TRUE(state_.watches.Has("/gone", 2, kId));
+  EXPECT_EQ(state_.watches.watches(), 1u);
+}
+
+TEST_F(KeeperExtensions, LeaveZooKeepersMultiReadAsItIs) {
+  Open();
+  Send(1, jute::MultiRead{{{Opcode::kGetData, "/gone"}, {Opcode::kGetData, "/a", /*watch=*/true}}});
+  Answer(Reason::kNoNode, 20);
+  Answer(Node(5), 20);
+  const std::vector<Frame> frames = Receive();
+  ASSERT_EQ(frames.size(), 1u);
+  EXPECT_EQ(jute::Reader(frames[0].record).Part().type, Opcode::kError);
+  EXPECT_EQ(state_.watches.watches(), 0u);
 }
 
 TEST_F(ConnectionWithDefaults, RefusesKeeperRequests) {

@@ -111,7 +111,7 @@ TEST_F(OneWatch, ReadOverTheWatchLimitFails) {
   ASSERT_EQ(frames.size(), 4u);
   EXPECT_EQ(frames[0].error, ErrorCode::kOk);
   for (size_t i = 1; i < 4; ++i) {
-    EXPECT_EQ(frames[i].error, ErrorCode::kThrottled) << i;
+    EXPECT_EQ(frames[i].error, ErrorCode::kSystemError) << i;
     EXPECT_EQ(frames[i].record, "") << i;
   }
   EXPECT_EQ(state_.watches.watches(), 1u);

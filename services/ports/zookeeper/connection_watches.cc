@@ -25,7 +25,7 @@ constexpr int32_t kRecursiveMode = 1;
 
 bool IsChildrenRead(Opcode type) {
   return type == Opcode::kGetChildren || type == Opcode::kGetChildren2 ||
-         type == Opcode::kFilteredList;
+         type == Opcode::kFilteredList || type == Opcode::kDetailedList;
 }
 
 }  // namespace
@@ -35,6 +35,7 @@ model::Reason Connection::FinishLocally(const PendingRequest& pending) {
   PendingRequest answer;
   answer.xid = pending.xid;
   answer.type = pending.type;
+  answer.knows_new_errors = pending.knows_new_errors;
   model::Reason reason = model::Reason::kOk;
   WatchTable& watches = state_->watches;
   switch (pending.type) {
@@ -93,13 +94,12 @@ model::Reason Connection::AddWatch(const PendingRequest& pending, ErrorCode* err
 }
 
 // Sets the watch that a read has asked for. `exists` also watches a node that does not exist.
-model::Reason Connection::SetReadWatch(const PendingRequest& pending, const model::Reply& reply) {
-  const bool absent =
-      pending.type == Opcode::kExists && reply.error.reason == model::Reason::kNoNode;
+model::Reason Connection::SetReadWatch(Opcode type, const std::string& path,
+                                       const model::Reply& reply) {
+  const bool absent = type == Opcode::kExists && reply.error.reason == model::Reason::kNoNode;
   if (!reply.ok() && !absent) return model::Reason::kOk;
-  const auto kind =
-      IsChildrenRead(pending.type) ? WatchTable::Kind::kChildren : WatchTable::Kind::kData;
-  return state_->namespaces.Add(kind, pending.path, id_, identities_);
+  const auto kind = IsChildrenRead(type) ? WatchTable::Kind::kChildren : WatchTable::Kind::kData;
+  return state_->namespaces.Add(kind, path, id_, identities_);
 }
 
 // Restores the watches of a client that has reconnected. Sends an event for each node that has

@@ -50,6 +50,11 @@ ErrorCode CodeOf(Reason reason) {
   return ErrorCode::kSystemError;
 }
 
+ErrorCode ForClient(ErrorCode code, bool known) {
+  const bool is_new = code == ErrorCode::kQuotaExceeded || code == ErrorCode::kThrottled;
+  return is_new && !known ? ErrorCode::kSystemError : code;
+}
+
 bool EndsConnection(Reason reason) {
   return reason == Reason::kSessionExpired || reason == Reason::kSessionMoved ||
          reason == Reason::kUnauthenticated;

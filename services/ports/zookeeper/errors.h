@@ -11,6 +11,12 @@ namespace pando::zookeeper {
 // kOperationTimeout must end it, too: only ZooKeeper's clients make that code, never its servers.
 jute::ErrorCode CodeOf(model::Reason reason);
 
+// Returns the code that a client gets. kQuotaExceeded and kThrottled came with ZooKeeper 3.7, older
+// clients crash on them, and a handshake does not tell the version. So they become kSystemError,
+// which no client retries, unless `known`: ZooKeeper would send them too, or the operator vouches
+// for all clients.
+jute::ErrorCode ForClient(jute::ErrorCode code, bool known);
+
 // Whether the session is expired, has moved to another connection, or belongs to another client.
 // The connection is then closed, and the client learns which it was in its next handshake.
 bool EndsConnection(model::Reason reason);

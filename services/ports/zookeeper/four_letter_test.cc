@@ -57,6 +57,7 @@ class FourLetterTest : public testing::Test {
     watches_.Add(WatchTable::Kind::kData, "/a", WatcherId(1));
     watches_.Add(WatchTable::Kind::kChildren, "/b", WatcherId(1));
     overview_.watches = &watches_;
+    overview_.watch_count = 2;
   }
   std::string Ask(Word word) { return AnswerWord(word, overview_); }
 

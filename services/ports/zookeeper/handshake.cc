@@ -8,6 +8,7 @@
 #include "acl/digest.h"
 #include "acl/permission.h"
 #include "acl/scheme.h"
+#include "acl/session_password.h"
 #include "jute/decode.h"
 #include "jute/encode.h"
 #include "model/zookeeper.h"
@@ -33,6 +34,8 @@ model::SessionId LocalSessionOf(std::string_view password) {
   }
   return model::SessionId(id);
 }
+
+constexpr char kLostWrites[] = "it has seen writes of ZooKeeper that were lost in the move";
 
 // Whether all nodes of a GetStats exist.
 bool AllExist(const model::Reply& reply) {
@@ -89,6 +92,7 @@ void Connection::CreatePredefinedNodes() {
 void Connection::RequestSession() {
   io::Request request;
   if (connect_request_.session_id == 0) {
+    if (HasSeenLostWrites()) return Abort(kLostWrites);
     password_ = state_->random_bytes(jute::kPasswordBytes);
     token_hash_ = acl::Sha256(password_);
     request = OpenRequest();
@@ -113,6 +117,9 @@ void Connection::SubmitInternal(io::Request request) {
 
 void Connection::OnHandshakeReply(const model::Reply& reply) {
   const model::Reason reason = reply.error.reason;
+  if (phase_ == Phase::kLostWrites) {
+    return reason == model::Reason::kSessionExpired ? RefuseSession() : Abort(kLostWrites);
+  }
   const bool refused = EndsConnection(reason) || reason == model::Reason::kBehind;
   if ((phase_ == Phase::kAttaching && refused) ||
       (phase_ == Phase::kCheckingSession && EndsConnection(reason))) {
@@ -142,7 +149,7 @@ void Connection::OnHandshakeReply(const model::Reply& reply) {
                        ", which this ensemble has not reached: it belongs to another ensemble; "
                        "restart the client"));
   } else if (phase_ == Phase::kSyncing) {
-    Attach();
+    OnSynced();
   } else if (phase_ == Phase::kCheckingSession) {
     OpenReadOnly();
   } else if (phase_ == Phase::kCheckingContenders) {
@@ -156,6 +163,28 @@ void Connection::OnHandshakeReply(const model::Reply& reply) {
     Open(reply);
   }
   Flush();
+}
+
+bool Connection::HasSeenLostWrites() const {
+  if (connect_request_.last_zxid_seen <= 0) return false;
+  const model::Revision seen(static_cast<uint64_t>(connect_request_.last_zxid_seen));
+  const std::optional<model::Move> move = state_->status().move;
+  if (!move || !move->Lacks(seen)) return false;
+  if (state_->on_lost_writes) state_->on_lost_writes(*move, seen);
+  return true;
+}
+
+// A client that has seen lost writes may believe that it holds a lock which another can take. Like
+// ZooKeeper, the port closes its connections. Once its session has expired, it is told so, and can
+// begin again. The look at the session is anonymous, so that it does not renew it.
+void Connection::OnSynced() {
+  if (!HasSeenLostWrites()) return Attach();
+  phase_ = Phase::kLostWrites;
+  const model::SessionId session(static_cast<uint64_t>(connect_request_.session_id));
+  io::Request request;
+  request.body = model::Query{
+      .identities = {}, .session = {}, .body = model::InspectSessions{.only = session}};
+  SubmitInternal(std::move(request));
 }
 
 void Connection::Attach() {
@@ -182,6 +211,11 @@ void Connection::Open(const model::Reply& reply) {
   const auto& result = std::get<model::SessionResult>(reply.result);
   session_ = result.session;
   attachment_ = result.attachment;
+  if (result.derived_token) {
+    password_ = acl::SessionPassword(session_.value());
+    token_hash_ = acl::Sha256(password_);
+  }
+  if (connect_request_.session_id != 0) ++state_->traffic.resumed_sessions;
   timeout_ms_ = result.timeout_ms;
   zxid_ = reply.revision;
   // Opening a session starts its timeout, which counts as a renewal unless that is long ago. A
@@ -221,6 +255,7 @@ void Connection::HandshakeReadOnly() {
   if (connect_request_.last_zxid_seen > static_cast<int64_t>(state_->delivered_revision.value())) {
     return Abort("it has seen newer data than this server, which has no majority to catch up with");
   }
+  if (HasSeenLostWrites()) return Abort(kLostWrites);
   read_only_ = true;
   if (connect_request_.session_id == 0) {
     password_ = state_->random_bytes(jute::kPasswordBytes);

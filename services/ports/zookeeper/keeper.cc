@@ -4,6 +4,8 @@
 #include <cstddef>
 #include <variant>
 
+#include "model/machine_version.h"
+
 namespace pando::zookeeper {
 namespace {
 
@@ -11,31 +13,48 @@ using jute::Opcode;
 
 constexpr char kFeatureFlagsPath[] = "/keeper/feature_flags";
 constexpr char kApiVersionPath[] = "/keeper/api_version";
-// The API version that preceded the feature flags. 1 stands for FilteredList; 2 would add all kinds
-// of reads in a multi.
-constexpr char kApiVersion[] = "1";
+// The API version that preceded the feature flags. It stands for FilteredList and MultiRead.
+constexpr char kApiVersion[] = "2";
 
-// Bit positions of the feature flags, counted from the highest bit of the first byte.
-enum class Feature : size_t {
-  kFilteredList = 0,
-  kCheckNotExists = 2,
-  kCreateIfNotExists = 3,
-  kRemoveRecursive = 4,
+struct Feature {
+  size_t bit;  // counted from the highest bit of the first byte
+  uint32_t machine_version_min;
+};
+constexpr Feature kFeatures[] = {
+    {0, 0},                    // FILTERED_LIST
+    {1, 0},                    // MULTI_READ
+    {2, 0},                    // CHECK_NOT_EXISTS
+    {3, 0},                    // CREATE_IF_NOT_EXISTS
+    {4, 0},                    // REMOVE_RECURSIVE
+    {5, 0},                    // MULTI_WATCHES
+    {6, model::kMoveVersion},  // CHECK_STAT
+    {8, 0},                    // CREATE_WITH_STATS
+    {9, model::kMoveVersion},  // TRY_REMOVE
+    {10, 0},                   // LIST_WITH_STAT_AND_DATA
 };
 
-std::string FeatureFlags() {
-  std::string flags(2, '\0');  // some clients read the second byte even if no flag is in it
-  for (const Feature feature : {Feature::kFilteredList, Feature::kCheckNotExists,
-                                Feature::kCreateIfNotExists, Feature::kRemoveRecursive}) {
-    const auto place = static_cast<size_t>(feature);
-    flags[place / 8] = static_cast<char>(flags[place / 8] | 1 << (7 - place % 8));
+std::string FeatureFlags(uint32_t machine_version) {
+  std::string flags(2, '\0');
+  for (const Feature& feature : kFeatures) {
+    if (machine_version < feature.machine_version_min) continue;
+    char& byte = flags[feature.bit / 8];
+    byte = static_cast<char>(byte | 1 << (7 - feature.bit % 8));
   }
   return flags;
 }
 
 struct KeeperExtensionVisitor {
   bool operator()(const jute::Create& in) const { return in.type == Opcode::kCreateIfNotExists; }
-  bool operator()(const jute::Read& in) const { return in.type == Opcode::kFilteredList; }
+  bool operator()(const jute::Read& in) const {
+    return in.type == Opcode::kFilteredList || in.type == Opcode::kDetailedList;
+  }
+  bool operator()(const jute::Delete& in) const { return in.type == Opcode::kTryRemove; }
+  bool operator()(const jute::Check& in) const { return in.stat.has_value(); }
+  bool operator()(const jute::MultiRead& in) const {
+    return std::any_of(in.parts.begin(), in.parts.end(), [](const jute::Read& part) {
+      return part.type != Opcode::kGetData && part.type != Opcode::kGetChildren;
+    });
+  }
   bool operator()(const jute::CheckNotExists&) const { return true; }
   bool operator()(const jute::RemoveRecursive&) const { return true; }
   bool operator()(const jute::Multi& in) const {
@@ -54,13 +73,15 @@ bool IsKeeperExtension(const jute::Request& request) {
   return std::visit(KeeperExtensionVisitor(), request);
 }
 
-std::optional<std::string> KeeperNode(const jute::Request& request) {
+bool ReadsKeeperNode(const jute::Request& request) {
   const auto* read = std::get_if<jute::Read>(&request);
-  if (read == nullptr) return std::nullopt;
-  if (read->type != Opcode::kGetData && read->type != Opcode::kExists) return std::nullopt;
-  if (read->path == kFeatureFlagsPath) return FeatureFlags();
-  if (read->path == kApiVersionPath) return kApiVersion;
-  return std::nullopt;
+  return read != nullptr && (read->type == Opcode::kGetData || read->type == Opcode::kExists) &&
+         (read->path == kFeatureFlagsPath || read->path == kApiVersionPath);
+}
+
+std::string KeeperNode(const jute::Request& request, uint32_t machine_version) {
+  return std::get<jute::Read>(request).path == kApiVersionPath ? kApiVersion
+                                                               : FeatureFlags(machine_version);
 }
 
 }  // namespace pando::zookeeper

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "model/machine_version.h"
+
 namespace pando::zookeeper {
 namespace {
 
@@ -19,17 +21,27 @@ TEST(Keeper, RecognizesKeeperRequests) {
   EXPECT_FALSE(IsKeeperExtension(jute::Ping{}));
 }
 
-// Bits 7, 5, 4 and 3. Bit 6, for all kinds of reads in a multi, is not set.
+TEST(Keeper, RecognizesPartsThatZooKeeperLacks) {
+  EXPECT_TRUE(IsKeeperExtension(jute::Multi{{jute::Delete{.type = Opcode::kTryRemove}}}));
+  EXPECT_TRUE(IsKeeperExtension(jute::Multi{{jute::Check{.stat = model::Stat()}}}));
+  EXPECT_TRUE(IsKeeperExtension(jute::MultiRead{{{.type = Opcode::kExists}}}));
+  EXPECT_FALSE(IsKeeperExtension(jute::MultiRead{{{}, {.type = Opcode::kGetChildren}}}));
+}
+
 TEST(Keeper, ServesFeatureDetectionNodes) {
-  const auto get = [](const char* path) { return KeeperNode(jute::Read{.path = path}); };
-  EXPECT_EQ(get("/keeper/feature_flags"), std::string("\xb8\0", 2));
-  EXPECT_EQ(get("/keeper/api_version"), "1");
-  EXPECT_EQ(get("/keeper"), std::nullopt);
-  EXPECT_EQ(get("/a"), std::nullopt);
-  EXPECT_EQ(KeeperNode(jute::Read{.type = Opcode::kExists, .path = "/keeper/api_version"}), "1");
-  EXPECT_EQ(KeeperNode(jute::Read{.type = Opcode::kGetChildren, .path = "/keeper/api_version"}),
-            std::nullopt);
-  EXPECT_EQ(KeeperNode(jute::Sync{"/keeper/api_version"}), std::nullopt);
+  EXPECT_EQ(KeeperNode(jute::Read{.path = "/keeper/api_version"}, model::kMoveVersion), "2");
+  EXPECT_TRUE(ReadsKeeperNode(jute::Read{.path = "/keeper/feature_flags"}));
+  EXPECT_TRUE(ReadsKeeperNode(jute::Read{.type = Opcode::kExists, .path = "/keeper/api_version"}));
+  EXPECT_FALSE(ReadsKeeperNode(jute::Read{.path = "/keeper"}));
+  EXPECT_FALSE(
+      ReadsKeeperNode(jute::Read{.type = Opcode::kGetChildren, .path = "/keeper/api_version"}));
+  EXPECT_FALSE(ReadsKeeperNode(jute::Sync{"/keeper/api_version"}));
+}
+
+TEST(Keeper, AnnouncesCheckStatAndTryRemoveOnceAllMembersHaveThem) {
+  const jute::Read flags{.path = "/keeper/feature_flags"};
+  EXPECT_EQ(KeeperNode(flags, model::kMoveVersion - 1), "\xfc\xa0");
+  EXPECT_EQ(KeeperNode(flags, model::kMoveVersion), "\xfe\xe0");
 }
 
 }  // namespace

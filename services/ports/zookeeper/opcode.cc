@@ -46,13 +46,16 @@ constexpr Named kOpcodeNames[] = {
     {Opcode::kCheckNotExists, "zookeeper/checkNotExists", "CHEC"},
     {Opcode::kCreateIfNotExists, "zookeeper/createIfNotExists", "CREA"},
     {Opcode::kRemoveRecursive, "zookeeper/removeRecursive", "DELE"},
+    {Opcode::kCheckStat, "zookeeper/checkStat", "CHEC"},
+    {Opcode::kTryRemove, "zookeeper/tryRemove", "DELE"},
+    {Opcode::kDetailedList, "zookeeper/filteredListWithStatsAndData", "GETC"},
     {Opcode::kCloseSession, "zookeeper/closeSession", "CLOS"},
     {Opcode::kAuth, "zookeeper/auth", "NA"},
     {Opcode::kSasl, "zookeeper/sasl", "SASL"},
 };
 
 constexpr auto kFirst = static_cast<int32_t>(Opcode::kCloseSession);
-constexpr auto kLast = static_cast<int32_t>(Opcode::kRemoveRecursive);
+constexpr auto kLast = static_cast<int32_t>(Opcode::kDetailedList);
 
 // Indexed by opcode, because every request is looked up.
 constexpr auto kNamesByOpcode = [] {
@@ -84,6 +87,8 @@ bool NeedsMajority(Opcode type) {
     case Opcode::kCheckNotExists:
     case Opcode::kCreateIfNotExists:
     case Opcode::kRemoveRecursive:
+    case Opcode::kCheckStat:
+    case Opcode::kTryRemove:
     case Opcode::kMulti:
     case Opcode::kReconfig:
     case Opcode::kSync:
@@ -101,6 +106,7 @@ bool OnlyReads(Opcode type) {
     case Opcode::kGetChildren:
     case Opcode::kGetChildren2:
     case Opcode::kFilteredList:
+    case Opcode::kDetailedList:
     case Opcode::kGetEphemerals:
     case Opcode::kGetAllChildrenNumber:
     case Opcode::kMultiRead:

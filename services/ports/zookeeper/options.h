@@ -57,15 +57,18 @@ struct Options {
   model::ServerId server;                           // this server
   bool reconfig = false;                            // enables reconfig (reconfiguration.h)
   bool keeper = false;           // enables ClickHouse Keeper's extensions (keeper.h)
+  bool new_errors = false;       // all clients know the error codes of ZooKeeper 3.7 (errors.h)
   std::string super_digest;      // "user:hash" of the super user; empty if there is none
   std::vector<Word> words;       // enabled four-letter words
-  std::function<Facts()> facts;  // called for operators' requests
-  std::function<OpenFiles()> open_files;
+  std::function<Facts()> facts;  // also called by Server::Measure, on its caller's thread
+  std::function<OpenFiles()> open_files;  // likewise
   // Called after each request with its name ("zookeeper/getData"), its duration, and "OK" or the
   // native API's name of the error. May be null.
   std::function<void(const char* name, base::Duration taken, const char* reason)> on_request;
   // Called when a request was denied. May be null.
   std::function<void(const Denial&)> on_denied;
+  // Called for each handshake of a client that has seen writes which the move lacks. May be null.
+  std::function<void()> on_lost_writes;
 };
 
 }  // namespace pando::zookeeper

@@ -76,8 +76,10 @@ std::string Decimal(double number) {
   return text;
 }
 
-std::vector<Measure> MeasuresOf(const Overview& overview) {
+Measurements MeasurementsOf(const Overview& overview) {
   const Facts& facts = overview.facts;
+  const Totals& totals = facts.totals;
+  constexpr bool kCounter = true;
   const Latency& latency = overview.traffic.latency;
   const Rejections& rejections = overview.rejections;
   const OpenFiles files = overview.open_files();
@@ -93,7 +95,7 @@ std::vector<Measure> MeasuresOf(const Overview& overview) {
       {"num_alive_connections", count(overview.connections_open)},
       {"outstanding_requests", count(overview.outstanding())},
       {"znode_count", facts.status.nodes},
-      {"watch_count", count(overview.watches->watches())},
+      {"watch_count", count(overview.watch_count)},
       {"ephemerals_count", facts.status.ephemerals},
       {"approximate_data_size", facts.status.data_bytes},
       {"global_sessions", facts.status.sessions},
@@ -102,15 +104,23 @@ std::vector<Measure> MeasuresOf(const Overview& overview) {
       {"uptime", count(Milliseconds(overview.uptime))},
       {"open_file_descriptor_count", files.open},
       {"max_file_descriptor_count", files.max},
-      {"connection_request_count", overview.connections_opened},
-      {"connection_rejected", rejections.crowded},
-      {"connection_drop_count", uint64_t{0}},
+      {"connection_request_count", overview.connections_opened, kCounter},
+      {"connection_rejected", rejections.crowded, kCounter},
+      {"connection_drop_count", uint64_t{0}, kCounter},
       {"connection_drop_probability", 0.0},
-      {"sessionless_connections_expired", rejections.silent},
-      {"unsuccessful_handshake", rejections.handshakes},
+      {"sessionless_connections_expired", rejections.silent, kCounter},
+      {"unsuccessful_handshake", rejections.handshakes, kCounter},
       {"auth_failed_count", rejections.unauthenticated},
-      {"looking_count", facts.status.elections},
-      {"digest_mismatches_count", facts.status.digest_mismatches},
+      {"looking_count", facts.status.elections, kCounter},
+      {"digest_mismatches_count", facts.status.digest_mismatches, kCounter},
+      {"bytes_received_count", overview.traffic.received_bytes, kCounter},
+      // ZooKeeper counts a resumed session at its server, and again at the leader.
+      {"connection_revalidate_count", overview.traffic.resumed_sessions, kCounter},
+      {"revalidate_count", overview.traffic.resumed_sessions, kCounter},
+      {"commit_count", totals.commits, kCounter},
+      {"proposal_count", totals.proposals, kCounter},
+      {"diff_count", totals.log_catch_ups, kCounter},
+      {"snap_count", totals.snapshot_catch_ups, kCounter},
   };
   if (facts.status.members > 1) measures.push_back({"peer_state", std::string(PeerStateOf(facts))});
   if (facts.status.role == Role::kLearner)
@@ -125,8 +135,29 @@ std::vector<Measure> MeasuresOf(const Overview& overview) {
     measures.push_back({"synced_followers", facts.status.voters_healthy - itself});
     measures.push_back({"synced_observers", facts.status.learners_healthy});
     measures.push_back({"pending_syncs", uint64_t{0}});
+    measures.push_back({"synced_non_voting_followers", uint64_t{0}});  // they count as observers
+    measures.push_back({"leader_uptime", count(Milliseconds(totals.leading))});
   }
-  return measures;
+  return {.values = std::move(measures),
+          .timings = {{"readlatency", overview.traffic.reads},
+                      {"updatelatency", overview.traffic.updates},
+                      {"fsynctime", totals.syncs},
+                      {"snapshottime", totals.snapshots},
+                      {"election_time", totals.elections}}};
+}
+
+std::vector<Measure> MeasuresOf(const Overview& overview) {
+  Measurements all = MeasurementsOf(overview);
+  const auto ms = [](base::Duration taken) { return static_cast<uint64_t>(Milliseconds(taken)); };
+  for (const auto& [name, timing] : all.timings) {
+    const std::string suffix = name;
+    all.values.push_back({"avg_" + suffix, timing.average_ms()});
+    all.values.push_back({"min_" + suffix, ms(timing.min)});
+    all.values.push_back({"max_" + suffix, ms(timing.max)});
+    all.values.push_back({"cnt_" + suffix, timing.count});
+    all.values.push_back({"sum_" + suffix, ms(timing.sum)});
+  }
+  return std::move(all.values);
 }
 
 std::vector<Setting> SettingsOf(const Overview& overview) {

@@ -25,6 +25,18 @@
 
 namespace pando::zookeeper {
 
+// What the server has counted since its start.
+struct Totals {
+  uint64_t commits = 0;             // entries applied
+  uint64_t proposals = 0;           // entries committed while it has led
+  uint64_t log_catch_ups = 0;       // of members, while it has led
+  uint64_t snapshot_catch_ups = 0;  // likewise
+  base::Duration leading{0};        // how long it has been the leader, if it is
+  Latency syncs;
+  Latency snapshots;
+  Latency elections;  // periods without a leader
+};
+
 // What the core last reported about the whole server.
 struct Facts {
   std::string version;  // of Pando
@@ -34,6 +46,7 @@ struct Facts {
   model::ServerStatus status;
   bool stalled = false;  // the core hangs, so that `status` is out of date
   bool serving = false;  // set by the port
+  Totals totals = {};
 };
 
 struct ConnectionRow {
@@ -84,7 +97,7 @@ struct OpenFiles {
 
 struct Overview {
   Facts facts;
-  Traffic traffic;  // since the start or the last `srst`
+  PortTraffic traffic;  // since the start or the last `srst`
   Rejections rejections;
   uint64_t connections_opened = 0;  // since the start
   model::Revision zxid;
@@ -95,6 +108,7 @@ struct Overview {
   base::Duration session_timeout_min = std::chrono::milliseconds(model::kSessionTimeoutMsMin);
   base::Duration session_timeout_max = std::chrono::milliseconds(model::kSessionTimeoutMsMax);
   size_t connections_open = 0;
+  size_t watch_count = 0;
   std::vector<SessionRow> sessions;  // only if requested
   std::optional<Ensemble> ensemble;  // only if requested
   const WatchTable* watches = nullptr;
@@ -128,11 +142,18 @@ int64_t Milliseconds(base::Duration duration);
 // Formats a number like Java, with at most four decimals: 0.0, 1.5, 11.25.
 std::string Decimal(double number);
 
-// One line of `mntr` and one member of /commands/monitor, for exporters.
+// A value with ZooKeeper's name for it.
 struct Measure {
-  const char* name;
+  std::string name;
   std::variant<uint64_t, double, std::string> value;
+  bool is_counter = false;  // in ZooKeeper's Prometheus provider
 };
+struct Measurements {
+  std::vector<Measure> values;
+  std::vector<std::pair<const char*, Latency>> timings;
+};
+Measurements MeasurementsOf(const Overview& overview);
+// The lines of `mntr` and the members of /commands/monitor, which have five for each timing.
 std::vector<Measure> MeasuresOf(const Overview& overview);
 
 // Those of ZooKeeper's settings that have a meaning here.

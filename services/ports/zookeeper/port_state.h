@@ -13,6 +13,8 @@
 #include "base/time.h"
 #include "io/shared_namespaces.h"
 #include "model/ids.h"
+#include "model/move.h"
+#include "model/server_status.h"
 #include "zookeeper/namespace_watches.h"
 #include "zookeeper/traffic.h"
 #include "zookeeper/watch_table.h"
@@ -28,6 +30,10 @@ struct PortState {
   std::function<std::string(size_t)> random_bytes;
   // Whether this server has no majority and serves only clients that accept read-only mode.
   std::function<bool()> read_only;
+  // What the core has last reported.
+  std::function<model::ServerStatus()> status = [] { return model::ServerStatus(); };
+  // Called for each handshake of a client that has seen `zxid`, which the move lacks.
+  std::function<void(const model::Move& move, model::Revision zxid)> on_lost_writes = nullptr;
   // The newest revision whose changes were delivered to all connections.
   model::Revision delivered_revision;
   // Whether ZooKeeper's predefined nodes are known to exist. If not, a connection looks for them,
@@ -36,7 +42,7 @@ struct PortState {
   WatchTable watches;
   io::SharedNamespaces* const shared_namespaces = nullptr;
   NamespaceWatches namespaces{shared_namespaces, &watches};  // adds all watches
-  Traffic traffic;                                           // of all connections
+  PortTraffic traffic;                                       // of all connections
   // Size of the unanswered requests of all connections that read their replies.
   size_t bytes_in_flight = 0;
   // The same for those that write to a namespace with a rate, which count only here.

@@ -12,6 +12,8 @@
 #include <vector>
 
 #include "acl/permission.h"
+#include "base/log.h"
+#include "base/mutex.h"
 #include "jute/encode.h"
 #include "zookeeper/clients.h"
 #include "zookeeper/feed.h"
@@ -23,6 +25,7 @@ namespace pando::zookeeper {
 namespace {
 
 constexpr std::chrono::milliseconds kReopenPause(100);
+constexpr std::chrono::seconds kMeasureInterval(1);
 
 }  // namespace
 
@@ -41,11 +44,16 @@ class Server::Impl : private AdminCommands::Host, private Feed::Reader {
     state_.now = options_.now;
     state_.random_bytes = options_.random_bytes;
     state_.read_only = [this] { return service_ == Service::kReadOnly; };
+    state_.status = [this] { return options_.facts().status; };
+    state_.on_lost_writes = [this](const model::Move& move, model::Revision zxid) {
+      ReportLostWrites(move, zxid);
+    };
   }
 
   void Start() {
     OpenStream();
     clients_.Start();
+    KeepMeasuring();
     thread_ = std::thread([this] {
       pthread_setname_np(pthread_self(), "pando-zookeeper");
       context_.run();
@@ -69,10 +77,22 @@ class Server::Impl : private AdminCommands::Host, private Feed::Reader {
   Clients* clients() { return &clients_; }
   Intake* intake() const { return intake_.get(); }
 
-  void Command(std::string name, std::function<void(CommandAnswer)> reply) {
-    Run([this, name = std::move(name), reply = std::move(reply)]() mutable {
-      admin_commands_.AnswerCommand(name, std::move(reply));
+  void Command(std::string name, CommandScope scope, std::function<void(CommandAnswer)> reply) {
+    Run([this, scope, name = std::move(name), reply = std::move(reply)]() mutable {
+      admin_commands_.AnswerCommand(name, std::move(reply), scope);
     });
+  }
+
+  Measurements Measure() const PANDO_EXCLUDES(measured_mutex_) {
+    Overview overview;
+    {
+      base::MutexLock lock(&measured_mutex_);
+      overview = measured_;
+    }
+    overview.facts = options_.facts();
+    overview.uptime = options_.now() - began_;
+    overview.open_files = options_.open_files;
+    return MeasurementsOf(overview);
   }
 
   // Runs `job` on the port's thread.
@@ -115,6 +135,41 @@ class Server::Impl : private AdminCommands::Host, private Feed::Reader {
     clients_.Flush();
   }
 
+  // Copies the numbers that only this thread may read.
+  void KeepMeasuring() PANDO_EXCLUDES(measured_mutex_) {
+    Overview overview;
+    FillInNumbers(&overview);
+    overview.outstanding = [count = clients_.outstanding()] { return count; };
+    {
+      base::MutexLock lock(&measured_mutex_);
+      measured_ = std::move(overview);
+    }
+    measure_.expires_after(kMeasureInterval);
+    measure_.async_wait([this](const asio::error_code& error) {
+      if (!error) KeepMeasuring();
+    });
+  }
+
+  void FillInNumbers(Overview* overview) {
+    overview->traffic = state_.traffic;
+    overview->rejections = clients_.RejectionsUntilNow();
+    overview->connections_opened = clients_.accepted();
+    overview->connections_open = clients_.size();
+    overview->watch_count = state_.watches.watches();
+  }
+
+  void ReportLostWrites(const model::Move& move, model::Revision zxid) {
+    if (options_.on_lost_writes) options_.on_lost_writes();
+    uint64_t suppressed = 0;
+    if (!lost_writes_limit_.Due(options_.now(), &suppressed)) return;
+    base::Log(base::Severity::kError,
+              "refused a client that has seen writes of ZooKeeper which this ensemble lacks: the "
+              "move was made from a server that lagged, or while ZooKeeper still ran",
+              {{"client_zxid", Hex(zxid.value())},
+               {"converted_zxid", Hex(move.last_zxid.value())},
+               {"suppressed", suppressed}});
+  }
+
   // --- AdminCommands::Host
   void ResetServerStats() override { state_.traffic = {}; }
   void ResetConnectionStats() override { clients_.ResetStats(); }
@@ -128,9 +183,7 @@ class Server::Impl : private AdminCommands::Host, private Feed::Reader {
     overview.facts = options_.facts();
     overview.facts.serving = service_ == Service::kFull && !overview.facts.stalled &&
                              overview.facts.status.not_serving.empty();
-    overview.traffic = state_.traffic;
-    overview.rejections = clients_.RejectionsUntilNow();
-    overview.connections_opened = clients_.accepted();
+    FillInNumbers(&overview);
     overview.zxid = feed_.delivered_revision();
     overview.now = options_.wall_now();
     overview.uptime = options_.now() - began_;
@@ -138,7 +191,6 @@ class Server::Impl : private AdminCommands::Host, private Feed::Reader {
     overview.secure_port = clients_.secure_port();
     overview.session_timeout_min = options_.session_timeout_min;
     overview.session_timeout_max = options_.session_timeout_max;
-    overview.connections_open = clients_.size();
     overview.connections = [this] { return clients_.Rows(); };
     overview.outstanding = [this] { return clients_.outstanding(); };
     overview.watches = &state_.watches;
@@ -223,6 +275,10 @@ class Server::Impl : private AdminCommands::Host, private Feed::Reader {
   AdminCommands admin_commands_;
   model::StreamId stream_;  // none between two streams
   asio::steady_timer reopen_;
+  asio::steady_timer measure_{context_};
+  mutable base::Mutex measured_mutex_;
+  Overview measured_ PANDO_GUARDED_BY(measured_mutex_);
+  base::LogLimit lost_writes_limit_{std::chrono::seconds(10)};
   std::atomic<Service> service_{Service::kNone};
   std::vector<WatchTable::Firing> firings_;
   std::string frame_;
@@ -242,9 +298,11 @@ void Server::Stop() { impl_->Stop(); }
 void Server::SetService(Service service) { impl_->SetService(service); }
 io::Egress* Server::egress() { return impl_->intake(); }
 const io::ReplySink* Server::sink() const { return impl_->intake(); }
-void Server::Command(std::string name, std::function<void(CommandAnswer)> reply) {
-  impl_->Command(std::move(name), std::move(reply));
+void Server::Command(std::string name, CommandScope scope,
+                     std::function<void(CommandAnswer)> reply) {
+  impl_->Command(std::move(name), scope, std::move(reply));
 }
+Measurements Server::Measure() const { return impl_->Measure(); }
 void Server::InspectWatches(model::WatchFilter filter,
                             std::function<void(model::InspectedWatches)> reply) {
   impl_->Run([clients = impl_->clients(), filter = std::move(filter), reply = std::move(reply)] {

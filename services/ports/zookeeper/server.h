@@ -43,11 +43,15 @@ class Server {
 
   // Answers a request to ZooKeeper's AdminServer, GET /commands/`name`. Thread-safe. `reply` is
   // called once, on the port's thread, unless the server is stopped first.
-  void Command(std::string name, std::function<void(CommandAnswer)> reply);
+  void Command(std::string name, CommandScope scope, std::function<void(CommandAnswer)> reply);
   // The same for the port's watches, and for their numbers by session.
   void InspectWatches(model::WatchFilter filter,
                       std::function<void(model::InspectedWatches)> reply);
   void InspectActivity(std::function<void(model::SessionActivity)> reply);
+
+  // Returns what `mntr` shows, without waiting for the port's thread: the port's own numbers are up
+  // to a second old. Thread-safe.
+  Measurements Measure() const;
 
   // Closes the connections of sessions that have been ended, sooner than their next renewal would.
   // Thread-safe.

@@ -37,6 +37,14 @@ struct Traffic {
   Latency latency;
 };
 
+// What is counted only for all connections together.
+struct PortTraffic : Traffic {
+  uint64_t received_bytes = 0;
+  uint64_t resumed_sessions = 0;
+  Latency reads;
+  Latency updates;
+};
+
 }  // namespace pando::zookeeper
 
 #endif  // PANDO_ZOOKEEPER_TRAFFIC_H_

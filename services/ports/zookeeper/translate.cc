@@ -67,7 +67,9 @@ ErrorCode ToOperation(jute::Create&& in, model::Operation* out) {
 
 ErrorCode ToOperation(jute::Delete&& in, model::Operation* out) {
   if (IsFixed(in.path)) return ErrorCode::kBadArguments;
-  *out = model::Delete{std::move(in.path), ExpectedVersion(in.version)};
+  *out = model::Delete{.path = std::move(in.path),
+                       .expected_version = ExpectedVersion(in.version),
+                       .if_possible = in.type == Opcode::kTryRemove};
   return ErrorCode::kOk;
 }
 
@@ -77,7 +79,9 @@ ErrorCode ToOperation(jute::SetData&& in, model::Operation* out) {
 }
 
 ErrorCode ToOperation(jute::Check&& in, model::Operation* out) {
-  *out = model::Check{std::move(in.path), ExpectedVersion(in.version)};
+  model::Check check{std::move(in.path), ExpectedVersion(in.version)};
+  if (in.stat) check.expected_stat = model::ZooKeeperFieldsOf(*in.stat);
+  *out = std::move(check);
   return ErrorCode::kOk;
 }
 
@@ -108,30 +112,41 @@ model::CommandBody ToCommand(model::Operation operation) {
       operation);
 }
 
-model::QueryBody ToQuery(jute::Read&& in) {
-  switch (in.type) {
-    case Opcode::kGetChildren:
-    case Opcode::kGetChildren2:
-    case Opcode::kFilteredList:
-      return model::ListNames{std::move(in.path), static_cast<model::ListNames::Only>(in.filter)};
-    default:
-      return model::Get{std::move(in.path), in.type == Opcode::kExists};
+using ReadBody = std::variant<model::Get, model::ListNames>;
+
+bool HasKnownFilter(const jute::Read& in) {
+  return in.filter <= static_cast<uint8_t>(model::ListNames::Only::kEphemeral);
+}
+
+ReadBody ToRead(jute::Read&& in, size_t reply_bytes_max) {
+  if (in.type == Opcode::kExists || in.type == Opcode::kGetData) {
+    return model::Get{std::move(in.path), in.type == Opcode::kExists};
   }
+  return model::ListNames{.path = std::move(in.path),
+                          .only = static_cast<model::ListNames::Only>(in.filter),
+                          .with_stat = in.with_stat,
+                          .with_data = in.with_data,
+                          .data_bytes_max = reply_bytes_max};
+}
+
+model::QueryBody ToQuery(jute::Read&& in, size_t reply_bytes_max) {
+  return std::visit(
+      [](auto&& read) -> model::QueryBody { return std::forward<decltype(read)>(read); },
+      ToRead(std::move(in), reply_bytes_max));
 }
 
 // Translates each type of request.
 class Translator {
  public:
-  Translator(PendingRequest* pending, model::SessionId session,
-             std::vector<CoreRequest>* core_requests)
-      : pending_(pending), session_(session), core_requests_(core_requests) {}
+  Translator(PendingRequest* pending, const Sender& sender, std::vector<CoreRequest>* core_requests)
+      : pending_(pending), sender_(sender), core_requests_(core_requests) {}
 
   void operator()(jute::Create& in) {
     pending_->type = in.type;
     AddOperation(std::move(in));
   }
   void operator()(jute::Delete& in) {
-    pending_->type = Opcode::kDelete;
+    pending_->type = in.type;
     AddOperation(std::move(in));
   }
   void operator()(jute::SetData& in) {
@@ -146,9 +161,10 @@ class Translator {
     pending_->type = Opcode::kRemoveRecursive;
     AddOperation(std::move(in));
   }
-  void operator()(jute::Check&) {
-    pending_->type = Opcode::kCheck;  // ZooKeeper supports it only inside a multi
-    pending_->refused = ErrorCode::kUnimplemented;
+  void operator()(jute::Check& in) {
+    pending_->type = in.type();
+    if (in.stat) return AddOperation(std::move(in));
+    pending_->refused = ErrorCode::kUnimplemented;  // ZooKeeper supports it only inside a multi
     pending_->ends_connection = true;
   }
   void operator()(jute::SetAcl& in) {
@@ -160,11 +176,11 @@ class Translator {
     pending_->type = in.type;
     pending_->watch = in.watch;
     if (in.watch) pending_->path = in.path;
-    if (in.filter > static_cast<uint8_t>(model::ListNames::Only::kEphemeral)) {
+    if (!HasKnownFilter(in)) {
       pending_->refused = ErrorCode::kBadArguments;
       return;
     }
-    AddRequest(ToQuery(std::move(in)));
+    AddRequest(ToQuery(std::move(in), sender_.reply_bytes_max));
   }
   void operator()(jute::GetAcl& in) {
     pending_->type = Opcode::kGetAcl;
@@ -179,15 +195,16 @@ class Translator {
   void operator()(jute::CloseSession&) {
     pending_->type = Opcode::kCloseSession;
     pending_->ends_connection = true;
-    AddRequest(model::CommandBody(model::CloseSession{session_}));
+    AddRequest(model::CommandBody(model::CloseSession{sender_.session}));
   }
   void operator()(jute::Multi& in);
   void operator()(jute::MultiRead& in) {
     pending_->type = Opcode::kMultiRead;
     pending_->parts = std::make_unique<PendingRequest::Parts>();
+    if (sender_.speaks_keeper) return AddKeeperMultiRead(std::move(in));
     for (jute::Read& read : in.parts) {
       pending_->parts->types.push_back(read.type);
-      AddRequest(ToQuery(std::move(read)));
+      AddRequest(ToQuery(std::move(read), sender_.reply_bytes_max));
     }
   }
   void operator()(jute::Reconfig&) { pending_->type = Opcode::kReconfig; }  // reconfiguration.h
@@ -211,7 +228,7 @@ class Translator {
   void operator()(jute::SetWatches& in);
   void operator()(jute::GetEphemerals& in) {
     pending_->type = Opcode::kGetEphemerals;
-    AddRequest(model::ListEphemerals{session_, std::move(in.prefix)});
+    AddRequest(model::ListEphemerals{sender_.session, std::move(in.prefix)});
   }
   void operator()(jute::GetAllChildrenNumber& in) {
     pending_->type = Opcode::kGetAllChildrenNumber;
@@ -223,6 +240,7 @@ class Translator {
   void operator()(jute::Sasl&) { pending_->type = Opcode::kSasl; }
 
  private:
+  void AddKeeperMultiRead(jute::MultiRead&& in);
   void AddRequest(model::CommandBody body) {
     core_requests_->push_back({std::move(body)});
     ++pending_->answers;
@@ -239,7 +257,7 @@ class Translator {
   }
 
   PendingRequest* const pending_;
-  const model::SessionId session_;
+  const Sender& sender_;
   std::vector<CoreRequest>* const core_requests_;
 };
 
@@ -266,9 +284,9 @@ void Translator::operator()(jute::Multi& in) {
     if (auto* create = std::get_if<jute::Create>(&part)) SetOpcodeFromFlags(create);
     parts.types.push_back(std::visit(
         base::Overloaded{[](const jute::Create& create) { return create.type; },
-                         [](const jute::Delete&) { return Opcode::kDelete; },
+                         [](const jute::Delete& del) { return del.type; },
                          [](const jute::SetData&) { return Opcode::kSetData; },
-                         [](const jute::Check&) { return Opcode::kCheck; },
+                         [](const jute::Check& check) { return check.type(); },
                          [](const jute::CheckNotExists&) { return Opcode::kCheckNotExists; },
                          [](const jute::RemoveRecursive&) { return Opcode::kRemoveRecursive; }},
         part));
@@ -283,6 +301,23 @@ void Translator::operator()(jute::Multi& in) {
     transaction.then_operations.push_back(std::move(operation));
   }
   AddRequest(model::CommandBody(std::move(transaction)));
+}
+
+// One query, because ClickHouse relies on all parts showing the same state.
+void Translator::AddKeeperMultiRead(jute::MultiRead&& in) {
+  PendingRequest::Parts& parts = *pending_->parts;
+  parts.of_keeper = true;
+  model::ReadMany many{.bytes_max = sender_.reply_bytes_max};
+  for (jute::Read& read : in.parts) {
+    if (!HasKnownFilter(read)) {
+      pending_->refused = ErrorCode::kBadArguments;
+      return;
+    }
+    parts.types.push_back(read.type);
+    parts.watched.push_back(read.watch ? std::optional(read.path) : std::nullopt);
+    many.reads.push_back(ToRead(std::move(read), sender_.reply_bytes_max));
+  }
+  AddRequest(std::move(many));
 }
 
 void Translator::operator()(jute::SetWatches& in) {
@@ -300,10 +335,10 @@ void Translator::operator()(jute::SetWatches& in) {
 
 }  // namespace
 
-PendingRequest Translate(jute::Request request, model::SessionId session,
+PendingRequest Translate(jute::Request request, const Sender& sender,
                          std::vector<CoreRequest>* core_requests) {
   PendingRequest pending;
-  std::visit(Translator(&pending, session, core_requests), request);
+  std::visit(Translator(&pending, sender, core_requests), request);
   return pending;
 }
 

@@ -32,6 +32,7 @@ struct PendingRequest {
   jute::ErrorCode refused = jute::ErrorCode::kOk;  // refused without asking the core
   bool watch = false;                              // a read that sets a watch
   bool ends_connection = false;                    // after the reply
+  bool knows_new_errors = false;                   // see errors.h
   int32_t number = 0;    // mode of AddWatch; type of CheckWatches and RemoveWatches
   uint32_t answers = 0;  // number of outstanding answers of the core
   std::string path;      // path to watch or to return
@@ -43,6 +44,8 @@ struct PendingRequest {
     std::vector<jute::Opcode> types;
     std::vector<model::Reply> replies;  // of a MultiRead, as they arrive
     size_t bytes = 0;                   // size of `replies`
+    bool of_keeper = false;             // Keeper's MultiRead, which the core answers at once
+    std::vector<std::optional<std::string>> watched;  // by its parts: the path to watch
     // The part of a Multi that was refused without asking the core. In the transaction it is
     // replaced by an operation that always fails.
     jute::ErrorCode refused = jute::ErrorCode::kOk;
@@ -52,9 +55,15 @@ struct PendingRequest {
   std::unique_ptr<Parts> parts;
 };
 
-// Splits `request` into what is kept of it and the requests to the core. `session` is the
-// connection's.
-PendingRequest Translate(jute::Request request, model::SessionId session,
+// What a translation depends on of the connection.
+struct Sender {
+  model::SessionId session;
+  bool speaks_keeper = false;  // keeper.h
+  size_t reply_bytes_max = 0;
+};
+
+// Splits `request` into what is kept of it and the requests to the core.
+PendingRequest Translate(jute::Request request, const Sender& sender,
                          std::vector<CoreRequest>* core_requests);
 
 }  // namespace pando::zookeeper

@@ -17,6 +17,7 @@
 #include "codec/command.h"
 #include "codec/formation.h"
 #include "codec/membership.h"
+#include "codec/move.h"
 #include "codec/record.h"
 #include "codec/reply.h"
 
@@ -90,7 +91,11 @@ inline std::vector<model::CommandBody> SampleBodies() {
           model::CreateNamespace{"/n", {1, 2, 3, 4, 5, 6}},
           model::SetNamespaceLimits{"/n", {-1, 0, 3, -1, -1, -1}},
           model::RemoveNamespace{"/n", true},
-          model::SetNamespaceRole{"/n", {{"sasl", "ann"}, model::NamespaceRole::kAdmin}, true}};
+          model::SetNamespaceRole{"/n", {{"sasl", "ann"}, model::NamespaceRole::kAdmin}, true},
+          model::FinalizeMove{true},
+          model::Transaction{
+              .then_operations = {model::Delete{.path = "/t", .if_possible = true},
+                                  model::Check{"/s", 2, {1, -1, 3, 4, 5, 6, 7, 8, 9, 10, 11}}}}};
 }
 
 inline model::Stat SampleStat() {
@@ -236,6 +241,9 @@ inline std::map<std::string, Format> Formats() {
                        Recode<SourceRecord>(DecodeSource, EncodeSource)};
   formats["clock"] = {{EncodeClockOffsets({{model::Revision(7), 1'000}, {model::Revision(9), -1}})},
                       Recode<std::vector<ClockOffset>>(DecodeClockOffsets, EncodeClockOffsets)};
+  formats["move"] = {{EncodeMove({model::Revision(300), model::Revision(400), true,
+                                  model::Move::Quotas::kNearest})},
+                     Recode<model::Move>(DecodeMove, EncodeMove)};
   model::Membership membership;
   membership.members = {{.id = model::ServerId(1), .peer_address = "a:1", .version_max = 1},
                         {.id = model::ServerId(3), .role = model::Member::Role::kLearner}};

@@ -54,6 +54,7 @@ ClusterService::ClusterService(ServerState* server) : Service(server) {
   Add(MethodOf("ClusterService/TransferLeadership"), &ClusterService::TransferLeadership);
   Add(MethodOf("ClusterService/Snapshot"), &ClusterService::Snapshot);
   Add(MethodOf("ClusterService/Digest"), &ClusterService::Digest);
+  Add(MethodOf("ClusterService/FinalizeMove"), &ClusterService::FinalizeMove);
 }
 
 std::shared_ptr<Reactor> ClusterService::Status(CallContext* context,
@@ -113,6 +114,21 @@ std::shared_ptr<Reactor> ClusterService::Digest(CallContext* context,
                                                 v1::DigestResponse* response) {
   return StartRead<io::GetDigest>(
       Call(server_, MethodOf("ClusterService/Digest"), *context, request), *request, response);
+}
+
+std::shared_ptr<Reactor> ClusterService::FinalizeMove(CallContext* context,
+                                                      const v1::FinalizeMoveRequest* request,
+                                                      v1::FinalizeMoveResponse* response) {
+  const Call call(server_, MethodOf("ClusterService/FinalizeMove"), *context, request);
+  Caller caller;
+  const model::Error error = call.Authorize(request->header(), &caller);
+  if (!error.ok()) return UnaryCall::Fail(call, error);
+  const Caller without_session{.identities = std::move(caller.identities)};
+  return UnaryCall::Post(
+      call,
+      MakeCommand(*server_, without_session, call.Deadline(),
+                  model::FinalizeMove{request->enforce_quotas()}),
+      MakeResponseWriter(server_, response, [](const model::Reply&, v1::FinalizeMoveResponse*) {}));
 }
 
 }  // namespace pando::api

@@ -30,6 +30,9 @@ class ClusterService : public Service {
   std::shared_ptr<Reactor> Snapshot(CallContext* context, const v1::SnapshotRequest* request);
   std::shared_ptr<Reactor> Digest(CallContext* context, const v1::DigestRequest* request,
                                   v1::DigestResponse* response);
+  std::shared_ptr<Reactor> FinalizeMove(CallContext* context,
+                                        const v1::FinalizeMoveRequest* request,
+                                        v1::FinalizeMoveResponse* response);
 };
 
 }  // namespace pando::api

@@ -80,6 +80,7 @@ inline constexpr Method kMethods[] = {
     {"ClusterService/TransferLeadership", Access::kAdmin},
     {"ClusterService/Snapshot", Access::kAdmin},
     {"ClusterService/Digest", Access::kAdmin},
+    {"ClusterService/FinalizeMove", Access::kAdmin},
 };
 
 void RpcHasNoLineInMethods();  // undefined, and not constexpr, so that reaching it fails to compile

@@ -124,6 +124,17 @@ void ToProto(const model::Reply& in, v1::StatusResponse* out) {
   static_assert(static_cast<int>(Health::kDiskFull) == v1::MEMBER_HEALTH_DISK_FULL);
   const auto& status = ResultOf<model::EnsembleStatus>(in);
   out->set_leader_id(Number(status.leader));
+  if (status.move) {
+    v1::ZooKeeperMove* move = out->mutable_zookeeper_move();
+    move->set_last_zxid(Number(status.move->last_zxid));
+    move->set_reversible(status.move->reversible);
+    move->set_enforces_quotas(status.move->quotas != model::Move::Quotas::kNone);
+  }
+  for (const model::HighSequence& node : status.high_sequences) {
+    v1::HighSequence* row = out->add_high_sequences();
+    row->set_path(node.path);
+    row->set_next_sequence(node.next);
+  }
   for (const model::EnsembleStatus::Member& member : status.members) {
     v1::MemberStatus* row = out->add_members();
     row->set_id(Number(member.id));

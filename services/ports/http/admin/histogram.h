@@ -12,6 +12,7 @@
 #include <atomic>
 #include <cstdint>
 
+#include "admin/durations.h"
 #include "base/time.h"
 
 namespace pando::admin {
@@ -35,11 +36,15 @@ class Histogram {
   void Observe(base::Duration duration);
   // Returns Prometheus' format, with durations in seconds and cumulative buckets.
   prometheus::ClientMetric Collect() const;
+  Durations Summarize() const;
 
  private:
   // The last is for durations above all bounds.
   std::array<std::atomic<uint64_t>, kBounds.size() + 1> counts_{};
   std::atomic<int64_t> sum_ns_{0};
+  // Of two threads that pass an extreme at the same moment, the later one counts.
+  std::atomic<int64_t> min_ns_{INT64_MAX};
+  std::atomic<int64_t> max_ns_{0};
 };
 
 }  // namespace pando::admin

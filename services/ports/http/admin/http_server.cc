@@ -214,6 +214,9 @@ class HttpServer::Impl {
   }
 
   HttpResponse MakeResponse(const Request& request) const {
+    if (options_.only_commands) {
+      return {request.error != 0 ? request.error : 404, kPlain, "this port has only /commands\n"};
+    }
     if (request.error != 0) return {request.error, kPlain, kIndex};
     if (request.path == "/") return {200, kPlain, kIndex};
     if (request.path == "/metrics") {

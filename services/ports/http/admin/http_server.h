@@ -59,6 +59,8 @@ class HttpServer {
     std::function<void(const std::string& name, Reply reply)> commands;
     // The body of GET /diagnostics. Must not wait for another thread. Null: 404.
     std::function<std::string()> diagnostics = nullptr;
+    // Every path but /commands is 404, as on ZooKeeper's AdminServer.
+    bool only_commands = false;
   };
 
   // Serves on a thread of its own. UNAVAILABLE names the address and the reason.

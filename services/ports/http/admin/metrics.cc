@@ -47,6 +47,8 @@ constexpr Described kCounters[] = {
     {"pando_scrub_bytes_total", "Bytes that the background scrub has read from the data directory"},
     {"pando_scrub_passes_total", "Completed passes of the background scrub"},
     {"pando_storage_damage_total", "Files found damaged by the start, by a read or by the scrub"},
+    {"pando_move_refused_clients_total",
+     "Handshakes of clients that have seen writes of ZooKeeper which the move lacks"},
 };
 constexpr Described kGauges[] = {
     {"pando_storage_damage_timestamp_seconds",
@@ -197,6 +199,7 @@ std::string Metrics::Scrape(base::Instant now) const {
     families.push_back(std::move(family));
   }
   CollectRequests(&families);
+  zookeeper_.Collect(&families);
   for (const ProcessNumber& number : ReadProcessNumbers()) {
     families.push_back({number.name,
                         number.help,

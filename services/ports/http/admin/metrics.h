@@ -20,6 +20,7 @@
 #include "admin/peer_metrics.h"
 #include "admin/port_metrics.h"
 #include "admin/status.h"
+#include "admin/zookeeper_metrics.h"
 #include "base/time.h"
 
 namespace pando::admin {
@@ -42,6 +43,7 @@ enum class Counter : uint8_t {
   kScrubBytes,
   kScrubPasses,
   kDamagedFiles,
+  kLostWriteRefusals,
   kCounterCount
 };
 
@@ -83,6 +85,9 @@ class Metrics {
   void Observe(Timing timing, base::Duration duration) {
     timings_[static_cast<size_t>(timing)].Observe(duration);
   }
+  Durations Summarize(Timing timing) const {
+    return timings_[static_cast<size_t>(timing)].Summarize();
+  }
   // Counts a call. `reason` is that of model::ReasonName, or "CANCELLED".
   void Request(std::string_view method, std::string_view reason, base::Duration duration);
 
@@ -95,7 +100,9 @@ class Metrics {
   StatusBoard& status() { return status_; }
   const StatusBoard& status() const { return status_; }
   PeerMetrics& peers() { return peers_; }
+  const PeerMetrics& peers() const { return peers_; }
   PortMetrics& ports() { return ports_; }
+  ZooKeeperMetrics& zookeeper() { return zookeeper_; }
 
   // Returns all metrics, including those of the process, in Prometheus' text format.
   std::string Scrape(base::Instant now) const;
@@ -112,6 +119,7 @@ class Metrics {
   StatusBoard status_;
   PeerMetrics peers_;
   PortMetrics ports_;
+  ZooKeeperMetrics zookeeper_;
   const std::vector<std::unique_ptr<Method>> methods_;  // sorted by name; never changes
 };
 

@@ -1,5 +1,6 @@
 #include "admin/peer_metrics.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "admin/samples.h"
@@ -55,7 +56,29 @@ void PeerMetrics::SetProgress(std::vector<PeerProgress> progress) {
     if (round_trips == nullptr) round_trips = std::make_unique<Histogram>();
     round_trips_[one.peer] = std::move(round_trips);
   }
+  const auto follows = [](const PeerProgress& one) {
+    return one.lag_entries && one.health == model::Health::kHealthy;
+  };
+  for (const PeerProgress& one : progress) {
+    const auto old = std::ranges::find(progress_, one.peer, &PeerProgress::peer);
+    if (!follows(one) || (old != progress_.end() && follows(*old))) continue;
+    if (snapshots_before_catch_up_ > 0) {
+      --snapshots_before_catch_up_;
+    } else {
+      ++log_catch_ups_;
+    }
+  }
   progress_ = std::move(progress);
+}
+
+void PeerMetrics::CountSnapshotSent() {
+  base::MutexLock lock(&mutex_);
+  ++snapshots_before_catch_up_;
+}
+
+uint64_t PeerMetrics::log_catch_ups() const {
+  base::MutexLock lock(&mutex_);
+  return log_catch_ups_;
 }
 
 void PeerMetrics::ObserveRoundTrip(model::ServerId peer, base::Duration taken) {

@@ -60,6 +60,9 @@ class PeerMetrics {
   void SetProgress(std::vector<PeerProgress> progress) PANDO_EXCLUDES(mutex_);
   // Ignored unless the peer was in SetProgress.
   void ObserveRoundTrip(model::ServerId peer, base::Duration taken) PANDO_EXCLUDES(mutex_);
+  void CountSnapshotSent() PANDO_EXCLUDES(mutex_);
+  // How often a member has become healthy under this leader without having needed a snapshot.
+  uint64_t log_catch_ups() const PANDO_EXCLUDES(mutex_);
 
   void Collect(std::vector<prometheus::MetricFamily>* families) const
       PANDO_EXCLUDES(source_mutex_, mutex_);
@@ -76,6 +79,8 @@ class PeerMetrics {
   mutable base::Mutex mutex_;
   std::vector<PeerProgress> progress_ PANDO_GUARDED_BY(mutex_);
   std::map<model::ServerId, std::unique_ptr<Histogram>> round_trips_ PANDO_GUARDED_BY(mutex_);
+  uint64_t log_catch_ups_ PANDO_GUARDED_BY(mutex_) = 0;
+  uint64_t snapshots_before_catch_up_ PANDO_GUARDED_BY(mutex_) = 0;
 };
 
 }  // namespace pando::admin

@@ -7,7 +7,9 @@
 #include <atomic>
 #include <chrono>
 #include <cstdint>
+#include <optional>
 
+#include "admin/durations.h"
 #include "base/mutex.h"
 #include "base/time.h"
 #include "model/ids.h"
@@ -19,10 +21,21 @@ namespace pando::admin {
 // example for a recursive delete, but not this long.
 inline constexpr base::Duration kCoreStallMax = std::chrono::seconds(10);
 
+// What follows from all statuses since the start.
+struct LeaderHistory {
+  std::optional<base::Instant> leaderless_since;
+  std::optional<base::Instant> leading_since;
+  Durations elections;     // the periods without a leader that have ended
+  uint64_t proposals = 0;  // entries committed while this server has led
+
+  void Add(const model::ServerStatus& before, const model::ServerStatus& after, base::Instant now);
+};
+
 struct Status {
   model::ServerStatus server;
   base::Duration since_turn{0};  // how long ago the core loop last ran
   bool starting = false;         // the core loop has not run yet
+  LeaderHistory history = {};
 
   bool alive() const { return since_turn <= kCoreStallMax; }
   bool ready() const { return alive() && server.not_serving.empty(); }
@@ -46,6 +59,7 @@ class StatusBoard {
   mutable base::Mutex mutex_;
   model::ServerStatus server_ PANDO_GUARDED_BY(mutex_) = {.not_serving = "the server is starting",
                                                           .role = {}};
+  LeaderHistory history_ PANDO_GUARDED_BY(mutex_);
 };
 
 }  // namespace pando::admin

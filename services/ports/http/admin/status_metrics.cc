@@ -80,6 +80,14 @@ std::vector<MetricFamily> MetricsOf(const Status& status) {
                   "Limit of pando_tree_bytes, at which writes that grow the tree are refused",
                   server.tree_bytes_max),
       StatusGauge("pando_tree_ephemeral_nodes", "Ephemeral nodes in the tree", server.ephemerals),
+      StatusGauge(
+          "pando_tree_high_sequence",
+          "Highest next sequence number of a node that has used three quarters of 2^31; else 0",
+          server.high_sequence),
+      StatusGauge(
+          "pando_move_reversible",
+          "1 while a move from ZooKeeper is not final, so that session passwords are guessable",
+          server.move && server.move->reversible ? 1 : 0),
       StatusGauge("pando_session_sessions", "Open sessions in the ensemble", server.sessions),
       StatusGauge("pando_watch_streams", "Open watch streams on this server", server.streams),
       StatusGauge("pando_watch_targets", "Targets of all open watch streams on this server",

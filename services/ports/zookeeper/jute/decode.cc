@@ -31,8 +31,9 @@ Create ReadCreate(Opcode type, Part part, Reader* in) {
   return create;
 }
 
-Delete ReadDelete(Reader* in) {
+Delete ReadDelete(Opcode type, Reader* in) {
   Delete request;
+  request.type = type;
   request.path = in->NonNull();
   request.version = in->Int();
   return request;
@@ -46,10 +47,11 @@ SetData ReadSetData(Part part, Reader* in) {
   return request;
 }
 
-Check ReadCheck(Part part, Reader* in) {
+Check ReadCheck(Opcode type, Part part, Reader* in) {
   Check request;
   request.path = ReadPath(part, in);
   request.version = in->Int();
+  if (type == Opcode::kCheckStat) request.stat = in->Stat();
   return request;
 }
 
@@ -72,8 +74,18 @@ Read ReadRead(Opcode type, Reader* in) {
   request.type = type;
   request.path = in->NonNull();
   request.watch = in->Bool();
-  if (type == Opcode::kFilteredList) request.filter = in->Byte();
+  if (type == Opcode::kFilteredList || type == Opcode::kDetailedList) request.filter = in->Byte();
+  if (type == Opcode::kDetailedList) {
+    request.with_stat = in->Bool();
+    request.with_data = in->Bool();
+  }
   return request;
+}
+
+bool IsRead(Opcode type) {
+  return type == Opcode::kExists || type == Opcode::kGetData || type == Opcode::kGetChildren ||
+         type == Opcode::kGetChildren2 || type == Opcode::kFilteredList ||
+         type == Opcode::kDetailedList;
 }
 
 template <class Request>
@@ -103,13 +115,15 @@ bool ReadMulti(Reader* in, Multi* multi) {
         break;
       }
       case Opcode::kDelete:
-        multi->parts.emplace_back(ReadDelete(in));
+      case Opcode::kTryRemove:
+        multi->parts.emplace_back(ReadDelete(header.type, in));
         break;
       case Opcode::kSetData:
         multi->parts.emplace_back(ReadSetData(Part::kOfMulti, in));
         break;
       case Opcode::kCheck:
-        multi->parts.emplace_back(ReadCheck(Part::kOfMulti, in));
+      case Opcode::kCheckStat:
+        multi->parts.emplace_back(ReadCheck(header.type, Part::kOfMulti, in));
         break;
       case Opcode::kCheckNotExists:
         multi->parts.emplace_back(ReadCheckNotExists(in));
@@ -128,9 +142,8 @@ bool ReadMultiRead(Reader* in, MultiRead* multi) {
     const PartHeader header = in->Part();
     if (!in->ok()) return false;
     if (header.done) return true;
-    if (header.type != Opcode::kGetData && header.type != Opcode::kGetChildren) return false;
+    if (!IsRead(header.type)) return false;
     multi->parts.push_back(ReadRead(header.type, in));
-    multi->parts.back().watch = false;  // ZooKeeper sets no watches in a multiRead
   }
 }
 
@@ -174,19 +187,22 @@ Decoded ReadRequest(Opcode type, Reader* in, Request* out) {
       *out = ReadCreate(type, Part::kNo, in);
       break;
     case Opcode::kDelete:
-      *out = ReadDelete(in);
+    case Opcode::kTryRemove:
+      *out = ReadDelete(type, in);
       break;
     case Opcode::kSetData:
       *out = ReadSetData(Part::kNo, in);
       break;
     case Opcode::kCheck:
-      *out = ReadCheck(Part::kNo, in);
+    case Opcode::kCheckStat:
+      *out = ReadCheck(type, Part::kNo, in);
       break;
     case Opcode::kExists:
     case Opcode::kGetData:
     case Opcode::kGetChildren:
     case Opcode::kGetChildren2:
     case Opcode::kFilteredList:
+    case Opcode::kDetailedList:
       *out = ReadRead(type, in);
       break;
     case Opcode::kCheckNotExists:

@@ -193,9 +193,9 @@ TEST(RequestTest, DecodesMultiRead) {
   const auto multi = Decode<MultiRead>(LastPart(bytes));
   ASSERT_EQ(multi.parts.size(), 2u);
   EXPECT_EQ(multi.parts[0].type, Opcode::kGetData);
-  EXPECT_FALSE(multi.parts[0].watch);
+  EXPECT_TRUE(multi.parts[0].watch);
   EXPECT_EQ(multi.parts[1].path, "/b");
-  EXPECT_EQ(Try(LastPart(Part(Header(3, 22), 3).Text("/a").Byte(0))), Decoded::kMalformed);
+  EXPECT_EQ(Try(LastPart(Part(Header(3, 22), 2).Text("/a").Int(0))), Decoded::kMalformed);
 }
 
 TEST(RequestTest, RejectsUnknownOpcodes) {

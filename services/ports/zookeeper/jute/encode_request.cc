@@ -11,9 +11,9 @@ namespace {
 Opcode TypeOfPart(const Multi::Part& part) {
   return std::visit(
       base::Overloaded{[](const Create& in) { return in.type; },
-                       [](const Delete&) { return Opcode::kDelete; },
+                       [](const Delete& in) { return in.type; },
                        [](const SetData&) { return Opcode::kSetData; },
-                       [](const Check&) { return Opcode::kCheck; },
+                       [](const Check& in) { return in.type(); },
                        [](const CheckNotExists&) { return Opcode::kCheckNotExists; },
                        [](const RemoveRecursive&) { return Opcode::kRemoveRecursive; }},
       part);
@@ -43,7 +43,10 @@ class RecordWriter {
     out_->Buffer(in.data);
     out_->Int(in.version);
   }
-  void operator()(const Check& in) const { PathAndInt(in.path, in.version); }
+  void operator()(const Check& in) const {
+    PathAndInt(in.path, in.version);
+    if (in.stat) out_->Stat(*in.stat);
+  }
   void operator()(const CheckNotExists& in) const { PathAndInt(in.path, in.version); }
   void operator()(const RemoveRecursive& in) const {
     PathAndInt(in.path, static_cast<int32_t>(in.nodes_max));
@@ -51,7 +54,10 @@ class RecordWriter {
   void operator()(const Read& in) const {
     out_->String(in.path);
     out_->Bool(in.watch);
-    if (in.type == Opcode::kFilteredList) out_->Byte(in.filter);
+    if (in.type == Opcode::kFilteredList || in.type == Opcode::kDetailedList) out_->Byte(in.filter);
+    if (in.type != Opcode::kDetailedList) return;
+    out_->Bool(in.with_stat);
+    out_->Bool(in.with_data);
   }
   void operator()(const GetAcl& in) const { out_->String(in.path); }
   void operator()(const SetAcl& in) const {
@@ -121,9 +127,9 @@ class RecordWriter {
 Opcode TypeOf(const Request& request) {
   return std::visit(base::Overloaded{
                         [](const Create& in) { return in.type; },
-                        [](const Delete&) { return Opcode::kDelete; },
+                        [](const Delete& in) { return in.type; },
                         [](const SetData&) { return Opcode::kSetData; },
-                        [](const Check&) { return Opcode::kCheck; },
+                        [](const Check& in) { return in.type(); },
                         [](const Read& in) { return in.type; },
                         [](const GetAcl&) { return Opcode::kGetAcl; },
                         [](const SetAcl&) { return Opcode::kSetAcl; },

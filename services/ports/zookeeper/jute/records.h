@@ -53,6 +53,9 @@ enum class Opcode : int32_t {
   kCheckNotExists = 501,
   kCreateIfNotExists = 502,
   kRemoveRecursive = 503,
+  kCheckStat = 504,
+  kTryRemove = 505,
+  kDetailedList = 506,  // FilteredListWithStatsAndData
   kCreateSession = -10,
   kCloseSession = -11,
   kError = -1,
@@ -128,25 +131,33 @@ struct Create {
   int32_t flags = 0;
   int64_t ttl_ms = 0;  // kCreateTtl only
 };
+// kDelete, kTryRemove.
 struct Delete {
   std::string path;
   int32_t version = 0;  // -1: any
+  Opcode type = Opcode::kDelete;
 };
 struct SetData {
   std::string path;
   model::NodeBytes data;
   int32_t version = 0;
 };
+// kCheck, kCheckStat.
 struct Check {
   std::string path;
   int32_t version = 0;
+  std::optional<model::Stat> stat = {};  // kCheckStat only; a field of -1 matches any value
+
+  Opcode type() const { return stat ? Opcode::kCheckStat : Opcode::kCheck; }
 };
-// kExists, kGetData, kGetChildren, kGetChildren2, kFilteredList.
+// kExists, kGetData, kGetChildren, kGetChildren2, kFilteredList, kDetailedList.
 struct Read {
   Opcode type = Opcode::kGetData;
   std::string path;
   bool watch = false;
-  uint8_t filter = 0;  // kFilteredList only: 0 all, 1 persistent ones, 2 ephemeral ones
+  uint8_t filter = 0;      // of the last two: 0 all, 1 persistent ones, 2 ephemeral ones
+  bool with_stat = false;  // kDetailedList only
+  bool with_data = false;  // likewise
 };
 struct GetAcl {
   std::string path;
@@ -175,7 +186,7 @@ struct Multi {
   std::vector<Part> parts;
 };
 struct MultiRead {
-  std::vector<Read> parts;  // kGetData, kGetChildren
+  std::vector<Read> parts;  // ZooKeeper has only kGetData and kGetChildren, and sets no watches
 };
 struct Reconfig {
   std::optional<std::string> joining;

@@ -105,7 +105,7 @@ absl::Status Encode(const Records& records, const Sink& sink, const Meter& meter
 }  // namespace
 
 absl::StatusOr<BackupSummary> WriteBackup(Recovered state, SessionPolicy policy, const Sink& sink,
-                                          const Meter& meter) {
+                                          const Meter& meter, MoveOptions options) {
   // A client that connects after an election sees the start of the epoch as the last zxid.
   const Zxid seen = std::max(state.last_zxid, static_cast<Zxid>(uint64_t{state.epoch} << 32));
   if (static_cast<uint64_t>(seen) >= model::kRestoreRevisionMax) {
@@ -118,12 +118,16 @@ absl::StatusOr<BackupSummary> WriteBackup(Recovered state, SessionPolicy policy,
   EndSessions(policy, seen + 1, &tree, &summary);
   summary.nodes = tree.nodes();
   summary.revision = static_cast<uint64_t>(tree.nodes() < before ? seen + 1 : seen);
-  const absl::StatusOr<std::vector<std::string>> warnings = Inspect(tree);
+  const absl::StatusOr<std::vector<std::string>> warnings = Inspect(tree, options.enforces_quotas);
   if (!warnings.ok()) return warnings.status();
   summary.warnings.insert(summary.warnings.end(), warnings->begin(), warnings->end());
   CountQuotaUsage(&tree);
+  const model::Move move{.last_zxid = model::Revision(static_cast<uint64_t>(seen)),
+                         .reversible = options.reversible,
+                         .quotas = options.enforces_quotas ? model::Move::Quotas::kNearest
+                                                           : model::Move::Quotas::kNone};
   const Records records(tree, model::Revision(summary.revision),
-                        std::max<int64_t>(state.last_time_ms, 0));
+                        std::max<int64_t>(state.last_time_ms, 0), move);
   PANDO_RETURN_IF_ERROR(Encode(records, sink, meter, &summary));
   return summary;
 }

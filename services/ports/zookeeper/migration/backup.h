@@ -20,6 +20,11 @@ namespace pando::migration {
 // kEnd: as if all sessions had expired in one more transaction.
 enum class SessionPolicy : uint8_t { kEnd, kKeep };
 
+struct MoveOptions {
+  bool reversible = false;       // see model::Move
+  bool enforces_quotas = false;  // ZooKeeper ran with enforceQuota
+};
+
 struct BackupSummary {
   uint64_t revision = 0;
   uint64_t nodes = 0;
@@ -35,7 +40,7 @@ using Sink = std::function<absl::Status(std::string_view bytes)>;
 // A step of `meter` is a node. Fails before it writes anything with FAILED_PRECONDITION if nodes
 // exceed Pando's limits, and with DATA_LOSS if they do not form a tree. The message lists them.
 absl::StatusOr<BackupSummary> WriteBackup(Recovered state, SessionPolicy policy, const Sink& sink,
-                                          const Meter& meter = {});
+                                          const Meter& meter = {}, MoveOptions options = {});
 
 }  // namespace pando::migration
 

@@ -7,8 +7,8 @@
 #include "absl/strings/str_cat.h"
 #include "acl/digest.h"
 #include "acl/scheme.h"
+#include "acl/session_password.h"
 #include "base/text.h"
-#include "migration/session_password.h"
 #include "model/machine_version.h"
 #include "model/path.h"
 #include "model/zookeeper.h"
@@ -214,7 +214,7 @@ bool BackupReader::TakeSession(std::string_view key, std::string_view value) {
   if (!id || !codec::DecodeSession(value, &session)) return false;
   state_.tree.OpenSession(id->value(),
                           static_cast<int32_t>(std::min<int64_t>(session.timeout_ms, kCounterMax)));
-  if (session.token_hash != acl::Sha256(SessionPassword(id->value()))) {
+  if (session.token_hash != acl::Sha256(acl::SessionPassword(id->value()))) {
     ++state_.sessions_with_random_passwords;
   }
   return true;

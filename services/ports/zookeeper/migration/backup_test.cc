@@ -8,8 +8,8 @@
 
 #include "absl/strings/escaping.h"
 #include "acl/digest.h"
+#include "acl/session_password.h"
 #include "migration/inspection.h"
-#include "migration/session_password.h"
 #include "migration/testing/files.h"
 #include "model/limits.h"
 
@@ -41,9 +41,9 @@ class BackupTest : public ::testing::Test {
 
 // From java.util.Random.
 TEST(SessionPassword, IsZooKeepers) {
-  EXPECT_EQ(absl::BytesToHexString(SessionPassword(0x0100000123450000)),
+  EXPECT_EQ(absl::BytesToHexString(acl::SessionPassword(0x0100000123450000)),
             "11131215ca951454d70e903523c481f1");
-  EXPECT_EQ(absl::BytesToHexString(SessionPassword(0xc8fffffffffffffe)),
+  EXPECT_EQ(absl::BytesToHexString(acl::SessionPassword(0xc8fffffffffffffe)),
             "0dd532b5c441e3927c04b55e50fd9421");
 }
 
@@ -77,7 +77,7 @@ TEST_F(BackupTest, SessionsSurviveTheRestoreIfTheyAreKept) {
   const session::Session* session = converted.machine->FindSession(model::SessionId(7));
   ASSERT_NE(session, nullptr);
   EXPECT_EQ(session->record.timeout_ms, 12'000);
-  EXPECT_EQ(session->record.token_hash, acl::Sha256(SessionPassword(7)));
+  EXPECT_EQ(session->record.token_hash, acl::Sha256(acl::SessionPassword(7)));
   EXPECT_THAT(session->ephemerals, ElementsAre("/lock"));
 }
 

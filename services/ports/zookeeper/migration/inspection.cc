@@ -14,6 +14,9 @@
 #include "migration/records.h"
 #include "model/limits.h"
 #include "model/path.h"
+#include "model/sequence.h"
+#include "quota/limits.h"
+#include "quota/nodes.h"
 
 namespace pando::migration {
 namespace {
@@ -57,7 +60,8 @@ bool IsKnownScheme(std::string_view scheme) {
 
 class Inspection {
  public:
-  explicit Inspection(const DataTree& tree) : tree_(tree), acl_users_(tree.acls().size()) {
+  Inspection(const DataTree& tree, bool enforces_quotas)
+      : tree_(tree), enforces_quotas_(enforces_quotas), acl_users_(tree.acls().size()) {
     acl_obstacles_.reserve(tree.acls().size());
     for (const model::Acl& acl : tree.acls()) acl_obstacles_.push_back(ObstacleOf(acl));
   }
@@ -107,13 +111,40 @@ class Inspection {
     } else if (bytes > model::kValueBytesDefault) {
       large_.Add(path, absl::StrCat(bytes, " bytes"));
     }
+    if (const int64_t next = static_cast<uint32_t>(node.creates); next >= model::kSequenceHighMin) {
+      high_sequences_.Add(path, "it " + model::DescribeSequence(next));
+    }
+    if (!enforces_quotas_ && node.data) InspectQuota(path, *node.data);
     if (node.acl == kMissingAclIndex) return damaged_.Add(path, "its ACL is missing");
     ++acl_users_[node.acl];
     if (!acl_obstacles_[node.acl].empty()) beyond_limits_.Add(path, acl_obstacles_[node.acl]);
   }
 
+  void InspectQuota(std::string_view path, std::string_view data) {
+    const std::string_view top = quota::ParseLimitsPath(path);
+    if (top.empty()) return;
+    const quota::Limits limits = quota::ParseLimits(data);
+    if (limits.nodes_max) {
+      unenforced_quotas_.Add(top, absl::StrCat(*limits.nodes_max, " nodes"));
+    } else if (limits.bytes_max) {
+      unenforced_quotas_.Add(top, absl::StrCat(*limits.bytes_max, " bytes"));
+    }
+  }
+
   std::vector<std::string> Warnings() const {
     std::vector<std::string> warnings;
+    if (!high_sequences_.empty()) {
+      warnings.push_back(
+          "locks and elections fail at the end of a node's sequence numbers, as in ZooKeeper; "
+          "delete these nodes and create them again: " +
+          high_sequences_.Text());
+    }
+    if (!unenforced_quotas_.empty()) {
+      warnings.push_back(
+          "as in ZooKeeper without enforceQuota, these hard quotas are not enforced until you run "
+          "`pando finalize-move --enforce-quotas`: " +
+          unenforced_quotas_.Text());
+    }
     if (!large_.empty()) {
       warnings.push_back(
           "raise --max-value-bytes of pandod, or clients cannot set data as large as that of " +
@@ -138,17 +169,20 @@ class Inspection {
   }
 
   const DataTree& tree_;
+  const bool enforces_quotas_;
   std::vector<std::string> acl_obstacles_;  // by AclIndex
   std::vector<size_t> acl_users_;           // likewise
   Findings damaged_;
   Findings beyond_limits_;
   Findings large_;
+  Findings high_sequences_;
+  Findings unenforced_quotas_;
 };
 
 }  // namespace
 
-absl::StatusOr<std::vector<std::string>> Inspect(const DataTree& tree) {
-  return Inspection(tree).Run();
+absl::StatusOr<std::vector<std::string>> Inspect(const DataTree& tree, bool enforces_quotas) {
+  return Inspection(tree, enforces_quotas).Run();
 }
 
 }  // namespace pando::migration

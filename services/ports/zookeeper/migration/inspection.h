@@ -16,7 +16,7 @@ inline constexpr size_t kNodesListedMax = 20;
 
 // Returns warnings about nodes that Pando takes, but treats differently. Errors are those of
 // WriteBackup().
-absl::StatusOr<std::vector<std::string>> Inspect(const DataTree& tree);
+absl::StatusOr<std::vector<std::string>> Inspect(const DataTree& tree, bool enforces_quotas);
 
 }  // namespace pando::migration
 

@@ -4,7 +4,8 @@
 #include <string>
 
 #include "acl/digest.h"
-#include "migration/session_password.h"
+#include "acl/session_password.h"
+#include "codec/move.h"
 #include "model/limits.h"
 #include "model/machine_version.h"
 
@@ -32,8 +33,13 @@ model::NodeKind KindOf(uint64_t owner, const DataTree::Sessions& sessions) {
                                                : model::NodeKind::kEphemeral;
 }
 
-Records::Records(const DataTree& tree, model::Revision revision, int64_t time_ms)
-    : tree_(tree), revision_(revision), time_ms_(time_ms), acl_ids_(tree.acls().size()) {
+Records::Records(const DataTree& tree, model::Revision revision, int64_t time_ms,
+                 const model::Move& move)
+    : tree_(tree),
+      revision_(revision),
+      time_ms_(time_ms),
+      move_(move),
+      acl_ids_(tree.acls().size()) {
   std::vector<std::string_view> parents;
   parents.reserve(tree.children().size());
   for (const auto& [parent, children] : tree.children()) parents.emplace_back(parent);
@@ -71,10 +77,11 @@ absl::Status Records::ForEach(const Visitor& visit) const {
   for (const auto& [id, index] : acls) {
     PANDO_RETURN_IF_ERROR(visit(codec::AclKey(id), codec::EncodeAcl(tree_.acls()[index])));
   }
+  PANDO_RETURN_IF_ERROR(visit(codec::ScalarKey(codec::kMoveScalar), codec::EncodeMove(move_)));
   PANDO_RETURN_IF_ERROR(visit(codec::ScalarKey(codec::kStampScalar),
                               codec::EncodeNumber(static_cast<uint64_t>(time_ms_))));
-  PANDO_RETURN_IF_ERROR(visit(codec::ScalarKey(codec::kVersionScalar),
-                              codec::EncodeNumber(model::kZooKeeperParityVersion)));
+  PANDO_RETURN_IF_ERROR(
+      visit(codec::ScalarKey(codec::kVersionScalar), codec::EncodeNumber(model::kMoveVersion)));
   std::string path;
   for (const Entry& entry : entries_) {
     path.assign(entry.parent).append("/").append(entry.name);
@@ -83,7 +90,7 @@ absl::Status Records::ForEach(const Visitor& visit) const {
   for (const auto& [id, timeout_ms] : tree_.sessions()) {
     const codec::SessionRecord session{
         .timeout_ms = std::max<int64_t>(timeout_ms, model::kSessionTimeoutMsHardMin),
-        .token_hash = acl::Sha256(SessionPassword(id)),
+        .token_hash = acl::Sha256(acl::SessionPassword(id)),
         .attachment = model::Attachment(revision_.value())};
     PANDO_RETURN_IF_ERROR(
         visit(codec::SessionKey(model::SessionId(id)), codec::EncodeSession(session)));

@@ -11,6 +11,7 @@
 #include "codec/record.h"
 #include "migration/data_tree.h"
 #include "model/ids.h"
+#include "model/move.h"
 #include "model/node.h"
 
 namespace pando::migration {
@@ -23,7 +24,7 @@ class Records {
   using Visitor = std::function<absl::Status(std::string_view key, std::string_view value)>;
 
   // `tree` must outlive this object, unchanged. REQUIRES: Inspect() has accepted it.
-  Records(const DataTree& tree, model::Revision revision, int64_t time_ms);
+  Records(const DataTree& tree, model::Revision revision, int64_t time_ms, const model::Move& move);
 
   // Visits all in the order of their keys, until `visit` fails.
   absl::Status ForEach(const Visitor& visit) const;
@@ -41,6 +42,7 @@ class Records {
   const DataTree& tree_;
   const model::Revision revision_;
   const int64_t time_ms_;
+  const model::Move move_;
   std::vector<Entry> entries_;         // in the order of their keys
   std::vector<codec::AclId> acl_ids_;  // by AclIndex; 0 for an ACL that no node has
 };

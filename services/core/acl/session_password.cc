@@ -1,8 +1,8 @@
-#include "migration/session_password.h"
+#include "acl/session_password.h"
 
 #include "model/limits.h"
 
-namespace pando::migration {
+namespace pando::acl {
 
 // new java.util.Random(session ^ secret).nextBytes(), whose algorithm Java specifies.
 std::string SessionPassword(uint64_t session) {
@@ -19,4 +19,4 @@ std::string SessionPassword(uint64_t session) {
   return password;
 }
 
-}  // namespace pando::migration
+}  // namespace pando::acl

@@ -1,0 +1,36 @@
+// SequenceWarnings: tells the operator of nodes that come near the end of their sequence numbers.
+//
+// Owned by Reports; core thread only.
+#ifndef PANDO_REPLICA_SEQUENCE_WARNINGS_H_
+#define PANDO_REPLICA_SEQUENCE_WARNINGS_H_
+
+#include <chrono>
+#include <vector>
+
+#include "base/time.h"
+#include "model/sequence.h"
+#include "replica/context.h"
+
+namespace pando::replica {
+
+class SequenceWarnings {
+ public:
+  static constexpr base::Duration kReminderInterval = std::chrono::hours(24);
+
+  explicit SequenceWarnings(Context& ctx) : ctx_(ctx) {}
+
+  // Warns of a node when it is first listed, when its numbers end, and once in each
+  // kReminderInterval. Does nothing while the state is lent.
+  void Update();
+  // As of the last Update.
+  const std::vector<model::HighSequence>& listed() const { return listed_; }
+
+ private:
+  Context& ctx_;
+  std::vector<model::HighSequence> listed_;
+  base::Instant next_reminder_;
+};
+
+}  // namespace pando::replica
+
+#endif  // PANDO_REPLICA_SEQUENCE_WARNINGS_H_
