@@ -37,6 +37,8 @@ add_custom_command(
   DEPENDS ${tools} ${proto_files}
   COMMENT "protoc --go_out pando/v1"
   VERBATIM)
+# Without a target of their own, the stubs would wait for pandod, which the linter does not need.
+add_custom_target(cluster_stubs DEPENDS ${stubs})
 
 # One binary for each package with tests. vet is like -Wall -Werror for C++.
 file(GLOB_RECURSE go_files CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.go)
@@ -69,7 +71,7 @@ target_link_libraries(pandod_next PRIVATE pando_server pando_warnings)
 add_library(cluster_faults MODULE ${CMAKE_SOURCE_DIR}/tests/doctor/faults.cc)
 set_target_properties(cluster_faults PROPERTIES
   LIBRARY_OUTPUT_DIRECTORY ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
-add_dependencies(pando_cluster pandod pandod_next cluster_faults)
+add_dependencies(pando_cluster cluster_stubs pandod pandod_next cluster_faults)
 
 # Runs alone, because the servers must notice faults in time.
 add_test(NAME pando_cluster_short COMMAND ${cluster} -test.v -test.run "^TestShort$"
