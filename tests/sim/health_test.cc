@@ -16,12 +16,13 @@ class HealthTest : public EnsembleTest {
   HealthTest() { options_.machine_version_max = model::kSelfRepairVersion; }
 
   replica::Gauges GaugesOf(uint64_t id) { return servers_.at(id)->gauges(); }
-  // The health of `member` in the status that server `asked` returns.
-  Health HealthOf(uint64_t member, uint64_t asked) {
+  // The row of `member` in the status that server `asked` returns.
+  model::EnsembleStatus::Member RowOf(uint64_t member, uint64_t asked) {
     const auto status =
         std::get<model::EnsembleStatus>(Call(asked, {.body = io::GetStatus{}})->result);
-    return status.members.at(member - 1).health;
+    return status.members.at(member - 1);
   }
+  Health HealthOf(uint64_t member, uint64_t asked) { return RowOf(member, asked).health; }
   void SetSyncTime(uint64_t id, base::Duration time) { servers_.at(id)->SetDiskDelay(time, time); }
   // Sends a write to server `id` every 100 ms, without waiting for it.
   void WriteFor(uint64_t id, base::Duration time) {
@@ -49,6 +50,17 @@ TEST_F(HealthTest, AllServersShowTheSameVerdictsAndCountLearnersApart) {
   servers_.at(leader_)->Kill();
   schedule_.RunFor(seconds(1));
   EXPECT_EQ(HealthOf(follower_, follower_), Health::kUnknown);
+}
+
+TEST_F(HealthTest, TheStatusShowsAChangedRoleBeforeTheMemberReportsIt) {
+  using Role = io::ChangeMember::Role;
+  StartThree();
+  for (const Role role : {Role::kLearner, Role::kVoter}) {
+    ASSERT_TRUE(Administer(leader_, io::ChangeMember{.id = ServerId(other_), .role = role})->ok());
+    EXPECT_EQ(RowOf(other_, leader_).role,
+              role == Role::kVoter ? raft::Role::kFollower : raft::Role::kLearner);
+    schedule_.RunFor(seconds(1));
+  }
 }
 
 TEST_F(HealthTest, AFollowerWhoseDiskHangsIsNotHealthyAndIsNamed) {

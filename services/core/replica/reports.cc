@@ -121,7 +121,9 @@ model::Reply Reports::Status() const {
       if (const auto found = reports_.find(member.id); found != reports_.end()) {
         const io::Report& report = found->second.report;
         row.reachable = row.reachable && ctx_.now - found->second.at < kReportPatience;
-        if (row.reachable) row.role = report.role;
+        // The membership says who votes. A report may be from before a promotion or a demotion.
+        const bool both_vote = !learner && report.role != raft::Role::kLearner;
+        if (row.reachable && both_vote) row.role = report.role;
         row.term = report.term;
         row.applied = report.applied;
         row.lag = ctx_.raft.committed() - std::min(report.applied, ctx_.raft.committed());
