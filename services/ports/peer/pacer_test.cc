@@ -61,7 +61,7 @@ TEST_F(PacerTest, SendsAMessageOfASnapshotInWindowsThatDouble) {
   Start(Pacer::Pieces::kBytes);
   const std::string message(60'000, 'm');
   pacer_->Queue(message);
-  for (const size_t kib : {4u, 8u, 16u}) EXPECT_EQ(RoundTrip() / model::kKiB, kib);
+  for (const size_t kib : {1u, 2u, 4u, 8u, 16u}) EXPECT_EQ(RoundTrip() / model::kKiB, kib);
   EXPECT_TRUE(received_.empty());
   RoundTrip();
   EXPECT_EQ(received_, std::vector{message});
@@ -73,8 +73,7 @@ TEST_F(PacerTest, CutsAFrameIntoFragments) {
   const std::string frame = std::string(5'000, 'a') + std::string(5'000, 'b');
   pacer_->Queue(frame);
   EXPECT_EQ(pacer_->Room(now_), 0u);
-  RoundTrip();
-  RoundTrip();
+  while (pacer_->queued_bytes() > 0) RoundTrip();
   std::string joined;
   for (const std::string& message : received_) {
     internal::v1::ChannelRequest request;

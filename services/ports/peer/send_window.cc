@@ -19,8 +19,8 @@ size_t SendWindow::Room(base::Instant now) {
 }
 
 size_t SendWindow::BytesUntilPing(base::Instant now) {
-  const size_t quarter = Size(now) / 4;
-  return quarter - std::min<size_t>(quarter, sent_ - pinged_);
+  const size_t interval = std::max(Size(now) / 4, kBytesMin / 2);
+  return interval - std::min<size_t>(interval, sent_ - pinged_);
 }
 
 uint64_t SendWindow::OnPing(base::Instant now, size_t overtaken_bytes) {

@@ -24,7 +24,8 @@ namespace pando::peer {
 
 class SendWindow {
  public:
-  static constexpr size_t kBytesMin = 4 * model::kKiB;
+  // Less than one packet, so that even the narrowest link passes it within an election timeout.
+  static constexpr size_t kBytesMin = model::kKiB;
   // A link that has carried this much in time keeps it through quiet times, like TCP's initial
   // window. Otherwise a write of this size would need several round trips.
   static constexpr size_t kQuietBytesMax = 16 * model::kKiB;
@@ -43,7 +44,7 @@ class SendWindow {
   // Returns how many more bytes may be sent.
   size_t Room(base::Instant now);
   // Returns how many more bytes may be sent before a ping is due: one for each quarter of the
-  // window.
+  // window, and two for the smallest window.
   size_t BytesUntilPing(base::Instant now);
 
   void OnSent(size_t bytes) { sent_ += bytes; }

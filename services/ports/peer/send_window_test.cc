@@ -156,16 +156,24 @@ TEST_F(SendWindowTest, IsSmallAfterAQuietTime) {
   SetLink(100'000, 1ms);
   Run(1s);
   Pause(1s);
-  EXPECT_LT(window_.Size(now_), 2 * SendWindow::kBytesMin);
+  EXPECT_LT(window_.Size(now_), SendWindow::kQuietBytesMax / 2);
 }
 
-TEST_F(SendWindowTest, AsksForAPingAfterAQuarterOfTheWindow) {
-  window_.OnSent(SendWindow::kBytesMin / 4 - 1);
+TEST_F(SendWindowTest, AsksForAPingAfterHalfOfTheSmallestWindowOrAQuarterOfALargeOne) {
+  window_.OnSent(SendWindow::kBytesMin / 2 - 1);
   EXPECT_EQ(window_.BytesUntilPing(now_), 1u);
-  window_.OnSent(2);
+  window_.OnSent(7 * SendWindow::kBytesMin);
   EXPECT_EQ(window_.BytesUntilPing(now_), 0u);
-  window_.OnPing(now_);
-  EXPECT_EQ(window_.BytesUntilPing(now_), SendWindow::kBytesMin / 4);
+  window_.OnPingAck(now_, window_.OnPing(now_));
+  EXPECT_EQ(window_.BytesUntilPing(now_), window_.Size(now_) / 4);
+}
+
+TEST_F(SendWindowTest, DelaysHeartbeatsLittleOnALinkOf128Kilobits) {
+  SetLink(128'000, 1ms);
+  Ping();
+  const Result result = Run(30s);
+  EXPECT_GE(result.percent_used, 95);
+  EXPECT_LE(result.queue_max, 350ms);
 }
 
 TEST_F(SendWindowTest, PingAcknowledgesOnlyWhatWentBeforeIt) {

@@ -41,11 +41,11 @@ func (l *LAN) AddHost(member int) (*Namespace, error) {
 	return host, host.run(setUp, "ip", "-batch", "-")
 }
 
-// Narrow limits the link of every host to this many Mbit/s in each direction.
-func (l *LAN) Narrow(megabits int) error {
+// Narrow limits the link of every host to this many kbit/s in each direction.
+func (l *LAN) Narrow(kilobits int) error {
 	limit := func(device string) string {
-		return fmt.Sprintf("qdisc replace dev %s root tbf rate %dmbit burst 16kb latency 50ms\n",
-			device, megabits)
+		return fmt.Sprintf("qdisc replace dev %s root tbf rate %dkbit burst 16kb latency 50ms\n",
+			device, kilobits)
 	}
 	var failed error
 	for member, host := range l.hosts {

@@ -47,14 +47,17 @@ func TestFollowerCannotDialLeader(t *testing.T) {
 	})
 }
 
+func TestNarrowLinks(t *testing.T) { writeOverNarrowLinks(t, 8000, 1<<20) }
+
+func TestVeryNarrowLinks(t *testing.T) { writeOverNarrowLinks(t, 256, 64<<10) }
+
 // Each value occupies the link for longer than an election timeout, and must not delay heartbeats.
-func TestNarrowLinks(t *testing.T) {
-	const megabits, bytes = 8, 1 << 20
+func writeOverNarrowLinks(t *testing.T, kilobits, bytes int) {
 	onThree(t, (*run).startOnLAN, func(r *run) {
 		leader, follower := r.leader(), r.follower()
 		before := r.term(leader)
-		r.inject("limit all links to %d Mbit/s", megabits)
-		r.must(r.LAN.Narrow(megabits))
+		r.inject("limit all links to %d kbit/s", kilobits)
+		r.must(r.LAN.Narrow(kilobits))
 		for _, member := range []*ensemble.Member{leader, follower, leader} {
 			r.inject("write %d bytes through server %d", bytes, member.ID)
 			r.must(r.load.Large(member.ClientAddress(), bytes))
