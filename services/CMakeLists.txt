@@ -6,8 +6,6 @@ find_package(PkgConfig REQUIRED)
 pkg_check_modules(xxhash REQUIRED IMPORTED_TARGET libxxhash)
 
 pando_module(foundation/base THREADS LIBS absl::status absl::statusor absl::strings PkgConfig::xxhash Threads::Threads)
-# xxHash requires inlining, which -Og does not do.
-set_source_files_properties(foundation/base/hash.cc PROPERTIES COMPILE_OPTIONS $<$<CONFIG:Debug>:-O1>)
 pando_module(foundation/model DEPS base LIBS absl::inlined_vector)
 pando_module(foundation/codec DEPS base model)
 
