@@ -367,23 +367,32 @@ model::Usage Tree::EraseSiblings(Node* parent, std::string_view parent_path,
   // The children from `first` up to `next` are freed. No search may see them.
   auto first = children.end();
   auto next = first;
+  codec::NodeRecord record;
   do {
     std::string& path = paths->front();
     *paths = paths->subspan(1);
     if (!paths->empty()) Prefetch(paths->front().data(), paths->front().size());
     const std::string_view name = std::string_view(path).substr(name_at);
-    if (next == children.end() || next->node->name() != name) {
+    // If the next child has the same owner, it is this one. So its name, which may be long, is not
+    // read.
+    const model::SessionId owner = record.owner;
+    if (next != children.end()) record = next->node->record();
+    if (next == children.end() || record.owner != owner) {
       children.refs_.erase(first, next);
       first = next = children.find(name);
       CHECK(next != children.end());
+      record = next->node->record();
     }
+    CHECK(record.owner && next->node->name().size() == name.size());
     DetachedNode node = Detach((next++)->node);
-    if (next != children.end()) Prefetch(next->node, sizeof(Node) + name.size());
+    if (next != children.end()) {
+      __builtin_prefetch(next->node);
+      __builtin_prefetch(next->node->bytes() + name.size());
+    }
     if (node->directory_ != nullptr) {
       CHECK(node->directory_->children_.empty());
       heap_bytes_ -= kDirectoryHeapBytes;
     }
-    const codec::NodeRecord record = node->record();
     change -= {.nodes = 1, .bytes = static_cast<int64_t>(model::DataBytes(record.data))};
     children.name_bytes_ -= name.size();
     on_leaf({path, node, record, parent_acl});

@@ -13,8 +13,10 @@
 namespace pando::tree {
 namespace {
 
-std::string Value(std::string_view data) {
+std::string Value(std::string_view data, uint64_t owner = 0) {
   codec::NodeRecord node;
+  if (owner != 0) node.kind = model::NodeKind::kEphemeral;
+  node.owner = model::SessionId(owner);
   node.create_revision = node.modify_revision = model::Revision(1);
   node.data = data;
   return codec::EncodeNode(node);
@@ -69,10 +71,12 @@ TEST(Tree, ErasingLeavesTogetherEqualsErasingThemOneByOne) {
     std::sort(all.begin(), all.end());
     for (Tree* tree : {&together, &singly}) {
       for (const std::string& path : parents) tree->PutNode(path, Value(""));
-      for (const std::string& path : all) tree->PutNode(path, Value(path));
     }
     for (const std::string& path : all) {
-      if (seed == 0 || rng.Below(20) < seed) erased.push_back(path);
+      const bool erase = seed == 0 || rng.Below(20) < seed;
+      if (erase) erased.push_back(path);
+      const std::string value = Value(path, /*owner=*/erase ? 2 : rng.Below(2));
+      for (Tree* tree : {&together, &singly}) tree->PutNode(path, value);
     }
     std::map<std::string, int64_t> uncounted;
     for (const std::string& path : erased) {
