@@ -186,7 +186,7 @@ class Tree {
   // REQUIRES: the node exists and has neither children nor a directory record.
   DetachedNode EraseNode(std::string_view path);
   // Erases nodes and frees them, adjacent siblings in one pass over their directory. REQUIRES:
-  // `paths` are in ascending order, and their nodes exist and have no children.
+  // `paths` are those of all ephemeral nodes of one session, in ascending order.
   //
   // `on_leaf` is called for each node before it is freed. It may take the path and the node, but
   // must not use the tree. `on_parent` is called after each run of siblings, with their number. It
