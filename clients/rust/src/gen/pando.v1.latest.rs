@@ -46,6 +46,12 @@ pub struct StatusResponse {
     /// All members in order of id, including unreachable ones.
     #[prost(message, repeated, tag = "3")]
     pub members: ::prost::alloc::vec::Vec<MemberStatus>,
+    /// Not set unless the ensemble's data has come from ZooKeeper.
+    #[prost(message, optional, tag = "4")]
+    pub zookeeper_move: ::core::option::Option<crate::v1::ZooKeeperMove>,
+    /// At most 20, the highest first.
+    #[prost(message, repeated, tag = "5")]
+    pub high_sequences: ::prost::alloc::vec::Vec<crate::v1::HighSequence>,
 }
 /// A member, as recorded in the membership.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -456,6 +462,35 @@ pub mod cluster_service_client {
             let mut req = request.into_request();
             req.extensions_mut()
                 .insert(GrpcMethod::new("pando.v1.ClusterService", "Digest"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Declares a move from ZooKeeper final: new sessions of ZooKeeper clients get random passwords,
+        /// with which they cannot go back to ZooKeeper.
+        /// Errors: INVALID_ARGUMENT (the ensemble has not moved from ZooKeeper), NO_LEADER, NO_SPACE.
+        /// Ordering: linearizable.
+        /// Retries: always safe.
+        pub async fn finalize_move(
+            &mut self,
+            request: impl tonic::IntoRequest<crate::v1::FinalizeMoveRequest>,
+        ) -> std::result::Result<
+            tonic::Response<crate::v1::FinalizeMoveResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/pando.v1.ClusterService/FinalizeMove",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("pando.v1.ClusterService", "FinalizeMove"));
             self.inner.unary(req, path, codec).await
         }
     }

@@ -429,6 +429,29 @@ pub struct MemberStatus {
     #[prost(message, optional, tag = "9")]
     pub addresses: ::core::option::Option<ServerAddresses>,
 }
+/// What an ensemble that began with ZooKeeper's data remembers of that.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ZooKeeperMove {
+    /// Newest zxid of the data that was converted.
+    #[prost(int64, tag = "1")]
+    pub last_zxid: i64,
+    /// Whether sessions of ZooKeeper clients get ZooKeeper's guessable passwords, until FinalizeMove.
+    #[prost(bool, tag = "2")]
+    pub reversible: bool,
+    /// Whether the quotas below /zookeeper/quota limit writes.
+    #[prost(bool, tag = "3")]
+    pub enforces_quotas: bool,
+}
+/// A node that has used three quarters of the 2^31 sequence numbers that ZooKeeper clients can read.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct HighSequence {
+    /// Path of the node.
+    #[prost(string, tag = "1")]
+    pub path: ::prost::alloc::string::String,
+    /// Number of its next sequential child.
+    #[prost(int64, tag = "2")]
+    pub next_sequence: i64,
+}
 /// Status of the ensemble.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct StatusResponse {
@@ -441,6 +464,12 @@ pub struct StatusResponse {
     /// All members in order of id, including unreachable ones.
     #[prost(message, repeated, tag = "3")]
     pub members: ::prost::alloc::vec::Vec<MemberStatus>,
+    /// Not set unless the ensemble's data has come from ZooKeeper.
+    #[prost(message, optional, tag = "4")]
+    pub zookeeper_move: ::core::option::Option<ZooKeeperMove>,
+    /// At most 20, the highest first.
+    #[prost(message, repeated, tag = "5")]
+    pub high_sequences: ::prost::alloc::vec::Vec<HighSequence>,
 }
 /// A member, as recorded in the membership.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -619,6 +648,23 @@ pub struct DigestResponse {
     /// Digest of the whole replicated state.
     #[prost(fixed64, tag = "3")]
     pub digest: u64,
+}
+/// Request to declare a move from ZooKeeper final.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct FinalizeMoveRequest {
+    /// Identifies the caller.
+    #[prost(message, optional, tag = "1")]
+    pub header: ::core::option::Option<RequestHeader>,
+    /// If set, hard quotas limit writes from now on, also if ZooKeeper did not enforce them.
+    #[prost(bool, tag = "2")]
+    pub enforce_quotas: bool,
+}
+/// Confirms that the move is final.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct FinalizeMoveResponse {
+    /// Its revision is that of the change.
+    #[prost(message, optional, tag = "1")]
+    pub header: ::core::option::Option<ResponseHeader>,
 }
 /// Current role of a server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
@@ -1062,6 +1108,35 @@ pub mod cluster_service_client {
             let mut req = request.into_request();
             req.extensions_mut()
                 .insert(GrpcMethod::new("pando.v1.ClusterService", "Digest"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Declares a move from ZooKeeper final: new sessions of ZooKeeper clients get random passwords,
+        /// with which they cannot go back to ZooKeeper.
+        /// Errors: INVALID_ARGUMENT (the ensemble has not moved from ZooKeeper), NO_LEADER, NO_SPACE.
+        /// Ordering: linearizable.
+        /// Retries: always safe.
+        pub async fn finalize_move(
+            &mut self,
+            request: impl tonic::IntoRequest<super::FinalizeMoveRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::FinalizeMoveResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/pando.v1.ClusterService/FinalizeMove",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("pando.v1.ClusterService", "FinalizeMove"));
             self.inner.unary(req, path, codec).await
         }
     }

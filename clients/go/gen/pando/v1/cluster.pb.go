@@ -456,6 +456,125 @@ func (x *MemberStatus) GetHealth() MemberHealth {
 	return MemberHealth_MEMBER_HEALTH_UNSPECIFIED
 }
 
+// What an ensemble that began with ZooKeeper's data remembers of that.
+type ZooKeeperMove struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Newest zxid of the data that was converted.
+	LastZxid int64 `protobuf:"varint,1,opt,name=last_zxid,json=lastZxid,proto3" json:"last_zxid,omitempty"`
+	// Whether sessions of ZooKeeper clients get ZooKeeper's guessable passwords, until FinalizeMove.
+	Reversible bool `protobuf:"varint,2,opt,name=reversible,proto3" json:"reversible,omitempty"`
+	// Whether the quotas below /zookeeper/quota limit writes.
+	EnforcesQuotas bool `protobuf:"varint,3,opt,name=enforces_quotas,json=enforcesQuotas,proto3" json:"enforces_quotas,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *ZooKeeperMove) Reset() {
+	*x = ZooKeeperMove{}
+	mi := &file_pando_v1_cluster_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ZooKeeperMove) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ZooKeeperMove) ProtoMessage() {}
+
+func (x *ZooKeeperMove) ProtoReflect() protoreflect.Message {
+	mi := &file_pando_v1_cluster_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ZooKeeperMove.ProtoReflect.Descriptor instead.
+func (*ZooKeeperMove) Descriptor() ([]byte, []int) {
+	return file_pando_v1_cluster_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *ZooKeeperMove) GetLastZxid() int64 {
+	if x != nil {
+		return x.LastZxid
+	}
+	return 0
+}
+
+func (x *ZooKeeperMove) GetReversible() bool {
+	if x != nil {
+		return x.Reversible
+	}
+	return false
+}
+
+func (x *ZooKeeperMove) GetEnforcesQuotas() bool {
+	if x != nil {
+		return x.EnforcesQuotas
+	}
+	return false
+}
+
+// A node that has used three quarters of the 2^31 sequence numbers that ZooKeeper clients can read.
+type HighSequence struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Path of the node.
+	Path string `protobuf:"bytes,1,opt,name=path,proto3" json:"path,omitempty"`
+	// Number of its next sequential child.
+	NextSequence  int64 `protobuf:"varint,2,opt,name=next_sequence,json=nextSequence,proto3" json:"next_sequence,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *HighSequence) Reset() {
+	*x = HighSequence{}
+	mi := &file_pando_v1_cluster_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HighSequence) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HighSequence) ProtoMessage() {}
+
+func (x *HighSequence) ProtoReflect() protoreflect.Message {
+	mi := &file_pando_v1_cluster_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HighSequence.ProtoReflect.Descriptor instead.
+func (*HighSequence) Descriptor() ([]byte, []int) {
+	return file_pando_v1_cluster_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *HighSequence) GetPath() string {
+	if x != nil {
+		return x.Path
+	}
+	return ""
+}
+
+func (x *HighSequence) GetNextSequence() int64 {
+	if x != nil {
+		return x.NextSequence
+	}
+	return 0
+}
+
 // Status of the ensemble.
 type StatusResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -464,14 +583,18 @@ type StatusResponse struct {
 	// Id of the leader. 0: this server knows of none.
 	LeaderId int64 `protobuf:"varint,2,opt,name=leader_id,json=leaderId,proto3" json:"leader_id,omitempty"`
 	// All members in order of id, including unreachable ones.
-	Members       []*MemberStatus `protobuf:"bytes,3,rep,name=members,proto3" json:"members,omitempty"`
+	Members []*MemberStatus `protobuf:"bytes,3,rep,name=members,proto3" json:"members,omitempty"`
+	// Not set unless the ensemble's data has come from ZooKeeper.
+	ZookeeperMove *ZooKeeperMove `protobuf:"bytes,4,opt,name=zookeeper_move,json=zookeeperMove,proto3" json:"zookeeper_move,omitempty"`
+	// At most 20, the highest first.
+	HighSequences []*HighSequence `protobuf:"bytes,5,rep,name=high_sequences,json=highSequences,proto3" json:"high_sequences,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *StatusResponse) Reset() {
 	*x = StatusResponse{}
-	mi := &file_pando_v1_cluster_proto_msgTypes[3]
+	mi := &file_pando_v1_cluster_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -483,7 +606,7 @@ func (x *StatusResponse) String() string {
 func (*StatusResponse) ProtoMessage() {}
 
 func (x *StatusResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_pando_v1_cluster_proto_msgTypes[3]
+	mi := &file_pando_v1_cluster_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -496,7 +619,7 @@ func (x *StatusResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatusResponse.ProtoReflect.Descriptor instead.
 func (*StatusResponse) Descriptor() ([]byte, []int) {
-	return file_pando_v1_cluster_proto_rawDescGZIP(), []int{3}
+	return file_pando_v1_cluster_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *StatusResponse) GetHeader() *ResponseHeader {
@@ -516,6 +639,20 @@ func (x *StatusResponse) GetLeaderId() int64 {
 func (x *StatusResponse) GetMembers() []*MemberStatus {
 	if x != nil {
 		return x.Members
+	}
+	return nil
+}
+
+func (x *StatusResponse) GetZookeeperMove() *ZooKeeperMove {
+	if x != nil {
+		return x.ZookeeperMove
+	}
+	return nil
+}
+
+func (x *StatusResponse) GetHighSequences() []*HighSequence {
+	if x != nil {
+		return x.HighSequences
 	}
 	return nil
 }
@@ -544,7 +681,7 @@ type Member struct {
 
 func (x *Member) Reset() {
 	*x = Member{}
-	mi := &file_pando_v1_cluster_proto_msgTypes[4]
+	mi := &file_pando_v1_cluster_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -556,7 +693,7 @@ func (x *Member) String() string {
 func (*Member) ProtoMessage() {}
 
 func (x *Member) ProtoReflect() protoreflect.Message {
-	mi := &file_pando_v1_cluster_proto_msgTypes[4]
+	mi := &file_pando_v1_cluster_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -569,7 +706,7 @@ func (x *Member) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Member.ProtoReflect.Descriptor instead.
 func (*Member) Descriptor() ([]byte, []int) {
-	return file_pando_v1_cluster_proto_rawDescGZIP(), []int{4}
+	return file_pando_v1_cluster_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Member) GetId() int64 {
@@ -632,7 +769,7 @@ type ListMembersRequest struct {
 
 func (x *ListMembersRequest) Reset() {
 	*x = ListMembersRequest{}
-	mi := &file_pando_v1_cluster_proto_msgTypes[5]
+	mi := &file_pando_v1_cluster_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -644,7 +781,7 @@ func (x *ListMembersRequest) String() string {
 func (*ListMembersRequest) ProtoMessage() {}
 
 func (x *ListMembersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_pando_v1_cluster_proto_msgTypes[5]
+	mi := &file_pando_v1_cluster_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -657,7 +794,7 @@ func (x *ListMembersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListMembersRequest.ProtoReflect.Descriptor instead.
 func (*ListMembersRequest) Descriptor() ([]byte, []int) {
-	return file_pando_v1_cluster_proto_rawDescGZIP(), []int{5}
+	return file_pando_v1_cluster_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ListMembersRequest) GetHeader() *RequestHeader {
@@ -680,7 +817,7 @@ type ListMembersResponse struct {
 
 func (x *ListMembersResponse) Reset() {
 	*x = ListMembersResponse{}
-	mi := &file_pando_v1_cluster_proto_msgTypes[6]
+	mi := &file_pando_v1_cluster_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -692,7 +829,7 @@ func (x *ListMembersResponse) String() string {
 func (*ListMembersResponse) ProtoMessage() {}
 
 func (x *ListMembersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_pando_v1_cluster_proto_msgTypes[6]
+	mi := &file_pando_v1_cluster_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -705,7 +842,7 @@ func (x *ListMembersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListMembersResponse.ProtoReflect.Descriptor instead.
 func (*ListMembersResponse) Descriptor() ([]byte, []int) {
-	return file_pando_v1_cluster_proto_rawDescGZIP(), []int{6}
+	return file_pando_v1_cluster_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ListMembersResponse) GetHeader() *ResponseHeader {
@@ -743,7 +880,7 @@ type AddMemberRequest struct {
 
 func (x *AddMemberRequest) Reset() {
 	*x = AddMemberRequest{}
-	mi := &file_pando_v1_cluster_proto_msgTypes[7]
+	mi := &file_pando_v1_cluster_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -755,7 +892,7 @@ func (x *AddMemberRequest) String() string {
 func (*AddMemberRequest) ProtoMessage() {}
 
 func (x *AddMemberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_pando_v1_cluster_proto_msgTypes[7]
+	mi := &file_pando_v1_cluster_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -768,7 +905,7 @@ func (x *AddMemberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddMemberRequest.ProtoReflect.Descriptor instead.
 func (*AddMemberRequest) Descriptor() ([]byte, []int) {
-	return file_pando_v1_cluster_proto_rawDescGZIP(), []int{7}
+	return file_pando_v1_cluster_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *AddMemberRequest) GetHeader() *RequestHeader {
@@ -819,7 +956,7 @@ type AddMemberResponse struct {
 
 func (x *AddMemberResponse) Reset() {
 	*x = AddMemberResponse{}
-	mi := &file_pando_v1_cluster_proto_msgTypes[8]
+	mi := &file_pando_v1_cluster_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -831,7 +968,7 @@ func (x *AddMemberResponse) String() string {
 func (*AddMemberResponse) ProtoMessage() {}
 
 func (x *AddMemberResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_pando_v1_cluster_proto_msgTypes[8]
+	mi := &file_pando_v1_cluster_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -844,7 +981,7 @@ func (x *AddMemberResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddMemberResponse.ProtoReflect.Descriptor instead.
 func (*AddMemberResponse) Descriptor() ([]byte, []int) {
-	return file_pando_v1_cluster_proto_rawDescGZIP(), []int{8}
+	return file_pando_v1_cluster_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *AddMemberResponse) GetHeader() *ResponseHeader {
@@ -874,7 +1011,7 @@ type PromoteMemberRequest struct {
 
 func (x *PromoteMemberRequest) Reset() {
 	*x = PromoteMemberRequest{}
-	mi := &file_pando_v1_cluster_proto_msgTypes[9]
+	mi := &file_pando_v1_cluster_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -886,7 +1023,7 @@ func (x *PromoteMemberRequest) String() string {
 func (*PromoteMemberRequest) ProtoMessage() {}
 
 func (x *PromoteMemberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_pando_v1_cluster_proto_msgTypes[9]
+	mi := &file_pando_v1_cluster_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -899,7 +1036,7 @@ func (x *PromoteMemberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PromoteMemberRequest.ProtoReflect.Descriptor instead.
 func (*PromoteMemberRequest) Descriptor() ([]byte, []int) {
-	return file_pando_v1_cluster_proto_rawDescGZIP(), []int{9}
+	return file_pando_v1_cluster_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *PromoteMemberRequest) GetHeader() *RequestHeader {
@@ -929,7 +1066,7 @@ type PromoteMemberResponse struct {
 
 func (x *PromoteMemberResponse) Reset() {
 	*x = PromoteMemberResponse{}
-	mi := &file_pando_v1_cluster_proto_msgTypes[10]
+	mi := &file_pando_v1_cluster_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -941,7 +1078,7 @@ func (x *PromoteMemberResponse) String() string {
 func (*PromoteMemberResponse) ProtoMessage() {}
 
 func (x *PromoteMemberResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_pando_v1_cluster_proto_msgTypes[10]
+	mi := &file_pando_v1_cluster_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -954,7 +1091,7 @@ func (x *PromoteMemberResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PromoteMemberResponse.ProtoReflect.Descriptor instead.
 func (*PromoteMemberResponse) Descriptor() ([]byte, []int) {
-	return file_pando_v1_cluster_proto_rawDescGZIP(), []int{10}
+	return file_pando_v1_cluster_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *PromoteMemberResponse) GetHeader() *ResponseHeader {
@@ -984,7 +1121,7 @@ type RemoveMemberRequest struct {
 
 func (x *RemoveMemberRequest) Reset() {
 	*x = RemoveMemberRequest{}
-	mi := &file_pando_v1_cluster_proto_msgTypes[11]
+	mi := &file_pando_v1_cluster_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -996,7 +1133,7 @@ func (x *RemoveMemberRequest) String() string {
 func (*RemoveMemberRequest) ProtoMessage() {}
 
 func (x *RemoveMemberRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_pando_v1_cluster_proto_msgTypes[11]
+	mi := &file_pando_v1_cluster_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1009,7 +1146,7 @@ func (x *RemoveMemberRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveMemberRequest.ProtoReflect.Descriptor instead.
 func (*RemoveMemberRequest) Descriptor() ([]byte, []int) {
-	return file_pando_v1_cluster_proto_rawDescGZIP(), []int{11}
+	return file_pando_v1_cluster_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *RemoveMemberRequest) GetHeader() *RequestHeader {
@@ -1039,7 +1176,7 @@ type RemoveMemberResponse struct {
 
 func (x *RemoveMemberResponse) Reset() {
 	*x = RemoveMemberResponse{}
-	mi := &file_pando_v1_cluster_proto_msgTypes[12]
+	mi := &file_pando_v1_cluster_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1051,7 +1188,7 @@ func (x *RemoveMemberResponse) String() string {
 func (*RemoveMemberResponse) ProtoMessage() {}
 
 func (x *RemoveMemberResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_pando_v1_cluster_proto_msgTypes[12]
+	mi := &file_pando_v1_cluster_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1064,7 +1201,7 @@ func (x *RemoveMemberResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveMemberResponse.ProtoReflect.Descriptor instead.
 func (*RemoveMemberResponse) Descriptor() ([]byte, []int) {
-	return file_pando_v1_cluster_proto_rawDescGZIP(), []int{12}
+	return file_pando_v1_cluster_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *RemoveMemberResponse) GetHeader() *ResponseHeader {
@@ -1094,7 +1231,7 @@ type TransferLeadershipRequest struct {
 
 func (x *TransferLeadershipRequest) Reset() {
 	*x = TransferLeadershipRequest{}
-	mi := &file_pando_v1_cluster_proto_msgTypes[13]
+	mi := &file_pando_v1_cluster_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1106,7 +1243,7 @@ func (x *TransferLeadershipRequest) String() string {
 func (*TransferLeadershipRequest) ProtoMessage() {}
 
 func (x *TransferLeadershipRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_pando_v1_cluster_proto_msgTypes[13]
+	mi := &file_pando_v1_cluster_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1119,7 +1256,7 @@ func (x *TransferLeadershipRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferLeadershipRequest.ProtoReflect.Descriptor instead.
 func (*TransferLeadershipRequest) Descriptor() ([]byte, []int) {
-	return file_pando_v1_cluster_proto_rawDescGZIP(), []int{13}
+	return file_pando_v1_cluster_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *TransferLeadershipRequest) GetHeader() *RequestHeader {
@@ -1149,7 +1286,7 @@ type TransferLeadershipResponse struct {
 
 func (x *TransferLeadershipResponse) Reset() {
 	*x = TransferLeadershipResponse{}
-	mi := &file_pando_v1_cluster_proto_msgTypes[14]
+	mi := &file_pando_v1_cluster_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1161,7 +1298,7 @@ func (x *TransferLeadershipResponse) String() string {
 func (*TransferLeadershipResponse) ProtoMessage() {}
 
 func (x *TransferLeadershipResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_pando_v1_cluster_proto_msgTypes[14]
+	mi := &file_pando_v1_cluster_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1174,7 +1311,7 @@ func (x *TransferLeadershipResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferLeadershipResponse.ProtoReflect.Descriptor instead.
 func (*TransferLeadershipResponse) Descriptor() ([]byte, []int) {
-	return file_pando_v1_cluster_proto_rawDescGZIP(), []int{14}
+	return file_pando_v1_cluster_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *TransferLeadershipResponse) GetHeader() *ResponseHeader {
@@ -1202,7 +1339,7 @@ type SnapshotRequest struct {
 
 func (x *SnapshotRequest) Reset() {
 	*x = SnapshotRequest{}
-	mi := &file_pando_v1_cluster_proto_msgTypes[15]
+	mi := &file_pando_v1_cluster_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1214,7 +1351,7 @@ func (x *SnapshotRequest) String() string {
 func (*SnapshotRequest) ProtoMessage() {}
 
 func (x *SnapshotRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_pando_v1_cluster_proto_msgTypes[15]
+	mi := &file_pando_v1_cluster_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1227,7 +1364,7 @@ func (x *SnapshotRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRequest.ProtoReflect.Descriptor instead.
 func (*SnapshotRequest) Descriptor() ([]byte, []int) {
-	return file_pando_v1_cluster_proto_rawDescGZIP(), []int{15}
+	return file_pando_v1_cluster_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *SnapshotRequest) GetHeader() *RequestHeader {
@@ -1260,7 +1397,7 @@ type SnapshotResponse struct {
 
 func (x *SnapshotResponse) Reset() {
 	*x = SnapshotResponse{}
-	mi := &file_pando_v1_cluster_proto_msgTypes[16]
+	mi := &file_pando_v1_cluster_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1272,7 +1409,7 @@ func (x *SnapshotResponse) String() string {
 func (*SnapshotResponse) ProtoMessage() {}
 
 func (x *SnapshotResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_pando_v1_cluster_proto_msgTypes[16]
+	mi := &file_pando_v1_cluster_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1285,7 +1422,7 @@ func (x *SnapshotResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotResponse.ProtoReflect.Descriptor instead.
 func (*SnapshotResponse) Descriptor() ([]byte, []int) {
-	return file_pando_v1_cluster_proto_rawDescGZIP(), []int{16}
+	return file_pando_v1_cluster_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *SnapshotResponse) GetHeader() *ResponseHeader {
@@ -1341,7 +1478,7 @@ type DigestRequest struct {
 
 func (x *DigestRequest) Reset() {
 	*x = DigestRequest{}
-	mi := &file_pando_v1_cluster_proto_msgTypes[17]
+	mi := &file_pando_v1_cluster_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1353,7 +1490,7 @@ func (x *DigestRequest) String() string {
 func (*DigestRequest) ProtoMessage() {}
 
 func (x *DigestRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_pando_v1_cluster_proto_msgTypes[17]
+	mi := &file_pando_v1_cluster_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1366,7 +1503,7 @@ func (x *DigestRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DigestRequest.ProtoReflect.Descriptor instead.
 func (*DigestRequest) Descriptor() ([]byte, []int) {
-	return file_pando_v1_cluster_proto_rawDescGZIP(), []int{17}
+	return file_pando_v1_cluster_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *DigestRequest) GetHeader() *RequestHeader {
@@ -1391,7 +1528,7 @@ type DigestResponse struct {
 
 func (x *DigestResponse) Reset() {
 	*x = DigestResponse{}
-	mi := &file_pando_v1_cluster_proto_msgTypes[18]
+	mi := &file_pando_v1_cluster_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1403,7 +1540,7 @@ func (x *DigestResponse) String() string {
 func (*DigestResponse) ProtoMessage() {}
 
 func (x *DigestResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_pando_v1_cluster_proto_msgTypes[18]
+	mi := &file_pando_v1_cluster_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1416,7 +1553,7 @@ func (x *DigestResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DigestResponse.ProtoReflect.Descriptor instead.
 func (*DigestResponse) Descriptor() ([]byte, []int) {
-	return file_pando_v1_cluster_proto_rawDescGZIP(), []int{18}
+	return file_pando_v1_cluster_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *DigestResponse) GetHeader() *ResponseHeader {
@@ -1438,6 +1575,107 @@ func (x *DigestResponse) GetDigest() uint64 {
 		return x.Digest
 	}
 	return 0
+}
+
+// Request to declare a move from ZooKeeper final.
+type FinalizeMoveRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Identifies the caller.
+	Header *RequestHeader `protobuf:"bytes,1,opt,name=header,proto3" json:"header,omitempty"`
+	// If set, hard quotas limit writes from now on, also if ZooKeeper did not enforce them.
+	EnforceQuotas bool `protobuf:"varint,2,opt,name=enforce_quotas,json=enforceQuotas,proto3" json:"enforce_quotas,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FinalizeMoveRequest) Reset() {
+	*x = FinalizeMoveRequest{}
+	mi := &file_pando_v1_cluster_proto_msgTypes[21]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FinalizeMoveRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FinalizeMoveRequest) ProtoMessage() {}
+
+func (x *FinalizeMoveRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_pando_v1_cluster_proto_msgTypes[21]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FinalizeMoveRequest.ProtoReflect.Descriptor instead.
+func (*FinalizeMoveRequest) Descriptor() ([]byte, []int) {
+	return file_pando_v1_cluster_proto_rawDescGZIP(), []int{21}
+}
+
+func (x *FinalizeMoveRequest) GetHeader() *RequestHeader {
+	if x != nil {
+		return x.Header
+	}
+	return nil
+}
+
+func (x *FinalizeMoveRequest) GetEnforceQuotas() bool {
+	if x != nil {
+		return x.EnforceQuotas
+	}
+	return false
+}
+
+// Confirms that the move is final.
+type FinalizeMoveResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Its revision is that of the change.
+	Header        *ResponseHeader `protobuf:"bytes,1,opt,name=header,proto3" json:"header,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FinalizeMoveResponse) Reset() {
+	*x = FinalizeMoveResponse{}
+	mi := &file_pando_v1_cluster_proto_msgTypes[22]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FinalizeMoveResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FinalizeMoveResponse) ProtoMessage() {}
+
+func (x *FinalizeMoveResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_pando_v1_cluster_proto_msgTypes[22]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FinalizeMoveResponse.ProtoReflect.Descriptor instead.
+func (*FinalizeMoveResponse) Descriptor() ([]byte, []int) {
+	return file_pando_v1_cluster_proto_rawDescGZIP(), []int{22}
+}
+
+func (x *FinalizeMoveResponse) GetHeader() *ResponseHeader {
+	if x != nil {
+		return x.Header
+	}
+	return nil
 }
 
 var File_pando_v1_cluster_proto protoreflect.FileDescriptor
@@ -1464,11 +1702,22 @@ const file_pando_v1_cluster_proto_rawDesc = "" +
 	"\treachable\x18\b \x01(\bR\treachable\x127\n" +
 	"\taddresses\x18\t \x01(\v2\x19.pando.v1.ServerAddressesR\taddresses\x12.\n" +
 	"\x06health\x18\n" +
-	" \x01(\x0e2\x16.pando.v1.MemberHealthR\x06health\"\x91\x01\n" +
+	" \x01(\x0e2\x16.pando.v1.MemberHealthR\x06health\"u\n" +
+	"\rZooKeeperMove\x12\x1b\n" +
+	"\tlast_zxid\x18\x01 \x01(\x03R\blastZxid\x12\x1e\n" +
+	"\n" +
+	"reversible\x18\x02 \x01(\bR\n" +
+	"reversible\x12'\n" +
+	"\x0fenforces_quotas\x18\x03 \x01(\bR\x0eenforcesQuotas\"G\n" +
+	"\fHighSequence\x12\x12\n" +
+	"\x04path\x18\x01 \x01(\tR\x04path\x12#\n" +
+	"\rnext_sequence\x18\x02 \x01(\x03R\fnextSequence\"\x90\x02\n" +
 	"\x0eStatusResponse\x120\n" +
 	"\x06header\x18\x01 \x01(\v2\x18.pando.v1.ResponseHeaderR\x06header\x12\x1b\n" +
 	"\tleader_id\x18\x02 \x01(\x03R\bleaderId\x120\n" +
-	"\amembers\x18\x03 \x03(\v2\x16.pando.v1.MemberStatusR\amembers\"\x9f\x02\n" +
+	"\amembers\x18\x03 \x03(\v2\x16.pando.v1.MemberStatusR\amembers\x12>\n" +
+	"\x0ezookeeper_move\x18\x04 \x01(\v2\x17.pando.v1.ZooKeeperMoveR\rzookeeperMove\x12=\n" +
+	"\x0ehigh_sequences\x18\x05 \x03(\v2\x16.pando.v1.HighSequenceR\rhighSequences\"\x9f\x02\n" +
 	"\x06Member\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x03R\x02id\x12\x1d\n" +
 	"\n" +
@@ -1526,7 +1775,12 @@ const file_pando_v1_cluster_proto_rawDesc = "" +
 	"\x0eDigestResponse\x120\n" +
 	"\x06header\x18\x01 \x01(\v2\x18.pando.v1.ResponseHeaderR\x06header\x12\x1a\n" +
 	"\brevision\x18\x02 \x01(\x03R\brevision\x12\x16\n" +
-	"\x06digest\x18\x03 \x01(\x06R\x06digest*\x8f\x01\n" +
+	"\x06digest\x18\x03 \x01(\x06R\x06digest\"m\n" +
+	"\x13FinalizeMoveRequest\x12/\n" +
+	"\x06header\x18\x01 \x01(\v2\x17.pando.v1.RequestHeaderR\x06header\x12%\n" +
+	"\x0eenforce_quotas\x18\x02 \x01(\bR\renforceQuotas\"H\n" +
+	"\x14FinalizeMoveResponse\x120\n" +
+	"\x06header\x18\x01 \x01(\v2\x18.pando.v1.ResponseHeaderR\x06header*\x8f\x01\n" +
 	"\n" +
 	"ServerRole\x12\x1b\n" +
 	"\x17SERVER_ROLE_UNSPECIFIED\x10\x00\x12\x16\n" +
@@ -1546,7 +1800,7 @@ const file_pando_v1_cluster_proto_rawDesc = "" +
 	"\x19MEMBER_HEALTH_UNREACHABLE\x10\x03\x12\x19\n" +
 	"\x15MEMBER_HEALTH_LAGGING\x10\x04\x12\x1b\n" +
 	"\x17MEMBER_HEALTH_SLOW_DISK\x10\x05\x12\x1b\n" +
-	"\x17MEMBER_HEALTH_DISK_FULL\x10\x062\xe3\x04\n" +
+	"\x17MEMBER_HEALTH_DISK_FULL\x10\x062\xb2\x05\n" +
 	"\x0eClusterService\x12;\n" +
 	"\x06Status\x12\x17.pando.v1.StatusRequest\x1a\x18.pando.v1.StatusResponse\x12J\n" +
 	"\vListMembers\x12\x1c.pando.v1.ListMembersRequest\x1a\x1d.pando.v1.ListMembersResponse\x12D\n" +
@@ -1555,7 +1809,8 @@ const file_pando_v1_cluster_proto_rawDesc = "" +
 	"\fRemoveMember\x12\x1d.pando.v1.RemoveMemberRequest\x1a\x1e.pando.v1.RemoveMemberResponse\x12_\n" +
 	"\x12TransferLeadership\x12#.pando.v1.TransferLeadershipRequest\x1a$.pando.v1.TransferLeadershipResponse\x12C\n" +
 	"\bSnapshot\x12\x19.pando.v1.SnapshotRequest\x1a\x1a.pando.v1.SnapshotResponse0\x01\x12;\n" +
-	"\x06Digest\x12\x17.pando.v1.DigestRequest\x1a\x18.pando.v1.DigestResponseB\x14P\x01Z\x10pando/v1;pandov1b\x06proto3"
+	"\x06Digest\x12\x17.pando.v1.DigestRequest\x1a\x18.pando.v1.DigestResponse\x12M\n" +
+	"\fFinalizeMove\x12\x1d.pando.v1.FinalizeMoveRequest\x1a\x1e.pando.v1.FinalizeMoveResponseB\x14P\x01Z\x10pando/v1;pandov1b\x06proto3"
 
 var (
 	file_pando_v1_cluster_proto_rawDescOnce sync.Once
@@ -1570,7 +1825,7 @@ func file_pando_v1_cluster_proto_rawDescGZIP() []byte {
 }
 
 var file_pando_v1_cluster_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_pando_v1_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 19)
+var file_pando_v1_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 23)
 var file_pando_v1_cluster_proto_goTypes = []any{
 	(ServerRole)(0),                    // 0: pando.v1.ServerRole
 	(MemberRole)(0),                    // 1: pando.v1.MemberRole
@@ -1578,74 +1833,84 @@ var file_pando_v1_cluster_proto_goTypes = []any{
 	(*ServerAddresses)(nil),            // 3: pando.v1.ServerAddresses
 	(*StatusRequest)(nil),              // 4: pando.v1.StatusRequest
 	(*MemberStatus)(nil),               // 5: pando.v1.MemberStatus
-	(*StatusResponse)(nil),             // 6: pando.v1.StatusResponse
-	(*Member)(nil),                     // 7: pando.v1.Member
-	(*ListMembersRequest)(nil),         // 8: pando.v1.ListMembersRequest
-	(*ListMembersResponse)(nil),        // 9: pando.v1.ListMembersResponse
-	(*AddMemberRequest)(nil),           // 10: pando.v1.AddMemberRequest
-	(*AddMemberResponse)(nil),          // 11: pando.v1.AddMemberResponse
-	(*PromoteMemberRequest)(nil),       // 12: pando.v1.PromoteMemberRequest
-	(*PromoteMemberResponse)(nil),      // 13: pando.v1.PromoteMemberResponse
-	(*RemoveMemberRequest)(nil),        // 14: pando.v1.RemoveMemberRequest
-	(*RemoveMemberResponse)(nil),       // 15: pando.v1.RemoveMemberResponse
-	(*TransferLeadershipRequest)(nil),  // 16: pando.v1.TransferLeadershipRequest
-	(*TransferLeadershipResponse)(nil), // 17: pando.v1.TransferLeadershipResponse
-	(*SnapshotRequest)(nil),            // 18: pando.v1.SnapshotRequest
-	(*SnapshotResponse)(nil),           // 19: pando.v1.SnapshotResponse
-	(*DigestRequest)(nil),              // 20: pando.v1.DigestRequest
-	(*DigestResponse)(nil),             // 21: pando.v1.DigestResponse
-	(*RequestHeader)(nil),              // 22: pando.v1.RequestHeader
-	(*ResponseHeader)(nil),             // 23: pando.v1.ResponseHeader
+	(*ZooKeeperMove)(nil),              // 6: pando.v1.ZooKeeperMove
+	(*HighSequence)(nil),               // 7: pando.v1.HighSequence
+	(*StatusResponse)(nil),             // 8: pando.v1.StatusResponse
+	(*Member)(nil),                     // 9: pando.v1.Member
+	(*ListMembersRequest)(nil),         // 10: pando.v1.ListMembersRequest
+	(*ListMembersResponse)(nil),        // 11: pando.v1.ListMembersResponse
+	(*AddMemberRequest)(nil),           // 12: pando.v1.AddMemberRequest
+	(*AddMemberResponse)(nil),          // 13: pando.v1.AddMemberResponse
+	(*PromoteMemberRequest)(nil),       // 14: pando.v1.PromoteMemberRequest
+	(*PromoteMemberResponse)(nil),      // 15: pando.v1.PromoteMemberResponse
+	(*RemoveMemberRequest)(nil),        // 16: pando.v1.RemoveMemberRequest
+	(*RemoveMemberResponse)(nil),       // 17: pando.v1.RemoveMemberResponse
+	(*TransferLeadershipRequest)(nil),  // 18: pando.v1.TransferLeadershipRequest
+	(*TransferLeadershipResponse)(nil), // 19: pando.v1.TransferLeadershipResponse
+	(*SnapshotRequest)(nil),            // 20: pando.v1.SnapshotRequest
+	(*SnapshotResponse)(nil),           // 21: pando.v1.SnapshotResponse
+	(*DigestRequest)(nil),              // 22: pando.v1.DigestRequest
+	(*DigestResponse)(nil),             // 23: pando.v1.DigestResponse
+	(*FinalizeMoveRequest)(nil),        // 24: pando.v1.FinalizeMoveRequest
+	(*FinalizeMoveResponse)(nil),       // 25: pando.v1.FinalizeMoveResponse
+	(*RequestHeader)(nil),              // 26: pando.v1.RequestHeader
+	(*ResponseHeader)(nil),             // 27: pando.v1.ResponseHeader
 }
 var file_pando_v1_cluster_proto_depIdxs = []int32{
-	22, // 0: pando.v1.StatusRequest.header:type_name -> pando.v1.RequestHeader
+	26, // 0: pando.v1.StatusRequest.header:type_name -> pando.v1.RequestHeader
 	0,  // 1: pando.v1.MemberStatus.role:type_name -> pando.v1.ServerRole
 	3,  // 2: pando.v1.MemberStatus.addresses:type_name -> pando.v1.ServerAddresses
 	2,  // 3: pando.v1.MemberStatus.health:type_name -> pando.v1.MemberHealth
-	23, // 4: pando.v1.StatusResponse.header:type_name -> pando.v1.ResponseHeader
+	27, // 4: pando.v1.StatusResponse.header:type_name -> pando.v1.ResponseHeader
 	5,  // 5: pando.v1.StatusResponse.members:type_name -> pando.v1.MemberStatus
-	1,  // 6: pando.v1.Member.role:type_name -> pando.v1.MemberRole
-	3,  // 7: pando.v1.Member.addresses:type_name -> pando.v1.ServerAddresses
-	22, // 8: pando.v1.ListMembersRequest.header:type_name -> pando.v1.RequestHeader
-	23, // 9: pando.v1.ListMembersResponse.header:type_name -> pando.v1.ResponseHeader
-	7,  // 10: pando.v1.ListMembersResponse.members:type_name -> pando.v1.Member
-	22, // 11: pando.v1.AddMemberRequest.header:type_name -> pando.v1.RequestHeader
-	3,  // 12: pando.v1.AddMemberRequest.addresses:type_name -> pando.v1.ServerAddresses
-	23, // 13: pando.v1.AddMemberResponse.header:type_name -> pando.v1.ResponseHeader
-	7,  // 14: pando.v1.AddMemberResponse.members:type_name -> pando.v1.Member
-	22, // 15: pando.v1.PromoteMemberRequest.header:type_name -> pando.v1.RequestHeader
-	23, // 16: pando.v1.PromoteMemberResponse.header:type_name -> pando.v1.ResponseHeader
-	7,  // 17: pando.v1.PromoteMemberResponse.members:type_name -> pando.v1.Member
-	22, // 18: pando.v1.RemoveMemberRequest.header:type_name -> pando.v1.RequestHeader
-	23, // 19: pando.v1.RemoveMemberResponse.header:type_name -> pando.v1.ResponseHeader
-	7,  // 20: pando.v1.RemoveMemberResponse.members:type_name -> pando.v1.Member
-	22, // 21: pando.v1.TransferLeadershipRequest.header:type_name -> pando.v1.RequestHeader
-	23, // 22: pando.v1.TransferLeadershipResponse.header:type_name -> pando.v1.ResponseHeader
-	22, // 23: pando.v1.SnapshotRequest.header:type_name -> pando.v1.RequestHeader
-	23, // 24: pando.v1.SnapshotResponse.header:type_name -> pando.v1.ResponseHeader
-	22, // 25: pando.v1.DigestRequest.header:type_name -> pando.v1.RequestHeader
-	23, // 26: pando.v1.DigestResponse.header:type_name -> pando.v1.ResponseHeader
-	4,  // 27: pando.v1.ClusterService.Status:input_type -> pando.v1.StatusRequest
-	8,  // 28: pando.v1.ClusterService.ListMembers:input_type -> pando.v1.ListMembersRequest
-	10, // 29: pando.v1.ClusterService.AddMember:input_type -> pando.v1.AddMemberRequest
-	12, // 30: pando.v1.ClusterService.PromoteMember:input_type -> pando.v1.PromoteMemberRequest
-	14, // 31: pando.v1.ClusterService.RemoveMember:input_type -> pando.v1.RemoveMemberRequest
-	16, // 32: pando.v1.ClusterService.TransferLeadership:input_type -> pando.v1.TransferLeadershipRequest
-	18, // 33: pando.v1.ClusterService.Snapshot:input_type -> pando.v1.SnapshotRequest
-	20, // 34: pando.v1.ClusterService.Digest:input_type -> pando.v1.DigestRequest
-	6,  // 35: pando.v1.ClusterService.Status:output_type -> pando.v1.StatusResponse
-	9,  // 36: pando.v1.ClusterService.ListMembers:output_type -> pando.v1.ListMembersResponse
-	11, // 37: pando.v1.ClusterService.AddMember:output_type -> pando.v1.AddMemberResponse
-	13, // 38: pando.v1.ClusterService.PromoteMember:output_type -> pando.v1.PromoteMemberResponse
-	15, // 39: pando.v1.ClusterService.RemoveMember:output_type -> pando.v1.RemoveMemberResponse
-	17, // 40: pando.v1.ClusterService.TransferLeadership:output_type -> pando.v1.TransferLeadershipResponse
-	19, // 41: pando.v1.ClusterService.Snapshot:output_type -> pando.v1.SnapshotResponse
-	21, // 42: pando.v1.ClusterService.Digest:output_type -> pando.v1.DigestResponse
-	35, // [35:43] is the sub-list for method output_type
-	27, // [27:35] is the sub-list for method input_type
-	27, // [27:27] is the sub-list for extension type_name
-	27, // [27:27] is the sub-list for extension extendee
-	0,  // [0:27] is the sub-list for field type_name
+	6,  // 6: pando.v1.StatusResponse.zookeeper_move:type_name -> pando.v1.ZooKeeperMove
+	7,  // 7: pando.v1.StatusResponse.high_sequences:type_name -> pando.v1.HighSequence
+	1,  // 8: pando.v1.Member.role:type_name -> pando.v1.MemberRole
+	3,  // 9: pando.v1.Member.addresses:type_name -> pando.v1.ServerAddresses
+	26, // 10: pando.v1.ListMembersRequest.header:type_name -> pando.v1.RequestHeader
+	27, // 11: pando.v1.ListMembersResponse.header:type_name -> pando.v1.ResponseHeader
+	9,  // 12: pando.v1.ListMembersResponse.members:type_name -> pando.v1.Member
+	26, // 13: pando.v1.AddMemberRequest.header:type_name -> pando.v1.RequestHeader
+	3,  // 14: pando.v1.AddMemberRequest.addresses:type_name -> pando.v1.ServerAddresses
+	27, // 15: pando.v1.AddMemberResponse.header:type_name -> pando.v1.ResponseHeader
+	9,  // 16: pando.v1.AddMemberResponse.members:type_name -> pando.v1.Member
+	26, // 17: pando.v1.PromoteMemberRequest.header:type_name -> pando.v1.RequestHeader
+	27, // 18: pando.v1.PromoteMemberResponse.header:type_name -> pando.v1.ResponseHeader
+	9,  // 19: pando.v1.PromoteMemberResponse.members:type_name -> pando.v1.Member
+	26, // 20: pando.v1.RemoveMemberRequest.header:type_name -> pando.v1.RequestHeader
+	27, // 21: pando.v1.RemoveMemberResponse.header:type_name -> pando.v1.ResponseHeader
+	9,  // 22: pando.v1.RemoveMemberResponse.members:type_name -> pando.v1.Member
+	26, // 23: pando.v1.TransferLeadershipRequest.header:type_name -> pando.v1.RequestHeader
+	27, // 24: pando.v1.TransferLeadershipResponse.header:type_name -> pando.v1.ResponseHeader
+	26, // 25: pando.v1.SnapshotRequest.header:type_name -> pando.v1.RequestHeader
+	27, // 26: pando.v1.SnapshotResponse.header:type_name -> pando.v1.ResponseHeader
+	26, // 27: pando.v1.DigestRequest.header:type_name -> pando.v1.RequestHeader
+	27, // 28: pando.v1.DigestResponse.header:type_name -> pando.v1.ResponseHeader
+	26, // 29: pando.v1.FinalizeMoveRequest.header:type_name -> pando.v1.RequestHeader
+	27, // 30: pando.v1.FinalizeMoveResponse.header:type_name -> pando.v1.ResponseHeader
+	4,  // 31: pando.v1.ClusterService.Status:input_type -> pando.v1.StatusRequest
+	10, // 32: pando.v1.ClusterService.ListMembers:input_type -> pando.v1.ListMembersRequest
+	12, // 33: pando.v1.ClusterService.AddMember:input_type -> pando.v1.AddMemberRequest
+	14, // 34: pando.v1.ClusterService.PromoteMember:input_type -> pando.v1.PromoteMemberRequest
+	16, // 35: pando.v1.ClusterService.RemoveMember:input_type -> pando.v1.RemoveMemberRequest
+	18, // 36: pando.v1.ClusterService.TransferLeadership:input_type -> pando.v1.TransferLeadershipRequest
+	20, // 37: pando.v1.ClusterService.Snapshot:input_type -> pando.v1.SnapshotRequest
+	22, // 38: pando.v1.ClusterService.Digest:input_type -> pando.v1.DigestRequest
+	24, // 39: pando.v1.ClusterService.FinalizeMove:input_type -> pando.v1.FinalizeMoveRequest
+	8,  // 40: pando.v1.ClusterService.Status:output_type -> pando.v1.StatusResponse
+	11, // 41: pando.v1.ClusterService.ListMembers:output_type -> pando.v1.ListMembersResponse
+	13, // 42: pando.v1.ClusterService.AddMember:output_type -> pando.v1.AddMemberResponse
+	15, // 43: pando.v1.ClusterService.PromoteMember:output_type -> pando.v1.PromoteMemberResponse
+	17, // 44: pando.v1.ClusterService.RemoveMember:output_type -> pando.v1.RemoveMemberResponse
+	19, // 45: pando.v1.ClusterService.TransferLeadership:output_type -> pando.v1.TransferLeadershipResponse
+	21, // 46: pando.v1.ClusterService.Snapshot:output_type -> pando.v1.SnapshotResponse
+	23, // 47: pando.v1.ClusterService.Digest:output_type -> pando.v1.DigestResponse
+	25, // 48: pando.v1.ClusterService.FinalizeMove:output_type -> pando.v1.FinalizeMoveResponse
+	40, // [40:49] is the sub-list for method output_type
+	31, // [31:40] is the sub-list for method input_type
+	31, // [31:31] is the sub-list for extension type_name
+	31, // [31:31] is the sub-list for extension extendee
+	0,  // [0:31] is the sub-list for field type_name
 }
 
 func init() { file_pando_v1_cluster_proto_init() }
@@ -1660,7 +1925,7 @@ func file_pando_v1_cluster_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_pando_v1_cluster_proto_rawDesc), len(file_pando_v1_cluster_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   19,
+			NumMessages:   23,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

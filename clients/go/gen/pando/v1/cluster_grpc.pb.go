@@ -32,6 +32,7 @@ const (
 	ClusterService_TransferLeadership_FullMethodName = "/pando.v1.ClusterService/TransferLeadership"
 	ClusterService_Snapshot_FullMethodName           = "/pando.v1.ClusterService/Snapshot"
 	ClusterService_Digest_FullMethodName             = "/pando.v1.ClusterService/Digest"
+	ClusterService_FinalizeMove_FullMethodName       = "/pando.v1.ClusterService/FinalizeMove"
 )
 
 // ClusterServiceClient is the client API for ClusterService service.
@@ -90,6 +91,12 @@ type ClusterServiceClient interface {
 	// Ordering: see RequestHeader.consistency and min_revision.
 	// Retries: always safe.
 	Digest(ctx context.Context, in *DigestRequest, opts ...grpc.CallOption) (*DigestResponse, error)
+	// Declares a move from ZooKeeper final: new sessions of ZooKeeper clients get random passwords,
+	// with which they cannot go back to ZooKeeper.
+	// Errors: INVALID_ARGUMENT (the ensemble has not moved from ZooKeeper), NO_LEADER, NO_SPACE.
+	// Ordering: linearizable.
+	// Retries: always safe.
+	FinalizeMove(ctx context.Context, in *FinalizeMoveRequest, opts ...grpc.CallOption) (*FinalizeMoveResponse, error)
 }
 
 type clusterServiceClient struct {
@@ -189,6 +196,16 @@ func (c *clusterServiceClient) Digest(ctx context.Context, in *DigestRequest, op
 	return out, nil
 }
 
+func (c *clusterServiceClient) FinalizeMove(ctx context.Context, in *FinalizeMoveRequest, opts ...grpc.CallOption) (*FinalizeMoveResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(FinalizeMoveResponse)
+	err := c.cc.Invoke(ctx, ClusterService_FinalizeMove_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // ClusterServiceServer is the server API for ClusterService service.
 // All implementations must embed UnimplementedClusterServiceServer
 // for forward compatibility.
@@ -245,6 +262,12 @@ type ClusterServiceServer interface {
 	// Ordering: see RequestHeader.consistency and min_revision.
 	// Retries: always safe.
 	Digest(context.Context, *DigestRequest) (*DigestResponse, error)
+	// Declares a move from ZooKeeper final: new sessions of ZooKeeper clients get random passwords,
+	// with which they cannot go back to ZooKeeper.
+	// Errors: INVALID_ARGUMENT (the ensemble has not moved from ZooKeeper), NO_LEADER, NO_SPACE.
+	// Ordering: linearizable.
+	// Retries: always safe.
+	FinalizeMove(context.Context, *FinalizeMoveRequest) (*FinalizeMoveResponse, error)
 	mustEmbedUnimplementedClusterServiceServer()
 }
 
@@ -278,6 +301,9 @@ func (UnimplementedClusterServiceServer) Snapshot(*SnapshotRequest, grpc.ServerS
 }
 func (UnimplementedClusterServiceServer) Digest(context.Context, *DigestRequest) (*DigestResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method Digest not implemented")
+}
+func (UnimplementedClusterServiceServer) FinalizeMove(context.Context, *FinalizeMoveRequest) (*FinalizeMoveResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method FinalizeMove not implemented")
 }
 func (UnimplementedClusterServiceServer) mustEmbedUnimplementedClusterServiceServer() {}
 func (UnimplementedClusterServiceServer) testEmbeddedByValue()                        {}
@@ -437,6 +463,24 @@ func _ClusterService_Digest_Handler(srv interface{}, ctx context.Context, dec fu
 	return interceptor(ctx, in, info, handler)
 }
 
+func _ClusterService_FinalizeMove_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(FinalizeMoveRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(ClusterServiceServer).FinalizeMove(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: ClusterService_FinalizeMove_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(ClusterServiceServer).FinalizeMove(ctx, req.(*FinalizeMoveRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // ClusterService_ServiceDesc is the grpc.ServiceDesc for ClusterService service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -471,6 +515,10 @@ var ClusterService_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "Digest",
 			Handler:    _ClusterService_Digest_Handler,
+		},
+		{
+			MethodName: "FinalizeMove",
+			Handler:    _ClusterService_FinalizeMove_Handler,
 		},
 	},
 	Streams: []grpc.StreamDesc{
