@@ -259,12 +259,12 @@ class Raised(harness.TestCase):
         self.wait_for_peace("others", but={"PandoDiskNearlyFull"})
 
     def certificate_ends(self):
-        """Renews the certificate twice for too short a time, then correctly."""
-        for days, alert in ((3, "PandoCertificateExpiresSoon"), (-1, "PandoCertificateExpired"),
-                            (30, None)):
-            self.certs.sign("server", days, "127.0.0.1")
-            if alert:
-                self.wait_for(alert, ensemble="others")
+        """A server refuses a certificate that has expired, so this one expires while in use."""
+        self.certs.sign("server", 3, "127.0.0.1")
+        self.wait_for("PandoCertificateExpiresSoon", ensemble="others")
+        self.certs.expire_in("server", seconds=20)
+        self.wait_for("PandoCertificateExpired", ensemble="others")
+        self.certs.sign("server", 30, "127.0.0.1")
         self.wait_for_peace("others", but={"PandoDiskNearlyFull"})
 
     def files_run_out(self):

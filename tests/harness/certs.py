@@ -63,6 +63,19 @@ class Certs:
             self.path(f"{ca}.key"), *validity(days), "-extfile", extensions, "-out",
             self.path(f"{name}.crt"))
 
+    def expire_in(self, name, seconds):
+        """Signs a certificate again, for a short time. Only `openssl ca` takes an exact end."""
+        index, config = self.folder / "index", self.folder / "ca.conf"
+        index.write_text("")
+        config.write_text(f"[own]\ndatabase={index}\nserial={index}.serial\npolicy=names\n"
+                          "[names]\ncommonName=supplied\n")
+        end = datetime.datetime.now(datetime.UTC) + datetime.timedelta(seconds=seconds)
+        run("openssl", "ca", "-batch", "-notext", "-config", config, "-name", "own",
+            "-md", "sha256", "-rand_serial", "-outdir", self.folder, "-cert", self.path("ca.crt"),
+            "-keyfile", self.path("ca.key"), "-enddate", f"{end:%y%m%d%H%M%SZ}",
+            "-in", self.path(f"{name}.csr"), "-extfile", self.path(f"{name}.ext"),
+            "-out", self.path(f"{name}.crt"))
+
     def sign_by_intermediate(self, name):
         """Makes a certificate signed by an intermediate CA. Returns the file with both of them."""
         self.sign("issuer", 30, constraints="basicConstraints=critical,CA:TRUE\n")
