@@ -439,6 +439,8 @@ ClusterTotals Cluster::Run() {
     }
     Step(schedule_.now() + milliseconds(200));
   }
+  // Entries that a narrow link still delivers would tell a follower that its leader is alive.
+  while (network_.HasBacklog()) Step(schedule_.now() + milliseconds(200));
   CheckCloneIsRefused();
   CheckPreVote();
   CheckLeaderStepsDown();

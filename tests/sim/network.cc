@@ -340,6 +340,12 @@ bool Network::IsCongested(model::ServerId from, model::ServerId to) const {
   return found != channels_.end() && found->second->bulk_sent > schedule_->now();
 }
 
+bool Network::HasBacklog() const {
+  return std::any_of(channels_.begin(), channels_.end(), [this](const auto& channel) {
+    return channel.second->bulk_sent > schedule_->now();
+  });
+}
+
 void Network::Post(const std::shared_ptr<Channel>& channel, std::vector<io::PeerMessage> messages,
                    base::Duration delay, bool in_order) {
   base::Instant at = schedule_->now() + Delay() + delay;
