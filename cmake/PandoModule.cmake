@@ -17,6 +17,11 @@ if(PANDO_TESTS)
 endif()
 add_custom_target(threads)
 
+# For tests, which run about once for each time that they are compiled.
+function(pando_build_quickly TARGET)
+  target_compile_options(${TARGET} PRIVATE $<$<CONFIG:RelWithDebInfo>:-Og>)
+endfunction()
+
 function(pando_module FOLDER)
   cmake_parse_arguments(ARG "THREADS" "" "DEPS;LIBS;TEST_DEPS;TEST_LIBS" ${ARGN})
   cmake_path(ABSOLUTE_PATH FOLDER NORMALIZE OUTPUT_VARIABLE source_dir)
@@ -48,8 +53,7 @@ function(pando_module FOLDER)
     target_link_libraries(${NAME}_test PRIVATE pando_${NAME} ${ARG_TEST_DEPS} ${ARG_TEST_LIBS}
       pando_warnings GTest::gtest GTest::gmock GTest::gtest_main)
     target_compile_definitions(${NAME}_test PRIVATE PANDO_TESTDATA="${source_dir}/testdata")
-    # Tests run once for each time that they are compiled.
-    target_compile_options(${NAME}_test PRIVATE $<$<CONFIG:RelWithDebInfo>:-Og>)
+    pando_build_quickly(${NAME}_test)
     add_test(NAME ${NAME} COMMAND ${NAME}_test --gtest_brief=1)
     set_tests_properties(${NAME} PROPERTIES LABELS unit TIMEOUT 300)
     if(ARG_THREADS)

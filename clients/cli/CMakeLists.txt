@@ -41,6 +41,7 @@ if(PANDO_TESTS)
   add_executable(cli_test ${tests})
   target_link_libraries(cli_test PRIVATE pando_cli pando_warnings
     GTest::gtest GTest::gmock GTest::gtest_main)
+  pando_build_quickly(cli_test)
   add_test(NAME cli COMMAND cli_test --gtest_brief=1)
   set_tests_properties(cli PROPERTIES LABELS unit TIMEOUT 300)
 endif()
