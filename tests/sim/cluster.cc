@@ -415,6 +415,8 @@ ClusterTotals Cluster::Run() {
 
   // From here on faults only end; no new ones begin.
   Heal();
+  // Data that was queued on a narrow link arrives at that link's speed, which may take minutes.
+  while (network_.HasBacklog()) Step(schedule_.now() + milliseconds(200));
   std::vector<uint64_t> done;
   for (const auto& client : clients_) done.push_back(client->done());
   const base::Instant deadline = schedule_.now() + kLivenessPhase;
@@ -439,8 +441,6 @@ ClusterTotals Cluster::Run() {
     }
     Step(schedule_.now() + milliseconds(200));
   }
-  // Entries that a narrow link still delivers would tell a follower that its leader is alive.
-  while (network_.HasBacklog()) Step(schedule_.now() + milliseconds(200));
   CheckCloneIsRefused();
   CheckPreVote();
   CheckLeaderStepsDown();
