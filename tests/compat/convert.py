@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Compares `pando snapshot from-zookeeper` and `to-zookeeper` with real ZooKeepers of each minor version.
+"""Compares `pando snapshot from-zookeeper` and `to-zookeeper` with each minor release of ZooKeeper.
 
 Each gets random writes, takes many snapshots meanwhile, and is killed twice: in the middle of a
 burst, and when it is idle. After each kill, its files are converted and restored. Pando must have
