@@ -1,13 +1,17 @@
-// Fuzzes PEM files: whatever they hold is refused, or survives everything that a server does with
-// it.
+// Fuzzes PEM files and key stores: whatever they hold is refused, or survives everything that a
+// server does with it.
 #include "fuzz.h"
 #include "tls/client_connection.h"
+#include "tls/key_store.h"
 #include "tls/pem.h"
 #include "tls/trial.h"
 
 FUZZ(bytes) {
   namespace tls = pando::tls;
-  const std::string pem = tls::NormalizePem(bytes);
+  const std::string pem =
+      tls::IsKeyStore(bytes)
+          ? tls::KeyStoreToPem(bytes, "secret", tls::StoreContent::kIdentity).value_or("")
+          : tls::NormalizePem(bytes);
   const auto certificates = tls::ReadCertificates(pem);
   if (!certificates.ok()) return;
   const auto key = tls::ReadPrivateKey(pem);

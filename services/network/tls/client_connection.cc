@@ -23,6 +23,8 @@ Connection MakeClientConnection(const Material& material, const std::string& wri
   SSL* const end = connection.get();
   Use(material, end);
   CHECK(SSL_set_alpn_protos(end, kHttp2, sizeof kHttp2) == 0);
+  SSL_set_connect_state(end);
+  if (!material.verify_hosts) return connection;
   std::string host = HostInCertificates(written);
   // To OpenSSL, an empty name means any host, and a first dot any host in that domain.
   if (host.empty() || host[0] == '.' || host[0] == 0) host = "invalid";
@@ -35,7 +37,6 @@ Connection MakeClientConnection(const Material& material, const std::string& wri
     (void)SSL_set_tlsext_host_name(end, host.c_str());
   }
   TakeError();  // left by X509_VERIFY_PARAM_set1_ip_asc for a host that is a DNS name
-  SSL_set_connect_state(end);
   return connection;
 }
 

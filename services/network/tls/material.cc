@@ -1,6 +1,7 @@
 #include "tls/material.h"
 
 #include <openssl/x509v3.h>
+#include <sys/stat.h>
 
 #include <algorithm>
 #include <set>
@@ -10,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/read_file.h"
+#include "tls/key_store.h"
 #include "tls/pem.h"
 #include "tls/trial.h"
 
@@ -44,17 +46,51 @@ Certificate FindFirstToEnd(const std::vector<X509Certificate>& certificates) {
   return first;
 }
 
+// A pipe can be read only once, and is left to ReadPemFile.
+std::string BytesOfRegularFile(const std::string& path) {
+  struct stat file = {};
+  if (::stat(path.c_str(), &file) != 0 || !S_ISREG(file.st_mode)) return "";
+  return base::ReadFileBytes(path, kPemFileBytesMax).value_or("");
+}
+
+absl::StatusOr<std::string> ReadPemOrStore(const std::string& path, const std::string& password,
+                                           StoreContent content) {
+  const std::string bytes = BytesOfRegularFile(path);
+  if (!IsKeyStore(bytes)) return ReadPemFile(path);
+  absl::StatusOr<std::string> pem = KeyStoreToPem(bytes, password, content);
+  return pem.ok() ? pem : base::Annotate(pem.status(), FileDisplayName(path));
+}
+
+// CAs publish their lists as DER, so that is read as well as PEM.
+absl::StatusOr<std::string> ReadRevocationFile(const std::string& path) {
+  std::vector<RevocationList> from_der;
+  from_der.emplace_back(d2i_X509_CRL_bio(ReadFrom(BytesOfRegularFile(path)).get(), nullptr));
+  TakeError();
+  if (from_der.front() != nullptr) return WritePem(from_der);
+  const absl::StatusOr<std::string> pem = ReadPemFile(path);
+  if (!pem.ok()) return pem.status();
+  const absl::StatusOr<std::vector<RevocationList>> lists = ReadRevocationLists(*pem);
+  if (!lists.ok()) return base::Annotate(lists.status(), FileDisplayName(path));
+  if (!lists->empty()) return WritePem(*lists);
+  return absl::InvalidArgumentError(FileDisplayName(path) +
+                                    ": no revocation list found (BEGIN X509 CRL)");
+}
+
 absl::Status LoadOwn(const Files& files, Material* material) {
-  const absl::StatusOr<std::string> certificate_pem = ReadPemFile(files.certificate);
+  const absl::StatusOr<std::string> certificate_pem =
+      ReadPemOrStore(files.certificate, files.key_password, StoreContent::kIdentity);
   if (!certificate_pem.ok()) return certificate_pem.status();
-  const absl::StatusOr<std::string> key_pem = ReadPemFile(files.key);
+  const absl::StatusOr<std::string> key_pem =
+      files.key == files.certificate
+          ? certificate_pem
+          : ReadPemOrStore(files.key, files.key_password, StoreContent::kIdentity);
   if (!key_pem.ok()) return key_pem.status();
   const absl::StatusOr<std::vector<X509Certificate>> certificates =
       ReadCertificates(*certificate_pem);
   if (!certificates.ok()) {
     return base::Annotate(certificates.status(), FileDisplayName(files.certificate));
   }
-  const absl::StatusOr<PrivateKey> key = ReadPrivateKey(*key_pem);
+  const absl::StatusOr<PrivateKey> key = ReadPrivateKey(*key_pem, files.key_password);
   if (!key.ok()) return base::Annotate(key.status(), FileDisplayName(files.key));
   const auto own =
       std::find_if(certificates->begin(), certificates->end(), [&](const X509Certificate& one) {
@@ -101,13 +137,20 @@ absl::Status TryUseOwn(const Material& material, SSL* connection) {
 
 absl::StatusOr<Material> Load(const Files& files, const Material* known) {
   CHECK(files.certificate.empty() == files.key.empty());
-  Material material;
+  CHECK(files.crl.empty() || !files.ca.empty());
+  Material material{.verify_hosts = files.verify_hosts};
   if (!files.certificate.empty()) PANDO_RETURN_IF_ERROR(LoadOwn(files, &material));
   if (!files.ca.empty()) {
-    absl::StatusOr<std::string> ca_pem = ReadPemFile(files.ca);
+    absl::StatusOr<std::string> ca_pem =
+        ReadPemOrStore(files.ca, files.ca_password, StoreContent::kTrust);
     if (!ca_pem.ok()) return ca_pem.status();
     PANDO_RETURN_IF_ERROR(base::Annotate(ReadTrust(*ca_pem).status(), FileDisplayName(files.ca)));
     material.ca_pem = WritePem(*ReadCertificates(*ca_pem));
+  }
+  if (!files.crl.empty()) {
+    const absl::StatusOr<std::string> lists = ReadRevocationFile(files.crl);
+    if (!lists.ok()) return lists.status();
+    material.ca_pem += *lists;
   }
   if (files.certificate.empty() || (known != nullptr && material.SameAs(*known))) return material;
   PANDO_RETURN_IF_ERROR(base::Annotate(TryHandshake(material), FileDisplayName(files.certificate)));

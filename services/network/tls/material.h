@@ -17,7 +17,7 @@ struct Files {
   std::string key;
   std::string ca;        // one or more trusted CAs
   std::string crl = {};  // revocation lists of these CAs
-  // Where the passwords are, as ReadPassword takes it. The first is also that of `certificate`.
+  // For key stores and encrypted keys. The first is also the password of `certificate`.
   std::string key_password = {};
   std::string ca_password = {};
   bool verify_hosts = true;  // the other side's certificate must be valid for its host

@@ -48,20 +48,36 @@ absl::StatusOr<std::vector<X509Certificate>> ReadCertificates(std::string_view p
   return certificates;
 }
 
-absl::StatusOr<PrivateKey> ReadPrivateKey(std::string_view pem) {
+absl::StatusOr<PrivateKey> ReadPrivateKey(std::string_view pem, std::string passphrase) {
   ERR_clear_error();
   const Bio bio = ReadFrom(pem);
-  PrivateKey key(PEM_read_bio_PrivateKey(bio.get(), nullptr, &NoPassphrase, nullptr));
+  PrivateKey key(PEM_read_bio_PrivateKey(
+      bio.get(), nullptr, passphrase.empty() ? &NoPassphrase : nullptr, passphrase.data()));
   const std::string error = TakeError();
   if (key != nullptr) return key;
   if (pem.find("PRIVATE KEY-----") == std::string_view::npos) {
     return absl::InvalidArgumentError("no PEM private key found (BEGIN PRIVATE KEY)");
   }
   if (pem.find("ENCRYPTED") != std::string_view::npos) {
+    if (!passphrase.empty()) return absl::InvalidArgumentError("the key has another password");
     return absl::InvalidArgumentError(
         "the key has a passphrase: remove it with 'openssl pkey -in FILE -out NEW'");
   }
   return absl::InvalidArgumentError(absl::StrCat("the private key cannot be read: ", error));
+}
+
+absl::StatusOr<std::vector<RevocationList>> ReadRevocationLists(std::string_view pem) {
+  ERR_clear_error();
+  const Bio bio = ReadFrom(pem);
+  std::vector<RevocationList> lists;
+  while (X509_CRL* read = PEM_read_bio_X509_CRL(bio.get(), nullptr, &NoPassphrase, nullptr)) {
+    lists.emplace_back(read);
+  }
+  const bool at_end = ERR_GET_REASON(ERR_peek_last_error()) == PEM_R_NO_START_LINE;
+  const std::string error = TakeError();
+  if (at_end) return lists;
+  return absl::InvalidArgumentError(absl::StrCat("revocation list number ", lists.size() + 1,
+                                                 " in the file is damaged (", error, ")"));
 }
 
 absl::StatusOr<X509Store> ReadTrust(std::string_view pem) {
@@ -72,6 +88,13 @@ absl::StatusOr<X509Store> ReadTrust(std::string_view pem) {
   for (const X509Certificate& certificate : *trusted) {
     if (X509_STORE_add_cert(store.get(), certificate.get()) == 1) continue;
     return absl::InvalidArgumentError(absl::StrCat("OpenSSL refuses a CA (", TakeError(), ")"));
+  }
+  const absl::StatusOr<std::vector<RevocationList>> lists = ReadRevocationLists(pem);
+  if (!lists.ok()) return lists.status();
+  for (const RevocationList& list : *lists) {
+    CHECK(X509_STORE_add_crl(store.get(), list.get()) == 1);
+    CHECK(X509_STORE_set_flags(store.get(), X509_V_FLAG_CRL_CHECK | X509_V_FLAG_CRL_CHECK_ALL) ==
+          1);
   }
   // Trust an intermediate CA that was given without its own issuer, as Go and gRPC do.
   CHECK(X509_STORE_set_flags(store.get(), X509_V_FLAG_PARTIAL_CHAIN) == 1);

@@ -27,6 +27,7 @@ struct Freed {
 using Bio = std::unique_ptr<BIO, Freed<BIO_free_all>>;
 using PrivateKey = std::unique_ptr<EVP_PKEY, Freed<EVP_PKEY_free>>;
 using X509Certificate = std::unique_ptr<X509, Freed<X509_free>>;
+using RevocationList = std::unique_ptr<X509_CRL, Freed<X509_CRL_free>>;
 using X509Store = std::unique_ptr<X509_STORE, Freed<X509_STORE_free>>;
 using Context = std::unique_ptr<SSL_CTX, Freed<SSL_CTX_free>>;
 using Connection = std::unique_ptr<SSL, Freed<SSL_free>>;
@@ -38,8 +39,11 @@ Bio ReadFrom(std::string_view text);
 // cannot be read or there is none.
 absl::StatusOr<std::vector<X509Certificate>> ReadCertificates(std::string_view pem);
 // Returns the first private key of a PEM text. Never prompts for a passphrase.
-absl::StatusOr<PrivateKey> ReadPrivateKey(std::string_view pem);
-// Returns a store that trusts every certificate in `pem`, self-signed or not.
+absl::StatusOr<PrivateKey> ReadPrivateKey(std::string_view pem, std::string passphrase = "");
+// Returns all revocation lists of a PEM text, which may have none.
+absl::StatusOr<std::vector<RevocationList>> ReadRevocationLists(std::string_view pem);
+// Returns a store that trusts every certificate in `pem`, self-signed or not. If `pem` has
+// revocation lists, the store requires a current one from each CA of a chain.
 absl::StatusOr<X509Store> ReadTrust(std::string_view pem);
 
 // Formats a name as in RFC 2253, like Java's X500Principal and therefore ZooKeeper:

@@ -50,7 +50,7 @@ absl::StatusOr<std::string> ReadPemNow(const std::string& path) {
   if (bytes->find(kPemBegin) != bytes->npos) return NormalizePem(*bytes);
   return absl::InvalidArgumentError(
       absl::StrCat(base::FileDisplayName(path),
-                   ": not a PEM file: convert DER, PKCS #12 or a Java key store to PEM"));
+                   ": not a PEM file, nor a key store (JKS or PKCS #12): convert it to PEM"));
 }
 
 std::string WrittenTo(const Bio& bio) {
@@ -99,6 +99,15 @@ std::string WritePem(const std::vector<X509Certificate>& certificates) {
   CHECK(bio != nullptr);
   for (const X509Certificate& certificate : certificates) {
     if (PEM_write_bio_X509(bio.get(), certificate.get()) != 1) return "";
+  }
+  return WrittenTo(bio);
+}
+
+std::string WritePem(const std::vector<RevocationList>& lists) {
+  const Bio bio(BIO_new(BIO_s_mem()));
+  CHECK(bio != nullptr);
+  for (const RevocationList& list : lists) {
+    if (PEM_write_bio_X509_CRL(bio.get(), list.get()) != 1) return "";
   }
   return WrittenTo(bio);
 }

@@ -24,8 +24,9 @@ std::string NormalizePem(std::string_view text);
 // the process, and later calls return the same. An error names the file. Thread-safe.
 absl::StatusOr<std::string> ReadPemFile(const std::string& path);
 
-// Both return "" for what OpenSSL cannot write. The key is written as PKCS #8.
+// These return "" for what OpenSSL cannot write. The key is written as PKCS #8.
 std::string WritePem(const std::vector<X509Certificate>& certificates);
+std::string WritePem(const std::vector<RevocationList>& lists);
 std::string WritePem(const PrivateKey& key);
 
 }  // namespace pando::tls

@@ -45,7 +45,7 @@ class Connection : private rpc::Server::Service {
     // Called when a server has said Hello, and so is up.
     std::function<void(model::ServerId)> on_server;
     Refusals refusals{options.now};
-    MemberNames names{options.names};
+    MemberNames names{options.names, !options.tls || options.tls()->verify_hosts};
     Callers callers;
     std::map<io::ChannelId, std::unique_ptr<Installation>> installations;
     // Bytes of incomplete messages on all connections, and a function that closes the connection

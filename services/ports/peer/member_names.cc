@@ -44,6 +44,7 @@ absl::Status MemberNames::Check(X509* certificate, const io::PeerHello& hello) c
     return absl::PermissionDeniedError(
         absl::StrCat(what, ", and --peer-names allows ", absl::StrJoin(allowed_, ", ")));
   }
+  if (!verify_hosts_) return absl::OkStatus();
   std::vector<std::string> hosts = {base::SplitHostPort(hello.self.peer_address).host};
   {
     base::MutexLock lock(&mutex_);

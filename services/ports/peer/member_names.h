@@ -22,7 +22,9 @@ class MemberNames {
  public:
   // `allowed` has host names, and patterns such as "*.example.com" for all names below a domain. If
   // it is empty, any name is allowed: then everyone with a certificate for some host can join.
-  explicit MemberNames(std::vector<std::string> allowed) : allowed_(std::move(allowed)) {}
+  // Without `verify_hosts`, only `allowed` is checked.
+  explicit MemberNames(std::vector<std::string> allowed, bool verify_hosts = true)
+      : allowed_(std::move(allowed)), verify_hosts_(verify_hosts) {}
 
   // Sets the members that this server knows.
   void Set(std::vector<io::PeerAddress> members) PANDO_EXCLUDES(mutex_);
@@ -33,6 +35,7 @@ class MemberNames {
 
  private:
   const std::vector<std::string> allowed_;
+  const bool verify_hosts_;
   mutable base::Mutex mutex_;
   std::vector<io::PeerAddress> members_ PANDO_GUARDED_BY(mutex_);
 };
