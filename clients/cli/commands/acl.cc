@@ -173,7 +173,11 @@ absl::Status WhoAmI(const Globals& globals) {
   return absl::OkStatus();
 }
 
-absl::Status PrintDigest(const std::string& user) {
+absl::Status PrintDigest(const std::string& user, const std::string& algorithm_name) {
+  const std::optional<acl::DigestAlgorithm> algorithm = acl::ParseDigestAlgorithm(algorithm_name);
+  if (!algorithm)
+    return absl::InvalidArgumentError(
+        absl::StrCat("--algorithm must be ", acl::kDigestAlgorithmNames));
   // Room for UTF-16 and blank lines.
   constexpr size_t kInputBytesMax = 8 * model::kIdentityBytesMax;
   if (!IsCredentialText(user)) {
@@ -190,7 +194,7 @@ absl::Status PrintDigest(const std::string& user) {
   if (password->front() == ' ' || password->back() == ' ') {
     Note("the password begins or ends with a blank, which counts as a part of it");
   }
-  Print(acl::DigestOf(absl::StrCat(user, ":", *password)) + "\n");
+  Print(acl::DigestOf(absl::StrCat(user, ":", *password), *algorithm) + "\n");
   return absl::OkStatus();
 }
 
@@ -231,9 +235,12 @@ void AddAcl(CommandLine* line) {
       "ACL.");
 
   const auto user = std::make_shared<std::string>();
+  const auto algorithm = std::make_shared<std::string>("SHA1");
   CLI::App* digest = AddCommand(
       line, acl, "digest", "Read a password from the standard input, and print USER:HASH for ACLs",
-      [user] { return PrintDigest(*user); });
+      [user, algorithm] { return PrintDigest(*user, *algorithm); });
+  digest->add_option("--algorithm", *algorithm, "The servers' --digest-algorithm (default SHA1)")
+      ->type_name("NAME");
   line->inputs.AddReader(digest);
   digest->add_option("USER", *user, "The user")->required()->check([](const std::string& text) {
     return text.find(':') == std::string::npos ? "" : "a user must not contain ':'";

@@ -222,6 +222,10 @@ absl::StatusOr<Authenticator::Loaded> Authenticator::Interpret(std::string_view 
     }
     users = *std::move(parsed);
   }
+  // As in ZooKeeper, this changes the password of a user and does not add one.
+  if (!options_.super_password.empty() && users.passwords.contains("super")) {
+    users.passwords["super"] = options_.super_password;
+  }
   if (!options_.acceptor.keytab.empty()) users.acceptor.keytab = options_.acceptor.keytab;
   if (!options_.acceptor.principal.empty()) users.acceptor.principal = options_.acceptor.principal;
   if (!users.passwords.empty()) PANDO_RETURN_IF_ERROR(CheckPlugin(Mechanism::kDigestMd5));

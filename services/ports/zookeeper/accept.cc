@@ -160,6 +160,7 @@ std::unique_ptr<Connection> Clients::MakeConnection(WatcherId id, Admission admi
   Connection::Options options;
   options.identities = {acl::kAnyone, {acl::kIpScheme, admission.host()}};
   options.super_digest = options_.super_digest;
+  options.digest_algorithm = options_.digest_algorithm;
   options.frame_bytes_max = frame_bytes_max_;
   options.reply_bytes_max = std::min(options_.reply_bytes_max, replies_.bytes_max());
   options.reconfig = options_.reconfig;

@@ -105,7 +105,7 @@ std::optional<std::string> Connection::TakeCredential(const jute::Auth& auth) {
   if (auth.credential->size() > model::kIdentityBytesMax) {
     return absl::StrCat("its credential is longer than ", model::kIdentityBytesMax, " bytes");
   }
-  std::string digest = acl::DigestOf(*auth.credential);
+  std::string digest = acl::DigestOf(*auth.credential, options_.digest_algorithm);
   const bool super = digest == options_.super_digest;
   if (!Grant({acl::kDigestScheme, std::move(digest)}, super)) return WhyTooManyIdentities();
   return std::nullopt;

@@ -33,6 +33,7 @@
 #include <utility>
 #include <vector>
 
+#include "acl/digest.h"
 #include "base/time.h"
 #include "io/client.h"
 #include "jute/records.h"
@@ -73,6 +74,7 @@ class Connection {
     // The client's identities before it authenticates: world:anyone and its address.
     std::vector<model::Identity> identities;
     std::string super_digest;  // "user:hash"; empty if there is no super user
+    acl::DigestAlgorithm digest_algorithm = acl::DigestAlgorithm::kSha1;
     size_t frame_bytes_max = 0;
     size_t reply_bytes_max = 0;  // limit for replies to reads, without the frame's length
     bool reconfig = false;       // enables reconfig, for clients with WRITE on /zookeeper/config

@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "acl/digest.h"
 #include "base/time.h"
 #include "io/shared_namespaces.h"
 #include "model/acl.h"
@@ -56,11 +57,12 @@ struct Options {
   std::function<std::string(size_t)> random_bytes;  // for passwords
   model::ServerId server;                           // this server
   bool reconfig = false;                            // enables reconfig (reconfiguration.h)
-  bool keeper = false;           // enables ClickHouse Keeper's extensions (keeper.h)
-  bool new_errors = false;       // all clients know the error codes of ZooKeeper 3.7 (errors.h)
-  std::string super_digest;      // "user:hash" of the super user; empty if there is none
-  std::vector<Word> words;       // enabled four-letter words
-  std::function<Facts()> facts;  // also called by Server::Measure, on its caller's thread
+  bool keeper = false;       // enables ClickHouse Keeper's extensions (keeper.h)
+  bool new_errors = false;   // all clients know the error codes of ZooKeeper 3.7 (errors.h)
+  std::string super_digest;  // "user:hash" of the super user; empty if there is none
+  acl::DigestAlgorithm digest_algorithm = acl::DigestAlgorithm::kSha1;
+  std::vector<Word> words;                // enabled four-letter words
+  std::function<Facts()> facts;           // also called by Server::Measure, on its caller's thread
   std::function<OpenFiles()> open_files;  // likewise
   // Called after each request with its name ("zookeeper/getData"), its duration, and "OK" or the
   // native API's name of the error. May be null.

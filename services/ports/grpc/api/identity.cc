@@ -58,7 +58,7 @@ Error LogInSaslUser(const Options& options, std::string_view credential, model::
 Error LogIn(const Options& options, std::string_view text, model::Identity* out, bool* super) {
   constexpr std::string_view kSasl = "sasl:";
   if (text.starts_with(kSasl)) return LogInSaslUser(options, text.substr(kSasl.size()), out, super);
-  Error error = ParseCredential(text, out);
+  Error error = ParseCredential(text, out, options.digest_algorithm);
   *super = error.ok() && out->id == options.super_digest;
   return error;
 }
@@ -86,7 +86,7 @@ bool IsFromProxy(const CallContext& context) {
 
 }  // namespace
 
-Error ParseCredential(std::string_view text, model::Identity* out) {
+Error ParseCredential(std::string_view text, model::Identity* out, acl::DigestAlgorithm algorithm) {
   const size_t colon = text.find(':');
   if (colon == std::string_view::npos) {
     return Unauthenticated("a credential (pando-auth) must have the form digest:USER:PASSWORD");
@@ -104,7 +104,7 @@ Error ParseCredential(std::string_view text, model::Identity* out) {
   if (user_end == std::string_view::npos || user_end == 0) {
     return Unauthenticated("a digest credential must have the form digest:USER:PASSWORD");
   }
-  *out = {acl::kDigestScheme, acl::DigestOf(credential)};
+  *out = {acl::kDigestScheme, acl::DigestOf(credential, algorithm)};
   return {};
 }
 

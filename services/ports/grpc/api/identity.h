@@ -13,6 +13,7 @@
 #include <string_view>
 #include <vector>
 
+#include "acl/digest.h"
 #include "api/call_context.h"
 #include "api/server_state.h"
 #include "model/acl.h"
@@ -37,7 +38,9 @@ bool IsAdministrator(const Options& options, const std::vector<model::Identity>&
 bool IsNamedAdministrator(const Options& options, const std::vector<model::Identity>& identities);
 
 // Parses one credential, "digest:user:password".
-[[nodiscard]] model::Error ParseCredential(std::string_view text, model::Identity* out);
+[[nodiscard]] model::Error ParseCredential(
+    std::string_view text, model::Identity* out,
+    acl::DigestAlgorithm algorithm = acl::DigestAlgorithm::kSha1);
 
 // Converts gRPC's form of an address: "ipv4:10.0.0.1:4711" gives "10.0.0.1", "ipv6:%5B::1%5D:4711"
 // gives "::1". Returns "" for other transports.

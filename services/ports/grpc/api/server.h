@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "acl/digest.h"
 #include "base/time.h"
 #include "io/client.h"
 #include "io/inbox.h"
@@ -63,6 +64,7 @@ struct Options {
   std::function<model::Term()> term;
   // The digest of the super user, "user:base64(sha1(user:password))"; empty if there is none.
   std::string super_digest;
+  acl::DigestAlgorithm digest_algorithm = acl::DigestAlgorithm::kSha1;
   // Identities with ADMIN in this ACL may use the administrative methods.
   model::Acl administrators;
   // Checks a credential sasl:USER:PASSWORD. Null if there are no such users.
