@@ -108,8 +108,10 @@ def nodes(server):
 
 def history(server, top, count=None, last=None):
     """The first `count` changes below `top`, or those up to the one of the path `last`."""
-    command = [harness.PANDO, f"--auth=digest:{SUPERUSER}", "watch", "-r", "--from=1", "-o", "json",
-               top]
+    with superuser(server) as client:
+        first = node(client, top)["czxid"]
+    command = [harness.PANDO, f"--auth=digest:{SUPERUSER}", "watch", "-r", f"--from={first - 1}",
+               "-o", "json", top]
     with subprocess.Popen(command, env=server.environment(), stdout=subprocess.PIPE,
                           text=True) as watch:
         try:

@@ -17,12 +17,15 @@ from unittest import mock
 
 import contents
 import harness
+from compat.convert_fixture import ARCHIVE
+from compat.random_writes import multi
 from fixture_servers import running
 from harness import http2
 from harness import zookeeper_client as zk
 from harness.protobuf import field, varint
 
 FUTURE_VOTER = 9
+CHECK_STAT, TRY_REMOVE = 504, 505
 CLOCK_AHEAD = """
 #include <sys/syscall.h>
 #include <time.h>
@@ -80,6 +83,28 @@ def write_kinds_of_version_5(server):
     contents.pando(server, "member", "add", FUTURE_VOTER, "127.0.0.1:17491", "--voter")
 
 
+def begin_with_zookeepers_data(folder, count):
+    """The state then has the record of a move, from version 6."""
+    with tempfile.TemporaryDirectory() as scratch, tarfile.open(ARCHIVE) as archive:
+        archive.extractall(scratch)
+        backup = f"{scratch}/moved.backup"
+        subprocess.run([harness.PANDO, "snapshot", "from-zookeeper", f"{scratch}/3.4.14/data",
+                        backup, "--reversible"], check=True)
+        for server_id in range(1, count + 1):
+            subprocess.run([harness.PANDOD, f"--id={server_id}", f"--data-dir={folder}/{server_id}",
+                            f"--restore={backup}"], check=True)
+
+
+def write_kinds_of_version_6(server, top):
+    contents.pando(server, "finalize-move", "--enforce-quotas")
+    with contents.superuser(server) as client:
+        path = zk.text(client.create(f"{top}/tried")) + bytes(4)
+        stat = client.call(zk.EXISTS, zk.text(f"{top}/tried") + b"\0")
+        parts = (CHECK_STAT, path + stat), (TRY_REMOVE, path), (TRY_REMOVE, path)
+        client.call(*multi(parts))
+        assert "tried" not in client.children(top)
+
+
 def describe(server, folder, owners):
     """`owners` is {the top of a call of write_every_kind: its session}, the oldest first."""
     last = f"{list(owners)[-1]}/members/a"
@@ -92,12 +117,14 @@ def describe(server, folder, owners):
 def store(top, name, count):
     clean, killed = top / f"{name}-clean", top / f"{name}-killed"
     clean.mkdir()
+    begin_with_zookeepers_data(clean, count)
     found_with_a_wrong_clock(clean, count)
-    with running(clean, count) as servers:
+    with running(clean, count, zookeeper_enable="keeper") as servers:
         owners = {"/app/old": contents.write_every_kind(servers[0], "/app/old")}
         write_kinds_of_version_3(servers[0], "/app/old")
         write_kinds_of_version_4(servers[0], "/app/old")
         write_kinds_of_version_5(servers[0])
+        write_kinds_of_version_6(servers[0], "/app/old")
         for server in servers:
             harness.wait_until(lambda at=server.data_dir: list(at.glob("snapshots/*.snapshot")), 30,
                                "a snapshot")
@@ -112,12 +139,14 @@ def store(top, name, count):
 
     shutil.copytree(clean, killed)
     # The new writes are only in the write-ahead log, and the third server misses them.
-    with running(killed, count, store_interval="10s", snapshot_wal_bytes="1GiB") as servers:
+    with running(killed, count, store_interval="10s", snapshot_wal_bytes="1GiB",
+                 zookeeper_enable="keeper") as servers:
         if count > 1:
             servers[2].kill()
         owners["/app/new"] = contents.write_every_kind(servers[0], "/app/new")
         write_kinds_of_version_3(servers[0], "/app/new")
         write_kinds_of_version_4(servers[0], "/app/new")
+        write_kinds_of_version_6(servers[0], "/app/new")
         describe(servers[0], killed, owners)
 
 
