@@ -89,7 +89,7 @@ FOR_ADMINISTRATORS = {
     "InspectionService/KillSession", "InspectionService/GetActivity", "ClusterService/Status",
     "ClusterService/ListMembers", "ClusterService/AddMember", "ClusterService/PromoteMember",
     "ClusterService/RemoveMember", "ClusterService/TransferLeadership", "ClusterService/Snapshot",
-    "ClusterService/Digest",
+    "ClusterService/Digest", "ClusterService/FinalizeMove",
 }
 # Rpcs that are only about their caller.
 WITHOUT_NODES = {

@@ -4,6 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <memory>
 #include <string>
 #include <utility>
 
@@ -26,7 +27,8 @@ class MoveTest : public MachineFixture {
   void Move(model::Move move = {}) {
     move.last_zxid = model::Revision(revision_);
     records_[codec::ScalarKey(codec::kMoveScalar)] = codec::EncodeMove(move);
-    machine_ = Machine();
+    std::destroy_at(&machine_);
+    std::construct_at(&machine_);
     uint64_t digest = 0;
     for (const auto& [key, value] : records_) {
       ASSERT_TRUE(machine_.Load(key, value).ok());

@@ -133,8 +133,8 @@ class TwoSecrets {
   }
   // Those about sessions are for administrators, and GetRevision shows no node.
   model::QueryBody Query() {
-    static_assert(std::variant_size_v<model::QueryBody> == 12, "add the new query");
-    switch (Below(9)) {
+    static_assert(std::variant_size_v<model::QueryBody> == 13, "add the new query");
+    switch (Below(10)) {
       case 0:
         return model::Get{Path()};
       case 1:
@@ -151,6 +151,12 @@ class TwoSecrets {
         return model::ListEphemerals{member_, "/"};
       case 7:
         return model::GetStats{{Path(), Path()}};
+      case 8:
+        return model::ReadMany{
+            {model::Get{Path()},
+             model::ListNames{
+                 .path = Path(), .with_stat = true, .with_data = true, .data_bytes_max = Below(8)}},
+            10'000};
       default:
         return model::ListNamespaces{Yes() ? Path() : ""};
     }

@@ -20,7 +20,7 @@ TEST(Opcode, ReturnsNamesOfKnownOpcodes) {
 
 TEST(Opcode, NamesUnknownOpcodesOther) {
   for (const int32_t type :
-       {-2'000'000'000, -12, -1, 0, 10, 20, 99, 108, 499, 504, 2'000'000'000}) {
+       {-2'000'000'000, -12, -1, 0, 10, 20, 99, 108, 499, 507, 2'000'000'000}) {
     EXPECT_STREQ(NameOf(static_cast<Opcode>(type)), "zookeeper/other") << type;
   }
 }
