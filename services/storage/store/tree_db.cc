@@ -263,7 +263,11 @@ absl::Status TreeDb::Build(const std::vector<model::RecordWrite>& records,
 }
 
 absl::Status TreeDb::WriteBatch(leveldb::WriteBatch* batch, const io::StateMark& mark) {
-  batch->Put(ToSlice(kMarkKey), EncodeMark(mark));
+  // The batches of a state that is being built leave its empty mark alone. Its key would make all
+  // their tables overlap, and LevelDB would then merge them instead of moving them.
+  const bool builds =
+      mark == io::StateMark() && batch->ApproximateSize() > leveldb::WriteBatch().ApproximateSize();
+  if (!builds) batch->Put(ToSlice(kMarkKey), EncodeMark(mark));
   leveldb::WriteOptions synced;
   synced.sync = true;
   const leveldb::Status status = db_->Write(synced, batch);
