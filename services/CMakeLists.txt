@@ -51,6 +51,7 @@ find_package(ZLIB REQUIRED)
 find_package(Snappy CONFIG REQUIRED)
 pando_module(ports/zookeeper/migration DEPS base model codec acl quota
              LIBS absl::flat_hash_map absl::strings ZLIB::ZLIB Snappy::snappy TEST_DEPS machine)
+pando_module(ports/zookeeper/takeover DEPS base model codec migration tls net LIBS absl::strings)
 find_package(nlohmann_json REQUIRED)
 pando_module(ports/zookeeper THREADS DEPS base model acl recipe io jute sasl tls net
              LIBS absl::btree absl::flat_hash_map absl::strings nlohmann_json::nlohmann_json)
@@ -69,7 +70,7 @@ if(PANDO_GRPC)
   pando_module(ports/peer DEPS base model raft io protocol rpc tls net
                LIBS pando_protos absl::btree absl::flat_hash_map)
   pando_module(server DEPS base model codec acl raft machine session watch io wal replica
-               posix store sasl tls net jute transport admin api peer zookeeper migration LIBS CLI11::CLI11)
+               posix store sasl tls net jute transport admin api peer zookeeper migration takeover LIBS CLI11::CLI11)
   add_executable(pandod server/main.cc)
   target_link_libraries(pandod PRIVATE pando_server pando_warnings absl::synchronization)
   # See docs/decisions/0004. A sanitizer brings its own allocator.

@@ -46,9 +46,15 @@ absl::Status CheckStopped(const ZooKeeperFiles& files, const migration::DataDir&
                           std::vector<std::string>* warnings) {
   const absl::StatusOr<migration::DataDir> now =
       migration::ListDataDir(files.data_dir, files.log_dir);
-  if (now.ok() && migration::SameFiles(dir, *now) && !migration::IsBeingWritten(*now)) {
-    return absl::OkStatus();
+  const std::optional<bool> written =
+      now.ok() && migration::SameFiles(dir, *now) ? migration::IsBeingWritten(*now) : true;
+  if (!written && files.keep_sessions && !files.stopped) {
+    return absl::FailedPreconditionError(
+        absl::StrCat("cannot tell whether ZooKeeper is still writing to ", dir.log_folder,
+                     ": run this as root or as the owner of its files, on a local disk; or stop "
+                     "all of its servers and add --stopped"));
   }
+  if (!written.value_or(false)) return absl::OkStatus();
   const std::string running = absl::StrCat("ZooKeeper is still writing to ", dir.log_folder);
   if (files.keep_sessions) {
     return absl::FailedPreconditionError(
@@ -88,7 +94,7 @@ absl::StatusOr<Conversion> ConvertZooKeeperFiles(const ZooKeeperFiles& files,
   absl::StatusOr<migration::BackupSummary> backup = migration::WriteBackup(
       *std::move(state),
       files.keep_sessions ? migration::SessionPolicy::kKeep : migration::SessionPolicy::kEnd,
-      [&](std::string_view bytes) { return (*output)->Write(bytes); }, meter);
+      [&](std::string_view bytes) { return (*output)->Write(bytes); }, meter, files.move);
   if (!backup.ok()) return backup.status();
   PANDO_RETURN_IF_ERROR((*output)->Finish());
   backup->warnings.insert(backup->warnings.begin(), warnings.begin(), warnings.end());

@@ -16,6 +16,8 @@ struct ZooKeeperFiles {
   std::optional<std::string> log_dir;
   bool keep_sessions = false;
   bool without_log = false;
+  bool stopped = false;  // the operator vouches for that
+  migration::MoveOptions move;
 };
 
 struct Conversion {

@@ -74,6 +74,15 @@ const Flag kActionFlags[] = {
      "Check the configuration and the files that it names as a start would, and exit. Opens no "
      "port and no data directory",
      false},
+    {"rehearse", "DIR", nullptr,
+     [](std::string_view t, Written* w) {
+       if (!w->config.replaced) return InvalidValue(t, "requires --from-zookeeper");
+       w->config.action = Config::Action::kRehearse;
+       return SetFile(t, &w->config.rehearsal_dir);
+     },
+     "With --from-zookeeper: check the configuration, convert ZooKeeper's data into this new "
+     "directory, and exit. `pando check-zookeeper` runs this",
+     false},
     {"check", "DIR", nullptr,
      [](std::string_view t, Written* w) {
        return SetOffline(t, Config::Action::kCheck, &w->config);

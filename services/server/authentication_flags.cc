@@ -64,6 +64,15 @@ const Flag kAuthenticationFlags[] = {
        return SetParsed(ParseSuperDigest(t), &w->config.super_digest);
      },
      "The superuser, who bypasses all ACLs, as printed by 'pando acl digest USER'"},
+    {"digest-algorithm", "NAME", "SHA1",
+     [](std::string_view t, Written* w) {
+       const std::optional<acl::DigestAlgorithm> algorithm = acl::ParseDigestAlgorithm(t);
+       if (!algorithm) return InvalidValue(t, absl::StrCat("must be ", acl::kDigestAlgorithmNames));
+       w->config.digest_algorithm = *algorithm;
+       return absl::OkStatus();
+     },
+     "Hash of the passwords of the scheme digest, as ZooKeeper's digestAlg. ACLs that were made "
+     "with another one match nobody"},
     {"admin-identity", "SCHEME:ID;…", nullptr,
      [](std::string_view t, Written* w) {
        return SetParsed(ParseAdministrators(t), &w->config.administrators);
@@ -101,6 +110,12 @@ const Flag kAuthenticationFlags[] = {
        return SetSaslSuperUsers(t, &w->config.sasl.super_users);
      },
      "SASL users, or principals after --sasl-strip, who bypass all ACLs and are administrators"},
+    {"sasl-super-password", "SOURCE", nullptr,
+     [](std::string_view t, Written* w) {
+       return SetPassword(t, "SASLAuthenticationProvider.superPassword",
+                          &w->config.sasl.super_password);
+     },
+     "Where the password is that replaces that of the user super in --sasl-users"},
 };
 
 absl::Status NeedsSasl(std::string_view flag) {
@@ -118,7 +133,8 @@ absl::Status CheckAuthenticationFlags(Written* written) {
       config.sasl.super_users.empty()) {
     config.administrators = {{model::kAdmin, acl::kAnyone}};
   }
-  for (const char* flag : {"sasl-principal", "sasl-strip", "sasl-super-users"}) {
+  for (const char* flag :
+       {"sasl-principal", "sasl-strip", "sasl-super-users", "sasl-super-password"}) {
     if (written->given.contains(flag) && !config.sasl.enabled()) return NeedsSasl(flag);
   }
   if (config.sasl.section != sasl::Options().section && config.sasl.users_file.empty()) {

@@ -36,9 +36,9 @@ std::vector<Flag> AllFlags() {
 
 absl::Status Complete(Written* written) {
   const Config& config = written->config;
-  const bool offline = config.action != Config::Action::kServe &&
-                       config.action != Config::Action::kCheckConfig &&
-                       config.action != Config::Action::kRestore;
+  const bool offline =
+      config.action != Config::Action::kServe && config.action != Config::Action::kCheckConfig &&
+      config.action != Config::Action::kRehearse && config.action != Config::Action::kRestore;
   if (offline) return absl::OkStatus();
   if (!config.id) {
     return absl::InvalidArgumentError("--id is missing: give this server a number, such as --id 1");

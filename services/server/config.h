@@ -4,20 +4,19 @@
 #define PANDO_SERVER_CONFIG_H_
 
 #include <cstdint>
-#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <variant>
 #include <vector>
 
+#include "acl/digest.h"
 #include "base/log.h"
 #include "base/quantity.h"
 #include "base/time.h"
 #include "migration/replaced_server.h"
 #include "model/acl.h"
 #include "model/ids.h"
-#include "model/membership.h"
 #include "sasl/options.h"
 #include "tls/material.h"
 #include "zookeeper/four_letter.h"
@@ -45,6 +44,7 @@ struct Config {
   enum class Action : uint8_t {
     kServe,
     kCheckConfig,  // try the configuration and the files that it names
+    kRehearse,     // try a takeover from ZooKeeper in rehearsal_dir
     kCheck,        // verify data_dir offline
     kRecover,      // rebuild data_dir's store from its newest snapshot
     kRestore,      // make data_dir from restore_file
@@ -55,7 +55,9 @@ struct Config {
 
   model::ServerId id;
   std::string data_dir;
-  std::optional<migration::ReplacedServer> replaced;  // by --from-zookeeper
+  // Set by --from-zookeeper. It has only the differences that are not accepted.
+  std::optional<migration::ReplacedServer> replaced;
+  std::string rehearsal_dir;
   std::string restore_file;
   model::Revision restore_above;  // last revision of the ensemble that is being replaced
   Port client, peer, http, zookeeper;
@@ -70,8 +72,7 @@ struct Config {
             .ca = http_client_ca,
             .key_password = client_tls.key_password};
   }
-  // What /zookeeper/config shows for members, instead of their advertised addresses.
-  std::map<model::ServerId, model::Listing> listings;
+  bool advertises_zookeeper = true;  // in /zookeeper/config and the list of members
   // Sorted by id, including this server. Empty if it joins an ensemble.
   std::vector<InitialMember> initial_cluster;
   std::vector<Address> join;  // peer addresses of the ensemble to join
@@ -111,8 +112,8 @@ struct Config {
   base::Duration election_timeout{0};    // the lower bound; the upper bound is twice this
   base::Duration stall_timeout{0};       // at least twice election_timeout
 
-  std::string super_digest;                      // USER:HASH; empty: no superuser
-  std::string digest_algorithm;                  // for acl::DigestOf
+  std::string super_digest;  // USER:HASH; empty: no superuser
+  acl::DigestAlgorithm digest_algorithm = acl::DigestAlgorithm::kSha1;
   model::Acl administrators;                     // identities with ADMIN are administrators
   std::vector<zookeeper::Word> zookeeper_words;  // that the ZooKeeper port answers
   bool zookeeper_reconfig = false;               // ZooKeeper clients can change the membership

@@ -1,7 +1,11 @@
 #include "server/config_check.h"
 
-#include <csignal>
+#include <unistd.h>
+
+#include <cerrno>
 #include <cstdio>
+#include <cstring>
+#include <filesystem>
 #include <string>
 
 #include "absl/strings/str_cat.h"
@@ -38,35 +42,64 @@ absl::Status TryPeerTls(const Config& config) {
   if (!why.empty()) return UnusableFile(files.certificate, why);
   const std::string& host = config.peer.advertise.host;
   const auto chain = tls::ReadCertificates(material->certificate_pem);
-  if (!files.verify_hosts || tls::IsValidForHost(chain->front().get(), host)) {
+  // In a takeover, the other servers say which host a wildcard stands for.
+  const migration::ZooServer* const own = config.replaced ? config.replaced->own() : nullptr;
+  const bool is_known = own == nullptr || !own->peer.is_wildcard();
+  if (!files.verify_hosts || !is_known || tls::IsValidForHost(chain->front().get(), host)) {
     return absl::OkStatus();
   }
-  return UnusableFile(files.certificate,
-                      absl::StrCat("the other servers will reject the certificate, because ", host,
-                                   " is not among its subject alternative names"));
+  return UnusableFile(
+      files.certificate,
+      absl::StrCat("the other servers will reject the certificate, because ", host,
+                   " is not among its subject alternative names; see --peer-tls-verify-hosts"));
 }
 
-absl::Status TryFiles(const Config& config) {
-  PANDO_RETURN_IF_ERROR(TryClientTls(config));
-  PANDO_RETURN_IF_ERROR(TryPeerTls(config));
-  if (!config.sasl.enabled()) return absl::OkStatus();
-  return sasl::Authenticator::Start(config.sasl).status();
+absl::Status TryAuditLog(const std::string& path) {
+  if (path.empty() || path == "-" || ::access(path.c_str(), W_OK) == 0) return absl::OkStatus();
+  if (errno != ENOENT) return UnusableFile(path, std::strerror(errno));
+  const std::filesystem::path folder = std::filesystem::path(path).parent_path() / ".";
+  return ::access(folder.c_str(), W_OK) == 0 ? absl::OkStatus()
+                                             : UnusableFile(path, std::strerror(errno));
+}
+
+absl::Status CheckDifferences(const std::vector<migration::Difference>& differences) {
+  if (differences.empty()) return absl::OkStatus();
+  std::string reasons;
+  std::string names;
+  for (const migration::Difference& one : differences) {
+    absl::StrAppend(&reasons, "\n  ", base::Printable(one.name + ": " + one.why));
+    absl::StrAppend(&names, names.empty() ? "" : ",", base::Printable(one.name));
+  }
+  return absl::FailedPreconditionError(
+      absl::StrCat("Pando would differ from this ZooKeeper:", reasons,
+                   "\nTo move all the same, add --accept-differences ", names));
 }
 
 }  // namespace
 
-int CheckConfig(const Config& config) {
-  std::signal(SIGPIPE, SIG_IGN);  // for the trial of gRPC
-  base::ConfigureLog(config.log_format, base::Severity::kWarning);
-  for (const std::string& warning : config.warnings) {
+absl::Status TryConfig(const Config& config) {
+  if (config.replaced) PANDO_RETURN_IF_ERROR(CheckDifferences(config.replaced->differences));
+  PANDO_RETURN_IF_ERROR(TryClientTls(config));
+  PANDO_RETURN_IF_ERROR(TryPeerTls(config));
+  // The server creates its data directory before it opens the audit log.
+  if (!config.audit_log.starts_with(config.data_dir))
+    PANDO_RETURN_IF_ERROR(TryAuditLog(config.audit_log));
+  if (!config.sasl.enabled()) return absl::OkStatus();
+  return sasl::Authenticator::Start(config.sasl).status();
+}
+
+int PrintVerdict(const std::vector<std::string>& warnings, const absl::Status& verdict) {
+  for (const std::string& warning : warnings) {
     std::printf("warning: %s\n", base::Printable(warning).c_str());
   }
-  if (const absl::Status tried = TryFiles(config); !tried.ok()) {
-    std::fprintf(stderr, "pandod: %s\n", base::Printable(std::string(tried.message())).c_str());
-    return 1;
+  if (verdict.ok()) std::printf("the configuration is usable\n");
+  std::fflush(stdout);
+  const std::string message(verdict.message());
+  for (const base::Line& line : base::NonBlankLines(message)) {
+    std::fprintf(stderr, "%s%s\n", line.number == 1 ? "pandod: " : "",
+                 base::Printable(line.text).c_str());
   }
-  std::printf("the configuration is usable\n");
-  return 0;
+  return verdict.ok() ? 0 : 1;
 }
 
 }  // namespace pando::server

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/quantity.h"
 #include "base/text.h"
+#include "migration/zoo_config.h"
 
 namespace pando::server {
 
@@ -53,6 +54,32 @@ absl::Status SetFile(std::string_view text, std::string* to) {
   }
   *to = text;
   return absl::OkStatus();
+}
+
+absl::Status SetSwitch(std::string_view text, bool* to) {
+  *to = text == "on";
+  return *to || text == "off" ? absl::OkStatus() : InvalidValue(text, "must be on or off");
+}
+
+absl::Status SetPassword(std::string_view source, const char* zoo_key, std::string* to) {
+  const migration::Surroundings here = migration::ThisProcess();
+  const std::string place(source.substr(source.find(':') + 1));
+  if (source.starts_with("file:")) {
+    const absl::StatusOr<std::string> text = here.read_text(place);
+    if (!text.ok()) return text.status();
+    const std::vector<base::Line> lines = base::NonBlankLines(*text);
+    if (!lines.empty()) *to = lines.front().text;
+  } else if (source.starts_with("env:")) {
+    *to = here.variable(place).value_or("");
+  } else if (source.starts_with("zookeeper:")) {
+    const auto config = migration::ZooConfig::ReadProperties(place, here);
+    if (!config.ok()) return config.status();
+    if (const migration::Property* const password = config->Find(zoo_key)) *to = password->value;
+  } else {
+    return absl::InvalidArgumentError(
+        "must say where the password is: file:PATH, env:NAME or zookeeper:PATH");
+  }
+  return to->empty() ? InvalidValue(source, "there is no password in it") : absl::OkStatus();
 }
 
 absl::Status CheckList(std::string_view text) {

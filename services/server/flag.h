@@ -38,6 +38,10 @@ absl::Status SetDuration(std::string_view text, base::Duration low, base::Durati
                          base::Duration* to);
 absl::Status SetCount(std::string_view text, uint64_t low, uint64_t high, uint64_t* to);
 absl::Status SetFile(std::string_view text, std::string* to);
+absl::Status SetSwitch(std::string_view text, bool* to);  // "on" or "off"
+// `source` is file:PATH, env:NAME, or zookeeper:PATH for the value of `zoo_key` in that zoo.cfg. An
+// error does not show `source`, which may be a password that was given by mistake.
+absl::Status SetPassword(std::string_view source, const char* zoo_key, std::string* to);
 // Refuses a list with an empty item.
 absl::Status CheckList(std::string_view text);
 

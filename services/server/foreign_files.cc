@@ -26,7 +26,8 @@ struct Program {
 };
 
 constexpr char kHowToMigrate[] =
-    ". To move from ZooKeeper, `pando snapshot from-zookeeper` converts its files to a backup that "
+    ". To move from ZooKeeper, start pandod with --from-zookeeper. By hand, `pando snapshot "
+    "from-zookeeper` converts its files to a backup that "
     "`pando snapshot restore` takes, and `pando config from-zookeeper` converts its zoo.cfg; "
     "`pando "
     "import zookeeper` copies the nodes of a running ensemble";

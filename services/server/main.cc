@@ -1,4 +1,5 @@
 // pandod: one server of an ensemble.
+#include <csignal>
 #include <cstdio>
 #include <memory>
 #include <variant>
@@ -13,6 +14,7 @@
 #include "server/server.h"
 #include "server/signals.h"
 #include "server/start.h"
+#include "server/takeover.h"
 #include "server/version.h"
 
 namespace pando::server {
@@ -23,13 +25,16 @@ constexpr int kCannotStart = 1;
 // The disk is full (EX_TEMPFAIL): trying again later may succeed.
 constexpr int kDiskFull = 75;
 
-int Serve(const Config& config, Restart* restart) {
-  absl::StatusOr<std::unique_ptr<Server>> server = Server::Start(config, restart);
-  if (!server.ok()) {
-    base::Log(base::Severity::kError, "cannot start",
-              {{"error", std::string(server.status().message())}});
-    return absl::IsResourceExhausted(server.status()) ? kDiskFull : kCannotStart;
-  }
+int FailToStart(const absl::Status& error) {
+  base::Log(base::Severity::kError, "cannot start", {{"error", std::string(error.message())}});
+  return absl::IsResourceExhausted(error) ? kDiskFull : kCannotStart;
+}
+
+int Serve(const Config& config, Restart* restart,
+          std::unique_ptr<machine::Machine> restored = nullptr) {
+  absl::StatusOr<std::unique_ptr<Server>> server =
+      Server::Start(config, restart, std::move(restored));
+  if (!server.ok()) return FailToStart(server.status());
   WaitForStopSignal([&server, restart] {
     restart->RunIfRequested();
     base::Log(base::Severity::kInfo, "SIGHUP: reopening the audit log and reloading certificates");
@@ -38,6 +43,25 @@ int Serve(const Config& config, Restart* restart) {
   restart->Forbid();
   (*server)->Stop();
   return 0;
+}
+
+int TakeOverAndServe(const Config& config, Restart* restart) {
+  Takeover takeover(config);
+  const absl::StatusOr<Config> agreed = takeover.Run();
+  if (agreed.ok()) return Serve(*agreed, restart, takeover.TakeRestored());
+  if (!absl::IsCancelled(agreed.status())) return FailToStart(agreed.status());
+  base::Log(base::Severity::kInfo, "stopped before the takeover");
+  return 0;
+}
+
+int CheckOrRehearse(const Config& config) {
+  std::signal(SIGPIPE, SIG_IGN);  // for the trial of gRPC
+  base::ConfigureLog(config.log_format, base::Severity::kWarning);
+  std::vector<std::string> warnings = config.warnings;
+  const absl::Status verdict = config.action == Config::Action::kRehearse
+                                   ? Takeover(config).Rehearse(&warnings)
+                                   : TryConfig(config);
+  return PrintVerdict(warnings, verdict);
 }
 
 int Main(int argc, char* const* argv) {
@@ -55,20 +79,16 @@ int Main(int argc, char* const* argv) {
   base::ConfigureLog(config.log_format, config.log_level);
   switch (config.action) {
     case Config::Action::kCheckConfig:
-      return CheckConfig(config);
+    case Config::Action::kRehearse:
+      return CheckOrRehearse(config);
     case Config::Action::kServe:
-      if (config.replaced) {
-        base::Log(base::Severity::kError, "cannot start",
-                  {{"error", "--from-zookeeper works only with --check-config or --restore"}});
-        return kCannotStart;
-      }
       // Before any other thread is started: they inherit the signal mask.
       BlockStopSignals();
       base::Log(base::Severity::kInfo, "starting", {{"version", kVersion}, {"id", config.id}});
       for (const std::string& warning : config.warnings) {
         base::Log(base::Severity::kWarning, "check the configuration", {{"problem", warning}});
       }
-      return Serve(config, &restart);
+      return config.replaced ? TakeOverAndServe(config, &restart) : Serve(config, &restart);
     case Config::Action::kCheck:
       return CheckDataDir(config);
     case Config::Action::kRecover:

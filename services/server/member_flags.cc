@@ -113,6 +113,10 @@ const Flag kMemberFlags[] = {
      "Address for ZooKeeper clients with TLS, which uses --tls-cert and --tls-client-ca. Disabled "
      "by "
      "default"},
+    {"listen-zookeeper-admin", "HOST:PORT", nullptr,
+     [](std::string_view t, Written* w) { return SetAddress(t, &w->config.zookeeper_admin); },
+     "Address for all of /commands, as on ZooKeeper's AdminServer: without TLS, and whatever "
+     "--zookeeper-words says. May be the same as --listen-http. Disabled by default"},
     {"advertise-client", "HOST:PORT", nullptr,
      [](std::string_view t, Written* w) { return SetAdvertise(t, &w->advertise_client); },
      "Address at which others reach the client port. Default: --listen-client"},
@@ -125,8 +129,12 @@ const Flag kMemberFlags[] = {
      [](std::string_view t, Written* w) { return SetAdvertise(t, &w->advertise_http); },
      "Address at which others reach the HTTP port. Default: --listen-http"},
     {"advertise-zookeeper", "HOST:PORT", nullptr,
-     [](std::string_view t, Written* w) { return SetAdvertise(t, &w->advertise_zookeeper); },
-     "Address at which others reach the ZooKeeper port. Default: --listen-zookeeper"},
+     [](std::string_view t, Written* w) {
+       w->config.advertises_zookeeper = t != "none";
+       return t == "none" ? absl::OkStatus() : SetAdvertise(t, &w->advertise_zookeeper);
+     },
+     "Address at which others reach the ZooKeeper port, or none to leave it out of "
+     "/zookeeper/config. Default: --listen-zookeeper"},
     {"initial-cluster", "ID=HOST:PORT,…", nullptr,
      [](std::string_view t, Written* w) {
        return SetInitialCluster(t, &w->config.initial_cluster);
@@ -145,10 +153,7 @@ const Flag kMemberFlags[] = {
      },
      "With --join: learner, or voter to get a vote as soon as this server has caught up"},
     {"self-repair", "SWITCH", "on",
-     [](std::string_view t, Written* w) {
-       w->config.self_repair = t == "on";
-       return t == "on" || t == "off" ? absl::OkStatus() : InvalidValue(t, "must be on or off");
-     },
+     [](std::string_view t, Written* w) { return SetSwitch(t, &w->config.self_repair); },
      "Rebuild a lost or damaged data directory from its own files or from the other servers, and "
      "take this member's place again: on or off"},
 };

@@ -93,6 +93,7 @@ struct InitialState {
   ChangedRecords changed;
   machine::Machine::Counts before;
   machine::Machine::Counts after;
+  std::unique_ptr<machine::Machine> machine;
 };
 
 // The id of a new session is its revision, so revisions must not reach the id of a session that has
@@ -106,8 +107,10 @@ model::Revision AboveNearSessions(model::Revision revision, const machine::Machi
   return revision;
 }
 
-absl::StatusOr<InitialState> Plan(const Backup& backup, model::Revision above) {
-  machine::Machine machine;
+absl::StatusOr<InitialState> Plan(const Backup& backup, model::Revision above,
+                                  const model::Membership& members) {
+  auto loaded = std::make_unique<machine::Machine>();
+  machine::Machine& machine = *loaded;
   const absl::StatusOr<store::SnapshotHeader> header = backup.Read(
       [&](std::string_view key, std::string_view value) { return machine.Load(key, value); });
   if (!header.ok()) return header.status();
@@ -119,7 +122,7 @@ absl::StatusOr<InitialState> Plan(const Backup& backup, model::Revision above) {
     return absl::DataLossError(
         absl::StrCat(backup.path, ": revision ", base.value(), " is too high to be restored"));
   }
-  InitialState initial{.from = *header, .before = machine.counts()};
+  InitialState initial{.from = *header, .before = machine.counts(), .machine = std::move(loaded)};
   initial.mark.revision = AboveNearSessions(base + model::kRestoreRevisionGap, machine);
   initial.mark.term = header->mark.term;
   // Zero would mean that the ensemble was not restored.
@@ -129,6 +132,10 @@ absl::StatusOr<InitialState> Plan(const Backup& backup, model::Revision above) {
   const bool keep_sessions = !machine.cluster();
   initial.changed.Add(
       machine.ResetForNewEnsemble(initial.mark.revision, origin, keep_sessions).delta);
+  if (!members.members.empty()) {
+    initial.mark.revision = initial.mark.revision + 1;
+    initial.changed.Add(machine.ApplyMembership(initial.mark.revision, members).delta);
+  }
   initial.mark.digest = machine.digest();
   initial.after = machine.counts();
   return initial;
@@ -159,16 +166,10 @@ class NewDataDir {
   static absl::StatusOr<std::unique_ptr<NewDataDir>> Make(const std::string& path) {
     std::error_code error;
     const bool is_there = fs::exists(path, error);
-    if (is_there && !fs::is_directory(path, error)) return NotEmpty(path, "is a file");
+    PANDO_RETURN_IF_ERROR(CheckCanRestoreTo(path));
     absl::StatusOr<std::unique_ptr<posix::PosixDisk>> disk =
         posix::PosixDisk::Open(path, posix::PosixDisk::IfMissing::kCreate, 0);
     if (!disk.ok()) return disk.status();
-    const absl::StatusOr<std::vector<std::string>> names = ListContents(disk->get());
-    if (!names.ok()) return names.status();
-    if (!names->empty()) {
-      return NotEmpty(path, "holds " + DescribeContents(disk->get(), *names),
-                      AdviceOnContents(disk->get(), *names));
-    }
     std::unique_ptr<NewDataDir> made(new NewDataDir(path, is_there, *std::move(disk)));
     // First of all: no server starts on a directory with a state but without an identity, which is
     // written last. Otherwise, if this process were killed while it reads the backup, a server
@@ -210,12 +211,12 @@ class NewDataDir {
   bool kept_ = false;
 };
 
-absl::StatusOr<InitialState> Restore(const Config& config) {
+absl::StatusOr<InitialState> Restore(const Config& config, const model::Membership& members) {
   absl::StatusOr<Backup> backup = OpenBackup(config.restore_file);
   if (!backup.ok()) return backup.status();
   absl::StatusOr<std::unique_ptr<NewDataDir>> dir = NewDataDir::Make(config.data_dir);
   if (!dir.ok()) return dir.status();
-  absl::StatusOr<InitialState> initial = Plan(*backup, config.restore_above);
+  absl::StatusOr<InitialState> initial = Plan(*backup, config.restore_above, members);
   if (!initial.ok()) return initial.status();
 
   const io::StateMark& mark = initial->mark;
@@ -230,7 +231,9 @@ absl::StatusOr<InitialState> Restore(const Config& config) {
     const absl::StatusOr<store::State> state = (*writer)->Finish();
     if (!state.ok()) return state.status();
   }
-  const store::Identity identity{config.id, model::StorageId(posix::RandomNumber()), {}};
+  const model::Member* const self = members.Find(config.id);
+  const store::Identity identity{
+      config.id, self != nullptr ? self->storage : model::StorageId(posix::RandomNumber()), {}};
   PANDO_RETURN_IF_ERROR(store::DataDir::Make((*dir)->disk(), identity, current));
   (*dir)->Keep();
   return initial;
@@ -238,8 +241,27 @@ absl::StatusOr<InitialState> Restore(const Config& config) {
 
 }  // namespace
 
+absl::Status CheckCanRestoreTo(const std::string& data_dir) {
+  std::error_code error;
+  if (!fs::exists(data_dir, error)) return absl::OkStatus();
+  if (!fs::is_directory(data_dir, error)) return NotEmpty(data_dir, "is a file");
+  const auto disk = posix::PosixDisk::Open(data_dir, posix::PosixDisk::IfMissing::kFail, 0);
+  if (!disk.ok()) return disk.status();
+  const absl::StatusOr<std::vector<std::string>> names = ListContents(disk->get());
+  if (!names.ok() || names->empty()) return names.status();
+  return NotEmpty(data_dir, "holds " + DescribeContents(disk->get(), *names),
+                  AdviceOnContents(disk->get(), *names));
+}
+
+absl::StatusOr<std::unique_ptr<machine::Machine>> RestoreMember(const Config& config,
+                                                                const model::Membership& members) {
+  absl::StatusOr<InitialState> initial = Restore(config, members);
+  if (!initial.ok()) return initial.status();
+  return std::move(initial->machine);
+}
+
 int RestoreDataDir(const Config& config) {
-  const absl::StatusOr<InitialState> initial = Restore(config);
+  const absl::StatusOr<InitialState> initial = Restore(config, {});
   if (!initial.ok()) return PrintFailure(initial.status());
   const bool kept = initial->after.sessions > 0;
   std::printf("%s\n",

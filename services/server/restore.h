@@ -2,6 +2,12 @@
 #ifndef PANDO_SERVER_RESTORE_H_
 #define PANDO_SERVER_RESTORE_H_
 
+#include <memory>
+#include <string>
+
+#include "base/status.h"
+#include "machine/machine.h"
+#include "model/membership.h"
 #include "server/config.h"
 
 namespace pando::server {
@@ -10,6 +16,15 @@ namespace pando::server {
 // everything it created. Each server of the new ensemble restores the same file and gets the same
 // state.
 int RestoreDataDir(const Config& config);
+
+// The same for an ensemble whose members are agreed already, so that it need not form. Prints
+// nothing, and returns the state that it has stored. REQUIRES: `members` has this server, with a
+// storage id that has never been used.
+absl::StatusOr<std::unique_ptr<machine::Machine>> RestoreMember(const Config& config,
+                                                                const model::Membership& members);
+
+// Fails if a restore would refuse the directory because it is not empty. Creates nothing.
+absl::Status CheckCanRestoreTo(const std::string& data_dir);
 
 }  // namespace pando::server
 

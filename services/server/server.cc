@@ -1,5 +1,6 @@
 #include "server/server.h"
 
+#include <functional>
 #include <string>
 #include <utility>
 
@@ -65,12 +66,13 @@ Server::Server(const Config& config, Restart* restart)
 
 Server::~Server() = default;
 
-absl::StatusOr<std::unique_ptr<Server>> Server::Start(const Config& config, Restart* restart) {
+absl::StatusOr<std::unique_ptr<Server>> Server::Start(const Config& config, Restart* restart,
+                                                      std::unique_ptr<machine::Machine> restored) {
   auto server = std::unique_ptr<Server>(new Server(config, restart));
   PANDO_RETURN_IF_ERROR(server->StartTls());
   PANDO_RETURN_IF_ERROR(server->StartSasl());
   PANDO_RETURN_IF_ERROR(server->StartHttp());
-  PANDO_RETURN_IF_ERROR(server->Open());
+  PANDO_RETURN_IF_ERROR(server->Open(std::move(restored)));
   server->StartStorage();
   PANDO_RETURN_IF_ERROR(server->StartPeers());
   PANDO_RETURN_IF_ERROR(server->OpenAuditLog());
@@ -104,6 +106,7 @@ absl::Status Server::StartTls() {
       transport::ServerTls::Start({config_.client_tls, posix::WallNow, &client_refusals_});
   if (!client.ok()) return client.status();
   client_tls_ = *std::move(client);
+  if (!config_.http_uses_tls) return absl::OkStatus();
   return watch("http", config_.http_tls(), /*mutual=*/false, &http_tls_);
 }
 
@@ -125,15 +128,11 @@ void Server::Reload() {
 
 absl::Status Server::StartHttp() {
   admin::HttpServer::Options options;
-  options.listen_address = config_.http.listen.ToString();
   options.metrics = &metrics_;
   options.refusals = &http_refusals_;
   options.connections_max = descriptors_.http_connections_max;
   options.now = posix::Now;
   if (http_tls_ != nullptr) options.tls = [this] { return http_tls_->current(); };
-  options.commands = [this](const std::string& name, admin::HttpServer::Reply reply) {
-    AnswerCommand(name, std::move(reply));
-  };
   options.diagnostics = [this] {
     return diagnostics_.ToJson({.cluster = facts_.cluster.load(),
                                 .status = metrics_.status().Read(posix::Now()),
@@ -142,32 +141,34 @@ absl::Status Server::StartHttp() {
                                 .damage = damage_.summary(),
                                 .lost_write_refusals = metrics_.Get(Counter::kLostWriteRefusals)});
   };
-  absl::StatusOr<std::unique_ptr<admin::HttpServer>> http =
-      admin::HttpServer::Start(std::move(options));
+  absl::StatusOr<HttpPorts> http =
+      StartHttpPorts(config_, std::move(options), std::bind_front(&Server::AnswerCommand, this));
   if (!http.ok()) return http.status();
   http_ = *std::move(http);
   return absl::OkStatus();
 }
 
-void Server::AnswerCommand(const std::string& name, admin::HttpServer::Reply reply) const {
+void Server::AnswerCommand(zookeeper::CommandScope scope, const std::string& name,
+                           admin::HttpServer::Reply reply) const {
   zookeeper::Server* const zookeeper = facts_.commands.load();
   if (zookeeper == nullptr) {
     return reply({503, "text/plain", "the server is starting or stopping\n"});
   }
-  zookeeper->Command(name, zookeeper::CommandScope::kEnabledWords,
-                     [reply = std::move(reply)](zookeeper::CommandAnswer answer) {
-                       reply({answer.status, answer.type, std::move(answer.body)});
-                     });
+  zookeeper->Command(name, scope, [reply = std::move(reply)](zookeeper::CommandAnswer answer) {
+    reply({answer.status, answer.type, std::move(answer.body)});
+  });
 }
 
-absl::Status Server::Open() {
+absl::Status Server::Open(std::unique_ptr<machine::Machine> restored) {
   const base::Instant started = posix::Now();
   const auto on_sync = [this](base::Duration taken) {
     metrics_.Observe(Timing::kWalSync, taken);
     diagnostics_.RecordSync(taken);
   };
-  absl::StatusOr<Opened> opened =
-      OpenDataDir(config_, {.on_sync = on_sync, .record = &damage_, .known = restart_.cause()});
+  absl::StatusOr<Opened> opened = OpenDataDir(config_, {.on_sync = on_sync,
+                                                        .record = &damage_,
+                                                        .known = restart_.cause(),
+                                                        .restored = std::move(restored)});
   if (!opened.ok()) return opened.status();
   opened_ = *std::move(opened);
   awaits_repair_ = damage_.summary().set_aside;
@@ -209,6 +210,7 @@ absl::Status Server::StartApi() {
   options.cluster = [this] { return model::ClusterId(facts_.cluster.load()); };
   options.term = [this] { return model::Term(facts_.term.load()); };
   options.super_digest = config_.super_digest;
+  options.digest_algorithm = config_.digest_algorithm;
   options.administrators = config_.administrators;
   options.namespaces = &namespaces_;
   options.inspect_zookeeper_watches = [this](model::WatchFilter filter, auto done) {
@@ -259,6 +261,7 @@ absl::Status Server::ListenZooKeeper() {
   options.wall_now = posix::WallNow;
   options.random_bytes = posix::RandomBytes;
   options.super_digest = config_.super_digest;
+  options.digest_algorithm = config_.digest_algorithm;
   options.required_schemes = config_.required_schemes;
   if (sasl_ != nullptr) options.begin_sasl = [this] { return sasl_->Begin(); };
   options.session_timeout_min = config_.zookeeper_session_timeout_min;
@@ -359,7 +362,8 @@ replica::Options Server::ReplicaOptions() const {
   member.peer_address = config_.peer.advertise.ToString();
   member.client_address = config_.client.advertise.ToString();
   member.http_address = config_.http.advertise.ToString();
-  member.zookeeper_address = config_.zookeeper.advertise.ToString();
+  if (config_.advertises_zookeeper)
+    member.zookeeper_address = config_.zookeeper.advertise.ToString();
   member.version_min = kMachineVersionMin;
   member.version_max = kMachineVersionMax;
   for (const InitialMember& initial : config_.initial_cluster) {
@@ -618,7 +622,7 @@ bool Server::Stop() {
   peers_.reset();
   disk_thread_.reset();
   cleaner_.reset();
-  http_.reset();
+  http_.clear();
   base::Log(base::Severity::kInfo, "stopped", {{"all_answered", answered}});
   return answered;
 }

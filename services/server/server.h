@@ -27,6 +27,7 @@
 #include "server/diagnostics.h"
 #include "server/egress_router.h"
 #include "server/file_descriptors.h"
+#include "server/http_ports.h"
 #include "server/memory_limit.h"
 #include "server/restart.h"
 #include "server/scrubber.h"
@@ -44,8 +45,9 @@ namespace pando::server {
 class Server {
  public:
   // Serves from its return on; /readyz and gRPC health say when it can answer. `restart` must
-  // outlive it.
-  static absl::StatusOr<std::unique_ptr<Server>> Start(const Config& config, Restart* restart);
+  // outlive it. `restored` is as in OpenOptions.
+  static absl::StatusOr<std::unique_ptr<Server>> Start(const Config& config, Restart* restart,
+                                                       std::unique_ptr<machine::Machine> restored);
   // Stop() was called.
   ~Server();
 
@@ -70,7 +72,7 @@ class Server {
   Server(const Config& config, Restart* restart);
   absl::Status StartTls();
   absl::Status StartSasl();
-  absl::Status Open();
+  absl::Status Open(std::unique_ptr<machine::Machine> restored);
   store::StoreOptions StoreOptionsWith(const Config& config);
   replica::Options ReplicaOptions() const;
   replica::Observer Observe();
@@ -81,7 +83,8 @@ class Server {
   absl::Status OpenAuditLog();
   absl::Status ListenZooKeeper();
   absl::Status StartHttp();
-  void AnswerCommand(const std::string& name, admin::HttpServer::Reply reply) const;
+  void AnswerCommand(zookeeper::CommandScope scope, const std::string& name,
+                     admin::HttpServer::Reply reply) const;
   void StartStorage();
   absl::Status StartPeers();
   void StartCore();
@@ -119,7 +122,7 @@ class Server {
   std::unique_ptr<api::Server> api_;
   std::unique_ptr<zookeeper::Server> zookeeper_;
   std::unique_ptr<EgressRouter> egress_;
-  std::unique_ptr<admin::HttpServer> http_;
+  HttpPorts http_;
   std::unique_ptr<Serving> serving_;
   std::unique_ptr<WorkerThread> worker_;
   bool awaits_repair_ = false;              // files are set aside; core thread only

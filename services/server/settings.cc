@@ -38,7 +38,7 @@ constexpr char kFooter[] =
 ValueKind KindOf(const FlagSyntax& flag) {
   const std::string_view type = flag.type != nullptr ? flag.type : "";
   if (type == "FILE" || type == "DIR") return ValueKind::kPath;
-  if (type == "USER:HASH") return ValueKind::kText;
+  if (type == "USER:HASH" || type == "SOURCE") return ValueKind::kText;
   if (type.ends_with(";…")) return ValueKind::kIdentities;
   return type.ends_with(",…") ? ValueKind::kWordList : ValueKind::kWord;
 }
@@ -71,10 +71,12 @@ bool HasKeyOfZooKeeper(std::string_view text) {
 }
 
 absl::Status ZooCfgRefusal(std::string_view path) {
-  return absl::InvalidArgumentError(absl::StrCat(
-      base::FileDisplayName(path),
-      " is a configuration of ZooKeeper: 'pando config from-zookeeper ", base::Printable(path),
-      "' prints Pando's, and 'pando snapshot from-zookeeper' converts the data"));
+  return absl::InvalidArgumentError(
+      absl::StrCat(base::FileDisplayName(path),
+                   " is a configuration of ZooKeeper: give it to --from-zookeeper. For a manual "
+                   "move, 'pando config from-zookeeper ",
+                   base::Printable(path),
+                   "' prints Pando's, and 'pando snapshot from-zookeeper' converts the data"));
 }
 
 // --- The command line -------------------------------------------------------------------------

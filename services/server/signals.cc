@@ -45,6 +45,12 @@ void BlockStopSignals() {
   CHECK(pthread_sigmask(SIG_BLOCK, &set, nullptr) == 0);
 }
 
+bool IsStopSignalPending() {
+  sigset_t pending;
+  CHECK(sigpending(&pending) == 0);
+  return sigismember(&pending, SIGINT) == 1 || sigismember(&pending, SIGTERM) == 1;
+}
+
 int WaitForStopSignal(const std::function<void()>& reload) {
   const sigset_t set = StopSignals();
   sigset_t with_reload = set;

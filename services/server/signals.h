@@ -15,6 +15,9 @@ void BlockReloadSignal();
 // before there are other threads.
 void BlockStopSignals();
 
+// Whether INT or TERM has arrived since BlockStopSignals.
+bool IsStopSignalPending();
+
 // Waits for INT or TERM and returns its number; until then, calls `reload` for each HUP. After that
 // a second INT or TERM ends the process at once, with status 128 + its number.
 int WaitForStopSignal(const std::function<void()>& reload = [] {});

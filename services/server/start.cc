@@ -95,7 +95,7 @@ absl::Status DamagedLog(const Config& config, const absl::Status& status) {
 //   load ── damaged ──► rebuild the tree, load ── damaged ──► set all data aside, load
 class Loader {
  public:
-  Loader(const Config& config, const OpenOptions& options, Opened* opened)
+  Loader(const Config& config, OpenOptions& options, Opened* opened)
       : config_(config), options_(options), opened_(*opened), disk_(opened->disk.get()) {}
 
   absl::Status LoadOrRepair();
@@ -114,7 +114,7 @@ class Loader {
   absl::Status StartEmpty(const Damage& damage);
 
   const Config& config_;
-  const OpenOptions& options_;
+  OpenOptions& options_;
   Opened& opened_;
   posix::PosixDisk* const disk_;
   std::optional<Damage> damage_;
@@ -227,8 +227,11 @@ absl::Status Loader::LoadTreeAndLog() {
     disk_->DropCached(kWalDir);
     replayed = wal::Replay(disk_, kWalDir, options.keep_from, options.tail_bytes_max);
   });
-  absl::StatusOr<std::unique_ptr<machine::Machine>> machine = LoadMachine(
-      config_, [this](const auto& read) { return opened_.state.tree->Load(read); }, mark);
+  absl::StatusOr<std::unique_ptr<machine::Machine>> machine = std::move(options_.restored);
+  if (*machine == nullptr || (*machine)->digest() != mark.digest) {
+    machine = LoadMachine(
+        config_, [this](const auto& read) { return opened_.state.tree->Load(read); }, mark);
+  }
   replay.Join();
   if (!machine.ok()) return Blame(DamagedPart::kTree, machine.status());
   PANDO_RETURN_IF_ERROR(CheckCanJoin(config_, **machine));
@@ -296,7 +299,7 @@ store::StateOptions StateOptionsOf(const Config& config, DamageRecord* record) {
   return options;
 }
 
-absl::StatusOr<Opened> OpenDataDir(const Config& config, const OpenOptions& options) {
+absl::StatusOr<Opened> OpenDataDir(const Config& config, OpenOptions options) {
   Opened opened;
   absl::StatusOr<std::unique_ptr<posix::PosixDisk>> disk = posix::PosixDisk::Open(
       config.data_dir, posix::PosixDisk::IfMissing::kCreate, config.disk_reserve_bytes);

@@ -45,11 +45,13 @@ struct OpenOptions {
   DamageRecord* record = nullptr;
   // What made the server restart. A tree or log that it names is not used again.
   std::optional<Damage> known;
+  // The state that this process has just restored into the data dir, or null.
+  std::unique_ptr<machine::Machine> restored;
 };
 
 // Opens the data dir, or creates it. Returns RESOURCE_EXHAUSTED if the disk is full, after deleting
 // what earlier crashes left.
-absl::StatusOr<Opened> OpenDataDir(const Config& config, const OpenOptions& options);
+absl::StatusOr<Opened> OpenDataDir(const Config& config, OpenOptions options);
 
 // Run pandod --check and --recover. Return the exit status: 0, or 1 after printing what is damaged.
 int CheckDataDir(const Config& config);

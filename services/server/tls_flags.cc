@@ -38,9 +38,27 @@ const Flag kTlsFlags[] = {
     {"tls-key", "FILE", nullptr,
      [](std::string_view t, Written* w) { return SetFile(t, &w->config.client_tls.key); },
      "PEM private key of --tls-cert"},
+    {"tls-key-password", "SOURCE", nullptr,
+     [](std::string_view t, Written* w) {
+       return SetPassword(t, "ssl.keyStore.password", &w->config.client_tls.key_password);
+     },
+     "Where the password of --tls-key is, if that is encrypted or a key store (JKS or PKCS #12): "
+     "file:PATH, env:NAME, or zookeeper:PATH of a zoo.cfg"},
     {"tls-client-ca", "FILE", nullptr,
      [](std::string_view t, Written* w) { return SetFile(t, &w->config.client_tls.ca); },
      "PEM certificates of CAs. Clients must present a certificate from one of them"},
+    {"tls-client-ca-password", "SOURCE", nullptr,
+     [](std::string_view t, Written* w) {
+       return SetPassword(t, "ssl.trustStore.password", &w->config.client_tls.ca_password);
+     },
+     "Where the password of --tls-client-ca is, if that is a key store"},
+    {"tls-client-crl", "FILE", nullptr,
+     [](std::string_view t, Written* w) { return SetFile(t, &w->config.client_tls.crl); },
+     "Revocation lists for the certificates of clients, with a current one from each CA. Reloaded "
+     "when it changes"},
+    {"http-tls", "SWITCH", "on",
+     [](std::string_view t, Written* w) { return SetSwitch(t, &w->config.http_uses_tls); },
+     "Whether --tls-cert enables TLS on the HTTP port too: on or off"},
     {"http-tls-client-ca", "FILE", nullptr,
      [](std::string_view t, Written* w) { return SetFile(t, &w->config.http_client_ca); },
      "PEM certificates of CAs for clients of the HTTP port. Without it, anyone who can reach the "
@@ -52,9 +70,25 @@ const Flag kTlsFlags[] = {
     {"peer-tls-key", "FILE", nullptr,
      [](std::string_view t, Written* w) { return SetFile(t, &w->config.peer_tls.key); },
      "PEM private key of --peer-tls-cert"},
+    {"peer-tls-key-password", "SOURCE", nullptr,
+     [](std::string_view t, Written* w) {
+       return SetPassword(t, "ssl.quorum.keyStore.password", &w->config.peer_tls.key_password);
+     },
+     "Where the password of --peer-tls-key is"},
     {"peer-tls-ca", "FILE", nullptr,
      [](std::string_view t, Written* w) { return SetFile(t, &w->config.peer_tls.ca); },
      "PEM certificates of the CAs that issued the servers' certificates"},
+    {"peer-tls-ca-password", "SOURCE", nullptr,
+     [](std::string_view t, Written* w) {
+       return SetPassword(t, "ssl.quorum.trustStore.password", &w->config.peer_tls.ca_password);
+     },
+     "Where the password of --peer-tls-ca is"},
+    {"peer-tls-crl", "FILE", nullptr,
+     [](std::string_view t, Written* w) { return SetFile(t, &w->config.peer_tls.crl); },
+     "Revocation lists for the certificates of servers"},
+    {"peer-tls-verify-hosts", "SWITCH", "on",
+     [](std::string_view t, Written* w) { return SetSwitch(t, &w->config.peer_tls.verify_hosts); },
+     "Whether a server's certificate must name its host: on or off"},
     {"peer-names", "NAME,…", nullptr,
      [](std::string_view t, Written* w) { return SetNames(t, &w->config.peer_names); },
      "Host names, or *.DOMAIN, of which a peer's certificate must have one. Without it, anyone "
@@ -72,9 +106,17 @@ absl::Status CheckTlsFlags(const Config& config) {
     return absl::InvalidArgumentError("--tls-cert and --tls-key must be used together");
   }
   for (const auto& [ca, flag] : {std::pair(&client.ca, "--tls-client-ca"),
+                                 std::pair(&client.key_password, "--tls-key-password"),
                                  std::pair(&config.http_client_ca, "--http-tls-client-ca")}) {
     if (ca->empty() || !client.certificate.empty()) continue;
     return absl::InvalidArgumentError(absl::StrCat(flag, " requires --tls-cert and --tls-key"));
+  }
+  if (client.ca.empty() && !(client.crl + client.ca_password).empty()) {
+    return absl::InvalidArgumentError(
+        "--tls-client-crl and --tls-client-ca-password require --tls-client-ca");
+  }
+  if (!config.http_uses_tls && !config.http_client_ca.empty()) {
+    return absl::InvalidArgumentError("--http-tls-client-ca cannot be used with --http-tls off");
   }
   if (config.zookeeper_tls && client.certificate.empty()) {
     return absl::InvalidArgumentError("--listen-zookeeper-tls requires --tls-cert and --tls-key");

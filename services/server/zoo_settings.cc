@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/read_file.h"
+#include "base/text.h"
 #include "migration/configuration.h"
 
 namespace pando::server {
@@ -23,6 +24,11 @@ const Flag kMoveFlags[] = {
     {"from-zookeeper", "FILE", nullptr, CheckOnlyText,
      "Take the place of the ZooKeeper server with this zoo.cfg, with its settings, ports and data. "
      "Other flags override its settings"},
+    {"accept-differences", "NAME,…", nullptr, CheckOnlyText,
+     "Settings of ZooKeeper that may be lost in the move. Any other that is not carried, and that "
+     "clients or monitors can notice, stops it"},
+    {"zookeeper-release", "VERSION", nullptr, CheckOnlyText,
+     "Release of the ZooKeeper that is replaced, for its defaults. Needed only for 3.4"},
 };
 
 // If the first is given, zoo.cfg's value for the second would contradict it.
@@ -62,7 +68,9 @@ absl::StatusOr<migration::Configuration> ConvertZooCfg(const NamedSettings& give
   return migration::ConvertConfiguration(
       *std::move(config), {.data_dir = given["data-dir"].value,
                            .host = advertised.ok() ? advertised->host : here.host_name,
-                           .jaas_file = given["sasl-users"].value});
+                           .jaas_file = given["sasl-users"].value,
+                           .release = given["zookeeper-release"].value,
+                           .is_manual = false});
 }
 
 absl::Status CheckGivenId(const std::string& given, const migration::ReplacedServer& replaced) {
@@ -86,10 +94,21 @@ void FillIn(const migration::Configuration& converted, const std::string& origin
     Setting& setting = settings[name];
     if (setting.given) {
       setting.hides_another = true;
-    } else if (std::ranges::find(displaced, name) == displaced.end()) {
+    } else if (value == "none" || std::ranges::find(displaced, name) == displaced.end()) {
       setting = {.value = value, .origin = origin};
     }
   }
+}
+
+// Leaves only the differences that stop the move.
+void DropAcceptedDifferences(const NamedSettings& given, migration::Configuration* converted) {
+  const std::vector<std::string_view> accepted = base::SplitList(given["accept-differences"].value);
+  std::erase_if(converted->replaced.differences, [&](const migration::Difference& difference) {
+    if (!difference.remedy.empty() && !given[difference.remedy].value.empty()) return true;
+    if (std::ranges::find(accepted, difference.name) == accepted.end()) return false;
+    converted->warnings.push_back(absl::StrCat(difference.name, " (accepted): ", difference.why));
+    return true;
+  });
 }
 
 }  // namespace
@@ -101,9 +120,15 @@ absl::StatusOr<std::optional<migration::ReplacedServer>> AddZooSettings(
   const NamedSettings named(flags, settings);
   const std::string file = named["from-zookeeper"].value;
   if (file.empty()) return std::optional<migration::ReplacedServer>();
-  const absl::StatusOr<migration::Configuration> converted = ConvertZooCfg(named);
+  absl::StatusOr<migration::Configuration> converted = ConvertZooCfg(named);
   if (!converted.ok()) return base::Annotate(converted.status(), "--from-zookeeper");
   PANDO_RETURN_IF_ERROR(CheckGivenId(named["id"].value, converted->replaced));
+  DropAcceptedDifferences(named, &*converted);
+  // The other servers know the host that a wildcard stands for, unless the operator names it.
+  const absl::StatusOr<Address> advertised = base::ParseAddress(named["advertise-peer"].value);
+  for (migration::ZooServer& server : converted->replaced.servers) {
+    if (server.id == converted->replaced.id && advertised.ok()) server.peer = *advertised;
+  }
   FillIn(*converted, base::FileDisplayName(file), named);
   settings->warnings.insert(settings->warnings.end(), converted->warnings.begin(),
                             converted->warnings.end());

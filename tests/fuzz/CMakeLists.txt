@@ -31,6 +31,7 @@ endforeach()
 
 target_link_libraries(sasl_users_fuzz PRIVATE pando_sasl)
 target_link_libraries(pem_fuzz PRIVATE pando_tls)
+target_link_libraries(takeover_fuzz PRIVATE pando_takeover)
 target_link_libraries(history_token_fuzz PRIVATE pando_history)
 # The server and the CLI are not built without gRPC, and their parsers do not need it.
 target_sources(config_file_fuzz PRIVATE ${CMAKE_SOURCE_DIR}/services/server/config_file.cc)

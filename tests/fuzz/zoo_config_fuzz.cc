@@ -1,5 +1,5 @@
-// Fuzzes zoo.cfg, its dynamic file and myid, which form feeds separate in the input. Whatever they
-// contain, the converted file must give pandod exactly the settings that were meant.
+// Fuzzes zoo.cfg, its dynamic file, myid and java.env, which form feeds separate in the input.
+// Whatever they contain, the converted file must give pandod exactly the settings that were meant.
 #include <string>
 #include <vector>
 
@@ -28,12 +28,13 @@ void CheckReadsBack(const Configuration& configuration) {
 }
 
 void Run(std::string_view bytes) {
-  std::vector<std::string> parts = absl::StrSplit(base::View(bytes), absl::MaxSplits('\f', 2));
-  parts.resize(3, "1");
+  std::vector<std::string> parts = absl::StrSplit(base::View(bytes), absl::MaxSplits('\f', 3));
+  parts.resize(4, "1");
   const Surroundings files{
       .exists = [](const std::string& path) { return path.size() % 2 == 0; },
       .read_text =
           [&](const std::string& path) {
+            if (path == "java.env") return base::DecodeText(parts[3]);
             return base::DecodeText(parts[path == "zoo.cfg" ? 0 : path.ends_with("myid") ? 2 : 1]);
           }};
   const absl::StatusOr<ZooConfig> config = ZooConfig::Read("zoo.cfg", std::nullopt, files);

@@ -101,7 +101,9 @@ Json ConfigurationJson(const migration::Configuration& configuration) {
   for (const auto& [key, why] : configuration.omissions) {
     omissions.push_back({{"key", key}, {"why", why}});
   }
-  return {{"settings", settings}, {"not_carried", omissions}, {"warnings", configuration.warnings}};
+  return {{"settings", settings},
+          {"not_carried", omissions},
+          {"warnings", configuration.WarningsAndDifferences()}};
 }
 
 absl::Status ConvertZooConfig(const Globals& globals, ZooConfigOptions options) {
@@ -116,7 +118,7 @@ absl::Status ConvertZooConfig(const Globals& globals, ZooConfigOptions options) 
                                         : migration::ConfigurationText(*configuration));
   // On a terminal, they are in sight already.
   if (::isatty(STDOUT_FILENO) == 0) {
-    for (const std::string& warning : configuration->warnings) Note(warning);
+    for (const std::string& warning : configuration->WarningsAndDifferences()) Note(warning);
   }
   return absl::OkStatus();
 }
@@ -146,6 +148,10 @@ void AddConfig(CommandLine* line) {
       ->type_name("NAME");
   command->add_option("--jaas", options->more.jaas_file, "Its JAAS file, if it uses SASL")
       ->type_name("FILE");
+  command
+      ->add_option("--zookeeper-release", options->more.release,
+                   "Its release, if that is 3.4, which has other defaults")
+      ->type_name("VERSION");
   command->footer(
       "The output is a file for `pandod --config`, with the same ports. Comments at its end list "
       "each key\nthat is not carried, and why.");
@@ -167,6 +173,13 @@ void AddSnapshotFromZooKeeper(CommandLine* line, CLI::App* snapshot) {
           ->type_name("DIR");
   command->add_flag("--keep-sessions", options->files.keep_sessions,
                     "Keep sessions and ephemeral nodes, so that running clients only reconnect");
+  command->add_flag("--stopped", options->files.stopped,
+                    "Trust that ZooKeeper has stopped, where the system cannot prove it");
+  command->add_flag(
+      "--reversible", options->files.move.reversible,
+      "Give new sessions ZooKeeper's guessable passwords, so that they survive a move back");
+  command->add_flag("--enforce-quotas", options->files.move.enforces_quotas,
+                    "ZooKeeper ran with enforceQuota");
   command
       ->add_flag("--without-log", options->files.without_log,
                  "Convert the newest snapshot alone, and lose the writes after it")

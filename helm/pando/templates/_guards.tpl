@@ -28,6 +28,7 @@
 {{- end -}}
 {{- range $flag, $instead := dict
       "id" "pod N is server N" "data-dir" "the data is on the volume of `persistence`"
+      "from-zookeeper" "put the image for ZooKeeper into its own StatefulSet" "http-tls" "the probes follow tls.enabled"
       "initial-cluster" "set initialReplicas" "join" "set replicas" "join-as" "every pod is a voter"
       "super-digest" "set admin.existingSecret"
       "listen-client" "the port is 7400" "listen-peer" "the port is 7401" "listen-http" "the port is 7402" -}}

@@ -6,6 +6,7 @@
 #include <limits>
 #include <optional>
 #include <set>
+#include <tuple>
 #include <utility>
 
 #include "absl/strings/ascii.h"
@@ -25,6 +26,7 @@ constexpr int64_t kJavaIntMax = std::numeric_limits<int32_t>::max();
 constexpr int64_t kTickMs = 3'000;
 constexpr int64_t kTimeoutTicksMin = 2;
 constexpr int64_t kTimeoutTicksMax = 20;
+constexpr int64_t kConnectionsPerAddress = 60;  // ZooKeeper's default
 // The most that --max-connections takes.
 constexpr int64_t kConnectionsMax = 1'000'000;
 
@@ -61,19 +63,24 @@ absl::Status ConvertTimeouts(Draft* draft) {
     return absl::InvalidArgumentError(absl::StrCat(
         "minSessionTimeout (", min_ms, " ms) is more than maxSessionTimeout (", max_ms, " ms)"));
   }
-  for (const auto& [name, ms] : {std::pair("zookeeper-min-session-timeout", min_ms),
-                                 std::pair("zookeeper-max-session-timeout", max_ms)}) {
+  for (const auto& [key, name, ms] :
+       {std::tuple("minSessionTimeout", "zookeeper-min-session-timeout", min_ms),
+        std::tuple("maxSessionTimeout", "zookeeper-max-session-timeout", max_ms)}) {
     const int64_t bounded =
         std::clamp(ms, model::kSessionTimeoutMsHardMin, model::kSessionTimeoutMsHardMax);
     draft->Set(name, MillisecondsText(bounded));
     if (bounded == ms) continue;
-    draft->Warn(absl::StrCat(name, " cannot be ", ms, " ms, as in ZooKeeper"));
+    draft->Differs(key, absl::StrCat(name, " cannot be ", ms, " ms, and is ", bounded, " ms"),
+                   name);
   }
   return absl::OkStatus();
 }
 
 void ConvertWords(Draft* draft) {
   const Property* const list = draft->from.Take("4lw.commands.whitelist");
+  if (list == nullptr && draft->IsRelease34()) {
+    draft->Set("zookeeper-words", "conf,cons,crst,dump,envi,isro,mntr,ruok,srst,srvr,stat,wchs");
+  }
   if (list == nullptr) return;
   // ZooKeeper always answers the first, and read-only clients need the second.
   std::set<std::string> words = {"srvr", "isro"};
@@ -87,7 +94,8 @@ void ConvertWords(Draft* draft) {
   }
   draft->Set("zookeeper-words", words.contains("*") ? "*" : absl::StrJoin(words, ","));
   if (unknown.empty()) return;
-  draft->omitted[list->key] = "in part; Pando does not answer " + absl::StrJoin(unknown, ", ");
+  draft->Differs(list->key, "Pando does not answer " + absl::StrJoin(unknown, ", "),
+                 "zookeeper-words");
 }
 
 void ConvertLimits(Draft* draft) {
@@ -95,8 +103,9 @@ void ConvertLimits(Draft* draft) {
     const uint64_t bounded = std::min(static_cast<uint64_t>(*bytes), model::kValueBytesHardMax);
     draft->Set("max-value-bytes", base::FormatBytes(bounded));
     if (bounded < static_cast<uint64_t>(*bytes)) {
-      draft->omitted["jute.maxbuffer"] =
-          "in part; the data of a node is limited to " + base::FormatBytes(bounded);
+      draft->Differs("jute.maxbuffer",
+                     "the data of a node is limited to " + base::FormatBytes(bounded),
+                     "max-value-bytes");
     }
   }
   if (const auto count = draft->from.TakeNumber("maxCnxns", -kJavaIntMax, kJavaIntMax)) {
@@ -106,9 +115,18 @@ void ConvertLimits(Draft* draft) {
       draft->omitted["maxCnxns"] = "Pando always has a limit: max-connections";
     }
   }
-  if (const auto count = draft->from.TakeNumber("maxClientCnxns", -kJavaIntMax, kJavaIntMax)) {
-    draft->Set("max-connections-per-address",
-               absl::StrCat(std::clamp<int64_t>(*count, 0, kConnectionsMax)));
+  const int64_t per_address = draft->from.TakeNumber("maxClientCnxns", -kJavaIntMax, kJavaIntMax)
+                                  .value_or(kConnectionsPerAddress);
+  draft->Set("max-connections-per-address",
+             absl::StrCat(std::clamp<int64_t>(per_address, 0, kConnectionsMax)));
+  constexpr char kContainerKey[] = "znode.container.checkIntervalMs";
+  if (const auto ms = draft->from.TakeNumber(kContainerKey, 1, kJavaIntMax)) {
+    const int64_t bounded = std::clamp<int64_t>(*ms, 1'000, 3'600'000);
+    draft->Set("container-lifetime", MillisecondsText(bounded));
+    if (bounded != *ms) {
+      draft->Differs(kContainerKey, "an empty container stays for " + MillisecondsText(bounded),
+                     "container-lifetime");
+    }
   }
   const Property* const quotas = draft->from.Find("enforceQuota");
   draft->to.replaced.enforces_quotas =
@@ -117,6 +135,11 @@ void ConvertLimits(Draft* draft) {
 }
 
 void ListOmissions(Draft* draft) {
+  for (const Property& script : draft->from.unread_scripts()) {
+    draft->Differs(script.key, script.origin +
+                                   " is not a plain assignment, and Pando runs no script: options "
+                                   "of the JVM may be missing or wrong");
+  }
   for (const Property& property : draft->from.properties()) {
     std::string why;
     if (draft->from.IsOverridden(property)) {
@@ -125,7 +148,9 @@ void ListOmissions(Draft* draft) {
                found != draft->omitted.end()) {
       why = found->second;
     } else if (!draft->from.IsUsed(property.key)) {
-      why = property.value.empty() ? "it has no value" : WhyOmitted(property.key);
+      const Omitted omitted = WhyOmitted(property.key, property.value);
+      why = omitted.why;
+      if (omitted.noticeable) draft->Differs(property.key, why, omitted.remedy);
     }
     if (!why.empty()) draft->to.omissions.push_back({property.key, std::move(why)});
   }
@@ -144,6 +169,13 @@ absl::StatusOr<Configuration> ConvertConfiguration(ZooConfig config,
                                                    const ConfigurationOptions& options) {
   Draft draft{.from = std::move(config), .options = options};
   draft.to.replaced = draft.from.server();
+  draft.to.replaced.release = options.release;
+  const std::string& release = options.release;
+  if (!release.empty() && (release.size() < 3 || !release.starts_with("3.") ||
+                           release.find_first_not_of("0123456789.") != release.npos)) {
+    return absl::InvalidArgumentError(absl::StrCat("--zookeeper-release ", base::Quoted(release),
+                                                   " is not a version such as 3.4 or 3.9.5"));
+  }
   ChooseDataDir(&draft);
   PANDO_RETURN_IF_ERROR(ConvertEnsemble(&draft));
   PANDO_RETURN_IF_ERROR(ConvertTimeouts(&draft));
@@ -161,13 +193,20 @@ absl::StatusOr<Configuration> ConvertConfiguration(ZooConfig config,
   return std::move(draft.to);
 }
 
+std::vector<std::string> Configuration::WarningsAndDifferences() const {
+  std::vector<std::string> all = warnings;
+  for (const Difference& one : replaced.differences) all.push_back(one.name + ": " + one.why);
+  return all;
+}
+
 std::string ConfigurationText(const Configuration& configuration) {
   std::string text = "# For `pandod --config`, converted from ZooKeeper's configuration.\n";
   for (const Configuration::Setting& setting : configuration.settings) {
     absl::StrAppend(&text, setting.name, " = ", SettingValueText(setting.value), "\n");
   }
-  if (!configuration.warnings.empty()) text += "\n# Before you start:\n";
-  for (const std::string& warning : configuration.warnings) {
+  const std::vector<std::string> warnings = configuration.WarningsAndDifferences();
+  if (!warnings.empty()) text += "\n# Before you start:\n";
+  for (const std::string& warning : warnings) {
     absl::StrAppend(&text, "#   ", base::Printable(warning), "\n");
   }
   text += "\n# Not carried:\n";
@@ -175,9 +214,7 @@ std::string ConfigurationText(const Configuration& configuration) {
     absl::StrAppend(&text, "#   ", base::Printable(omission.key), ": ",
                     base::Printable(omission.why), "\n");
   }
-  return text +
-         "# Not read: options of the JVM, such as -Djute.maxbuffer and the superDigest in "
-         "java.env.\n";
+  return text;
 }
 
 }  // namespace pando::migration

@@ -1,6 +1,6 @@
 // Converts the configuration of a ZooKeeper server to that of the pandod that replaces it, on the
 // same ports. The result always starts a pandod: a setting that needs something which zoo.cfg does
-// not have, such as a certificate in PEM, is left out with a warning.
+// not have, such as the users of SASL, is left out and listed in ReplacedServer::differences.
 #ifndef PANDO_MIGRATION_CONFIGURATION_H_
 #define PANDO_MIGRATION_CONFIGURATION_H_
 
@@ -16,7 +16,9 @@ namespace pando::migration {
 struct ConfigurationOptions {
   std::string data_dir;   // Pando's; empty: "pando" in ZooKeeper's
   std::string host;       // takes the place of 0.0.0.0 in a line server.N
-  std::string jaas_file;  // may be empty
+  std::string jaas_file;  // empty: that of the JVM's options, if they have one
+  std::string release;    // of ZooKeeper, such as "3.4.14"; empty: 3.5 or newer
+  bool is_manual = true;  // false for a takeover, which needs no warnings about its own steps
 };
 
 struct Configuration {
@@ -34,6 +36,8 @@ struct Configuration {
   std::vector<Omission> omissions;
   // What the operator has to do or to know before the start.
   std::vector<std::string> warnings;
+
+  std::vector<std::string> WarningsAndDifferences() const;
 };
 
 // INVALID_ARGUMENT: a value is malformed, or Pando cannot have such an ensemble.

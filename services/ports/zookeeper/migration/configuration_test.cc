@@ -56,6 +56,10 @@ class ConfigurationTest : public ::testing::Test {
                               [&](const std::string& path) -> absl::StatusOr<std::string> {
                                 if (files_.contains(path)) return files_[path];
                                 return absl::NotFoundError("cannot read " + path);
+                              },
+                              [&](const std::string& name) {
+                                return variables_.contains(name) ? std::optional(variables_[name])
+                                                                 : std::nullopt;
                               }};
     absl::StatusOr<ZooConfig> config = ZooConfig::Read("conf/zoo.cfg", id_, system);
     if (!config.ok()) return config.status();
@@ -77,6 +81,13 @@ class ConfigurationTest : public ::testing::Test {
     return omissions;
   }
 
+  Strings Differences(const std::string& lines) {
+    EXPECT_EQ(Try(lines), absl::OkStatus());
+    Strings differences;
+    for (const Difference& one : result_.replaced.differences) differences[one.name] = one.why;
+    return differences;
+  }
+
   std::string Refusal(const std::string& lines) {
     const absl::Status status = Try(lines);
     EXPECT_TRUE(absl::IsInvalidArgument(status)) << lines;
@@ -84,6 +95,7 @@ class ConfigurationTest : public ::testing::Test {
   }
 
   Strings files_ = {{"/zk/myid", "2\n"}};
+  Strings variables_;
   std::optional<int64_t> id_;
   ConfigurationOptions options_ = {.host = "here"};
   Configuration result_;
@@ -99,7 +111,9 @@ TEST_F(ConfigurationTest, CarriesAnEnsemble) {
                      {"advertise-peer", "b:2888"},
                      {"initial-cluster", "1=a:2888,2=b:2888,3=c:2888"},
                      {"listen-zookeeper", "0.0.0.0:2181"},
-                     {"advertise-zookeeper", "b:2181"},
+                     {"advertise-zookeeper", "none"},
+                     {"listen-zookeeper-admin", "0.0.0.0:8080"},
+                     {"max-connections-per-address", "60"},
                      {"listen-client", "127.0.0.1:7400"},
                      {"listen-http", "127.0.0.1:7402"},
                      {"zookeeper-min-session-timeout", "4s"},
@@ -108,7 +122,7 @@ TEST_F(ConfigurationTest, CarriesAnEnsemble) {
                      {"zookeeper-enable", "reconfig"},
                      {"max-value-bytes", "2MiB"}}));
   EXPECT_THAT(Omissions(), ElementsAre(Key("dataDir"), Key("initLimit")));
-  EXPECT_THAT(result_.warnings, IsEmpty());
+  EXPECT_THAT(result_.WarningsAndDifferences(), IsEmpty());
 }
 
 TEST_F(ConfigurationTest, ReadsTheDynamicFileAlsoBesideACopy) {
@@ -118,7 +132,8 @@ TEST_F(ConfigurationTest, ReadsTheDynamicFileAlsoBesideACopy) {
   const std::string lines = "dynamicConfigFile=/etc/zookeeper/zoo.cfg.dynamic.1";
   EXPECT_THAT(Settings(lines),
               IsSupersetOf(Strings{{"initial-cluster", "1=[::a]:2888,2=[::b]:2888"},
-                                   {"listen-zookeeper", "[::]:2182"}}));
+                                   {"listen-zookeeper", "[::]:2182"},
+                                   {"advertise-zookeeper", "[::b]:2182"}}));
   EXPECT_THAT(Omissions(), AllOf(Contains(Key("server.2")), Contains(Key("server.3"))));
   id_ = 3;
   EXPECT_THAT(Settings(lines), AllOf(Contains(Pair("join", "[::a]:2888,[::b]:2888")),
@@ -138,21 +153,87 @@ TEST_F(ConfigurationTest, ReplacesIdsAndHostsThatPandoCannotHave) {
       Settings("clientPort=1\nserver.0=0.0.0.0:2:3\nserver.1=b:2:3\nserver.70000=c:2:3"),
       IsSupersetOf(Strings{
           {"id", "2"}, {"listen-peer", "0.0.0.0:2"}, {"initial-cluster", "2=here:2,1=b:2,3=c:2"}}));
-  EXPECT_THAT(result_.warnings, ElementsAre(HasSubstr("server 0 becomes server 2"),
-                                            HasSubstr("server 70000"), HasSubstr("--host")));
+  EXPECT_THAT(result_.WarningsAndDifferences(),
+              ElementsAre(HasSubstr("--host"), HasSubstr("server 0 becomes server 2"),
+                          HasSubstr("server 70000")));
 }
 
-TEST_F(ConfigurationTest, CarriesTlsOnlyFromPem) {
+TEST_F(ConfigurationTest, CarriesTlsWithoutShowingPasswords) {
   const std::string port = "clientPort=1\nsecureClientPort=2281\nssl.trustStore.location=ca.pem\n";
   EXPECT_THAT(Settings(port + "ssl.keyStore.location=own.pem"),
               IsSupersetOf(Strings{{"listen-zookeeper-tls", "0.0.0.0:2281"},
                                    {"tls-key", "own.pem"},
                                    {"tls-client-ca", "ca.pem"}}));
   EXPECT_THAT(Settings(port + "ssl.keyStore.location=own.jks\nssl.keyStore.password=hush"),
-              Not(Contains(Key("listen-zookeeper-tls"))));
-  EXPECT_THAT(result_.warnings, ElementsAre(HasSubstr("clients with TLS cannot connect")));
-  EXPECT_THAT(ConfigurationText(result_),
-              AllOf(HasSubstr("ssl.keyStore.password: "), Not(HasSubstr("hush"))));
+              Contains(Pair("tls-key-password", HasSubstr("zookeeper:/"))));
+  EXPECT_THAT(ConfigurationText(result_), Not(HasSubstr("hush")));
+  EXPECT_THAT(Differences(port + "ssl.keyStore.location=own.bcfks"),
+              ElementsAre(Pair("secureClientPort", HasSubstr("clients with TLS cannot connect"))));
+}
+
+TEST_F(ConfigurationTest, TellsNoticeableSettingsFromHarmlessOnes) {
+  for (const std::string line :
+       {"skipACL=yes", "localSessionsEnabled=true", "authProvider.1=com.example.Ldap",
+        "ssl.crl=true", "client.portUnification=true", "admin.forceHttps=true",
+        "quorum.auth.enableSasl=true", "ssl.ofTomorrow=1", "newAuthMode=x",
+        "ssl.enabledProtocols=TLSv1.3", "DigestAuthenticationProvider.digestAlg=MD5", "weight.1=2",
+        "metricsProvider.className=com.example.Statsd"}) {
+    EXPECT_THAT(Differences(line), ElementsAre(Key(line.substr(0, line.find('=')))));
+  }
+  EXPECT_THAT(
+      Differences(
+          "skipACL=no\nlocalSessionsEnabled=False\nssl.crl=false\nsnapCount=5\nofTomorrow=1\n"
+          "ssl.protocol=TLSv1.2\ndigest.enabled=true\nrequireClientAuthScheme=sasl\n"
+          "authProvider.1=org.apache.zookeeper.server.auth.X509AuthenticationProvider"),
+      IsEmpty());
+}
+
+TEST_F(ConfigurationTest, CarriesTheDefaultsOfTheRelease) {
+  EXPECT_THAT(Settings("metricsProvider.className=a.PrometheusMetricsProvider"),
+              Contains(Pair("listen-http", "0.0.0.0:7000")));
+  options_.release = "3.4.14";
+  EXPECT_THAT(Settings(""), AllOf(Contains(Pair("zookeeper-words", HasSubstr("mntr,ruok"))),
+                                  Not(Contains(Key("listen-zookeeper-admin")))));
+  options_.release = "latest";
+  EXPECT_THAT(Refusal(""), HasSubstr("is not a version"));
+}
+
+TEST_F(ConfigurationTest, ReadsTheOptionsOfTheJvm) {
+  variables_["JVMFLAGS"] = "-Xmx1g -Djute.maxbuffer=2097152 -Dzookeeper.maxCnxns=5";
+  files_["conf/java.env"] = R"(#!/bin/sh
+WORDS='ruok,mntr'; export WORDS  # for the probes
+export SERVER_JVMFLAGS="-Dzookeeper.4lw.commands.whitelist=${WORDS} \
+  -Djava.security.auth.login.config=$ZOOCFGDIR/jaas.conf"
+JVMFLAGS="$JVMFLAGS -Dzookeeper.tickTime=1 -DmaxClientCnxns=1"
+)";
+  EXPECT_THAT(Settings("maxCnxns=7"),
+              IsSupersetOf(Strings{{"max-value-bytes", "2MiB"},
+                                   {"max-connections", "7"},
+                                   {"zookeeper-words", "isro,mntr,ruok,srvr"},
+                                   {"sasl-users", "conf/jaas.conf"},
+                                   {"zookeeper-min-session-timeout", "6s"},
+                                   {"max-connections-per-address", "60"}}));
+  EXPECT_THAT(Differences(""), IsEmpty());
+  for (const char* script :
+       {"\n. ./more", "\nA=$(cat a)", "\nif true; then\nA=1\nfi", "\nA='open"}) {
+    files_["conf/java.env"] = script;
+    EXPECT_THAT(Differences(""), ElementsAre(Pair("java.env", HasSubstr("conf/java.env:2 "))));
+  }
+  files_["conf/java.env"] = "JVMFLAGS+=' -Dzookeeper.skipACL=yes -javaagent:jmx.jar'";
+  EXPECT_THAT(Differences(""), ElementsAre(Key("javaagent"), Key("skipACL")));
+}
+
+TEST_F(ConfigurationTest, NoticesAReconfigThatHasNotEnded) {
+  files_["now"] = files_["conf/zoo.cfg.dynamic.next"] = "server.1=a:1:2\nserver.2=b:1:2\n";
+  EXPECT_THAT(Differences("dynamicConfigFile=now"), IsEmpty());
+  files_["conf/zoo.cfg.dynamic.next"] += "server.3=c:1:2\n";
+  EXPECT_THAT(Differences("dynamicConfigFile=now"), ElementsAre(Key("dynamicConfigFile")));
+}
+
+TEST_F(ConfigurationTest, NamesTheFilesOfOtherPrograms) {
+  EXPECT_THAT(Refusal("dataDir=\n<clickhouse>\n  <keeper_server>"), HasSubstr("ClickHouse Keeper"));
+  EXPECT_THAT(Refusal("dataDir=\nservices:\n  zoo1:\n    image: zookeeper"),
+              HasSubstr("a compose file"));
 }
 
 TEST_F(ConfigurationTest, CarriesSaslOnlyWithItsUsers) {
@@ -161,7 +242,8 @@ TEST_F(ConfigurationTest, CarriesSaslOnlyWithItsUsers) {
       "sessionRequireClientSASLAuth=true";
   EXPECT_THAT(Settings(lines), Not(Contains(Key("require-auth"))));
   EXPECT_THAT(Omissions(), Contains(Pair("superUser.1", HasSubstr("--jaas"))));
-  EXPECT_THAT(result_.warnings, ElementsAre(HasSubstr("clients need no authentication")));
+  EXPECT_THAT(result_.WarningsAndDifferences(),
+              Contains(HasSubstr("clients need no authentication")));
   options_.jaas_file = "/jaas";
   EXPECT_THAT(Settings(lines), IsSupersetOf(Strings{{"sasl-users", "/jaas"},
                                                     {"sasl-super-users", "a,b"},

@@ -68,7 +68,7 @@ absl::Status ListFiles(const std::string& folder, std::string_view prefix, std::
        entry.increment(error)) {
     const std::string path = entry->path().string();
     const std::string name = entry->path().filename().string();
-    if (!name.starts_with(prefix) || name == kFenceFile) continue;
+    if (!name.starts_with(prefix) || name.starts_with(kFenceFile)) continue;
     const std::optional<Zxid> zxid = ParseFileZxid(
         static_cast<std::string_view>(name).substr(prefix.size()), prefix == kSnapshotPrefix);
     if (!zxid) {
@@ -130,17 +130,20 @@ absl::StatusOr<DataDir> ListDataDir(const std::string& data_dir,
 }
 
 // A read lease is refused while the file is open for writing, also in another container.
-bool IsBeingWritten(const DataDir& dir) {
+std::optional<bool> IsBeingWritten(const DataDir& dir) {
   if (dir.logs.empty()) return false;
   const int fd = ::open(dir.logs.back().path.c_str(), O_RDONLY | O_CLOEXEC);
-  if (fd < 0) return false;
+  if (fd < 0) return std::nullopt;
   struct statfs volume = {};
   // These refuse leases for reasons of their own.
   const bool remote = ::fstatfs(fd, &volume) != 0 || volume.f_type == NFS_SUPER_MAGIC ||
                       volume.f_type == CIFS_SUPER_MAGIC || volume.f_type == SMB2_SUPER_MAGIC;
   // A writer that comes before the close breaks the lease with a signal: one that is ignored.
-  const bool written = !remote && ::fcntl(fd, F_SETSIG, SIGURG) == 0 &&
-                       ::fcntl(fd, F_SETLEASE, F_RDLCK) != 0 && errno == EAGAIN;
+  std::optional<bool> written;
+  if (!remote && ::fcntl(fd, F_SETSIG, SIGURG) == 0) {
+    const bool leased = ::fcntl(fd, F_SETLEASE, F_RDLCK) == 0;
+    if (leased || errno == EAGAIN) written = !leased;
+  }
   ::close(fd);
   return written;
 }
@@ -149,7 +152,7 @@ bool SameFiles(const DataDir& a, const DataDir& b) {
   const auto same = [](const File& x, const File& y) {
     return x.path == y.path && x.bytes == y.bytes && x.modified_ns == y.modified_ns;
   };
-  return std::ranges::equal(a.snapshots, b.snapshots, same) &&
+  return a.epoch == b.epoch && std::ranges::equal(a.snapshots, b.snapshots, same) &&
          std::ranges::equal(a.logs, b.logs, same);
 }
 

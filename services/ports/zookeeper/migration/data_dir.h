@@ -19,7 +19,7 @@
 namespace pando::migration {
 
 // A file of this name in a folder version-2 keeps ZooKeeper from starting: it takes the file for
-// its newest log, and cannot read it (docs/formats/data-dir.md).
+// its newest log, and cannot read it (docs/formats/takeover.md).
 inline constexpr char kFenceFile[] = "log.7fffffffffffffff";
 inline constexpr char kVersionFolder[] = "version-2";
 
@@ -47,8 +47,8 @@ absl::StatusOr<DataDir> ListDataDir(const std::string& data_dir,
                                     const std::optional<std::string>& log_dir);
 
 // Whether a process has the newest log open for writing. ZooKeeper takes no lock, and the kernel
-// tells only the file's owner and root, and only on a local file system; otherwise returns false.
-bool IsBeingWritten(const DataDir& dir);
+// tells only the file's owner and root, and only on a local file system; otherwise returns none.
+std::optional<bool> IsBeingWritten(const DataDir& dir);
 
 // Whether two listings have the same files, unchanged.
 bool SameFiles(const DataDir& a, const DataDir& b);

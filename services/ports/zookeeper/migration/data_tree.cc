@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <array>
+#include <future>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -21,14 +22,9 @@ absl::string_view SiblingsKey(std::string_view path) {
   return base::View(path.substr(0, path.rfind('/')));
 }
 
-uLong Crc32(uLong before, std::string_view bytes) {
-  // For a null pointer, zlib returns the initial value.
-  if (bytes.empty()) return before;
-  return ::crc32_z(before, reinterpret_cast<const Bytef*>(bytes.data()), bytes.size());
-}
-
-// As ZooKeeper's DigestCalculator: the CRC-32 of the path, the data and the Stat.
-uint64_t NodeDigest(uLong path_crc, const Node& node) {
+// As ZooKeeper's DigestCalculator: the CRC-32 of the path, the data and the Stat. `bytes` has the
+// path, and gets the rest appended, because zlib is slow on short pieces.
+uint64_t NodeDigest(std::string* bytes, const Node& node) {
   std::array<char, 60> stat = {};
   size_t size = 0;
   const auto append = [&](auto number) {
@@ -41,7 +37,9 @@ uint64_t NodeDigest(uLong path_crc, const Node& node) {
   }
   for (const int32_t number : {node.version, node.creates, node.acl_version}) append(number);
   append(node.owner);
-  return Crc32(node.data ? Crc32(path_crc, *node.data) : path_crc, {stat.data(), size});
+  if (node.data) *bytes += *node.data;
+  bytes->append(stat.data(), size);
+  return ::crc32_z(0, reinterpret_cast<const Bytef*>(bytes->data()), bytes->size());
 }
 
 }  // namespace
@@ -127,14 +125,23 @@ const Node* DataTree::Find(std::string_view path) const {
 }
 
 uint64_t DataTree::Digest() const {
-  // The root's path counts as empty.
-  uint64_t digest = NodeDigest(0, root_);
-  for (const auto& [parent, children] : children_) {
-    if (model::IsWithin(parent, model::kZooKeeperPath)) continue;
-    const uLong prefix_crc = Crc32(Crc32(0, parent), "/");
-    for (const auto& [name, node] : children) digest += NodeDigest(Crc32(prefix_crc, name), node);
-  }
-  return digest;
+  // Clients wait for this during a takeover, so each of two threads takes every other node.
+  const auto half = [this](bool take) {
+    uint64_t digest = 0;
+    std::string bytes;
+    for (const auto& [parent, children] : children_) {
+      if (model::IsWithin(parent, model::kZooKeeperPath)) continue;
+      for (const auto& [name, node] : children) {
+        take = !take;
+        if (take) digest += NodeDigest(&bytes.assign(parent).append("/").append(name), node);
+      }
+    }
+    return digest;
+  };
+  std::future<uint64_t> other_half = std::async(half, true);
+  std::string root_path;  // it counts as empty
+  const uint64_t digest = NodeDigest(&root_path, root_) + half(false);
+  return digest + other_half.get();
 }
 
 }  // namespace pando::migration

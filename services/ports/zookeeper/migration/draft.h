@@ -17,10 +17,17 @@ struct Draft {
     to.settings.push_back({std::move(name), std::move(value)});
   }
   void Warn(std::string text) { to.warnings.push_back(std::move(text)); }
+  void Differs(std::string name, std::string why, std::string remedy = {}) {
+    omitted[name] = why;
+    to.replaced.differences.push_back({std::move(name), std::move(why), std::move(remedy)});
+  }
+  // ZooKeeper 3.4 has no AdminServer, and answers nearly all four-letter words by default.
+  bool IsRelease34() const { return (options.release + ".").starts_with("3.4."); }
 
   ZooConfig from;
   ConfigurationOptions options;
   Configuration to;
+  bool has_http_clients = false;  // listen-http is a port of ZooKeeper, which has no TLS
   // Keys that were looked at, but are not carried or only in part, and why.
   std::map<std::string, std::string> omitted;
 };

@@ -18,6 +18,9 @@ namespace {
 // machine get them in steps, as from `pando dev`.
 constexpr int kFirstPort = 7400;
 constexpr int kPortStep = 10;
+// ZooKeeper's defaults.
+constexpr int kAdminServerPort = 8080;
+constexpr int kPrometheusPort = 7000;
 
 bool IsOnThisMachine(const base::Address& address) {
   const std::string host = base::CanonicalHost(address.host);
@@ -49,18 +52,19 @@ base::Address Reachable(base::Address address, const Draft& draft) {
 absl::Status ConvertMembers(const ZooServer& own, Draft* draft) {
   for (const ZooServer& server : draft->from.servers()) {
     if (std::cmp_equal(server.id, server.pando_id.value())) continue;
-    draft->Warn(absl::StrCat("server ", server.id, " becomes server ", server.pando_id.value(),
-                             ": Pando's ids are 1 to ", kServerIdMax));
+    draft->Differs(absl::StrCat("server.", server.id),
+                   absl::StrCat("server ", server.id, " becomes server ", server.pando_id.value(),
+                                ": Pando's ids are 1 to ", kServerIdMax));
   }
   std::vector<std::string> voters;
   for (const ZooServer& server : draft->from.servers()) {
     const std::string key = absl::StrCat("server.", server.id);
     const std::string peer = Reachable(server.peer, *draft).ToString();
-    if (server.peer.is_wildcard()) {
+    if (server.peer.is_wildcard() && draft->options.is_manual) {
       draft->Warn(absl::StrCat(key, " has no host name, so it is ", peer,
                                " here. All servers need the same list: see --host"));
     }
-    if (server.more_addresses) draft->omitted[key] = "only its first address is carried";
+    if (server.more_addresses) draft->Differs(key, "only its first address is carried");
     if (!server.observer) {
       voters.push_back(own.observer ? peer : absl::StrCat(server.pando_id.value(), "=", peer));
     } else if (&server != &own) {
@@ -72,6 +76,13 @@ absl::Status ConvertMembers(const ZooServer& own, Draft* draft) {
         voters.size(), " servers are not observers, but an ensemble of Pando has 1 to ",
         model::kVotersMax, " voters: change the lines server.N"));
   }
+  draft->to.replaced.has_weighted_quorums =
+      !draft->from.FindNumbered("group").empty() || !draft->from.FindNumbered("weight").empty();
+  if (draft->from.HasPendingReconfig()) {
+    draft->Differs("dynamicConfigFile",
+                   "the file .dynamic.next beside zoo.cfg has other members, so a reconfig has not "
+                   "ended on this server: let ZooKeeper run until it has");
+  }
   base::Address listen = own.peer;
   if (draft->from.TakeFlag("quorumListenOnAllIPs")) listen.host = "0.0.0.0";
   draft->Set("listen-peer", ForFamilyOf(&own, listen).ToString());
@@ -80,7 +91,7 @@ absl::Status ConvertMembers(const ZooServer& own, Draft* draft) {
   }
   draft->Set("advertise-peer", Reachable(own.peer, *draft).ToString());
   draft->Set(own.observer ? "join" : "initial-cluster", absl::StrJoin(voters, ","));
-  if (own.observer) {
+  if (own.observer && draft->options.is_manual) {
     draft->Warn(
         "this observer joins as a learner and gets the data from the voters: restore no backup "
         "for it");
@@ -101,17 +112,29 @@ void ConvertPorts(Draft* draft) {
     draft->Warn("there is no clientPort, so the port without TLS is open only to this machine");
   }
   draft->Set("listen-zookeeper", ForFamilyOf(own, client.value_or(local(3))).ToString());
-  // Clients such as Curator take their list of servers from /zookeeper/config.
-  if (own != nullptr && client && client->is_wildcard()) {
+  // Curator replaces its connection string by the addresses in /zookeeper/config, if that has any.
+  if (own == nullptr || !own->client) {
+    draft->Set("advertise-zookeeper", "none");
+  } else if (client->is_wildcard()) {
     draft->Set("advertise-zookeeper", Reachable({own->peer.host, client->port}, *draft).ToString());
   }
   draft->Set("listen-client", local(0).ToString());
 
-  std::optional<base::Address> http =
-      from.TakeAddress("metricsProvider.httpHost", "metricsProvider.httpPort");
-  if (!http && from.TakeFlag("admin.enableServer", /*if_missing=*/true)) {
-    http = from.TakeAddress("admin.serverAddress", "admin.serverPort");
+  std::optional<base::Address> http;
+  const Property* const provider = from.Find("metricsProvider.className");
+  if (provider == nullptr || provider->value.ends_with(".PrometheusMetricsProvider")) {
+    from.Take("metricsProvider.className");
+    http = from.TakeAddress("metricsProvider.httpHost", "metricsProvider.httpPort",
+                            provider != nullptr ? kPrometheusPort : 0);
   }
+  if (from.TakeFlag("admin.enableServer", /*if_missing=*/true) && !draft->IsRelease34()) {
+    const std::optional<base::Address> admin =
+        from.TakeAddress("admin.serverAddress", "admin.serverPort", kAdminServerPort);
+    if (admin) draft->Set("listen-zookeeper-admin", ForFamilyOf(own, *admin).ToString());
+    // The default port is often another program's, which must not keep the server from starting.
+    if (!http && from.Find("admin.serverPort") != nullptr) http = admin;
+  }
+  draft->has_http_clients = http.has_value();
   draft->Set("listen-http", ForFamilyOf(own, http.value_or(local(2))).ToString());
 }
 

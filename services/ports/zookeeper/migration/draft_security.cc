@@ -1,14 +1,17 @@
 // The part of a configuration that says who may connect. Whatever protects ZooKeeper and is not
-// carried gets a warning.
+// carried is a Difference.
 #include <algorithm>
+#include <filesystem>
 #include <optional>
 #include <set>
+#include <system_error>
 #include <vector>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/strip.h"
 #include "acl/digest.h"
 #include "base/text.h"
 #include "migration/draft.h"
@@ -16,38 +19,52 @@
 namespace pando::migration {
 namespace {
 
-constexpr char kNeedsJaas[] = "it needs the users of SASL: name ZooKeeper's JAAS file with --jaas";
+constexpr char kNeedsJaas[] =
+    "it needs the users of SASL: name ZooKeeper's JAAS file with --jaas, or --sasl-users of pandod";
 
 bool HasValue(const ZooConfig& config, std::string_view key, absl::string_view value) {
   const Property* const property = config.Find(key);
   return property != nullptr && absl::EqualsIgnoreCase(property->value, value);
 }
 
-// Returns the file of `store`, such as "ssl.keyStore", if it is PEM without a password.
-std::optional<std::string> FindPem(const ZooConfig& config, const std::string& store) {
+// Sets `flag` to the place of the password `key`, so that no converted file has the password.
+void ConvertPassword(const std::string& key, const std::string& flag, Draft* draft) {
+  const Property* const password = draft->from.Take(key);
+  const std::string& zoo_cfg = draft->from.server().config_file;
+  std::error_code error;
+  if (const Property* const file = draft->from.Take(key + "Path")) {
+    draft->Set(flag, "file:" + file->value);
+  } else if (password != nullptr && zoo_cfg == "-") {
+    draft->Differs(key, "pandod cannot read it from the standard input: set " + flag, flag);
+  } else if (password != nullptr) {
+    draft->Set(flag, "zookeeper:" + std::filesystem::absolute(zoo_cfg, error).string());
+  }
+}
+
+// Returns the file of `store`, such as "ssl.keyStore", if Pando can read its type.
+std::optional<std::string> FindStore(const ZooConfig& config, const std::string& store) {
   const Property* const file = config.Find(store + ".location");
-  if (file == nullptr) return std::nullopt;
-  const bool is_pem = config.Find(store + ".type") != nullptr
-                          ? HasValue(config, store + ".type", "PEM")
-                          : absl::EndsWithIgnoreCase(file->value, ".pem");
-  const bool locked =
-      store.ends_with("keyStore") && (config.Find(store + ".password") != nullptr ||
-                                      config.Find(store + ".passwordPath") != nullptr);
-  return is_pem && !locked ? std::optional(file->value) : std::nullopt;
+  if (file == nullptr || HasValue(config, store + ".type", "BCFKS") ||
+      absl::EndsWithIgnoreCase(file->value, ".bcfks")) {
+    return std::nullopt;
+  }
+  return file->value;
 }
 
 // Sets `flags`cert and `flags`key, and `ca_flag` unless it is empty. `keys` is "ssl." or
-// "ssl.quorum.". Returns false, and sets nothing, if a store is not PEM.
+// "ssl.quorum.". Returns false, and sets nothing, if a store is missing or of an unknown type.
 bool ConvertStores(const std::string& keys, const std::string& flags, const std::string& ca_flag,
                    Draft* draft) {
-  const std::optional<std::string> own = FindPem(draft->from, keys + "keyStore");
-  const std::optional<std::string> trusted = FindPem(draft->from, keys + "trustStore");
+  const std::optional<std::string> own = FindStore(draft->from, keys + "keyStore");
+  const std::optional<std::string> trusted = FindStore(draft->from, keys + "trustStore");
   if (!own || (!ca_flag.empty() && !trusted)) return false;
   draft->Set(flags + "cert", *own);
   draft->Set(flags + "key", *own);
+  ConvertPassword(keys + "keyStore.password", flags + "key-password", draft);
   for (const char* key : {"keyStore.location", "keyStore.type"}) draft->from.Take(keys + key);
   if (ca_flag.empty()) return true;
   draft->Set(ca_flag, *trusted);
+  ConvertPassword(keys + "trustStore.password", ca_flag + "-password", draft);
   for (const char* key : {"trustStore.location", "trustStore.type"}) draft->from.Take(keys + key);
   return true;
 }
@@ -62,63 +79,84 @@ bool ConvertClientTls(Draft* draft) {
   const bool wanted = HasValue(from, "ssl.clientAuth", "want");
   const bool required = !wanted && !HasValue(from, "ssl.clientAuth", "none");
   if (!ConvertStores("ssl.", "tls-", required ? "tls-client-ca" : "", draft)) {
-    for (const char* key : {"secureClientPort", "secureClientPortAddress"}) {
-      draft->omitted[key] = "it needs the key and the certificates as PEM files without a password";
-    }
-    draft->Warn(absl::StrCat(
-        "clients with TLS cannot connect yet: export the key store and the trust store as PEM "
-        "files, then set tls-cert, tls-key, ",
-        required ? "tls-client-ca, " : "", "and listen-zookeeper-tls = ", port->ToString()));
+    draft->Differs("secureClientPort",
+                   absl::StrCat("clients with TLS cannot connect: a store is missing, or is not "
+                                "PEM, JKS or PKCS #12. Set tls-cert, tls-key, ",
+                                required ? "tls-client-ca, " : "",
+                                "and listen-zookeeper-tls = ", port->ToString()),
+                   "listen-zookeeper-tls");
     return false;
   }
   draft->Set("listen-zookeeper-tls", port->ToString());
-  draft->Warn("tls-cert also turns on TLS for listen-client and listen-http");
+  if (draft->has_http_clients) draft->Set("http-tls", "off");
+  draft->Warn(absl::StrCat("tls-cert also turns on TLS for listen-client",
+                           draft->has_http_clients ? "" : " and listen-http"));
   from.Take("ssl.clientAuth");
   if (wanted) {
-    draft->omitted["ssl.clientAuth"] = "Pando asks no client for a certificate, or all of them";
-    draft->Warn("clients have no x509 identity until you set tls-client-ca");
+    draft->Differs("ssl.clientAuth",
+                   "clients have no x509 identity: Pando asks none for a certificate, or with "
+                   "tls-client-ca all of them",
+                   "tls-client-ca");
   }
   return required;
 }
 
 void ConvertPeerProtection(Draft* draft) {
-  const bool tls = draft->from.TakeFlag("sslQuorum");
-  if (tls && ConvertStores("ssl.quorum.", "peer-tls-", "peer-tls-ca", draft)) return;
-  if (tls) {
-    draft->omitted["sslQuorum"] =
-        "it needs the key and the certificates as PEM files without a password";
-  }
-  if (tls || HasValue(draft->from, "quorum.auth.enableSasl", "true")) {
-    draft->Warn(
-        "the servers do not authenticate each other, as ZooKeeper's did, until you set "
-        "peer-tls-cert, peer-tls-key and peer-tls-ca");
+  ZooConfig& from = draft->from;
+  const bool tls = from.TakeFlag("sslQuorum");
+  if (tls && ConvertStores("ssl.quorum.", "peer-tls-", "peer-tls-ca", draft)) {
+    if (!from.TakeFlag("ssl.quorum.hostnameVerification", /*if_missing=*/true)) {
+      draft->Set("peer-tls-verify-hosts", "off");
+    }
+  } else if (tls || HasValue(from, "quorum.auth.enableSasl", "true")) {
+    draft->Differs(tls ? "sslQuorum" : "quorum.auth.enableSasl",
+                   "the servers do not authenticate each other until you set peer-tls-cert, "
+                   "peer-tls-key and peer-tls-ca",
+                   "peer-tls-cert");
   }
 }
 
-void ConvertSuperDigest(Draft* draft) {
+void ConvertDigests(Draft* draft) {
   const Property* const digest = draft->from.Take("DigestAuthenticationProvider.superDigest");
   if (digest != nullptr && acl::IsDigest(digest->value)) {
     draft->Set("super-digest", digest->value);
   } else if (digest != nullptr) {
-    draft->omitted[digest->key] = "it is not USER:HASH, as `pando acl digest USER` prints it";
+    draft->Differs(digest->key, "it is not USER:HASH, as `pando acl digest USER` prints it",
+                   "super-digest");
   }
-  if (HasValue(draft->from, "skipACL", "yes")) {
-    draft->Warn("ZooKeeper did not check ACLs (skipACL), but Pando does");
+  const Property* const algorithm = draft->from.Take("DigestAuthenticationProvider.digestAlg");
+  if (algorithm != nullptr && acl::ParseDigestAlgorithm(algorithm->value)) {
+    draft->Set("digest-algorithm", algorithm->value);
+  } else if (algorithm != nullptr) {
+    draft->Differs(algorithm->key,
+                   absl::StrCat("no password will match its digest: Pando has only ",
+                                acl::kDigestAlgorithmNames));
   }
 }
 
 void ConvertSasl(Draft* draft) {
   ZooConfig& from = draft->from;
+  const Property* const jaas = from.Take("java.security.auth.login.config");
+  if (jaas != nullptr && draft->options.jaas_file.empty()) {
+    // Java also takes "=FILE", and a URL.
+    draft->options.jaas_file =
+        std::string(absl::StripPrefix(absl::StripPrefix(jaas->value, "="), "file:"));
+  }
+  const std::string krb5 = from.surroundings().variable("KRB5_CONFIG").value_or("/etc/krb5.conf");
+  if (HasValue(from, "java.security.krb5.conf", krb5)) from.Take("java.security.krb5.conf");
   const bool has_users = !draft->options.jaas_file.empty();
   const auto set = [&](const char* name, const std::vector<const Property*>& sources,
                        const std::vector<std::string>& values) {
     for (const Property* source : sources) {
       from.Take(source->key);
-      if (!has_users) draft->omitted[source->key] = kNeedsJaas;
+      if (!has_users) draft->Differs(source->key, kNeedsJaas);
     }
     if (has_users && !values.empty()) draft->Set(name, absl::StrJoin(values, ","));
   };
-  if (has_users) draft->Set("sasl-users", draft->options.jaas_file);
+  if (has_users) {
+    draft->Set("sasl-users", draft->options.jaas_file);
+    ConvertPassword("SASLAuthenticationProvider.superPassword", "sasl-super-password", draft);
+  }
   if (const Property* const section = from.Find("sasl.serverconfig")) {
     set("sasl-section", {section}, {section->value});
   }
@@ -135,7 +173,7 @@ void ConvertSasl(Draft* draft) {
   values.clear();
   for (const Property* user : from.FindNumbered("superUser")) {
     if (absl::StrContains(user->value, ',')) {
-      draft->omitted[user->key] = "a name in sasl-super-users cannot have a comma";
+      draft->Differs(user->key, "a name in sasl-super-users cannot have a comma");
       continue;
     }
     sources.push_back(user);
@@ -143,11 +181,11 @@ void ConvertSasl(Draft* draft) {
   }
   set("sasl-super-users", sources, values);
 
-  const bool used = std::ranges::any_of(from.FindNumbered("authProvider"), [](const Property* p) {
-    return p->value.ends_with(".SASLAuthenticationProvider");
-  });
-  if (used && !has_users) {
-    draft->Warn("clients with SASL cannot connect yet: name ZooKeeper's JAAS file with --jaas");
+  for (const Property* provider : from.FindNumbered("authProvider")) {
+    if (!has_users && provider->value.ends_with(".SASLAuthenticationProvider")) {
+      draft->Differs(provider->key,
+                     absl::StrCat("clients with SASL cannot connect, because ", kNeedsJaas));
+    }
   }
 }
 
@@ -161,20 +199,23 @@ void ConvertRequiredSchemes(bool has_certificates, Draft* draft) {
     list = from.Take(key)->value;
   }
   std::set<std::string> usable;
+  bool all_usable = true;
   for (const std::string_view scheme : base::SplitList(list)) {
     if (scheme == "digest" || (scheme == "x509" && has_certificates) ||
         (scheme == "sasl" && !draft->options.jaas_file.empty())) {
       usable.emplace(scheme);
     } else {
-      draft->omitted[key] = "require-auth takes digest, x509 with tls-client-ca, sasl with --jaas";
+      all_usable = false;
     }
   }
-  if (usable.empty()) {
-    draft->Warn(absl::StrCat("clients need no authentication, unlike under ZooKeeper's ", key,
-                             ", until you set require-auth"));
-  } else {
-    draft->Set("require-auth", absl::StrJoin(usable, ","));
-  }
+  if (!usable.empty()) draft->Set("require-auth", absl::StrJoin(usable, ","));
+  if (all_usable) return;
+  draft->Differs(
+      key,
+      absl::StrCat(
+          usable.empty() ? "clients need no authentication" : "some clients are refused",
+          ": require-auth takes digest, x509 with tls-client-ca, and sasl with a JAAS file"),
+      "require-auth");
 }
 
 }  // namespace
@@ -182,7 +223,7 @@ void ConvertRequiredSchemes(bool has_certificates, Draft* draft) {
 void ConvertSecurity(Draft* draft) {
   const bool has_certificates = ConvertClientTls(draft);
   ConvertPeerProtection(draft);
-  ConvertSuperDigest(draft);
+  ConvertDigests(draft);
   ConvertSasl(draft);
   ConvertRequiredSchemes(has_certificates, draft);
   if (draft->from.TakeFlag("audit.enable")) {

@@ -7,8 +7,15 @@
 
 namespace pando::migration {
 
-// For any key that the conversion has not used, known or not.
-std::string WhyOmitted(std::string_view key);
+struct Omitted {
+  std::string why;
+  bool noticeable = false;  // by a client, a probe or a monitor
+  std::string remedy = {};  // as in Difference
+};
+
+// For any key that the conversion has not used, known or not. An unknown key counts as noticeable
+// if it seems to be about authentication or TLS.
+Omitted WhyOmitted(std::string_view key, std::string_view value);
 
 }  // namespace pando::migration
 

@@ -1,6 +1,7 @@
 #include "migration/records.h"
 
 #include <algorithm>
+#include <span>
 #include <string>
 
 #include "acl/digest.h"
@@ -13,6 +14,14 @@ namespace pando::migration {
 namespace {
 
 constexpr auto kTtlMask = static_cast<uint64_t>(model::kTtlMsMax);
+
+constexpr size_t kPrefetchDistance = 4;  // in nodes
+
+// Asks for two cache lines.
+void Prefetch(const void* start) {
+  __builtin_prefetch(start);
+  __builtin_prefetch(static_cast<const char*>(start) + 64);
+}
 
 model::Revision RevisionOf(Zxid zxid) { return model::Revision(static_cast<uint64_t>(zxid)); }
 
@@ -45,26 +54,26 @@ Records::Records(const DataTree& tree, model::Revision revision, int64_t time_ms
   for (const auto& [parent, children] : tree.children()) parents.emplace_back(parent);
   std::sort(parents.begin(), parents.end());
 
+  std::string path;
+  codec::AclId acls = 0;
+  const auto complete = [&](Entry* entry) {
+    path = entry->parent;
+    if (!entry->name.empty()) path.append("/").append(entry->name);
+    const auto children = tree.children().find(path);
+    if (children != tree.children().end()) entry->children = std::ssize(children->second);
+    const AclIndex acl = entry->node->acl;
+    if (acl != kOpenAclIndex && acl_ids_[acl] == 0) acl_ids_[acl] = ++acls;
+  };
   entries_.reserve(tree.nodes());
-  entries_.push_back({.node = &tree.root()});
+  complete(&entries_.emplace_back(Entry{.node = &tree.root()}));
   for (const std::string_view parent : parents) {
-    const auto first = std::ssize(entries_);
+    const size_t first = entries_.size();
     for (const auto& [name, node] : tree.children().at(base::View(parent))) {
       entries_.push_back({.parent = parent, .name = name, .node = &node});
     }
-    std::sort(entries_.begin() + first, entries_.end(),
-              [](const Entry& a, const Entry& b) { return a.name < b.name; });
-  }
-
-  std::string path;
-  codec::AclId acls = 0;
-  for (Entry& entry : entries_) {
-    path = entry.parent;
-    if (!entry.name.empty()) path.append("/").append(entry.name);
-    const auto children = tree.children().find(path);
-    if (children != tree.children().end()) entry.children = std::ssize(children->second);
-    const AclIndex acl = entry.node->acl;
-    if (acl != kOpenAclIndex && acl_ids_[acl] == 0) acl_ids_[acl] = ++acls;
+    const std::span<Entry> siblings = std::span(entries_).subspan(first);
+    std::ranges::sort(siblings, {}, &Entry::name);
+    for (Entry& entry : siblings) complete(&entry);
   }
 }
 
@@ -83,7 +92,15 @@ absl::Status Records::ForEach(const Visitor& visit) const {
   PANDO_RETURN_IF_ERROR(
       visit(codec::ScalarKey(codec::kVersionScalar), codec::EncodeNumber(model::kMoveVersion)));
   std::string path;
-  for (const Entry& entry : entries_) {
+  for (size_t i = 0; i < entries_.size(); ++i) {
+    // The nodes lie all over the memory, and waiting for them would take most of the time.
+    if (i + 2 * kPrefetchDistance < entries_.size()) {
+      Prefetch(entries_[i + 2 * kPrefetchDistance].node);
+      const Entry& soon = entries_[i + kPrefetchDistance];
+      Prefetch(soon.name.data());
+      if (soon.node->data) Prefetch(soon.node->data->data());
+    }
+    const Entry& entry = entries_[i];
     path.assign(entry.parent).append("/").append(entry.name);
     PANDO_RETURN_IF_ERROR(VisitNode(path, entry, visit));
   }

@@ -13,8 +13,6 @@
 namespace pando::migration {
 namespace {
 
-constexpr char kUseAnotherServer[] = "; convert the directory of another server of the ensemble";
-
 int64_t EpochOf(Zxid zxid) { return zxid >> 32; }
 uint32_t CounterOf(Zxid zxid) { return static_cast<uint32_t>(zxid); }
 
@@ -41,11 +39,11 @@ class Recovery {
  public:
   Recovery(const DataDir& dir, const Meter& meter) : dir_(dir), meter_(meter) {}
 
-  absl::StatusOr<Recovered> Run() && {
+  absl::StatusOr<Recovered> Run(const char* advice) && {
     const absl::Status status = Rebuild();
     if (absl::IsDataLoss(status)) {
-      return absl::DataLossError(absl::StrCat(damage_, damage_.empty() ? "" : "; without it, ",
-                                              status.message(), kUseAnotherServer));
+      return absl::DataLossError(
+          absl::StrCat(damage_, damage_.empty() ? "" : "; without it, ", status.message(), advice));
     }
     PANDO_RETURN_IF_ERROR(status);
     state_.epoch = dir_.epoch;
@@ -58,6 +56,7 @@ class Recovery {
       Warn(absl::StrCat("ignoring ", path, ": ZooKeeper gives no snapshot or log such a name"));
     }
     PANDO_RETURN_IF_ERROR(LoadSnapshot());
+    state_.from_release_34 = state_.tree.Find("/zookeeper/config") == nullptr;
     state_.tree.AddPredefinedNodes();
     snapshot_zxid_ = state_.last_zxid;
     for (const File& log : LogsFrom(dir_.logs, snapshot_zxid_)) {
@@ -239,8 +238,8 @@ class Recovery {
 
 }  // namespace
 
-absl::StatusOr<Recovered> Recover(const DataDir& dir, const Meter& meter) {
-  return Recovery(dir, meter).Run();
+absl::StatusOr<Recovered> Recover(const DataDir& dir, const Meter& meter, const char* advice) {
+  return Recovery(dir, meter).Run(advice);
 }
 
 }  // namespace pando::migration

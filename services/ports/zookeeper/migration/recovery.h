@@ -30,12 +30,15 @@ struct Recovered {
   uint64_t transactions = 0;
   // Whether ZooKeeper has stored a digest of the last state, and the tree has that digest.
   bool digest_matches = false;
+  bool from_release_34 = false;  // the snapshot lacks /zookeeper/config, or there is none
   std::vector<std::string> warnings;
 };
 
 // A step of `meter` is a piece of a file. DATA_LOSS: a file is damaged or missing; the message
-// names it, or its neighbours.
-absl::StatusOr<Recovered> Recover(const DataDir& dir, const Meter& meter = {});
+// names it, or its neighbours, and ends with `advice`.
+absl::StatusOr<Recovered> Recover(
+    const DataDir& dir, const Meter& meter = {},
+    const char* advice = "; convert the directory of another server of the ensemble");
 
 }  // namespace pando::migration
 

@@ -25,6 +25,13 @@ struct ZooServer {
   std::optional<base::Address> client;  // only if the line has one
 };
 
+// A setting that is not carried, although a client, a probe or a monitor can notice that.
+struct Difference {
+  std::string name;  // by which the operator accepts it; mostly a key of zoo.cfg
+  std::string why;
+  std::string remedy = {};  // a flag of pandod that removes the difference if it is given
+};
+
 struct ReplacedServer {
   // Null for a standalone server.
   const ZooServer* own() const {
@@ -37,13 +44,17 @@ struct ReplacedServer {
   std::string data_dir;
   std::string log_dir;
   int64_t id = 1;  // myid
-  // Ascending by id; none for a standalone server. A quorum is a majority of the voters.
+  // Ascending by id; none for a standalone server.
   std::vector<ZooServer> servers;
   std::optional<base::Address> listen_election;  // none for a standalone server
   // Where ZooKeeper listens for clients, without and with TLS.
   std::optional<base::Address> client;
   std::optional<base::Address> secure_client;
   bool enforces_quotas = false;
+  // ZooKeeper has groups or weights, so a minority of its voters may be a quorum.
+  bool has_weighted_quorums = false;
+  std::string release;  // of ZooKeeper, if the operator has named it
+  std::vector<Difference> differences;
 };
 
 }  // namespace pando::migration

@@ -5,23 +5,11 @@
 #include <array>
 #include <climits>
 #include <cstdlib>
-#include <filesystem>
-#include <system_error>
 
 #include "base/read_file.h"
 
 namespace pando::migration {
 namespace {
-
-std::vector<std::string> NamesInFolder(const std::string& folder) {
-  std::vector<std::string> names;
-  std::error_code error;
-  for (std::filesystem::directory_iterator at(folder, error), end; !error && at != end;
-       at.increment(error)) {
-    names.push_back(at->path().filename().string());
-  }
-  return names;
-}
 
 std::optional<std::string> EnvironmentVariable(const std::string& name) {
   const char* const value = std::getenv(name.c_str());
@@ -39,7 +27,6 @@ Surroundings ThisProcess() {
   return {.exists = [](const std::string& path) { return ::access(path.c_str(), F_OK) == 0; },
           .read_text =
               [](const std::string& path) { return base::ReadTextFile(path, kZooFileBytesMax); },
-          .list = NamesInFolder,
           .variable = EnvironmentVariable,
           .host_name = ThisHostName()};
 }

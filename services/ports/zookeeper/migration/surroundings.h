@@ -7,7 +7,6 @@
 #include <functional>
 #include <optional>
 #include <string>
-#include <vector>
 
 #include "base/status.h"
 
@@ -20,10 +19,9 @@ struct Surroundings {
   std::function<bool(const std::string& path)> exists;
   // As base::ReadTextFile.
   std::function<absl::StatusOr<std::string>(const std::string& path)> read_text;
-  // The names in a folder; none if it cannot be read.
-  std::function<std::vector<std::string>(const std::string& folder)> list;
   // Of the environment.
-  std::function<std::optional<std::string>(const std::string& name)> variable;
+  std::function<std::optional<std::string>(const std::string& name)> variable =
+      [](const std::string&) { return std::nullopt; };
   std::string host_name;
 };
 

@@ -11,6 +11,7 @@
 #include "absl/strings/str_split.h"
 #include "base/read_file.h"
 #include "base/text.h"
+#include "migration/jvm_options.h"
 #include "model/limits.h"
 
 namespace pando::migration {
@@ -74,19 +75,49 @@ std::string Locate(const std::string& named, const std::string& config, const Su
   return named;
 }
 
+// Explains a file without a dataDir, which may be of another program.
+std::string WhyNoZooCfg(const ZooConfig& config) {
+  const auto has = [&](const char* part) {
+    return std::ranges::any_of(config.properties(), [&](const Property& property) {
+      return absl::StrContains(property.key, part);
+    });
+  };
+  if (has("keeper_server")) {
+    return " is a configuration of ClickHouse Keeper, whose files Pando cannot read; it takes only "
+           "a ZooKeeper's place";
+  }
+  if (has("image") && (has("services") || has("apiVersion"))) {
+    return absl::StrCat(has("services") ? " is a compose file" : " is a manifest of Kubernetes",
+                        ", not a zoo.cfg: put Pando's image in the place of ZooKeeper's there "
+                        "(docs/migration.md)");
+  }
+  return " has no dataDir, which every zoo.cfg has; upper and lower case matter in its keys";
+}
+
 }  // namespace
 
-absl::StatusOr<ZooConfig> ZooConfig::Read(const std::string& file, std::optional<int64_t> id,
-                                          const Surroundings& files) {
+absl::StatusOr<ZooConfig> ZooConfig::ReadProperties(const std::string& file,
+                                                    const Surroundings& files) {
   ZooConfig config;
   config.surroundings_ = files;
   config.server_.config_file = file;
+  const absl::StatusOr<JvmOptions> jvm = ReadJvmOptions(path(file).parent_path().string(), files);
+  if (!jvm.ok()) return jvm.status();
+  config.unread_scripts_ = jvm->unread;
+  // ZooKeeper turns the keys of zoo.cfg into system properties, so they override those of the JVM.
+  config.Add(jvm->properties);
   PANDO_RETURN_IF_ERROR(config.Add(file, files));
+  return config;
+}
+
+absl::StatusOr<ZooConfig> ZooConfig::Read(const std::string& file, std::optional<int64_t> id,
+                                          const Surroundings& files) {
+  absl::StatusOr<ZooConfig> read = ReadProperties(file, files);
+  if (!read.ok()) return read.status();
+  ZooConfig config = *std::move(read);
   const Property* const data_dir = config.Find("dataDir");
   if (data_dir == nullptr) {
-    return absl::InvalidArgumentError(absl::StrCat(
-        base::FileDisplayName(file),
-        " has no dataDir, which every zoo.cfg has; upper and lower case matter in its keys"));
+    return absl::InvalidArgumentError(base::FileDisplayName(file) + WhyNoZooCfg(config));
   }
   config.server_.data_dir = Locate(data_dir->value, file, files);
   const Property* const log_dir = config.Find("dataLogDir");
@@ -110,11 +141,27 @@ absl::Status ZooConfig::Add(const std::string& file, const Surroundings& files) 
   const absl::StatusOr<std::vector<Property>> parsed =
       ParseProperties(*text, base::FileDisplayName(file));
   if (!parsed.ok()) return parsed.status();
-  for (const Property& property : *parsed) {
+  Add(*parsed);
+  return absl::OkStatus();
+}
+
+void ZooConfig::Add(const std::vector<Property>& properties) {
+  for (const Property& property : properties) {
     last_[property.key] = properties_.size();
     properties_.push_back(property);
   }
-  return absl::OkStatus();
+}
+
+bool ZooConfig::HasPendingReconfig() const {
+  ZooConfig next;
+  if (Find("dynamicConfigFile") == nullptr ||
+      !next.Add(server_.config_file + ".dynamic.next", surroundings_).ok() ||
+      !next.ReadServers().ok()) {
+    return false;
+  }
+  return !std::ranges::equal(servers(), next.servers(), [](const ZooServer& a, const ZooServer& b) {
+    return a.id == b.id && a.observer == b.observer;
+  });
 }
 
 absl::Status ZooConfig::ReadServers() {
@@ -225,9 +272,9 @@ bool ZooConfig::TakeFlag(std::string_view key, bool if_missing) {
 }
 
 std::optional<base::Address> ZooConfig::TakeAddress(std::string_view host_key,
-                                                    std::string_view port_key) {
+                                                    std::string_view port_key, int default_port) {
   // With port 0, ZooKeeper takes any port, which nobody can rely on.
-  const int64_t port = TakeNumber(port_key, 0, kPortMax).value_or(0);
+  const int64_t port = TakeNumber(port_key, 0, kPortMax).value_or(default_port);
   if (port == 0) {
     used_.erase(std::string(port_key));
     return std::nullopt;

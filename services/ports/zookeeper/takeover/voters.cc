@@ -1,0 +1,188 @@
+#include "takeover/voters.h"
+
+#include <algorithm>
+#include <asio.hpp>
+#include <chrono>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "net/client_socket.h"
+#include "net/dialer.h"
+#include "takeover/encoding.h"
+
+namespace pando::takeover {
+namespace {
+
+using Clock = std::chrono::steady_clock;
+
+constexpr base::Duration kRetryInterval = std::chrono::seconds(5);
+constexpr size_t kReadBytes = size_t{64} << 10;
+
+absl::Status NotAPandod() {
+  return absl::UnavailableError("its election port does not answer as a pandod that is ready");
+}
+
+// One request and its response. Its handlers keep it alive.
+class Call : public std::enable_shared_from_this<Call> {
+ public:
+  using Done = std::function<void(const absl::Status&)>;
+
+  Call(asio::io_context* context, const Request& request, Voters::Sink sink, Done done)
+      : request_(request),
+        sink_(std::move(sink)),
+        done_(std::move(done)),
+        dialer_(context),
+        socket_(context),
+        deadline_(*context) {}
+
+  void Start(const base::Address& address, const TlsSource& tls) {
+    ExtendDeadline();
+    dialer_.Dial({.address = address.ToString(), .connect_timeout = kIdleTimeMax / 3},
+                 [self = shared_from_this(), address, tls](const net::DialError& error,
+                                                           asio::ip::tcp::socket socket) {
+                   if (error) return self->End(absl::UnavailableError(error.text));
+                   self->socket_.Open(std::move(socket));
+                   if (!tls) return self->Send();
+                   self->socket_.StartTls(*tls(), address.host, [self](const absl::Status& status) {
+                     status.ok() ? self->Send() : self->End(status);
+                   });
+                 });
+  }
+
+ private:
+  void ExtendDeadline() {
+    deadline_.expires_after(kIdleTimeMax);
+    deadline_.async_wait([self = shared_from_this()](const asio::error_code& cancelled) {
+      if (cancelled) return;
+      self->dialer_.Cancel();
+      self->End(absl::UnavailableError("it does not answer"));
+    });
+  }
+
+  // A new connection always has room for a request.
+  void Send() {
+    if (socket_.WriteSome(EncodeRequest(request_)).value_or(0) != kRequestBytes)
+      return End(NotAPandod());
+    Receive();
+  }
+
+  void Receive() {
+    for (std::string buffer(kReadBytes, '\0'); done_ != nullptr;) {
+      const absl::StatusOr<size_t> count = socket_.ReadSome(buffer);
+      if (!count.ok()) return End(missing_ ? count.status() : NotAPandod());
+      if (*count == 0) {
+        return socket_.AwaitInput(
+            [self = shared_from_this()](const asio::error_code&) { self->Receive(); });
+      }
+      const absl::Status taken = Take({buffer.data(), *count});
+      if (!taken.ok() || missing_ == 0U) return End(taken);
+      ExtendDeadline();
+    }
+  }
+
+  absl::Status Take(std::string_view bytes) {
+    if (!missing_) {
+      const std::string_view part = bytes.substr(0, kResponseHeaderBytes - header_.size());
+      header_ += part;
+      bytes.remove_prefix(part.size());
+      if (header_.size() < kResponseHeaderBytes) return absl::OkStatus();
+      missing_ = DecodeResponseHeader(header_);
+    }
+    if (!missing_ || bytes.size() > *missing_) return NotAPandod();
+    *missing_ -= bytes.size();
+    return sink_(bytes);
+  }
+
+  void End(const absl::Status& status) {
+    deadline_.cancel();
+    socket_.Close();
+    if (const Done done = std::exchange(done_, nullptr)) done(status);
+  }
+
+  const Request request_;
+  const Voters::Sink sink_;
+  Done done_;  // null once it has been called
+  net::Dialer dialer_;
+  net::ClientSocket socket_;
+  asio::steady_timer deadline_;
+  std::string header_;
+  std::optional<uint64_t> missing_;  // bytes of the response; none until its header is complete
+};
+
+absl::StatusOr<Report> ReportOf(model::ServerId id, const std::string& bytes) {
+  std::optional<Report> report = DecodeReport(bytes);
+  if (!report) return NotAPandod();
+  if (report->id == id) return *std::move(report);
+  return absl::UnavailableError(absl::StrCat("server ", report->id.value(), " has its address"));
+}
+
+}  // namespace
+
+struct Voters::State {
+  struct Voter {
+    base::Address address;
+    bool is_asked = false;
+    Clock::time_point retry_at = {};
+    std::string received = {};
+  };
+
+  void AskForReport(model::ServerId id, Voter* voter) {
+    voter->is_asked = true;
+    voter->received.clear();
+    const auto collect = [voter](std::string_view bytes) {
+      voter->received += bytes;
+      return voter->received.size() <= kReportBytesMax ? absl::OkStatus() : NotAPandod();
+    };
+    const auto note = [this, id, voter](const absl::Status& status) {
+      voter->is_asked = false;
+      // One that has answered before is no ZooKeeper, so its first failure is followed by no pause.
+      voter->retry_at = answers[id].ok() ? Clock::now() : Clock::now() + kRetryInterval;
+      answers[id] = status.ok() ? ReportOf(id, voter->received) : status;
+    };
+    std::make_shared<Call>(&context, Request{self}, collect, note)->Start(voter->address, tls);
+  }
+
+  model::ServerId self;
+  TlsSource tls;
+  std::map<model::ServerId, Voter> voters;
+  Answers answers;
+  asio::io_context context{1};
+  asio::executor_work_guard<asio::io_context::executor_type> work{context.get_executor()};
+};
+
+Voters::Voters(model::ServerId self, const std::map<model::ServerId, base::Address>& others,
+               TlsSource tls)
+    : state_(std::make_unique<State>()) {
+  state_->self = self;
+  state_->tls = std::move(tls);
+  for (const auto& [id, address] : others) {
+    state_->voters[id].address = address;
+    state_->answers[id] = absl::UnavailableError("it has not answered yet");
+  }
+}
+
+Voters::~Voters() = default;
+
+const Voters::Answers& Voters::Poll(base::Duration duration,
+                                    const std::set<model::ServerId>& callers) {
+  for (auto& [id, voter] : state_->voters) {
+    const bool is_due =
+        state_->answers[id].ok() || callers.contains(id) || Clock::now() >= voter.retry_at;
+    if (is_due && !voter.is_asked) state_->AskForReport(id, &voter);
+  }
+  state_->context.run_for(duration);
+  return state_->answers;
+}
+
+absl::Status Voters::Fetch(model::ServerId from, uint64_t backup_key, const Sink& sink) {
+  std::optional<absl::Status> result;
+  std::make_shared<Call>(&state_->context, Request{state_->self, backup_key}, sink,
+                         [&](const absl::Status& status) { result = status; })
+      ->Start(state_->voters.at(from).address, state_->tls);
+  while (!result) state_->context.run_one();
+  return *result;
+}
+
+}  // namespace pando::takeover

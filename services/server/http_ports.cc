@@ -1,0 +1,37 @@
+#include "server/http_ports.h"
+
+#include <utility>
+
+#include "base/log.h"
+
+namespace pando::server {
+
+absl::StatusOr<HttpPorts> StartHttpPorts(const Config& config, admin::HttpServer::Options options,
+                                         const CommandHandler& commands) {
+  using zookeeper::CommandScope;
+  HttpPorts ports;
+  const auto start = [&](const Address& address) {
+    options.listen_address = address.ToString();
+    options.commands =
+        std::bind_front(commands, config.zookeeper_admin == address ? CommandScope::kAll
+                                                                    : CommandScope::kEnabledWords);
+    absl::StatusOr<std::unique_ptr<admin::HttpServer>> port = admin::HttpServer::Start(options);
+    if (!port.ok()) return port.status();
+    ports.push_back(*std::move(port));
+    return absl::OkStatus();
+  };
+  // The budget of file descriptors has one share for both.
+  const bool has_two = config.zookeeper_admin && *config.zookeeper_admin != config.http.listen;
+  if (has_two) options.connections_max /= 2;
+  PANDO_RETURN_IF_ERROR(start(config.http.listen));
+  if (!has_two) return ports;
+  options.tls = nullptr;
+  options.only_commands = true;
+  if (const absl::Status started = start(*config.zookeeper_admin); !started.ok()) {
+    base::Log(base::Severity::kWarning, "going on without --listen-zookeeper-admin",
+              {{"error", std::string(started.message())}});
+  }
+  return ports;
+}
+
+}  // namespace pando::server
