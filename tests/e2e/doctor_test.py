@@ -13,7 +13,7 @@ from harness.doctor import DoctorCase
 # What depends on the machine that runs the test.
 MACHINE = "disk-speed,disk-space"
 HTTP_CHECKS = ["serving", "disk-speed", "disk-space", "damage", "memory", "files", "clocks",
-               "settings", "certificates", "access"]
+               "settings", "certificates", "access", "move"]
 SOON = "--timeout=1s"
 
 
@@ -25,7 +25,7 @@ class Ensembles(DoctorCase):
         self.assertEqual((report["findings"], report["unchecked"]), ([], []))
         self.assertEqual(report["passed"], [
             "members", "lag", "versions", "serving", "damage", "memory", "files", "clocks",
-            "settings", "certificates", "access", "namespaces"])
+            "settings", "certificates", "access", "move", "sequences", "namespaces"])
 
         first, second = ensemble.followers()
         first.kill()
@@ -123,7 +123,7 @@ class OneServer(DoctorCase):
         report = self.examine(server)
         self.assertEqual((report["status"], report["passed"]), ("incomplete", []))
         self.assertEqual([gap["checks"] for gap in report["unchecked"]], [
-            ["members", "lag", "versions", *HTTP_CHECKS], ["namespaces"], ["subtrees"],
+            ["members", "lag", "versions", *HTTP_CHECKS, "sequences"], ["namespaces"], ["subtrees"],
             ["sessions"]])
         self.assertIn("you may not read 1 node, /closed", report["unchecked"][2]["reason"])
         self.expect({}, server, "clocks,access", f"--http=127.0.0.1:{server.ports[2]}")
@@ -140,9 +140,21 @@ class OneServer(DoctorCase):
         flags = set(re.findall(r"^\| `--([\w-]+)` \| `PANDO_", page, re.MULTILINE))
         self.assertEqual(compared.keys() - flags, set())
         own = (r"id|data-dir|(listen|advertise|log)-\w+|initial-cluster|join(-as)?|.*-key|"
-               r"peer-tls-ca|sasl-(section|principal)|from-zookeeper")
+               r"peer-tls-ca|sasl-(section|principal)|.*-(key|ca)-password|from-zookeeper|"
+               r"accept-differences|zookeeper-release")
         self.assertEqual({flag for flag in flags - compared.keys() if not re.fullmatch(own, flag)},
                          set(), "add them to services/server/shared_settings.cc")
+
+    def test_sequence_numbers_near_their_end(self):
+        server = self.server().start()
+        self.expect({}, server, "sequences")
+        server.pando("load", "-", input=(
+            '{"format":"pando-dump","version":1,"path":"/queue"}\n'
+            '{"path":"/queue","data":null,"next_sequence":2147483646}\n{"end":true}\n'))
+        report = self.expect({"sequence-ending": []}, server, "sequences")
+        self.assertIn("/queue", report.text("sequence-ending"))
+        server.pando("create", "-s", "/queue/n")
+        self.expect({"sequence-ended": []}, server, "sequences")
 
     def test_certificates_near_their_end(self):
         certs = Certs(self.folder / "certs")
@@ -244,7 +256,7 @@ class Catalogue(unittest.TestCase):
         rows = re.findall(r"^\|[^|]*\|([^|]*)\|", page, re.MULTILINE)
         self.assertEqual(set(re.findall(r"`([a-z-]+)`", "".join(rows))), codes)
         tests = read("tests/e2e/doctor_test.py", "tests/e2e/health_test.py",
-                     "tests/doctor/*_test.py")
+                     "tests/e2e/takeover_test.py", "tests/doctor/*_test.py")
         self.assertEqual({code for code in codes if f'"{code}": [' not in tests}, set())
 
 

@@ -2,6 +2,7 @@
 
     import harness                      servers and ensembles of Pando, its CLI, ports and waits
     from harness import servers         Pando, ZooKeeper and etcd behind one interface
+    from harness import replacement     machines on which ZooKeeper and Pando replace each other
     from harness import proxies         TCP proxies that inject faults
     from harness import certs           a certificate authority
     from harness import zookeeper_client, http2, protobuf

@@ -63,18 +63,34 @@ class Certs:
             self.path(f"{ca}.key"), *validity(days), "-extfile", extensions, "-out",
             self.path(f"{name}.crt"))
 
+    def as_authority(self, *words):
+        """Runs `openssl ca`, which remembers what it has signed and revoked."""
+        index, config = self.folder / "index", self.folder / "ca.conf"
+        index.touch()
+        config.write_text(f"[own]\ndatabase={index}\nserial={index}.serial\npolicy=names\n"
+                          "unique_subject=no\n[names]\ncommonName=supplied\n")
+        run("openssl", "ca", "-batch", "-notext", "-config", config, "-name", "own",
+            "-md", "sha256", "-cert", self.path("ca.crt"), "-keyfile", self.path("ca.key"), *words)
+
     def expire_in(self, name, seconds):
         """Signs a certificate again, for a short time. Only `openssl ca` takes an exact end."""
-        index, config = self.folder / "index", self.folder / "ca.conf"
-        index.write_text("")
-        config.write_text(f"[own]\ndatabase={index}\nserial={index}.serial\npolicy=names\n"
-                          "[names]\ncommonName=supplied\n")
         end = datetime.datetime.now(datetime.UTC) + datetime.timedelta(seconds=seconds)
-        run("openssl", "ca", "-batch", "-notext", "-config", config, "-name", "own",
-            "-md", "sha256", "-rand_serial", "-outdir", self.folder, "-cert", self.path("ca.crt"),
-            "-keyfile", self.path("ca.key"), "-enddate", f"{end:%y%m%d%H%M%SZ}",
-            "-in", self.path(f"{name}.csr"), "-extfile", self.path(f"{name}.ext"),
-            "-out", self.path(f"{name}.crt"))
+        self.as_authority("-rand_serial", "-outdir", self.folder, "-enddate",
+                          f"{end:%y%m%d%H%M%SZ}", "-in", self.path(f"{name}.csr"),
+                          "-extfile", self.path(f"{name}.ext"), "-out", self.path(f"{name}.crt"))
+
+    def revoke(self, name):
+        """Returns the file with the CA's revocation list."""
+        self.as_authority("-revoke", self.path(f"{name}.crt"))
+        self.as_authority("-gencrl", "-crldays", 1, "-out", self.path("ca.crl"))
+        return self.path("ca.crl")
+
+    def pkcs12(self, name, password, *flags):
+        """Returns a key store with the key and its chain."""
+        run("openssl", "pkcs12", "-export", "-in", self.path(f"{name}.crt"), "-inkey",
+            self.path(f"{name}.key"), "-certfile", self.path("ca.crt"), "-passout",
+            f"pass:{password}", "-out", self.path(f"{name}.p12"), *flags)
+        return self.path(f"{name}.p12")
 
     def sign_by_intermediate(self, name):
         """Makes a certificate signed by an intermediate CA. Returns the file with both of them."""

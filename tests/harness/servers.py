@@ -35,6 +35,11 @@ def zookeeper_jars(release=None):
     Without a `release`, it is the one whose answers the tests have recorded."""
     pom = COMPAT / "zookeeper" / "pom.xml"
     folder = BUILD / (f"zookeeper-jars-{release}" if release else "zookeeper")
+    return fetch_jars(pom, folder, *([f"-Dzookeeper.version={release}"] if release else []))
+
+
+def fetch_jars(pom, folder, *options):
+    """Copies the dependencies of `pom` to `folder` unless they are there, and returns it."""
     copy = folder / "pom.xml"  # written last, to mark the folder as complete
     if copy.exists() and copy.read_text() == pom.read_text():
         return folder
@@ -42,8 +47,7 @@ def zookeeper_jars(release=None):
     need("mvn", "maven")
     shutil.rmtree(folder, ignore_errors=True)
     subprocess.run(["mvn", "-q", "-B", "-f", str(pom), "dependency:copy-dependencies",
-                    *([f"-Dzookeeper.version={release}"] if release else []),
-                    f"-DoutputDirectory={folder}"], check=True)
+                    *options, f"-DoutputDirectory={folder}"], check=True)
     shutil.copy(pom, copy)
     return folder
 

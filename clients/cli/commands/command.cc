@@ -140,6 +140,8 @@ CommandLine::CommandLine() {
   AddSnapshot(this);
   inputs.AddFile(app.get_subcommand("snapshot")->get_subcommand("inspect")->get_option("FILE"));
   AddConfig(this);
+  AddCheckZooKeeper(this);
+  AddFinalizeMove(this);
   AddStatus(this);
   AddHealth(this);
   AddDoctor(this);

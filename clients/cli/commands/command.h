@@ -79,6 +79,8 @@ void AddLeader(CommandLine* line);
 void AddSnapshot(CommandLine* line);
 void AddSnapshotFromZooKeeper(CommandLine* line, CLI::App* snapshot);
 void AddConfig(CommandLine* line);
+void AddCheckZooKeeper(CommandLine* line);
+void AddFinalizeMove(CommandLine* line);
 void AddStatus(CommandLine* line);
 void AddHealth(CommandLine* line);
 void AddDev(CommandLine* line);

@@ -406,7 +406,7 @@ void AddImportZooKeeper(CommandLine* line, CLI::App* parent) {
       "persistent\n"
       "nodes; `pando snapshot from-zookeeper` keeps those, too. --endpoints and --auth are for "
       "Pando.\n"
-      "See docs/migration.md.");
+      "See docs/live-copy.md.");
 }
 
 void AddExportZooKeeper(CommandLine* line, CLI::App* parent) {

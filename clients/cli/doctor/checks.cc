@@ -30,6 +30,8 @@ constexpr NamedCheck kChecks[] = {
     {"settings", Needs::kEachHttpPort, CheckSettings},
     {"certificates", Needs::kEachHttpPort, CheckCertificates},
     {"access", Needs::kEachHttpPort, CheckAccess},
+    {"move", Needs::kEachHttpPort, CheckMove},
+    {"sequences", Needs::kMemberList, CheckSequences},
 };
 
 // What is missing for the checks that need one of `needs`.

@@ -33,6 +33,10 @@ Findings CheckSettings(const Examination& examination);
 Findings CheckCertificates(const Examination& examination);
 Findings CheckAccess(const Examination& examination);
 
+// zookeeper_checks.cc
+Findings CheckMove(const Examination& examination);
+Findings CheckSequences(const Examination& examination);
+
 // The names of these checks, for --only and --skip.
 std::vector<std::string> CheckNames();
 

@@ -231,6 +231,10 @@ absl::StatusOr<Examination> Examine(Connection* connection,
   examination.cluster = connection->cluster();
   examination.time_ms = MillisecondsSince1970(std::chrono::system_clock::now());
   examination.member_time = std::min(connection->options().timeout, kMemberTimeMax);
+  examination.move_is_reversible = first.zookeeper_move().reversible();
+  for (const v1::HighSequence& high : first.high_sequences()) {
+    examination.high_sequences.push_back({high.path(), high.next_sequence()});
+  }
 
   std::vector<HttpQuestion> questions;
   const auto ask = [&](int64_t id, const std::string& address) {

@@ -10,6 +10,7 @@
 #include "absl/status/statusor.h"
 #include "cli/connection.h"
 #include "cli/doctor/server_diagnostics.h"
+#include "model/sequence.h"
 
 namespace pando::cli::doctor {
 
@@ -61,6 +62,8 @@ struct Examination {
   absl::Status machine_versions;     // why they are not known
   std::vector<ServerState> servers;  // by id
   std::vector<MissingServer> missing;
+  bool move_is_reversible = false;
+  std::vector<model::HighSequence> high_sequences;
 };
 
 // Asks all members in parallel. `http_addresses` replace those that the members advertise. Fails

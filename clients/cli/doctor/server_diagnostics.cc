@@ -79,7 +79,9 @@ absl::StatusOr<ServerDiagnostics> FromJson(const nlohmann::json& all) {
   server.slow_above_ms = read.Number(syncs, "slow_above_ms");
   server.longest_sync_ms = read.Number(syncs, "longest_ms");
   server.sync_idle_ms = read.Number(syncs, "idle_ms");
-  // Older servers send neither of these.
+  // Older servers send none of these.
+  if (all.contains("lost_write_refusals"))
+    server.lost_write_refusals = read.Number(all, "lost_write_refusals");
   if (all.contains("disk_wait_ms")) server.disk_wait_ms = read.Number(all, "disk_wait_ms");
   if (all.contains("damage")) ReadRepairState(all, &read, &server);
   const nlohmann::json& memory = read.Object(all, "memory");

@@ -49,6 +49,8 @@ struct ServerDiagnostics {
   std::optional<int64_t> last_damage_seconds_ago;
   std::string last_damaged_part;  // such as "log" or "tree"
   bool set_aside = false;         // damaged files are kept, because the repair has not ended
+  // Of clients that have seen writes which a move from ZooKeeper lacks.
+  int64_t lost_write_refusals = 0;
 
   int64_t tree_bytes = 0;
   int64_t tree_bytes_max = 0;  // 0 while the server starts

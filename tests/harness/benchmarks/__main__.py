@@ -1,8 +1,9 @@
 """Measures real servers on this machine. Nothing else should run meanwhile.
 
 A suite prints its medians, with the lowest and highest value in brackets. Besides those below,
-`scripts/bench micro [FILTER]` runs the *_bench programs of the modules, and `scripts/bench convert`
-times the conversion of ZooKeeper's files. PANDO_BIN names other programs than build/release/bin.
+`scripts/bench micro [FILTER]` runs the *_bench programs of the modules, `scripts/bench convert`
+times the conversion of ZooKeeper's files, and `scripts/bench takeover` the clients' wait in a move.
+PANDO_BIN names other programs than build/release/bin.
 """
 
 import argparse

@@ -1,0 +1,163 @@
+// check-zookeeper and finalize-move: the steps before and after `pandod --from-zookeeper`.
+#include <algorithm>
+#include <cerrno>
+#include <chrono>
+#include <cstdlib>
+#include <filesystem>
+#include <memory>
+#include <optional>
+#include <string>
+#include <system_error>
+#include <vector>
+
+#include "absl/cleanup/cleanup.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "base/text.h"
+#include "cli/child.h"
+#include "cli/commands/command.h"
+#include "cli/exit_code.h"
+#include "cli/files.h"
+#include "cli/zookeeper/comparison.h"
+#include "migration/backup_reader.h"
+#include "migration/configuration.h"
+
+namespace pando::cli {
+namespace {
+
+// A rehearsal lacks the transfer of the data, the start of the server, and the first election.
+// `scripts/bench takeover` prints the estimate beside the real wait.
+constexpr double kWaitPerRehearsalSecond = 1.5;
+constexpr double kElectionSeconds = 0.8;
+
+struct CheckZooKeeperOptions {
+  std::string zoo_cfg;
+  std::vector<std::string> pandod_flags;
+  std::vector<std::string> credentials;
+};
+
+// Returns none if pandod has left no backup in `folder`.
+absl::StatusOr<std::optional<migration::ZooKeeperState>> ReadRehearsed(const std::string& folder) {
+  std::error_code error;
+  for (const auto& entry : std::filesystem::directory_iterator(folder, error)) {
+    if (entry.path().extension() != ".backup") continue;
+    migration::BackupReader reader(migration::NamespacePolicy::kRefuse);
+    PANDO_RETURN_IF_ERROR(
+        ReadInParts(entry.path(), [&](std::string_view bytes) { return reader.Feed(bytes); }));
+    absl::StatusOr<migration::ZooKeeperState> state = std::move(reader).Finish();
+    if (!state.ok()) return state.status();
+    return std::optional(*std::move(state));
+  }
+  return std::optional<migration::ZooKeeperState>();
+}
+
+void PrintExpectedWait(const migration::DataTree& tree, double rehearsal_seconds) {
+  const double seconds = rehearsal_seconds * kWaitPerRehearsalSecond + kElectionSeconds;
+  Print(absl::StrFormat("converted %d nodes and %d sessions; clients would wait about %.1f s\n",
+                        tree.nodes(), tree.sessions().size(), seconds));
+  const auto at_risk = std::ranges::count_if(
+      tree.sessions(), [&](const auto& session) { return session.second < seconds * 1'000; });
+  if (at_risk == 0) return;
+  Print(absl::StrCat("warning: ", at_risk,
+                     " sessions have a shorter timeout, so their clients may give them up\n"));
+}
+
+absl::Status CompareRehearsed(const Globals& globals, const CheckZooKeeperOptions& options,
+                              std::optional<base::Address> port,
+                              const migration::ZooKeeperState& state) {
+  if (!port) {
+    Print("warning: the trees are not compared, because ZooKeeper has no port without TLS\n");
+    return absl::OkStatus();
+  }
+  if (port->is_wildcard()) port->host = "localhost";
+  const absl::StatusOr<LiveComparison> result = CompareWithZooKeeper(
+      state.tree, static_cast<migration::Zxid>(state.backup.mark.revision.value()),
+      {{port->ToString()}, options.credentials, globals.timeout.value_or(Globals::kTimeout)});
+  if (!result.ok()) return base::Annotate(result.status(), "cannot compare the trees");
+  Print(absl::StrFormat(
+      "compared with ZooKeeper: %d nodes are equal, %d have changed since, %d may not be read, %d "
+      "differ\n",
+      result->equal, result->changed, result->unreadable, result->different.size()));
+  if (result->different.empty()) return absl::OkStatus();
+  return absl::DataLossError(
+      absl::StrCat("ZooKeeper serves something else than its files have, for example at ",
+                   base::Quoted(std::ranges::min(result->different))));
+}
+
+absl::Status CheckZooKeeper(const Globals& globals, const CheckZooKeeperOptions& options) {
+  if (globals.format == Format::kJson || options.zoo_cfg == "-") {
+    return absl::InvalidArgumentError(
+        "check-zookeeper neither prints JSON nor reads the standard input");
+  }
+  const migration::Surroundings here = migration::ThisProcess();
+  const auto config = migration::ZooConfig::Read(options.zoo_cfg, {}, here);
+  if (!config.ok()) return config.status();
+  const auto converted = migration::ConvertConfiguration(*config, {.host = here.host_name});
+  if (!converted.ok()) return converted.status();
+
+  std::string folder = here.variable("TMPDIR").value_or("/tmp") + "/pando-rehearsal-XXXXXX";
+  if (::mkdtemp(folder.data()) == nullptr) return LocalError("cannot create", folder, errno);
+  absl::Cleanup remove_folder = [&] {
+    std::error_code error;
+    std::filesystem::remove_all(folder, error);
+  };
+  Child::Options pandod{.binary = SiblingBinary("pandod"), .arguments = options.pandod_flags};
+  pandod.arguments.push_back("--from-zookeeper=" + options.zoo_cfg);
+  pandod.arguments.push_back("--rehearse=" + folder);
+  const auto started = std::chrono::steady_clock::now();
+  absl::StatusOr<Child> child = Child::Start(pandod);
+  if (!child.ok())
+    return base::Annotate(child.status(), "pandod must be in the same folder as pando");
+  absl::Status verdict = StatusFromWaitStatus(child->WaitForEnd());
+  const std::chrono::duration<double> took = std::chrono::steady_clock::now() - started;
+
+  const auto state = ReadRehearsed(folder);
+  std::move(remove_folder).Invoke();
+  if (!state.ok()) return state.status();
+  if (!*state) return verdict;
+  PrintExpectedWait((*state)->tree, took.count());
+  PANDO_RETURN_IF_ERROR(CompareRehearsed(globals, options, converted->replaced.client, **state));
+  return verdict;
+}
+
+absl::Status FinalizeMove(const Globals& globals, bool enforce_quotas) {
+  Connection connection = globals.Connect();
+  v1::FinalizeMoveRequest request;
+  request.set_enforce_quotas(enforce_quotas);
+  v1::FinalizeMoveResponse response;
+  PANDO_RETURN_IF_ERROR(connection.Call(
+      CallKind::kRepeatableWrite, &v1::ClusterService::Stub::FinalizeMove, request, &response));
+  Print(globals.format == Format::kJson ? Line({{"revision", response.header().revision()}}) + "\n"
+                                        : "the move is final: new sessions get random passwords\n");
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+void AddCheckZooKeeper(CommandLine* line) {
+  const auto options = std::make_shared<CheckZooKeeperOptions>();
+  CLI::App* command =
+      AddCommand(line, &line->app, "check-zookeeper",
+                 "Rehearse the replacement of a ZooKeeper server, while it runs",
+                 [line, options] { return CheckZooKeeper(line->globals, *options); });
+  command->add_option("FILE", options->zoo_cfg, "Its zoo.cfg")->required();
+  command->add_option("FLAG", options->pandod_flags,
+                      "After --, the other flags that pandod will have");
+  line->inputs.AddCredentialsFile(command, "--zookeeper-auth-file", &options->credentials,
+                                  "File with credentials for ZooKeeper, one per line");
+  command->footer(
+      "Tries the configuration and its certificates, converts the data in $TMPDIR, and compares "
+      "the result with\n"
+      "what ZooKeeper serves. Run it as ZooKeeper's user, with ZooKeeper's environment.");
+}
+
+void AddFinalizeMove(CommandLine* line) {
+  const auto enforce_quotas = std::make_shared<bool>(false);
+  AddCommand(
+      line, &line->app, "finalize-move",
+      "Declare a move from ZooKeeper final, and stop giving out its guessable session passwords",
+      [line, enforce_quotas] { return FinalizeMove(line->globals, *enforce_quotas); })
+      ->add_flag("--enforce-quotas", *enforce_quotas, "Enforce all hard quotas from now on");
+}
+
+}  // namespace pando::cli

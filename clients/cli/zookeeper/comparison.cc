@@ -1,0 +1,88 @@
+#include "cli/zookeeper/comparison.h"
+
+#include <chrono>
+#include <tuple>
+#include <variant>
+
+#include "absl/strings/str_cat.h"
+#include "cli/progress.h"
+#include "model/path.h"
+
+namespace pando::cli {
+namespace {
+
+constexpr size_t kComparedAtOnceMax = 256;
+
+std::vector<std::string> PathsToCompare(const migration::DataTree& tree) {
+  std::vector<std::string> paths = {"/"};
+  for (const auto& [parent, children] : tree.children()) {
+    for (const auto& [name, node] : children) {
+      std::string path = absl::StrCat(parent, "/", name);
+      if (!model::IsWithin(path, "/zookeeper")) paths.push_back(std::move(path));
+    }
+  }
+  return paths;
+}
+
+// A node that only one side has shows in the number of its parent's children.
+void CompareNode(const migration::DataTree& tree, migration::Zxid zxid, const std::string& path,
+                 const ZooKeeperClient::Reply& reply, LiveComparison* result) {
+  jute::Record record;
+  if (reply.error != jute::ErrorCode::kOk ||
+      !jute::DecodeRecord(jute::Opcode::kGetData, reply.record, &record)) {
+    ++(reply.error == jute::ErrorCode::kNoNode ? result->changed : result->unreadable);
+    return;
+  }
+  const auto& [data, stat] = std::get<jute::DataRecord>(record);
+  const auto as_zxid = [](model::Revision revision) {
+    return static_cast<migration::Zxid>(revision.value());
+  };
+  const migration::Node& node = *tree.Find(path);
+  const auto children = tree.children().find(path == "/" ? "" : path);
+  const int64_t count = children == tree.children().end() ? 0 : std::ssize(children->second);
+  if (as_zxid(stat.modify_revision) > zxid || as_zxid(stat.children_revision) > zxid ||
+      stat.acl_version > node.acl_version) {
+    ++result->changed;
+  } else if (data == node.data && stat.children_count == count &&
+             std::tuple(as_zxid(stat.create_revision), as_zxid(stat.modify_revision), stat.ctime.ms,
+                        stat.mtime.ms, static_cast<int32_t>(stat.version)) ==
+                 std::tie(node.czxid, node.mzxid, node.ctime_ms, node.mtime_ms, node.version)) {
+    ++result->equal;
+  } else {
+    result->different.push_back(path);
+  }
+}
+
+}  // namespace
+
+absl::StatusOr<LiveComparison> CompareWithZooKeeper(const migration::DataTree& tree,
+                                                    migration::Zxid zxid,
+                                                    const ZooKeeperClient::Options& options) {
+  const std::vector<std::string> paths = PathsToCompare(tree);
+  Progress progress(paths.size());
+  Doorbell bell;
+  ZooKeeperClient client(options, &bell);
+  LiveComparison result;
+  uint64_t session = 0;
+  for (size_t asked = 0, answered = 0; answered < paths.size();) {
+    bell.Wait(std::chrono::seconds(1));
+    for (const ZooKeeperClient::Event& event : client.Take()) {
+      if (const auto* failed = std::get_if<ZooKeeperClient::Failed>(&event)) return failed->why;
+      if (const auto* lost = std::get_if<ZooKeeperClient::Lost>(&event)) {
+        return absl::UnavailableError(lost->reason);
+      }
+      if (const auto* opened = std::get_if<ZooKeeperClient::Opened>(&event))
+        session = opened->session;
+      if (const auto* reply = std::get_if<ZooKeeperClient::Reply>(&event)) {
+        CompareNode(tree, zxid, paths[answered++], *reply, &result);
+        progress.Step(reply->record.size());
+      }
+    }
+    for (; session != 0 && asked < paths.size() && asked < answered + kComparedAtOnceMax; ++asked) {
+      client.Ask(session, jute::Read{jute::Opcode::kGetData, paths[asked], /*watch=*/false});
+    }
+  }
+  return result;
+}
+
+}  // namespace pando::cli

@@ -1,0 +1,255 @@
+"""`pandod --from-zookeeper` on the files of real ZooKeepers. tests/compat/takeover.py replaces
+ZooKeepers that run."""
+
+import contextlib
+import json
+import random
+import shutil
+import socket
+import struct
+import subprocess
+import time
+import unittest
+import urllib.request
+
+import from_zookeeper_test
+import harness
+from harness import replacement, servers
+from harness import zookeeper_client as zk
+from harness.certs import Certs
+from harness.doctor import DoctorCase
+
+AS_SUPER = "--auth=digest:super:test"
+
+
+def drop_last_writes(machine):
+    """Leaves its log as that of a follower which has stopped two transactions early."""
+    log = max(machine.zoo_logs.glob("version-2/log.*"), key=lambda path: int(path.suffix[1:], 16))
+    data, ends = log.read_bytes(), [16]
+    while size := struct.unpack_from(">i", data, ends[-1] + 8)[0]:
+        ends.append(ends[-1] + 13 + size)
+    log.write_bytes(data[:ends[-3]])
+
+
+class Case(from_zookeeper_test.Case):
+    def site(self, *lines, version="3.9.5", name="site", **sizes):
+        site = self.enterContext(replacement.Site(
+            self.folder / name, "maxSessionTimeout=600000", "4lw.commands.whitelist=ruok", *lines,
+            **sizes))
+        if version:
+            self.unpack(version)
+            for machine in site.machines:
+                for folder, pattern in (machine.zoo_data, "[!l]*"), (machine.zoo_logs, "log.*"):
+                    (folder / "version-2").mkdir(parents=True)
+                    for file in self.source.glob(f"*/version-2/{pattern}"):
+                        shutil.copy(file, folder / "version-2")
+        return site
+
+    def assert_serve_the_tree(self, *machines):
+        for machine in machines:
+            with machine.client() as client:
+                self.assert_has_the_tree(client)
+
+    def assert_refuses(self, machine, message, *flags):
+        status, output = machine.run_to_end(*flags)
+        self.assertEqual(status, 1, output)
+        self.assertIn(message, output)
+
+
+class Ensembles(Case):
+    def test_a_minority_answers_probes_and_changes_nothing(self):
+        first, empty, _ = self.site().machines
+        for folder in empty.folder.glob("*/version-2"):
+            shutil.rmtree(folder)
+        first.replace()
+        empty.replace()
+        first.wait(lambda: "server 2: it has no data" in first.srvr(), "the reason")
+        self.assertEqual(servers.four_letters(first.address, "ruok"), "imok")
+        self.assertEqual(first.http("/readyz")[0], 200)
+        for name in "ruok", "monitor", "configuration", "dump", "watches", "leader", "voting_view":
+            url = f"http://127.0.0.1:{first.admin_port}/commands/{name}"
+            with urllib.request.urlopen(url, timeout=20) as answer:
+                self.assertEqual(json.load(answer)["command"], name)
+        with contextlib.closing(zk.Client(first)) as client:
+            self.assertIsNone(client.connect())
+        for machine in first, empty:
+            self.assertEqual(machine.stop(), 0)
+            self.assertFalse(machine.is_fenced() or machine.data_dir.exists())
+
+    def test_a_majority_serves_the_newest_data_and_the_rest_join(self):
+        site = self.site(observers=1)
+        newest, late, lagging, observer = site.machines
+        drop_last_writes(lagging)
+        for machine in observer, lagging, newest:
+            machine.replace()
+        self.assert_serve_the_tree(lagging, newest, observer)
+        self.resume(lagging)
+        # The latecomer has a vote at once, so it makes up for a server that has failed.
+        newest.kill()
+        late.replace()
+        self.assertIn("Mode: observer", observer.wait(
+            lambda: observer.serves() and observer.srvr(), "a new leader"))
+        with late.client() as client:
+            client.create("/new")
+            self.assertEqual(client.get("/zookeeper/config")[0].decode().splitlines()[:-1],
+                             site.server_lines)
+        # A server that loses Pando's data must not get its vote from the converted data again.
+        storage = (newest.data_dir / "identity").read_text().splitlines()[2]
+        shutil.rmtree(newest.data_dir)
+        newest.replace()
+        self.assertNotIn(storage, (newest.data_dir / "identity").read_text())
+        with newest.client() as client:
+            client.get("/new")
+
+    def test_kills_at_any_point_lose_nothing(self):
+        for seed in range(3):
+            chance = random.Random(seed)
+            with self.subTest(seed), self.site(name=f"site-{seed}") as site:
+                drop_last_writes(chance.choice(site.machines))
+                for machine in site.machines:
+                    machine.spawn()
+                for _ in range(20):
+                    time.sleep(chance.uniform(0, 0.08))
+                    victim = chance.choice(site.machines)
+                    self.assertEqual(victim.kill(), -9, victim.log())
+                    victim.spawn()
+                self.assert_serve_the_tree(*site.machines)
+
+    def test_a_latecomer_joins_when_zookeepers_files_are_gone(self):
+        first, second, late = self.site().machines
+        first.replace()
+        second.replace()
+        self.assert_serve_the_tree(first, second)
+        for machine in first, second:
+            shutil.rmtree(machine.zoo_data / "version-2" / "pando-takeover")
+        late.replace()
+        self.assert_serve_the_tree(late)
+        first.stop()
+        for folder in first.folder.glob("*/version-2"):
+            shutil.rmtree(folder)
+        first.replace()
+        self.assert_serve_the_tree(first)
+        self.assertTrue(first.is_fenced())
+
+    def test_empty_servers_with_wildcards_form_a_new_ensemble(self):
+        site = self.site(version=None)
+        for machine, line in zip(site.machines, site.server_lines, strict=True):
+            machine.configure(line.replace("127.0.0.1", "0.0.0.0"))
+            machine.replace()
+        with site.machines[0].client() as client:
+            self.assertEqual(client.get("/zookeeper/config")[0].count(b"=127.0.0.1:"), 3)
+
+    def test_servers_share_a_key_store_without_their_host_names(self):
+        certs = Certs(self.folder / "certs", "elsewhere.example")
+        certs.sign("shared", 30)
+        first, second, _ = self.site(
+            "sslQuorum=true", f"ssl.quorum.keyStore.location={certs.pkcs12('shared', 'hush')}",
+            "ssl.quorum.keyStore.password=hush",
+            f"ssl.quorum.trustStore.location={certs.path('ca.crt')}").machines
+        self.assert_refuses(first, "--peer-tls-verify-hosts")
+        for machine in first, second:
+            machine.configure("ssl.quorum.hostnameVerification=false")
+            machine.replace()
+        self.assert_serve_the_tree(first, second)
+
+
+class OneServer(Case, DoctorCase):
+    def test_the_move_is_reversible_until_it_is_final(self):
+        (machine,) = self.site(voters=1, version="3.4.14").machines
+        self.assert_refuses(machine, "--zookeeper-release")
+        machine.flags += ["--zookeeper-release=3.4"]
+        machine.replace()
+        self.assert_serve_the_tree(machine)
+        self.expect({"move-not-final": []}, machine, "move", AS_SUPER)
+        machine.pando(AS_SUPER, "finalize-move")
+        machine.replace()
+        self.expect({}, machine, "move", AS_SUPER)
+        with contextlib.closing(zk.Client(machine)) as client:
+            session, password = self.expected["sessions"][0]
+            self.assertIsNone(client.connect(session, bytes.fromhex(password),
+                                             self.expected["last_zxid"] + 1))
+        self.expect({"move-lost-writes": [1]}, machine, "move", AS_SUPER)
+        self.assertEqual(machine.metrics()["pando_move_refused_clients_total"], 1)
+        machine.stop()
+        self.assert_refuses(machine, "correct --data-dir", f"--data-dir={self.folder / 'typo'}")
+
+    def test_whatever_is_wrong_stops_the_move_before_the_fence(self):
+        (machine,) = self.site(voters=1).machines
+        with socket.create_server(("127.0.0.1", machine.ports[3])):
+            self.assert_refuses(machine, "if ZooKeeper still runs")
+        with open(max(machine.zoo_logs.glob("version-2/log.*")), "ab"):
+            self.assert_refuses(machine, "a ZooKeeper is writing")
+        machine.zoo_logs.rename(self.folder / "unmounted")
+        self.assert_refuses(machine, "is its volume not mounted?")
+        (self.folder / "unmounted").rename(machine.zoo_logs)
+        self.assert_refuses(machine, "not an empty folder", f"--data-dir={machine.zoo_data}")
+        self.assert_refuses(machine, "missing/audit", f"--audit-log={self.folder}/missing/audit")
+        machine.configure("skipACL=yes")
+        (machine.folder / "java.env").write_text("JVMFLAGS=-Dzookeeper.ssl.ofTomorrow=1\r\n")
+        self.assert_refuses(machine, "--accept-differences ssl.ofTomorrow,skipACL")
+        self.assert_refuses(machine, "skipACL", "--accept-differences=ssl.ofTomorrow")
+        self.assertFalse(machine.is_fenced())
+
+        machine.flags += ["--accept-differences=ssl.ofTomorrow,skipACL"]
+        machine.replace()
+        machine.stop()
+        for fence in machine.folder.glob("*/version-2/log.7f*"):
+            fence.unlink()
+        self.assert_refuses(machine, "both ZooKeeper and Pando have data")
+
+    def test_passwords_keep_their_meaning(self):
+        (machine,) = self.site("DigestAuthenticationProvider.digestAlg=SHA-256",
+                               "SASLAuthenticationProvider.superPassword=new", voters=1,
+                               version=None).machines
+        (machine.folder / "jaas.conf").write_text(
+            'Server { org.apache.zookeeper.server.auth.DigestLoginModule required\n'
+            '  user_super="old"; };')
+        (machine.folder / "java.env").write_text(
+            'SERVER_JVMFLAGS="-Djava.security.auth.login.config=$ZOOCFGDIR/jaas.conf"')
+        machine.replace()
+        digest = machine.pando("acl", "digest", "super", "--algorithm=sha256", input="test").stdout
+        self.assertEqual(digest, "super:wjySwxg860UATFtciuZ1lpzrCHrPeov6SPu/ZD56uig=\n")
+        with machine.client() as client:
+            client.create("/own", b"x", acl=[(31, "digest", digest.strip())])
+            self.assertEqual(client.get("/own")[0], b"x")
+        machine.pando(AS_SUPER, "get", "/own")
+        machine.pando("--auth=sasl:super:new", "whoami")
+        self.assertIn("wrong", machine.pando("--auth=sasl:super:old", "whoami", check=False).stderr)
+
+    def test_the_rehearsal_compares_the_files_with_the_running_server(self):
+        (machine,) = self.site(voters=1).machines
+        (running,) = self.site(voters=1, name="running").machines
+        running.replace()
+        machine.configure(f"clientPort={running.ports[3]}", "skipACL=yes")
+        with running.client() as client:
+            client.set("/locks", b"later")
+        before = set(machine.folder.rglob("*"))
+        done = machine.pando("check-zookeeper", machine.zoo_cfg, check=False)
+        self.assertEqual(done.returncode, 1)
+        self.assertIn("skipACL: Pando always checks ACLs", done.stderr)
+        words = ["check-zookeeper", machine.zoo_cfg, "--", "--accept-differences=skipACL"]
+        self.assertRegex(machine.pando(*words).stdout,
+                         r"would wait about .*\n.* [1-9]\d* nodes are equal, [1-9].* 0 differ")
+        self.assertEqual(set(machine.folder.rglob("*")), before)
+        (other,) = self.site(voters=1, name="other", version="3.8.4").machines
+        other.replace()
+        machine.configure(f"clientPort={other.ports[3]}")
+        self.assertIn("serves something else", machine.pando(*words, check=False).stderr)
+
+    def test_a_manual_move_needs_proof_that_zookeeper_has_stopped(self):
+        self.unpack("3.8.4")
+        # As for another user's files, or on NFS, the kernel refuses to tell.
+        library = self.folder / "no_leases.so"
+        subprocess.run(["cc", "-shared", "-fPIC", "-xc", "-", "-o", library], check=True,
+                       input=b"int fstatfs() { return -1; }")
+        words = [harness.PANDO, "snapshot", "from-zookeeper", self.files, self.backup,
+                 "--keep-sessions"]
+        environment = {"LD_PRELOAD": str(library), "ASAN_OPTIONS": "verify_asan_link_order=0"}
+        refused = subprocess.run(words, env=environment, capture_output=True, text=True)
+        self.assertIn("cannot tell whether ZooKeeper", refused.stderr)
+        self.assertFalse(self.backup.exists())
+        subprocess.run([*words, "--stopped"], env=environment, capture_output=True, check=True)
+
+
+if __name__ == "__main__":
+    unittest.main()
