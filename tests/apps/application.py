@@ -12,6 +12,7 @@ from collections.abc import Callable
 from typing import Any
 
 import harness
+from harness.replacement import Machine
 
 # For anything that an application is waited for. JVMs on a busy machine take this long.
 PATIENCE_S = 180
@@ -36,14 +37,18 @@ class Application(abc.ABC):
     store() is called by a thread of its own, concurrently with the other methods.
     """
 
-    # The JAAS file that the coordination servers need, if the application uses SASL.
-    server_jaas: str | None = None
-
     def __init__(self, folder: pathlib.Path, addresses: list[str]) -> None:
         self.folder = folder
         self.addresses = addresses
         self.processes: list[subprocess.Popen[str]] = []
         folder.mkdir()
+
+    @staticmethod
+    def download() -> None:  # noqa: B027 (most are installed as packages)
+        """Fetches the application, before the test enters a network of its own."""
+
+    def configure(self, machines: list[Machine]) -> None:  # noqa: B027 (most need nothing)
+        """Adds what the application needs to the configuration of the ZooKeepers."""
 
     @abc.abstractmethod
     def start(self) -> str:

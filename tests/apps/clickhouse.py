@@ -66,7 +66,7 @@ class ClickHouse(Application):
     def start(self) -> str:
         servers.need(SERVER, "clickhouse-server")
         (self.folder / "users.xml").write_text(USERS)
-        nodes = "".join(f"<node><host>127.0.0.1</host><port>{address.split(':')[1]}</port></node>"
+        nodes = "".join("<node><host>{}</host><port>{}</port></node>".format(*address.split(":"))
                         for address in self.addresses)
         for port in self.ports:
             path = self.folder / f"server-{port}"

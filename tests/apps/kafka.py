@@ -6,7 +6,6 @@ new broker's id comes from the version of /brokers/seqid.
 
 import contextlib
 import pathlib
-import shutil
 import subprocess
 import threading
 
@@ -14,6 +13,7 @@ import harness
 from apps.application import PATIENCE_S, Application
 from harness import servers
 from harness import zookeeper_client as zk
+from harness.replacement import Machine
 
 DRIVER = pathlib.Path(__file__).resolve().parent / "kafka_driver"
 JARS = harness.ROOT / "build" / "apps" / "kafka"
@@ -32,21 +32,12 @@ LOGIN = "org.apache.zookeeper.server.auth.DigestLoginModule required"
 GET_ACL = 6
 
 
-def fetch_jars() -> None:
-    """Downloads Kafka from Maven Central the first time."""
-    pom = DRIVER / "pom.xml"
-    copy = JARS / "pom.xml"  # written last, to mark the folder as complete
-    servers.need("javac", "default-jdk-headless")
-    if copy.exists() and copy.read_text() == pom.read_text():
-        return
-    servers.need("mvn", "maven")
-    shutil.rmtree(JARS, ignore_errors=True)
-    subprocess.run(["mvn", "-q", "-B", "-f", str(pom), "dependency:copy-dependencies",
-                    "-DincludeScope=runtime", f"-DoutputDirectory={JARS}"], check=True)
-    shutil.copy(pom, copy)
-
-
 class Kafka(Application):
+    @staticmethod
+    def download() -> None:
+        servers.need("javac", "default-jdk-headless")
+        servers.fetch_jars(DRIVER / "pom.xml", JARS, "-DincludeScope=runtime")
+
     def __init__(self, folder: pathlib.Path, addresses: list[str]) -> None:
         super().__init__(folder, addresses)
         self.java = ["java", "-Xmx400m", "-Djava.net.preferIPv4Stack=true", "-cp", f"{JARS}/*"]
@@ -61,7 +52,7 @@ class Kafka(Application):
         config = self.folder / f"{name}.properties"
         config.write_text(BROKER.format(port=port, logs=self.folder / name,
                                         connect=",".join(self.addresses),
-                                        set_acl=str(self.server_jaas is not None).lower()))
+                                        set_acl=str(bool(self.broker_options)).lower()))
         self.spawn(name, [*self.java, *self.broker_options, "kafka.Kafka", str(config)])
         return f"127.0.0.1:{port}"
 
@@ -88,7 +79,6 @@ class Kafka(Application):
         self.wait_answer(f"in-sync {name}", str(self.brokers))
 
     def start(self) -> str:
-        fetch_jars()
         bootstrap = f"{self.start_broker()},{self.start_broker()}"
         self.driver = self.spawn("driver", [*self.java, str(DRIVER / "Driver.java"), bootstrap],
                                  stdin=subprocess.PIPE, stdout=subprocess.PIPE)
@@ -122,7 +112,15 @@ class Kafka(Application):
 class SaslKafka(Kafka):
     """Logs in with DIGEST-MD5, and lets nobody else change its nodes."""
 
-    server_jaas = f'Server {{ {LOGIN} user_kafka="secret"; }};\n'
+    def configure(self, machines: list[Machine]) -> None:
+        jaas = self.folder / "server-jaas.conf"
+        jaas.write_text(f'Server {{ {LOGIN} user_kafka="secret"; }};\n')
+        for machine in machines:
+            # The FIPS mode, which is the default, has no DIGEST-MD5.
+            machine.configure("fips-mode=false", "authProvider.1="
+                              "org.apache.zookeeper.server.auth.SASLAuthenticationProvider")
+            (machine.folder / "java.env").write_text(
+                f'export SERVER_JVMFLAGS="-Djava.security.auth.login.config={jaas}"\n')
 
     def start(self) -> str:
         jaas = self.folder / "jaas.conf"

@@ -1,8 +1,9 @@
 """run.py [APPLICATION…]: moves real applications from ZooKeeper to Pando while they run.
 
-Each starts on three ZooKeeper servers and stores records all the time. ZooKeeper is killed and
-converted, Pando starts on the same ports, and its leader is killed. The application is never
-restarted, keeps its sessions, and in the end has every record exactly once on each replica.
+Each starts on three ZooKeeper servers and stores records all the time. These are replaced one by
+one, Pando's leader is killed, and all go back to ZooKeeper. The application is never restarted,
+keeps its sessions, and in the end has every record exactly once on each replica. It needs root, for
+a network whose addresses are not loopback.
 """
 
 import argparse
@@ -21,11 +22,14 @@ import time
 from apps.application import Application
 from apps.clickhouse import ClickHouse
 from apps.coordination import Coordination
+from apps.curator import Curator
 from apps.kafka import Kafka, SaslKafka
 from apps.patroni import Patroni
+from harness import replacement, servers
 
 APPLICATIONS: dict[str, type[Application]] = {
-    "kafka": Kafka, "kafka-sasl": SaslKafka, "clickhouse": ClickHouse, "patroni": Patroni}
+    "kafka": Kafka, "kafka-sasl": SaslKafka, "clickhouse": ClickHouse, "patroni": Patroni,
+    "curator": Curator}
 RECORDS_PER_STAGE = 20
 PAUSE_S = 0.1  # between records
 # Short-lived JVMs start faster so.
@@ -77,12 +81,12 @@ def run(name: str, folder: pathlib.Path) -> None:
 
     kind = APPLICATIONS[name]
     with contextlib.ExitStack() as stack:
-        coordination = stack.enter_context(
-            contextlib.closing(Coordination(folder / "coordination", kind.server_jaas)))
+        coordination = stack.enter_context(Coordination(folder / "coordination"))
         application = stack.enter_context(
             contextlib.closing(kind(folder / "application", coordination.addresses)))
-        coordination.start()
-        say(f"{application.start()} runs on {coordination.zookeeper.version().split(' on ')[0]}")
+        application.configure(coordination.machines)
+        coordination.start_zookeepers()
+        say(f"{application.start()} runs on {servers.ZooKeeper.version().split(' on ')[0]}")
         writer = stack.enter_context(contextlib.closing(Writer(application)))
         paths = application.held_nodes()
         holders = coordination.holders(paths)
@@ -95,13 +99,15 @@ def run(name: str, folder: pathlib.Path) -> None:
             say(f"works: {writer.acknowledged} records, {len(paths)} ephemeral nodes unchanged")
 
         work(1)
-        stopped = time.monotonic()
-        sessions = coordination.move()
-        say(f"moved to Pando with {sessions} sessions in {time.monotonic() - stopped:.1f} s")
+        coordination.move()
+        say("moved to Pando")
         work(2)
         coordination.kill_leader()
         say("killed Pando's leader")
         work(3)
+        coordination.go_back()
+        say("went back to ZooKeeper")
+        work(4)
         writer.close()
         writer.task.result()
         application.finish()
@@ -116,6 +122,9 @@ def main() -> None:
     for name in names:
         if name not in APPLICATIONS:
             parser.error(f"there is no application {name}; choose from {', '.join(APPLICATIONS)}")
+        APPLICATIONS[name].download()
+    servers.zookeeper_jars()
+    replacement.enter_own_network()
     os.environ["JAVA_TOOL_OPTIONS"] = JVM_OPTIONS
     signal.signal(signal.SIGTERM, lambda *_: sys.exit("terminated"))
     for name in names:
