@@ -2,6 +2,9 @@
 #
 #   docker build -t pando:0.1.0 .
 #
+# The same programs with the variables, user, volumes and ports of the official image of ZooKeeper (docs/migration.md):
+#   docker build -t pando:0.1.0-zookeeper --target zookeeper .
+#
 # To use binaries that were built on the same version of Debian instead of compiling them:
 #   install -s -D -t build/image build/release/bin/pandod build/release/bin/pando
 #   docker build -t pando:0.1.0 --build-arg BINARIES=prebuilt .
@@ -19,7 +22,7 @@ COPY build/image/ /out/
 
 FROM ${BINARIES} AS binaries
 
-FROM ${BASE}
+FROM ${BASE} AS programs
 ARG VERSION=0.1.0
 ARG REVISION=unknown
 LABEL org.opencontainers.image.title="Pando" \
@@ -36,6 +39,22 @@ RUN apt-get update -q && \
     /usr/lib/*/libgrpc*_unsecure.so.* /usr/lib/*/libprotoc.so.* /usr/lib/*/libgrpc_plugin_support.so.* && \
   install -d -o 65532 -g 0 -m 0770 /var/lib/pando
 COPY --from=binaries /out/ /usr/bin/
+
+FROM programs AS zookeeper
+# The usual probes send four-letter words with nc, or get /commands with wget.
+RUN apt-get update -q && apt-get install -y -q --no-install-recommends netcat-traditional wget && \
+  rm -rf /var/lib/apt/lists/* /var/cache/apt/* && \
+  useradd --uid 1000 --user-group --no-create-home zookeeper && \
+  install -d -o zookeeper -g zookeeper /conf /data /datalog /logs
+COPY deploy/image/zookeeper-entrypoint /docker-entrypoint.sh
+COPY deploy/image/zkServer.sh /usr/bin/
+ENV ZOO_CONF_DIR=/conf ZOO_DATA_DIR=/data ZOO_DATA_LOG_DIR=/datalog ZOO_LOG_DIR=/logs
+VOLUME /data /datalog /logs
+EXPOSE 2181 2888 3888 8080
+ENTRYPOINT ["/docker-entrypoint.sh"]
+CMD ["zkServer.sh", "start-foreground"]
+
+FROM programs
 COPY deploy/image/entrypoint /usr/bin/pando-entrypoint
 USER 65532:65532
 VOLUME /var/lib/pando

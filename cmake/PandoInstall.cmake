@@ -27,6 +27,8 @@ install(TARGETS pandod pando RUNTIME)
 install(DIRECTORY ${PANDO_MANUAL}/man/ DESTINATION ${CMAKE_INSTALL_MANDIR})
 install(DIRECTORY ${PANDO_MANUAL}/bash-completion ${PANDO_MANUAL}/zsh DESTINATION ${CMAKE_INSTALL_DATADIR})
 install(FILES deploy/systemd/pandod.service DESTINATION lib/systemd/system)
+install(FILES deploy/systemd/pandod.service DESTINATION lib/systemd/system RENAME pandod-zookeeper.service)
+install(FILES deploy/systemd/takeover.conf DESTINATION lib/systemd/system/pandod-zookeeper.service.d)
 install(FILES CHANGELOG.md deploy/debian/copyright DESTINATION ${CMAKE_INSTALL_DOCDIR})
 # Where configuration goes follows from the prefix of the moment (/usr has it in /etc), which cpack and
 # `cmake --install --prefix` choose. What an operator has written is not overwritten.
