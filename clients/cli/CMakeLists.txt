@@ -26,7 +26,7 @@ target_compile_definitions(pando_cli PRIVATE PANDO_VERSION="${PROJECT_VERSION}")
 set_target_properties(pando_cli PROPERTIES UNITY_BUILD_BATCH_SIZE 36)
 
 # It reads ZooKeeper's files.
-target_link_libraries(pando_cli PUBLIC pando_migration)
+target_link_libraries(pando_cli PUBLIC pando_migration pando_takeover)
 # It opens connections to ZooKeeper, and to find out what listens at an address.
 target_link_libraries(pando_cli PUBLIC pando_net)
 

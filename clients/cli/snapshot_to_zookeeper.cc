@@ -16,12 +16,15 @@
 
 #include "absl/cleanup/cleanup.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "base/read_file.h"
 #include "base/status.h"
 #include "cli/files.h"
 #include "cli/new_file.h"
 #include "cli/snapshot_offline.h"
 #include "migration/data_dir.h"
 #include "migration/snapshot_writer.h"
+#include "takeover/encoding.h"
 
 namespace pando::cli {
 namespace {
@@ -75,6 +78,7 @@ struct ZooKeeperDir {
   bool fenced = false;
   std::vector<Path> files;  // in its folder version-2, without the fence
   Path aside;               // a name that is free
+  Path last_aside;          // the newest that is taken; may be empty
 
   Path folder() const { return path / kZooKeeperFolder; }
 };
@@ -107,7 +111,7 @@ absl::StatusOr<ZooKeeperDir> InspectZooKeeperDir(const std::string& name) {
                      "not, stop that ZooKeeper and move the folder away, also in its dataLogDir"));
   }
   for (int number = 1; dir.aside.empty() || IsThere(dir.aside); ++number) {
-    dir.aside = dir.path / absl::StrCat("replaced-", number);
+    dir.last_aside = std::exchange(dir.aside, dir.path / absl::StrCat("replaced-", number));
   }
   return dir;
 }
@@ -166,6 +170,39 @@ absl::Status CheckNotBehind(const WayBack& way, const codec::SnapshotHeader& bac
       ": name that directory instead of the backup, or move it away to give those writes up"));
 }
 
+std::string VoterIdsText(const model::Membership& members) {
+  std::vector<uint64_t> ids;
+  for (const model::Member& member : members.members) {
+    if (member.role == model::Member::Role::kVoter || member.becomes_voter)
+      ids.push_back(member.id.value());
+  }
+  return absl::StrJoin(ids, ", ");
+}
+
+// With the old zoo.cfg, a majority of ZooKeepers could serve beside a majority of Pando's voters.
+absl::Status CheckSameVoters(const ZooKeeperDir& dir, const model::Membership& members) {
+  const std::optional<takeover::Record> fence = takeover::DecodeFence(
+      base::ReadFileBytes(dir.folder() / migration::kFenceFile, takeover::kReportBytesMax)
+          .value_or(""));
+  const std::string now = VoterIdsText(members);
+  if (!fence || now.empty() || now == VoterIdsText(fence->plan.members)) return absl::OkStatus();
+  return absl::FailedPreconditionError(absl::StrCat(
+      "the voters were ", VoterIdsText(fence->plan.members), " at the takeover, and are ", now,
+      " now: give zoo.cfg, or its dynamic file, the lines server.N of these, and add "
+      "--new-members"));
+}
+
+// An earlier run may have ended after it had moved Pando's directory. Only the operator knows
+// whether that directory is the newest data, or from a move long ago.
+absl::Status CheckSourceNotMoved(const WayBack& way, const ZooKeeperDir& dir) {
+  const Path moved = dir.last_aside / kPandoFolder;
+  if (way.source == "-" || IsThere(way.source) || dir.last_aside.empty() || !IsThere(moved))
+    return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      absl::StrCat("there is no ", way.source, "; if this command was interrupted, repeat it with ",
+                   moved.string()));
+}
+
 absl::Status SetAside(const ZooKeeperDir& dir) {
   if (dir.files.empty()) return absl::OkStatus();
   const Path folder = dir.aside / kZooKeeperFolder;
@@ -217,6 +254,7 @@ absl::Status LiftFences(const std::vector<ZooKeeperDir>& dirs, const Path& pando
 absl::StatusOr<WrittenFiles> WriteZooKeeperFiles(const WayBack& way) {
   const absl::StatusOr<std::vector<ZooKeeperDir>> dirs = InspectZooKeeperDirs(way);
   if (!dirs.ok()) return dirs.status();
+  PANDO_RETURN_IF_ERROR(CheckSourceNotMoved(way, dirs->front()));
   const Path pando = dirs->front().path / kPandoFolder;
   // The shared lock keeps out a server that a supervisor restarts, but not `pandod --backup`.
   const int lock = ::open((pando / "lock").c_str(), O_RDONLY | O_CLOEXEC);
@@ -233,6 +271,7 @@ absl::StatusOr<WrittenFiles> WriteZooKeeperFiles(const WayBack& way) {
   absl::StatusOr<migration::ZooKeeperState> state = ReadStateForZooKeeper(way);
   if (!state.ok()) return state.status();
   PANDO_RETURN_IF_ERROR(CheckNotBehind(way, state->backup, pando));
+  if (!way.new_members) PANDO_RETURN_IF_ERROR(CheckSameVoters(dirs->front(), state->members));
   WrittenFiles written{.state = *std::move(state)};
   written.snapshot =
       dirs->front().folder() / absl::StrCat("snapshot.", absl::Hex(written.state.zxid));

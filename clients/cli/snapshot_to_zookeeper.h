@@ -21,6 +21,7 @@ struct WayBack {
   std::string data_dir;
   std::optional<std::string> log_dir;
   bool namespaces_as_acls = false;
+  bool new_members = false;  // zoo.cfg has the members as they are now
 };
 
 struct WrittenFiles {

@@ -54,8 +54,9 @@ absl::Status SetRequiredSchemes(std::string_view text, std::vector<std::string>*
 
 template <class Value>
 absl::Status SetParsed(absl::StatusOr<Value> parsed, Value* to) {
-  if (parsed.ok()) *to = *std::move(parsed);
-  return parsed.status();
+  if (!parsed.ok()) return parsed.status();
+  *to = *std::move(parsed);
+  return absl::OkStatus();
 }
 
 const Flag kAuthenticationFlags[] = {

@@ -2,6 +2,7 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
@@ -29,7 +30,7 @@ absl::Status TryClientTls(const Config& config) {
   const absl::StatusOr<tls::Material> material = tls::Load(config.client_tls);
   if (!material.ok()) return material.status();
   std::string why = tls::FindRejection(*material, posix::WallNow(), /*mutual=*/false);
-  if (why.empty()) why = std::string(transport::TryGrpcHandshake(*material).message());
+  if (why.empty()) why = absl::StrCat(transport::TryGrpcHandshake(*material).message());
   return why.empty() ? absl::OkStatus() : UnusableFile(config.client_tls.certificate, why);
 }
 
@@ -42,16 +43,20 @@ absl::Status TryPeerTls(const Config& config) {
   if (!why.empty()) return UnusableFile(files.certificate, why);
   const std::string& host = config.peer.advertise.host;
   const auto chain = tls::ReadCertificates(material->certificate_pem);
-  // In a takeover, the other servers say which host a wildcard stands for.
+  // In a takeover, the other servers say which host a wildcard stands for. That may have a domain.
   const migration::ZooServer* const own = config.replaced ? config.replaced->own() : nullptr;
-  const bool is_known = own == nullptr || !own->peer.is_wildcard();
-  if (!files.verify_hosts || !is_known || tls::IsValidForHost(chain->front().get(), host)) {
+  const bool may_have_domain =
+      own != nullptr && own->peer.is_wildcard() &&
+      std::ranges::any_of(material->own.names, [&](const std::string& name) {
+        return name.starts_with(host + ".") || name.starts_with("*.");
+      });
+  if (!files.verify_hosts || may_have_domain || tls::IsValidForHost(chain->front().get(), host)) {
     return absl::OkStatus();
   }
-  return UnusableFile(
-      files.certificate,
-      absl::StrCat("the other servers will reject the certificate, because ", host,
-                   " is not among its subject alternative names; see --peer-tls-verify-hosts"));
+  return UnusableFile(files.certificate,
+                      absl::StrCat("the other servers will reject the certificate, because ", host,
+                                   " is not among its subject alternative names; see "
+                                   "--advertise-peer and --peer-tls-verify-hosts"));
 }
 
 absl::Status TryAuditLog(const std::string& path) {

@@ -29,7 +29,7 @@ absl::StatusOr<HttpPorts> StartHttpPorts(const Config& config, admin::HttpServer
   options.only_commands = true;
   if (const absl::Status started = start(*config.zookeeper_admin); !started.ok()) {
     base::Log(base::Severity::kWarning, "going on without --listen-zookeeper-admin",
-              {{"error", std::string(started.message())}});
+              {{"error", static_cast<std::string>(started.message())}});
   }
   return ports;
 }

@@ -30,6 +30,7 @@ constexpr base::Duration kWaitingPollInterval = std::chrono::milliseconds(50);
 constexpr base::Duration kFencedPollInterval = std::chrono::milliseconds(10);
 // Multiplied by a ballot's round, so that rival proposers end up leaving each other enough time.
 constexpr base::Duration kBallotTimeout = std::chrono::milliseconds(250);
+constexpr base::Duration kProbeDelay = std::chrono::seconds(2);
 
 model::Membership ConfiguredMembers(const Config& config) {
   std::vector<migration::ZooServer> servers = config.replaced->servers;
@@ -83,7 +84,7 @@ std::string DescribeWait(const takeover::Report& self, const takeover::Voters::A
   size_t counted = self.position ? 1 : 0;
   for (const auto& [id, answer] : answers) {
     const std::string why = answer.ok() ? takeover::WhyNotCounted(self, *answer)
-                                        : std::string(answer.status().message());
+                                        : absl::StrCat(answer.status().message());
     counted += why.empty();
     if (!why.empty()) absl::StrAppend(&obstacles, "; server ", id.value(), ": ", why);
   }
@@ -138,7 +139,7 @@ absl::Status Takeover::Resume() {
   self_.record = fence.value_or(takeover::Record());
   const bool has_data = !EntriesOfPando(config_.data_dir).empty();
   if (self_.record.phase == Phase::kDone) {
-    if (has_data || !self_.record.plan.source || self_.configured.members.size() > 1)
+    if (has_data || !self_.record.plan.source || config_.initial_cluster.size() != 1)
       return absl::OkStatus();
     return absl::FailedPreconditionError(
         absl::StrCat("this server has taken over from ZooKeeper before, but ", config_.data_dir,
@@ -212,9 +213,9 @@ absl::Status Takeover::Agree(WaitingPorts* ports) {
                              {.quorum = quorum,
                               .may_preempt = timeouts >= self_.record.promised.round,
                               .random = posix::RandomNumber()});
-    // The server that completes the quorum passes no probe until it serves, so that a rolling
-    // update pauses during the takeover.
-    if (next.phase == Phase::kWaiting || (is_fenced && others.size() + 1 < quorum)) {
+    // The server that completes the quorum passes no probe at first, so that a rolling update
+    // pauses during the takeover. But Kubernetes may give its name to the others only once it does.
+    if (next.phase == Phase::kWaiting || posix::Now() - changed >= kProbeDelay) {
       ports->SetReady(self_.position.value_or(takeover::Position()).zxid, state);
     }
     if (const absl::Status fetched = FetchBackup(next, others, &voters); !fetched.ok()) {

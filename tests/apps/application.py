@@ -43,8 +43,8 @@ class Application(abc.ABC):
         self.processes: list[subprocess.Popen[str]] = []
         folder.mkdir()
 
-    @staticmethod
-    def download() -> None:  # noqa: B027 (most are installed as packages)
+    @staticmethod  # noqa: B027 (most are installed as packages)
+    def download() -> None:
         """Fetches the application, before the test enters a network of its own."""
 
     def configure(self, machines: list[Machine]) -> None:  # noqa: B027 (most need nothing)

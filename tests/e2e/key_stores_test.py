@@ -71,6 +71,7 @@ class KeyStores(harness.TestCase):
         harness.wait_until(lambda: ports_open_to("second") == (True, True), 30, "a valid client")
         self.assertEqual(ports_open_to("first"), (False, False))
         self.assertIn("revoked", server.log())
+        server.pando(*made.client_flags("second"), "doctor", "--only=serving", "--plain-http")
         lists = made.revoke("second")
         certs.run("openssl", "crl", "-in", lists, "-outform", "DER", "-out", lists)
         server.process.send_signal(signal.SIGHUP)

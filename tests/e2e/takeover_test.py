@@ -131,6 +131,34 @@ class Ensembles(Case):
         self.assert_serve_the_tree(first)
         self.assertTrue(first.is_fenced())
 
+    def test_a_server_that_the_others_cannot_reach_yet_becomes_ready(self):
+        first, second, _ = self.site().machines
+        first.configure(f"server.2=127.0.0.1:{second.ports[1]}:{harness.hold_port()}")
+        first.replace()
+        second.replace()
+        self.assertEqual((first.is_fenced(), second.is_fenced()), (False, True))
+
+    def test_a_new_voter_joins_and_the_way_back_needs_its_line(self):
+        site = self.site(voters=4)
+        first, second, _, new = site.machines
+        for folder in new.folder.glob("*/version-2"):
+            shutil.rmtree(folder)
+        for machine in first, second:
+            machine.zoo_cfg.write_text(machine.zoo_cfg.read_text().replace("server.4", "#"))
+            machine.replace()
+        new.replace()
+        new.wait(lambda: new.serves() and "Mode: follower" in new.srvr(), "its vote")
+        self.assert_serve_the_tree(new, first)
+        first.stop()
+        back = ["snapshot", "to-zookeeper", first.data_dir, first.zoo_data, "--log-dir",
+                first.zoo_logs]
+        self.assertIn("are 1, 2, 3, 4 now", first.pando(*back, check=False).stderr)
+        first.pando(*back, "--new-members")
+        self.assertFalse(first.is_fenced())
+        # A supervisor that starts Pando again must not put the server back with its old vote.
+        first.replace()
+        first.wait(lambda: "has begun with older data" in first.srvr(), "the reason")
+
     def test_empty_servers_with_wildcards_form_a_new_ensemble(self):
         site = self.site(version=None)
         for machine, line in zip(site.machines, site.server_lines, strict=True):

@@ -166,6 +166,8 @@ void AddToZooKeeper(CommandLine* line, CLI::App* snapshot) {
       ->type_name("DIR");
   command->add_flag("--namespaces-as-acls", way->namespaces_as_acls,
                     "Limit the ACLs in each namespace to its members, instead of refusing");
+  command->add_flag("--new-members", way->new_members,
+                    "Confirm that zoo.cfg has the voters as they have changed since the takeover");
   command->footer(
       "For ZooKeeper 3.6 or newer. Nodes keep their data, ACLs, Stats, sequence numbers and kinds, "
       "and sessions\ngo on. Run it on each server, after pandod has stopped there. What `pandod "

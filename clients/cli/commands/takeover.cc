@@ -27,7 +27,7 @@ namespace {
 
 // A rehearsal lacks the transfer of the data, the start of the server, and the first election.
 // `scripts/bench takeover` prints the estimate beside the real wait.
-constexpr double kWaitPerRehearsalSecond = 1.5;
+constexpr double kWaitPerRehearsalSecond = 1.2;
 constexpr double kElectionSeconds = 0.8;
 
 struct CheckZooKeeperOptions {

@@ -31,6 +31,7 @@ struct Arguments {
   std::vector<std::string> only;
   std::vector<std::string> skip;
   std::vector<std::string> http;
+  bool plain_http = false;
   int64_t top = 5;
 };
 
@@ -58,7 +59,8 @@ absl::Status RunDoctor(const Globals& globals, const Arguments& arguments) {
   ConnectionOptions options = globals.Connect().options();
   options.root.clear();
   Connection connection(options);
-  const absl::StatusOr<Examination> examination = Examine(&connection, arguments.http);
+  const absl::StatusOr<Examination> examination =
+      Examine(&connection, arguments.http, arguments.plain_http);
   if (!examination.ok()) return examination.status();
   Report report = RunChecks(*examination, *wanted);
   const auto top = static_cast<size_t>(arguments.top);
@@ -82,6 +84,8 @@ void AddDoctor(CommandLine* line) {
   AddList(command, "--skip", &arguments->skip, "Leave out these checks")->type_name("CHECK,…");
   AddEndpoints(command, "--http", &arguments->http,
                "The members' HTTP ports (default: the addresses that they advertise)");
+  command->add_flag("--plain-http", arguments->plain_http,
+                    "Use no TLS on the HTTP ports, for servers with --http-tls off");
   command->add_option("--top", arguments->top, "Length of each list (default 5)")
       ->transform(AtLeast(1))
       ->check(CLI::Range(int64_t{1}, doctor::kTopMax).description(""))

@@ -216,7 +216,8 @@ ConnectionOptions OptionsForMember(const Connection& connection, const std::stri
 }
 
 absl::StatusOr<Examination> Examine(Connection* connection,
-                                    const std::vector<std::string>& http_addresses) {
+                                    const std::vector<std::string>& http_addresses,
+                                    bool plain_http) {
   Examination examination;
   v1::StatusResponse first;
   const absl::Status asked = AskStatus(connection, &first);
@@ -238,9 +239,9 @@ absl::StatusOr<Examination> Examine(Connection* connection,
 
   std::vector<HttpQuestion> questions;
   const auto ask = [&](int64_t id, const std::string& address) {
-    questions.push_back(
-        {id, address,
-         std::async(std::launch::async, AskHttpPort, OptionsForMember(*connection, address), id)});
+    ConnectionOptions options = OptionsForMember(*connection, address);
+    if (plain_http) options.tls = {};
+    questions.push_back({id, address, std::async(std::launch::async, AskHttpPort, options, id)});
   };
   for (const std::string& address : http_addresses) ask(0, address);
   if (http_addresses.empty()) {

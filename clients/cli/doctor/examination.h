@@ -69,7 +69,8 @@ struct Examination {
 // Asks all members in parallel. `http_addresses` replace those that the members advertise. Fails
 // only if `connection` gets no answer, or is refused for another reason than a lack of rights.
 absl::StatusOr<Examination> Examine(Connection* connection,
-                                    const std::vector<std::string>& http_addresses);
+                                    const std::vector<std::string>& http_addresses,
+                                    bool plain_http);
 
 // Returns the options for a connection to one member.
 ConnectionOptions OptionsForMember(const Connection& connection, const std::string& address);

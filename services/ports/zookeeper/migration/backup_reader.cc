@@ -9,6 +9,7 @@
 #include "acl/scheme.h"
 #include "acl/session_password.h"
 #include "base/text.h"
+#include "codec/membership.h"
 #include "model/machine_version.h"
 #include "model/path.h"
 #include "model/zookeeper.h"
@@ -136,6 +137,8 @@ absl::Status BackupReader::Take(std::string_view key, std::string_view value) {
     valid = TakeNamespace(key, value);
   } else if (key.starts_with(static_cast<char>(codec::RecordKind::kSession))) {
     valid = TakeSession(key, value);
+  } else if (key == codec::ScalarKey(codec::kMembershipScalar)) {
+    valid = codec::DecodeMembership(value, &state_.members);
   } else if (key == codec::ScalarKey(codec::kVersionScalar)) {
     uint64_t version = 0;
     valid = codec::DecodeNumber(value, &version);

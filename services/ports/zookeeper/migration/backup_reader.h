@@ -19,6 +19,7 @@
 #include "codec/record.h"
 #include "codec/snapshot.h"
 #include "migration/data_tree.h"
+#include "model/membership.h"
 #include "model/namespace.h"
 
 namespace pando::migration {
@@ -29,6 +30,7 @@ enum class NamespacePolicy : uint8_t { kRefuse, kAsAcls };
 struct ZooKeeperState {
   DataTree tree;
   codec::SnapshotHeader backup;
+  model::Membership members;
   Zxid zxid = 0;  // its epoch is the current one
   // The next leader begins the epoch after this one.
   uint32_t accepted_epoch = 0;

@@ -206,7 +206,7 @@ export SERVER_JVMFLAGS="-Dzookeeper.4lw.commands.whitelist=${WORDS} \
   -Djava.security.auth.login.config=$ZOOCFGDIR/jaas.conf"
 JVMFLAGS="$JVMFLAGS -Dzookeeper.tickTime=1 -DmaxClientCnxns=1"
 )";
-  EXPECT_THAT(Settings("maxCnxns=7"),
+  EXPECT_THAT(Settings("maxCnxns=7\njute.maxbuffer=9"),
               IsSupersetOf(Strings{{"max-value-bytes", "2MiB"},
                                    {"max-connections", "7"},
                                    {"zookeeper-words", "isro,mntr,ruok,srvr"},
@@ -221,6 +221,25 @@ JVMFLAGS="$JVMFLAGS -Dzookeeper.tickTime=1 -DmaxClientCnxns=1"
   }
   files_["conf/java.env"] = "JVMFLAGS+=' -Dzookeeper.skipACL=yes -javaagent:jmx.jar'";
   EXPECT_THAT(Differences(""), ElementsAre(Key("javaagent"), Key("skipACL")));
+}
+
+TEST_F(ConfigurationTest, ReadsDebiansDefaultsAndOnlyAJaasFileForClients) {
+  files_["conf/environment"] = "JAVA_OPTS=\"\"";
+  files_["/etc/default/zookeeper"] =
+      "JAVA_OPTS='-Xmx1g\u00a0-Djava.security.auth.login.config=/jaas'";
+  files_["/jaas"] = "QuorumServer {};";
+  EXPECT_THAT(Settings(""), Not(Contains(Key("sasl-users"))));
+  files_["/jaas"] += "Server{};";
+  EXPECT_THAT(Settings(""), Contains(Pair("sasl-users", "/jaas")));
+}
+
+TEST_F(ConfigurationTest, AStandaloneServerPublishesNoClientAddress) {
+  EXPECT_THAT(
+      Settings("server.1=a:1:2;2181"),
+      IsSupersetOf(Strings{{"advertise-zookeeper", "none"}, {"listen-zookeeper", "0.0.0.0:2181"}}));
+  EXPECT_FALSE(result_.replaced.own()->client);
+  EXPECT_THAT(Settings("server.1=a:1:2;2181\nstandaloneEnabled=false"),
+              Contains(Pair("advertise-zookeeper", "a:2181")));
 }
 
 TEST_F(ConfigurationTest, NoticesAReconfigThatHasNotEnded) {

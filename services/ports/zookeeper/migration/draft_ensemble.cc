@@ -113,7 +113,11 @@ void ConvertPorts(Draft* draft) {
   }
   draft->Set("listen-zookeeper", ForFamilyOf(own, client.value_or(local(3))).ToString());
   // Curator replaces its connection string by the addresses in /zookeeper/config, if that has any.
-  if (own == nullptr || !own->client) {
+  // That of a standalone ZooKeeper is empty.
+  const bool standalone =
+      from.servers().size() == 1 && from.TakeFlag("standaloneEnabled", /*if_missing=*/true);
+  if (standalone) draft->to.replaced.servers.front().client.reset();
+  if (own == nullptr || standalone || !own->client) {
     draft->Set("advertise-zookeeper", "none");
   } else if (client->is_wildcard()) {
     draft->Set("advertise-zookeeper", Reachable({own->peer.host, client->port}, *draft).ToString());

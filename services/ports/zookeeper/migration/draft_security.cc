@@ -11,6 +11,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "acl/digest.h"
 #include "base/text.h"
@@ -134,14 +135,23 @@ void ConvertDigests(Draft* draft) {
   }
 }
 
+// Returns the JVM's JAAS file, or "" if it has none with a section for the server's clients.
+std::string TakeJaasFile(ZooConfig* from) {
+  const Property* const jaas = from->Take("java.security.auth.login.config");
+  if (jaas == nullptr) return "";
+  // Java also takes "=FILE", and a URL.
+  const std::string file(absl::StripPrefix(absl::StripPrefix(jaas->value, "="), "file:"));
+  const absl::StatusOr<std::string> text = from->surroundings().read_text(file);
+  if (!text.ok() || from->Find("sasl.serverconfig") != nullptr) return file;
+  const std::set<absl::string_view> words =
+      absl::StrSplit(*text, absl::ByAnyChar(" \t\n{};\"/\u00a0"));
+  return words.contains("Server") ? file : "";
+}
+
 void ConvertSasl(Draft* draft) {
   ZooConfig& from = draft->from;
-  const Property* const jaas = from.Take("java.security.auth.login.config");
-  if (jaas != nullptr && draft->options.jaas_file.empty()) {
-    // Java also takes "=FILE", and a URL.
-    draft->options.jaas_file =
-        std::string(absl::StripPrefix(absl::StripPrefix(jaas->value, "="), "file:"));
-  }
+  const std::string jaas_file = TakeJaasFile(&from);
+  if (draft->options.jaas_file.empty()) draft->options.jaas_file = jaas_file;
   const std::string krb5 = from.surroundings().variable("KRB5_CONFIG").value_or("/etc/krb5.conf");
   if (HasValue(from, "java.security.krb5.conf", krb5)) from.Take("java.security.krb5.conf");
   const bool has_users = !draft->options.jaas_file.empty();

@@ -9,6 +9,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "base/read_file.h"
@@ -17,7 +18,10 @@
 namespace pando::migration {
 namespace {
 
-constexpr const char* kEnvironmentFiles[] = {"environment", "zookeeper-env.sh", "java.env"};
+// Debian's init script reads the first two.
+constexpr char kDebianDefaults[] = "/etc/default/zookeeper";
+constexpr const char* kEnvironmentFiles[] = {"environment", kDebianDefaults, "zookeeper-env.sh",
+                                             "java.env"};
 // Those of the JVM, of Debian's and Kafka's scripts, and of zkServer.sh. A later one overrides.
 constexpr const char* kOptionVariables[] = {"JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "JAVA_OPTS",
                                             "KAFKA_OPTS",        "SERVER_JVMFLAGS",  "JVMFLAGS",
@@ -151,20 +155,22 @@ class ShellVariables {
 };
 
 void AddOptions(const Property& variable, std::vector<Property>* properties) {
-  for (absl::string_view option : absl::StrSplit(variable.value, absl::ByAnyChar(" \t\r\n"))) {
+  const std::string options = absl::StrReplaceAll(variable.value, {{"\u00a0", " "}});
+  for (absl::string_view option : absl::StrSplit(options, absl::ByAnyChar(" \t\r\n"))) {
     // An environment file of Docker or Compose leaves the quotes in a value.
     if (absl::ConsumePrefix(&option, "\"") || variable.value.starts_with('"')) {
       absl::ConsumeSuffix(&option, "\"");
     }
     if (absl::ConsumePrefix(&option, "-javaagent:")) {
-      properties->push_back({"javaagent", std::string(option), variable.origin});
+      properties->push_back({"javaagent", absl::StrCat(option), variable.origin});
     } else if (absl::ConsumePrefix(&option, "-D")) {
       const bool prefixed = absl::ConsumePrefix(&option, "zookeeper.");
       const std::pair<std::string, std::string> pair =
           absl::StrSplit(option, absl::MaxSplits('=', 1));
       const auto begins = [&](std::string_view start) { return pair.first.starts_with(start); };
-      const bool is_read = prefixed ? std::ranges::none_of(kOnlyInZooCfg, begins)
-                                    : std::ranges::any_of(kUnprefixed, begins);
+      const bool is_read =
+          prefixed ? std::ranges::none_of(kOnlyInZooCfg, begins) && !IsOnlyReadFromJvm(pair.first)
+                   : IsOnlyReadFromJvm(pair.first);
       // The prefix keeps a property that ZooKeeper ignores from passing for a key of zoo.cfg.
       const char* const prefix = is_read ? "" : prefixed ? "zookeeper." : "system.";
       properties->push_back({prefix + pair.first, pair.second, variable.origin});
@@ -174,13 +180,19 @@ void AddOptions(const Property& variable, std::vector<Property>* properties) {
 
 }  // namespace
 
+bool IsOnlyReadFromJvm(std::string_view key) {
+  return std::ranges::any_of(kUnprefixed,
+                             [&](std::string_view start) { return key.starts_with(start); });
+}
+
 absl::StatusOr<JvmOptions> ReadJvmOptions(const std::string& folder, const Surroundings& here) {
   JvmOptions options;
   ShellVariables variables(here);
   variables.Set({.key = "ZOOCFGDIR", .value = folder.empty() ? "." : folder});
+  const bool is_debian = here.exists(std::filesystem::path(folder) / "environment");
   for (const char* name : kEnvironmentFiles) {
     const std::string file = (std::filesystem::path(folder) / name).string();
-    if (!here.exists(file)) continue;
+    if (!here.exists(file) || (file == kDebianDefaults && !is_debian)) continue;
     const absl::StatusOr<std::string> script = here.read_text(file);
     if (!script.ok()) return absl::InvalidArgumentError(script.status().message());
     const std::string unread = variables.Read(*script, base::FileDisplayName(file));

@@ -7,6 +7,7 @@
 #define PANDO_MIGRATION_JVM_OPTIONS_H_
 
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "base/status.h"
@@ -23,6 +24,9 @@ struct JvmOptions {
   // the origin.
   std::vector<Property> unread;
 };
+
+// Whether ZooKeeper ignores the key in zoo.cfg, as it does jute.maxbuffer.
+bool IsOnlyReadFromJvm(std::string_view key);
 
 // `folder` is that of zoo.cfg. INVALID_ARGUMENT: one of the files exists, but cannot be read.
 absl::StatusOr<JvmOptions> ReadJvmOptions(const std::string& folder, const Surroundings& here);

@@ -105,8 +105,13 @@ absl::StatusOr<ZooConfig> ZooConfig::ReadProperties(const std::string& file,
   if (!jvm.ok()) return jvm.status();
   config.unread_scripts_ = jvm->unread;
   // ZooKeeper turns the keys of zoo.cfg into system properties, so they override those of the JVM.
-  config.Add(jvm->properties);
+  std::vector<Property> before;
+  std::vector<Property> after;
+  for (const Property& one : jvm->properties)
+    (IsOnlyReadFromJvm(one.key) ? after : before).push_back(one);
+  config.Add(before);
   PANDO_RETURN_IF_ERROR(config.Add(file, files));
+  config.Add(after);
   return config;
 }
 

@@ -69,8 +69,10 @@ size_t CountWith(const Reports& reports, Ballot Record::*field, const Ballot& ba
 
 std::string WhyNotCounted(const Report& self, const Report& other) {
   if (IsObsolete(other.record.plan, self)) {
-    return "it has begun with older data than ZooKeeper has here: take it back to ZooKeeper too, "
-           "or, to give up this server's data, move its folders version-2 away";
+    return std::string(other.record.plan.source ? "it has begun with older data than ZooKeeper has "
+                                                  "here: take it back to ZooKeeper too"
+                                                : "it has no record of a takeover of this data") +
+           "; to join it and give up this server's data, move the folders version-2 away";
   }
   if (VotersOf(other) != VotersOf(self)) return "its zoo.cfg has other voters";
   return other.position ? "" : "it has no data of ZooKeeper";

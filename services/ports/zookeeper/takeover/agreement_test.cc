@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "base/read_file.h"
 #include "takeover/encoding.h"
 
 namespace pando::takeover {
@@ -159,6 +160,16 @@ TEST(TakeoverEncoding, KeepsEveryFieldAndNoticesDamageInAFence) {
       EXPECT_FALSE(DecodeFence(fence.substr(0, i)));
     }
   }
+}
+
+TEST(TakeoverEncoding, ReadsAFenceOfVersion1) {
+  const std::optional<Record> record =
+      DecodeFence(base::ReadFileBytes(PANDO_TESTDATA "/fence-1", kReportBytesMax).value_or(""));
+  ASSERT_TRUE(record);
+  EXPECT_EQ(record->phase, Phase::kDone);
+  EXPECT_EQ(record->plan.source, ServerId(2));
+  EXPECT_EQ(record->plan.position.epoch, 2U);
+  EXPECT_EQ(record->plan.members.members.size(), 3U);
 }
 
 }  // namespace
