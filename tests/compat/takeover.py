@@ -22,14 +22,15 @@ from harness import zookeeper_client as zk
 
 RELEASES = ["3.9.5", "3.6.4", "3.8.4", "3.4.14"]
 TIMEOUT_MS = 300_000
+WRITE_PAUSE_S, RECONNECT_PAUSE_S = 0.01, 0.03
 
 
 class Writer(threading.Thread):
     """Creates ephemeral nodes in one session, on whichever server answers."""
 
-    def __init__(self, site, name, pause_s=0.01):
+    def __init__(self, site, name):
         super().__init__(name=name, daemon=True)
-        self.machines, self.pause_s = site.machines, pause_s
+        self.machines = site.machines
         self.acknowledged = {}  # the times, by the names of the nodes
         self.stopped = threading.Event()
         self.start()
@@ -38,7 +39,7 @@ class Writer(threading.Thread):
         session, password, zxid = 0, bytes(16), 0
         numbers = itertools.count()
         for machine in itertools.cycle(self.machines):
-            if self.stopped.wait(self.pause_s):
+            if self.stopped.wait(RECONNECT_PAUSE_S):
                 return
             with contextlib.suppress(OSError), \
                     contextlib.closing(zk.Client(machine, timeout_s=2)) as client:
@@ -48,7 +49,7 @@ class Writer(threading.Thread):
                 assert answer[0] > 0, f"server {machine.id} says that the session has expired"
                 _, session, password = answer
                 client.zxid = zxid
-                while not self.stopped.wait(self.pause_s):
+                while not self.stopped.wait(WRITE_PAUSE_S):
                     path = client.create(f"/{self.name}-{next(numbers)}", flags=zk.EPHEMERAL)
                     self.acknowledged[path[1:]], zxid = time.monotonic(), client.zxid
 

@@ -2,6 +2,7 @@
 
 import argparse
 import itertools
+import os
 import pathlib
 import re
 import shutil
@@ -29,6 +30,7 @@ def measure(files, folder):
         leader = site.leader()
         first, second = (machine for machine in site.machines if machine is not leader)
         rehearsal = first.pando("check-zookeeper", first.zoo_cfg, timeout_s=300).stdout
+        os.sync()  # or the takeover would wait for the copies above to reach the disk
         writer = Writer(site, "writer")
         for machine in first, second, leader:
             writer.wait_for_more()
