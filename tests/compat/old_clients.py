@@ -15,7 +15,8 @@ class OldClients(harness.TestCase):
         server.pando("create", "/plain")
         server.pando("namespace", "create", "/team", "--max-nodes", 3)
         server.pando("namespace", "grant", "/team", "ip:127.0.0.1", "write")
-        for release in "3.4.14", "3.5.10", "3.6.4":
+        # The client 3.4.14 cannot resolve any address on a current Java.
+        for release in "3.4.12", "3.5.10", "3.6.4":
             for path in "/plain", "/team":
                 with self.subTest(release=release, path=path):
                     done = subprocess.run(
