@@ -1,43 +1,65 @@
-# pando: the command line. Like every client, it can use the public protos and clients/cpp, and no modules of services/
-# except base, model (rules of paths), codec (format of backups), acl and quota (their rules), tls
-# (certificates) and jute (ZooKeeper's encoding). The implementation of `pando bench` is in bench/.
+# pando: the command line. Like every client, it can use the public protos and clients/cpp. Of the
+# modules of services/, it uses only those in `libraries`. README.md describes the folders.
 find_package(nlohmann_json REQUIRED)
 find_package(CLI11 CONFIG REQUIRED)
+find_package(PkgConfig REQUIRED)
+pkg_check_modules(MICROHTTPD REQUIRED IMPORTED_TARGET libmicrohttpd gnutls)
 
-file(GLOB sources CONFIGURE_DEPENDS
-  *.cc certs/*.cc commands/*.cc dev/*.cc doctor/*.cc mirror/*.cc subtree/*.cc tls/*.cc zookeeper/*.cc)
-file(GLOB tests CONFIGURE_DEPENDS
-  *_test.cc certs/*_test.cc console/*_test.cc dev/*_test.cc doctor/*_test.cc mirror/*_test.cc
-  subtree/*_test.cc tls/*_test.cc zookeeper/*_test.cc)
-list(REMOVE_ITEM sources ${tests} ${CMAKE_CURRENT_SOURCE_DIR}/main.cc)
+set(libraries
+  pando_client pando_protos pando_base
+  pando_model pando_acl pando_quota pando_recipe  # the rules of paths, ACLs, quotas and locks
+  pando_codec                                     # the format of backups
+  pando_jute pando_migration pando_takeover       # ZooKeeper's protocol and files
+  pando_net pando_tls)
 
 # The include root is a folder with one link, as for every module (cmake/PandoModule.cmake).
 set(include_root ${CMAKE_BINARY_DIR}/include/cli)
 file(MAKE_DIRECTORY ${include_root})
 file(CREATE_LINK ${CMAKE_CURRENT_SOURCE_DIR} ${include_root}/cli SYMBOLIC)
 
-add_library(pando_cli STATIC ${sources})
-target_include_directories(pando_cli PUBLIC ${include_root})
-target_link_libraries(pando_cli
-  PUBLIC pando_client pando_base pando_model pando_codec pando_acl pando_quota pando_tls pando_jute pando_protos gRPC::grpc++ OpenSSL::Crypto CLI11::CLI11 nlohmann_json::nlohmann_json
-  PRIVATE pando_load pando_warnings)
+# cli_library(NAME OPTIMIZATION FOLDER...) compiles the folders as one unit, because each further
+# unit would compile the inline code of gRPC and JSON again.
+function(cli_library NAME OPTIMIZATION)
+  list(TRANSFORM ARGN APPEND /*.cc OUTPUT_VARIABLE patterns)
+  file(GLOB sources CONFIGURE_DEPENDS ${patterns})
+  list(FILTER sources EXCLUDE REGEX "_test\\.cc$")
+  add_library(${NAME} STATIC ${sources})
+  set_target_properties(${NAME} PROPERTIES UNITY_BUILD_BATCH_SIZE 0)
+  target_include_directories(${NAME} PUBLIC ${include_root})
+  target_link_libraries(${NAME} PRIVATE pando_warnings)
+  if(CMAKE_BUILD_TYPE MATCHES "^Rel")
+    target_compile_options(${NAME} PRIVATE ${OPTIMIZATION})
+  endif()
+endfunction()
+
+# This code runs once for each node of a tree, so its speed matters.
+cli_library(pando_cli_core -O1 connection files mirror output process snapshot subtree zookeeper)
+target_link_libraries(pando_cli_core PUBLIC ${libraries} nlohmann_json::nlohmann_json)
+
+# This code mostly waits for a server or for its user.
+cli_library(pando_cli -O0 certs commands console dev doctor ensemble txn)
+target_link_libraries(pando_cli PUBLIC pando_cli_core CLI11::CLI11
+  PRIVATE pando_load PkgConfig::MICROHTTPD)
 target_compile_definitions(pando_cli PRIVATE PANDO_VERSION="${PROJECT_VERSION}")
-# Each unit costs half a minute for the inline code of CLI11, JSON and gRPC alone.
-set_target_properties(pando_cli PROPERTIES UNITY_BUILD_BATCH_SIZE 36)
 
-# It reads ZooKeeper's files.
-target_link_libraries(pando_cli PUBLIC pando_migration pando_takeover)
-# It opens connections to ZooKeeper, and to find out what listens at an address.
-target_link_libraries(pando_cli PUBLIC pando_net)
+file(GLOB page CONFIGURE_DEPENDS console/page/*)
+set(embedded ${CMAKE_CURRENT_BINARY_DIR}/page_files.cc)
+add_custom_command(OUTPUT ${embedded}
+  COMMAND ${CMAKE_COMMAND} -DFOLDER=${CMAKE_CURRENT_SOURCE_DIR}/console/page -DOUTPUT=${embedded}
+    -P ${CMAKE_CURRENT_SOURCE_DIR}/console/embed.cmake
+  DEPENDS ${page} console/embed.cmake COMMENT "Embedding the console's page" VERBATIM)
+# The page is a unit of its own, so that a change of it compiles nothing else.
+set_source_files_properties(${embedded} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+target_sources(pando_cli PRIVATE ${embedded})
 
-# The commands start the console, and the console uses their connections.
-add_subdirectory(console)
-target_link_libraries(pando_cli PRIVATE pando_console)
-
-add_executable(pando main.cc)
-target_link_libraries(pando PRIVATE pando_cli pando_warnings)
+# The linker keeps the first copy of each inline function, such as those of std::string. The
+# optimized code therefore comes first, or it would call the unoptimized copies of pando_cli.
+add_executable(pando main.cc $<TARGET_OBJECTS:pando_load> $<TARGET_OBJECTS:pando_cli_core>)
+target_link_libraries(pando PRIVATE pando_rpc ${libraries} pando_cli pando_warnings)
 
 if(PANDO_TESTS)
+  file(GLOB tests CONFIGURE_DEPENDS */*_test.cc)
+  list(FILTER tests EXCLUDE REGEX "/bench/[^/]*$")
   add_executable(cli_test ${tests})
   target_link_libraries(cli_test PRIVATE pando_cli pando_warnings
     GTest::gtest GTest::gmock GTest::gtest_main)

@@ -1,7 +1,7 @@
 // pando: the command line of Pando.
 #include <cstdlib>
 
-#include "cli/run.h"
+#include "cli/commands/run.h"
 
 int main(int argc, char** argv) {
   // gRPC logs to stderr by default. All relevant errors are returned as a status.

@@ -44,8 +44,8 @@ foreach(target zookeeper_log_fuzz zookeeper_snapshot_fuzz)
   target_link_libraries(${target} PRIVATE pando_migration)
 endforeach()
 if(TARGET cli_text_fuzz)
-  target_sources(cli_text_fuzz PRIVATE ${CMAKE_SOURCE_DIR}/clients/cli/credentials.cc
-    ${CMAKE_SOURCE_DIR}/clients/cli/txn_parser.cc ${CMAKE_SOURCE_DIR}/clients/cli/txn_words.cc)
+  target_sources(cli_text_fuzz PRIVATE ${CMAKE_SOURCE_DIR}/clients/cli/connection/credentials.cc
+    ${CMAKE_SOURCE_DIR}/clients/cli/txn/txn_parser.cc ${CMAKE_SOURCE_DIR}/clients/cli/txn/txn_words.cc)
   target_include_directories(cli_text_fuzz PRIVATE ${CMAKE_SOURCE_DIR}/clients)
 endif()
 if(TARGET dump_fuzz)

@@ -6,8 +6,8 @@
 
 #include "base/text.h"
 #include "base/utf8.h"
-#include "cli/credentials.h"
-#include "cli/txn_parser.h"
+#include "cli/connection/credentials.h"
+#include "cli/txn/txn_parser.h"
 #include "fuzz.h"
 
 namespace pando::cli {

@@ -23,6 +23,7 @@ target_include_directories(pando_etcd_proto SYSTEM PUBLIC ${etcd_dir})
 target_link_libraries(pando_etcd_proto PUBLIC protobuf::libprotobuf)
 
 add_library(pando_load STATIC ${sources})
+set_target_properties(pando_load PROPERTIES UNITY_BUILD_BATCH_SIZE 0)
 target_include_directories(pando_load PUBLIC ${include_root})
 target_link_libraries(pando_load
   PUBLIC pando_base pando_jute pando_net pando_rpc pando_protos

@@ -9,8 +9,8 @@
 #include "base/read_file.h"
 #include "base/status.h"
 #include "cli/certs/authority.h"
-#include "cli/files.h"
-#include "cli/new_file.h"
+#include "cli/files/files.h"
+#include "cli/files/new_file.h"
 
 namespace pando::cli {
 namespace {

@@ -8,12 +8,12 @@
 #include "acl/scheme.h"
 #include "base/read_file.h"
 #include "base/status.h"
-#include "cli/acl_text.h"
-#include "cli/batches.h"
 #include "cli/commands/command.h"
-#include "cli/credentials.h"
-#include "cli/survey.h"
-#include "cli/walk.h"
+#include "cli/connection/credentials.h"
+#include "cli/connection/walk.h"
+#include "cli/output/acl_text.h"
+#include "cli/subtree/batches.h"
+#include "cli/subtree/survey.h"
 #include "model/limits.h"
 
 namespace pando::cli {

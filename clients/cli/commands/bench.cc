@@ -1,4 +1,5 @@
-#include "cli/commands/bench.h"
+
+#include "bench/bench.h"
 
 #include <algorithm>
 #include <map>
@@ -8,7 +9,6 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "base/status.h"
-#include "bench/bench.h"
 #include "bench/workload.h"
 #include "cli/commands/command.h"
 

@@ -7,12 +7,7 @@
 #include <utility>
 
 #include "base/status.h"
-#include "cli/commands/bench.h"
 #include "cli/commands/history.h"
-#include "cli/commands/quota.h"
-#include "cli/commands/subtree.h"
-#include "cli/console/command.h"
-#include "cli/doctor/doctor.h"
 
 namespace pando::cli {
 namespace {

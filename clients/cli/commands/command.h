@@ -13,8 +13,8 @@
 #include "absl/status/status.h"
 #include "cli/commands/inputs.h"
 #include "cli/commands/options.h"
-#include "cli/connection.h"
-#include "cli/output.h"
+#include "cli/connection/connection.h"
+#include "cli/output/output.h"
 
 namespace pando::cli {
 
@@ -63,11 +63,21 @@ void AddStat(CommandLine* line);
 void AddSet(CommandLine* line);
 void AddCreate(CommandLine* line);
 void AddRm(CommandLine* line);
+void AddEdit(CommandLine* line);
+void AddFind(CommandLine* line);
+void AddDu(CommandLine* line);
+void AddCp(CommandLine* line);
+void AddDiff(CommandLine* line);
+void AddDump(CommandLine* line);
+void AddLoad(CommandLine* line);
 void AddWatch(CommandLine* line);
 void AddTxn(CommandLine* line);
 void AddImport(CommandLine* line);
+void AddImportZooKeeper(CommandLine* line, CLI::App* parent);
 void AddExport(CommandLine* line);
+void AddExportZooKeeper(CommandLine* line, CLI::App* parent);
 void AddAcl(CommandLine* line);
+void AddQuota(CommandLine* line);
 void AddWhoAmI(CommandLine* line);
 void AddLock(CommandLine* line);
 void AddElect(CommandLine* line);
@@ -75,6 +85,7 @@ void AddSession(CommandLine* line);
 void AddWatchers(CommandLine* line);
 void AddNamespace(CommandLine* line);
 void AddMember(CommandLine* line);
+void AddMemberLifecycle(CommandLine* line, CLI::App* member);
 void AddLeader(CommandLine* line);
 void AddSnapshot(CommandLine* line);
 void AddSnapshotFromZooKeeper(CommandLine* line, CLI::App* snapshot);
@@ -83,7 +94,10 @@ void AddCheckZooKeeper(CommandLine* line);
 void AddFinalizeMove(CommandLine* line);
 void AddStatus(CommandLine* line);
 void AddHealth(CommandLine* line);
+void AddDoctor(CommandLine* line);
+void AddConsole(CommandLine* line);
 void AddDev(CommandLine* line);
+void AddBench(CommandLine* line);
 void AddCerts(CommandLine* line);
 void AddCompletion(CommandLine* line);
 

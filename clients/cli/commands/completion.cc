@@ -1,9 +1,8 @@
-#include "cli/completion.h"
-
 #include <memory>
 
 #include "cli/commands/command.h"
-#include "cli/path_completion.h"
+#include "cli/commands/completion_scripts.h"
+#include "cli/commands/path_completion.h"
 
 namespace pando::cli {
 namespace {

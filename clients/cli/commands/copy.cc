@@ -6,10 +6,10 @@
 #include "absl/strings/str_cat.h"
 #include "base/read_file.h"
 #include "base/status.h"
+#include "cli/commands/command.h"
 #include "cli/commands/other_ensemble.h"
-#include "cli/commands/subtree.h"
 #include "cli/subtree/dump.h"
-#include "cli/survey.h"
+#include "cli/subtree/survey.h"
 #include "model/path.h"
 
 namespace pando::cli {

@@ -2,10 +2,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/status.h"
-#include "cli/acl_text.h"
 #include "cli/commands/command.h"
 #include "cli/commands/data_argument.h"
-#include "cli/signals.h"
+#include "cli/output/acl_text.h"
+#include "cli/process/signals.h"
 
 namespace pando::cli {
 namespace {

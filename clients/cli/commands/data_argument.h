@@ -7,7 +7,7 @@
 
 #include "absl/status/statusor.h"
 #include "cli/commands/command.h"
-#include "cli/output.h"
+#include "cli/output/output.h"
 
 namespace pando::cli {
 

@@ -7,9 +7,9 @@
 #include "absl/strings/str_cat.h"
 #include "base/read_file.h"
 #include "base/status.h"
+#include "cli/commands/command.h"
 #include "cli/commands/other_ensemble.h"
-#include "cli/commands/subtree.h"
-#include "cli/exit_code.h"
+#include "cli/process/exit_code.h"
 
 namespace pando::cli {
 namespace {

@@ -4,7 +4,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "base/status.h"
-#include "cli/commands/subtree.h"
+#include "cli/commands/command.h"
 #include "cli/subtree/sizes.h"
 
 namespace pando::cli {

@@ -3,7 +3,7 @@
 #include <memory>
 
 #include "absl/strings/str_cat.h"
-#include "cli/commands/subtree.h"
+#include "cli/commands/command.h"
 
 namespace pando::cli {
 namespace {

@@ -3,7 +3,7 @@
 #include <memory>
 
 #include "base/status.h"
-#include "cli/commands/subtree.h"
+#include "cli/commands/command.h"
 #include "cli/subtree/node_filter.h"
 #include "cli/subtree/sorted_tree.h"
 

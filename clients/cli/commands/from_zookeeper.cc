@@ -14,7 +14,7 @@
 #include "base/read_file.h"
 #include "base/text.h"
 #include "cli/commands/command.h"
-#include "cli/snapshot_from_zookeeper.h"
+#include "cli/snapshot/snapshot_from_zookeeper.h"
 #include "migration/configuration.h"
 #include "migration/data_tree.h"
 

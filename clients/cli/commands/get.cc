@@ -6,8 +6,8 @@
 #include "base/status.h"
 #include "cli/commands/command.h"
 #include "cli/commands/history.h"
-#include "cli/inspection.h"
-#include "cli/survey.h"
+#include "cli/ensemble/inspection.h"
+#include "cli/subtree/survey.h"
 
 namespace pando::cli {
 namespace {

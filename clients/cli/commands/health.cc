@@ -1,4 +1,4 @@
-#include "cli/health.h"
+#include "cli/connection/health.h"
 
 #include <utility>
 

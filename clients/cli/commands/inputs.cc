@@ -10,7 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/read_file.h"
 #include "base/status.h"
-#include "cli/credentials.h"
+#include "cli/connection/credentials.h"
 
 namespace pando::cli {
 namespace {

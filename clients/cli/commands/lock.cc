@@ -5,7 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/status.h"
 #include "cli/commands/command.h"
-#include "cli/held_place.h"
+#include "cli/commands/held_place.h"
 #include "model/limits.h"
 #include "pando/v1/election.grpc.pb.h"
 #include "pando/v1/lock.grpc.pb.h"

@@ -5,8 +5,8 @@
 #include "absl/strings/str_cat.h"
 #include "base/status.h"
 #include "cli/commands/command.h"
-#include "cli/path_order.h"
-#include "cli/walk.h"
+#include "cli/connection/walk.h"
+#include "cli/subtree/path_order.h"
 #include "model/path.h"
 
 namespace pando::cli {

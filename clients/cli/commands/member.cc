@@ -10,9 +10,8 @@
 #include "base/host_name.h"
 #include "base/status.h"
 #include "cli/commands/command.h"
-#include "cli/commands/member_lifecycle.h"
-#include "cli/quorum.h"
-#include "cli/server_error.h"
+#include "cli/connection/server_error.h"
+#include "cli/ensemble/quorum.h"
 #include "model/machine_version.h"
 
 namespace pando::cli {

@@ -1,4 +1,3 @@
-#include "cli/commands/member_lifecycle.h"
 
 #include <netdb.h>
 
@@ -11,9 +10,10 @@
 #include "absl/strings/str_replace.h"
 #include "base/host_port.h"
 #include "base/status.h"
-#include "cli/ensemble_status.h"
-#include "cli/health.h"
-#include "cli/lifecycle.h"
+#include "cli/commands/command.h"
+#include "cli/connection/health.h"
+#include "cli/ensemble/ensemble_status.h"
+#include "cli/ensemble/lifecycle.h"
 
 namespace pando::cli {
 namespace {

@@ -1,4 +1,3 @@
-#include "cli/commands/move.h"
 
 #include <algorithm>
 #include <functional>
@@ -10,14 +9,15 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "base/status.h"
+#include "cli/commands/command.h"
+#include "cli/files/skipped.h"
 #include "cli/mirror/mirror.h"
 #include "cli/mirror/mirror_loop.h"
 #include "cli/mirror/pando_source.h"
 #include "cli/mirror/pando_target.h"
 #include "cli/mirror/verify.h"
-#include "cli/progress.h"
-#include "cli/signals.h"
-#include "cli/skipped.h"
+#include "cli/output/progress.h"
+#include "cli/process/signals.h"
 #include "cli/zookeeper/client.h"
 #include "cli/zookeeper/dry_target.h"
 #include "cli/zookeeper/source.h"

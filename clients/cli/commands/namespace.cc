@@ -15,8 +15,8 @@
 #include "base/text.h"
 #include "base/utf8.h"
 #include "cli/commands/command.h"
-#include "cli/namespace_nodes.h"
-#include "cli/survey.h"
+#include "cli/subtree/namespace_nodes.h"
+#include "cli/subtree/survey.h"
 #include "model/path.h"
 #include "pando/v1/namespace.grpc.pb.h"
 

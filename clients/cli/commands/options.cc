@@ -8,7 +8,7 @@
 #include "base/quantity.h"
 #include "base/text.h"
 #include "base/utf8.h"
-#include "cli/credentials.h"
+#include "cli/connection/credentials.h"
 #include "model/path.h"
 #include "pando/client/internal/root.h"
 

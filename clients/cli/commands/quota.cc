@@ -1,4 +1,3 @@
-#include "cli/commands/quota.h"
 
 #include <limits>
 #include <memory>
@@ -6,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/status.h"
+#include "cli/commands/command.h"
 #include "cli/subtree/node.h"
 #include "cli/subtree/quotas.h"
 #include "model/path.h"

@@ -1,8 +1,8 @@
 #include <memory>
 
 #include "absl/strings/str_cat.h"
-#include "cli/batches.h"
 #include "cli/commands/command.h"
+#include "cli/subtree/batches.h"
 
 namespace pando::cli {
 namespace {

@@ -6,7 +6,7 @@
 #include "base/status.h"
 #include "base/text.h"
 #include "cli/commands/command.h"
-#include "cli/inspection.h"
+#include "cli/ensemble/inspection.h"
 #include "model/path.h"
 #include "pando/v1/inspection.grpc.pb.h"
 #include "pando/v1/lock.grpc.pb.h"

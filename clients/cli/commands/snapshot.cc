@@ -9,13 +9,13 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "base/text.h"
-#include "cli/child.h"
 #include "cli/commands/command.h"
-#include "cli/files.h"
-#include "cli/snapshot_check.h"
-#include "cli/snapshot_offline.h"
-#include "cli/snapshot_save.h"
-#include "cli/snapshot_to_zookeeper.h"
+#include "cli/files/files.h"
+#include "cli/process/child.h"
+#include "cli/snapshot/snapshot_check.h"
+#include "cli/snapshot/snapshot_offline.h"
+#include "cli/snapshot/snapshot_save.h"
+#include "cli/snapshot/snapshot_to_zookeeper.h"
 
 namespace pando::cli {
 namespace {

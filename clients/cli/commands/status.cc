@@ -1,5 +1,5 @@
 #include "cli/commands/command.h"
-#include "cli/ensemble_status.h"
+#include "cli/ensemble/ensemble_status.h"
 
 namespace pando::cli {
 namespace {

@@ -5,9 +5,8 @@
 #include "absl/strings/str_format.h"
 #include "base/status.h"
 #include "cli/commands/command.h"
-#include "cli/commands/move.h"
-#include "cli/export.h"
-#include "cli/import.h"
+#include "cli/files/export.h"
+#include "cli/files/import.h"
 
 namespace pando::cli {
 namespace {

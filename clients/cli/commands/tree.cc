@@ -5,9 +5,9 @@
 #include "absl/strings/str_cat.h"
 #include "base/status.h"
 #include "cli/commands/command.h"
-#include "cli/path_order.h"
-#include "cli/tree_drawing.h"
-#include "cli/walk.h"
+#include "cli/connection/walk.h"
+#include "cli/subtree/path_order.h"
+#include "cli/subtree/tree_drawing.h"
 
 namespace pando::cli {
 namespace {

@@ -1,4 +1,4 @@
-#include "cli/txn.h"
+#include "cli/txn/txn.h"
 
 #include <memory>
 

@@ -4,7 +4,7 @@
 #include "absl/strings/str_format.h"
 #include "base/status.h"
 #include "cli/commands/command.h"
-#include "cli/shell.h"
+#include "cli/process/shell.h"
 
 namespace pando::cli {
 namespace {

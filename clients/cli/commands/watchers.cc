@@ -6,7 +6,7 @@
 #include "absl/strings/str_join.h"
 #include "base/text.h"
 #include "cli/commands/command.h"
-#include "cli/inspection.h"
+#include "cli/ensemble/inspection.h"
 
 namespace pando::cli {
 namespace {

@@ -17,8 +17,8 @@
 #include <vector>
 
 #include "base/mutex.h"
-#include "cli/connection.h"
-#include "cli/server_error.h"
+#include "cli/connection/connection.h"
+#include "cli/connection/server_error.h"
 
 namespace pando::cli::console {
 

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "cli/connection.h"
+#include "cli/connection/connection.h"
 #include "tls/material.h"
 
 namespace pando::cli {

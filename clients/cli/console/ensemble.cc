@@ -10,7 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/text.h"
 #include "cli/console/exchange.h"
-#include "cli/ensemble_status.h"
+#include "cli/ensemble/ensemble_status.h"
 #include "pando/v1/inspection.grpc.pb.h"
 #include "pando/v1/lock.grpc.pb.h"
 #include "pando/v1/namespace.grpc.pb.h"

@@ -14,7 +14,7 @@
 #include "absl/strings/str_join.h"
 #include "base/status.h"
 #include "base/text.h"
-#include "cli/acl_text.h"
+#include "cli/output/acl_text.h"
 #include "pando/v1/common.pb.h"
 
 namespace pando::cli::console {

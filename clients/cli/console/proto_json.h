@@ -16,7 +16,7 @@
 #include <string_view>
 
 #include "absl/status/status.h"
-#include "cli/output.h"
+#include "cli/output/output.h"
 
 namespace pando::cli::console {
 

@@ -6,9 +6,9 @@
 
 #include <string>
 
+#include "cli/connection/server_error.h"
 #include "cli/console/http.h"
-#include "cli/output.h"
-#include "cli/server_error.h"
+#include "cli/output/output.h"
 
 namespace pando::cli::console {
 

@@ -17,16 +17,16 @@
 #include "base/check.h"
 #include "base/status.h"
 #include "cli/certs/certs.h"
-#include "cli/connection.h"
+#include "cli/connection/connection.h"
 #include "cli/console/console.h"
 #include "cli/dev/command.h"
 #include "cli/dev/input.h"
 #include "cli/dev/peer_network.h"
 #include "cli/dev/servers.h"
-#include "cli/ensemble_status.h"
-#include "cli/files.h"
-#include "cli/output.h"
-#include "cli/signals.h"
+#include "cli/ensemble/ensemble_status.h"
+#include "cli/files/files.h"
+#include "cli/output/output.h"
+#include "cli/process/signals.h"
 
 namespace pando::cli {
 namespace {

@@ -4,7 +4,7 @@
 
 #include <cerrno>
 
-#include "cli/signals.h"
+#include "cli/process/signals.h"
 
 namespace pando::cli {
 namespace {

@@ -8,7 +8,7 @@
 #include "absl/strings/str_join.h"
 #include "base/check.h"
 #include "base/status.h"
-#include "cli/files.h"
+#include "cli/files/files.h"
 
 namespace pando::cli {
 namespace {

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "cli/tls/options.h"
+#include "cli/connection/tls_options.h"
 
 namespace pando::cli {
 

@@ -8,8 +8,8 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/status.h"
-#include "cli/connection.h"
-#include "cli/health.h"
+#include "cli/connection/connection.h"
+#include "cli/connection/health.h"
 
 namespace pando::cli {
 namespace {

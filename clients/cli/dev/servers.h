@@ -8,8 +8,8 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "cli/child.h"
 #include "cli/dev/options.h"
+#include "cli/process/child.h"
 
 namespace pando::cli {
 

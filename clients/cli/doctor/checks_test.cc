@@ -9,7 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "cli/doctor/wording.h"
-#include "cli/exit_code.h"
+#include "cli/process/exit_code.h"
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 

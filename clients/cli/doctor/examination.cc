@@ -11,10 +11,10 @@
 #include "absl/strings/str_cat.h"
 #include "base/status.h"
 #include "base/text.h"
-#include "cli/diagnosis.h"
+#include "cli/connection/diagnosis.h"
 #include "cli/doctor/http_get.h"
 #include "cli/doctor/wording.h"
-#include "cli/output.h"
+#include "cli/output/output.h"
 
 namespace pando::cli::doctor {
 namespace {

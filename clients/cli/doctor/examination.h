@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "cli/connection.h"
+#include "cli/connection/connection.h"
 #include "cli/doctor/server_diagnostics.h"
 #include "model/sequence.h"
 

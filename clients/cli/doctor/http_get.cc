@@ -13,7 +13,7 @@
 #include "base/check.h"
 #include "base/host_port.h"
 #include "base/status.h"
-#include "cli/probe_socket.h"
+#include "cli/connection/probe_socket.h"
 #include "tls/certificate.h"
 #include "tls/openssl.h"
 

@@ -8,7 +8,7 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "cli/tls/options.h"
+#include "cli/connection/tls_options.h"
 
 namespace pando::cli::doctor {
 

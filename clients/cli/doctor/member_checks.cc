@@ -6,7 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "cli/doctor/checks.h"
 #include "cli/doctor/wording.h"
-#include "cli/ensemble_status.h"
+#include "cli/ensemble/ensemble_status.h"
 
 namespace pando::cli::doctor {
 namespace {

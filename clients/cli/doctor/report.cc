@@ -9,7 +9,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "base/text.h"
-#include "cli/exit_code.h"
+#include "cli/process/exit_code.h"
 
 namespace pando::cli::doctor {
 namespace {

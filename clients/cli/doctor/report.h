@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "cli/output.h"
+#include "cli/output/output.h"
 
 namespace pando::cli::doctor {
 

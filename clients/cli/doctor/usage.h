@@ -5,7 +5,7 @@
 
 #include <cstddef>
 
-#include "cli/connection.h"
+#include "cli/connection/connection.h"
 #include "cli/doctor/examination.h"
 #include "cli/doctor/report.h"
 

@@ -2,7 +2,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "cli/output.h"
+#include "cli/output/output.h"
 
 namespace pando::cli::doctor {
 

@@ -1,4 +1,4 @@
-#include "cli/mirror/counters.h"
+#include "cli/subtree/counters.h"
 
 #include <gtest/gtest.h>
 

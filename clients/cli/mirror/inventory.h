@@ -9,8 +9,8 @@
 #include <string_view>
 #include <vector>
 
-#include "cli/mirror/counters.h"
-#include "cli/path_order.h"
+#include "cli/subtree/counters.h"
+#include "cli/subtree/path_order.h"
 #include "model/acl.h"
 #include "model/node.h"
 

@@ -4,10 +4,10 @@
 
 #include "base/check.h"
 #include "base/status.h"
-#include "cli/acl_text.h"
-#include "cli/output.h"
-#include "cli/pipeline.h"
-#include "cli/server_error.h"
+#include "cli/connection/pipeline.h"
+#include "cli/connection/server_error.h"
+#include "cli/output/acl_text.h"
+#include "cli/output/output.h"
 
 namespace pando::cli {
 namespace {

@@ -16,7 +16,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "cli/connection.h"
+#include "cli/connection/connection.h"
 #include "cli/mirror/doorbell.h"
 #include "cli/mirror/mirror.h"
 #include "pando/v1/tree.pb.h"

@@ -11,7 +11,7 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "cli/connection.h"
+#include "cli/connection/connection.h"
 #include "cli/mirror/mirror.h"
 #include "cli/mirror/quota_forecast.h"
 #include "cli/mirror/rehearsal.h"

@@ -5,7 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/status.h"
-#include "cli/walk.h"
+#include "cli/connection/walk.h"
 #include "model/path.h"
 #include "model/zookeeper.h"
 #include "quota/nodes.h"

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "cli/connection.h"
+#include "cli/connection/connection.h"
 #include "cli/mirror/words.h"
 #include "model/usage.h"
 #include "quota/limits.h"

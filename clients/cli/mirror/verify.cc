@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "cli/output.h"
+#include "cli/output/output.h"
 
 namespace pando::cli {
 

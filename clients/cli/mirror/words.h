@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "cli/mirror/counters.h"
+#include "cli/subtree/counters.h"
 #include "model/acl.h"
 #include "model/node.h"
 

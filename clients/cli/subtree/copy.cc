@@ -10,11 +10,11 @@
 #include "absl/strings/str_join.h"
 #include "acl/permission.h"
 #include "base/status.h"
-#include "cli/acl_text.h"
 #include "cli/mirror/inventory.h"
+#include "cli/output/acl_text.h"
 #include "cli/subtree/plan.h"
 #include "cli/subtree/plan_writer.h"
-#include "cli/survey.h"
+#include "cli/subtree/survey.h"
 #include "model/path.h"
 
 namespace pando::cli::subtree {

@@ -5,8 +5,8 @@
 #include <string>
 
 #include "absl/status/status.h"
-#include "cli/connection.h"
-#include "cli/output.h"
+#include "cli/connection/connection.h"
+#include "cli/output/output.h"
 #include "cli/subtree/sorted_tree.h"
 
 namespace pando::cli::subtree {

@@ -10,7 +10,7 @@
 #include "absl/strings/str_split.h"
 #include "base/status.h"
 #include "base/text.h"
-#include "cli/progress.h"
+#include "cli/output/progress.h"
 #include "cli/subtree/dump.h"
 
 namespace pando::cli::subtree {

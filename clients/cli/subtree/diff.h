@@ -8,7 +8,7 @@
 #include <string_view>
 
 #include "absl/status/statusor.h"
-#include "cli/output.h"
+#include "cli/output/output.h"
 #include "cli/subtree/sorted_tree.h"
 
 namespace pando::cli::subtree {

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "cli/connection.h"
+#include "cli/connection/connection.h"
 #include "cli/subtree/node.h"
 
 namespace pando::cli::subtree {

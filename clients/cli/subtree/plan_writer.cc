@@ -9,11 +9,11 @@
 #include "acl/scheme.h"
 #include "base/hash.h"
 #include "base/status.h"
-#include "cli/acl_text.h"
-#include "cli/output.h"
-#include "cli/pipeline.h"
-#include "cli/progress.h"
-#include "cli/server_error.h"
+#include "cli/connection/pipeline.h"
+#include "cli/connection/server_error.h"
+#include "cli/output/acl_text.h"
+#include "cli/output/output.h"
+#include "cli/output/progress.h"
 #include "model/limits.h"
 
 namespace pando::cli::subtree {

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "cli/connection.h"
+#include "cli/connection/connection.h"
 #include "cli/subtree/plan.h"
 #include "model/acl.h"
 

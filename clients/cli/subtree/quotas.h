@@ -10,7 +10,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "cli/connection.h"
+#include "cli/connection/connection.h"
 #include "quota/limits.h"
 
 namespace pando::cli::subtree {

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "base/status.h"
-#include "cli/path_order.h"
+#include "cli/subtree/path_order.h"
 
 namespace pando::cli::subtree {
 

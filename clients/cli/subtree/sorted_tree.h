@@ -8,7 +8,7 @@
 #include <string>
 
 #include "absl/status/status.h"
-#include "cli/connection.h"
+#include "cli/connection/connection.h"
 #include "cli/subtree/node.h"
 #include "cli/subtree/spool.h"
 #include "pando/v1/tree.pb.h"

@@ -12,7 +12,7 @@
 
 #include "base/status.h"
 #include "base/wire.h"
-#include "cli/files.h"
+#include "cli/files/files.h"
 
 namespace pando::cli::subtree {
 namespace {

@@ -10,7 +10,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/rng.h"
-#include "cli/path_order.h"
+#include "cli/subtree/path_order.h"
 
 namespace pando::cli::subtree {
 namespace {

@@ -5,7 +5,7 @@
 #include <variant>
 
 #include "absl/strings/str_cat.h"
-#include "cli/progress.h"
+#include "cli/output/progress.h"
 #include "model/path.h"
 
 namespace pando::cli {

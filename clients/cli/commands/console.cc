@@ -1,0 +1,119 @@
+
+#include "cli/console/console.h"
+
+#include <chrono>
+#include <csignal>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "absl/strings/str_cat.h"
+#include "base/host_name.h"
+#include "base/host_port.h"
+#include "base/status.h"
+#include "base/text.h"
+#include "cli/commands/command.h"
+#include "cli/process/signals.h"
+#include "pando/client/internal/root.h"
+
+namespace pando::cli {
+namespace {
+
+struct ConsoleFlags {
+  ConsoleOptions options{.listen = absl::StrCat("127.0.0.1:", kConsolePort), .connection = {}};
+  std::optional<std::chrono::milliseconds> client_timeout;
+  bool admit_anyone = false;
+};
+
+absl::Status CheckFlags(const ConsoleFlags& flags, const Globals& globals) {
+  const tls::Files& https = flags.options.https;
+  if (https.certificate.empty() != https.key.empty() || (!https.ca.empty() && https.key.empty())) {
+    return absl::InvalidArgumentError("HTTPS needs both --https-cert and --https-key");
+  }
+  if (flags.client_timeout == std::chrono::milliseconds(0)) {
+    return absl::InvalidArgumentError("--client-timeout must be more than 0");
+  }
+  for (const std::string& host : flags.options.hosts) {
+    if (host.find_first_of(":/* ") == std::string::npos) continue;
+    return absl::InvalidArgumentError(
+        absl::StrCat("--allow-host takes a name such as pando.example.com, without a scheme, a ",
+                     "port or a wildcard, not ", base::Quoted(host)));
+  }
+  if (!globals.tls.files.certificate.empty() && https.ca.empty() && !flags.admit_anyone) {
+    return absl::InvalidArgumentError(
+        "with --tls-cert, whoever reaches the console would get past the servers' check of "
+        "certificates; demand one with --https-client-ca, or accept that with --admit-anyone");
+  }
+  const auto endpoints = client::internal::SplitRoot(globals.endpoints);
+  if (!endpoints.ok()) return absl::InvalidArgumentError(endpoints.status().message());
+  if (!endpoints->root.empty() && flags.options.share_identity) {
+    return absl::InvalidArgumentError(
+        "--share-identity cannot be used with a root in --endpoints, which older servers ignore");
+  }
+  return LoadTlsFiles(globals.tls).status();
+}
+
+bool IsOnLoopback(const std::string& address) {
+  const std::string host = base::CanonicalHost(base::SplitHostPort(address).host);
+  return host == "localhost" || host == "::1" || host.starts_with("127.");
+}
+
+absl::Status RunConsole(const ConsoleFlags& flags, const Globals& globals) {
+  PANDO_RETURN_IF_ERROR(CheckFlags(flags, globals));
+  ConsoleOptions options = flags.options;
+  options.connection = globals.ToConnectionOptions();
+  options.client_timeout = flags.client_timeout.value_or(options.client_timeout);
+  if (!globals.credentials.empty()) {
+    Note("the console does not use --auth or --auth-file: each caller sends its own credentials");
+  }
+  if (options.https.certificate.empty() && !IsOnLoopback(options.listen)) {
+    Note("without --https-cert, passwords and data cross the network as plain text");
+  }
+  Signals signals;
+  std::signal(SIGPIPE, SIG_IGN);
+  const absl::StatusOr<std::unique_ptr<Console>> console = Console::Start(options);
+  // UNAVAILABLE would be the exit status for an ensemble that does not answer.
+  if (absl::IsUnavailable(console.status())) {
+    return absl::FailedPreconditionError(
+        absl::StrCat(console.status().message(), "; choose another address with --listen"));
+  }
+  if (!console.ok()) return console.status();
+  Print(absl::StrCat("Console: ", (*console)->url(), "\nCtrl-C stops it.\n"));
+  FlushOutput();
+  while (!signals.Stopped()) signals.Wait(std::chrono::hours(1));
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+void AddConsole(CommandLine* line) {
+  const auto flags = std::make_shared<ConsoleFlags>();
+  ConsoleOptions& options = flags->options;
+  CLI::App* command = AddCommand(line, &line->app, "console",
+                                 "Serve a web page and an HTTP API for the ensemble, until Ctrl-C",
+                                 [line, flags] { return RunConsole(*flags, line->globals); });
+  command->add_option("--listen", options.listen, "Address to listen on (default 127.0.0.1:7409)")
+      ->check(CheckEndpoint, "HOST:PORT");
+  command->add_flag("--read-only", options.read_only, "Refuse all requests that change something");
+  AddList(command, "--allow-host", &options.hosts,
+          "Names by which it is reached, besides IP addresses, localhost and that of --listen")
+      ->allow_extra_args(false)
+      ->type_name("NAME,...");
+  const auto add_file = [&](const char* name, std::string* to, const char* description) {
+    line->inputs.AddFile(command->add_option(name, *to, description)->type_name("FILE"));
+  };
+  add_file("--https-cert", &options.https.certificate,
+           "Serve HTTPS with this PEM certificate. It is read again when it changes");
+  add_file("--https-key", &options.https.key, "PEM private key of --https-cert");
+  add_file("--https-client-ca", &options.https.ca,
+           "Callers must present a certificate of these CAs. It admits them, but is no identity");
+  command->add_flag("--admit-anyone", flags->admit_anyone,
+                    "Use --tls-cert although callers need no certificate");
+  command->add_flag("--share-identity", options.share_identity,
+                    "Give every caller the console's own identities: ip: with its address, and "
+                    "x509: with --tls-cert");
+  AddDuration(command, "--client-timeout", &flags->client_timeout,
+              "Time for a caller to send a request, and to read a response (default 30s)");
+}
+
+}  // namespace pando::cli

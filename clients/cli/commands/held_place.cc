@@ -1,0 +1,122 @@
+#include "cli/commands/held_place.h"
+
+#include <sys/wait.h>
+
+#include <csignal>
+#include <future>
+#include <memory>
+#include <stop_token>
+#include <thread>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "base/status.h"
+#include "cli/process/child.h"
+#include "cli/process/exit_code.h"
+#include "cli/process/process_tree.h"
+#include "cli/process/signals.h"
+#include "pando/client/lock.h"
+
+namespace pando::cli {
+namespace {
+
+using std::chrono::milliseconds;
+
+// How often signals and the lock are checked.
+constexpr milliseconds kHoldCheckInterval{20};
+
+// Waits for the head of the queue, until a signal comes.
+absl::StatusOr<std::shared_ptr<client::Held>> TakePlace(client::Session* session,
+                                                        HoldOptions* options, Signals* signals) {
+  std::stop_source stop;
+  options->wait.stop = stop.get_token();
+  options->wait.allow_unreadable = true;
+  auto taken =
+      std::async(std::launch::async, [&]() -> absl::StatusOr<std::shared_ptr<client::Held>> {
+        if (options->mode) return session->Lock(options->name, *options->mode, options->wait);
+        return session->Campaign(options->name, options->wait);
+      });
+  while (taken.wait_for(kHoldCheckInterval) == std::future_status::timeout) {
+    if (signals->Stopped()) stop.request_stop();
+  }
+  if (!signals->Stopped()) return taken.get();
+  return absl::CancelledError("interrupted while waiting; the program was not started");
+}
+
+absl::StatusOr<ProcessTree> StartProgram(const std::vector<std::string>& program,
+                                         const client::Held& held) {
+  const std::string binary = FindProgram(program.front());
+  if (binary.empty()) {
+    return absl::InvalidArgumentError(absl::StrCat("program not found: ", program.front()));
+  }
+  return ProcessTree::Start(
+      {.binary = binary,
+       .arguments = {program.begin() + 1, program.end()},
+       .environment = {absl::StrCat("PANDO_OWNERSHIP_PATH=", held.ownership_path()),
+                       absl::StrCat("PANDO_FENCING_TOKEN=", held.fencing_token())},
+       .in_foreground = true});
+}
+
+// Sends TERM, and KILL after `grace`.
+void Stop(ProcessTree* processes, milliseconds grace) {
+  const auto until = Connection::Clock::now() + grace;
+  for (; !processes->HasEnded(); std::this_thread::sleep_for(milliseconds(10))) {
+    if (Connection::Clock::now() < until) {
+      processes->Terminate();
+    } else {
+      processes->Kill();
+    }
+  }
+}
+
+absl::Status LossOf(const std::string& what) {
+  return absl::FailedPreconditionError(absl::StrCat("the lock or leadership is lost", what));
+}
+
+// Returns why the program has to stop; "" if it may go on. It gets TERM when a third of the
+// session's timeout is left and KILL a quarter later: before the session can expire.
+std::string WhyStop(const client::Session& session, const client::Held& held) {
+  if (!held.loss().ok()) return Describe(ErrorOf(held.loss()));
+  if (session.time_left() > session.timeout() / 3 || !held.is_held()) return "";
+  return absl::StrCat("no server has confirmed the session for ",
+                      (session.timeout() * 2 / 3).count(), " ms");
+}
+
+}  // namespace
+
+absl::Status RunHolding(const Globals& globals, HoldOptions options) {
+  Signals signals;
+  Connection connection = globals.Connect();
+  const auto opened = connection.OpenSession(options.session_timeout);
+  if (!opened.ok()) return opened.status();
+  client::Session& session = **opened;
+
+  const absl::StatusOr<std::shared_ptr<client::Held>> held =
+      TakePlace(&session, &options, &signals);
+  if (client::ReasonOf(held.status()) == client::Reason::kSessionExpired) {
+    return LossOf(absl::StrCat(": ", Describe(ErrorOf(held.status()))));
+  }
+  if (!held.ok()) return connection.Failure(held.status());
+  absl::StatusOr<ProcessTree> processes = StartProgram(options.program, **held);
+  if (!processes.ok()) return processes.status();
+
+  std::optional<int> end;
+  for (bool told = false;; signals.Wait(kHoldCheckInterval)) {
+    end = processes->Reap();
+    // What a program leaves on purpose, such as a daemon, goes on.
+    if (end && WIFEXITED(*end) && !signals.Stopped()) break;
+    if (end && processes->HasEnded()) break;
+    if (const std::string why = WhyStop(session, **held); !why.empty()) {
+      Stop(&*processes, session.timeout() / 4);
+      return LossOf(absl::StrCat(", and the program was stopped: ", why));
+    }
+    // While the lock is held there is no hurry: the program may stop its children in its own order.
+    if (signals.Stopped() && !std::exchange(told, true)) processes->SendToProgram(SIGTERM);
+    if (end) processes->Terminate();
+  }
+  // This also releases the lock.
+  PANDO_RETURN_IF_ERROR(connection.CloseSession(&session));
+  return StatusFromWaitStatus(*end);
+}
+
+}  // namespace pando::cli

@@ -1,0 +1,40 @@
+#include "cli/commands/run.h"
+
+#include <unistd.h>
+
+#include <string>
+
+#include "cli/commands/command.h"
+#include "cli/commands/usage.h"
+#include "cli/output/output.h"
+#include "cli/process/exit_code.h"
+
+namespace pando::cli {
+
+int RunCommandLine(int argc, char** argv) {
+  CommandLine line;
+  try {
+    line.app.parse(argc, argv);
+  } catch (const CLI::ParseError& error) {
+    if (error.get_exit_code() == 0) {
+      line.app.exit(error);  // --help and --version
+      return FlushOutput() ? kExitOk : kExitRefused;
+    }
+    // CLI11's exit codes identify its exception types, which are of no use to scripts.
+    Note(WhatIsWrong(line.app, error));
+    return kExitUsage;
+  }
+  for (const std::string& warning : MisspeltVariables(line.app, environ)) Note(warning);
+  const absl::Status status = line.Execute();
+  // The output of a failed command must precede its error message.
+  const bool printed = FlushOutput();
+  if (!status.ok()) {
+    if (!status.message().empty()) Note(std::string{status.message()});
+  } else if (!printed) {
+    Note("cannot write to the standard output: is the disk full?");
+    return kExitRefused;
+  }
+  return ExitCodeOf(status);
+}
+
+}  // namespace pando::cli

@@ -1,0 +1,176 @@
+// Connection: finds a server of an ensemble, says why if there is none, and makes single calls
+// without a session. Sessions, watches and Pipelines are those of the C++ client, which it starts
+// on the server that it has found.
+//
+// If a server cannot be reached, does not respond, cannot serve or belongs to another cluster, the
+// call is tried on the next endpoint, in a cycle. It fails once the timeout has passed since it
+// began, or since a stream that had answered broke. Time limits for a server that does not respond:
+//   connect      1 s
+//   unary call   the timeout, divided by the number of endpoints
+//   stream       15 s (pings)
+// A single endpoint gets the whole timeout. A write is not retried if its response was lost,
+// because it may have been applied. Of several servers, one that does not serve is used only if no
+// other does: what it reads may be old.
+//
+// The first response determines the cluster. Later calls are refused by servers of other clusters.
+// Reads see everything that earlier calls have seen, on any server.
+//
+// With a root, each server is first asked whether it knows roots: an older one would ignore it.
+//
+// Not thread-safe, except ResetTimeout.
+#ifndef PANDO_CLIENTS_CLI_CONNECTION_CONNECTION_H_
+#define PANDO_CLIENTS_CLI_CONNECTION_CONNECTION_H_
+
+#include <grpcpp/grpcpp.h>
+
+#include <atomic>
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "cli/connection/server_error.h"
+#include "cli/connection/tls_options.h"
+#include "pando/client/internal/sessionless.h"
+#include "pando/client/session.h"
+#include "pando/v1/cluster.grpc.pb.h"
+#include "pando/v1/session.grpc.pb.h"
+#include "pando/v1/tree.grpc.pb.h"
+
+namespace pando::cli {
+
+// One server.
+struct Server {
+  Server(std::string at, std::shared_ptr<grpc::Channel> to);
+
+  std::string endpoint;
+  std::shared_ptr<grpc::Channel> channel;
+  std::unique_ptr<v1::TreeService::Stub> tree;
+  std::unique_ptr<v1::ClusterService::Stub> cluster;
+  bool knows_roots = false;  // it has answered GetRoot
+};
+
+enum class CallKind {
+  kRead,             // unary; retried until the timeout
+  kWrite,            // unary; retried only if it was certainly not applied
+  kRepeatableWrite,  // unary and idempotent; retried like a read
+  kStream,           // without a deadline; its body must continue where it stopped if run again
+};
+
+struct ConnectionOptions {
+  // HOST:PORT each; at least one. Connection moves a path after them to `root`.
+  std::vector<std::string> endpoints;
+  std::chrono::milliseconds timeout{0};
+  uint64_t cluster = 0;  // id of the ensemble; 0: the ensemble that answers first
+  // For reads.
+  int64_t min_revision = 0;
+  bool linearizable = false;
+  std::vector<std::string> credentials;  // SCHEME:CREDENTIAL each, sent with every call
+  TlsOptions tls;
+  bool prefer_serving = true;  // false: use the first server that answers
+  bool announce_wait = false;  // say at once on stderr why the first connection takes time
+  std::string root = {};       // the node that all paths are relative to; empty: the whole tree
+  std::string name = {};       // of sessions
+};
+
+class Connection {
+ public:
+  using Clock = std::chrono::steady_clock;
+
+  explicit Connection(ConnectionOptions options);
+
+  // One attempt: makes the call on `server` with `context`, and returns its status.
+  using Body = std::function<grpc::Status(const Server& server, grpc::ClientContext* context)>;
+  // Runs `body` until it succeeds or must not be retried. The codes of errors are those of
+  // exit_code.h.
+  absl::Status Call(CallKind kind, const Body& body);
+
+  // A unary call of one method, such as &v1::TreeService::Stub::Get.
+  template <class Stub, class Request, class Response>
+  absl::Status Call(CallKind kind,
+                    grpc::Status (Stub::*method)(grpc::ClientContext*, const Request&, Response*),
+                    Request request, Response* response) {
+    return Call(kind, [&](const Server& server, grpc::ClientContext* context) {
+      if (kind == CallKind::kRead) {
+        PrepareRead(request.mutable_header());
+      } else {
+        Prepare(request.mutable_header());
+      }
+      const grpc::Status status = (Stub(server.channel).*method)(context, request, response);
+      if (status.ok()) OnResponseHeader(response->header());
+      return status;
+    });
+  }
+
+  // Opens a session, whose errors are for Failure.
+  absl::StatusOr<std::unique_ptr<client::Session>> OpenSession(std::chrono::milliseconds timeout);
+  // Closes it like Session::Close, but waits for a server, and says if there is none.
+  absl::Status CloseSession(client::Session* session) const;
+  // Returns the client for what needs no session; the same until StopClient. Its reads see what
+  // this connection has seen so far.
+  absl::StatusOr<client::internal::Sessionless*> Client();
+  void StopClient() { client_ = nullptr; }
+  // Starts a stream of Client, and waits until it has ended.
+  absl::Status Follow(const std::function<void(client::internal::Sessionless*,
+                                               client::internal::Sessionless::OnEnd)>& start);
+  // Converts a status of the C++ client to the codes of exit_code.h. Leaves others as they are.
+  absl::Status Failure(const absl::Status& status) const;
+
+  // For bodies: fill in the header of a request, and process the header of a response.
+  void Prepare(v1::RequestHeader* header) const { header->set_cluster_id(options_.cluster); }
+  void PrepareRead(v1::RequestHeader* header) const;
+  void OnResponseHeader(const v1::ResponseHeader& header);
+  // For bodies of streams: the server has responded, so the timeout starts again.
+  void ResetTimeout();
+  // The error with which a server refused the last Call; without a reason if none did.
+  const ServerError& refusal() const { return refusal_; }
+  uint64_t cluster() const { return options_.cluster; }
+  // Returns the options with the current cluster and the newest revision seen.
+  const ConnectionOptions& options() const { return options_; }
+
+ private:
+  // Finds a server, and returns options for the C++ client that begin with it.
+  absl::StatusOr<client::Options> ClientOptions();
+  // Gives a call the credentials, the root and, unless it is a stream, its deadline.
+  void PrepareCall(CallKind kind, grpc::ClientContext* context) const;
+  // Asks `server_` about the root, if there is one and it has not been asked.
+  grpc::Status CheckRoot();
+  // Sets `server_` to a connected server. UNAVAILABLE: none was found within the timeout.
+  absl::Status Connect();
+  // Tries each endpoint once, and sets `server_` if one answers.
+  void TryEndpoints();
+  // Fails if waiting cannot help at any endpoint. UNAVAILABLE: they are other ports.
+  // FAILED_PRECONDITION: TLS prevents the connection.
+  absl::Status CheckWaitingMayHelp() const;
+  // Returns the error for a search that has timed out.
+  absl::Status NoServerError(const std::string& cause = "") const;
+  // Waits until the channel is connected or has failed, but not after `until`.
+  static bool WaitForConnected(grpc::Channel* channel, Clock::time_point until);
+  // Abandons the current server. The next attempt uses the next endpoint.
+  void AbandonServer();
+  // Waits with exponential backoff. Returns false if the timeout has passed.
+  bool Pause();
+  Clock::time_point deadline() const { return alive_.load() + options_.timeout; }
+
+  ConnectionOptions options_;       // cluster and min_revision are updated by OnResponseHeader
+  size_t current_ = 0;              // index of endpoints
+  std::unique_ptr<Server> server_;  // null: not connected
+  absl::Status invalid_;            // what is wrong with the root; every call fails with it
+  bool was_connected_ = false;
+  std::optional<tls::Material> material_;  // as last read without an error
+  ServerError refusal_;
+  std::atomic<Clock::time_point> alive_;
+  std::chrono::milliseconds pause_{0};
+  // Last, because its callbacks may call Failure.
+  std::unique_ptr<client::internal::Sessionless> client_;
+};
+
+}  // namespace pando::cli
+
+#endif  // PANDO_CLIENTS_CLI_CONNECTION_CONNECTION_H_

@@ -1,0 +1,101 @@
+#include "cli/connection/diagnosis.h"
+
+#include <optional>
+#include <string_view>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "cli/connection/probe_socket.h"
+#include "cli/connection/tls_diagnosis.h"
+
+namespace pando::cli {
+namespace {
+
+// An HTTP/2 frame has three bytes of length and then its type. GOAWAY has its error code at 13..16.
+constexpr size_t kFrameTypeAt = 3;
+constexpr char kSettings = 4;
+constexpr char kGoAway = 7;
+constexpr size_t kGoAwayErrorAt = 16;
+constexpr char kEnhanceYourCalm = 0xb;
+
+bool IsFrame(std::string_view answer, char type) {
+  return answer.size() > kFrameTypeAt && answer[0] == 0 && answer[kFrameTypeAt] == type;
+}
+
+class Probes {
+ public:
+  Probes(const std::string& endpoint, const TlsOptions& options, const tls::Material& material,
+         ProbeSocket::Clock::time_point deadline)
+      : endpoint_(endpoint), options_(options), material_(material), deadline_(deadline) {}
+
+  // The client's own protocol goes first: a server logs a connection with any other.
+  Obstacle Run() const {
+    if (options_.on()) {
+      if (const std::optional<Obstacle> found = TryTls()) return *found;
+    }
+    const absl::StatusOr<ProbeSocket> socket = ProbeSocket::Connect(endpoint_, deadline_);
+    if (!socket.ok()) return Temporary(absl::StrCat(socket.status().message()));
+    const std::optional<std::string> answer = socket->Exchange(kHttp2Preface);
+    if (!answer) return Temporary("the connection is accepted, but the server does not answer");
+    if (const std::optional<Obstacle> found = Recognize(*answer)) return *found;
+    if (!options_.on()) {
+      if (const std::optional<Obstacle> found = TryTls()) return *found;
+    }
+    if (!answer->empty()) return WrongPort(endpoint_, "a port that does not speak gRPC");
+    if (IsZooKeeper()) return WrongPort(endpoint_, "a ZooKeeper port");
+    return Temporary(
+        "every connection is closed at once; the server is probably full (see its "
+        "--max-connections), or a proxy cannot reach it");
+  }
+
+ private:
+  Obstacle Temporary(const std::string& why) const {
+    return {Obstacle::Kind::kTemporary, absl::StrCat(endpoint_, ": ", why)};
+  }
+
+  // nullopt: there is no TLS at the endpoint.
+  std::optional<Obstacle> TryTls() const {
+    const absl::StatusOr<ProbeSocket> socket = ProbeSocket::Connect(endpoint_, deadline_);
+    if (!socket.ok()) return Temporary(absl::StrCat(socket.status().message()));
+    return DiagnoseTls(socket->fd(), endpoint_, options_, material_);
+  }
+
+  // `answer`: to the preface of HTTP/2, without TLS.
+  std::optional<Obstacle> Recognize(std::string_view answer) const {
+    if (answer.starts_with("HTTP/")) return WrongPort(endpoint_, "an HTTP port");
+    if (IsFrame(answer, kGoAway)) {
+      const bool full =
+          answer.size() > kGoAwayErrorAt && answer[kGoAwayErrorAt] == kEnhanceYourCalm;
+      return full ? ServerIsFull(endpoint_) : Temporary("the server is stopping");
+    }
+    if (!IsFrame(answer, kSettings)) return std::nullopt;
+    if (!options_.on()) return Obstacle();
+    return Obstacle{Obstacle::Kind::kTls,
+                    absl::StrCat(endpoint_,
+                                 " does not speak TLS: leave out the --tls options (and "
+                                 "PANDO_TLS variables), or give the server a --tls-cert")};
+  }
+
+  // ZooKeeper answers this word even if it does not serve, or does not allow the word.
+  bool IsZooKeeper() const {
+    const absl::StatusOr<ProbeSocket> socket = ProbeSocket::Connect(endpoint_, deadline_);
+    if (!socket.ok()) return false;
+    const std::string answer = absl::AsciiStrToLower(socket->Exchange("srvr").value_or(""));
+    return absl::StrContains(answer, "zookeeper") || absl::StartsWith(answer, "srvr ");
+  }
+
+  const std::string& endpoint_;
+  const TlsOptions& options_;
+  const tls::Material& material_;
+  const ProbeSocket::Clock::time_point deadline_;
+};
+
+}  // namespace
+
+Obstacle Diagnose(const std::string& endpoint, const TlsOptions& options,
+                  const tls::Material& material, std::chrono::steady_clock::time_point deadline) {
+  return Probes(endpoint, options, material, deadline).Run();
+}
+
+}  // namespace pando::cli

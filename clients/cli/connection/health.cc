@@ -1,0 +1,76 @@
+#include "cli/connection/health.h"
+
+#include <grpcpp/impl/codegen/client_unary_call.h>
+#include <grpcpp/support/byte_buffer.h>
+
+#include <algorithm>
+#include <chrono>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "base/status.h"
+#include "cli/connection/server_error.h"
+
+namespace pando::cli {
+namespace {
+
+// No package has health.proto, but its messages are simple enough to encode by hand: an empty
+// request asks for the whole server, and `status` is field 1 of the response.
+constexpr char kMethod[] = "/grpc.health.v1.Health/Check";
+constexpr char kServing[] = "\x08\x01";
+
+std::string BytesOf(const grpc::ByteBuffer& buffer) {
+  std::vector<grpc::Slice> slices;
+  std::string bytes;
+  if (!buffer.Dump(&slices).ok()) return bytes;
+  for (const grpc::Slice& slice : slices) {
+    bytes.append(reinterpret_cast<const char*>(slice.begin()), slice.size());
+  }
+  return bytes;
+}
+
+// The health check has no text, but a server that does not serve refuses a Sync with the reason.
+std::string WhyNotServing(const Server& server, std::chrono::system_clock::time_point deadline) {
+  constexpr std::chrono::milliseconds kAnswerMax{500};
+  grpc::ClientContext context;
+  context.set_deadline(std::min(deadline, std::chrono::system_clock::now() + kAnswerMax));
+  v1::SyncResponse response;
+  const grpc::Status status = server.tree->Sync(&context, v1::SyncRequest(), &response);
+  if (!status.ok()) {
+    const ServerError error = ErrorOf(status);
+    if (!error.reason.empty() && error.reason != "TIMEOUT") return error.message;
+  }
+  return "its log and its /readyz?verbose say why";
+}
+
+}  // namespace
+
+grpc::Status AskHealth(grpc::Channel* channel, grpc::ClientContext* context, bool* serving) {
+  const grpc::internal::RpcMethod method(kMethod, grpc::internal::RpcMethod::NORMAL_RPC);
+  const grpc::Slice empty;
+  const grpc::ByteBuffer request(&empty, 1);
+  grpc::ByteBuffer answer;
+  const grpc::Status status = grpc::internal::BlockingUnaryCall<grpc::ByteBuffer, grpc::ByteBuffer>(
+      channel, method, context, request, &answer);
+  if (status.ok()) *serving = BytesOf(answer) == kServing;
+  return status;
+}
+
+absl::Status CheckHealth(Connection* connection) {
+  bool serving = false;
+  std::string endpoint;
+  std::string why;
+  PANDO_RETURN_IF_ERROR(
+      connection->Call(CallKind::kRead, [&](const Server& server, grpc::ClientContext* context) {
+        const grpc::Status status = AskHealth(server.channel.get(), context, &serving);
+        endpoint = server.endpoint;
+        if (status.ok() && !serving) why = WhyNotServing(server, context->deadline());
+        return status;
+      }));
+  if (serving) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      absl::StrCat(endpoint, " is running, but not serving: ", why, " (NOT_SERVING)"));
+}
+
+}  // namespace pando::cli

@@ -1,0 +1,23 @@
+// DiagnoseTls: explains why TLS prevents a connection.
+//
+// gRPC reports only that a connection has failed. This repeats the handshake and checks each step.
+// It only produces messages: gRPC decides which certificates to trust.
+#ifndef PANDO_CLIENTS_CLI_CONNECTION_TLS_DIAGNOSIS_H_
+#define PANDO_CLIENTS_CLI_CONNECTION_TLS_DIAGNOSIS_H_
+
+#include <optional>
+#include <string>
+
+#include "cli/connection/obstacle.h"
+#include "cli/connection/tls_options.h"
+
+namespace pando::cli {
+
+// Shakes hands on the connected, blocking socket `fd`. Returns nullopt if the server does not
+// answer in TLS.
+std::optional<Obstacle> DiagnoseTls(int fd, const std::string& endpoint, const TlsOptions& options,
+                                    const tls::Material& material);
+
+}  // namespace pando::cli
+
+#endif  // PANDO_CLIENTS_CLI_CONNECTION_TLS_DIAGNOSIS_H_

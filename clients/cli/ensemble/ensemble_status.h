@@ -1,0 +1,38 @@
+// EnsembleStatus: the status of all servers of an ensemble.
+#ifndef PANDO_CLIENTS_CLI_ENSEMBLE_ENSEMBLE_STATUS_H_
+#define PANDO_CLIENTS_CLI_ENSEMBLE_ENSEMBLE_STATUS_H_
+
+#include <set>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "cli/connection/connection.h"
+#include "cli/output/output.h"
+#include "pando/v1/cluster.pb.h"
+
+namespace pando::cli {
+
+struct EnsembleStatus {
+  // The ensemble as seen by one server, preferably one that knows a leader. The entry of each
+  // server that answered is its own, except for `reachable`, `health` and the role LEARNER.
+  v1::StatusResponse view;
+  std::set<int64_t> answered;  // ids of the servers that answered
+};
+
+// Asks the server of `connection`, then every other member at its own address, in parallel and for
+// at most a second. So the result is also correct for servers that are partitioned from each other.
+absl::StatusOr<EnsembleStatus> FetchEnsembleStatus(Connection* connection);
+
+// Combines the responses. `first`: the response of the first server.
+EnsembleStatus CombineStatus(const v1::StatusResponse& first,
+                             const std::vector<v1::StatusResponse>& others);
+
+// Returns a name such as "catching-up", as in the metrics.
+std::string HealthText(v1::MemberHealth health);
+
+std::string EnsembleStatusText(const EnsembleStatus& status, Format format);
+
+}  // namespace pando::cli
+
+#endif  // PANDO_CLIENTS_CLI_ENSEMBLE_ENSEMBLE_STATUS_H_

@@ -1,0 +1,29 @@
+// Quorum: whether an ensemble keeps a majority through a planned change, in which the servers 1 to
+// `count` stay. Errors are FAILED_PRECONDITION, also if there is no leader.
+#ifndef PANDO_CLIENTS_CLI_ENSEMBLE_QUORUM_H_
+#define PANDO_CLIENTS_CLI_ENSEMBLE_QUORUM_H_
+
+#include <cstdint>
+#include <set>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "cli/ensemble/ensemble_status.h"
+
+namespace pando::cli {
+
+// Returns the members above `count`, in the order in which to remove them. Fails if there are any,
+// and no majority of `count` servers would be left that vote and are healthy.
+absl::StatusOr<std::vector<int64_t>> PlanShrink(const EnsembleStatus& status, int64_t count);
+
+// For a restart of one server at a time, from the highest id down, as Kubernetes does it. It waits
+// for each server that it has restarted, but not for a lower one that was down before. So this
+// fails if a voter is down or not healthy, or one of `awaiting_vote` is still a learner, and a
+// voter above it works.
+absl::Status CheckRollingRestart(const EnsembleStatus& status,
+                                 const std::set<int64_t>& awaiting_vote, int64_t count);
+
+}  // namespace pando::cli
+
+#endif  // PANDO_CLIENTS_CLI_ENSEMBLE_QUORUM_H_

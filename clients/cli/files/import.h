@@ -1,0 +1,48 @@
+// ImportEntries: copies a local folder into the tree.
+//
+// A folder becomes a node with null data, and a regular file becomes a node with the file's bytes.
+// Existing nodes are overwritten, and other nodes are left alone, so an interrupted import can be
+// run again. Skipped and reported: symlinks, special files, unreadable files, names that are not
+// valid in a path, and files that are too large for a node.
+#ifndef PANDO_CLIENTS_CLI_FILES_IMPORT_H_
+#define PANDO_CLIENTS_CLI_FILES_IMPORT_H_
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "cli/connection/connection.h"
+#include "cli/files/skipped.h"
+#include "cli/output/progress.h"
+
+namespace pando::cli {
+
+struct ImportEntry {
+  std::string file;  // path on the local disk
+  std::string relative;
+  std::string node;
+  bool is_folder = false;
+};
+
+// Lists `folder` and everything in it: each folder before its contents, in the order of names. Adds
+// files that cannot be imported to `skipped`. INVALID_ARGUMENT: `folder` is not a folder, or `node`
+// is not a valid path.
+absl::StatusOr<std::vector<ImportEntry>> ScanFolder(const std::string& folder,
+                                                    const std::string& node, SkippedPaths* skipped);
+
+struct TransferSummary {
+  uint64_t folders = 0;
+  uint64_t files = 0;
+  uint64_t bytes = 0;
+};
+
+// Writes the entries, and creates missing ancestors of the first.
+absl::StatusOr<TransferSummary> ImportEntries(Connection* connection,
+                                              const std::vector<ImportEntry>& entries,
+                                              Progress* progress, SkippedPaths* skipped);
+
+}  // namespace pando::cli
+
+#endif  // PANDO_CLIENTS_CLI_FILES_IMPORT_H_

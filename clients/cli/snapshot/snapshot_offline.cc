@@ -1,0 +1,80 @@
+#include "cli/snapshot/snapshot_offline.h"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <csignal>
+#include <memory>
+#include <string_view>
+
+#include "absl/strings/str_cat.h"
+#include "base/status.h"
+#include "cli/files/files.h"
+#include "cli/process/child.h"
+#include "cli/snapshot/snapshot_output.h"
+
+namespace pando::cli {
+namespace {
+
+constexpr size_t kPipeReadBytes = size_t{64} << 10;
+
+// Starts pandod with `pipe` as its standard output, which a Child inherits from this process.
+absl::StatusOr<Child> StartBackup(const DataDirSource& source, int pipe) {
+  const int own = ::fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 0);
+  if (own < 0 || ::dup2(pipe, STDOUT_FILENO) < 0) return LocalError("cannot run", "pandod", errno);
+  Child::Options options;
+  options.binary = SiblingBinary("pandod");
+  options.arguments = {
+      absl::StrCat(source.without_log ? "--backup-tree=" : "--backup=", source.path)};
+  absl::StatusOr<Child> child = Child::Start(options);
+  ::dup2(own, STDOUT_FILENO);
+  ::close(own);
+  if (child.ok()) return child;
+  return base::Annotate(child.status(), "pandod must be in the same folder as pando");
+}
+
+absl::Status CopyBackup(int pipe, const std::function<absl::Status(std::string_view)>& take) {
+  std::string buffer(kPipeReadBytes, '\0');
+  while (true) {
+    const ssize_t size = ::read(pipe, buffer.data(), buffer.size());
+    if (size == 0) return absl::OkStatus();
+    if (size < 0 && errno == EINTR) continue;
+    if (size < 0) return LocalError("cannot read the output of", "pandod", errno);
+    PANDO_RETURN_IF_ERROR(take({buffer.data(), static_cast<size_t>(size)}));
+  }
+}
+
+}  // namespace
+
+absl::Status ReadDataDir(const DataDirSource& source,
+                         const std::function<absl::Status(std::string_view)>& take) {
+  int pipe[2];
+  if (::pipe2(pipe, O_CLOEXEC) != 0) return LocalError("cannot run", "pandod", errno);
+  absl::StatusOr<Child> child = StartBackup(source, pipe[1]);
+  ::close(pipe[1]);
+  const absl::Status copied = child.ok() ? CopyBackup(pipe[0], take) : child.status();
+  if (child.ok() && !copied.ok()) child->Send(SIGTERM);
+  ::close(pipe[0]);
+  const int end = child.ok() ? child->WaitForEnd() : 0;
+  PANDO_RETURN_IF_ERROR(copied);
+  if (end == 0) return absl::OkStatus();
+  return absl::InternalError(absl::StrCat("no backup was saved: pandod ended with ", EndText(end)));
+}
+
+absl::StatusOr<SnapshotFacts> SaveDataDir(const DataDirSource& source, const std::string& path,
+                                          Progress* progress) {
+  const absl::StatusOr<std::unique_ptr<SnapshotOutput>> output = SnapshotOutput::Open(path);
+  if (!output.ok()) return output.status();
+  SnapshotCheck check("the output of pandod");
+  PANDO_RETURN_IF_ERROR(ReadDataDir(source, [&](std::string_view bytes) {
+    PANDO_RETURN_IF_ERROR(check.Feed(bytes));
+    progress->Step(bytes.size());
+    return (*output)->Write(bytes);
+  }));
+  absl::StatusOr<SnapshotFacts> facts = check.Finish();
+  if (facts.ok()) PANDO_RETURN_IF_ERROR((*output)->Finish());
+  return facts;
+}
+
+}  // namespace pando::cli
