@@ -1,10 +1,11 @@
 #include "server/scrubber.h"
 
+#include <pthread.h>
+
 #include <algorithm>
 #include <utility>
 
 #include "posix/clock.h"
-#include "store/background.h"
 
 namespace pando::server {
 namespace {
@@ -32,7 +33,7 @@ Scrubber::~Scrubber() {
 }
 
 void Scrubber::Run(base::Duration interval) {
-  store::BecomeBackgroundThread(kScrubThread);
+  pthread_setname_np(pthread_self(), kScrubThread);
   for (base::Duration pause = std::min(interval, kFirstScrubAfter); Pause(pause) && RunPass();
        pause = interval) {
     metrics_.Add(admin::Counter::kScrubPasses);

@@ -309,7 +309,6 @@ absl::StatusOr<Opened> OpenDataDir(const Config& config, OpenOptions options) {
   absl::StatusOr<std::unique_ptr<posix::Lock>> lock = posix::Lock::Acquire(*opened.disk);
   if (!lock.ok()) return lock.status();
   opened.lock = *std::move(lock);
-  opened.disk->ReclaimGradually();
 
   PANDO_RETURN_IF_ERROR(Loader(config, options, &opened).LoadOrRepair());
   const absl::StatusOr<store::SetAside> set_aside = store::FindSetAside(opened.disk.get());

@@ -365,9 +365,7 @@ absl::Status PosixDisk::Rename(const std::string& from, const std::string& to) {
 
 absl::Status PosixDisk::Delete(const std::string& path) {
   CHECK(IsRelative(path));
-  return Try("delete", path, [&] {
-    return reclaimer_ ? reclaimer_->Delete(path) : ErrorOf(::unlinkat(dir_.get(), path.c_str(), 0));
-  });
+  return Try("delete", path, [&] { return ErrorOf(::unlinkat(dir_.get(), path.c_str(), 0)); });
 }
 
 absl::Status PosixDisk::DeleteTree(const std::string& dir) {

@@ -21,7 +21,6 @@
 #include "base/status.h"
 #include "io/disk.h"
 #include "posix/descriptor.h"
-#include "posix/reclaimer.h"
 
 namespace pando::posix {
 
@@ -53,10 +52,6 @@ class PosixDisk : public io::Disk {
   // exits after kShortageWaitAtStart.
   void WaitWithoutLimit() { waits_without_limit_ = true; }
 
-  // From now on, large files that are deleted free their space gradually. REQUIRES: no other thread
-  // uses this object yet.
-  void ReclaimGradually(ReclaimerOptions options = {}) { reclaimer_.emplace(dir_.get(), options); }
-
   // Disk space used by all files below the data dir, in blocks as the file system allocates them.
   // Left out: the volume's own entries, unreadable folders, and files deleted during the call.
   absl::StatusOr<uint64_t> UsedBytes() const;
@@ -83,7 +78,6 @@ class PosixDisk : public io::Disk {
   const Descriptor dir_;
   const uint64_t reserve_bytes_;
   std::atomic<bool> waits_without_limit_ = false;
-  std::optional<Reclaimer> reclaimer_;
 };
 
 }  // namespace pando::posix

@@ -3,6 +3,7 @@
 #include "store/disk_env.h"
 
 #include <leveldb/env.h>
+#include <pthread.h>
 
 #include <algorithm>
 #include <cstring>
@@ -16,7 +17,6 @@
 #include "base/hash.h"
 #include "base/mutex.h"
 #include "base/wire.h"
-#include "store/background.h"
 
 namespace pando::store {
 namespace {
@@ -333,7 +333,7 @@ class DiskEnv::Impl final : public leveldb::EnvWrapper {
 
  private:
   void Work() {
-    BecomeBackgroundThread("pando-compact");
+    pthread_setname_np(pthread_self(), "pando-compact");
     while (true) {
       std::pair<void (*)(void*), void*> next;
       {

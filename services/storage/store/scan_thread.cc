@@ -1,5 +1,7 @@
 #include "store/scan_thread.h"
 
+#include <pthread.h>
+
 #include <algorithm>
 #include <iterator>
 #include <utility>
@@ -8,7 +10,6 @@
 #include "base/check.h"
 #include "base/log.h"
 #include "model/limits.h"
-#include "store/background.h"
 #include "store/snapshot_file.h"
 
 namespace pando::store {
@@ -208,7 +209,7 @@ void ScanThread::ReplaceSnapshot(model::Revision damaged) {
 }
 
 void ScanThread::Run() {
-  BecomeBackgroundThread("pando-scan");
+  pthread_setname_np(pthread_self(), "pando-scan");
   base::Duration timeout{0};
   std::vector<ChangesRequest> requests;
   while (Admit(timeout, &requests)) {

@@ -1,5 +1,7 @@
 #include "store/store_thread.h"
 
+#include <pthread.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -9,7 +11,6 @@
 #include "base/log.h"
 #include "codec/key_reference.h"
 #include "model/limits.h"
-#include "store/background.h"
 #include "store/peers_file.h"
 
 namespace pando::store {
@@ -204,7 +205,7 @@ void StoreThread::Discard(io::InstallId install) {
 // --- The store thread --------------------------------------------------------------------------
 
 void StoreThread::Run() {
-  BecomeBackgroundThread("pando-store");
+  pthread_setname_np(pthread_self(), "pando-store");
   for (Work work; TakeWork(&work); work = Work()) {
     for (ReceivedState& state : work.discarded) {
       DeleteState(disk_, std::move(state.state), state.number);
