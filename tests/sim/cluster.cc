@@ -240,6 +240,9 @@ void Cluster::Heal() {
   Trace("heal");
   network_.SetFaults({});
   network_.UnblockAll();
+  // Data that was queued on a narrow link would arrive at that link's speed, which may take
+  // minutes.
+  network_.BreakCongested(seconds(5));
   context_.quick = true;
   if (!impostors_.empty() && impostors_.back()->running()) impostors_.back()->Kill();
   for (auto& [id, server] : servers_) {
@@ -415,8 +418,6 @@ ClusterTotals Cluster::Run() {
 
   // From here on faults only end; no new ones begin.
   Heal();
-  // Data that was queued on a narrow link arrives at that link's speed, which may take minutes.
-  while (network_.HasBacklog()) Step(schedule_.now() + milliseconds(200));
   std::vector<uint64_t> done;
   for (const auto& client : clients_) done.push_back(client->done());
   const base::Instant deadline = schedule_.now() + kLivenessPhase;

@@ -340,10 +340,11 @@ bool Network::IsCongested(model::ServerId from, model::ServerId to) const {
   return found != channels_.end() && found->second->bulk_sent > schedule_->now();
 }
 
-bool Network::HasBacklog() const {
-  return std::any_of(channels_.begin(), channels_.end(), [this](const auto& channel) {
-    return channel.second->bulk_sent > schedule_->now();
-  });
+void Network::BreakCongested(base::Duration backlog_max) {
+  const auto channels = channels_;  // BreakChannel erases from the map
+  for (const auto& [pair, channel] : channels) {
+    if (channel->bulk_sent > schedule_->now() + backlog_max) BreakChannel(channel);
+  }
 }
 
 void Network::Post(const std::shared_ptr<Channel>& channel, std::vector<io::PeerMessage> messages,

@@ -90,8 +90,8 @@ class Network {
   void Leave(model::ServerId id, bool silent);
 
   void SetFaults(NetworkFaults faults) { faults_ = faults; }
-  // True while data that was sent over a narrow link is still on its way.
-  bool HasBacklog() const;
+  // Breaks the channels whose queued data needs longer than `backlog_max` to leave its sender.
+  void BreakCongested(base::Duration backlog_max);
   // Blocks everything from `from` to `to`.
   void Block(model::ServerId from, model::ServerId to);
   void Unblock(model::ServerId from, model::ServerId to);

@@ -29,8 +29,14 @@ void Snapshots::OnSent(const io::SnapshotSent& sent) {
   ctx_.LogEvent(absl::StrCat("the snapshot to server ", sent.to.value(),
                              sent.good ? " was sent" : " was interrupted"));
   sending_.erase(sent.to);
+  // The follower may have come as far by other means, such as the snapshot of an earlier leader.
+  // It then discards this one, and Raft must not wait for the installation.
+  const raft::Progress* progress = ctx_.raft.FindProgress(sent.to);
+  const auto pin = pins_.find(sent.to);
+  const bool outdated = progress != nullptr && pin != pins_.end() && progress->match() &&
+                        progress->match() >= pin->second.revision;
   if (!sent.good) pins_.erase(sent.to);
-  ctx_.raft.SnapshotSent(ctx_.now, sent.to, sent.good);
+  ctx_.raft.SnapshotSent(ctx_.now, sent.to, sent.good && !outdated);
 }
 
 // A follower that got a snapshot needs the log after it until it has caught up with what is stored
