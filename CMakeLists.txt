@@ -9,14 +9,14 @@ set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
 option(PANDO_GRPC "Build what needs gRPC: protos, api, peer, server, clients" ON)
 option(PANDO_TESTS "Build the tests and benchmarks, which need GoogleTest, Python and Go" ON)
 option(PANDO_FUZZ "Build the libFuzzer targets under tests/fuzz (clang only)" OFF)
-option(PANDO_PRECOMPILE "Build quickly with a sanitizer, see cmake/sanitizers (clang only)" OFF)
+option(PANDO_PRECOMPILE "Precompile the headers of libraries, see cmake/precompiled" OFF)
 set(PANDO_SANITIZE "" CACHE STRING "Argument of -fsanitize=, empty for none")
 
 list(APPEND CMAKE_MODULE_PATH ${CMAKE_SOURCE_DIR}/cmake)
 include(PandoToolchain)
 include(PandoModule)
 
-# Headers are most of what there is to compile: a file that includes gRPC's takes 25 s to parse.
+# Most of what there is to compile is templates from headers, which each unit instantiates again.
 set(CMAKE_UNITY_BUILD ON)
 set(CMAKE_UNITY_BUILD_BATCH_SIZE 16)
 
@@ -46,5 +46,5 @@ if(PANDO_TESTS)
   add_subdirectory(tests)
 endif()
 if(PANDO_PRECOMPILE)
-  add_subdirectory(cmake/sanitizers)
+  add_subdirectory(cmake/precompiled)
 endif()

@@ -17,7 +17,7 @@ if(PANDO_TESTS)
 endif()
 add_custom_target(threads)
 
-# For tests, which run about once for each time that they are compiled.
+# For code that runs seldom, such as tests and the parsers of flags.
 function(pando_build_quickly TARGET)
   target_compile_options(${TARGET} PRIVATE $<$<CONFIG:RelWithDebInfo>:-Og>)
 endfunction()
@@ -40,6 +40,8 @@ function(pando_module FOLDER)
   list(TRANSFORM ARG_TEST_DEPS PREPEND pando_)
   if(sources)
     add_library(pando_${NAME} STATIC ${sources})
+    # A module is one unit, so that its templates are compiled once and its functions can be inlined.
+    set_target_properties(pando_${NAME} PROPERTIES UNITY_BUILD_BATCH_SIZE 0)
     target_include_directories(pando_${NAME} PUBLIC ${include_root})
     target_link_libraries(pando_${NAME} PUBLIC ${ARG_DEPS} ${ARG_LIBS} PRIVATE pando_warnings)
   else()

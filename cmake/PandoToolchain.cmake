@@ -7,8 +7,14 @@
 find_program(PANDO_CCACHE ccache)
 if(PANDO_CCACHE)
   set(CMAKE_C_COMPILER_LAUNCHER ${PANDO_CCACHE})
-  set(CMAKE_CXX_COMPILER_LAUNCHER ${PANDO_CCACHE})
+  # Without the first setting, ccache runs the preprocessor once more for each file that it does not
+  # have. Without the second, it keeps nothing that uses precompiled headers.
+  set(CMAKE_CXX_COMPILER_LAUNCHER
+    env CCACHE_DEPEND=1 CCACHE_SLOPPINESS=pch_defines,time_macros ${PANDO_CCACHE})
 endif()
+
+# The functions of Asio that are no templates are compiled once, in services/network/net/asio.cc.
+add_compile_definitions(ASIO_SEPARATE_COMPILATION)
 
 if(PANDO_SANITIZE)
   add_compile_options(-fsanitize=${PANDO_SANITIZE} -fno-sanitize-recover=all)
@@ -22,10 +28,7 @@ endif()
 
 if(PANDO_PRECOMPILE)
   # Some libraries ask for -pthread, and precompiled headers must agree with all their users.
-  add_compile_options(-pthread "SHELL:-Xclang -fno-pch-timestamp")
-  if(PANDO_CCACHE)
-    set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_SLOPPINESS=pch_defines,time_macros ${PANDO_CCACHE})
-  endif()
+  add_compile_options(-pthread "$<$<CXX_COMPILER_ID:Clang>:SHELL:-Xclang -fno-pch-timestamp>")
 endif()
 
 if(PANDO_FUZZ)

@@ -21,11 +21,31 @@ foreach(proto IN LISTS protos)
     DEPENDS ${all_protos}
     COMMENT "protoc ${proto}"
     VERBATIM)
-  # Each file of messages has names that the others have, too. Those of services are compiled as one.
-  set_source_files_properties(${generated_dir}/${stem}.pb.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
   list(APPEND generated ${outputs})
 endforeach()
 
+add_custom_target(pando_generate_protos DEPENDS ${generated})
+
+# Only the messages that are sent all the time are fully optimized.
+set(frequent "/(common|tree|session)\\.pb\\.cc$")
+set(others ${generated})
+list(FILTER generated INCLUDE REGEX ${frequent})
+list(FILTER others EXCLUDE REGEX ${frequent})
 add_library(pando_protos STATIC ${generated})
-target_include_directories(pando_protos SYSTEM PUBLIC ${generated_dir})
-target_link_libraries(pando_protos PUBLIC gRPC::grpc++ protobuf::libprotobuf)
+add_library(pando_other_protos STATIC ${others})
+pando_build_quickly(pando_other_protos)
+target_link_libraries(pando_protos PUBLIC pando_other_protos)
+target_link_libraries(pando_other_protos PUBLIC pando_protos)
+foreach(target pando_protos pando_other_protos)
+  add_dependencies(${target} pando_generate_protos)
+  target_include_directories(${target} SYSTEM PUBLIC ${generated_dir})
+  target_link_libraries(${target} PUBLIC gRPC::grpc++ protobuf::libprotobuf)
+  # Every file of messages defines the same two static names, which must differ within one unit.
+  set_target_properties(${target} PROPERTIES UNITY_BUILD_BATCH_SIZE 0 UNITY_BUILD_UNIQUE_ID PANDO_FILE
+    UNITY_BUILD_CODE_BEFORE_INCLUDE [[
+#include <google/protobuf/generated_message_reflection.h>
+#define PANDO_PASTE(name, file) name##file
+#define PANDO_UNIQUE(name, file) PANDO_PASTE(name, file)
+#define schemas PANDO_UNIQUE(schemas, PANDO_FILE)
+#define file_default_instances PANDO_UNIQUE(file_default_instances, PANDO_FILE)]])
+endforeach()

@@ -25,8 +25,6 @@ pando_module(ports/peer/protocol DEPS base model codec raft io)
 pando_module(storage/wal THREADS DEPS base model codec raft io TEST_DEPS sim)
 pando_module(core/replica DEPS base model codec acl raft machine session watch io
              LIBS absl::flat_hash_map absl::flat_hash_set)
-# A request passes through many of its files, whose functions must be inlined into each other.
-set_target_properties(pando_replica PROPERTIES UNITY_BUILD_BATCH_SIZE 0)
 find_package(leveldb REQUIRED)
 pando_module(storage/store THREADS DEPS base model codec raft io LIBS leveldb::leveldb absl::flat_hash_set
              TEST_DEPS wal sim)
@@ -42,6 +40,8 @@ find_package(prometheus-cpp CONFIG REQUIRED COMPONENTS core)
 find_package(CLI11 CONFIG REQUIRED)
 pando_module(network/tls THREADS DEPS base LIBS OpenSSL::SSL OpenSSL::Crypto)
 pando_module(network/net THREADS DEPS base tls LIBS Threads::Threads)
+set_source_files_properties(network/net/asio.cc PROPERTIES
+  SKIP_PRECOMPILE_HEADERS ON SKIP_UNITY_BUILD_INCLUSION ON)
 pkg_check_modules(sasl REQUIRED IMPORTED_TARGET libsasl2 krb5-gssapi krb5)
 pando_module(network/sasl THREADS DEPS base LIBS absl::strings OpenSSL::Crypto PkgConfig::sasl)
 pkg_check_modules(nghttp2 REQUIRED IMPORTED_TARGET libnghttp2)
@@ -70,9 +70,17 @@ if(PANDO_GRPC)
   pando_module(ports/peer DEPS base model raft io protocol rpc tls net
                LIBS pando_protos absl::btree absl::flat_hash_map)
   pando_module(server DEPS base model codec acl raft machine session watch io wal replica
-               posix store sasl tls net jute transport admin api peer zookeeper migration takeover LIBS CLI11::CLI11)
+               posix store sasl tls net jute transport admin api peer zookeeper migration takeover
+               LIBS CLI11::CLI11 absl::synchronization)
+  pando_build_quickly(pando_server)
   add_executable(pandod server/main.cc)
-  target_link_libraries(pandod PRIVATE pando_server pando_warnings absl::synchronization)
+  set_target_properties(pandod PROPERTIES DISABLE_PRECOMPILE_HEADERS ON)
+  # Of several copies of an inline function, the linker keeps the first. So the modules that requests
+  # pass through must come before those that are less optimized.
+  foreach(module replica machine raft watch store wal posix io zookeeper api peer protos migration)
+    target_sources(pandod PRIVATE $<TARGET_OBJECTS:pando_${module}>)
+  endforeach()
+  target_link_libraries(pandod PRIVATE pando_server pando_warnings)
   # See docs/decisions/0004. A sanitizer brings its own allocator.
   if(NOT PANDO_SANITIZE)
     pkg_check_modules(jemalloc REQUIRED IMPORTED_TARGET jemalloc)
@@ -80,7 +88,8 @@ if(PANDO_GRPC)
     target_link_libraries(pandod PRIVATE -Wl,--no-as-needed PkgConfig::jemalloc -Wl,--as-needed)
   endif()
   # tests/cluster links its own version of this file.
-  set_source_files_properties(server/machine_version_max.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
-  set_source_files_properties(server/version.cc PROPERTIES
+  set_source_files_properties(server/machine_version_max.cc PROPERTIES
+    SKIP_PRECOMPILE_HEADERS ON SKIP_UNITY_BUILD_INCLUSION ON)
+  set_source_files_properties(server/version.cc PROPERTIES SKIP_PRECOMPILE_HEADERS ON
     COMPILE_DEFINITIONS PANDO_VERSION="${PROJECT_VERSION}")
 endif()

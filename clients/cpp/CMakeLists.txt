@@ -55,6 +55,9 @@ if(NOT TARGET pando_protos)
   target_include_directories(pando_client SYSTEM PUBLIC $<BUILD_INTERFACE:${stubs_dir}>)
 else()
   target_link_libraries(pando_client PUBLIC pando_protos)
+  # Here only programs link it, so it can share their precompiled headers.
+  set_target_properties(pando_client PROPERTIES POSITION_INDEPENDENT_CODE OFF UNITY_BUILD_BATCH_SIZE 0)
+  pando_build_quickly(pando_client)
 endif()
 
 # --- Tests ---------------------------------------------------------------------------------------

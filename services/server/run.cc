@@ -1,0 +1,111 @@
+#include "server/run.h"
+
+#include <csignal>
+#include <cstdio>
+#include <memory>
+#include <variant>
+
+#include "absl/synchronization/mutex.h"
+#include "base/log.h"
+#include "server/backup.h"
+#include "server/bundled_plugins.h"
+#include "server/config.h"
+#include "server/config_check.h"
+#include "server/restart.h"
+#include "server/restore.h"
+#include "server/server.h"
+#include "server/signals.h"
+#include "server/start.h"
+#include "server/takeover.h"
+#include "server/version.h"
+
+namespace pando::server {
+namespace {
+
+// For example, the data dir or an address is in use: the operator has to act.
+constexpr int kCannotStart = 1;
+// The disk is full (EX_TEMPFAIL): trying again later may succeed.
+constexpr int kDiskFull = 75;
+
+int FailToStart(const absl::Status& error) {
+  base::Log(base::Severity::kError, "cannot start", {{"error", std::string(error.message())}});
+  return absl::IsResourceExhausted(error) ? kDiskFull : kCannotStart;
+}
+
+int Serve(const Config& config, Restart* restart,
+          std::unique_ptr<machine::Machine> restored = nullptr) {
+  absl::StatusOr<std::unique_ptr<Server>> server =
+      Server::Start(config, restart, std::move(restored));
+  if (!server.ok()) return FailToStart(server.status());
+  WaitForStopSignal([&server, restart] {
+    restart->RunIfRequested();
+    base::Log(base::Severity::kInfo, "SIGHUP: reopening the audit log and reloading certificates");
+    (*server)->Reload();
+  });
+  restart->Forbid();
+  (*server)->Stop();
+  return 0;
+}
+
+int TakeOverAndServe(const Config& config, Restart* restart) {
+  Takeover takeover(config);
+  const absl::StatusOr<Config> agreed = takeover.Run();
+  if (agreed.ok()) return Serve(*agreed, restart, takeover.TakeRestored());
+  if (!absl::IsCancelled(agreed.status())) return FailToStart(agreed.status());
+  base::Log(base::Severity::kInfo, "stopped before the takeover");
+  return 0;
+}
+
+int CheckOrRehearse(const Config& config) {
+  std::signal(SIGPIPE, SIG_IGN);  // for the trial of gRPC
+  base::ConfigureLog(config.log_format, base::Severity::kWarning);
+  std::vector<std::string> warnings = config.warnings;
+  const absl::Status verdict = config.action == Config::Action::kRehearse
+                                   ? Takeover(config).Rehearse(&warnings)
+                                   : TryConfig(config);
+  return PrintVerdict(warnings, verdict);
+}
+
+}  // namespace
+
+int Main(int argc, char* const* argv) {
+  UseBundledPlugins();
+  BlockReloadSignal();
+  Restart restart(argv);
+  // In Debian's build of abseil, every lock that gRPC takes searches for deadlocks, under a global
+  // lock.
+  absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);
+  const std::variant<Config, Exit> parsed = ParseConfig(argc, argv);
+  if (const auto* exit = std::get_if<Exit>(&parsed)) {
+    std::fputs(exit->text.c_str(), exit->status == 0 ? stdout : stderr);
+    return exit->status;
+  }
+  const Config& config = std::get<Config>(parsed);
+  base::ConfigureLog(config.log_format, config.log_level);
+  switch (config.action) {
+    case Config::Action::kCheckConfig:
+    case Config::Action::kRehearse:
+      return CheckOrRehearse(config);
+    case Config::Action::kServe:
+      // Before any other thread is started: they inherit the signal mask.
+      BlockStopSignals();
+      base::Log(base::Severity::kInfo, "starting", {{"version", kVersion}, {"id", config.id}});
+      for (const std::string& warning : config.warnings) {
+        base::Log(base::Severity::kWarning, "check the configuration", {{"problem", warning}});
+      }
+      return config.replaced ? TakeOverAndServe(config, &restart) : Serve(config, &restart);
+    case Config::Action::kCheck:
+      return CheckDataDir(config);
+    case Config::Action::kRecover:
+      return RecoverDataDir(config);
+    case Config::Action::kBackup:
+      return BackUpDataDir(config, BackupOf::kTreeAndLog);
+    case Config::Action::kBackupTree:
+      return BackUpDataDir(config, BackupOf::kTree);
+    case Config::Action::kRestore:
+      return RestoreDataDir(config);
+  }
+  return kCannotStart;
+}
+
+}  // namespace pando::server
