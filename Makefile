@@ -53,7 +53,9 @@ kubernetes-test: release
 image-test: release
 	@scripts/image-test
 
-package: release
+package:
+	@scripts/install-deps tests
+	@scripts/build release manual
 	@scripts/package
 
 package-test: package
@@ -86,6 +88,7 @@ check:
 	@.ci/run
 
 programs:
+	@test -d $(RELEASE) || echo "The first build takes about $$((1 + 12 / $(JOBS) + ($(JOBS) > 8))) minutes on $(JOBS) processors, once its packages are installed."
 	@scripts/install-deps programs
 	@scripts/build release pandod pando
 
