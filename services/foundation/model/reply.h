@@ -63,6 +63,9 @@ struct Error {
   bool maybe_applied = false;
   // kQuotaExceeded: by a quota below /zookeeper/quota, not by another limit. Not in kept replies.
   bool by_quota_node = false;
+  // True if kNoNode, kNodeExists, kNotEmpty or kPermissionDenied is about a namespace, and not
+  // about a node or its ACL. Kept replies do not store it; machine::Reword restores it.
+  bool about_namespace = false;
 
   bool ok() const { return reason == Reason::kOk; }
   friend bool operator==(const Error&, const Error&) = default;
