@@ -23,7 +23,8 @@ pando_module(core/io THREADS DEPS base model raft)
 pando_module(core/history DEPS base model acl io LIBS absl::strings TEST_DEPS codec tree session quota machine store sim)
 pando_module(ports/peer/protocol DEPS base model codec raft io)
 pando_module(storage/wal THREADS DEPS base model codec raft io TEST_DEPS sim)
-pando_module(core/replica DEPS base model codec acl raft machine session watch io
+pando_module(core/admission DEPS base model codec acl machine session io LIBS absl::btree absl::flat_hash_set)
+pando_module(core/replica DEPS base model codec acl admission raft machine session watch io
              LIBS absl::flat_hash_map absl::flat_hash_set)
 find_package(leveldb REQUIRED)
 pando_module(storage/store THREADS DEPS base model codec raft io LIBS leveldb::leveldb absl::flat_hash_set
@@ -46,6 +47,7 @@ pkg_check_modules(sasl REQUIRED IMPORTED_TARGET libsasl2 krb5-gssapi krb5)
 pando_module(network/sasl THREADS DEPS base LIBS absl::strings OpenSSL::Crypto PkgConfig::sasl)
 pkg_check_modules(nghttp2 REQUIRED IMPORTED_TARGET libnghttp2)
 pando_module(network/rpc DEPS base LIBS absl::function_ref absl::strings PkgConfig::nghttp2)
+pando_module(frontend THREADS DEPS base model acl LIBS absl::btree absl::flat_hash_map absl::strings)
 pando_module(ports/zookeeper/jute DEPS base model)
 find_package(ZLIB REQUIRED)
 find_package(Snappy CONFIG REQUIRED)
@@ -53,31 +55,31 @@ pando_module(ports/zookeeper/migration DEPS base model codec acl quota
              LIBS absl::flat_hash_map absl::strings ZLIB::ZLIB Snappy::snappy TEST_DEPS machine)
 pando_module(ports/zookeeper/takeover DEPS base model codec migration tls net LIBS absl::strings)
 find_package(nlohmann_json REQUIRED)
-pando_module(ports/zookeeper THREADS DEPS base model acl recipe io jute sasl tls net
+pando_module(ports/zookeeper THREADS DEPS base model acl recipe io frontend jute sasl tls net
              LIBS absl::btree absl::flat_hash_map absl::strings nlohmann_json::nlohmann_json)
 # Its functions have the same names as those in four_letter.cc.
 set_source_files_properties(ports/zookeeper/commands.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 pando_module(ports/http/admin THREADS DEPS base model tls net LIBS prometheus-cpp::core absl::strings)
 if(PANDO_GRPC)
   # pando_protos is defined by protos/, which is added after this directory.
-  pando_module(ports/grpc/transport DEPS base tls net LIBS gRPC::grpc++)
+  pando_module(ports/grpc/transport DEPS base frontend tls net LIBS gRPC::grpc++)
   # Newer versions of gRPC deprecate the only way in which 1.51 takes a server's certificate.
   target_compile_options(pando_transport PRIVATE -Wno-deprecated-declarations)
   find_package(ZLIB REQUIRED)
-  pando_module(ports/grpc/api DEPS base model codec acl recipe io history sasl tls net transport
+  pando_module(ports/grpc/api DEPS base model codec acl recipe io history frontend sasl tls net transport
                LIBS pando_protos gRPC::grpc++ OpenSSL::Crypto
                     absl::flat_hash_map ZLIB::ZLIB)
   pando_module(ports/peer DEPS base model raft io protocol rpc tls net
                LIBS pando_protos absl::btree absl::flat_hash_map)
   pando_module(server DEPS base model codec acl raft machine session watch io wal replica
-               posix store sasl tls net jute transport admin api peer zookeeper migration takeover
+               posix store frontend sasl tls net jute transport admin api peer zookeeper migration takeover
                LIBS CLI11::CLI11 absl::synchronization)
   pando_build_quickly(pando_server)
   add_executable(pandod server/main.cc)
   set_target_properties(pandod PROPERTIES DISABLE_PRECOMPILE_HEADERS ON)
   # Of several copies of an inline function, the linker keeps the first. So the modules that requests
   # pass through must come before those that are less optimized.
-  foreach(module replica machine raft watch store wal posix io zookeeper api peer protos migration)
+  foreach(module replica admission machine raft watch store wal posix io zookeeper api peer protos migration)
     target_sources(pandod PRIVATE $<TARGET_OBJECTS:pando_${module}>)
   endforeach()
   target_link_libraries(pandod PRIVATE pando_server pando_warnings)

@@ -14,8 +14,9 @@ BELOW = {
     "core": ("foundation",),
     "storage": ("foundation", "core"),
     "network": ("foundation",),
-    "ports": ("foundation", "core", "network"),
-    "server": ("foundation", "core", "storage", "network", "ports"),
+    "frontend": ("foundation", "core"),
+    "ports": ("foundation", "core", "network", "frontend"),
+    "server": ("foundation", "core", "storage", "network", "frontend", "ports"),
     "tests": ("foundation", "core", "storage"),
 }
 # These have no clock, thread, randomness or I/O of their own, so the simulator can run them.

@@ -62,27 +62,27 @@ absl::Status SetParsed(absl::StatusOr<Value> parsed, Value* to) {
 const Flag kAuthenticationFlags[] = {
     {"super-digest", "USER:HASH", nullptr,
      [](std::string_view t, Written* w) {
-       return SetParsed(ParseSuperDigest(t), &w->config.super_digest);
+       return SetParsed(ParseSuperDigest(t), &w->config.access.super_digest);
      },
      "The superuser, who bypasses all ACLs, as printed by 'pando acl digest USER'"},
     {"digest-algorithm", "NAME", "SHA1",
      [](std::string_view t, Written* w) {
        const std::optional<acl::DigestAlgorithm> algorithm = acl::ParseDigestAlgorithm(t);
        if (!algorithm) return InvalidValue(t, absl::StrCat("must be ", acl::kDigestAlgorithmNames));
-       w->config.digest_algorithm = *algorithm;
+       w->config.access.digest_algorithm = *algorithm;
        return absl::OkStatus();
      },
      "Hash of the passwords of the scheme digest, as ZooKeeper's digestAlg. ACLs that were made "
      "with another one match nobody"},
     {"admin-identity", "SCHEME:ID;…", nullptr,
      [](std::string_view t, Written* w) {
-       return SetParsed(ParseAdministrators(t), &w->config.administrators);
+       return SetParsed(ParseAdministrators(t), &w->config.access.administrators);
      },
      "Identities of further administrators. Without this, --super-digest and --sasl-super-users, "
      "everyone is an administrator"},
     {"require-auth", "SCHEME,…", nullptr,
      [](std::string_view t, Written* w) {
-       return SetRequiredSchemes(t, &w->config.required_schemes);
+       return SetRequiredSchemes(t, &w->config.access.required_schemes);
      },
      "Serve only clients that have authenticated with one of these: sasl, x509, digest. Applies to "
      "the ZooKeeper ports and the client port"},
@@ -130,9 +130,9 @@ std::span<const Flag> AuthenticationFlags() { return kAuthenticationFlags; }
 
 absl::Status CheckAuthenticationFlags(Written* written) {
   Config& config = written->config;
-  if (config.super_digest.empty() && config.administrators.empty() &&
+  if (config.access.super_digest.empty() && config.access.administrators.empty() &&
       config.sasl.super_users.empty()) {
-    config.administrators = {{model::kAdmin, acl::kAnyone}};
+    config.access.administrators = {{model::kAdmin, acl::kAnyone}};
   }
   for (const char* flag :
        {"sasl-principal", "sasl-strip", "sasl-super-users", "sasl-super-password"}) {
@@ -141,7 +141,7 @@ absl::Status CheckAuthenticationFlags(Written* written) {
   if (config.sasl.section != sasl::Options().section && config.sasl.users_file.empty()) {
     return absl::InvalidArgumentError("--sasl-section requires --sasl-users");
   }
-  for (const std::string& scheme : config.required_schemes) {
+  for (const std::string& scheme : config.access.required_schemes) {
     if (scheme == acl::kSaslScheme && !config.sasl.enabled()) return NeedsSasl("require-auth sasl");
     if (scheme == acl::kX509Scheme && config.client_tls.ca.empty()) {
       return absl::InvalidArgumentError("--require-auth x509 requires --tls-client-ca");
@@ -151,7 +151,7 @@ absl::Status CheckAuthenticationFlags(Written* written) {
           "--require-auth digest keeps nobody out: any user and password make a digest");
     }
   }
-  for (const model::AclEntry& entry : config.administrators) {
+  for (const model::AclEntry& entry : config.access.administrators) {
     if (entry.identity.scheme != acl::kSaslScheme || !config.sasl.users_file.empty()) continue;
     config.warnings.push_back(absl::StrCat("--admin-identity ",
                                            base::Quoted("sasl:" + entry.identity.id),

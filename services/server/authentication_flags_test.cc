@@ -26,8 +26,9 @@ TEST(AuthenticationFlags, FillTheOptionsOfSasl) {
   EXPECT_FALSE(config.sasl.strip.host);
   EXPECT_TRUE(config.sasl.strip.realm);
   EXPECT_THAT(config.sasl.super_users, testing::ElementsAre("ann", "kafka/a"));
-  EXPECT_THAT(config.required_schemes, testing::ElementsAre("sasl"));
-  EXPECT_THAT(config.administrators, testing::IsEmpty()) << "with a superuser, not everyone is one";
+  EXPECT_THAT(config.access.required_schemes, testing::ElementsAre("sasl"));
+  EXPECT_THAT(config.access.administrators, testing::IsEmpty())
+      << "with a superuser, not everyone is one";
 }
 
 TEST(AuthenticationFlags, MistakesAreRefused) {

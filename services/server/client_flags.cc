@@ -89,7 +89,7 @@ absl::Status CheckClientFlags(Written* written) {
   if (config.audit_writes && config.audit_log.empty()) {
     return absl::InvalidArgumentError("--audit-include requires --audit-log");
   }
-  if (!acl::Allows(config.administrators, model::kAdmin, {})) return absl::OkStatus();
+  if (!acl::Allows(config.access.administrators, model::kAdmin, {})) return absl::OkStatus();
   if (written->given.contains("admin-connections") && config.admin_connections != 0) {
     config.warnings.emplace_back(
         "--admin-connections has no effect while everyone is an administrator: set --super-digest "

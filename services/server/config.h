@@ -14,6 +14,7 @@
 #include "base/log.h"
 #include "base/quantity.h"
 #include "base/time.h"
+#include "frontend/access_policy.h"
 #include "migration/replaced_server.h"
 #include "model/acl.h"
 #include "model/ids.h"
@@ -112,9 +113,7 @@ struct Config {
   base::Duration election_timeout{0};    // the lower bound; the upper bound is twice this
   base::Duration stall_timeout{0};       // at least twice election_timeout
 
-  std::string super_digest;  // USER:HASH; empty: no superuser
-  acl::DigestAlgorithm digest_algorithm = acl::DigestAlgorithm::kSha1;
-  model::Acl administrators;                     // identities with ADMIN are administrators
+  frontend::AccessPolicy access;
   std::vector<zookeeper::Word> zookeeper_words;  // that the ZooKeeper port answers
   bool zookeeper_reconfig = false;               // ZooKeeper clients can change the membership
   bool zookeeper_keeper = false;                 // requests of ClickHouse Keeper are supported
@@ -125,7 +124,6 @@ struct Config {
   std::string audit_log;  // file name, or "-" for stderr; empty: none
   bool audit_writes = false;
   sasl::Options sasl;
-  std::vector<std::string> required_schemes;  // a client needs one of them; empty: none needed
 
   std::vector<std::string> warnings;  // of settings that have no effect or look like slips
 };

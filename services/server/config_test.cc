@@ -284,8 +284,8 @@ TEST(Config, ListsAreReadWhole) {
                                             {model::ServerId(3), {"::1", 1}}};
   EXPECT_EQ(config.initial_cluster, three);
   EXPECT_EQ(config.client.listen.ToString(), "[::1]:7400");
-  EXPECT_EQ(config.administrators, (model::Acl{{model::kAdmin, {"ip", "10.0.0.1"}},
-                                               {model::kAdmin, {"x509", "CN=a,O=b"}}}));
+  EXPECT_EQ(config.access.administrators, (model::Acl{{model::kAdmin, {"ip", "10.0.0.1"}},
+                                                      {model::kAdmin, {"x509", "CN=a,O=b"}}}));
   EXPECT_EQ(config.zookeeper_words, zookeeper::ParseWords("stat,ruok"));
   EXPECT_TRUE(config.zookeeper_keeper && config.zookeeper_reconfig);
 }

@@ -58,14 +58,14 @@ nlohmann::json DamageJson(const DamageRecord::Summary& damage) {
 }
 
 bool EveryoneAdministers(const Config& config) {
-  return std::any_of(config.administrators.begin(), config.administrators.end(),
+  return std::any_of(config.access.administrators.begin(), config.access.administrators.end(),
                      [](const model::AclEntry& entry) { return entry.identity == acl::kAnyone; });
 }
 
 }  // namespace
 
 Diagnostics::Diagnostics(const Config* config) : config_(*config) {
-  const std::vector<std::string>& schemes = config_.required_schemes;
+  const std::vector<std::string>& schemes = config_.access.required_schemes;
   // Any user and password make a digest.
   const bool required = !schemes.empty() && std::find(schemes.begin(), schemes.end(),
                                                       acl::kDigestScheme) == schemes.end();

@@ -28,7 +28,7 @@ uint64_t RaiseOpenFileLimit() {
 }  // namespace
 
 DescriptorBudget DivideDescriptors(uint64_t descriptors, uint64_t connections_max,
-                                   net::ClientLimits limits) {
+                                   frontend::ClientLimits limits) {
   const uint64_t files = std::min(kFileDescriptors, descriptors / 2);
   // A channel and a snapshot for each member, and name lookups.
   const uint64_t calls_to_peers = std::clamp<uint64_t>(descriptors / 32, 2, 256);
@@ -36,21 +36,23 @@ DescriptorBudget DivideDescriptors(uint64_t descriptors, uint64_t connections_ma
   const uint64_t http_port = std::clamp<uint64_t>(descriptors / 32, 4, 64);
   if (limits.reserve != 0) {
     limits.reserve = std::min(limits.reserve, std::max<uint64_t>(descriptors / 128, 2));
-    limits.trials = std::clamp<uint64_t>(descriptors / 32, 4, 512);
+    limits.provisional = std::clamp<uint64_t>(descriptors / 32, 4, 512);
   }
-  const uint64_t overflow = 2 * (net::kOverflowConnectionsMax + limits.reserve + limits.trials);
+  const uint64_t overflow =
+      2 * (frontend::kOverflowConnectionsMax + limits.reserve + limits.provisional);
   const uint64_t reserved = files + calls_to_peers + peer_port + http_port + overflow;
   // Even under an absurd limit, an operator must be able to connect.
   constexpr uint64_t kClientsMin = 4;
   const uint64_t clients = std::max(descriptors, reserved + kClientsMin) - reserved;
-  const auto [grpc, zookeeper] = net::ConnectionLimit::Share(connections_max, clients, limits);
+  const auto [grpc, zookeeper] = frontend::ConnectionLimit::Share(connections_max, clients, limits);
   return {.peer_connections_max = peer_port,
           .http_connections_max = http_port,
           .grpc = grpc,
           .zookeeper = zookeeper};
 }
 
-DescriptorBudget ReserveDescriptors(uint64_t connections_max, const net::ClientLimits& limits) {
+DescriptorBudget ReserveDescriptors(uint64_t connections_max,
+                                    const frontend::ClientLimits& limits) {
   const uint64_t descriptors = RaiseOpenFileLimit();
   DescriptorBudget budget = DivideDescriptors(descriptors, connections_max, limits);
   if (budget.grpc.connections_max() < connections_max) {

@@ -11,13 +11,13 @@ namespace {
 
 // Returns how many connections all ports accept together.
 size_t ConnectionsOfFullServer(const DescriptorBudget& budget) {
-  std::vector<net::ConnectionLimit::Slot> slots;
-  for (const net::ConnectionLimit& port : {budget.grpc, budget.zookeeper}) {
+  std::vector<frontend::ConnectionLimit::Slot> slots;
+  for (const frontend::ConnectionLimit& port : {budget.grpc, budget.zookeeper}) {
     while (auto slot = port.TryAcquire()) slots.push_back(std::move(slot));
     while (auto slot = port.TryAcquireReserve()) slots.push_back(std::move(slot));
   }
   return slots.size() + budget.peer_connections_max + budget.http_connections_max +
-         2 * (net::kOverflowConnectionsMax + budget.grpc.clients().trials);
+         2 * (frontend::kOverflowConnectionsMax + budget.grpc.clients().provisional);
 }
 
 TEST(DescriptorBudget, FullPortsLeaveRoomForFiles) {
@@ -33,7 +33,7 @@ TEST(DescriptorBudget, ReserveHasDescriptorsOfItsOwn) {
     const DescriptorBudget budget = DivideDescriptors(descriptors, 1'000'000, {.reserve = 16});
     EXPECT_LE(ConnectionsOfFullServer(budget) + 192, descriptors);
     EXPECT_TRUE(budget.grpc.TryAcquireReserve());
-    EXPECT_GT(budget.zookeeper.clients().trials, 0u);
+    EXPECT_GT(budget.zookeeper.clients().provisional, 0u);
   }
 }
 
@@ -44,7 +44,7 @@ TEST(DescriptorBudget, LimitOfTheSystemdUnitAllowsTheDefaults) {
 
 TEST(DescriptorBudget, EveryPortHasRoomUnderAnyLimit) {
   const DescriptorBudget budget = DivideDescriptors(16, 10'000);
-  std::vector<net::ConnectionLimit::Slot> slots;
+  std::vector<frontend::ConnectionLimit::Slot> slots;
   while (auto slot = budget.zookeeper.TryAcquire()) slots.push_back(std::move(slot));
   EXPECT_FALSE(slots.empty());
   EXPECT_TRUE(budget.grpc.TryAcquire());

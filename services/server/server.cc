@@ -209,9 +209,7 @@ absl::Status Server::StartApi() {
   options.random_bytes = posix::RandomBytes;
   options.cluster = [this] { return model::ClusterId(facts_.cluster.load()); };
   options.term = [this] { return model::Term(facts_.term.load()); };
-  options.super_digest = config_.super_digest;
-  options.digest_algorithm = config_.digest_algorithm;
-  options.administrators = config_.administrators;
+  options.access = config_.access;
   options.namespaces = &namespaces_;
   options.inspect_zookeeper_watches = [this](model::WatchFilter filter, auto done) {
     zookeeper_->InspectWatches(std::move(filter), std::move(done));
@@ -219,7 +217,6 @@ absl::Status Server::StartApi() {
   options.inspect_zookeeper_activity = [this](auto done) {
     zookeeper_->InspectActivity(std::move(done));
   };
-  options.required_schemes = config_.required_schemes;
   if (sasl_ != nullptr) {
     options.check_password = [this](std::string_view user, std::string_view password) {
       return sasl_->CheckPassword(user, password);
@@ -252,7 +249,6 @@ absl::Status Server::ListenZooKeeper() {
     options.material = [this] { return client_tls_->current(); };
   }
   options.connections = descriptors_.zookeeper;
-  options.administrators = config_.administrators;
   options.namespaces = &namespaces_;
   options.value_bytes_max = config_.value_bytes_max;
   options.tree_bytes_max = config_.tree_bytes_max;
@@ -260,9 +256,7 @@ absl::Status Server::ListenZooKeeper() {
   options.now = posix::Now;
   options.wall_now = posix::WallNow;
   options.random_bytes = posix::RandomBytes;
-  options.super_digest = config_.super_digest;
-  options.digest_algorithm = config_.digest_algorithm;
-  options.required_schemes = config_.required_schemes;
+  options.access = config_.access;
   if (sasl_ != nullptr) options.begin_sasl = [this] { return sasl_->Begin(); };
   options.session_timeout_min = config_.zookeeper_session_timeout_min;
   options.session_timeout_max = config_.zookeeper_session_timeout_max;

@@ -34,7 +34,7 @@ std::map<std::string, std::string> SharedSettings(const Config& config) {
   using base::FormatBytes;
   using base::FormatDuration;
   const auto administrators =
-      std::count_if(config.administrators.begin(), config.administrators.end(),
+      std::count_if(config.access.administrators.begin(), config.access.administrators.end(),
                     [](const model::AclEntry& entry) { return entry.identity != acl::kAnyone; });
   const std::set<zookeeper::Word> words(config.zookeeper_words.begin(),
                                         config.zookeeper_words.end());
@@ -46,7 +46,7 @@ std::map<std::string, std::string> SharedSettings(const Config& config) {
       {"changes-age", FormatDuration(config.changes_age)},
       {"changes-bytes", FormatBytes(config.changes_bytes)},
       {"container-lifetime", FormatDuration(config.container_lifetime)},
-      {"digest-algorithm", acl::NameOf(config.digest_algorithm)},
+      {"digest-algorithm", acl::NameOf(config.access.digest_algorithm)},
       {"disk-reserve", FormatBytes(config.disk_reserve_bytes)},
       {"election-timeout", FormatDuration(config.election_timeout)},
       {"heartbeat-interval", FormatDuration(config.heartbeat_interval)},
@@ -67,7 +67,7 @@ std::map<std::string, std::string> SharedSettings(const Config& config) {
       {"peer-tls-cert", SetOrNot(config.peer_tls.certificate)},
       {"peer-tls-crl", SetOrNot(config.peer_tls.crl)},
       {"peer-tls-verify-hosts", config.peer_tls.verify_hosts ? "on" : "off"},
-      {"require-auth", SortedList(config.required_schemes)},
+      {"require-auth", SortedList(config.access.required_schemes)},
       {"sasl-keytab", SetOrNot(config.sasl.acceptor.keytab)},
       {"sasl-strip",
        SortedList({config.sasl.strip.host ? "host" : "", config.sasl.strip.realm ? "realm" : ""})},
@@ -80,7 +80,7 @@ std::map<std::string, std::string> SharedSettings(const Config& config) {
       {"snapshot-wal-bytes", FormatBytes(config.snapshot_wal_bytes)},
       {"stall-timeout", FormatDuration(config.stall_timeout)},
       {"store-interval", FormatDuration(config.store_interval)},
-      {"super-digest", SetOrNot(config.super_digest)},
+      {"super-digest", SetOrNot(config.access.super_digest)},
       {"tls-cert", SetOrNot(config.client_tls.certificate)},
       {"tls-client-ca", SetOrNot(config.client_tls.ca)},
       {"tls-client-crl", SetOrNot(config.client_tls.crl)},

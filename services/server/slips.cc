@@ -41,7 +41,7 @@ void WarnOfSlips(Written* written) {
     warn("--tls-client-ca does not protect --listen-zookeeper ", config.zookeeper.listen.ToString(),
          ", which has no TLS: use --listen-zookeeper-tls");
   }
-  for (const model::AclEntry& entry : config.administrators) {
+  for (const model::AclEntry& entry : config.access.administrators) {
     const std::string& id = entry.identity.id;
     if (entry.identity.scheme != acl::kX509Scheme) continue;
     if (config.client_tls.ca.empty()) {

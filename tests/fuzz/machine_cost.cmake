@@ -4,11 +4,11 @@ set(core ${PROJECT_SOURCE_DIR}/services/core)
 file(GLOB counted CONFIGURE_DEPENDS
   ${core}/acl/*.cc ${core}/machine/*.cc ${core}/quota/*.cc ${core}/tree/*.cc)
 list(FILTER counted EXCLUDE REGEX "_(test|bench)\\.cc$")
-add_library(machine_counted OBJECT ${counted} ${core}/replica/admission.cc)
+add_library(machine_counted OBJECT ${counted} ${core}/admission/checks.cc)
 set_target_properties(machine_counted PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 0)
-target_link_libraries(machine_counted PRIVATE pando_replica)
+target_link_libraries(machine_counted PRIVATE pando_admission)
 # The same level in every build type, so that one bound fits them all.
 target_compile_options(machine_counted PRIVATE -O1 -g0 -fsanitize-coverage=trace-pc)
-target_link_libraries(machine_cost_fuzz PRIVATE machine_counted pando_replica)
+target_link_libraries(machine_cost_fuzz PRIVATE machine_counted pando_admission)
 target_link_options(machine_cost_fuzz PRIVATE
   LINKER:--wrap=__sanitizer_cov_trace_pc,--wrap=memcmp,--wrap=bcmp)

@@ -10,12 +10,12 @@
 #include <utility>
 #include <vector>
 
+#include "admission/checks.h"
 #include "codec/command.h"
 #include "fuzz.h"
 #include "machine/machine.h"
 #include "model/limits.h"
 #include "model/machine_version.h"
-#include "replica/admission.h"
 
 namespace {
 
@@ -248,8 +248,8 @@ class CostedLog {
   void Apply(const model::Command& command) {
     uint64_t size = codec::EncodeCommand(command).size();
     counters = {};
-    const bool admitted = replica::Admit(command, model::kValueBytesHardMax, machine_,
-                                         {.bytes_max = 256 * model::kMiB})
+    const bool admitted = admission::Admit(command, model::kValueBytesHardMax, machine_,
+                                           {.bytes_max = 256 * model::kMiB})
                               .ok();
     const Counters admission = counters;
     const bool writes = NoteShapes(command, &size);
@@ -300,7 +300,7 @@ class CostedLog {
       }
     };
     for (const model::Operation& each : transaction->then_operations) std::visit(note, each);
-    return !replica::IsAcceptedOnFullDisk(command.body) || replica::MayReturnData(command.body);
+    return !admission::IsAcceptedOnFullDisk(command.body) || admission::MayReturnData(command.body);
   }
 
   // A node that is touched costs as much as its path. Each ACL of the state may be evaluated once,

@@ -23,8 +23,6 @@ class Outbox : public io::Stream {
     selected_ += batch.selected.size();
     return true;
   }
-  bool TryWriteInitial(model::Revision, model::WalkResult) override { return false; }
-  void WriteInitialDone(model::Revision, model::WalkResult) override {}
   void End(model::Error) override { CHECK(false); }
 
   size_t selected() const { return selected_; }

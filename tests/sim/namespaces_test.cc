@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "model/machine_version.h"
+#include "sim/single_watch.h"
 #include "sim/testing/small_ensemble.h"
 
 namespace pando::sim {
@@ -15,14 +16,14 @@ namespace {
 
 using model::Reason;
 
-struct WatchRecorder : io::Stream {
+struct WatchRecorder : WatchReceiver {
   bool TryWrite(model::StreamBatch) override { return started = true; }
-  bool TryWriteInitial(model::Revision, model::WalkResult part) override {
+  bool TryWriteInitial(model::WalkResult part) override {
     nodes.insert(nodes.end(), part.nodes.begin(), part.nodes.end());
     return true;
   }
-  void WriteInitialDone(model::Revision revision, model::WalkResult rest) override {
-    started = TryWriteInitial(revision, std::move(rest));
+  void WriteInitialDone(model::Revision /*revision*/, model::WalkResult rest) override {
+    started = TryWriteInitial(std::move(rest));
   }
   void End(model::Error error) override { ended = error.reason; }
 
@@ -63,15 +64,15 @@ class NamespacesTest : public EnsembleTest {
   model::SessionId Opened() {
     return std::get<model::SessionResult>(Call(1, Open()).value().result).session;
   }
-  std::shared_ptr<WatchRecorder> PostWatch(io::WatchOpen open) {
+  std::shared_ptr<WatchRecorder> PostWatch(SingleWatch open) {
     const auto recorder = std::make_shared<WatchRecorder>();
     open.stream = ++last_stream_;
     open.outbox = recorder;
     if (open.identities.empty()) open.identities = ann_;
-    servers_.at(1)->Post(std::move(open));
+    OpenWatch(servers_.at(1).get(), std::move(open));
     return recorder;
   }
-  std::shared_ptr<WatchRecorder> Watch(io::WatchOpen open) {
+  std::shared_ptr<WatchRecorder> Watch(SingleWatch open) {
     auto recorder = PostWatch(std::move(open));
     schedule_.RunFor(seconds(2));
     return recorder;
@@ -152,6 +153,7 @@ TEST_F(NamespacesTest, WatchesAreRefusedCountedAndRevoked) {
   EXPECT_EQ(Watch({.identities = eve_, .targets = {{"/a/x"}}})->ended, Reason::kPermissionDenied);
   const auto first = Watch({.targets = {{"/a/x"}}});
   EXPECT_EQ(Watch({.targets = {{"/a/y"}}})->ended, Reason::kQuotaExceeded);
+  EXPECT_EQ(Watch({.targets = {{"/a"}}, .send_initial = true})->ended, Reason::kQuotaExceeded);
   EXPECT_EQ(Gauges().watches, 1);
   Grant("/a", model::NamespaceRole::kNone);
   EXPECT_EQ(first->ended, Reason::kPermissionDenied);

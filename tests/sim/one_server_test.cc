@@ -73,8 +73,6 @@ class Watcher {
       watcher->seen_ = batch.revision;
       return true;
     }
-    bool TryWriteInitial(model::Revision, model::WalkResult) override { return true; }
-    void WriteInitialDone(model::Revision, model::WalkResult) override {}
     void End(model::Error error) override { watcher->ended_ = std::move(error); }
 
     Watcher* const watcher;

@@ -12,6 +12,7 @@
 #include "gtest/gtest.h"
 #include "model/limits.h"
 #include "sim/sim_server.h"
+#include "sim/single_watch.h"
 #include "sim/testing/calls.h"
 
 namespace pando::sim {
@@ -23,7 +24,7 @@ using std::chrono::milliseconds;
 using std::chrono::seconds;
 
 // Records everything that a stream is sent.
-struct Recorder : io::Stream {
+struct Recorder : WatchReceiver {
   bool TryWrite(model::StreamBatch batch) override {
     for (const model::StreamBatch::Selected& selected : batch.selected) {
       events.push_back(batch.batch->changes[selected.change].path);
@@ -31,15 +32,14 @@ struct Recorder : io::Stream {
     revision = batch.revision;
     return true;
   }
-  bool TryWriteInitial(model::Revision at, model::WalkResult part) override {
+  bool TryWriteInitial(model::WalkResult part) override {
     EXPECT_FALSE(initial_done);
-    EXPECT_TRUE(!initial_revision || *initial_revision == at);
-    initial_revision = at;
     for (model::WalkResult::Node& node : part.nodes) initial.push_back(std::move(node));
     return true;
   }
   void WriteInitialDone(model::Revision at, model::WalkResult rest) override {
-    TryWriteInitial(at, std::move(rest));
+    TryWriteInitial(std::move(rest));
+    initial_revision = at;
     initial_done = true;
   }
   void End(model::Error error) override { ended = std::move(error); }
@@ -194,14 +194,14 @@ class RequestsTest : public testing::Test {
   std::shared_ptr<Recorder> Watch(std::vector<model::WatchTarget> targets, bool send_initial,
                                   model::Revision start = {}) {
     auto recorder = std::make_shared<Recorder>();
-    io::WatchOpen open;
+    SingleWatch open;
     open.stream = model::StreamId(++last_stream_);
     open.outbox = recorder;
     open.identities = {{"world", "anyone"}};
     open.targets = std::move(targets);
     open.send_initial = send_initial;
     open.start_revision = start;
-    server_.Post(std::move(open));
+    OpenWatch(&server_, std::move(open));
     schedule_.RunFor(milliseconds(10));
     return recorder;
   }

@@ -6,18 +6,15 @@
 
 #include "absl/strings/str_cat.h"
 #include "gmock/gmock.h"
+#include "sim/single_watch.h"
 #include "sim/testing/small_ensemble.h"
 
 namespace pando::sim {
 namespace {
 
-class EndedStream : public io::Stream {
+class EndedStream : public WatchReceiver {
  public:
   bool TryWrite(model::StreamBatch /*batch*/) override { return true; }
-  bool TryWriteInitial(model::Revision /*revision*/, model::WalkResult /*part*/) override {
-    return true;
-  }
-  void WriteInitialDone(model::Revision /*revision*/, model::WalkResult /*rest*/) override {}
   void End(model::Error error) override { ended = std::move(error); }
 
   std::optional<model::Error> ended;
@@ -36,8 +33,9 @@ class ServingTest : public EnsembleTest {
   }
   std::shared_ptr<EndedStream> Watch(uint64_t id) {
     const auto stream = std::make_shared<EndedStream>();
-    servers_.at(id)->Post(io::WatchOpen{
-        .stream = model::StreamId(++streams_), .outbox = stream, .targets = {{.path = "/"}}});
+    OpenWatch(
+        servers_.at(id).get(),
+        {.stream = model::StreamId(++streams_), .outbox = stream, .targets = {{.path = "/"}}});
     schedule_.RunFor(milliseconds(1));
     return stream;
   }

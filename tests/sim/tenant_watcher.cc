@@ -44,16 +44,6 @@ class TenantWatcher::Watch : public io::Stream,
     OnBatch(std::move(batch));
     return true;
   }
-  bool TryWriteInitial(model::Revision, model::WalkResult part) override {
-    for (const auto& node : part.nodes) {
-      if (IsTenants(node.path)) initial_[node.path] = node.data;
-    }
-    return true;
-  }
-  void WriteInitialDone(model::Revision revision, model::WalkResult rest) override {
-    TryWriteInitial(revision, std::move(rest));
-    Later([this, revision] { CheckInitial(revision); });
-  }
   void End(model::Error error) override {
     ended_ = true;
     if (error.reason != model::Reason::kPermissionDenied) return;
@@ -70,7 +60,7 @@ class TenantWatcher::Watch : public io::Stream,
     std::visit(base::Overloaded{
                    [this](model::WatchProgress& mark) { OnProgress(mark.revision); },
                    [this](model::WatchEvents& events) { OnBatch(std::move(events.batch)); },
-                   [this](model::WatchInitial& some) { TryWriteInitial({}, std::move(some.part)); },
+                   [this](model::WatchInitial& some) { OnInitial(some.part); },
                    [this](model::WatchStarted& started) { OnStarted(started.after); },
                    [this](model::WatchEnded& ended) { End(*ended.error); },
                },
@@ -97,6 +87,11 @@ class TenantWatcher::Watch : public io::Stream,
                                server_->id().value(), " ", what));
   }
 
+  void OnInitial(const model::WalkResult& part) {
+    for (const auto& node : part.nodes) {
+      if (IsTenants(node.path)) initial_[node.path] = node.data;
+    }
+  }
   void OnStarted(model::Revision after) {
     started_ = true;
     Later([this, after] {
@@ -220,9 +215,8 @@ void TenantWatcher::Open() {
           ? model::Revision()
           : last + 1 - rng_.Between(0, std::min<uint64_t>(last.value(), 300));
   watch_ = std::make_shared<Watch>(this, target, start, send_initial);
-  if (rng_.Chance(500)) {
-    return server_->Post(
-        io::WatchOpen{stream_, watch_, {}, {identity_}, {target}, start, send_initial});
+  if (rng_.Chance(500) && !send_initial) {
+    return server_->Post(io::WatchOpen{stream_, watch_, {}, {identity_}, {target}, start});
   }
   server_->Post(io::MultiplexedOpen{stream_, watch_, {}, {identity_}});
   server_->Post(

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "sim/single_watch.h"
 
 namespace pando::sim {
 namespace {
@@ -15,7 +16,7 @@ using std::chrono::milliseconds;
 }  // namespace
 
 // The Outbox of one stream. Refuses writes at random, as if it were full.
-class Watcher::Outbox : public io::Stream {
+class Watcher::Outbox : public WatchReceiver {
  public:
   Outbox(Watcher* watcher, uint64_t number) : watcher_(watcher), number_(number) {}
 
@@ -27,7 +28,7 @@ class Watcher::Outbox : public io::Stream {
     });
     return true;
   }
-  bool TryWriteInitial(model::Revision, model::WalkResult part) override {
+  bool TryWriteInitial(model::WalkResult part) override {
     if (!current()) return true;
     if (!HasRoom()) return false;
     Keep(std::move(part));
@@ -105,14 +106,17 @@ void Watcher::Open() {
   stream_ = ++context_->last_id;
   outbox_ = std::make_shared<Outbox>(this, stream_);
   ++resumed_;
-  io::WatchOpen open;
+  SingleWatch open;
   open.stream = model::StreamId(stream_);
   open.outbox = outbox_;
   open.identities = {{"world", "anyone"}};
   open.targets = check_.targets();
   open.send_initial = rng_.Chance(150);
   if (!open.send_initial) open.start_revision = seen() + 1;
-  server_->Post(std::move(open));
+  if (open.send_initial || stream_ % 2 == 0) return OpenWatch(server_, std::move(open));
+  // The ports open this kind of stream for their own use.
+  server_->Post(
+      io::WatchOpen{open.stream, outbox_, {}, open.identities, open.targets, open.start_revision});
 }
 
 void Watcher::CheckStream() {

@@ -139,18 +139,15 @@ class Egress {
 
 // --- Watches ----------------------------------------------------------------------------------
 
-// A stream's Outbox. Thread-safe: used by the core thread (TryWrite, End) and its port's thread.
+// The Outbox of a stream that a port opens for its own use. Those of clients are multiplexed
+// (multiplexed_stream.h). Thread-safe: used by the core thread (TryWrite, End) and its port's
+// thread.
 class Stream {
  public:
   virtual ~Stream() = default;
   // Returns false if the batch does not fit. Then nothing was taken, and a StreamDrained event
   // follows once there is room. REQUIRES: revisions do not decrease.
   virtual bool TryWrite(model::StreamBatch batch) = 0;
-  // Writes a part of the targets' state at `revision`, when the stream opens. Returns as TryWrite.
-  virtual bool TryWriteInitial(model::Revision revision, model::WalkResult part) = 0;
-  // Writes the rest of that state. Changes after `revision` follow. Always accepted, even over the
-  // limit: the rest is at most one node, or what one turn of the core reads.
-  virtual void WriteInitialDone(model::Revision revision, model::WalkResult rest) = 0;
   // Ends the stream with `error` after everything that was written. kOk: the server shuts down.
   virtual void End(model::Error error) = 0;
 };
@@ -162,7 +159,6 @@ struct WatchOpen {
   std::vector<model::Identity> identities;
   std::vector<model::WatchTarget> targets;
   model::Revision start_revision;  // none: from the next change on
-  bool send_initial = false;
   // Opened by an adapter for itself; metrics do not count it as a client's.
   bool is_internal = false;
   // For a call that waits for a lock or an election, and passes no events on: the nodes' ACLs do

@@ -39,6 +39,9 @@ struct MultiplexedOpen {
   std::shared_ptr<MultiplexedStream> outbox;
   model::SessionId session;
   std::vector<model::Identity> identities;
+  // The stream counts as lagging until its first watch has started, so that replies to its session
+  // do not overtake the initial state of that watch.
+  bool lags_until_started = false;
 };
 
 // One request of the stream's client. Its fields take effect in their order, and only while the

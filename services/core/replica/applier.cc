@@ -8,12 +8,12 @@
 #include <variant>
 
 #include "absl/strings/str_cat.h"
+#include "admission/demand.h"
 #include "base/check.h"
 #include "codec/command.h"
 #include "codec/membership.h"
 #include "model/limits.h"
 #include "model/mutant.h"
-#include "replica/demand.h"
 
 namespace pando::replica {
 namespace {
@@ -169,22 +169,23 @@ void Applier::Finish(const model::Entry& entry, machine::Applied&& applied,
 void Applier::ChargeNamespace(const model::Command& command, const model::Reply& reply,
                               bool has_changes) {
   const model::Namespaces& namespaces = ctx_.state.namespaces();
-  ctx_.shares.Advance(ctx_.now);
+  ctx_.limiter.Advance(ctx_.now);
   if (command.source != parts_.forwarding.pending().source()) {
     if (ctx_.serving.state() != Serving::State::kServing) return;
-    if (const std::optional<Demand> demand = DemandOf(namespaces, command)) {
-      ctx_.shares.OnOthersWrite(*demand, ctx_.raft.membership().members.size());
+    if (const std::optional<admission::Demand> demand = admission::DemandOf(namespaces, command)) {
+      ctx_.limiter.OnOthersWrite(*demand, ctx_.raft.membership().members.size());
     }
     return;
   }
   if (reply.error.reason == model::Reason::kQuotaExceeded) {
-    ctx_.shares.CountRefused(namespaces.Of(reply.error.path));
+    ctx_.limiter.CountRefused(namespaces.Of(reply.error.path));
   }
   const int64_t cost =
-      CostOfReply(reply) + (has_changes ? CostOfEvents(ctx_.state.streams().last_fan_out()) : 0);
+      admission::CostOfReply(reply) +
+      (has_changes ? admission::CostOfEvents(ctx_.state.streams().last_fan_out()) : 0);
   if (cost == 0) return;
-  const std::optional<Demand> demand = DemandOf(namespaces, command);
-  if (demand && demand->cost > 0) ctx_.shares.AddCost(demand->share, cost);
+  const std::optional<admission::Demand> demand = admission::DemandOf(namespaces, command);
+  if (demand && demand->cost > 0) ctx_.limiter.AddCost(demand->tenant, cost);
 }
 
 // The leader raises the version only when every member supports it, but a binary may have been

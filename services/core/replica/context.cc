@@ -91,7 +91,7 @@ Context::Context(Options given_options, Recovered* recovered, Adapters given_ada
       lanes(options.lane_unread_bytes_max),
       serving(silence_max(), options.stall_timeout),
       budget(observer.clock, options.raft.heartbeat / 5),
-      shares(options.fair_namespaces) {
+      limiter(options.fair_namespaces) {
   CHECK(options.id);
   CHECK(options.storage);
   CHECK(options.start);
@@ -155,7 +155,7 @@ void Context::Refuse(const Responder& responder, model::Error error) {
 
 void Context::PublishNamespaces() {
   adapters.namespaces->Publish(state.machine().namespaces());
-  shares.SetNamespaces(state.namespaces());
+  limiter.SetNamespaces(state.namespaces());
   state.streams().SetNamespaces(state.machine().namespaces());
 }
 

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "absl/container/btree_map.h"
+#include "admission/rate_limiter.h"
 #include "base/exit.h"
 #include "base/rng.h"
 #include "base/time.h"
@@ -31,7 +32,6 @@
 #include "replica/observer.h"
 #include "replica/options.h"
 #include "replica/serving.h"
-#include "replica/shares.h"
 #include "replica/turn_budget.h"
 #include "watch/streams.h"
 
@@ -129,7 +129,7 @@ class Context {
   Serving serving;
   TurnBudget budget;
   Joins joins;
-  Shares shares;
+  admission::RateLimiter limiter;
   bool shutting_down = false;
 
  private:

@@ -91,12 +91,6 @@ void Lanes::HoldBack(const Responder& responder) {
   if (lanes_.at(responder.lane).holding.insert(responder.slot).second) ++obstacles_;
 }
 
-void Lanes::Release(const Responder& responder) {
-  if (!responder.lane || lanes_.at(responder.lane).holding.erase(responder.slot) == 0) return;
-  --obstacles_;
-  released_.push_back(responder.lane);
-}
-
 void Lanes::HoldBackIfFar(const Responder& responder) {
   if (!responder.lane) return;
   const Lane& lane = lanes_.at(responder.lane);
@@ -119,13 +113,28 @@ void Lanes::Hold(Held held) {
   ++obstacles_;
 }
 
+void Lanes::HoldWhileOverloaded(Held held) {
+  Lane& lane = lanes_.at(held.responder.lane);
+  lane.overloaded = true;
+  overloaded_.push_back(held.responder.lane);
+  const uint64_t slot = held.responder.slot;
+  lane.held.emplace(slot, std::move(held));
+  ++obstacles_;
+}
+
+void Lanes::ResumeFirst() {
+  lanes_.at(overloaded_.front()).overloaded = false;
+  released_.push_back(overloaded_.front());
+  overloaded_.pop_front();
+}
+
 std::optional<Lanes::Held> Lanes::TakeReleased() {
   for (; !released_.empty(); released_.pop_front()) {
     const auto found = lanes_.find(released_.front());
     if (found == lanes_.end()) continue;
     Lane& lane = found->second;
     const auto next = lane.held.begin();
-    if (next == lane.held.end() || lane.full) continue;
+    if (next == lane.held.end() || lane.full || lane.overloaded) continue;
     if (!lane.holding.empty() && *lane.holding.begin() < next->first) continue;
     Held held = std::move(next->second);
     lane.held.erase(next);

@@ -32,6 +32,7 @@
 #include "absl/container/btree_map.h"
 #include "absl/container/btree_set.h"
 #include "absl/container/flat_hash_map.h"
+#include "admission/responder.h"
 #include "base/time.h"
 #include "io/client.h"
 #include "model/command.h"
@@ -41,20 +42,8 @@
 
 namespace pando::replica {
 
-// The destination of one reply.
-struct Responder {
-  std::shared_ptr<io::ReplySink> sink;
-  uint64_t tag = 0;
-  model::LaneId lane;  // none: sent at once
-  uint64_t slot = 0;   // within the lane
-};
-
-// What is known of the batch that a request came in.
-struct Arrival {
-  size_t batch_bytes = 0;
-  bool waits_for_room = false;
-  bool by_administrator = false;  // of the request itself
-};
+using admission::Arrival;
+using admission::Responder;
 
 class Lanes {
  public:
@@ -80,8 +69,6 @@ class Lanes {
 
   // Holds back the requests behind this one in its lane until it is answered.
   void HoldBack(const Responder& responder);
-  // Ends that before it is answered.
-  void Release(const Responder& responder);
   // Holds back those behind it if this request is far from the front or its lane is full. For those
   // with large replies.
   void HoldBackIfFar(const Responder& responder);
@@ -94,6 +81,13 @@ class Lanes {
   };
   // REQUIRES: HoldsBack() is true for its lane.
   void Hold(Held held);
+  // Holds a command, and with it the rest of its lane, until ResumeFirst reaches that lane. The
+  // lanes resume in the order in which they were held. REQUIRES: the command has a lane.
+  void HoldWhileOverloaded(Held held);
+  const Held* FirstHeldByOverload() const {
+    return overloaded_.empty() ? nullptr : &lanes_.at(overloaded_.front()).held.begin()->second;
+  }
+  void ResumeFirst();
   // Returns a request that is not held back any more, in the order of its lane, or nullopt.
   std::optional<Held> TakeReleased();
 
@@ -126,6 +120,7 @@ class Lanes {
     uint64_t first_slot = 1;  // the number of slots.front()
     bool closed = false;
     bool full = false;
+    bool overloaded = false;               // The lane is in overloaded_.
     size_t unread_bytes = 0;               // size of the replies since the last drain
     absl::btree_set<uint64_t> holding;     // slots that hold back those behind them
     absl::btree_map<uint64_t, Held> held;  // by slot
@@ -141,6 +136,7 @@ class Lanes {
   // In all lanes: slots that hold back others, requests held back, and full lanes.
   size_t obstacles_ = 0;
   std::deque<model::LaneId> released_;  // lanes in which a request may have been released
+  std::deque<model::LaneId> overloaded_;
   std::vector<io::Egress::Batch> batches_;
   absl::flat_hash_map<const io::ReplySink*, size_t> batch_of_;
   size_t outstanding_ = 0;

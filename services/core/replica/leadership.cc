@@ -10,12 +10,12 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "admission/checks.h"
 #include "base/check.h"
 #include "codec/command.h"
 #include "codec/membership.h"
 #include "model/limits.h"
 #include "model/mutant.h"
-#include "replica/admission.h"
 
 namespace pando::replica {
 namespace {
@@ -130,7 +130,7 @@ void Leadership::ProposeForwarded(const model::Source& from, const io::Forward& 
       // If the command is refused, its number must still be used up.
       // An overload is no reason: the sender stops numbering commands when it hears of it.
       if (ctx_.raft.leader_no_space() &&
-          !(storage_.MayUseReserve() && IsAcceptedOnFullDisk(command.body))) {
+          !(storage_.MayUseReserve() && admission::IsAcceptedOnFullDisk(command.body))) {
         command.body = model::Refuse{model::Reason::kNoSpace};
       } else if (bytes.size() > model::kCommandBytesMax + kNumberingBytesMax) {
         command.body = model::Refuse{model::Reason::kTooLarge};

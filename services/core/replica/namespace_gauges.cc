@@ -15,7 +15,7 @@ void NamespaceGaugeCache::Compute() {
                     .usage = machine.UsageOf(*space),
                     .sessions = machine.SessionsOf(space->id),
                     .watches = ctx_.adapters.namespaces->watches(space->id)});
-    ctx_.shares.FillIn(space->id, &all->back());
+    ctx_.limiter.FillIn(space->id, &all->back());
   }
   if (all->empty()) all = nullptr;
   gauges_ = std::move(all);

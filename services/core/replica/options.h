@@ -66,7 +66,8 @@ struct Options {
   int64_t sessions_max = 0;
   int64_t sessions_per_address_max = 0;
   int64_t sessions_per_identity_max = 0;
-  // A namespace that floods this server is slowed while another is active (replica/shares.h).
+  // A namespace that floods this server is slowed while another is active
+  // (admission/rate_limiter.h).
   bool fair_namespaces = true;
 };
 

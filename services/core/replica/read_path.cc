@@ -10,11 +10,11 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "admission/demand.h"
 #include "codec/record.h"
 #include "io/history.h"
 #include "model/limits.h"
 #include "model/mutant.h"
-#include "replica/demand.h"
 #include "replica/inspection.h"
 
 namespace pando::replica {
@@ -167,13 +167,14 @@ inline void ReadPath::AnswerQuery(const Responder& responder, const model::Query
 void ReadPath::OnQueryInNamespaces(const model::Query& query, const model::Reply& reply) {
   const machine::Machine& machine = ctx_.state.machine();
   const model::Namespace* space = machine.NamespaceOf(query);
-  if (reply.error.reason == model::Reason::kQuotaExceeded) return ctx_.shares.CountRefused(space);
+  if (reply.error.reason == model::Reason::kQuotaExceeded) return ctx_.limiter.CountRefused(space);
   if (space != nullptr) ctx_.joins.OnEntered(machine, *space, query.session, query.identities);
-  const int64_t cost = CostOfReply(reply);
+  const int64_t cost = admission::CostOfReply(reply);
   if (cost == 0) return;
-  if (const std::optional<Demand> demand = DemandOf(ctx_.state.namespaces(), query)) {
-    ctx_.shares.Advance(ctx_.now);
-    ctx_.shares.AddCost(demand->share, cost);
+  if (const std::optional<admission::Demand> demand =
+          admission::DemandOf(ctx_.state.namespaces(), query)) {
+    ctx_.limiter.Advance(ctx_.now);
+    ctx_.limiter.AddCost(demand->tenant, cost);
   }
 }
 

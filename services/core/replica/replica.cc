@@ -87,7 +87,7 @@ void Replica::Dispatch(io::Event& event) {
           [&](io::WatchOpen& open) { watches_.Open(open); },
           [&](io::WatchClose& close) { watches_.Close(close.stream); },
           [&](io::StreamDrained& drained) { watches_.Drained(drained.stream); },
-          [&](io::InitialSent& sent) { watches_.OnInitialSent(sent); },
+          [&](io::InitialSent& sent) { watches_.updates().OnInitialSent(sent); },
           [&](io::MultiplexedOpen& open) { watches_.Open(open); },
           [&](io::WatchUpdate& update) { watches_.updates().Add(std::move(update)); },
           [&](io::Persisted& persisted) {
@@ -261,12 +261,12 @@ void Replica::Flush(base::Instant now, base::WallTime wall) {
   if (ctx_.stopped()) return;
   if (!ctx_.state.lent()) {
     admin_requests_.AnswerFinished();
-    watches_.Work();
+    watches_.updates().Work();
     namespace_gauges_.Update();
     ctx_.state.streams().SetLeader(bool{ctx_.raft.leader()}, ctx_.now);
     ctx_.state.streams().Tick(ctx_.now);
   }
-  if (requests_.throttles()) requests_.UpdateShares();
+  if (requests_.has_waiters()) requests_.UpdateLimiter();
   peers_.UpdatePeers();
   std::vector<io::Egress::Batch> batches = ctx_.lanes.TakeBatches();
   const bool wrote = watches_.TakeWritten();
@@ -389,8 +389,8 @@ base::Instant Replica::NextDeadline() const {
                 ctx_.state.lent() ? ctx_.now + ctx_.options.raft.heartbeat
                                   : ctx_.state.streams().NextDeadline()});
   next = std::min(next, early_watches_until_);
-  if (requests_.throttles()) next = std::min(next, requests_.NextDeadline());
-  if (!ctx_.state.lent()) next = std::min(next, watches_.next_deadline());
+  if (requests_.has_waiters()) next = std::min(next, requests_.NextDeadline());
+  if (!ctx_.state.lent()) next = std::min(next, watches_.updates().next_deadline());
   if (ctx_.IsLeader()) next = std::min(next, leadership_->NextDeadline());
   if (ctx_.adapters.peers == nullptr) return next;
   next = std::min(

@@ -1,5 +1,7 @@
 #include "replica/requests.h"
 
+#include <algorithm>
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -7,51 +9,122 @@
 #include <variant>
 
 #include "absl/strings/str_cat.h"
+#include "admission/checks.h"
 #include "codec/command.h"
 #include "model/limits.h"
 #include "model/machine_version.h"
-#include "replica/admission.h"
 
 namespace pando::replica {
 namespace {
 
+using admission::Waiter;
 using model::Error;
 using model::Reason;
+
+// Waiting requests go ahead in groups, because a turn for each would cost more than they do.
+constexpr base::Duration kWaitStep = std::chrono::milliseconds(1);
 
 }  // namespace
 
 void Requests::OnRequests(io::RequestBatch batch, bool must_wait) {
   (void)TakeReleased();  // released requests come first
-  const Arrival arrival{batch.bytes, batch.waits_for_room};
-  const bool shared = !ctx_.state.namespaces().empty() || throttles();
-  if (shared) UpdateShares();
+  const Arrival arrival{batch.bytes, batch.waits_for_room && batch.lane};
+  const bool has_tenants = !ctx_.state.namespaces().empty();
+  if (has_tenants) UpdateLimiter();
   for (io::Request& request : batch.requests) {
     Responder responder = ctx_.lanes.Expect(batch.sink, request.tag, batch.lane);
-    const bool busy = !backlog_.empty() || must_wait || !ctx_.MayWork();
-    if (shared && std::exchange(batch.from_new_connection, false)) ChargeForConnection(request);
-    if (shared &&
-        OfferToThrottle(request, responder, arrival, batch.bytes / batch.requests.size(), busy)) {
-      continue;
-    }
-    if (!busy || IsUrgent(request, responder)) {
+    const bool busy = backlog().requests > 0 || must_wait || !ctx_.MayWork() ||
+                      (has_waiters() && queue_.Holds(batch.lane));
+    if (busy ? IsUrgent(request, responder) : !has_tenants) {
       OnRequest(std::move(request), std::move(responder), arrival);
       continue;
     }
-    (void)sessions_.Renew(request, Sessions::Count::kNo);  // an error is found again in its turn
-    const size_t bytes = batch.bytes / batch.requests.size();
-    backlog_bytes_ += bytes;
-    backlog_.push_back({std::move(request), std::move(responder), arrival, bytes});
+    std::optional<admission::Demand> demand;
+    if (has_tenants && !WaitsInVain())
+      demand = admission::DemandOf(ctx_.state.namespaces(), request);
+    // Only its first request shows to which tenant a connection belongs.
+    if (std::exchange(batch.from_new_connection, false) && demand && demand->cost > 0) {
+      ctx_.limiter.AddCost(demand->tenant, admission::kConnectionCost);
+    }
+    PassOrQueue({std::move(request), std::move(responder), arrival, std::move(demand),
+                 batch.bytes / batch.requests.size()},
+                busy);
   }
 }
 
-void Requests::WorkOffBacklog() {
-  while (!backlog_.empty() && (ctx_.MayWork() || ctx_.RefusesAll())) {
-    Backlogged next = std::move(backlog_.front());
-    backlog_.pop_front();
-    backlog_bytes_ -= next.bytes;
-    OnRequest(std::move(next.request), std::move(next.responder), next.arrival);
+// --- Waiting ----------------------------------------------------------------------------------
+
+void Requests::PassOrQueue(Waiter&& waiter, bool busy) {
+  const bool limited = waiter.demand && queue_.MustWait(*waiter.demand, ctx_.now);
+  if (!limited && !busy) {
+    if (waiter.demand) ctx_.limiter.Take(*waiter.demand);
+    return Pass(std::move(waiter));
+  }
+  // A port that asks for backpressure limits what it has in flight itself.
+  if (!waiter.arrival.waits_for_room && !queue_.HasRoomFor(waiter)) {
+    return ctx_.Refuse(
+        waiter.responder,
+        {.reason = Reason::kOverloaded,
+         .detail = "too many requests wait for the rate of their namespace, or for its "
+                   "share of this server: send fewer at once"});
+  }
+  // An error of the session is found again when the request is taken in.
+  (void)sessions_.Renew(waiter.request, Sessions::Count::kNo);
+  if (limited) ctx_.limiter.CountThrottled(waiter.demand->tenant);
+  queue_.Add(std::move(waiter));
+}
+
+void Requests::UpdateLimiter() {
+  ctx_.limiter.Advance(ctx_.now);
+  ctx_.limiter.ForgetApplied(pending_.first_number());
+}
+
+void Requests::Pass(Waiter&& waiter) {
+  const model::SourceNumber number = pending_.end_number();
+  const size_t bytes_before = pending_.bytes();
+  OnRequest(std::move(waiter.request), std::move(waiter.responder), waiter.arrival);
+  if (waiter.demand && pending_.end_number() != number) {
+    ctx_.limiter.OnNumbered(waiter.demand->tenant, number, pending_.bytes() - bytes_before);
   }
 }
+
+void Requests::WorkOffWaiters(bool must_wait) {
+  UpdateLimiter();
+  while (const std::optional<Waiter> expired = queue_.TakeExpired(ctx_.now)) {
+    ctx_.Refuse(expired->responder,
+                {.reason = Reason::kTimeout,
+                 .detail = "the request had to wait until its deadline for the rate of its "
+                           "namespace, or for its share of this server"});
+  }
+  if (must_wait && !ctx_.RefusesAll()) return;
+  (void)TakeReleased();
+  queue_.FollowRates();
+  while (ctx_.MayWork() || ctx_.RefusesAll()) {
+    std::optional<Waiter> next = WaitsInVain() ? queue_.TakeAny() : queue_.TakeReady(ctx_.now);
+    if (!next) break;
+    Pass(*std::move(next));
+  }
+}
+
+// A client could else leave any number of requests behind. They are the last of their lane, and
+// nobody has been told that they took effect.
+void Requests::OnLaneClosed(model::LaneId lane) {
+  for (const Waiter& waiter : queue_.TakeLane(lane)) {
+    ctx_.Refuse(waiter.responder,
+                {.reason = Reason::kTimeout,
+                 .detail = "the connection was closed while the request waited for its namespace"});
+  }
+  ctx_.lanes.Close(lane);
+}
+
+base::Instant Requests::NextDeadline() const {
+  if (ctx_.state.lent()) return queue_.next_deadline();
+  const base::Instant ready = queue_.next_ready();
+  if (ready <= ctx_.now || WaitsInVain() || !queue_.follows_rates()) return ctx_.now;
+  return std::min(queue_.next_deadline(), std::max(ready, ctx_.now + kWaitStep));
+}
+
+// --- Checks -----------------------------------------------------------------------------------
 
 void Requests::OnRequest(io::Request&& request, Responder responder, Arrival arrival) {
   // A server that does not serve still renews the session, so that its client has time to move.
@@ -62,7 +135,7 @@ void Requests::OnRequest(io::Request&& request, Responder responder, Arrival arr
   if (!error.ok()) return ctx_.Refuse(responder, std::move(error));
   if (auto* command = std::get_if<model::Command>(&request.body)) {
     arrival.by_administrator = request.by_administrator;
-    if (request.short_versions) WidenVersions(&command->body, ctx_.state.machine());
+    if (request.short_versions) admission::WidenVersions(&command->body, ctx_.state.machine());
     if (ctx_.lanes.HoldsBack(responder.lane)) {
       ctx_.lanes.Hold({std::move(*command), request.deadline, std::move(responder), arrival});
       return;
@@ -105,7 +178,7 @@ Error Requests::CheckRoom() const {
 
 inline Error Requests::CheckDisk(const model::CommandBody& body) const {
   if ((ctx_.raft.leader_no_space() || storage_.no_space()) &&
-      !(storage_.MayUseReserve() && IsAcceptedOnFullDisk(body))) {
+      !(storage_.MayUseReserve() && admission::IsAcceptedOnFullDisk(body))) {
     return {.reason = Reason::kNoSpace,
             .detail = "the disk is full: writes resume once there is room"};
   }
@@ -119,10 +192,11 @@ Error Requests::CheckCommand(const model::Command& command, Arrival arrival,
   if (Error error = CheckDisk(command.body); !error.ok()) return error;
   if (Error error = CheckRoom(); !error.ok()) return error;
   // An administrator needs a session in order to make room.
-  const TreeBudget budget{.bytes_max = arrival.by_administrator ? 0 : storage_.tree_bytes_max(),
-                          .reserved_bytes = pending_.growth()};
-  if (Error error =
-          Admit(command, ctx_.options.value_bytes_max, ctx_.state.machine(), budget, growth);
+  const admission::TreeBudget budget{
+      .bytes_max = arrival.by_administrator ? 0 : storage_.tree_bytes_max(),
+      .reserved_bytes = pending_.growth()};
+  if (Error error = admission::Admit(command, ctx_.options.value_bytes_max, ctx_.state.machine(),
+                                     budget, growth);
       !error.ok()) {
     return error;
   }
@@ -138,22 +212,22 @@ Error Requests::CheckCommand(const model::Command& command, Arrival arrival,
 
 void Requests::OnCommand(model::Command&& command, base::Instant deadline, Responder responder,
                          Arrival arrival) {
-  DropRepeatedAclEntries(&command.body);
-  const bool about_session = IsAboutSession(command.body);
+  admission::DropRepeatedAclEntries(&command.body);
+  const bool about_session = admission::IsAboutSession(command.body);
   if (about_session && !PrepareSessionCommand(&command, responder, arrival)) return;
   uint64_t growth = 0;
   if (Error error = CheckCommand(command, arrival, &growth); !error.ok()) {
-    // Only for the room that NextReleased waits for: else it would come back at once, for ever.
+    // A command waits only if CheckRoom has refused it. NextReleased tests nothing else, so any
+    // other would be released at once and loop.
     if (error.reason != Reason::kOverloaded || !arrival.waits_for_room || CheckRoom().ok()) {
       return ctx_.Refuse(responder, std::move(error));
     }
-    ctx_.lanes.HoldBack(responder);
-    waiting_for_room_.push_back({std::move(command), deadline, std::move(responder), arrival});
-    return;
+    return ctx_.lanes.HoldWhileOverloaded(
+        {std::move(command), deadline, std::move(responder), arrival});
   }
   // It is sent with the next Flush, together with the others of this turn.
-  if (MayReturnData(command.body)) ctx_.lanes.HoldBackIfFar(responder);
-  const size_t bytes = BytesOf(command.body);
+  if (admission::MayReturnData(command.body)) ctx_.lanes.HoldBackIfFar(responder);
+  const size_t bytes = admission::BytesOf(command.body);
   ctx_.budget.Spend(1 + bytes / model::kKiB);
   if (about_session) session_limits_.OnAdmitted(command, ctx_.state.machine(), pending_);
   pending_.Add({.command = std::move(command),
@@ -167,13 +241,13 @@ void Requests::OnCommand(model::Command&& command, base::Instant deadline, Respo
 bool Requests::PrepareSessionCommand(model::Command* command, const Responder& responder,
                                      Arrival arrival) {
   const machine::Machine& machine = ctx_.state.machine();
-  ClampSessionTimeout(&command->body, machine);
+  admission::ClampSessionTimeout(&command->body, machine);
   if (machine.version() < model::kNamespacesVersion) {
     if (std::holds_alternative<model::IdentifySession>(command->body)) {
       ctx_.Answer(responder, command->session, {.revision = machine.applied()});
       return false;
     }
-    DropClient(&command->body);
+    admission::DropClient(&command->body);
   }
   Error error = session_limits_.Check(*command, arrival.by_administrator, machine, pending_);
   if (error.ok()) return true;
@@ -186,23 +260,21 @@ void Requests::ProposeJoins() {
   for (model::Command& join : ctx_.joins.Take()) {
     if (ctx_.shutting_down || !CheckDisk(join.body).ok() || !CheckRoom().ok()) continue;
     ctx_.joins.OnNumbered(join);
-    const size_t bytes = BytesOf(join.body);
+    const size_t bytes = admission::BytesOf(join.body);
     pending_.Add(
         {.command = std::move(join), .bytes = bytes, .arrived = ctx_.now, .answered = true});
   }
 }
 
-// Returns the next command that has waited and need not wait any longer.
+// Returns the next command that has waited in its lane and need not wait any longer.
 std::optional<Lanes::Held> Requests::NextReleased() {
-  if (std::optional<Lanes::Held> held = ctx_.lanes.TakeReleased()) return held;
-  if (waiting_for_room_.empty()) return std::nullopt;
-  const bool in_vain = ctx_.shutting_down || ctx_.serving.cut_off() ||
-                       waiting_for_room_.front().deadline <= ctx_.now;
-  if (!in_vain && !CheckRoom().ok()) return std::nullopt;
-  Lanes::Held held = std::move(waiting_for_room_.front());
-  waiting_for_room_.pop_front();
-  ctx_.lanes.Release(held.responder);
-  return held;
+  while (true) {
+    if (std::optional<Lanes::Held> held = ctx_.lanes.TakeReleased()) return held;
+    const Lanes::Held* first = ctx_.lanes.FirstHeldByOverload();
+    if (first == nullptr || (!WaitsInVain() && first->deadline > ctx_.now && !CheckRoom().ok()))
+      return std::nullopt;
+    ctx_.lanes.ResumeFirst();
+  }
 }
 
 bool Requests::TakeReleased() {

@@ -1,6 +1,11 @@
-// Requests: takes in the requests of clients, in their order: checks them, numbers the commands,
-// and passes the others on. Those for which a turn has no time wait in a backlog. Once there are
-// namespaces, those that name a node wait in the Throttle instead, where the namespaces take turns.
+// Requests takes in the requests of clients in their order, with the rules of core/admission.
+//
+//   port ──► WaitQueue ──► session ──► lane ──► checks ──► a number, and on to the leader
+//                             └──► ReadPath, AdminRequests
+//
+// A request waits in the WaitQueue for time of the core and for its tenant's limits. A command
+// waits in its lane for the reads before it, for its client to read, and while the ensemble is
+// overloaded.
 //
 // Owned by the replica; core thread only.
 #ifndef PANDO_REPLICA_REQUESTS_H_
@@ -8,9 +13,9 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <optional>
 
+#include "admission/wait_queue.h"
 #include "base/time.h"
 #include "io/client.h"
 #include "model/command.h"
@@ -23,16 +28,10 @@
 #include "replica/session_limits.h"
 #include "replica/sessions.h"
 #include "replica/storage.h"
-#include "replica/throttle.h"
 
 namespace pando::replica {
 
-// The requests that were handed over and wait for a later turn.
-struct Backlog {
-  size_t requests = 0;
-  size_t bytes = 0;
-  friend bool operator==(const Backlog&, const Backlog&) = default;
-};
+using admission::Backlog;
 
 class Requests {
  public:
@@ -45,11 +44,10 @@ class Requests {
         reads_(reads),
         admin_requests_(admin_requests),
         session_limits_(ctx.options),
-        throttle_(ctx.shares) {}
+        queue_(ctx.limiter) {}
 
   // `must_wait`: earlier events still wait for the state.
   void OnRequests(io::RequestBatch batch, bool must_wait);
-  void WorkOffBacklog();
   void OnLaneClosed(model::LaneId lane);
   // Takes in the commands that were held back and need not wait any longer. Returns true if there
   // were any.
@@ -57,29 +55,19 @@ class Requests {
   // Numbers the commands that count sessions for the namespaces in which they have read.
   void ProposeJoins();
 
-  // Requests wait for their namespaces. Only then are the next three needed.
-  bool throttles() const { return !throttle_.empty(); }
-  void WorkOffThrottled(bool must_wait);
-  // Tells the shares the time, and which commands are applied.
-  void UpdateShares();
+  // The next three functions are needed only while there are waiters.
+  bool has_waiters() const { return !queue_.empty(); }
+  void WorkOffWaiters(bool must_wait);
+  // Tells the limiter the time, and which commands are applied.
+  void UpdateLimiter();
   base::Instant NextDeadline() const;
 
-  Backlog backlog() const { return {backlog_.size(), backlog_bytes_}; }
+  Backlog backlog() const { return queue_.backlog(); }
 
  private:
-  struct Backlogged {
-    io::Request request;
-    Responder responder;
-    Arrival arrival;
-    size_t bytes = 0;  // its share of the batch
-  };
-
-  // throttled_requests.cc
-  // Returns false if the request is left to the caller. `busy`: it would join the backlog.
-  bool OfferToThrottle(io::Request& request, Responder& responder, Arrival arrival, size_t bytes,
-                       bool busy);
-  void ChargeForConnection(const io::Request& first);
-  void Pass(Throttle::Waiting&& waiting);
+  // `busy` means that the request must wait whatever the limits of its tenant are.
+  void PassOrQueue(admission::Waiter&& waiter, bool busy);
+  void Pass(admission::Waiter&& waiter);
   // Every write is refused now, so nothing has to wait.
   bool WaitsInVain() const { return ctx_.shutting_down || ctx_.serving.cut_off(); }
 
@@ -101,10 +89,7 @@ class Requests {
   ReadPath& reads_;
   AdminRequests& admin_requests_;
   SessionLimits session_limits_;
-  Throttle throttle_;
-  std::deque<Backlogged> backlog_;
-  size_t backlog_bytes_ = 0;
-  std::deque<Lanes::Held> waiting_for_room_;
+  admission::WaitQueue queue_;
 };
 
 }  // namespace pando::replica

@@ -33,15 +33,13 @@ bool Replica::NeedsState(const io::Event& event) const {
 // place before the reads that follow it, so it is refused instead.
 bool Replica::WaitsForStart(const io::Event& event) const {
   if (ctx_.shutting_down || ctx_.serving.cut_off()) return false;
-  return std::visit(
-      base::Overloaded{
-          [](const io::WatchOpen& open) { return !open.is_internal && !open.ignores_acls; },
-          [](const io::MultiplexedOpen&) { return true; },
-          [this](const io::WatchUpdate&) { return !early_watches_.empty(); },
-          [this](const io::WatchClose&) { return !early_watches_.empty(); },
-          [](const auto&) { return false; },
-      },
-      event);
+  return std::visit(base::Overloaded{
+                        [](const io::MultiplexedOpen&) { return true; },
+                        [this](const io::WatchUpdate&) { return !early_watches_.empty(); },
+                        [this](const io::WatchClose&) { return !early_watches_.empty(); },
+                        [](const auto&) { return false; },
+                    },
+                    event);
 }
 
 void Replica::ReleaseEarlyWatches() {
@@ -58,15 +56,14 @@ void Replica::WorkOffBacklog() {
     postponed_.pop_front();
     Dispatch(event);
   }
-  requests_.WorkOffBacklog();
-  if (requests_.throttles()) requests_.WorkOffThrottled(!postponed_.empty());
+  if (requests_.has_waiters()) requests_.WorkOffWaiters(!postponed_.empty());
 }
 
 bool Replica::HasWorkLeft() const {
   if (ctx_.state.lent()) return false;
-  return ctx_.lanes.has_output() || !postponed_.empty() || backlog().requests > 0 ||
-         (requests_.throttles() && requests_.NextDeadline() <= ctx_.now) ||
-         !reads_.queue().empty() || applier_.MayApply() || watches_.HasWork() ||
+  return ctx_.lanes.has_output() || !postponed_.empty() ||
+         (requests_.has_waiters() && requests_.NextDeadline() <= ctx_.now) ||
+         !reads_.queue().empty() || applier_.MayApply() || watches_.updates().HasWork() ||
          ctx_.joins.any_wanted();
 }
 

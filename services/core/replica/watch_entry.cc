@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <optional>
 
-#include "replica/demand.h"
+#include "admission/demand.h"
 
 namespace pando::replica {
 
@@ -19,7 +19,7 @@ model::Error EnterNamespaces(Context& ctx, const std::vector<model::WatchTarget>
       continue;
     }
     if (model::Error error = machine.CheckEntry(*space, session, identities); !error.ok()) {
-      if (error.reason == model::Reason::kQuotaExceeded) ctx.shares.CountRefused(space);
+      if (error.reason == model::Reason::kQuotaExceeded) ctx.limiter.CountRefused(space);
       return error;
     }
     entered.push_back(space);
@@ -33,11 +33,11 @@ model::Error EnterNamespaces(Context& ctx, const std::vector<model::WatchTarget>
 base::Instant ReserveWatch(Context& ctx, const std::vector<model::WatchTarget>& targets,
                            bool send_initial, const std::vector<model::Identity>& identities) {
   if (ctx.state.namespaces().empty() || ctx.shutting_down) return ctx.now;
-  const std::optional<Demand> demand =
-      DemandOf(ctx.state.namespaces(), targets, send_initial, identities);
+  const std::optional<admission::Demand> demand =
+      admission::DemandOf(ctx.state.namespaces(), targets, send_initial, identities);
   if (!demand) return ctx.now;
-  ctx.shares.Advance(ctx.now);
-  return ctx.shares.Reserve(*demand);
+  ctx.limiter.Advance(ctx.now);
+  return ctx.limiter.Reserve(*demand);
 }
 
 }  // namespace pando::replica

@@ -8,8 +8,6 @@
 #include <memory>
 #include <utility>
 
-#include "absl/container/btree_map.h"
-#include "absl/container/btree_set.h"
 #include "absl/container/flat_hash_map.h"
 #include "base/time.h"
 #include "io/client.h"
@@ -33,19 +31,8 @@ class WatchOutboxes : public watch::Streams::Sink {
   void Open(const io::MultiplexedOpen& open);
   void Close(model::StreamId stream);
   void Drained(model::StreamId stream);
-  void OnInitialSent(const io::InitialSent& sent);
+  const WatchUpdates& updates() const { return updates_; }
   WatchUpdates& updates() { return updates_; }
-  // Carries out updates, and opens the streams that have waited for their namespace's share.
-  // REQUIRES: the state is not lent.
-  void Work() {
-    if (!delayed_.empty()) OpenDelayed();
-    updates_.Work();
-  }
-  bool HasWork() const { return updates_.HasWork(); }
-  base::Instant next_deadline() const {
-    return std::min(updates_.next_deadline(),
-                    delayed_.empty() ? base::kNever : due_.begin()->first);
-  }
   // Ends the streams of clients, because this server does not serve. The state may be lent.
   void EndAll();
   // Returns true if a stream was written to since the last call.
@@ -66,14 +53,8 @@ class WatchOutboxes : public watch::Streams::Sink {
     bool is_internal = false;
   };
 
-  void OpenNow(const io::WatchOpen& open);
-  void OpenDelayed();
-  void SendInitial(const io::WatchOpen& open);
-
   Context& ctx_;
   absl::flat_hash_map<model::StreamId, Outbox> outboxes_;
-  absl::btree_map<model::StreamId, std::pair<base::Instant, io::WatchOpen>> delayed_;
-  absl::btree_set<std::pair<base::Instant, model::StreamId>> due_;  // of delayed_
   WatchUpdates updates_;  // has the Outboxes of multiplexed streams
   bool wrote_streams_ = false;
 };

@@ -131,7 +131,8 @@ void WatchUpdates::AddWatch(model::StreamId id, Client& client, io::WatchUpdate:
   ctx_.budget.Spend(add.targets.size());
   if (add.refused == nullptr && !Enter(id, client, add)) return;
   if (add.refused == nullptr && add.send_initial) {
-    model::Error error = streams.CheckWatch(id, add.targets, add.start_revision, add.send_initial);
+    model::Error error = streams.CheckWatch(id, add.targets, add.start_revision);
+    if (error.ok()) error = streams.CheckQuota(id, add.targets);
     if (error.ok()) return SendInitial(id, client, std::move(add));
     add.refused = std::make_shared<model::Error>(std::move(error));
   }
@@ -157,16 +158,17 @@ void WatchUpdates::SendInitial(model::StreamId id, Client& client, io::WatchUpda
   std::optional<model::WalkResult> all = initial.FromMemory(ctx_.state.machine());
   ctx_.budget.Spend(model::kWalkInTurnNodesMax);
   if (all) {
-    if (!all->nodes.empty()) Write(id, model::WatchInitial{add.watch, *std::move(all)});
+    if (!all->nodes.empty())
+      Write(id, model::WatchInitial{add.watch, *std::move(all), ctx_.state.applied()});
     return ctx_.state.streams().AddWatch(id, add.watch, std::move(add.targets), {});
   }
-  const auto try_write = [outbox = client.outbox, watch = add.watch](model::Revision,
+  const auto try_write = [outbox = client.outbox, watch = add.watch](model::Revision revision,
                                                                      model::WalkResult part) {
-    return outbox->TryWrite(model::WatchInitial{watch, std::move(part)});
+    return outbox->TryWrite(model::WatchInitial{watch, std::move(part), revision});
   };
   const auto finish = [outbox = client.outbox, watch = add.watch, id, post = ctx_.adapters.post](
                           model::Revision revision, model::WalkResult rest) {
-    if (!rest.nodes.empty()) outbox->Write(model::WatchInitial{watch, std::move(rest)});
+    if (!rest.nodes.empty()) outbox->Write(model::WatchInitial{watch, std::move(rest), revision});
     post(io::InitialSent{id, revision});
   };
   const auto abort = [id, post = ctx_.adapters.post](model::Error error) {

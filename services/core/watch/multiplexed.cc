@@ -12,13 +12,14 @@
 namespace pando::watch {
 
 model::Error Streams::AddMultiplexed(model::StreamId id, model::SessionId session,
-                                     std::vector<model::Identity> identities) {
+                                     std::vector<model::Identity> identities,
+                                     bool lags_until_started) {
   if (model::Error error = CheckRoomForStream(); !error.ok()) return error;
   Stream& stream = NewStream(id, session, std::move(identities), /*is_internal=*/false);
   stream.multiplexing = std::make_unique<Multiplexing>(limits_.matches_per_revision_max);
   if (session) multiplexed_.emplace(session, id);
   Advance(stream, applied_);
-  SetPhase(stream, Phase::kLive);
+  if (!lags_until_started) SetPhase(stream, Phase::kLive);
   return {};
 }
 
@@ -28,9 +29,8 @@ bool Streams::HasWatch(model::StreamId stream, model::WatchId watch) const {
 
 model::Error Streams::CheckWatch(model::StreamId stream,
                                  const std::vector<model::WatchTarget>& targets,
-                                 model::Revision start_revision, bool send_initial) const {
-  if (model::Error error =
-          Check(streams_.at(stream)->identities, targets, start_revision, send_initial);
+                                 model::Revision start_revision) const {
+  if (model::Error error = Check(streams_.at(stream)->identities, targets, start_revision);
       !error.ok())
     return error;
   size_t path_bytes = index_.path_bytes();
@@ -48,7 +48,7 @@ void Streams::AddWatch(model::StreamId id, model::WatchId watch,
                        std::vector<model::WatchTarget> targets, model::Revision start_revision) {
   Stream& stream = *streams_.at(id);
   const std::optional<Multiplexing::Loss>& loss = stream.multiplexing->loss;
-  model::Error error = CheckWatch(id, targets, start_revision, /*send_initial=*/false);
+  model::Error error = CheckWatch(id, targets, start_revision);
   if (error.ok() && loss && start_revision && start_revision < loss->error->oldest) {
     error = *loss->error;
   }
@@ -60,6 +60,7 @@ void Streams::AddWatch(model::StreamId id, model::WatchId watch,
     return;
   }
   const model::Revision after = start_revision ? start_revision - 1 : applied_;
+  if (stream.phase == Phase::kInitial) SetPhase(stream, Phase::kLive);
   if (stream.phase == Phase::kLive) Advance(stream, applied_);
   if (after < stream.cursor) Rewind(stream, after);
   NewWatch(stream, watch, std::move(targets)).after = after;

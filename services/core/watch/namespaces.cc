@@ -36,6 +36,17 @@ model::Error Streams::Reserve(const std::vector<model::WatchTarget>& targets, bo
   return {};
 }
 
+model::Error Streams::CheckQuota(model::StreamId stream,
+                                 const std::vector<model::WatchTarget>& targets) {
+  model::Error error = Reserve(targets, acl::IsSuper(streams_.at(stream)->identities));
+  if (!error.ok()) return error;
+  for (const model::WatchTarget& target : targets) {
+    if (const model::Namespace* space = namespaces_->Of(target.path))
+      sink_->AddWatches(space->id, -1);
+  }
+  return {};
+}
+
 void Streams::Tally(const Stream& stream, Watch::Target* target) {
   const model::Namespace* space = namespaces_->Of(target->watch.path);
   target->space = space == nullptr ? model::NamespaceId() : space->id;

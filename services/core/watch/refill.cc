@@ -49,7 +49,7 @@ void Streams::Restart(model::Revision revision) {
   chunk_ = {};
   std::vector<Stream*> cut_off;
   for (const auto& [id, stream] : streams_) {
-    // A stream in kInitial continues; when its initial state has been sent, it ends with COMPACTED.
+    // A stream in kInitial has no watch that could lose anything.
     if (stream->phase != Phase::kInitial && stream->cursor < revision) {
       cut_off.push_back(stream.get());
     }

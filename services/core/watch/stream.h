@@ -23,8 +23,8 @@ namespace pando::watch {
 // The states of a stream. All except kLive are lagging: nothing is buffered for the stream, and its
 // cursor does not advance with the applied revision.
 //
-//    Add                   → initial; live if it starts now or in the future; queued or reading
-//    initial, InitialDone  → queued or reading
+//    Add                   → live if it starts now or in the future; queued or reading
+//    AddMultiplexed        → live, or initial until the first AddWatch
 //    live, write refused   → blocked           the Outbox is full
 //    live, AddWatch        → queued or reading if the watch starts in the past
 //    live, SetNamespaces   → queued            if it is multiplexed and has to be reviewed
@@ -32,7 +32,7 @@ namespace pando::watch {
 //    reading               → queued or reading; blocked if refused; ended if compacted
 //    queued                → live at the applied revision; blocked if refused
 enum class Phase : uint8_t {
-  kInitial,  // the state of its targets is being sent
+  kInitial,  // it waits for its first watch
   kLive,     // written to as revisions are published; its start may be in the future
   kBlocked,  // its Outbox refused a write; waits for Drained
   kQueued,   // will be refilled from the window

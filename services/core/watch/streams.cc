@@ -64,14 +64,11 @@ model::Error Streams::CheckRoomForStream() const {
 
 model::Error Streams::Check(const std::vector<model::Identity>& identities,
                             const std::vector<model::WatchTarget>& targets,
-                            model::Revision start_revision, bool send_initial) const {
+                            model::Revision start_revision) const {
   if (targets.empty()) return InvalidArgument("a watch needs at least one target");
   if (targets.size() > model::kTargetsPerStreamMax) {
     return InvalidArgument(
         absl::StrCat("a watch has at most ", model::kTargetsPerStreamMax, " targets"));
-  }
-  if (send_initial && start_revision) {
-    return InvalidArgument("send_initial cannot be combined with a start revision");
   }
   for (const model::WatchTarget& target : targets) {
     if (const absl::Status status = model::ValidatePath(target.path); !status.ok()) {
@@ -152,8 +149,7 @@ void Streams::Uncount(Stream& stream, size_t targets) {
 
 model::Error Streams::Add(Open open) {
   model::Error error = CheckRoomForStream();
-  if (error.ok())
-    error = Check(open.identities, open.targets, open.start_revision, open.send_initial);
+  if (error.ok()) error = Check(open.identities, open.targets, open.start_revision);
   if (!namespaces_->empty() && error.ok() && !open.is_internal) {
     error = Reserve(open.targets, open.ignores_acls || acl::IsSuper(open.identities));
   }
@@ -162,7 +158,6 @@ model::Error Streams::Add(Open open) {
   stream.ignores_acls = open.ignores_acls;
   NewWatch(stream, {}, std::move(open.targets));
 
-  if (open.send_initial) return {};
   if (!open.start_revision) {
     Advance(stream, applied_);
     BecomeLive(stream);
@@ -186,16 +181,6 @@ void Streams::Close(model::StreamId id) {
     RemoveFromSession(ended->second);
     ended_.erase(ended);
   }
-}
-
-void Streams::InitialDone(model::StreamId id, model::Revision revision) {
-  CHECK(revision <= applied_);
-  Stream* stream = Find(id);
-  if (stream == nullptr) return;
-  CHECK(stream->phase == Phase::kInitial);
-  Advance(*stream, revision);
-  stream->last_sent = revision;
-  ScheduleRefill(*stream);
 }
 
 void Streams::Shutdown() {

@@ -93,7 +93,6 @@ class Streams {
     std::vector<model::Identity> identities;
     std::vector<model::WatchTarget> targets;
     model::Revision start_revision;  // inclusive; none: from the next change on
-    bool send_initial = false;       // nothing is written before InitialDone
     bool is_internal = false;   // used by the server itself; size() and targets() do not count it
     bool ignores_acls = false;  // io::WatchOpen
   };
@@ -107,7 +106,7 @@ class Streams {
   ~Streams();
 
   // Adds a stream. On an error the stream is not added: INVALID_PATH; INVALID_ARGUMENT for no
-  // target, more than kTargetsPerStreamMax, or send_initial with a start revision; OVERLOADED;
+  // target or more than kTargetsPerStreamMax; OVERLOADED;
   // COMPACTED with Error.oldest. A stream with a start in the future waits for it. A stream without
   // a start gets a progress mark at once. QUOTA_EXCEEDED for a namespace's limit of watches.
   // REQUIRES, as does AddWatch: the client is a member of the namespaces of the targets.
@@ -118,11 +117,15 @@ class Streams {
 
   // Adds a multiplexed stream without watches, and writes nothing yet. Errors: OVERLOADED.
   [[nodiscard]] model::Error AddMultiplexed(model::StreamId stream, model::SessionId session,
-                                            std::vector<model::Identity> identities);
+                                            std::vector<model::Identity> identities,
+                                            bool lags_until_started = false);
   // Returns the error with which AddWatch would refuse a watch: those of Add.
   [[nodiscard]] model::Error CheckWatch(model::StreamId stream,
                                         const std::vector<model::WatchTarget>& targets,
-                                        model::Revision start_revision, bool send_initial) const;
+                                        model::Revision start_revision) const;
+  // Returns QUOTA_EXCEEDED if a namespace cannot have these targets as well.
+  [[nodiscard]] model::Error CheckQuota(model::StreamId stream,
+                                        const std::vector<model::WatchTarget>& targets);
   // The next six REQUIRE a multiplexed stream that has neither ended nor been closed. They write
   // to a full Outbox too, so the caller must wait for room.
   bool HasWatch(model::StreamId stream, model::WatchId watch) const;
@@ -153,9 +156,6 @@ class Streams {
   // The stream's Outbox may have space again. Only a hint: superfluous calls and unknown streams
   // are ignored.
   void Drained(model::StreamId stream);
-  // The initial state was sent, as of `revision`; the stream continues after it. Unknown streams
-  // are ignored.
-  void InitialDone(model::StreamId stream, model::Revision revision);
 
   // Answers Sink::ReadChanges with all changes in [from, through]; with none if `through` is below
   // `from`.
@@ -218,8 +218,8 @@ class Streams {
   // streams.cc: the life cycle of a stream
   model::Error CheckRoomForStream() const;
   model::Error Check(const std::vector<model::Identity>& identities,
-                     const std::vector<model::WatchTarget>& targets, model::Revision start_revision,
-                     bool send_initial) const;
+                     const std::vector<model::WatchTarget>& targets,
+                     model::Revision start_revision) const;
   Stream& NewStream(model::StreamId id, model::SessionId session,
                     std::vector<model::Identity> identities, bool is_internal);
   Watch& NewWatch(Stream& stream, model::WatchId id, std::vector<model::WatchTarget> targets);

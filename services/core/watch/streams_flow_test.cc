@@ -279,11 +279,10 @@ TEST_F(StreamsTest, StreamsEndIfNoLeaderWasEverKnown) {
 
 TEST_F(StreamsTest, ShutdownEndsAllStreamsWithOk) {
   Watch(kOne, {Node("/a")});
-  WatchInitial(kTwo, {Node("/a")});
+  WatchInitial(kTwo);
   streams_->Shutdown();
   EXPECT_THAT(Take(kOne), ElementsAre("end OK"));
   EXPECT_THAT(Take(kTwo), ElementsAre("end OK"));
-  streams_->InitialDone(kTwo, Revision(10));
   ASSERT_TRUE(Add(kThree, {Node("/a")}).ok());
   EXPECT_LE(streams_->NextDeadline(), now_);
   Tick();
@@ -349,10 +348,10 @@ TEST_F(StreamsTest, DueRevisionIsAppliedWhileStreamLags) {
 }
 
 TEST_F(StreamsTest, DueRevisionIsAppliedDuringInitialState) {
-  WatchInitial(kOne, {Node("/a")});
+  WatchInitial(kOne);
   Publish(11, {Set("/c")});
   EXPECT_EQ(streams_->ReplyBarrier(kSession), Revision(11));
-  streams_->InitialDone(kOne, Revision(11));
+  streams_->AddWatch(kOne, model::WatchId(1), {Node("/a")}, Revision(12));
   Tick();
   EXPECT_EQ(streams_->ReplyBarrier(kSession), Revision());
 }
@@ -396,15 +395,6 @@ TEST_F(StreamsTest, InvalidRequestIsRefusedWithReason) {
   const model::Error bad_path = Add(kOne, {Node("/a"), Node("/a/")});
   EXPECT_EQ(bad_path.reason, Reason::kInvalidPath);
   EXPECT_EQ(bad_path.path, "/a/");
-  EXPECT_EQ(streams_
-                ->Add({.id = kOne,
-                       .session = {},
-                       .identities = {},
-                       .targets = {Node("/a")},
-                       .start_revision = Revision(11),
-                       .send_initial = true})
-                .reason,
-            Reason::kInvalidArgument);
   EXPECT_EQ(streams_->size(), 0u);
   EXPECT_EQ(streams_->targets(), 0u);
   EXPECT_EQ(streams_->ReplyBarrier(kSession), Revision());

@@ -48,7 +48,6 @@ struct Tally {
   size_t refused_starts = 0;
   size_t ended_by_once = 0;
   size_t no_leader = 0;
-  size_t initial = 0;
   size_t to_the_end = 0;
   size_t rewinds = 0;
   size_t shared_events = 0;  // for several watches of a stream
@@ -108,7 +107,6 @@ class World : public Streams::Sink {
   bool TryWrite(StreamId id, StreamBatch batch) override {
     Client& client = clients_.at(id);
     EXPECT_TRUE(client.open()) << id;
-    EXPECT_TRUE(client.start) << id << " was written to before its initial state was sent";
     EXPECT_FALSE(client.refused) << id << " was written to before it drained";
     if (client.room == 0 || rng_.Chance(random_refusals_)) {
       client.refused = client.may_lag = true;
@@ -296,10 +294,8 @@ class World : public Streams::Sink {
         streams_->Close(client->id);
         client->closed = true;
       }
-    } else if (dice < 72) {
-      Drain(Pick());
     } else if (dice < 76) {
-      FinishInitial(Pick());
+      Drain(Pick());
     } else if (dice < 78) {
       if (leaderless_ends_) SetLeader(rng_.Chance(500));
     } else {
@@ -365,8 +361,7 @@ class World : public Streams::Sink {
                               .with_data = rng_.Chance(400),
                               .once = all_once || rng_.Chance(200)});
     }
-    open.send_initial = rng_.Chance(250);
-    if (!open.send_initial && rng_.Chance(700)) {
+    if (rng_.Chance(700)) {
       open.start_revision = Revision(rng_.Between(1, applied_.value() + 5));
     }
     return open;
@@ -381,10 +376,8 @@ class World : public Streams::Sink {
     client.targets = open.targets;
     client.opened_at = applied_;
     client.room = rng_.Below(6);
-    if (!open.send_initial) {
-      client.start = open.start_revision ? open.start_revision : applied_ + 1;
-    }
-    client.may_lag = open.send_initial || client.start <= applied_;
+    client.start = open.start_revision ? open.start_revision : applied_ + 1;
+    client.may_lag = client.start <= applied_;
     const Revision start = client.start;
     const model::Error error = streams_->Add(std::move(open));
     if (error.ok()) return;
@@ -461,22 +454,11 @@ class World : public Streams::Sink {
     streams_->Drained(client->id);
   }
 
-  void FinishInitial(Client* client) {
-    if (client == nullptr || client->start) return;
-    const Revision state(rng_.Between(client->opened_at.value(), applied_.value()));
-    client->start = state + 1;
-    ++tally_->initial;
-    streams_->InitialDone(client->id, state);
-  }
-
   // Removes all obstacles. Every stream must then reach the applied revision, with no more ticks
   // than NextDeadline asks for.
   void Quiesce() {
     random_refusals_ = 0;
     SetLeader(true);
-    for (auto& [id, client] : clients_) {
-      if (client.open()) FinishInitial(&client);
-    }
     bool busy = true;
     for (int round = 0; busy && round < 10'000; ++round) {
       busy = reading_ || streams_->NextDeadline() <= now_;
@@ -654,7 +636,6 @@ TEST(StreamsRandomTest, EveryStreamGetsExactlyItsChanges) {
   EXPECT_GT(tally.refused_starts, 600u);
   EXPECT_GT(tally.ended_by_once, 100u);
   EXPECT_GT(tally.no_leader, 10u);
-  EXPECT_GT(tally.initial, 500u);
   EXPECT_GT(tally.to_the_end, 1'000u);
 }
 

@@ -267,40 +267,6 @@ TEST_F(StreamsTest, EmptyLogReadEndsTheStream) {
   EXPECT_THAT(Take(kOne), ElementsAre("end COMPACTED 11"));
 }
 
-// --- send_initial -----------------------------------------------------------------------------
-
-TEST_F(StreamsTest, InitialStateIsFollowedByLaterChanges) {
-  WatchInitial(kOne, {Node("/a")});
-  for (uint64_t r = 11; r <= 13; ++r) Publish(r, {Set("/a")});
-  Wait(seconds(2));
-  EXPECT_THAT(Take(kOne), IsEmpty());
-  streams_->InitialDone(kOne, Revision(11));
-  Tick();
-  EXPECT_THAT(Take(kOne), ElementsAre("12 data /a", "13 data /a"));
-  Publish(14, {Set("/a")});
-  EXPECT_THAT(Take(kOne), ElementsAre("14 data /a"));
-}
-
-TEST_F(StreamsTest, CurrentInitialStateNeedsNoMark) {
-  WatchInitial(kOne, {Node("/a")});
-  streams_->InitialDone(kOne, Revision(10));
-  Tick();
-  Wait(seconds(2));
-  EXPECT_THAT(Take(kOne), IsEmpty());
-  Publish(11, {Set("/a")});
-  EXPECT_THAT(Take(kOne), ElementsAre("11 data /a"));
-}
-
-TEST_F(StreamsTest, StreamEndsIfInitialStateTakesTooLong) {
-  Restart({.window_bytes_max = 0});
-  WatchInitial(kOne, {Node("/a")});
-  for (uint64_t r = 11; r <= 13; ++r) Publish(r, {Set("/a")});
-  streams_->Stored(Revision(13), Revision(13));
-  streams_->InitialDone(kOne, Revision(11));
-  Tick();
-  EXPECT_THAT(Take(kOne), ElementsAre("end COMPACTED 13"));
-}
-
 TEST_F(StreamsTest, StreamsCatchingUpDoNotInterfere) {
   // Both are refilled from the same batches and found in the same list of targets.
   ASSERT_TRUE(Add(kOne, {Node("/a")}, Revision(6)).ok());

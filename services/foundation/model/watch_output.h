@@ -37,6 +37,7 @@ struct WatchEvents {
 struct WatchInitial {
   WatchId watch;
   WalkResult part;
+  Revision revision;
 };
 
 // Returns the memory that an Outbox is charged for a part of an initial state.

@@ -19,8 +19,6 @@ namespace {
 using asio::ip::tcp;
 using Refusal = net::Refusals::Reason;
 
-// How long a full port without trials waits for a four-letter word.
-constexpr base::Duration kWithoutSlotTimeout = std::chrono::seconds(1);
 // Keepalive probes begin after this long without traffic.
 constexpr int kKeepaliveIdleS = 60;
 constexpr int kKeepaliveIntervalS = 10;
@@ -79,88 +77,53 @@ void Clients::Close() {
 void Clients::Accept(Port* port, tcp::socket accepted) {
   std::string caller = net::RemoteAddress(accepted);
   if (caller.empty()) return;
-  std::string host = base::SplitHostPort(caller).host;
-  net::ConnectionLimit::Slot slot = MakeRoom(host);
-  if (clients_.empty()) events_.on_first();
-  EnableKeepalive(accepted.native_handle());
   const WatcherId id(state_->NextId());
   const base::Instant now = options_.now();
-  if (slot != nullptr) {
-    awaiting_handshake_.insert(id);
-  } else if (!trials_.enabled()) {
-    without_slot_.insert(id);
-    alarms_.RingBy(id, now + kWithoutSlotTimeout);
-  }
+  frontend::Permit permit = gate_.Accept(id, base::SplitHostPort(caller).host, now);
+  if (clients_.empty()) events_.on_first();
+  EnableKeepalive(accepted.native_handle());
   Client* const client = clients_.emplace(id, std::make_unique<Client>()).first->second.get();
-  client->connection = MakeConnection(
-      id, {&options_.connections, &options_.administrators, std::move(host), std::move(slot)});
+  client->provisional = !permit.has_slot();
+  client->connection = MakeConnection(id, std::move(permit));
   client->port = port;
   client->socket = port->make_socket(std::move(accepted));
   client->caller = std::move(caller);
   client->established = options_.wall_now();
   ++port->open;
   ++accepted_;
-  UpdateTrial(client, now);
-  port->listener->Hold(trials_.Pause(options_.connections, now));
+  port->listener->Hold(gate_.Pause(now));
   client->socket->Start(EventsOf(id));
 }
 
-// Drops the oldest connection that has sent nothing: such connections must not keep others out.
-net::ConnectionLimit::Slot Clients::MakeRoom(const std::string& host) {
-  const net::ConnectionLimit& limit = options_.connections;
-  if (net::ConnectionLimit::Slot slot = limit.TryAcquire(host)) return slot;
-  // With trials, it could be an administrator's that has only just come.
-  const base::Duration grace = trials_.enabled() ? net::Trials::kGrace : base::Duration(0);
-  if (!awaiting_handshake_.empty() && !limit.IsAtLimit(host)) {
-    const WatcherId oldest = *awaiting_handshake_.begin();
-    if (options_.now() - Find(oldest)->connection->began() >= grace) {
-      Disconnect(oldest, Refusal::kCrowded, limit.WhyFull());
-      if (net::ConnectionLimit::Slot slot = limit.TryAcquire(host)) return slot;
-    }
-  }
-  if (without_slot_.size() >= net::kOverflowConnectionsMax) EndWithoutSlot(*without_slot_.begin());
-  return {};
+void Clients::UpdateProvisional(Client* client, base::Instant now) {
+  const Connection& connection = *client->connection;
+  client->provisional = connection.provisional();
+  if (!client->provisional) return gate_.EndProvisional(connection.id());
+  gate_.BeginProvisional(connection.id(), connection.address(), now);
 }
 
-void Clients::EndWithoutSlot(WatcherId id) {
-  const std::string& host = Find(id)->connection->admission()->host();
-  Disconnect(id, Refusal::kCrowded, options_.connections.WhyFull(host));
-}
-
-void Clients::OnAlarm(WatcherId id) {
-  if (without_slot_.contains(id)) return EndWithoutSlot(id);
-  Pump(id);
-}
-
-void Clients::UpdateTrial(Client* client, base::Instant now) {
-  Connection& connection = *client->connection;
-  if (!trials_.enabled() || client->on_trial == connection.on_trial()) return;
-  client->on_trial = connection.on_trial();
-  const uint64_t id = connection.id().value();
-  if (!client->on_trial) {
-    trials_.End(id);
-  } else if (const auto displaced = trials_.Begin(id, connection.admission()->host(), now)) {
-    EndTrial(WatcherId(*displaced));
-  }
-}
-
-void Clients::EndTrial(WatcherId id) {
+void Clients::Evict(WatcherId id, frontend::Gate::Eviction eviction) {
   Client* const client = Find(id);
-  client->on_trial = false;
-  std::string why = client->connection->WhyOnTrial();
-  if (why.empty()) {
-    if (client->connection->awaiting_handshake()) awaiting_handshake_.insert(id);
+  Connection& connection = *client->connection;
+  client->provisional = false;
+  if (eviction == frontend::Gate::Eviction::kSilent) {
+    Refuse(client, Refusal::kSilent, "it did not ask for a session in time");
+  } else if (eviction == frontend::Gate::Eviction::kSlotNeeded) {
+    Refuse(client, Refusal::kCrowded, options_.connections.WhyFull());
+  } else if (std::string why = connection.WhyProvisional(); !why.empty()) {
+    connection.EndAtLimit(std::move(why));
+  } else {
+    // A slot has become free, so the connection stays.
+    if (connection.awaiting_handshake()) gate_.BeginSilence(id, connection.began());
     return;
   }
-  client->connection->EndAtLimit(std::move(why));
   Remove(id);
 }
 
-std::unique_ptr<Connection> Clients::MakeConnection(WatcherId id, Admission admission) {
+std::unique_ptr<Connection> Clients::MakeConnection(WatcherId id, frontend::Permit permit) {
   Connection::Options options;
-  options.identities = {acl::kAnyone, {acl::kIpScheme, admission.host()}};
-  options.super_digest = options_.super_digest;
-  options.digest_algorithm = options_.digest_algorithm;
+  options.identities = {acl::kAnyone, {acl::kIpScheme, permit.host()}};
+  options.access = &options_.access;
   options.frame_bytes_max = frame_bytes_max_;
   options.reply_bytes_max = std::min(options_.reply_bytes_max, replies_.bytes_max());
   options.reconfig = options_.reconfig;
@@ -170,9 +133,8 @@ std::unique_ptr<Connection> Clients::MakeConnection(WatcherId id, Admission admi
   options.timeout_ms_min = options_.session_timeout_min / std::chrono::milliseconds(1);
   options.timeout_ms_max = options_.session_timeout_max / std::chrono::milliseconds(1);
   options.sasl = sasl_ != nullptr;
-  options.required_schemes = options_.required_schemes;
   Host* const host = this;
-  return std::make_unique<Connection>(id, std::move(options), state_, host, std::move(admission));
+  return std::make_unique<Connection>(id, std::move(options), state_, host, std::move(permit));
 }
 
 }  // namespace pando::zookeeper

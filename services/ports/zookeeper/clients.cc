@@ -62,8 +62,9 @@ Clients::Clients(asio::io_context* context, const Options* options, io::Inbox* i
       tls_sockets_(options_.material, tls::MakeServerContext),
       frames_(model::BufferBytesMax(kLargeFramesBytesMax, options_.tree_bytes_max)),
       replies_(model::BufferBytesMax(kLargeRepliesBytesMax, options_.tree_bytes_max)),
-      alarms_(context, options_.now, [this](WatcherId id) { OnAlarm(id); }),
-      trials_(options_.connections.clients().trials),
+      alarms_(context, options_.now, [this](WatcherId id) { Pump(id); }),
+      gate_(&options_.connections, frontend::Gate::kGrace,
+            [this](WatcherId id, auto why) { Evict(id, why); }),
       sweep_(*context) {
   plain_.make_socket = net::MakePlainSocket;
   secure_.make_socket = [this](tcp::socket socket) { return tls_sockets_.Make(std::move(socket)); };
@@ -125,11 +126,6 @@ void Clients::Refuse(Client* client, Refusal reason, const std::string& why) {
   client->port->refusals->Record(reason, client->caller, why);
 }
 
-void Clients::Disconnect(WatcherId id, Refusal reason, const std::string& why) {
-  Refuse(Find(id), reason, why);
-  Remove(id);
-}
-
 // --- Input and output -------------------------------------------------------------------------
 
 bool Clients::Consume(Client* client) {
@@ -145,12 +141,12 @@ bool Clients::Consume(Client* client) {
     }
     if (const std::optional<Word> word = WordOf(*input)) {
       connection.OnFourLetterWord();
-      awaiting_handshake_.erase(connection.id());
+      gate_.EndSilence(connection.id());
       events_.on_word(connection.id(), *word);
       return true;
     }
-    if (input->size() >= kWordBytes && connection.on_trial() && !trials_.enabled()) {
-      connection.EndAtLimit(options_.connections.WhyFull(connection.admission()->host()));
+    if (input->size() >= kWordBytes && connection.provisional() && !gate_.has_reserve()) {
+      connection.EndAtLimit(options_.connections.WhyFull(connection.address()));
     } else if (input->size() >= kWordBytes && !events_.accepts_sessions()) {
       connection.Abort(kUnavailable);
     }
@@ -166,7 +162,7 @@ bool Clients::Consume(Client* client) {
       sasl_->Submit(connection.id(), *std::move(token));
     }
   }
-  if (!connection.awaiting_handshake()) awaiting_handshake_.erase(connection.id());
+  if (!connection.awaiting_handshake()) gate_.EndSilence(connection.id());
   return taken > 0;
 }
 
@@ -203,7 +199,7 @@ void Clients::Pump(WatcherId id) {
     PostAside(Aside::kRenewal, id, *std::move(renewal));
   }
   if (connection.has_side_request()) PostSideRequests(&connection, now);
-  if (connection.on_trial() != client->on_trial) UpdateTrial(client, now);
+  if (connection.provisional() != client->provisional) UpdateProvisional(client, now);
   alarms_.RingBy(id, connection.NextCheck());
 }
 
@@ -240,7 +236,7 @@ void Clients::ResumePaused() {
     if (Client* client = Find(id)) client->connection->SetPaused(false);
     Pump(id);
   };
-  while (!paused_.empty() && state_->bytes_in_flight < Connection::kPortBytesInFlightMax) {
+  while (!paused_.empty() && state_->in_flight.bytes < frontend::RequestWindow::kPortBytesMax) {
     const WatcherId id = paused_.front();
     paused_.pop_front();
     resume(id);
@@ -266,16 +262,15 @@ void Clients::Remove(WatcherId id) {
   const std::unique_ptr<Client> client = std::move(found->second);
   clients_.erase(found);
   if (clients_.empty()) events_.on_none();
-  awaiting_handshake_.erase(id);
+  gate_.EndSilence(id);
   --client->port->open;
-  without_slot_.erase(id);
   alarms_.Cancel(id);
   frames_.Release(id);
   if (client->large_bytes > 0) replies_.Set(id, 0);
   if (sasl_ != nullptr) sasl_->Forget(id);
   ScheduleResume();
   Connection& connection = *client->connection;
-  if (client->on_trial) trials_.End(id.value());
+  if (client->provisional) gate_.EndProvisional(id);
   if (connection.over_limit()) {
     Refuse(client.get(), Refusal::kCrowded, connection.why());
   } else if (!connection.why().empty()) {
@@ -483,9 +478,8 @@ void Clients::ScheduleSweep() {
 }
 
 void Clients::Sweep() {
-  ExpireSessionless();
   const base::Instant now = options_.now();
-  while (const std::optional<uint64_t> id = trials_.TakeExpired(now)) EndTrial(WatcherId(*id));
+  gate_.Expire(now);
   for (auto& [id, client] : clients_) {
     Connection& connection = *client->connection;
     const bool late = now - connection.began() > kHandshakeTimeout;
@@ -519,14 +513,6 @@ bool Clients::IsSilent(Client* client) {
 bool Clients::BlocksLargeFrames(const Client& client, base::Instant now) const {
   return frames_.has_waiting() && client.socket->reading() &&
          frames_.GrantedAt(client.connection->id()) < now - kLargeFrameTimeout;
-}
-
-void Clients::ExpireSessionless() {
-  while (!awaiting_handshake_.empty()) {
-    const WatcherId oldest = *awaiting_handshake_.begin();
-    if (options_.now() - Find(oldest)->connection->began() <= kHandshakeTimeout) return;
-    Disconnect(oldest, Refusal::kSilent, "it did not ask for a session in time");
-  }
 }
 
 }  // namespace pando::zookeeper

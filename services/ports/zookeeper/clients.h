@@ -16,31 +16,29 @@
 #include <string>
 #include <vector>
 
-#include "absl/container/btree_set.h"
 #include "absl/container/flat_hash_map.h"
 #include "base/log.h"
 #include "base/status.h"
 #include "base/time.h"
+#include "frontend/connection_limit.h"
+#include "frontend/fan_out_pace.h"
+#include "frontend/gate.h"
+#include "frontend/receive_budget.h"
+#include "frontend/unread_budget.h"
 #include "io/client.h"
-#include "io/fan_out_pace.h"
 #include "io/inbox.h"
 #include "model/inspection.h"
-#include "net/connection_limit.h"
 #include "net/listener.h"
 #include "net/refusals.h"
 #include "net/socket.h"
 #include "net/tls_socket.h"
-#include "net/trials.h"
-#include "zookeeper/admission.h"
 #include "zookeeper/alarms.h"
 #include "zookeeper/connection.h"
 #include "zookeeper/deferred_events.h"
 #include "zookeeper/four_letter.h"
-#include "zookeeper/frame_budget.h"
 #include "zookeeper/options.h"
 #include "zookeeper/overview.h"
 #include "zookeeper/port_state.h"
-#include "zookeeper/reply_budget.h"
 #include "zookeeper/sasl_worker.h"
 
 namespace pando::zookeeper {
@@ -126,7 +124,7 @@ class Clients : private Host {
     std::unique_ptr<Connection> connection;
     std::string caller;  // address and port
     base::WallTime established;
-    bool on_trial = false;              // whether it is in trials_
+    bool provisional = false;           // whether gate_ counts it so
     bool refused = false;               // a refusal was counted and logged
     bool flush_scheduled = false;       // whether it is in flush_queue_
     bool fan_out_scheduled = false;     // whether it is in fan_out_queue_
@@ -149,14 +147,11 @@ class Clients : private Host {
 
   absl::Status Listen(const Options::Port& options, Port* port);
   void Accept(Port* port, asio::ip::tcp::socket accepted);
-  // Returns a slot for a new connection, or null if there is none.
-  net::ConnectionLimit::Slot MakeRoom(const std::string& host);
-  void EndWithoutSlot(WatcherId id);
-  // Begins or ends the trial of a connection, as that needs it. May remove another client.
-  void UpdateTrial(Client* client, base::Instant now);
-  // For a connection that trials_ has dropped.
-  void EndTrial(WatcherId id);
-  std::unique_ptr<Connection> MakeConnection(WatcherId id, Admission admission);
+  // Tells the gate that a connection has become provisional, or is so no longer. This may remove
+  // another client.
+  void UpdateProvisional(Client* client, base::Instant now);
+  void Evict(WatcherId id, frontend::Gate::Eviction eviction);
+  std::unique_ptr<Connection> MakeConnection(WatcherId id, frontend::Permit permit);
   void PostAside(Aside kind, WatcherId id, io::Request request);
   void PostSideRequests(Connection* connection, base::Instant now);
   void ExpireSession(model::SessionId session);
@@ -166,7 +161,6 @@ class Clients : private Host {
   Client* Find(WatcherId id);
   // Counts and logs the first reason only.
   void Refuse(Client* client, net::Refusals::Reason reason, const std::string& why);
-  void Disconnect(WatcherId id, net::Refusals::Reason reason, const std::string& why);
   void RetryPost(WatcherId id);
   // Handles a part of the input. Returns false if nothing could be consumed.
   bool Consume(Client* client);
@@ -179,7 +173,6 @@ class Clients : private Host {
   // Lets paused clients go on, in their order, as far as there is room.
   void ResumePaused();
   void ScheduleResume();
-  void OnAlarm(WatcherId id);
   void Remove(WatcherId id);
   void LogClosed(const std::string& caller, const std::string& why);
   // Makes the next Flush() handle the connection.
@@ -192,7 +185,6 @@ class Clients : private Host {
   void StartRound();
   void ScheduleSweep();
   void Sweep();
-  void ExpireSessionless();
   static bool IsSilent(Client* client);
   bool BlocksLargeFrames(const Client& client, base::Instant now) const;
   // Runs the core on this thread once all input is posted, so that one turn of the core handles
@@ -211,22 +203,19 @@ class Clients : private Host {
   Port secure_;
   absl::flat_hash_map<WatcherId, std::unique_ptr<Client>> clients_;
   absl::flat_hash_map<model::SessionId, Connection*> of_session_;
-  absl::btree_set<WatcherId> awaiting_handshake_;  // oldest first
-  // Without trials, these last only long enough for a four-letter word. Oldest first.
-  absl::btree_set<WatcherId> without_slot_;
-  FrameBudget frames_;
-  ReplyBudget replies_;
+  frontend::ReceiveBudget frames_;
+  frontend::UnreadBudget<WatcherId> replies_;
   std::unique_ptr<SaslWorker> sasl_;  // null without SASL, and before Start()
-  std::deque<WatcherId> paused_;      // by Connection::kPortBytesInFlightMax
+  std::deque<WatcherId> paused_;      // by frontend::RequestWindow::kPortBytesMax
   bool resume_scheduled_ = false;
   std::vector<io::Request> aside_;  // posted with the next inline run
   Alarms alarms_;
-  net::Trials trials_;
+  frontend::Gate gate_;
   std::vector<WatcherId> flush_queue_;
   std::deque<WatcherId> fan_out_queue_;
   bool fanning_out_ = false;  // a call of FanOut is scheduled
   DeferredEvents deferred_;
-  io::FanOutPace pace_;
+  frontend::FanOutPace pace_;
   size_t round_left_ = 0;  // the round ends after so many connections of fan_out_queue_
   bool round_scheduled_ = false;
   asio::steady_timer round_{*context_};

@@ -118,14 +118,14 @@ TEST_F(LoadedConnection, APingOvertakesOnlyARequestThatTakesLong) {
   EXPECT_EQ(early[0].zxid, 10);
   Answer(Node(5), 11);
   EXPECT_EQ(Receive().size(), 1u);
-  EXPECT_EQ(state_.bytes_in_flight, 0u);
+  EXPECT_EQ(state_.in_flight.bytes, 0u);
 }
 
 TEST_F(LoadedConnection, IsNotReadBeyondItsBytesInFlightButStaysAlive) {
   Open();
   size_t taken = 0;
   while (taken < 100 && Write(kWriteBytes)) ++taken;
-  EXPECT_EQ(taken, Connection::kBytesInFlightMax / kWriteBytes + 1);
+  EXPECT_EQ(taken, frontend::RequestWindow::kBytesMax / kWriteBytes + 1);
   for (int seconds = 5; seconds <= 100; seconds += 5) {
     AdvanceTo(seconds);
     Renew();
@@ -133,16 +133,16 @@ TEST_F(LoadedConnection, IsNotReadBeyondItsBytesInFlightButStaysAlive) {
   Answer(Node(5), 11);
   EXPECT_TRUE(Write(kWriteBytes));
   connection_.Abort({});
-  EXPECT_EQ(state_.bytes_in_flight, 0u);
+  EXPECT_EQ(state_.in_flight.bytes, 0u);
 }
 
 TEST_F(LoadedConnection, OnlySmallRequestsPassAFullPort) {
   Open();
-  state_.bytes_in_flight = Connection::kPortBytesInFlightMax;
+  state_.in_flight.bytes = frontend::RequestWindow::kPortBytesMax;
   EXPECT_TRUE(Write(100));
-  EXPECT_FALSE(Write(Connection::kReservedBytesInFlight));
+  EXPECT_FALSE(Write(frontend::RequestWindow::kReservedBytes));
   EXPECT_TRUE(connection_.paused());
-  state_.bytes_in_flight = Connection::kPortBytesInFlightMax - 1;
+  state_.in_flight.bytes = frontend::RequestWindow::kPortBytesMax - 1;
   connection_.SetPaused(false);
   EXPECT_TRUE(Write(kWriteBytes));
 }
@@ -152,9 +152,9 @@ TEST_F(LoadedConnection, AClientThatDoesNotReadTakesNoRoomFromOthers) {
   Get(1, "/a");
   ASSERT_TRUE(Write(kWriteBytes));
   connection_.OnCompletion({.tag = kId.value(), .reply = Node(5), .lane_full = true});
-  EXPECT_EQ(state_.bytes_in_flight, 0u);
+  EXPECT_EQ(state_.in_flight.bytes, 0u);
   ASSERT_TRUE(connection_.TakeDrained());
-  EXPECT_GT(state_.bytes_in_flight, kWriteBytes);
+  EXPECT_GT(state_.in_flight.bytes, kWriteBytes);
 }
 
 TEST_F(LoadedConnection, NeverReportsThatAWriteFailedForOverload) {
@@ -177,9 +177,9 @@ TEST_F(LoadedConnection, OnlyANewIdentityCountsTowardsTheLimit) {
 
 TEST_F(LoadedConnection, ALongMultiReadGoesToTheCoreInSlices) {
   Open();
-  constexpr size_t kParts = Connection::kPartsAtOnceMax + 1;
+  constexpr size_t kParts = RequestQueue::kPartsAtOnceMax + 1;
   Send(1, jute::MultiRead{std::vector<jute::Read>(kParts, {.path = "/a"})});
-  for (const size_t slice : {Connection::kPartsAtOnceMax, size_t{1}}) {
+  for (const size_t slice : {RequestQueue::kPartsAtOnceMax, size_t{1}}) {
     ASSERT_EQ(std::exchange(asked_, {}).size(), slice);
     EXPECT_EQ(connection_.wants_input(), slice == 1);
     for (size_t i = 0; i < slice; ++i) {
@@ -196,7 +196,7 @@ TEST_F(LoadedConnection, LargeIdentitiesMakeTheSlicesOfAMultiReadSmaller) {
     Authenticate("digest", absl::StrCat(i, std::string(1'000, 'u'), ":"));
   Receive();
   Send(1, jute::MultiRead{std::vector<jute::Read>(1'000, {.path = "/a"})});
-  EXPECT_LT(asked_.size(), Connection::kIdentityCopiesBytesMax / 32'000);
+  EXPECT_LT(asked_.size(), RequestQueue::kIdentityCopiesBytesMax / 32'000);
   EXPECT_FALSE(connection_.wants_input());
   while (!asked_.empty()) Answer(Node(5), 11);
   EXPECT_EQ(Receive().at(0).error, ErrorCode::kOk);

@@ -45,9 +45,9 @@ class RatedConnectionTest : public ConnectionTest {
 
 TEST_F(RatedConnectionTest, WaitingWritesTakeLittleRoomAndTheClientHearsFromTheServer) {
   WriteWhileRead("/rated/a");
-  EXPECT_EQ(state_.bytes_in_flight, 0u);
-  EXPECT_LT(state_.rated_bytes_in_flight.at(model::NamespaceId(1)),
-            Connection::kRatedBytesInFlightMax + 2'000);
+  EXPECT_EQ(state_.in_flight.bytes, 0u);
+  EXPECT_LT(state_.in_flight.rate_limited_bytes.at(model::NamespaceId(1)),
+            frontend::RequestWindow::kRateLimitedBytesMax + 2'000);
   for (int i = 0; i < 20; ++i) {
     const std::vector<Frame> frames = WaitAndRenew();
     ASSERT_EQ(frames.size(), 1u);
@@ -59,24 +59,25 @@ TEST_F(RatedConnectionTest, WaitingWritesTakeLittleRoomAndTheClientHearsFromTheS
 TEST_F(RatedConnectionTest, WritesBehindARatedOneStayInItsRoom) {
   Send(1, jute::SetData{"/rated/a", "small", -1});
   WriteWhileRead("/other");
-  EXPECT_EQ(state_.bytes_in_flight, 0u);
+  EXPECT_EQ(state_.in_flight.bytes, 0u);
 }
 
 TEST_F(RatedConnectionTest, AFullNamespaceUsesThePortsRoom) {
-  state_.rated_bytes_in_flight[model::NamespaceId(1)] = Connection::kNamespaceBytesInFlightMax;
+  state_.in_flight.rate_limited_bytes[model::NamespaceId(1)] =
+      frontend::RequestWindow::kTenantBytesMax;
   WriteWhileRead("/rated/a");
   EXPECT_FALSE(connection_.ended());
-  EXPECT_GE(state_.bytes_in_flight, Connection::kRatedBytesInFlightMax);
+  EXPECT_GE(state_.in_flight.bytes, frontend::RequestWindow::kRateLimitedBytesMax);
 }
 
 TEST_F(RatedConnectionTest, AnOutsiderTakesNoRoomOfANamespace) {
   WriteWhileRead("/closed/a");
-  EXPECT_TRUE(state_.rated_bytes_in_flight.empty());
+  EXPECT_TRUE(state_.in_flight.rate_limited_bytes.empty());
 }
 
 TEST_F(RatedConnectionTest, OtherWritesAreAsWithoutNamespaces) {
   WriteWhileRead("/other");
-  EXPECT_EQ(connection_.outstanding(), Connection::kOutstandingMax);
+  EXPECT_EQ(connection_.outstanding(), kOutstandingMax);
   EXPECT_TRUE(WaitAndRenew().empty());
 }
 

@@ -69,7 +69,7 @@ TEST_F(ConnectionTest, FullInboxPausesTheClient) {
 
 TEST_F(ConnectionTest, TooManyRequestsPauseTheClient) {
   Open();
-  for (size_t i = 0; i < Connection::kOutstandingMax; ++i) Get(1, "/a");
+  for (size_t i = 0; i < kOutstandingMax; ++i) Get(1, "/a");
   EXPECT_FALSE(connection_.wants_input());
   Answer(Node(5), 11);
   EXPECT_TRUE(connection_.wants_input());
@@ -78,7 +78,7 @@ TEST_F(ConnectionTest, TooManyRequestsPauseTheClient) {
 TEST_F(ConnectionTest, MultiReadPartsCountAsRequests) {
   Open();
   const jute::MultiRead ten = {std::vector<jute::Read>(10, {.path = "/a"})};
-  for (size_t i = 0; i < Connection::kOutstandingMax / 10; ++i) {
+  for (size_t i = 0; i < kOutstandingMax / 10; ++i) {
     EXPECT_TRUE(connection_.wants_input());
     Send(1, ten);
   }

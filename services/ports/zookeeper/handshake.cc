@@ -1,18 +1,18 @@
-// The handshake: how a connection gets its session.
-#include <algorithm>
+#include "zookeeper/handshake.h"
+
 #include <chrono>
-#include <iterator>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "acl/digest.h"
-#include "acl/permission.h"
-#include "acl/scheme.h"
 #include "acl/session_password.h"
-#include "jute/decode.h"
 #include "jute/encode.h"
 #include "model/zookeeper.h"
-#include "zookeeper/connection.h"
 #include "zookeeper/errors.h"
 
 namespace pando::zookeeper {
@@ -45,31 +45,39 @@ bool AllExist(const model::Reply& reply) {
 
 }  // namespace
 
-void Connection::Handshake(std::string_view payload) {
-  if (!jute::DecodeConnectRequest(payload, &connect_request_))
-    return Abort("its first bytes are neither a ZooKeeper handshake nor a four-letter word");
-  wants_session_ = true;
-  if (!OnNewIdentities()) return;
-  timeout_ms_ = std::clamp<int64_t>(connect_request_.timeout_ms, options_.timeout_ms_min,
-                                    options_.timeout_ms_max);
-  if (state_->read_only()) return HandshakeReadOnly();
-  if (!state_->prepared) return FindPredefinedNodes();
+Handshake::Handshake(ConnectionContext& ctx, jute::ConnectRequest request, bool exempt)
+    : ctx_(ctx),
+      request_(std::move(request)),
+      resumed_(static_cast<uint64_t>(request_.session_id)),
+      exempt_(exempt),
+      password_(resumed_ ? request_.password : ctx.port->random_bytes(jute::kPasswordBytes)),
+      grant_{.token_hash = acl::Sha256(password_),
+             .timeout_ms = std::clamp<int64_t>(request_.timeout_ms, ctx.options.timeout_ms_min,
+                                               ctx.options.timeout_ms_max),
+             .read_only = ctx.port->read_only()} {}
+
+void Handshake::Start() {
+  if (grant_.read_only) return StartReadOnly();
+  if (!ctx_.port->prepared) return FindPredefinedNodes();
   RequestSession();
+}
+
+void Handshake::Ask(Phase phase, io::Request request) {
+  phase_ = phase;
+  asked_at_ = ctx_.port->now();
+  ctx_.SubmitOwn(std::move(request));
 }
 
 // Looks for them before it writes any: a server whose disk is full refuses writes, and must still
 // serve reads.
-void Connection::FindPredefinedNodes() {
-  phase_ = Phase::kCheckingNodes;
+void Handshake::FindPredefinedNodes() {
   model::GetStats probe;
   probe.paths.assign(std::begin(kPredefinedNodes), std::end(kPredefinedNodes));
-  io::Request request;
-  request.body = model::Query{.identities = {}, .session = {}, .body = std::move(probe)};
-  SubmitInternal(std::move(request));
+  Ask(Phase::kCheckingNodes,
+      {.body = model::Query{.identities = {}, .session = {}, .body = std::move(probe)}});
 }
 
-void Connection::CreatePredefinedNodes() {
-  phase_ = Phase::kCreating;
+void Handshake::CreatePredefinedNodes() {
   model::Transaction transaction;
   for (const char* path : kPredefinedNodes) {
     model::Create create;
@@ -82,216 +90,176 @@ void Connection::CreatePredefinedNodes() {
   model::Command command;
   command.identities = {acl::kSuper};
   command.body = std::move(transaction);
-  io::Request request;
-  request.body = std::move(command);
-  SubmitInternal(std::move(request));
+  Ask(Phase::kCreating, {.body = std::move(command)});
 }
 
 // Before an existing session is resumed, this server has to be up to date: the client may have
 // opened the session at another server a moment ago.
-void Connection::RequestSession() {
-  io::Request request;
-  if (connect_request_.session_id == 0) {
-    if (HasSeenLostWrites()) return Abort(kLostWrites);
-    password_ = state_->random_bytes(jute::kPasswordBytes);
-    token_hash_ = acl::Sha256(password_);
-    request = OpenRequest();
-    phase_ = Phase::kAttaching;
-  } else {
-    password_ = connect_request_.password;
-    token_hash_ = acl::Sha256(password_);
-    request.consistency = io::Consistency::kLinearizable;
-    request.body = model::Query{.identities = {}, .session = {}, .body = model::GetRevision{}};
-    phase_ = Phase::kSyncing;
+void Handshake::RequestSession() {
+  if (resumed_) {
+    return Ask(Phase::kSyncing, {.consistency = io::Consistency::kLinearizable,
+                                 .body = model::Query{.body = model::GetRevision{}}});
   }
-  SubmitInternal(std::move(request));
+  if (HasSeenLostWrites()) return ctx_.Abort(kLostWrites);
+  Ask(Phase::kAttaching, OpenRequest());
 }
 
-void Connection::SubmitInternal(io::Request request) {
-  ++unanswered_;
-  request.tag = id_.value();
-  last_internal_request_ = state_->now();
-  request.deadline = last_internal_request_ + kRequestTimeout;
-  batch_.requests.push_back(std::move(request));
+io::Request Handshake::OpenRequest() const {
+  model::Command command;
+  command.identities = ctx_.identities;
+  command.body = model::OpenSession{.timeout_ms = grant_.timeout_ms,
+                                    .token_hash = grant_.token_hash,
+                                    .protocol = model::Protocol::kZooKeeper};
+  return {.by_administrator = exempt_, .body = std::move(command)};
 }
 
-void Connection::OnHandshakeReply(const model::Reply& reply) {
+bool Handshake::IsOverLimit(const model::Reply& reply) const {
+  return phase_ == Phase::kAttaching && !resumed_ &&
+         reply.error.reason == model::Reason::kQuotaExceeded;
+}
+
+io::Request Handshake::OpenBeyondLimit() {
+  exempt_ = true;
+  asked_at_ = ctx_.port->now();
+  return OpenRequest();
+}
+
+void Handshake::OnReply(const model::Reply& reply) {
   const model::Reason reason = reply.error.reason;
   if (phase_ == Phase::kLostWrites) {
-    return reason == model::Reason::kSessionExpired ? RefuseSession() : Abort(kLostWrites);
+    return reason == model::Reason::kSessionExpired ? RefuseSession() : ctx_.Abort(kLostWrites);
   }
   const bool refused = EndsConnection(reason) || reason == model::Reason::kBehind;
   if ((phase_ == Phase::kAttaching && refused) ||
       (phase_ == Phase::kCheckingSession && EndsConnection(reason))) {
-    if (reason == model::Reason::kUnauthenticated) Deny(Opcode::kCreateSession, {}, reason);
+    if (reason == model::Reason::kUnauthenticated) ctx_.Deny(Opcode::kCreateSession, {}, reason);
     return RefuseSession();
-  }
-  if (phase_ == Phase::kAttaching && reason == model::Reason::kQuotaExceeded &&
-      connect_request_.session_id == 0) {
-    return OnSessionOverLimit(reply.error);
   }
   // Without room for the nodes, the session is opened all the same. The next client tries again.
   const bool no_room = phase_ == Phase::kCreating && CodeOf(reason) == ErrorCode::kQuotaExceeded;
   const bool no_queue = phase_ == Phase::kCheckingContenders && reason == model::Reason::kNoNode;
   if (!reply.ok() && !no_room && !no_queue) {
-    return Abort(absl::StrCat("its session cannot be opened: ", reply.error.detail, " (",
-                              model::ReasonName(reason), ")"));
+    return ctx_.Abort(absl::StrCat("its session cannot be opened: ", reply.error.detail, " (",
+                                   model::ReasonName(reason), ")"));
   }
   if (phase_ == Phase::kCheckingNodes && !AllExist(reply)) {
     CreatePredefinedNodes();
   } else if (phase_ == Phase::kCheckingNodes || phase_ == Phase::kCreating) {
-    state_->prepared = !no_room;
+    ctx_.port->prepared = !no_room;
     RequestSession();
-  } else if (connect_request_.last_zxid_seen > static_cast<int64_t>(reply.revision.value())) {
+  } else if (request_.last_zxid_seen > static_cast<int64_t>(reply.revision.value())) {
     // Checked before the session is resumed, because another ensemble does not know the session
     // either.
-    Abort(absl::StrCat("the client has seen zxid ", connect_request_.last_zxid_seen,
-                       ", which this ensemble has not reached: it belongs to another ensemble; "
-                       "restart the client"));
+    ctx_.Abort(
+        absl::StrCat("the client has seen zxid ", request_.last_zxid_seen,
+                     ", which this ensemble has not reached: it belongs to another ensemble; "
+                     "restart the client"));
   } else if (phase_ == Phase::kSyncing) {
     OnSynced();
   } else if (phase_ == Phase::kCheckingSession) {
-    OpenReadOnly();
+    Accept(resumed_);
   } else if (phase_ == Phase::kCheckingContenders) {
     resumption_->check.Take(reply);
     CheckContenders();
-  } else if (connect_request_.session_id != 0) {
-    const model::SessionId session = std::get<model::SessionResult>(reply.result).session;
-    resumption_ = std::make_unique<Resumption>(Resumption{reply, {session, kOutstandingMax}});
+  } else if (resumed_) {
+    resumption_.emplace(Resumption{reply, {resumed_, kOutstandingMax}});
     CheckContenders();
   } else {
     Open(reply);
   }
-  Flush();
+  ctx_.lane.Flush();
 }
 
-bool Connection::HasSeenLostWrites() const {
-  if (connect_request_.last_zxid_seen <= 0) return false;
-  const model::Revision seen(static_cast<uint64_t>(connect_request_.last_zxid_seen));
-  const std::optional<model::Move> move = state_->status().move;
+bool Handshake::HasSeenLostWrites() const {
+  if (request_.last_zxid_seen <= 0) return false;
+  const model::Revision seen(static_cast<uint64_t>(request_.last_zxid_seen));
+  const std::optional<model::Move> move = ctx_.port->status().move;
   if (!move || !move->Lacks(seen)) return false;
-  if (state_->on_lost_writes) state_->on_lost_writes(*move, seen);
+  if (ctx_.port->on_lost_writes) ctx_.port->on_lost_writes(*move, seen);
   return true;
 }
 
 // A client that has seen lost writes may believe that it holds a lock which another can take. Like
 // ZooKeeper, the port closes its connections. Once its session has expired, it is told so, and can
 // begin again. The look at the session is anonymous, so that it does not renew it.
-void Connection::OnSynced() {
-  if (!HasSeenLostWrites()) return Attach();
-  phase_ = Phase::kLostWrites;
-  const model::SessionId session(static_cast<uint64_t>(connect_request_.session_id));
-  io::Request request;
-  request.body = model::Query{
-      .identities = {}, .session = {}, .body = model::InspectSessions{.only = session}};
-  SubmitInternal(std::move(request));
-}
-
-void Connection::Attach() {
-  phase_ = Phase::kAttaching;
+void Handshake::OnSynced() {
+  if (HasSeenLostWrites()) {
+    return Ask(Phase::kLostWrites,
+               {.body = model::Query{.body = model::InspectSessions{.only = resumed_}}});
+  }
   model::Command command;
-  command.session = model::SessionId(static_cast<uint64_t>(connect_request_.session_id));
-  command.identities = identities_;
-  command.body = model::ReattachSession{command.session, timeout_ms_};
-  io::Request request;
-  request.token_hash = token_hash_;
-  request.body = std::move(command);
-  SubmitInternal(std::move(request));
+  command.session = resumed_;
+  command.identities = ctx_.identities;
+  command.body = model::ReattachSession{resumed_, grant_.timeout_ms};
+  Ask(Phase::kAttaching, {.token_hash = grant_.token_hash, .body = std::move(command)});
 }
 
-void Connection::CheckContenders() {
-  phase_ = Phase::kCheckingContenders;
-  if (std::optional<io::Request> next = resumption_->check.Next()) {
-    return SubmitInternal(*std::move(next));
-  }
-  Open(std::exchange(resumption_, nullptr)->attached);
+void Handshake::CheckContenders() {
+  if (std::optional<io::Request> next = resumption_->check.Next())
+    return Ask(Phase::kCheckingContenders, *std::move(next));
+  Open(resumption_->attached);
 }
 
-void Connection::Open(const model::Reply& reply) {
+void Handshake::Open(const model::Reply& reply) {
   const auto& result = std::get<model::SessionResult>(reply.result);
-  session_ = result.session;
-  attachment_ = result.attachment;
+  grant_.attachment = result.attachment;
   if (result.derived_token) {
-    password_ = acl::SessionPassword(session_.value());
-    token_hash_ = acl::Sha256(password_);
+    password_ = acl::SessionPassword(result.session.value());
+    grant_.token_hash = acl::Sha256(password_);
   }
-  if (connect_request_.session_id != 0) ++state_->traffic.resumed_sessions;
-  timeout_ms_ = result.timeout_ms;
-  zxid_ = reply.revision;
+  if (resumed_) ++ctx_.port->traffic.resumed_sessions;
+  grant_.timeout_ms = result.timeout_ms;
+  ctx_.zxid = reply.revision;
   // Opening a session starts its timeout, which counts as a renewal unless that is long ago. A
   // session that was resumed may be expiring already.
-  const base::Instant now = state_->now();
-  lease_.emplace(session_timeout(), last_internal_request_);
-  if (connect_request_.session_id != 0 || now >= lease_->renewal_due()) {
-    lease_.emplace(session_timeout(), now);
-    lease_->Demand(now);
+  const std::chrono::milliseconds timeout(result.timeout_ms);
+  const base::Instant now = ctx_.port->now();
+  grant_.lease.emplace(timeout, asked_at_);
+  if (resumed_ || now >= grant_.lease->renewal_due()) {
+    grant_.lease.emplace(timeout, now);
+    grant_.lease->Demand(now);
   }
-  SendConnectResponse();
-  host_->Attached(this);
+  Accept(result.session);
 }
-
-void Connection::SendConnectResponse() {
-  phase_ = Phase::kOpen;
-  jute::ConnectResponse response;
-  response.timeout_ms = static_cast<int32_t>(timeout_ms_);
-  response.session_id = static_cast<int64_t>(session_.value());
-  response.password = password_;
-  if (connect_request_.read_only) response.read_only = read_only_;
-  jute::AppendConnectResponse(response, &output_);
-  CountSent();
-  CountAnswered(Opcode::kCreateSession, 0);
-}
-
-// --- Without a majority -----------------------------------------------------------------------
 
 // A new session exists on this connection only. Other servers report it as expired, as in
 // ZooKeeper. An existing session continues unless this server knows that it has ended. A session
 // that this server does not know may have been opened by the majority, so the connection is closed
 // without calling the session expired.
-void Connection::HandshakeReadOnly() {
-  if (!connect_request_.read_only.value_or(false)) {
-    return Abort("this server has no majority, and serves only clients that accept read-only mode");
+void Handshake::StartReadOnly() {
+  if (!request_.read_only.value_or(false)) {
+    return ctx_.Abort(
+        "this server has no majority, and serves only clients that accept read-only mode");
   }
-  if (connect_request_.last_zxid_seen > static_cast<int64_t>(state_->delivered_revision.value())) {
-    return Abort("it has seen newer data than this server, which has no majority to catch up with");
+  if (request_.last_zxid_seen > static_cast<int64_t>(ctx_.port->delivered_revision.value())) {
+    return ctx_.Abort(
+        "it has seen newer data than this server, which has no majority to catch up with");
   }
-  if (HasSeenLostWrites()) return Abort(kLostWrites);
-  read_only_ = true;
-  if (connect_request_.session_id == 0) {
-    password_ = state_->random_bytes(jute::kPasswordBytes);
-    session_ = LocalSessionOf(password_);
-    local_session_ = true;
-    return SendConnectResponse();
-  }
-  const model::SessionId session(static_cast<uint64_t>(connect_request_.session_id));
-  password_ = connect_request_.password;
-  if (session == LocalSessionOf(password_)) return RefuseSession();
-  io::Request request;
-  request.token_hash = acl::Sha256(password_);
-  request.body = model::Query{.identities = {}, .session = session, .body = model::GetRevision{}};
-  phase_ = Phase::kCheckingSession;
-  SubmitInternal(std::move(request));
+  if (HasSeenLostWrites()) return ctx_.Abort(kLostWrites);
+  grant_.local = !resumed_;
+  if (grant_.local) return Accept(LocalSessionOf(password_));
+  if (resumed_ == LocalSessionOf(password_)) return RefuseSession();
+  Ask(Phase::kCheckingSession,
+      {.token_hash = grant_.token_hash,
+       .body = model::Query{.session = resumed_, .body = model::GetRevision{}}});
 }
 
-void Connection::OpenReadOnly() {
-  session_ = model::SessionId(static_cast<uint64_t>(connect_request_.session_id));
-  SendConnectResponse();
+void Handshake::Accept(model::SessionId session) {
+  grant_.id = session;
+  Respond({.timeout_ms = static_cast<int32_t>(grant_.timeout_ms),
+           .session_id = static_cast<int64_t>(session.value()),
+           .password = password_});
+  ctx_.stats.CountReply(Opcode::kCreateSession, 0, ctx_.Zxid({}), ctx_.port->now());
 }
 
-// A session that exists on this connection only ends with it. Others cannot be closed without a
-// majority.
-void Connection::RefuseReadOnly(Opcode type, PendingRequest* pending) const {
-  pending->type = type;
-  pending->ends_connection = type == Opcode::kCloseSession;
-  if (type != Opcode::kCloseSession || !local_session_) pending->refused = ErrorCode::kNotReadOnly;
+void Handshake::RefuseSession() {
+  Respond({.password = std::string(jute::kPasswordBytes, '\0')});
+  ctx_.CloseAfterFlush({});
 }
 
-void Connection::RefuseSession() {
-  jute::ConnectResponse response;
-  response.password = std::string(jute::kPasswordBytes, '\0');
-  if (connect_request_.read_only) response.read_only = read_only_;
-  jute::AppendConnectResponse(response, &output_);
-  CloseAfterFlush({});
+void Handshake::Respond(jute::ConnectResponse response) {
+  if (request_.read_only) response.read_only = grant_.read_only;
+  jute::AppendConnectResponse(response, &ctx_.output);
 }
 
 }  // namespace pando::zookeeper

@@ -61,10 +61,6 @@ void Intake::End(model::Error error) {
   open_.stream_ended = std::move(error);
 }
 
-// The stream does not ask for an initial state.
-bool Intake::TryWriteInitial(model::Revision, model::WalkResult) { CHECK(false); }
-void Intake::WriteInitialDone(model::Revision, model::WalkResult) { CHECK(false); }
-
 // Completions arrive by Send, with the turn that they belong to.
 void Intake::Deliver(std::vector<io::Completion>) { CHECK(false); }
 

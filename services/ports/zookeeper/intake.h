@@ -52,8 +52,6 @@ class Intake : public io::Egress, public io::Stream, public io::ReplySink {
   // Called by the core. All batches are for this port.
   void Send(std::vector<Batch> batches) override PANDO_EXCLUDES(mutex_);
   bool TryWrite(model::StreamBatch batch) override PANDO_EXCLUDES(mutex_);
-  bool TryWriteInitial(model::Revision revision, model::WalkResult part) override;
-  void WriteInitialDone(model::Revision revision, model::WalkResult rest) override;
   void End(model::Error error) override PANDO_EXCLUDES(mutex_);
   void Deliver(std::vector<io::Completion> completions) override;
 

@@ -11,13 +11,13 @@
 #include <string>
 #include <vector>
 
-#include "acl/digest.h"
 #include "base/time.h"
+#include "frontend/access_policy.h"
+#include "frontend/connection_limit.h"
 #include "io/shared_namespaces.h"
 #include "model/acl.h"
 #include "model/ids.h"
 #include "model/limits.h"
-#include "net/connection_limit.h"
 #include "net/refusals.h"
 #include "sasl/exchange.h"
 #include "tls/material.h"
@@ -37,32 +37,27 @@ struct Options {
   Port plain;
   std::optional<Port> secure;  // uses TLS, with the current `material`
   std::function<std::shared_ptr<const tls::Material>()> material;
-  net::ConnectionLimit connections{10'000};  // for both ports together
-  size_t value_bytes_max = 0;                // limit for a node's data
-  uint64_t tree_bytes_max = 0;               // a small one also limits the port's buffers; 0: none
-  size_t reply_bytes_max = 0;                // limit for replies to reads
+  frontend::ConnectionLimit connections{10'000};  // for both ports together
+  size_t value_bytes_max = 0;                     // limit for a node's data
+  uint64_t tree_bytes_max = 0;  // a small one also limits the port's buffers; 0: none
+  size_t reply_bytes_max = 0;   // limit for replies to reads
   // The timeout that a client asks for is raised or lowered to these. REQUIRES: within the model's.
   base::Duration session_timeout_min = std::chrono::milliseconds(model::kSessionTimeoutMsMin);
   base::Duration session_timeout_max = std::chrono::milliseconds(model::kSessionTimeoutMsMax);
   // Null if SASL is not configured. It and its exchanges are used by another thread than the
   // port's, until Server::Stop(), and may block.
   std::function<sasl::Exchange()> begin_sasl;
-  // A client needs an identity of one of these schemes for its requests. Empty: it needs none.
-  std::vector<std::string> required_schemes;
-  // Identities with ADMIN here are exempt from the limits on connections and sessions.
-  model::Acl administrators;
+  frontend::AccessPolicy access;
   io::SharedNamespaces* namespaces = nullptr;  // null: there are none; must outlive the server
   std::function<base::Instant()> now;
   std::function<base::WallTime()> wall_now;
   std::function<std::string(size_t)> random_bytes;  // for passwords
   model::ServerId server;                           // this server
   bool reconfig = false;                            // enables reconfig (reconfiguration.h)
-  bool keeper = false;       // enables ClickHouse Keeper's extensions (keeper.h)
-  bool new_errors = false;   // all clients know the error codes of ZooKeeper 3.7 (errors.h)
-  std::string super_digest;  // "user:hash" of the super user; empty if there is none
-  acl::DigestAlgorithm digest_algorithm = acl::DigestAlgorithm::kSha1;
-  std::vector<Word> words;                // enabled four-letter words
-  std::function<Facts()> facts;           // also called by Server::Measure, on its caller's thread
+  bool keeper = false;           // enables ClickHouse Keeper's extensions (keeper.h)
+  bool new_errors = false;       // all clients know the error codes of ZooKeeper 3.7 (errors.h)
+  std::vector<Word> words;       // enabled four-letter words
+  std::function<Facts()> facts;  // also called by Server::Measure, on its caller's thread
   std::function<OpenFiles()> open_files;  // likewise
   // Called after each request with its name ("zookeeper/getData"), its duration, and "OK" or the
   // native API's name of the error. May be null.

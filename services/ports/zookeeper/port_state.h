@@ -7,10 +7,10 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
-#include <map>
 #include <string>
 
 #include "base/time.h"
+#include "frontend/request_window.h"
 #include "io/shared_namespaces.h"
 #include "model/ids.h"
 #include "model/move.h"
@@ -43,10 +43,7 @@ struct PortState {
   io::SharedNamespaces* const shared_namespaces = nullptr;
   NamespaceWatches namespaces{shared_namespaces, &watches};  // adds all watches
   PortTraffic traffic;                                       // of all connections
-  // Size of the unanswered requests of all connections that read their replies.
-  size_t bytes_in_flight = 0;
-  // The same for those that write to a namespace with a rate, which count only here.
-  std::map<model::NamespaceId, size_t> rated_bytes_in_flight;
+  frontend::RequestWindow::Totals in_flight;
   // The high byte marks the ids of this port. Other adapters use another one (api/server_state.h).
   uint64_t last_id = uint64_t{2} << 56;
 };

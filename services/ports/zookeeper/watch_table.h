@@ -23,6 +23,7 @@
 #include "absl/container/flat_hash_set.h"
 #include "absl/functional/function_ref.h"
 #include "base/strong.h"
+#include "frontend/connection_id.h"
 #include "jute/records.h"
 #include "model/acl.h"
 #include "model/change.h"
@@ -31,7 +32,7 @@
 namespace pando::zookeeper {
 
 // A connection.
-using WatcherId = base::Strong<struct WatcherIdTag>;
+using WatcherId = frontend::ConnectionId;
 
 // Limits for the watches of one watcher.
 struct WatchLimits {

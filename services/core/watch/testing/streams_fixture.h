@@ -128,15 +128,8 @@ class StreamsTest : public testing::Test, public Streams::Sink {
     ASSERT_TRUE(Add(id, std::move(targets)).ok());
     ASSERT_THAT(Take(id), ElementsAre(absl::StrCat("mark ", applied_.value())));
   }
-  void WatchInitial(StreamId id, std::vector<WatchTarget> targets) {
-    ASSERT_TRUE(streams_
-                    ->Add({.id = id,
-                           .session = kSession,
-                           .identities = {},
-                           .targets = std::move(targets),
-                           .start_revision = {},
-                           .send_initial = true})
-                    .ok());
+  void WatchInitial(StreamId id) {
+    ASSERT_TRUE(streams_->AddMultiplexed(id, kSession, {}, /*lags_until_started=*/true).ok());
   }
 
   std::shared_ptr<model::ChangeBatch> Batch(uint64_t revision, std::vector<Change> changes) {

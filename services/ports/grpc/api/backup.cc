@@ -25,32 +25,22 @@ std::shared_ptr<Reactor> BackupCall::Start(ServerState* server, const CallContex
   if (!error.ok()) {
     self->EndWith(error);
   } else {
-    io::RequestBatch batch;
-    batch.sink = self;
-    batch.requests.push_back({.min_revision = caller.header.min_revision,
-                              .consistency = caller.header.consistency,
-                              .deadline = call.Deadline(),
-                              .body = io::TakeBackup{self}});
-    if (!server->inbox()->TryPost(std::move(batch))) {
-      self->EndWith({.reason = model::Reason::kOverloaded});
-    }
+    self->Post({.min_revision = caller.header.min_revision,
+                .consistency = caller.header.consistency,
+                .deadline = call.Deadline(),
+                .body = io::TakeBackup{self}});
   }
   self->Proceed();
   return self;
 }
 
-BackupCall::BackupCall(const Call& call) : server_(call.server()), call_(call) {}
+BackupCall::BackupCall(const Call& call) : StreamCall(call) {}
 
 // --- From the core and the scan ---------------------------------------------------------------
 
 // The completion and the scan's calls come from different threads, in any order.
-void BackupCall::Deliver(std::vector<io::Completion> completions) {
-  CHECK(completions.size() == 1);
-  const model::Reply& reply = completions.front().reply;
-  if (reply.ok()) return;
-  base::MutexLock lock(&mutex_);
-  EndWith(reply.error);
-  Proceed();
+void BackupCall::TakeReply(io::Completion& completion) {
+  if (!completion.reply.ok()) EndWith(completion.reply.error);
 }
 
 void BackupCall::Begin(const io::StateMark& mark) {
@@ -62,7 +52,7 @@ void BackupCall::Begin(const io::StateMark& mark) {
 io::TakeResult BackupCall::Take(model::Revision revision,
                                 const std::vector<model::RecordWrite>& records) {
   base::MutexLock lock(&mutex_);
-  if (final_status_ || finished_ || broken_) return io::TakeResult::kCancelled;
+  if (ending()) return io::TakeResult::kCancelled;
   CHECK(revision == revision_);
   if (unsent_.size() + encoder_->encoded().size() > model::kOutboxBytesMax) {
     return io::TakeResult::kFull;
@@ -74,71 +64,22 @@ io::TakeResult BackupCall::Take(model::Revision revision,
 
 void BackupCall::Finish(model::Revision, absl::Status status) {
   base::MutexLock lock(&mutex_);
-  if (final_status_ || finished_ || broken_) return;
+  if (ending()) return;
   if (status.ok()) {
     encoder_->Finish();
     EndWith({});
   } else {
     EndWith(ErrorOfScan(status));
   }
+  if (encoder_) call_.SetUnread(unsent_.size() + encoder_->encoded().size() + 2 * kChunkBytesMax);
   SchedulePump();
 }
 
 // --- To the client ----------------------------------------------------------------------------
 
-void BackupCall::SchedulePump() {
-  if (writing_ || scheduled_) return;
-  scheduled_ = true;
-  server_->loop()->Schedule(shared_from_this());
-}
-
-void BackupCall::Pump() {
-  base::MutexLock lock(&mutex_);
-  scheduled_ = false;
-  Proceed();
-}
-
-void BackupCall::OnWriteDone(bool ok) {
-  base::MutexLock lock(&mutex_);
-  CHECK(writing_);
-  writing_ = false;
-  if (!ok) broken_ = true;
-  Proceed();
-}
-
-void BackupCall::OnCancel() {
-  base::MutexLock lock(&mutex_);
-  broken_ = true;
-  Proceed();
-}
-
-void BackupCall::OnDone() { call_.ReleaseUnread(); }
-
-void BackupCall::EndWith(const model::Error& error) {
-  if (final_status_) return;
-  final_status_ = error.ok() ? grpc::Status::OK : ToStatus(error);
-  call_.RecordResult(error);
-  // The chunk that is being written exists as a message and serialised.
-  if (encoder_) call_.HoldUnread(unsent_.size() + encoder_->encoded().size() + 2 * kChunkBytesMax);
-}
-
-void BackupCall::Proceed() {
-  if (finished_ || writing_) return;
-  if (broken_ && !final_status_) {
-    final_status_ = grpc::Status::CANCELLED;
-    call_.RecordCancelled();
-  }
-  const bool wanted = !broken_ && (!final_status_ || final_status_->ok());
-  if (wanted && WriteChunk()) return;
-  if (final_status_) {
-    finished_ = true;
-    Reactor::Finish(*final_status_);
-  }
-}
-
 // Returns false if there is nothing to write yet.
-bool BackupCall::WriteChunk() {
-  if (!encoder_) return false;
+bool BackupCall::WriteNext() {
+  if (!encoder_ || failed()) return false;
   if (unsent_from_ == unsent_.size()) {
     unsent_ = encoder_->Take();
     unsent_from_ = 0;
@@ -147,19 +88,18 @@ bool BackupCall::WriteChunk() {
   const std::string_view chunk = std::string_view(unsent_).substr(unsent_from_, kChunkBytesMax);
   unsent_from_ += chunk.size();
   hasher_.Add(chunk);
-  message_.Clear();
-  server_->WriteHeader(revision_, {}, message_.mutable_header());
-  message_.set_revision(static_cast<int64_t>(revision_.value()));
-  message_.set_offset(static_cast<int64_t>(offset_));
-  message_.set_chunk(chunk.data(), chunk.size());
+  v1::SnapshotResponse message;
+  server_->WriteHeader(revision_, {}, message.mutable_header());
+  message.set_revision(static_cast<int64_t>(revision_.value()));
+  message.set_offset(static_cast<int64_t>(offset_));
+  message.set_chunk(chunk.data(), chunk.size());
   offset_ += chunk.size();
-  const bool last = final_status_ && unsent_from_ == unsent_.size() && encoder_->encoded().empty();
+  const bool last = ending() && unsent_from_ == unsent_.size() && encoder_->encoded().empty();
   if (last) {
-    message_.set_size_bytes(static_cast<int64_t>(offset_));
-    message_.set_checksum(hasher_.value());
+    message.set_size_bytes(static_cast<int64_t>(offset_));
+    message.set_checksum(hasher_.value());
   }
-  writing_ = true;
-  StartWrite(&message_);
+  StartWrite(&message);
   return true;
 }
 

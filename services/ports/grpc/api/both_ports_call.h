@@ -8,16 +8,13 @@
 #include <memory>
 #include <vector>
 
-#include "api/call.h"
+#include "api/core_call.h"
 #include "io/client.h"
 #include "model/reply.h"
 
 namespace pando::api {
 
-class BothPortsCall : public Reactor,
-                      public io::ReplySink,
-                      public Writer,
-                      public std::enable_shared_from_this<BothPortsCall> {
+class BothPortsCall : public SingleResponseCall {
  public:
   // May be called by any thread, at most once.
   using Done = std::function<void(model::Reply)>;
@@ -32,22 +29,15 @@ class BothPortsCall : public Reactor,
 
   BothPortsCall(const Call& call, AskZooKeeper ask, WriteResponse write);
 
-  void Deliver(std::vector<io::Completion> completions) override;
-  void Pump() override;  // both have answered
-  void OnCancel() override;
-  void OnDone() override;
+  void OnReply(io::Completion& completion) override;
+  void Pump() override;
 
  private:
-  void End(const model::Error& error);
-
-  ServerState* const server_;
-  const Call call_;
   const AskZooKeeper ask_;
   const WriteResponse write_;
 
   model::Reply of_core_;
   model::Reply of_zookeeper_;  // written by that port's thread, before it schedules Pump
-  size_t response_bytes_ = 0;  // counted by server_ until OnDone
 };
 
 }  // namespace pando::api

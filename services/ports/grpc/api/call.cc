@@ -64,24 +64,34 @@ Error Call::Authorize(const v1::RequestHeader& header, Caller* out) const {
   if (error.ok() && root() != nullptr) error = CheckRoot();
   if (!error.ok()) return error;
   if (out->header.session) out->token_hash = TokenHashOf(*context_);
-  if (method_->access != Access::kAdmin || IsAdministrator(options, out->identities)) return {};
+  if (method_->access != Access::kAdmin || options.access.IsAdministrator(out->identities))
+    return {};
   return {.reason = Reason::kPermissionDenied,
           .detail =
               "this is for administrators: authenticate as the super user (--super-digest) or as "
               "one of the server's --admin-identity"};
 }
 
+Error Call::ReadLaterHeader(const v1::RequestHeader& in, uint64_t first_cluster,
+                            Header* current) const {
+  Header header;
+  if (Error error = FromProto(in, server_->options().cluster(), &header); !error.ok()) return error;
+  if (in.cluster_id() != 0 && in.cluster_id() != first_cluster) {
+    return InvalidArgument(
+        "header.cluster_id is set, but was not in the first message of the stream");
+  }
+  if (header.session && header.session != current->session) return SessionChanged();
+  header.session = current->session;
+  *current = header;
+  return {};
+}
+
 // The reason is that of a server that does not serve, so that clients try another.
 Error Call::CheckConnection(const std::vector<model::Identity>& identities) const {
-  std::vector<transport::OpenConnections::Identity> counted;
-  for (const model::Identity& identity : identities) {
-    if (identity == acl::kAnyone || identity.scheme == acl::kIpScheme) continue;
-    counted.push_back({absl::StrCat(identity.scheme, ":", identity.id), acl::NamesOf({identity})});
-  }
   const std::string peer = context_->peer();
   const absl::Status status = server_->connections()->Admit(
       absl::StrCat("[", AddressOfPeer(peer), "]:", peer.substr(peer.rfind(':') + 1)),
-      IsNamedAdministrator(server_->options(), identities), counted);
+      server_->options().access.IsExempt(identities), identities);
   if (status.ok()) return {};
   return {.reason = Reason::kNoLeader,
           .detail = absl::StrCat("the server has no room for this connection: ", status.message())};
@@ -101,8 +111,8 @@ Error Call::CheckRoot() const {
 }
 
 bool Call::IsFirstOfItsConnection() const {
-  InboxShares* const shares = server_->loop()->inbox_shares();
-  return shares->in_use() && shares->connections()->Add(context_->peer());
+  InboxQuota* const quota = server_->loop()->inbox_quota();
+  return quota->in_use() && quota->connections()->Add(context_->peer());
 }
 
 base::Instant Call::Deadline() const {

@@ -51,6 +51,10 @@ class Call {
 
   // Identifies the caller. Returns an error if the caller may not use the method.
   [[nodiscard]] model::Error Authorize(const v1::RequestHeader& header, Caller* out) const;
+  // Replaces `*current` by the header of a stream's later message, which must not name another
+  // cluster or session than the first message did.
+  [[nodiscard]] model::Error ReadLaterHeader(const v1::RequestHeader& in, uint64_t first_cluster,
+                                             Header* current) const;
 
   // For io::RequestBatch; false while there are no namespaces. On the loop's thread only.
   bool IsFirstOfItsConnection() const;
@@ -60,12 +64,9 @@ class Call {
   // write was sent to a leader.
   base::Instant Deadline() const;
 
-  // Counts the `bytes` of a stream's last responses, until its OnDone calls ReleaseUnread. See
-  // UnreadStreams.
-  void HoldUnread(size_t bytes, Share share = {}) const {
-    server_->unread_streams()->Add(context_, bytes, share);
+  void SetUnread(size_t bytes, frontend::Tenant tenant = {}) const {
+    server_->SetUnread(context_, bytes, tenant);
   }
-  void ReleaseUnread() const { server_->unread_streams()->Remove(context_); }
 
   // Called once for each response.
   void RecordResult(const model::Error& error) const { RecordResult(began_, error); }

@@ -32,8 +32,8 @@ class CallContext::Batch {
     operation->op = type;
     return operation;
   }
-  void AddMessage(grpc::ByteBuffer* message) {
-    Add(GRPC_OP_SEND_MESSAGE)->data.send_message.send_message = *CoreBuffer(message);
+  void AddMessage(Buffer* message) {
+    Add(GRPC_OP_SEND_MESSAGE)->data.send_message.send_message = message->get();
   }
   void AddClose(int* cancelled) {
     Add(GRPC_OP_RECV_CLOSE_ON_SERVER)->data.recv_close_on_server.cancelled = cancelled;
@@ -47,9 +47,9 @@ class CallContext::Batch {
 
 void CallContext::Await(grpc_server* server, EventLoop* loop, const Routes* routes) {
   auto* const context = new CallContext(server, loop, routes);
-  const grpc_call_error error = grpc_server_request_call(
-      server, &context->call_, &context->details_, &context->metadata_, loop->queue(),
-      loop->queue(), static_cast<grpc::internal::CompletionQueueTag*>(&context->arrival_));
+  const grpc_call_error error =
+      grpc_server_request_call(server, &context->call_, &context->details_, &context->metadata_,
+                               loop->queue(), loop->queue(), static_cast<Tag*>(&context->arrival_));
   CHECK(error == GRPC_CALL_OK);
 }
 
@@ -117,7 +117,8 @@ void CallContext::OnArrival(bool ok) {
 }
 
 void CallContext::OnRead(bool ok) {
-  ok = ok && input_->Valid();
+  input_->reset(std::exchange(received_, nullptr));
+  ok = ok && *input_ != nullptr;
   if (reactor_ != nullptr) {
     if (!std::exchange(answered_, false)) alternations_ = 0;
     ++alternations_;
@@ -127,11 +128,11 @@ void CallContext::OnRead(bool ok) {
     return Refuse(grpc::StatusCode::INVALID_ARGUMENT, "the call ended without a request");
   }
   Bind(route_->start(this, &only_request_));
-  only_request_.Clear();
+  only_request_.reset();
 }
 
 void CallContext::OnWritten(bool ok) {
-  output_.Clear();
+  output_.reset();
   reactor_->OnWriteDone(ok);
   StartRequested();  // the status may have waited
 }
@@ -140,7 +141,7 @@ void CallContext::OnClosed(bool) {
   if (reactor_ != nullptr && !reactor_->finished()) reactor_->OnCancel();
 }
 
-void CallContext::OnStatusSent(bool) { output_.Clear(); }
+void CallContext::OnStatusSent(bool) { output_.reset(); }
 
 void CallContext::EndIfDone() {
   if (call_ != nullptr) {
@@ -165,7 +166,7 @@ void CallContext::Refuse(grpc::StatusCode code, const std::string& message) {
 
 void CallContext::StartRequested() {
   if (reactor_->listens_ && !close_requested_) ListenForEnd();
-  if (reactor_->next_write_.Valid()) Write();
+  if (reactor_->next_write_ != nullptr) Write();
   if (reactor_->finished()) {
     if (!write_.running && !status_started_) SendStatus();
   } else if (reactor_->next_read_ != nullptr) {
@@ -181,17 +182,16 @@ bool CallContext::Start(const Batch& batch, Step* step) {
   return loop_->StartBatch(call_, batch.operations(), step);
 }
 
-void CallContext::Read(grpc::ByteBuffer* message) {
+void CallContext::Read(Buffer* message) {
   input_ = message;
-  input_->Clear();
   Batch batch;
-  batch.Add(GRPC_OP_RECV_MESSAGE)->data.recv_message.recv_message = CoreBuffer(input_);
+  batch.Add(GRPC_OP_RECV_MESSAGE)->data.recv_message.recv_message = &received_;
   const bool had_arrived = Start(batch, &read_);
   if (had_arrived) alternations_ = 0;
 }
 
 void CallContext::Write() {
-  output_.Swap(&reactor_->next_write_);
+  output_ = std::move(reactor_->next_write_);
   answered_ = true;
   Batch batch;
   if (!std::exchange(headers_sent_, true)) batch.Add(GRPC_OP_SEND_INITIAL_METADATA);
@@ -207,7 +207,7 @@ void CallContext::SendStatus() {
   if (!headers_sent_) batch.Add(GRPC_OP_SEND_INITIAL_METADATA);
   if (response_ != nullptr && status.ok()) {
     if (root_ != nullptr) root_->Strip(response_.get());
-    SerializeMessage(*response_, &output_);
+    output_ = MakeBuffer(*response_);
     response_.reset();
     batch.AddMessage(&output_);
   }

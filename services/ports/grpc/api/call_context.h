@@ -14,7 +14,6 @@
 #include <google/protobuf/message.h>
 #include <grpc/grpc.h>
 #include <grpcpp/security/auth_context.h>
-#include <grpcpp/support/byte_buffer.h>
 
 #include <chrono>
 #include <cstddef>
@@ -27,6 +26,7 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "api/event_loop.h"
+#include "api/raw.h"
 #include "api/reactor.h"
 #include "api/root.h"
 #include "base/time.h"
@@ -38,7 +38,7 @@ struct Route {
   enum class Kind : uint8_t { kUnary, kResponseStream, kBothStreams };
   Kind kind = Kind::kUnary;
   // `request` is null for kBothStreams.
-  std::function<std::shared_ptr<Reactor>(CallContext*, grpc::ByteBuffer* request)> start;
+  std::function<std::shared_ptr<Reactor>(CallContext*, Buffer* request)> start;
   bool has_root = false;  // otherwise a call's root is ignored
 };
 using Routes = absl::flat_hash_map<std::string, Route>;  // by "/package.Service/Method"
@@ -101,7 +101,7 @@ class CallContext {
   void Bind(std::shared_ptr<Reactor> reactor);
   void Refuse(grpc::StatusCode code, const std::string& message);
   bool Start(const Batch& batch, Step* step);
-  void Read(grpc::ByteBuffer* message);
+  void Read(Buffer* message);
   void Write();
   void SendStatus();
   void ListenForEnd();
@@ -129,9 +129,10 @@ class CallContext {
   Alarm deadline_{loop_};
 
   // Memory that gRPC uses while a step runs.
-  grpc::ByteBuffer only_request_;
-  grpc::ByteBuffer* input_ = nullptr;
-  grpc::ByteBuffer output_;
+  Buffer only_request_;
+  Buffer* input_ = nullptr;
+  grpc_byte_buffer* received_ = nullptr;
+  Buffer output_;
   grpc_slice status_message_{};
   grpc_metadata status_details_{};
   int cancelled_ = 0;

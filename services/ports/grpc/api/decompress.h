@@ -3,9 +3,9 @@
 #ifndef PANDO_API_DECOMPRESS_H_
 #define PANDO_API_DECOMPRESS_H_
 
-#include <grpcpp/support/byte_buffer.h>
-
 #include <cstddef>
+#include <string>
+#include <string_view>
 
 #include "model/limits.h"
 #include "model/reply.h"
@@ -16,9 +16,10 @@ namespace pando::api {
 // of the largest command, so that a slightly larger one gets an error that names its own limit.
 inline constexpr size_t kRequestBytesMax = model::kCommandBytesMax + 1 * model::kMiB;
 
-// If the client has compressed `*message`, replaces it by its contents. Returns TOO_LARGE as soon
-// as they exceed kRequestBytesMax, and INVALID_ARGUMENT if the data is damaged or incomplete.
-[[nodiscard]] model::Error Decompress(grpc::ByteBuffer* message);
+// `input` has the format of gzip, or else that of zlib, which gRPC calls deflate. Returns TOO_LARGE
+// as soon as the output exceeds kRequestBytesMax, and INVALID_ARGUMENT if the data is damaged or
+// incomplete.
+[[nodiscard]] model::Error Decompress(std::string_view input, bool gzip, std::string* output);
 
 }  // namespace pando::api
 

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "api/method.h"
+#include "api/raw.h"
 #include "api/testing/loopback.h"
 #include "base/rng.h"
 
@@ -30,20 +31,14 @@ std::string Deflated(const std::string& text) {
 }
 
 // A message as gRPC passes it on if the client marks it as compressed.
-grpc::ByteBuffer MarkedCompressed(const std::string& bytes, size_t slice_bytes = 1 << 14) {
+Buffer MarkedCompressed(const std::string& bytes, size_t slice_bytes = 1 << 14) {
   std::vector<grpc::Slice> slices = {grpc::Slice()};
   for (size_t i = 0; i < bytes.size(); i += slice_bytes) {
     slices.emplace_back(bytes.substr(i, slice_bytes));
   }
-  grpc::ByteBuffer message(slices.data(), slices.size());
-  (*reinterpret_cast<grpc_byte_buffer**>(&message))->data.raw.compression = GRPC_COMPRESS_DEFLATE;
+  Buffer message = MakeBuffer(slices);
+  message->data.raw.compression = GRPC_COMPRESS_DEFLATE;
   return message;
-}
-
-std::string ContentsOf(const grpc::ByteBuffer& message) {
-  grpc::Slice all;
-  EXPECT_TRUE(message.DumpToSingleSlice(&all).ok());
-  return {all.begin(), all.end()};
 }
 
 TEST(Decompress, RestoresMessagesHoweverTheyAreSplit) {
@@ -53,18 +48,21 @@ TEST(Decompress, RestoresMessagesHoweverTheyAreSplit) {
     for (uint64_t runs = rng.Below(40); runs > 0; --runs) {
       text.append(rng.Below(3'000), static_cast<char>(rng.Next()));
     }
-    grpc::ByteBuffer message = MarkedCompressed(Deflated(text), 1 + rng.Below(100));
-    ASSERT_TRUE(Decompress(&message).ok()) << i;
-    ASSERT_EQ(ContentsOf(message), text) << i;
+    v1::SetRequest sent;
+    sent.set_data(text);
+    Buffer message = MarkedCompressed(Deflated(sent.SerializeAsString()), 1 + rng.Below(100));
+    v1::SetRequest received;
+    ASSERT_TRUE(ParseMessage(&message, &received).ok()) << i;
+    ASSERT_EQ(received.data(), text) << i;
   }
 }
 
 TEST(Decompress, StopsAtTheLimit) {
-  grpc::ByteBuffer largest = MarkedCompressed(Deflated(std::string(kRequestBytesMax, 'x')));
-  EXPECT_TRUE(Decompress(&largest).ok());
-  EXPECT_EQ(largest.Length(), kRequestBytesMax);
-  grpc::ByteBuffer beyond = MarkedCompressed(Deflated(std::string(kRequestBytesMax + 1, 'x')));
-  EXPECT_EQ(Decompress(&beyond).reason, Reason::kTooLarge);
+  std::string largest;
+  EXPECT_TRUE(Decompress(Deflated(std::string(kRequestBytesMax, 'x')), false, &largest).ok());
+  EXPECT_EQ(largest.size(), kRequestBytesMax);
+  std::string beyond;
+  EXPECT_EQ(Decompress(Deflated(largest + "x"), false, &beyond).reason, Reason::kTooLarge);
 }
 
 // A part of a message can be a valid message that means something else.
@@ -77,8 +75,8 @@ TEST(Decompress, RefusesTruncatedDamagedAndExtendedData) {
     bad.back()[i] = static_cast<char>(~whole[i]);
   }
   for (const std::string& bytes : bad) {
-    grpc::ByteBuffer message = MarkedCompressed(bytes);
-    EXPECT_EQ(Decompress(&message).reason, Reason::kInvalidArgument);
+    std::string output;
+    EXPECT_EQ(Decompress(bytes, false, &output).reason, Reason::kInvalidArgument);
   }
 }
 

@@ -7,22 +7,14 @@
 // Each step is bounded, so that neither many requests nor large responses keep the other steps
 // waiting.
 //
-// Streams are served in rounds, which replies overtake. A large round is followed by a short pause,
-// as in interrupt coalescing: a message costs far more than an event in it, and without the pause
-// a busy node with many watchers takes all processors from its writers (docs/decisions/0019).
-//
-// gRPC would read a socket until it is empty, so that a client that floods its connection keeps the
-// thread in a poll. transport/read_quantum.h prevents that. For kernels on which it cannot, a
-// second thread stands by, and takes the loop over. Only the thread that holds the baton runs the
-// loop's code, and is "the loop's thread"; it lets go only while it polls.
+// Replies overtake the output of streams. transport/read_quantum.h keeps a client that floods its
+// connection from holding the thread in a poll.
 #ifndef PANDO_API_EVENT_LOOP_H_
 #define PANDO_API_EVENT_LOOP_H_
 
 #include <grpc/grpc.h>
-#include <grpcpp/alarm.h>
 #include <grpcpp/completion_queue.h>
 
-#include <array>
 #include <atomic>
 #include <chrono>
 #include <cstddef>
@@ -32,14 +24,13 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <span>
 #include <thread>
 #include <utility>
 #include <vector>
 
-#include "api/inbox_shares.h"
+#include "api/inbox_quota.h"
 #include "base/mutex.h"
 #include "base/time.h"
 #include "io/client.h"
@@ -58,19 +49,11 @@ class Writer {
 };
 
 // An operation of gRPC that has been started on the loop's queue.
-class Tag : public grpc::internal::CompletionQueueTag {
+class Tag {
  public:
+  virtual ~Tag() = default;
   virtual void OnComplete(bool ok) = 0;
-
- private:
-  bool FinalizeResult(void** tag, bool*) final {
-    *tag = this;
-    return true;
-  }
 };
-
-// The time between the end of a round of `writers` streams and the start of the next.
-base::Duration PauseAfterRound(size_t writers);
 
 class EventLoop : public io::Egress {
  public:
@@ -78,7 +61,7 @@ class EventLoop : public io::Egress {
 
   // The arguments must outlive the loop.
   explicit EventLoop(io::Inbox* inbox, const io::SharedNamespaces* namespaces = nullptr)
-      : inbox_(inbox), inbox_shares_(namespaces) {}
+      : inbox_(inbox), inbox_quota_(namespaces) {}
   // REQUIRES: Stop was called if Start was.
   ~EventLoop() override = default;
 
@@ -104,9 +87,9 @@ class EventLoop : public io::Egress {
   // namespace has used its share of the inbox. `on_room`, if given, is scheduled once there is
   // room.
   [[nodiscard]] bool TryPost(io::RequestBatch&& batch, std::weak_ptr<Writer> on_room = {});
-  // The sink's remaining requests no longer count for their share: its lane is closed or paused.
-  void Abandon(const io::ReplySink* sink) { ReleaseShare(sink, SIZE_MAX); }
-  InboxShares* inbox_shares() { return &inbox_shares_; }
+  // The sink's remaining requests no longer count for their tenant: its lane is closed or paused.
+  void Abandon(const io::ReplySink* sink) { ReleaseQuota(sink, SIZE_MAX); }
+  InboxQuota* inbox_quota() { return &inbox_quota_; }
   // Starts `operations`. `tag` is completed later, never within this function. Returns true if gRPC
   // did not have to wait for the client.
   bool StartBatch(grpc_call* call, std::span<const grpc_op> operations, Tag* tag);
@@ -120,16 +103,11 @@ class EventLoop : public io::Egress {
     explicit Wake(EventLoop* owner) : loop(owner) {}
     void OnComplete(bool ok) override;
     EventLoop* const loop;
-    grpc::Alarm alarm;  // the only way to put an event into a completion queue
   };
 
   bool PostToInbox(io::RequestBatch&& batch, std::weak_ptr<Writer> on_room);
-  void ReleaseShare(const io::ReplySink* sink, size_t requests);
-  void Run(size_t self) PANDO_EXCLUDES(mutex_);
-  // Returns true, with the baton, when the other thread is stuck in a poll; false when stopping.
-  bool StandBy(size_t self) PANDO_EXCLUDES(mutex_);
-  // Returns false when stopped, and true when the other thread has taken over.
-  bool Lead(size_t self) PANDO_EXCLUDES(mutex_);
+  void ReleaseQuota(const io::ReplySink* sink, size_t requests);
+  void Run() PANDO_EXCLUDES(mutex_);
   // Waits until there is something to do. Returns false when stopped with nothing left.
   bool Sleep() PANDO_EXCLUDES(mutex_);
   void Poll(size_t empty_polls_max);
@@ -139,41 +117,32 @@ class EventLoop : public io::Egress {
   void RunCompleted();
   // Returns false if it had to leave something for later.
   bool WriteOutput() PANDO_EXCLUDES(mutex_);
-  void TakeOutput(Clock::time_point now) PANDO_EXCLUDES(mutex_);
-  // Whether the caller has to set the alarm of wake_.
+  void TakeOutput() PANDO_EXCLUDES(mutex_);
+  // Whether the caller has to call SetWake.
   bool ClaimWake() PANDO_REQUIRES(mutex_);
   void SetWake();
 
   io::Inbox* const inbox_;
   grpc::CompletionQueue* queue_ = nullptr;
   Wake wake_{this};
+  grpc_call* wake_call_ = nullptr;
   std::atomic<size_t> calls_ = 0;
 
-  std::mutex baton_;                   // not a base::Mutex: its holder runs turns of the core
-  size_t leader_ = 0;                  // the thread that stays in the loop
-  size_t pollers_ = 0;                 // threads in a poll
-  std::atomic<uint64_t> polls_ = 0;    // that have returned
-  std::array<clockid_t, 2> clocks_{};  // of the threads' processor times
-
   base::Mutex mutex_;
-  base::CondVar stopping_changed_;
   base::CondVar calls_ended_;
   std::vector<Batch> sent_ PANDO_GUARDED_BY(mutex_);
   std::deque<std::shared_ptr<Writer>> next_round_ PANDO_GUARDED_BY(mutex_);
-  size_t sleepers_ PANDO_GUARDED_BY(mutex_) = 0;
-  bool ended_ PANDO_GUARDED_BY(mutex_) = false;   // the queue takes no more events
+  bool sleeping_ PANDO_GUARDED_BY(mutex_) = false;
   bool waking_ PANDO_GUARDED_BY(mutex_) = false;  // wake_ is on its way through the queue
   bool stopping_ PANDO_GUARDED_BY(mutex_) = false;
 
-  InboxShares inbox_shares_;
+  InboxQuota inbox_quota_;
   std::deque<Batch> replies_;
-  std::deque<std::shared_ptr<Writer>> round_;  // those that have not been served yet
-  size_t round_size_ = 0;
-  Clock::time_point pause_end_;
+  std::deque<std::shared_ptr<Writer>> round_;    // those that have not been served yet
   std::deque<std::pair<Tag*, bool>> completed_;  // within StartBatch
   Alarms alarms_;
   bool posted_ = false;  // since the last turn of the core
-  std::array<std::thread, 2> threads_;
+  std::thread thread_;
 };
 
 // Has the loop call a function later. Used on the loop's thread; if it is not set, any thread may

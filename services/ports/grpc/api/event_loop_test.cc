@@ -112,24 +112,6 @@ TEST_F(Loop, SlowRepliesDoNotKeepRequestsAndWritersWaiting) {
   EXPECT_THAT(order, ElementsAre("writer", "turn", "second reply"));
 }
 
-TEST_F(Loop, PausesOnlyAfterLargeRoundsAndBriefly) {
-  EXPECT_EQ(PauseAfterRound(63), base::Duration(0));
-  EXPECT_GT(PauseAfterRound(64), base::Duration(0));
-  EXPECT_EQ(PauseAfterRound(100'000), std::chrono::milliseconds(5));
-}
-
-TEST_F(Loop, NextRoundStartsByItselfAfterThePause) {
-  constexpr size_t kWriters = 1'000;
-  base::Duration waited{0};
-  for (size_t i = 1; i < kWriters; ++i) Schedule([] {});
-  Schedule([&] {
-    Schedule([&, since = EventLoop::Clock::now()] { waited = EventLoop::Clock::now() - since; });
-  });
-  Start();
-  Stop();
-  EXPECT_GE(waited, PauseAfterRound(kWriters));
-}
-
 TEST_F(Loop, AlarmsRingInTheOrderOfTheirLastSetting) {
   using std::chrono::milliseconds;
   std::vector<std::string> rung;

@@ -1,4 +1,5 @@
-// FanOut: serves the streams that get events all the time, in rounds at the pace of io::FanOutPace.
+// FanOut: serves the streams that get events all the time, in rounds at the pace of
+// frontend::FanOutPace.
 //
 // It writes in short slices, between which the loop reads requests and writes replies. Schedule may
 // be called by any thread; the rest is for the loop's.
@@ -11,7 +12,7 @@
 #include "api/event_loop.h"
 #include "base/mutex.h"
 #include "base/time.h"
-#include "io/fan_out_pace.h"
+#include "frontend/fan_out_pace.h"
 
 namespace pando::api {
 
@@ -34,7 +35,7 @@ class FanOut : public Writer, public std::enable_shared_from_this<FanOut> {
   bool active_ PANDO_GUARDED_BY(mutex_) = false;  // a call of Pump will follow
 
   std::deque<std::weak_ptr<Writer>> round_;  // those that have not been served yet
-  io::FanOutPace pace_;
+  frontend::FanOutPace pace_;
   Alarm pause_;
 };
 

@@ -342,7 +342,7 @@ Error FromProto(const v1::WalkRequest& in, model::Walk* out) {
 namespace {
 
 template <class Request>
-Error WatchFromProto(const Request& in, io::WatchOpen* out) {
+Error WatchFromProto(const Request& in, io::WatchUpdate::Add* out) {
   if (in.targets().empty()) return InvalidArgument("a watch needs at least one target");
   if (static_cast<size_t>(in.targets_size()) > model::kTargetsPerStreamMax) {
     return InvalidArgument(
@@ -373,8 +373,12 @@ Error WatchFromProto(const Request& in, io::WatchOpen* out) {
 
 }  // namespace
 
-Error FromProto(const v1::WatchRequest& in, io::WatchOpen* out) { return WatchFromProto(in, out); }
-Error FromProto(const v1::AddWatch& in, io::WatchOpen* out) { return WatchFromProto(in, out); }
+Error FromProto(const v1::WatchRequest& in, io::WatchUpdate::Add* out) {
+  return WatchFromProto(in, out);
+}
+Error FromProto(const v1::AddWatch& in, io::WatchUpdate::Add* out) {
+  return WatchFromProto(in, out);
+}
 
 Error FromProto(const v1::PipelineOperation& in, size_t value_bytes_max,
                 std::variant<model::CommandBody, model::QueryBody>* out) {

@@ -11,6 +11,7 @@
 #include <variant>
 
 #include "io/client.h"
+#include "io/multiplexed_stream.h"
 #include "model/command.h"
 #include "model/query.h"
 #include "model/reply.h"
@@ -54,8 +55,8 @@ struct Header {
 [[nodiscard]] model::Error FromProto(const v1::WalkRequest& in, model::Walk* out);
 
 // Sets all fields except stream, outbox, session and identities.
-[[nodiscard]] model::Error FromProto(const v1::WatchRequest& in, io::WatchOpen* out);
-[[nodiscard]] model::Error FromProto(const v1::AddWatch& in, io::WatchOpen* out);
+[[nodiscard]] model::Error FromProto(const v1::WatchRequest& in, io::WatchUpdate::Add* out);
+[[nodiscard]] model::Error FromProto(const v1::AddWatch& in, io::WatchUpdate::Add* out);
 
 // Calls the FromProto of these types, whether it has a limit for data or not.
 template <class In, class Out>

@@ -20,7 +20,7 @@ enum HealthStatus : uint8_t { kServing = 1, kNotServing = 2, kServiceUnknown = 3
 // Serves both methods. Check ends after the first response.
 class HealthCall : public Reactor, public OpenStream {
  public:
-  static std::shared_ptr<Reactor> Start(ServerState* server, grpc::ByteBuffer* bytes, bool watch) {
+  static std::shared_ptr<Reactor> Start(ServerState* server, Buffer* bytes, bool watch) {
     HealthRequest request;
     const model::Error error = ParseMessage(bytes, &request);
     const bool known = request.value().empty() || server->Services().contains(request.value());
@@ -78,7 +78,7 @@ class HealthCall : public Reactor, public OpenStream {
 
 void AddHealthRoutes(ServerState* server) {
   for (const bool watch : {false, true}) {
-    const auto start = [server, watch](CallContext*, grpc::ByteBuffer* request) {
+    const auto start = [server, watch](CallContext*, Buffer* request) {
       return HealthCall::Start(server, request, watch);
     };
     server->routes()->emplace(

@@ -9,27 +9,23 @@
 #include <memory>
 #include <vector>
 
-#include "api/call.h"
-#include "api/event_loop.h"
+#include "api/core_call.h"
 #include "base/mutex.h"
 #include "history/path_reader.h"
 #include "io/client.h"
 
 namespace pando::api {
 
-class HistoryCall : public Reactor,
-                    public Writer,
-                    public io::ReplySink,
-                    public std::enable_shared_from_this<HistoryCall> {
+class HistoryCall : public SingleResponseCall {
  public:
   // Ends the call if the core has refused the reader.
-  void Deliver(std::vector<io::Completion> completions) override;
+  void OnReply(io::Completion& completion) override;
   void Pump() final;
   void OnCancel() final;
   void OnDone() final PANDO_EXCLUDES(mutex_);
 
  protected:
-  explicit HistoryCall(const Call& call) : call_(call) {}
+  explicit HistoryCall(const Call& call) : SingleResponseCall(call) {}
 
   // Fills in the response from the reader's result, and returns its size.
   virtual size_t Respond() = 0;
@@ -37,16 +33,11 @@ class HistoryCall : public Reactor,
   // The `done` of the reader.
   std::function<void()> WhenRead();
   void StartReader(std::shared_ptr<history::PathReader> reader);
-  void Post(io::Request request);
-  void End(const model::Error& error);
 
-  const Call call_;
   Caller caller_;
 
  private:
   std::shared_ptr<history::PathReader> reader_;
-  Share share_;
-  size_t response_bytes_ = 0;  // counted by the server until OnDone
 
   base::Mutex mutex_;
   // The loop may be gone afterwards, and the scan thread still there.

@@ -100,9 +100,9 @@ class GetAtRevisionCall final : public HistoryCall {
     GetPresent();
   }
 
-  void Deliver(std::vector<io::Completion> completions) override {
-    if (node_ != nullptr || finished()) return HistoryCall::Deliver(std::move(completions));
-    const model::Reply& reply = completions.front().reply;
+  void OnReply(io::Completion& completion) override {
+    if (node_ != nullptr || finished()) return HistoryCall::OnReply(completion);
+    const model::Reply& reply = completion.reply;
     const model::Reason reason = reply.error.reason;
     // The node may have existed, or been readable, earlier.
     if (!reply.ok() && reason != model::Reason::kNoNode &&

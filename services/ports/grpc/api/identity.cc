@@ -58,8 +58,8 @@ Error LogInSaslUser(const Options& options, std::string_view credential, model::
 Error LogIn(const Options& options, std::string_view text, model::Identity* out, bool* super) {
   constexpr std::string_view kSasl = "sasl:";
   if (text.starts_with(kSasl)) return LogInSaslUser(options, text.substr(kSasl.size()), out, super);
-  Error error = ParseCredential(text, out, options.digest_algorithm);
-  *super = error.ok() && out->id == options.super_digest;
+  Error error = ParseCredential(text, out, options.access.digest_algorithm);
+  *super = error.ok() && out->id == options.access.super_digest;
   return error;
 }
 
@@ -150,24 +150,11 @@ Error IdentitiesOf(const CallContext& context, ServerState* server,
   return {};
 }
 
-bool IsAdministrator(const Options& options, const std::vector<model::Identity>& identities) {
-  return acl::Allows(options.administrators, model::kAdmin, identities);
-}
-
-bool IsNamedAdministrator(const Options& options, const std::vector<model::Identity>& identities) {
-  return acl::IsSuper(identities) ||
-         (IsAdministrator(options, identities) && !IsAdministrator(options, {}));
-}
-
 Error CheckRequiredSchemes(const Options& options, const std::vector<model::Identity>& identities) {
-  const std::vector<std::string>& schemes = options.required_schemes;
-  if (schemes.empty() || acl::IsSuper(identities)) return {};
-  for (const model::Identity& identity : identities) {
-    if (std::find(schemes.begin(), schemes.end(), identity.scheme) != schemes.end()) return {};
-  }
-  if (IsNamedAdministrator(options, identities)) return {};
+  const frontend::AccessPolicy& access = options.access;
+  if (access.HasRequiredScheme(identities) || access.IsExempt(identities)) return {};
   return Unauthenticated(absl::StrCat("this server requires authentication by ",
-                                      absl::StrJoin(schemes, " or "),
+                                      absl::StrJoin(access.required_schemes, " or "),
                                       " (--require-auth): send a credential SCHEME:USER:PASSWORD, "
                                       "or for x509 a client certificate"));
 }

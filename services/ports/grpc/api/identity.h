@@ -28,14 +28,9 @@ namespace pando::api {
 [[nodiscard]] model::Error IdentitiesOf(const CallContext& context, ServerState* server,
                                         std::vector<model::Identity>* out);
 
-// Returns UNAUTHENTICATED unless `identities` meet Options::required_schemes.
+// Returns UNAUTHENTICATED unless `identities` meet AccessPolicy::required_schemes.
 [[nodiscard]] model::Error CheckRequiredSchemes(const Options& options,
                                                 const std::vector<model::Identity>& identities);
-
-bool IsAdministrator(const Options& options, const std::vector<model::Identity>& identities);
-// The same, unless that is only because everyone is. The limits on a client's connections and
-// sessions do not apply to such a caller.
-bool IsNamedAdministrator(const Options& options, const std::vector<model::Identity>& identities);
 
 // Parses one credential, "digest:user:password".
 [[nodiscard]] model::Error ParseCredential(

@@ -47,7 +47,7 @@ class KeepAliveCall : public Reactor,
   ServerState* const server_;
   const Call call_;
 
-  grpc::ByteBuffer input_;          // owned by gRPC while kReading
+  Buffer input_;                    // owned by gRPC while kReading
   v1::KeepAliveResponse response_;  // owned by gRPC while kWriting
   Caller caller_;                   // of the current message
   Phase phase_ = Phase::kIdle;

@@ -12,7 +12,7 @@ enum class Access : uint8_t {
   kAnyone,   // no requirement
   kNode,     // for each node involved: a role in its namespace, and what acl/needs.h requires
   kSession,  // the token of the session named in the header
-  kAdmin,    // the identity super, or one of Options.administrators
+  kAdmin,    // the identity super, or one of AccessPolicy::administrators
   kMember,   // an administrator; others get only the namespaces in which they have a role
   kGrantor,  // an administrator, or the role admin in the namespace
 };

@@ -84,7 +84,7 @@ std::shared_ptr<Reactor> StartChange(const Call& call, const In& in, Out* out) {
   if (!error.ok()) return UnaryCall::Fail(call, error);
   body.top = in.path();
   if constexpr (requires { body.by_administrator; }) {
-    body.by_administrator = IsAdministrator(server->options(), caller.identities);
+    body.by_administrator = server->options().access.IsAdministrator(caller.identities);
   }
   const Caller without_session{.identities = std::move(caller.identities)};
   return UnaryCall::Post(call,
@@ -177,7 +177,7 @@ std::shared_ptr<Reactor> NamespaceService::List(CallContext* context,
   model::ListNamespaces list{
       .top = request->path(),
       .after = request->after(),
-      .by_administrator = IsAdministrator(server_->options(), caller.identities)};
+      .by_administrator = server_->options().access.IsAdministrator(caller.identities)};
   const auto write = [shared = server_->options().namespaces](const model::Reply& reply,
                                                               v1::ListNamespacesResponse* out) {
     const auto& result = ResultOf<model::NamespacesResult>(reply);

@@ -12,8 +12,8 @@
 #include "acl/scheme.h"
 #include "api/event_loop.h"
 #include "api/inspection_service.h"
-#include "api/shares.h"
 #include "api/testing/loopback.h"
+#include "frontend/tenant_quota.h"
 #include "io/shared_namespaces.h"
 
 namespace pando::api {
@@ -32,14 +32,14 @@ void PublishThree(io::SharedNamespaces* shared) {
           .With({.id = model::NamespaceId(3), .path = "/closed"})));
 }
 
-size_t FillShare(Shares* shares, Share share) {
+size_t FillShare(frontend::TenantQuota* shares, frontend::Tenant tenant) {
   size_t taken = 0;
-  for (; shares->HasRoom(share, 1); ++taken) shares->Add(share, 1);
+  for (; quota->HasRoom(tenant, 1); ++taken) quota->Add(tenant, 1);
   return taken;
 }
 
-TEST(Shares, EachTakesHalfOfWhatIsFree) {
-  Shares shares(64);
+TEST(frontend::TenantQuota, EachTakesHalfOfWhatIsFree) {
+  frontend::TenantQuota shares(64);
   EXPECT_EQ(FillShare(&shares, kSpaceA), 32u);
   EXPECT_EQ(FillShare(&shares, kSpaceB), 16u);
   EXPECT_EQ(FillShare(&shares, model::NamespaceId()), 8u);
@@ -47,8 +47,8 @@ TEST(Shares, EachTakesHalfOfWhatIsFree) {
   EXPECT_EQ(FillShare(&shares, kSpaceB), 12u);
 }
 
-TEST(Shares, WithoutNamespacesTheWholeLimitIsOne) {
-  Shares shares(64);
+TEST(frontend::TenantQuota, WithoutNamespacesTheWholeLimitIsOne) {
+  frontend::TenantQuota shares(64);
   EXPECT_EQ(FillShare(&shares, std::nullopt), 64u);
 }
 
@@ -97,7 +97,7 @@ TEST_F(SharedInbox, OneNamespaceLeavesRoomForTheOthers) {
   EXPECT_TRUE(Post("/outside", 0));
 }
 
-TEST_F(SharedInbox, OutsiderUsesTheShareOfTheTreeOutside) {
+TEST_F(SharedInbox, OutsiderUsesTheTenantOfTheTreeOutside) {
   Fill("/closed/x", model::kMiB);
   EXPECT_FALSE(Post("/outside", model::kMiB));
 }
@@ -161,7 +161,8 @@ class SharedServer : public Loopback {
 TEST_F(SharedServer, OneNamespaceLeavesStreamsForTheOthers) {
   const auto first = StartWatch("/a/1");
   Answer(NextRequests(), {Ok(1)});
-  Next<io::WatchOpen>();
+  Next<io::MultiplexedOpen>();
+  Next<io::WatchUpdate>();
   const auto second = StartWatch("/a/2");
   NextRequests();
   EXPECT_EQ(ReasonIn(StartWatch("/a/3")->Finish()), "OVERLOADED");

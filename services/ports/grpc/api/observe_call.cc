@@ -27,12 +27,12 @@ std::shared_ptr<Reactor> ObserveCall::Start(ServerState* server, const CallConte
     Error error = call.Authorize(request.header(), &self->caller_);
     if (error.ok()) error = CheckPath(request.name());
     if (error.ok()) {
-      InboxShares* const shares = server->loop()->inbox_shares();
+      InboxQuota* const quota = server->loop()->inbox_quota();
       error = server->CountStream(self.get(),
-                                  shares->ShareOf(request.name(), self->caller_.identities));
+                                  quota->TenantOf(request.name(), self->caller_.identities));
     }
     if (!error.ok()) {
-      self->EndWith(ToStatus(error), error);
+      self->EndWith(error);
       self->Proceed();
       return self;
     }
@@ -52,44 +52,32 @@ std::shared_ptr<Reactor> ObserveCall::Start(ServerState* server, const CallConte
 }
 
 ObserveCall::ObserveCall(const Call& call, const std::string& name)
-    : server_(call.server()), call_(call), name_(name), stream_(server_->NextId()) {}
+    : StreamCall(call), name_(name), stream_(server_->NextId()) {}
 
 // --- From the core ----------------------------------------------------------------------------
 
 bool ObserveCall::TryWrite(model::StreamBatch batch) {
   if (batch.selected.empty()) return true;
   base::MutexLock lock(&mutex_);
-  if (!std::exchange(changed_, true)) server_->loop()->Schedule(shared_from_this());
+  if (!std::exchange(changed_, true)) SchedulePump();
   return true;
 }
 
 void ObserveCall::End(Error error) {
   base::MutexLock lock(&mutex_);
-  EndWith(error.ok() ? GoingAway() : ToStatus(error), error);
-  server_->loop()->Schedule(shared_from_this());
+  EndWithStatus(error.ok() ? GoingAway() : ToStatus(error), error);
+  SchedulePump();
 }
 
-void ObserveCall::Pump() {
-  base::MutexLock lock(&mutex_);
-  Proceed();
-}
-
-void ObserveCall::Deliver(std::vector<io::Completion> completions) {
-  CHECK(completions.size() == 1);
-  base::MutexLock lock(&mutex_);
-  if (final_status_ || finished_) return Proceed();
+void ObserveCall::TakeReply(io::Completion& completion) {
   CHECK(listing_);
-  model::Reply& reply = completions.front().reply;
-  if (recipe::Listing::IsError(reply)) {
-    EndWith(ToStatus(reply), reply.error);
-    return Proceed();
-  }
+  model::Reply& reply = completion.reply;
+  if (recipe::Listing::IsError(reply)) return EndWith(reply.error);
   const model::Revision revision = reply.revision;
   if (!listing_->Add(std::move(reply))) return PostPage();
   const std::vector<recipe::Place> places = listing_->TakePlaces();
   listing_.reset();
   SendIfChanged(revision, places.empty() ? nullptr : &places.front());
-  Proceed();
 }
 
 // --- To the client ----------------------------------------------------------------------------
@@ -99,78 +87,38 @@ void ObserveCall::SendIfChanged(model::Revision revision, const recipe::Place* l
   if (leader != nullptr) ToProto(*leader, now.mutable_leader());
   if (last_sent_ && last_sent_->SerializeAsString() == now.SerializeAsString()) return;
   last_sent_ = now;
-  message_ = std::move(now);
-  server_->WriteHeader(revision, {}, message_.mutable_header());
-  writing_ = true;
-  call_.StripRoot(&message_);
-  StartWrite(&message_);
-}
-
-void ObserveCall::OnWriteDone(bool ok) {
-  base::MutexLock lock(&mutex_);
-  writing_ = false;
-  if (!ok) EndWith(grpc::Status::CANCELLED);
-  Proceed();
-}
-
-void ObserveCall::OnCancel() {
-  base::MutexLock lock(&mutex_);
-  EndWith(grpc::Status::CANCELLED);
-  Proceed();
-}
-
-void ObserveCall::GoAway() {
-  base::MutexLock lock(&mutex_);
-  EndWith(GoingAway());
-  Proceed();
+  server_->WriteHeader(revision, {}, now.mutable_header());
+  call_.StripRoot(&now);
+  unsent_ = std::move(now);
 }
 
 void ObserveCall::OnNotServing() {
   base::MutexLock lock(&mutex_);
-  EndWith(NotServing());
+  EndWithStatus(NotServing());
   Proceed();
 }
 
-void ObserveCall::OnDone() {
-  server_->RemoveStream(this);
-  {
-    base::MutexLock lock(&mutex_);
-    if (posted_) server_->inbox()->Post(io::WatchClose{stream_});
+bool ObserveCall::WriteNext() {
+  if (const std::optional<v1::ObserveResponse> message = std::exchange(unsent_, std::nullopt)) {
+    StartWrite(&*message);
+    return true;
   }
+  if (!ending() && !listing_ && std::exchange(changed_, false)) {
+    listing_.emplace(name_, recipe::Listing::Data::kOfHead);
+    PostPage();
+  }
+  return false;
 }
 
-void ObserveCall::EndWith(grpc::Status status, const Error& error) {
-  if (final_status_) return;
-  final_status_ = std::move(status);
-  if (final_status_->error_code() == grpc::StatusCode::CANCELLED) {
-    call_.RecordCancelled();
-  } else {
-    call_.RecordResult(error);
-  }
-}
-
-void ObserveCall::Proceed() {
-  if (finished_ || writing_) return;
-  if (final_status_) {
-    finished_ = true;
-    Finish(*final_status_);
-    return;
-  }
-  if (listing_ || !changed_) return;
-  changed_ = false;
-  listing_.emplace(name_, recipe::Listing::Data::kOfHead);
-  PostPage();
-}
-
+// The tenant's quota does not apply, so that a burst of its other requests does not end the stream.
 void ObserveCall::PostPage() {
-  io::RequestBatch batch;
-  batch.sink = shared_from_this();
-  batch.requests.push_back(MakeQuery(caller_, base::kNever, listing_->NextPage()));
-  batch.bytes = call_.request()->ByteSizeLong();
-  if (server_->inbox()->TryPost(std::move(batch))) return;
-  const Error error{.reason = Reason::kOverloaded};
-  EndWith(ToStatus(error), error);
-  Proceed();
+  if (!server_->inbox()->TryPost(BatchOf(MakeQuery(caller_, base::kNever, listing_->NextPage())))) {
+    EndWith({.reason = Reason::kOverloaded});
+  }
+}
+
+void ObserveCall::Release() {
+  if (posted_) server_->inbox()->Post(io::WatchClose{stream_});
 }
 
 }  // namespace pando::api

@@ -208,16 +208,7 @@ Error PipelineCall::CheckHeader() {
     first_cluster_ = in.cluster_id();
     return call_.Authorize(in, &caller_);
   }
-  Header header;
-  if (Error error = FromProto(in, server_->options().cluster(), &header); !error.ok()) return error;
-  if (in.cluster_id() != 0 && in.cluster_id() != first_cluster_) {
-    return InvalidArgument(
-        "header.cluster_id is set, but was not in the first message of the stream");
-  }
-  if (header.session && header.session != caller_.header.session) return SessionChanged();
-  header.session = caller_.header.session;
-  caller_.header = header;
-  return {};
+  return call_.ReadLaterHeader(in, first_cluster_, &caller_.header);
 }
 
 void PipelineCall::Attach() {

@@ -79,7 +79,7 @@ class PipelineCall : public Reactor,
   const Call call_;
   const model::LaneId lane_;
 
-  grpc::ByteBuffer input_;                // owned by gRPC while reading_
+  Buffer input_;                          // owned by gRPC while reading_
   v1::PipelineRequest message_;           // valid while held_, until it is translated
   size_t message_bytes_ = 0;              // as the client sent it, without a root
   std::optional<Translated> translated_;  // waits for room in the inbox

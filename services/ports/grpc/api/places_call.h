@@ -9,15 +9,13 @@
 #include <string>
 #include <vector>
 
-#include "api/call.h"
+#include "api/core_call.h"
 #include "io/client.h"
 #include "recipe/queue.h"
 
 namespace pando::api {
 
-class PlacesCall : public Reactor,
-                   public io::ReplySink,
-                   public std::enable_shared_from_this<PlacesCall> {
+class PlacesCall : public SingleResponseCall {
  public:
   // Fills in the response, and returns its size. The revision is that of the last page; the first
   // place is the head of the queue.
@@ -29,22 +27,15 @@ class PlacesCall : public Reactor,
 
   PlacesCall(const Call& call, recipe::Listing listing, WriteResponse write);
 
-  void Deliver(std::vector<io::Completion> completions) override;
-  void OnCancel() override;
-  void OnDone() override;
+  void OnReply(io::Completion& completion) override;
 
  private:
   void PostPage();
-  void End(const model::Error& error);
 
-  ServerState* const server_;
-  const Call call_;
   const WriteResponse write_;
 
   Caller caller_;
   recipe::Listing listing_;
-  Share share_;
-  size_t response_bytes_ = 0;  // counted by server_ until OnDone
 };
 
 }  // namespace pando::api

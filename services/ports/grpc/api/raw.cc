@@ -1,34 +1,42 @@
 #include "api/raw.h"
 
-#include <grpc/slice.h>
-#include <grpcpp/impl/codegen/proto_utils.h>
+#include <grpc/slice_buffer.h>
+
+#include <span>
+#include <string>
+#include <string_view>
+#include <utility>
 
 #include "api/decompress.h"
 #include "api/errors.h"
 #include "base/check.h"
 
 namespace pando::api {
-namespace {
 
-bool Deserialize(grpc::ByteBuffer* bytes, google::protobuf::Message* out) {
-  if (!bytes->Valid()) return false;
-  const grpc_slice_buffer& slices = (*CoreBuffer(bytes))->data.raw.slice_buffer;
-  if (slices.count > 1) {
-    return grpc::SerializationTraits<google::protobuf::Message>::Deserialize(bytes, out).ok();
-  }
-  const std::string_view text = slices.count == 0 ? "" : TextOf(slices.slices[0]);
-  return out->ParseFromArray(text.data(), static_cast<int>(text.size()));
+Buffer MakeBuffer(std::span<const grpc::Slice> slices) {
+  Buffer buffer(grpc_raw_byte_buffer_create(nullptr, 0));
+  for (const grpc::Slice& slice : slices)
+    grpc_slice_buffer_add(&buffer->data.raw.slice_buffer, slice.c_slice());
+  return buffer;
 }
 
-}  // namespace
-
-model::Error ParseMessage(grpc::ByteBuffer* bytes, google::protobuf::Message* out) {
-  model::Error error = Decompress(bytes);
-  if (error.ok() && !Deserialize(bytes, out)) {
-    error = InvalidArgument("the message is malformed, or has a string that is not UTF-8");
+model::Error ParseMessage(Buffer* bytes, google::protobuf::Message* out) {
+  const Buffer buffer = std::move(*bytes);
+  const auto& [compression, slices] = buffer->data.raw;
+  std::string joined;
+  if (slices.count > 1) {
+    joined.reserve(slices.length);
+    for (const grpc_slice& slice : std::span(slices.slices, slices.count)) joined += TextOf(slice);
   }
-  bytes->Clear();
-  return error;
+  std::string_view text = slices.count == 1 ? TextOf(slices.slices[0]) : joined;
+  std::string inflated;
+  if (compression != GRPC_COMPRESS_NONE && !text.empty()) {
+    model::Error error = Decompress(text, compression == GRPC_COMPRESS_GZIP, &inflated);
+    if (!error.ok()) return error;
+    text = inflated;
+  }
+  if (out->ParseFromArray(text.data(), static_cast<int>(text.size()))) return {};
+  return InvalidArgument("the message is malformed, or has a string that is not UTF-8");
 }
 
 grpc::Slice SerializeMessage(const google::protobuf::Message& message) {
@@ -38,9 +46,9 @@ grpc::Slice SerializeMessage(const google::protobuf::Message& message) {
   return {slice, grpc::Slice::STEAL_REF};
 }
 
-void SerializeMessage(const google::protobuf::Message& message, grpc::ByteBuffer* out) {
+Buffer MakeBuffer(const google::protobuf::Message& message) {
   const grpc::Slice bytes = SerializeMessage(message);
-  grpc::ByteBuffer(&bytes, 1).Swap(out);
+  return MakeBuffer({&bytes, 1});
 }
 
 }  // namespace pando::api

@@ -8,25 +8,22 @@
 
 namespace pando::api {
 
-void Reactor::StartRead(grpc::ByteBuffer* message) {
+void Reactor::StartRead(Buffer* message) {
   CHECK(!finished());
   CHECK(next_read_ == nullptr);
   next_read_ = message;
   Request();
 }
 
-void Reactor::StartWrite(const grpc::ByteBuffer* message) {
+void Reactor::StartWrite(Buffer message) {
   CHECK(!finished());
-  CHECK(!next_write_.Valid());
-  next_write_ = *message;  // shares the slices
+  CHECK(next_write_ == nullptr);
+  next_write_ = std::move(message);
   Request();
 }
 
 void Reactor::StartWrite(const google::protobuf::Message* message) {
-  CHECK(!finished());
-  CHECK(!next_write_.Valid());
-  SerializeMessage(*message, &next_write_);
-  Request();
+  StartWrite(MakeBuffer(*message));
 }
 
 void Reactor::Finish(grpc::Status status) {

@@ -8,10 +8,11 @@
 #define PANDO_API_REACTOR_H_
 
 #include <google/protobuf/message.h>
-#include <grpcpp/support/byte_buffer.h>
 #include <grpcpp/support/status.h>
 
 #include <optional>
+
+#include "api/raw.h"
 
 namespace pando::api {
 
@@ -33,9 +34,9 @@ class Reactor {
 
  protected:
   // `*message` must stay until OnReadDone. REQUIRES: no read is in progress.
-  void StartRead(grpc::ByteBuffer* message);
-  // `*message` is not used after these return. REQUIRES: no write is in progress.
-  void StartWrite(const grpc::ByteBuffer* message);
+  void StartRead(Buffer* message);
+  // REQUIRES: no write is in progress.
+  void StartWrite(Buffer message);
   void StartWrite(const google::protobuf::Message* message);
   // Ends the call, after a write that is in progress. A unary call that ends with OK sends its
   // response. Nothing may be started afterwards.
@@ -51,8 +52,8 @@ class Reactor {
 
   CallContext* context_ = nullptr;  // from when the reactor has been started, until OnDone
   // What the context is to start.
-  grpc::ByteBuffer* next_read_ = nullptr;
-  grpc::ByteBuffer next_write_;
+  Buffer* next_read_ = nullptr;
+  Buffer next_write_;
   std::optional<grpc::Status> status_;
   bool listens_ = false;
 };

@@ -152,15 +152,14 @@ class ReflectionCall : public Reactor, public OpenStream {
  private:
   ServerState* const server_;
   Catalog* const catalog_;
-  grpc::ByteBuffer input_;
+  Buffer input_;
   size_t response_bytes_ = 0;
 };
 
 }  // namespace
 
 void AddReflectionRoutes(ServerState* server) {
-  const auto start = [server, catalog = std::make_shared<Catalog>(server)](CallContext*,
-                                                                           grpc::ByteBuffer*) {
+  const auto start = [server, catalog = std::make_shared<Catalog>(server)](CallContext*, Buffer*) {
     const auto call = std::make_shared<ReflectionCall>(server, catalog.get());
     server->AddStream(call);
     return std::shared_ptr<Reactor>(call);

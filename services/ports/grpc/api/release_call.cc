@@ -37,16 +37,10 @@ std::shared_ptr<Reactor> ReleaseCall::Start(const Call& call, const v1::RequestH
 }
 
 ReleaseCall::ReleaseCall(const Call& call, v1::ResponseHeader* response)
-    : server_(call.server()),
-      call_(call),
-      deadline_(call.Deadline()),
-      request_bytes_(call.request()->ByteSizeLong()),
-      response_(response) {}
+    : SingleResponseCall(call), deadline_(call.Deadline()), response_(response) {}
 
-void ReleaseCall::Deliver(std::vector<io::Completion> completions) {
-  CHECK(completions.size() == 1);
+void ReleaseCall::OnReply(io::Completion& completion) {
   CHECK(releaser_);
-  const io::Completion& completion = completions.front();
   if (!finished()) {
     server_->WriteHeader(completion.reply.revision, completion.stream_revision, response_);
   }
@@ -56,28 +50,11 @@ void ReleaseCall::Deliver(std::vector<io::Completion> completions) {
 
 void ReleaseCall::Execute(recipe::Releaser::Step step) {
   if (const auto* error = std::get_if<model::Error>(&step)) return End(*error);
-  io::RequestBatch batch;
-  batch.sink = shared_from_this();
-  batch.bytes = request_bytes_;
   if (auto* list = std::get_if<model::List>(&step)) {
-    batch.requests.push_back(
-        {.deadline = deadline_, .body = model::Query{{acl::kSuper}, {}, std::move(*list)}});
+    Post({.deadline = deadline_, .body = model::Query{{acl::kSuper}, {}, std::move(*list)}});
   } else {
-    batch.requests.push_back(
-        MakeCommand(*server_, caller_, deadline_, std::get<model::Transaction>(std::move(step))));
+    Post(MakeCommand(*server_, caller_, deadline_, std::get<model::Transaction>(std::move(step))));
   }
-  if (!server_->loop()->TryPost(std::move(batch))) End({.reason = model::Reason::kOverloaded});
-}
-
-void ReleaseCall::OnCancel() {
-  call_.RecordCancelled();
-  Finish(grpc::Status::CANCELLED);
-}
-
-void ReleaseCall::End(const model::Error& error) {
-  if (finished()) return;
-  call_.RecordResult(error);
-  Finish(error.ok() ? grpc::Status::OK : ToStatus(error));
 }
 
 }  // namespace pando::api

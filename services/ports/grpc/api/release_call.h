@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "api/call.h"
+#include "api/core_call.h"
 #include "base/time.h"
 #include "io/client.h"
 #include "recipe/releaser.h"
@@ -18,9 +18,7 @@
 namespace pando::api {
 
 // Goes on to the end if the client cancels.
-class ReleaseCall : public Reactor,
-                    public io::ReplySink,
-                    public std::enable_shared_from_this<ReleaseCall> {
+class ReleaseCall : public SingleResponseCall {
  public:
   // Starts the call for an UnlockRequest or a ResignRequest.
   template <class Request, class Response>
@@ -32,8 +30,7 @@ class ReleaseCall : public Reactor,
 
   ReleaseCall(const Call& call, v1::ResponseHeader* response);
 
-  void Deliver(std::vector<io::Completion> completions) override;
-  void OnCancel() override;
+  void OnReply(io::Completion& completion) override;
 
  private:
   static std::shared_ptr<Reactor> Start(const Call& call, const v1::RequestHeader& header,
@@ -41,12 +38,8 @@ class ReleaseCall : public Reactor,
                                         int64_t claim_id, v1::ResponseHeader* response);
 
   void Execute(recipe::Releaser::Step step);
-  void End(const model::Error& error);
 
-  ServerState* const server_;
-  const Call call_;  // must not be used once finished()
   const base::Instant deadline_;
-  const size_t request_bytes_;
   v1::ResponseHeader* const response_;
 
   Caller caller_;

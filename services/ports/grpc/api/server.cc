@@ -37,10 +37,9 @@ constexpr int kMinPingIntervalMs = 5'000;
 constexpr int kServerPingIntervalMs = 30'000;
 constexpr int kServerPingTimeoutMs = 10'000;
 
-// Limits for clients that have not authenticated: the time until the first byte arrives, and then
+// Limits for clients that have not authenticated: the time from the first byte
 // until the handshake and the HTTP/2 preface are complete. Connections without a call are closed; a
 // client reconnects when it needs one.
-constexpr base::Duration kFirstByteTimeout = std::chrono::seconds(10);
 constexpr int kHandshakeTimeoutMs = 10'000;
 constexpr int kConnectionIdleMs = 60'000;
 constexpr int kStreamsPerConnection = 1'000;
@@ -122,7 +121,6 @@ absl::StatusOr<std::unique_ptr<Server>> Server::Start(Options options, io::Inbox
       transport::Acceptor::Listen({.address = o.listen_address,
                                    .tls = o.tls,
                                    .connections = o.connections,
-                                   .first_byte_timeout = kFirstByteTimeout,
                                    .now = o.now,
                                    .refusals = o.refusals});
   if (!acceptor.ok()) return base::Annotate(acceptor.status(), "the port for clients");

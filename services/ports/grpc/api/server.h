@@ -14,8 +14,9 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "acl/digest.h"
 #include "base/time.h"
+#include "frontend/access_policy.h"
+#include "frontend/connection_limit.h"
 #include "io/client.h"
 #include "io/inbox.h"
 #include "io/shared_namespaces.h"
@@ -23,7 +24,6 @@
 #include "model/ids.h"
 #include "model/inspection.h"
 #include "model/limits.h"
-#include "net/connection_limit.h"
 #include "net/refusals.h"
 #include "sasl/exchange.h"
 #include "transport/server_tls.h"
@@ -44,15 +44,15 @@ struct AuditEntry {
 struct Options {
   std::string listen_address;           // HOST:PORT; port 0 picks a free one
   transport::ServerTls* tls = nullptr;  // null for plaintext; must outlive the server
-  net::ConnectionLimit connections{10'000};
+  frontend::ConnectionLimit connections{10'000};
   net::Refusals* refusals = nullptr;  // counts rejected connections; must outlive the server
   model::ServerId server;
   size_t value_bytes_max = 0;  // limit for a node's data
   // Large responses that clients have not read yet. Above this limit, calls get OVERLOADED.
   size_t unread_response_bytes_max = model::kUnreadResponseBytesMax;
-  // The same for the ends of streams (api/unread_streams.h).
+  // The same for the ends of streams (frontend/unread_budget.h).
   size_t unread_stream_bytes_max = model::kUnreadResponseBytesMax;
-  // The core's limit on streams of watches, which the namespaces share (api/shares.h).
+  // The core's limit on streams of watches, which the namespaces share (frontend/tenant_quota.h).
   size_t streams_max = model::kStreamsMax;
   // Incomplete messages on all connections. gRPC reads a message completely before it applies the
   // size limit, whatever length it announces. Above this limit gRPC slows down reading, and then
@@ -62,16 +62,9 @@ struct Options {
   std::function<std::string(size_t)> random_bytes;  // for session tokens
   std::function<model::ClusterId()> cluster;        // none until it is known
   std::function<model::Term()> term;
-  // The digest of the super user, "user:base64(sha1(user:password))"; empty if there is none.
-  std::string super_digest;
-  acl::DigestAlgorithm digest_algorithm = acl::DigestAlgorithm::kSha1;
-  // Identities with ADMIN in this ACL may use the administrative methods.
-  model::Acl administrators;
+  frontend::AccessPolicy access;
   // Checks a credential sasl:USER:PASSWORD. Null if there are no such users.
   std::function<sasl::Step(std::string_view user, std::string_view password)> check_password;
-  // Unless this is empty, a caller needs an identity of one of these schemes, or one that
-  // `administrators` names, or must be a super user.
-  std::vector<std::string> required_schemes;
   // Null if there are never any. Must outlive the server.
   io::SharedNamespaces* namespaces = nullptr;
   // Ask the ZooKeeper port for its watches, and for their number by session; null if there is no

@@ -32,15 +32,23 @@ void ServerState::CountRequest(std::string_view method, base::Instant began,
   if (options_.on_request) options_.on_request(method, options_.now() - began, reason);
 }
 
-bool ServerState::AddResponse(size_t bytes, Share share) {
+bool ServerState::AddResponse(size_t bytes, frontend::Tenant tenant) {
   if (bytes < model::kLargeResponseBytes) return true;
-  if (!unread_bytes_.HasRoom(share, bytes)) return false;
-  unread_bytes_.Add(share, bytes);
+  if (!unread_bytes_.HasRoom(tenant, bytes)) return false;
+  unread_bytes_.Add(tenant, bytes);
   return true;
 }
 
-void ServerState::SubtractResponse(size_t bytes, Share share) {
-  if (bytes >= model::kLargeResponseBytes) unread_bytes_.Remove(share, bytes);
+void ServerState::SubtractResponse(size_t bytes, frontend::Tenant tenant) {
+  if (bytes >= model::kLargeResponseBytes) unread_bytes_.Remove(tenant, bytes);
+}
+
+// The lock keeps the OnDone of an evicted call from returning while it is being cancelled.
+void ServerState::SetUnread(const CallContext* call, size_t bytes, frontend::Tenant tenant) {
+  const base::MutexLock lock(&unread_mutex_);
+  if (bytes < model::kLargeResponseBytes) return unread_streams_.Set(call, 0);
+  while (const auto evicted = unread_streams_.TakeEvicted(bytes)) (*evicted)->Cancel();
+  unread_streams_.Set(call, bytes, tenant.value_or(model::NamespaceId()));
 }
 
 void ServerState::AddStream(const std::shared_ptr<OpenStream>& stream) {
@@ -51,19 +59,19 @@ void ServerState::AddStream(const std::shared_ptr<OpenStream>& stream) {
 void ServerState::RemoveStream(OpenStream* stream) {
   streams_.erase(stream);
   if (const auto counted = counted_streams_.extract(stream))
-    stream_shares_.Remove(counted.mapped(), 1);
+    stream_quota_.Remove(counted.mapped(), 1);
 }
 
-model::Error ServerState::CountStream(OpenStream* stream, Share share) {
-  if (!share) return {};
-  if (!stream_shares_.HasRoom(share, 1)) {
+model::Error ServerState::CountStream(OpenStream* stream, frontend::Tenant tenant) {
+  if (!tenant) return {};
+  if (!stream_quota_.HasRoom(tenant, 1)) {
     return {.reason = model::Reason::kOverloaded,
             .detail =
                 "the namespace has used its share of this server's streams: put many watches on "
                 "one stream, or use another server"};
   }
-  stream_shares_.Add(share, 1);
-  counted_streams_.emplace(stream, share);
+  stream_quota_.Add(tenant, 1);
+  counted_streams_.emplace(stream, tenant);
   return {};
 }
 

@@ -20,8 +20,8 @@
 #include "api/fan_out.h"
 #include "api/java_subjects.h"
 #include "api/server.h"
-#include "api/shares.h"
-#include "api/unread_streams.h"
+#include "frontend/tenant_quota.h"
+#include "frontend/unread_budget.h"
 #include "io/inbox.h"
 #include "pando/v1/common.pb.h"
 #include "transport/open_connections.h"
@@ -48,7 +48,6 @@ class ServerState {
   io::Inbox* inbox() const { return inbox_; }
   EventLoop* loop() { return &loop_; }
   FanOut* fan_out() { return fan_out_.get(); }
-  UnreadStreams* unread_streams() { return &unread_streams_; }
   EventCache* event_cache() { return &event_cache_; }
   JavaSubjects* java_subjects() { return &java_subjects_; }
   transport::OpenConnections* connections() const { return connections_; }
@@ -80,9 +79,14 @@ class ServerState {
   // Counts a response of `bytes` that is given to gRPC, until SubtractResponse. Returns false if it
   // must not be sent, because clients leave too much unread: gRPC keeps a response until the client
   // takes it, and a client may never do so. Small responses always pass; they need no more memory
-  // than the call itself. `share` is from the loop's inbox_shares(). For the loop.
-  [[nodiscard]] bool AddResponse(size_t bytes, Share share = {});
-  void SubtractResponse(size_t bytes, Share share = {});
+  // than the call itself. `tenant` is from the loop's inbox_quota(). For the loop.
+  [[nodiscard]] bool AddResponse(size_t bytes, frontend::Tenant tenant = {});
+  void SubtractResponse(size_t bytes, frontend::Tenant tenant = {});
+
+  // Sets the memory of a stream that has produced its last response, and only waits for its client
+  // to read. This may cancel other such streams. The stream's OnDone must set it to zero.
+  void SetUnread(const CallContext* call, size_t bytes, frontend::Tenant tenant)
+      PANDO_EXCLUDES(unread_mutex_);
 
   // Asks `stream` to go away when the server stops, or immediately if it has stopped. It must be
   // removed by its OnDone. For the loop.
@@ -90,7 +94,7 @@ class ServerState {
   void RemoveStream(OpenStream* stream);
   // Counts a call that needs a stream of the core for its namespace, until RemoveStream. Returns
   // OVERLOADED if that has used its share. For the loop.
-  [[nodiscard]] model::Error CountStream(OpenStream* stream, Share share);
+  [[nodiscard]] model::Error CountStream(OpenStream* stream, frontend::Tenant tenant);
   // Has the loop call GoAway of all streams.
   void StopStreams();
   // Has the loop call OnNotServing of all streams that are open now.
@@ -108,17 +112,18 @@ class ServerState {
   std::atomic<uint64_t> next_id_{1};
   std::atomic<bool> serving_{false};
   std::atomic<uint64_t> outages_{0};  // calls of NotifyNotServing
-  UnreadStreams unread_streams_;
+  base::Mutex unread_mutex_;
+  frontend::UnreadBudget<const CallContext*> unread_streams_ PANDO_GUARDED_BY(unread_mutex_);
   EventCache event_cache_;
   JavaSubjects java_subjects_;
   EventLoop loop_;
   const std::shared_ptr<FanOut> fan_out_ = std::make_shared<FanOut>(&loop_);
 
   // The loop's.
-  Shares unread_bytes_{options_.unread_response_bytes_max};
+  frontend::TenantQuota unread_bytes_{options_.unread_response_bytes_max};
   absl::flat_hash_map<OpenStream*, uint64_t> streams_;  // with outages_ when each was added
-  Shares stream_shares_{options_.streams_max};
-  absl::flat_hash_map<OpenStream*, Share> counted_streams_;
+  frontend::TenantQuota stream_quota_{options_.streams_max};
+  absl::flat_hash_map<OpenStream*, frontend::Tenant> counted_streams_;
   bool stopping_ = false;
 };
 

@@ -404,7 +404,8 @@ TEST_F(ServerLife, ShutdownEndsAllOpenCalls) {
   watch.mutable_targets(0)->set_kind(v1::WATCH_KIND_SUBTREE);
   auto events = tree_->Watch(&watch_context, watch);
   Answer(NextRequests(), {Ok(1)});
-  const auto open = Next<io::WatchOpen>();
+  const auto open = Next<io::MultiplexedOpen>();
+  Next<io::WatchUpdate>();
   grpc::ClientContext walk_context;
   v1::WalkRequest walk;
   walk.set_path("/");
@@ -421,7 +422,7 @@ TEST_F(ServerLife, ShutdownEndsAllOpenCalls) {
   EXPECT_EQ(events->Finish().error_code(), grpc::UNAVAILABLE);
   EXPECT_FALSE(nodes->Finish().ok());
   // Late output is accepted and dropped.
-  EXPECT_TRUE(open.outbox->TryWrite({.revision = model::Revision(1)}));
+  EXPECT_TRUE(open.outbox->TryWrite(model::WatchProgress{model::Revision(1)}));
   open.outbox->End({});
   Answer(walking, {Ok(1)});
   server_.reset();

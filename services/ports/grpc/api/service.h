@@ -3,8 +3,6 @@
 #ifndef PANDO_API_SERVICE_H_
 #define PANDO_API_SERVICE_H_
 
-#include <grpcpp/support/byte_buffer.h>
-
 #include <memory>
 #include <string>
 #include <utility>
@@ -41,21 +39,19 @@ class Service {
 
   // For a stream of responses whose request is not kept. The call parses it.
   template <class Self>
-  void Add(const Method& method,
-           std::shared_ptr<Reactor> (Self::*start)(CallContext*, const grpc::ByteBuffer*)) {
-    AddRoute(method, {Route::Kind::kResponseStream,
-                      [this, start](CallContext* context, const grpc::ByteBuffer* in) {
-                        return (static_cast<Self*>(this)->*start)(context, in);
-                      }});
+  void Add(const Method& method, std::shared_ptr<Reactor> (Self::*start)(CallContext*, Buffer*)) {
+    AddRoute(method,
+             {Route::Kind::kResponseStream, [this, start](CallContext* context, Buffer* in) {
+                return (static_cast<Self*>(this)->*start)(context, in);
+              }});
   }
 
   // For streams in both directions. The call parses the requests.
   template <class Self>
   void Add(const Method& method, std::shared_ptr<Reactor> (Self::*start)(CallContext*)) {
-    AddRoute(method,
-             {Route::Kind::kBothStreams, [this, start](CallContext* context, grpc::ByteBuffer*) {
-                return (static_cast<Self*>(this)->*start)(context);
-              }});
+    AddRoute(method, {Route::Kind::kBothStreams, [this, start](CallContext* context, Buffer*) {
+                        return (static_cast<Self*>(this)->*start)(context);
+                      }});
   }
 
   ServerState* const server_;
@@ -63,7 +59,7 @@ class Service {
  private:
   template <class In, class Start>
   void AddParsed(const Method& method, Route::Kind kind, Start start) {
-    AddRoute(method, {kind, [this, &method, start](CallContext* context, grpc::ByteBuffer* bytes) {
+    AddRoute(method, {kind, [this, &method, start](CallContext* context, Buffer* bytes) {
                         In* const in = context->NewRequest<In>();
                         model::Error error = ParseMessage(bytes, in);
                         if (error.ok() && context->root() != nullptr) {

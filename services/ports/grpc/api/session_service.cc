@@ -115,7 +115,7 @@ std::shared_ptr<Reactor> SessionService::Open(CallContext* context, const v1::Op
     out->set_timeout_ms(result.timeout_ms);
   };
   io::Request opening = MakeCommand(*server_, caller, call.Deadline(), std::move(open));
-  opening.by_administrator = IsNamedAdministrator(server_->options(), caller.identities);
+  opening.by_administrator = server_->options().access.IsExempt(caller.identities);
   return UnaryCall::Post(call, std::move(opening), MakeResponseWriter(server_, response, write));
 }
 

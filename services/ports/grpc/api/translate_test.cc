@@ -347,7 +347,7 @@ TEST(Translate, LastPageHasNoToken) {
 }
 
 TEST(Translate, WatchKeepsEveryField) {
-  const auto open = Parsed<io::WatchOpen, v1::WatchRequest>(
+  const auto open = Parsed<io::WatchUpdate::Add, v1::WatchRequest>(
       "targets { path: '/a' kind: WATCH_KIND_NODE with_data: true } "
       "targets { path: '/b' kind: WATCH_KIND_CHILDREN once: true } "
       "targets { path: '/c' kind: WATCH_KIND_SUBTREE } start_revision: 9");
@@ -362,13 +362,13 @@ TEST(Translate, WatchKeepsEveryField) {
   EXPECT_EQ(open.targets[2].kind, model::WatchTarget::Kind::kSubtree);
   EXPECT_EQ(open.start_revision, Revision(9));
   EXPECT_FALSE(open.send_initial);
-  EXPECT_TRUE((Parsed<io::WatchOpen, v1::WatchRequest>(
+  EXPECT_TRUE((Parsed<io::WatchUpdate::Add, v1::WatchRequest>(
                    "targets { path: '/a' kind: WATCH_KIND_NODE } send_initial: true"))
                   .send_initial);
 }
 
 TEST(Translate, WatchIsValidated) {
-  const auto reason = ReasonOf<io::WatchOpen, v1::WatchRequest>;
+  const auto reason = ReasonOf<io::WatchUpdate::Add, v1::WatchRequest>;
   const std::string target = "targets { path: '/a' kind: WATCH_KIND_NODE } ";
   EXPECT_EQ(reason(""), Reason::kInvalidArgument);
   EXPECT_EQ(reason("targets { path: '/a' }"), Reason::kInvalidArgument);
@@ -376,7 +376,7 @@ TEST(Translate, WatchIsValidated) {
   EXPECT_EQ(reason(target + "start_revision: -1"), Reason::kInvalidArgument);
   EXPECT_EQ(reason(target + "start_revision: 1 send_initial: true"), Reason::kInvalidArgument);
   v1::WatchRequest request = Proto<v1::WatchRequest>(target);
-  io::WatchOpen open;
+  io::WatchUpdate::Add open;
   request.mutable_targets(0)->set_kind(static_cast<v1::WatchKind>(4));
   EXPECT_EQ(FromProto(request, &open).reason, Reason::kInvalidArgument);
 

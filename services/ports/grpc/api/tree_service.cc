@@ -104,7 +104,7 @@ std::shared_ptr<Reactor> TreeService::WhoAmI(CallContext* context, const v1::Who
   Caller caller;
   const model::Error error = call.Authorize(request->header(), &caller);
   if (!error.ok()) return UnaryCall::Fail(call, error);
-  const bool administrator = IsAdministrator(server_->options(), caller.identities);
+  const bool administrator = server_->options().access.IsAdministrator(caller.identities);
   const auto write = [identities = caller.identities, administrator](const model::Reply&,
                                                                      v1::WhoAmIResponse* out) {
     for (const model::Identity& identity : identities) ToProto(identity, out->add_identities());
@@ -118,8 +118,8 @@ std::shared_ptr<Reactor> TreeService::Walk(CallContext* context, const v1::WalkR
   return WalkCall::Start(server_, *context, *request);
 }
 
-std::shared_ptr<Reactor> TreeService::Watch(CallContext* context, const grpc::ByteBuffer* request) {
-  return WatchCall::Start(server_, *context, *request);
+std::shared_ptr<Reactor> TreeService::Watch(CallContext* context, Buffer* request) {
+  return WatchCall::Start(server_, *context, request);
 }
 
 std::shared_ptr<Reactor> TreeService::WatchMany(CallContext* context) {

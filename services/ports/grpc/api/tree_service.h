@@ -34,7 +34,7 @@ class TreeService : public Service {
                                 v1::SyncResponse* response);
   std::shared_ptr<Reactor> Walk(CallContext* context, const v1::WalkRequest* request);
   // Watch writes bytes, so that its streams can share those of an event.
-  std::shared_ptr<Reactor> Watch(CallContext* context, const grpc::ByteBuffer* request);
+  std::shared_ptr<Reactor> Watch(CallContext* context, Buffer* request);
   std::shared_ptr<Reactor> WatchMany(CallContext* context);
   std::shared_ptr<Reactor> Pipeline(CallContext* context);
 };

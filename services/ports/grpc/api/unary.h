@@ -8,16 +8,15 @@
 #include <utility>
 #include <vector>
 
-#include "api/call.h"
+#include "api/core_call.h"
 #include "api/from_proto.h"
-#include "api/server_state.h"
 #include "io/client.h"
 
 namespace pando::api {
 
 // Owned by the loop until OnDone, and by the core until it has answered. The call is finished by
 // the answer or by its cancellation, whichever comes first.
-class UnaryCall : public Reactor, public io::ReplySink {
+class UnaryCall : public SingleResponseCall {
  public:
   // Fills in the response of a successful call, and returns its size.
   using WriteResponse = std::function<size_t(const io::Completion&)>;
@@ -27,19 +26,11 @@ class UnaryCall : public Reactor, public io::ReplySink {
 
   UnaryCall(const Call& call, WriteResponse write, bool is_write);
 
-  void Deliver(std::vector<io::Completion> completions) override;
-  void OnCancel() override;
-  void OnDone() override;
+  void OnReply(io::Completion& completion) override;
 
  private:
-  void Refuse(const model::Error& error);
-
-  ServerState* const server_;
-  const Call call_;
   const WriteResponse write_;
   const bool is_write_;
-  Share share_;
-  size_t response_bytes_ = 0;  // counted by server_ until OnDone
 };
 
 // Returns a WriteResponse that fills in the header and calls `write(reply, out)` for the rest.

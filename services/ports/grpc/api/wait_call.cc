@@ -22,8 +22,8 @@ using model::Reason;
 // that must not name the caller: other members could not queue, nor the caller with a new password.
 model::Acl AclOfNewPlace(ServerState* server, const std::string& name, const model::Acl& queue,
                          const std::vector<model::Identity>& identities) {
-  const Share share = server->loop()->inbox_shares()->ShareOf(name, identities);
-  const bool in_namespace = share.value_or(model::NamespaceId()) != model::NamespaceId();
+  const frontend::Tenant tenant = server->loop()->inbox_quota()->TenantOf(name, identities);
+  const bool in_namespace = tenant.value_or(model::NamespaceId()) != model::NamespaceId();
   if (in_namespace && queue == model::OpenAcl()) return {};
   return acl::AclOfPlace(queue, identities);
 }
@@ -45,8 +45,6 @@ class WaitCall::OneShotWatch : public io::Stream,
     }
     return true;
   }
-  bool TryWriteInitial(model::Revision, model::WalkResult) override { return true; }
-  void WriteInitialDone(model::Revision, model::WalkResult) override {}
   void End(Error error) override {
     // If the change log was compacted in the meantime, reading the queue again shows what has
     // changed.
@@ -106,8 +104,8 @@ std::shared_ptr<Reactor> WaitCall::Start(const Call& call, const v1::RequestHead
                                     data_bytes_max)};
   }
   if (error.ok()) {
-    InboxShares* const shares = call.server()->loop()->inbox_shares();
-    error = call.server()->CountStream(self.get(), shares->ShareOf(name, self->caller_.identities));
+    InboxQuota* const quota = call.server()->loop()->inbox_quota();
+    error = call.server()->CountStream(self.get(), quota->TenantOf(name, self->caller_.identities));
   }
   if (!error.ok()) {
     self->End(error);
@@ -134,11 +132,7 @@ base::Instant DeadlineAfter(base::Instant now, std::chrono::milliseconds wait) {
 }
 
 WaitCall::WaitCall(const Call& call, WriteResponse write)
-    : server_(call.server()),
-      call_(call),
-      request_bytes_(call.request()->ByteSizeLong()),
-      write_(std::move(write)),
-      alarm_(server_->loop()) {
+    : CoreCall(call), write_(std::move(write)), alarm_(server_->loop()) {
   ListenForCancel();
 }
 
@@ -153,10 +147,9 @@ void WaitCall::SetAlarm(std::optional<int64_t> wait_timeout_ms) {
 
 // --- Events -----------------------------------------------------------------------------------
 
-void WaitCall::Deliver(std::vector<io::Completion> completions) {
-  CHECK(completions.size() == 1);
+void WaitCall::OnReply(io::Completion& completion) {
   if (!waiter_) return;
-  const model::Reply& reply = completions.front().reply;
+  const model::Reply& reply = completion.reply;
   revision_ = std::max(revision_, reply.revision);
   Execute(waiter_->OnReply(reply));
 }
@@ -249,13 +242,9 @@ void WaitCall::Execute(recipe::Waiter::Step step) {
 }
 
 void WaitCall::Post(io::Request request) {
-  io::RequestBatch batch;
-  batch.sink = shared_from_this();
-  batch.requests.push_back(std::move(request));
-  batch.bytes = request_bytes_;
   // No client would repeat the request of a call that has finished.
-  if (finished()) return server_->inbox()->Post(std::move(batch));
-  if (!server_->loop()->TryPost(std::move(batch))) End({.reason = Reason::kOverloaded});
+  if (finished()) return server_->inbox()->Post(BatchOf(std::move(request)));
+  if (const Error error = TryPost(std::move(request)); !error.ok()) End(error);
 }
 
 void WaitCall::Watch(recipe::Waiter::Watch watch) {
@@ -268,7 +257,8 @@ void WaitCall::Watch(recipe::Waiter::Watch watch) {
   open.targets = watch.targets;
   open.start_revision = watch.from;
   open.outbox =
-      std::make_shared<OneShotWatch>(weak_from_this(), server_->loop(), stream_, std::move(watch));
+      std::make_shared<OneShotWatch>(std::static_pointer_cast<WaitCall>(shared_from_this()),
+                                     server_->loop(), stream_, std::move(watch));
   server_->inbox()->Post(std::move(open));
 }
 

@@ -17,18 +17,14 @@
 #include <string>
 #include <vector>
 
-#include "api/call.h"
-#include "api/server_state.h"
+#include "api/core_call.h"
 #include "base/time.h"
 #include "io/client.h"
 #include "recipe/waiter.h"
 
 namespace pando::api {
 
-class WaitCall : public Reactor,
-                 public io::ReplySink,
-                 public OpenStream,
-                 public std::enable_shared_from_this<WaitCall> {
+class WaitCall : public CoreCall, public OpenStream {
  public:
   using WriteResponse = std::function<void(model::Revision, const recipe::Place&)>;
 
@@ -51,7 +47,7 @@ class WaitCall : public Reactor,
 
   WaitCall(const Call& call, WriteResponse write);
 
-  void Deliver(std::vector<io::Completion> completions) override;
+  void OnReply(io::Completion& completion) override;
   void OnCancel() override;
   void OnDone() override;
   void GoAway() override;
@@ -80,9 +76,6 @@ class WaitCall : public Reactor,
   void End(const model::Error& error);
   void FinishWith(const grpc::Status& status);
 
-  ServerState* const server_;
-  const Call call_;  // must not be used once finished()
-  const size_t request_bytes_;
   const WriteResponse write_;
 
   Caller caller_;

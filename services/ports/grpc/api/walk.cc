@@ -91,23 +91,18 @@ std::shared_ptr<Reactor> WalkCall::Start(ServerState* server, const CallContext&
   if (!error.ok()) {
     self->EndWith(error);
   } else {
-    self->share_ = server->loop()->inbox_shares()->ShareOf(walk.path, caller.identities);
+    self->SetTenant(walk.path, caller);
     const base::Instant deadline = call.Deadline();
     io::Request request_of_walk{.min_revision = caller.header.min_revision,
                                 .consistency = caller.header.consistency,
                                 .deadline = deadline,
                                 .body = io::LargeWalk{caller.identities, std::move(walk), self}};
-    self->walk_request_ = std::move(request_of_walk);
     if (!caller.header.session) {
-      self->PostWalk();
+      self->Post(std::move(request_of_walk));
     } else {
       // A walk does not check the session's token, so a read that does is sent first.
-      io::RequestBatch batch;
-      batch.sink = self;
-      batch.requests.push_back(MakeQuery(caller, deadline, model::GetRevision{}));
-      if (!server->inbox()->TryPost(std::move(batch))) {
-        self->EndWith({.reason = Reason::kOverloaded});
-      }
+      self->walk_request_ = std::move(request_of_walk);
+      self->Post(MakeQuery(caller, deadline, model::GetRevision{}));
     }
   }
   self->Proceed();
@@ -115,49 +110,34 @@ std::shared_ptr<Reactor> WalkCall::Start(ServerState* server, const CallContext&
 }
 
 WalkCall::WalkCall(const Call& call, model::Walk walk, std::vector<model::Identity> identities)
-    : server_(call.server()), call_(call), decoder_(std::move(walk), std::move(identities)) {}
-
-void WalkCall::PostWalk() {
-  io::RequestBatch batch;
-  batch.sink = shared_from_this();
-  batch.requests.push_back(std::move(*walk_request_));
-  walk_request_.reset();
-  if (!server_->inbox()->TryPost(std::move(batch))) EndWith({.reason = Reason::kOverloaded});
-}
+    : StreamCall(call), decoder_(std::move(walk), std::move(identities)) {}
 
 // --- From the core and the scan ---------------------------------------------------------------
 
-void WalkCall::Deliver(std::vector<io::Completion> completions) {
-  CHECK(completions.size() == 1);
-  const io::Completion& completion = completions.front();
-  base::MutexLock lock(&mutex_);
-  if (finished_) return;
+void WalkCall::TakeReply(io::Completion& completion) {
   if (!completion.reply.ok()) {
     EndWith(completion.reply.error);
-  } else if (final_status_) {
-    // The scan has finished before the completion arrived.
   } else if (walk_request_) {
     stream_revision_ = completion.stream_revision;
-    PostWalk();
+    Post(*std::exchange(walk_request_, std::nullopt));
   } else if (const auto* small = std::get_if<model::WalkResult>(&completion.reply.result)) {
     AddNodes(completion.reply.revision, small->nodes);
-    EndWith({});
+    Complete({});
   }
-  Proceed();
 }
 
 io::TakeResult WalkCall::Take(model::Revision revision,
                               const std::vector<model::RecordWrite>& records) {
   base::MutexLock lock(&mutex_);
-  if (final_status_ || finished_ || broken_) return io::TakeResult::kCancelled;
+  if (ending()) return io::TakeResult::kCancelled;
   if (bytes_ > model::kOutboxBytesMax) return io::TakeResult::kFull;
   std::vector<model::WalkResult::Node> nodes;
   for (const model::RecordWrite& record : records) {
     if (!decoder_.Add(record, &nodes)) {
-      SetFinalStatus({grpc::StatusCode::INTERNAL,
-                      "a record on this server's disk is damaged: use another server, and run "
-                      "pandod --check on this one"});
-      call_.RecordInternalError();
+      EndWithStatus({grpc::StatusCode::INTERNAL,
+                     "a record on this server's disk is damaged: use another server, and run "
+                     "pandod --check on this one"});
+      Complete({});
       base::Log(base::Severity::kError, "damaged record in a walk", {{"key", record.key}});
       SchedulePump();
       return io::TakeResult::kCancelled;
@@ -170,16 +150,16 @@ io::TakeResult WalkCall::Take(model::Revision revision,
 
 void WalkCall::Finish(model::Revision revision, absl::Status status) {
   base::MutexLock lock(&mutex_);
-  if (final_status_ || finished_ || broken_) return;
+  if (ending()) return;
   if (status.ok()) {
     std::vector<model::WalkResult::Node> nodes;
     decoder_.Finish(&nodes);
     AddNodes(revision, nodes);
     // The node existed when the scan was requested, but not in the scan.
     const Reason none = decoder_.hid_any() ? Reason::kPermissionDenied : Reason::kNoNode;
-    EndWith(any_ ? model::Error() : model::Error{.reason = none});
+    Complete(any_ ? model::Error() : model::Error{.reason = none});
   } else {
-    EndWith(ErrorOfScan(status));
+    Complete(ErrorOfScan(status));
   }
   SchedulePump();
 }
@@ -187,7 +167,7 @@ void WalkCall::Finish(model::Revision revision, absl::Status status) {
 void WalkCall::AddNodes(model::Revision revision,
                         const std::vector<model::WalkResult::Node>& nodes) {
   for (const model::WalkResult::Node& node : nodes) {
-    const bool none = messages_.size() == (writing_ ? 1u : 0u);
+    const bool none = messages_.size() == (writing() ? 1u : 0u);
     if (none || messages_.back().bytes >= kMessageBytesTarget) {
       v1::WalkResponse* response = &messages_.emplace_back().response;
       server_->WriteHeader(revision, stream_revision_, response->mutable_header());
@@ -204,70 +184,30 @@ void WalkCall::AddNodes(model::Revision revision,
 
 // --- To the client ----------------------------------------------------------------------------
 
-void WalkCall::SchedulePump() {
-  if (writing_ || scheduled_) return;
-  scheduled_ = true;
-  server_->loop()->Schedule(shared_from_this());
-}
-
-void WalkCall::Pump() {
-  base::MutexLock lock(&mutex_);
-  scheduled_ = false;
-  Proceed();
-}
-
-void WalkCall::OnWriteDone(bool ok) {
-  base::MutexLock lock(&mutex_);
-  CHECK(writing_);
-  writing_ = false;
-  bytes_ -= messages_.front().bytes;
-  messages_.pop_front();
-  if (!ok) broken_ = true;
-  Proceed();
-}
-
-void WalkCall::OnCancel() {
-  base::MutexLock lock(&mutex_);
-  broken_ = true;
-  Proceed();
-}
-
-void WalkCall::OnDone() { call_.ReleaseUnread(); }
-
-void WalkCall::EndWith(const model::Error& error) {
-  if (final_status_) return;
-  call_.RecordResult(error);
-  SetFinalStatus(error.ok() ? grpc::Status::OK : ToStatus(error));
-}
-
 // A part of a walk is of no use, so an error need not wait behind the rest.
-void WalkCall::SetFinalStatus(grpc::Status status) {
-  while (!status.ok() && messages_.size() > (writing_ ? 1u : 0u)) {
+void WalkCall::Complete(const model::Error& error) {
+  EndWith(error);
+  while (failed() && messages_.size() > (writing() ? 1u : 0u)) {
     bytes_ -= messages_.back().bytes;
     messages_.pop_back();
   }
-  final_status_ = std::move(status);
   // gRPC has a serialised copy of the message that it writes.
-  if (!messages_.empty()) call_.HoldUnread(bytes_ + messages_.front().bytes, share_);
+  if (!messages_.empty()) call_.SetUnread(bytes_ + messages_.front().bytes, tenant_);
 }
 
-void WalkCall::Proceed() {
-  if (finished_ || writing_) return;
-  if (broken_ && !final_status_) {
-    final_status_ = grpc::Status::CANCELLED;
-    call_.RecordCancelled();
-  }
-  if (!broken_ && !messages_.empty()) {
-    writing_ = true;
-    call_.StripRoot(&messages_.front().response);
-    StartWrite(&messages_.front().response);
-    return;
-  }
-  if (final_status_) {
-    finished_ = true;
-    walk_request_.reset();  // it refers to this object
-    Reactor::Finish(*final_status_);
-  }
+bool WalkCall::WriteNext() {
+  if (messages_.empty()) return false;
+  call_.StripRoot(&messages_.front().response);
+  StartWrite(&messages_.front().response);
+  return true;
 }
+
+void WalkCall::OnWritten() {
+  bytes_ -= messages_.front().bytes;
+  messages_.pop_front();
+}
+
+// The request refers to this object.
+void WalkCall::Release() { walk_request_.reset(); }
 
 }  // namespace pando::api

@@ -15,8 +15,7 @@
 #include <vector>
 
 #include "acl/read_filter.h"
-#include "api/call.h"
-#include "api/server_state.h"
+#include "api/stream_call.h"
 #include "base/mutex.h"
 #include "codec/record.h"
 #include "io/store.h"
@@ -55,28 +54,19 @@ class WalkDecoder {
   std::optional<Pending> pending_;
 };
 
-class WalkCall : public Reactor,
-                 public io::ReplySink,
-                 public io::ScanSink,
-                 public Writer,
-                 public std::enable_shared_from_this<WalkCall> {
+class WalkCall : public StreamCall, public io::ScanSink {
  public:
   static std::shared_ptr<Reactor> Start(ServerState* server, const CallContext& context,
                                         const v1::WalkRequest& request);
 
   WalkCall(const Call& call, model::Walk walk, std::vector<model::Identity> identities);
 
-  void OnWriteDone(bool ok) override PANDO_EXCLUDES(mutex_);
-  void OnCancel() override PANDO_EXCLUDES(mutex_);
-  void OnDone() override;
-
-  void Deliver(std::vector<io::Completion> completions) override PANDO_EXCLUDES(mutex_);
+  void TakeReply(io::Completion& completion) override PANDO_REQUIRES(mutex_);
   io::TakeResult Take(model::Revision revision,
                       const std::vector<model::RecordWrite>& records) override
       PANDO_EXCLUDES(mutex_);
   // Called at the end of the scan.
   void Finish(model::Revision revision, absl::Status status) override PANDO_EXCLUDES(mutex_);
-  void Pump() override PANDO_EXCLUDES(mutex_);
 
  private:
   struct Message {
@@ -84,32 +74,21 @@ class WalkCall : public Reactor,
     size_t bytes = 0;
   };
 
-  void PostWalk() PANDO_REQUIRES(mutex_);
+  bool WriteNext() override PANDO_REQUIRES(mutex_);
+  void OnWritten() override PANDO_REQUIRES(mutex_);
+  void Release() override PANDO_REQUIRES(mutex_);
+  // Ends the stream, and counts the messages that wait for the client.
+  void Complete(const model::Error& error) PANDO_REQUIRES(mutex_);
   void AddNodes(model::Revision revision, const std::vector<model::WalkResult::Node>& nodes)
       PANDO_REQUIRES(mutex_);
-  void EndWith(const model::Error& error) PANDO_REQUIRES(mutex_);
-  void SetFinalStatus(grpc::Status status) PANDO_REQUIRES(mutex_);
-  void Proceed() PANDO_REQUIRES(mutex_);
-  void SchedulePump() PANDO_REQUIRES(mutex_);
 
-  ServerState* const server_;
-  const Call call_;
-
-  base::Mutex mutex_;
   std::optional<io::Request> walk_request_
       PANDO_GUARDED_BY(mutex_);  // until the session is checked
-  Share share_ PANDO_GUARDED_BY(mutex_);
   model::Revision stream_revision_ PANDO_GUARDED_BY(mutex_);
   WalkDecoder decoder_ PANDO_GUARDED_BY(mutex_);
-  // The first is owned by gRPC while writing_.
   std::deque<Message> messages_ PANDO_GUARDED_BY(mutex_);
   size_t bytes_ PANDO_GUARDED_BY(mutex_) = 0;
   bool any_ PANDO_GUARDED_BY(mutex_) = false;
-  bool scheduled_ PANDO_GUARDED_BY(mutex_) = false;
-  bool writing_ PANDO_GUARDED_BY(mutex_) = false;
-  bool broken_ PANDO_GUARDED_BY(mutex_) = false;
-  std::optional<grpc::Status> final_status_ PANDO_GUARDED_BY(mutex_);
-  bool finished_ PANDO_GUARDED_BY(mutex_) = false;
 };
 
 }  // namespace pando::api

@@ -1,225 +1,156 @@
 #include "api/watch.h"
 
 #include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
 #include <utility>
+#include <variant>
 
 #include "api/errors.h"
 #include "api/raw.h"
 #include "api/to_proto.h"
-#include "base/check.h"
-#include "model/limits.h"
-#include "model/watch_output.h"
+#include "api/watch_requests.h"
 
 namespace pando::api {
 namespace {
 
-// Upper bounds of a message's size without its events and nodes, and of the encoding overhead of
-// each of those.
-constexpr size_t kHeaderBytesMax = 256;
+// What a message may have besides its header, and what the encoding adds to each node.
+constexpr size_t kWatchContentBytesMax = model::kWatchMessageBytesMax - 256;
 constexpr size_t kFramingBytesMax = 8;
-// Limit of the revisions that share a message, measured by StreamBatch::bytes. Far below that of a
-// message, so that only a single revision is ever split.
+// The limit of the revisions that share a message is far below that of a message, so that only a
+// single revision is ever split.
 constexpr size_t kBatchedBytesMax = 64 * model::kKiB;
 static_assert(kBatchedBytesMax * 16 <= model::kWatchMessageBytesMax);
 
 }  // namespace
 
 std::shared_ptr<Reactor> WatchCall::Start(ServerState* server, const CallContext& context,
-                                          grpc::ByteBuffer request_bytes) {
+                                          Buffer* request_bytes) {
   v1::WatchRequest request;
-  model::Error error = ParseMessage(&request_bytes, &request);
+  model::Error error = ParseMessage(request_bytes, &request);
   const Call call(server, MethodOf("TreeService/Watch"), context, nullptr);
-  const auto self = std::make_shared<WatchCall>(call, request.batch_revisions());
-  Caller caller;
-  io::WatchOpen open;
+  const auto self = std::make_shared<WatchCall>(call, request);
+  server->AddStream(self);
+  const base::MutexLock lock(&self->mutex_);
+  if (self->ending()) return self;
+  io::WatchUpdate update;
   if (error.ok()) error = call.ResolveRoot(&request);
-  if (error.ok()) error = call.Authorize(request.header(), &caller);
-  if (error.ok()) error = FromProto(request, &open);
-  Share share;
-  if (error.ok()) {
-    share = server->loop()->inbox_shares()->ShareOf(open.targets.front().path, caller.identities);
-    error = server->CountStream(self.get(), share);
-  }
-  if (error.ok()) {
-    server->AddStream(self);
-    error = self->CheckCaller(caller, request.ByteSizeLong());
-  }
-  base::MutexLock lock(&self->mutex_);
-  if (!error.ok()) {
-    self->EndWith(ToStatus(error), error);
-    self->Proceed();
-    return self;
-  }
-  self->share_ = share;
-  self->all_once_ = true;
-  for (const model::WatchTarget& target : open.targets) self->all_once_ &= target.once;
-  open.stream = self->stream_;
-  open.session = caller.header.session;
-  open.identities = std::move(caller.identities);
-  self->open_ = std::move(open);
+  if (error.ok()) error = call.Authorize(request.header(), &self->caller_);
+  if (error.ok()) error = FromProto(request, &update);
+  if (error.ok()) error = self->Open(std::move(update), request.ByteSizeLong());
+  if (!error.ok()) self->EndWith(error);
+  self->Proceed();
   return self;
 }
 
-WatchCall::WatchCall(const Call& call, bool batch_revisions)
-    : WatchStreamCall(call), batch_revisions_(batch_revisions) {}
-
-size_t WatchCall::Item::events() const {
-  const auto* batch = std::get_if<model::StreamBatch>(&body);
-  return batch == nullptr ? 0 : batch->selected.size();
+WatchCall::WatchCall(const Call& call, const v1::WatchRequest& request)
+    : WatchStreamCall(call),
+      batch_revisions_(request.batch_revisions()),
+      send_initial_(request.send_initial()),
+      starts_now_(request.start_revision() == 0) {
+  may_complete_ = std::all_of(request.targets().begin(), request.targets().end(),
+                              [](const v1::WatchTarget& target) { return target.once(); });
 }
 
-// --- From the core ----------------------------------------------------------------------------
-
-void WatchCall::Open(model::Revision) {
-  open_.outbox = std::static_pointer_cast<WatchCall>(shared_from_this());
-  server_->inbox()->Post(std::exchange(open_, {}));
-}
-
-bool WatchCall::TryWrite(model::StreamBatch batch) {
-  const size_t bytes = batch.bytes();
-  return TryPush({.body = std::move(batch), .bytes = bytes});
-}
-
-bool WatchCall::TryWriteInitial(model::Revision revision, model::WalkResult part) {
-  const size_t bytes = model::BytesOf(part);
-  return TryPush({.body = Initial{revision, std::move(part)}, .bytes = bytes});
-}
-
-void WatchCall::WriteInitialDone(model::Revision revision, model::WalkResult rest) {
-  const size_t bytes = model::BytesOf(rest);
-  base::MutexLock lock(&mutex_);
-  Push({.body = Initial{revision, std::move(rest), true}, .bytes = bytes});
-}
-
-bool WatchCall::TryPush(Item item) {
-  if (server_->options().on_watch_delivery) item.taken = server_->options().now();
-  base::MutexLock lock(&mutex_);
-  if (!Fits(bytes_, item.bytes)) return false;
-  Push(std::move(item));
-  return true;
-}
-
-void WatchCall::Push(Item item) {
-  if (ending()) return;  // nobody will read it
-  bytes_ += item.bytes;
-  queue_.push_back(std::move(item));
-  if (!writing()) SchedulePump();
+bool WatchCall::Write(model::WatchOutput output) {
+  if (const auto* ended = std::get_if<model::WatchEnded>(&output)) {
+    End(*ended->error);
+    return true;
+  }
+  if (std::holds_alternative<model::WatchStarted>(output)) {
+    const base::MutexLock lock(&mutex_);
+    started_ = true;
+  }
+  return WatchStreamCall::Write(std::move(output));
 }
 
 void WatchCall::End(model::Error error) {
-  base::MutexLock lock(&mutex_);
-  if (!ending() && !error.ok()) DropIncompleteInitial();
-  EndByCore(error, all_once_);
+  WatchStreamCall::End(std::move(error));
+  // An incomplete initial state is of no use. The client may be paused, which is one reason why a
+  // scan is ended, and then gRPC still holds one message.
+  const base::MutexLock lock(&mutex_);
+  if (!send_initial_ || std::exchange(started_, true)) return;
+  queue_.Clear();
+  v1::WatchResponse().Swap(&response_);
+  if (writing()) call_.SetUnread(model::kOutboxBytesMax, tenant_);
 }
 
-// The client has to start again anyway. It may be paused, which is why the scan was ended.
-void WatchCall::DropIncompleteInitial() {
-  const auto* last = queue_.empty() ? nullptr : std::get_if<Initial>(&queue_.back().body);
-  if (last == nullptr || last->done) return;
-  for (; queue_.size() > sending_; queue_.pop_back()) bytes_ -= queue_.back().bytes;
-  call_.HoldUnread(2 * bytes_, share_);  // as items and as messages
+WatchQueue::Message WatchCall::NextMessage() {
+  WatchQueue::Message message{.oldest = queue_.front().pushed};
+  const model::WatchOutput& first = queue_.front().output;
+  const auto* initial = std::get_if<model::WatchInitial>(&first);
+  if (initial != nullptr) message.revision = initial->revision;
+  const bool has_events = std::holds_alternative<model::WatchEvents>(first);
+  const bool send = initial != nullptr ? TakeInitial(*initial)
+                    : has_events       ? TakeEvents(&message)
+                                       : TakeProgress();
+  message.progress = progress_.value_or(model::Revision());
+  if (!send) return message;
+  message.revision = std::max(message.revision, message.progress);
+  response_.set_progress_revision(static_cast<int64_t>(message.progress.value()));
+  call_.StripRoot(&response_);
+  message.slices.push_back(SerializeMessage(response_));
+  v1::WatchResponse().Swap(&response_);
+  initial_bytes_ = 0;
+  return message;
 }
 
-// --- To the client ----------------------------------------------------------------------------
-
-bool WatchCall::WriteNext() {
-  if (messages_.empty()) {
-    if (queue_.empty()) return false;
-    sending_ = CountSendable();
-    if (const auto* initial = std::get_if<Initial>(&queue_.front().body)) {
-      ExpandInitial(*initial);
-    } else {
-      ExpandEvents();
-    }
+bool WatchCall::TakeInitial(const model::WatchInitial& initial) {
+  // Each part of a scan is one message, unless it is too large.
+  for (; taken_ < initial.part.nodes.size(); ++taken_) {
+    v1::WalkEntry entry;
+    ToProto(initial.part.nodes[taken_], &entry);
+    const size_t bytes = entry.ByteSizeLong() + kFramingBytesMax;
+    if (initial_bytes_ > 0 && (taken_ == 0 || initial_bytes_ + bytes > kWatchContentBytesMax))
+      return true;
+    initial_bytes_ += bytes;
+    *response_.add_initial_nodes() = std::move(entry);
   }
-  StartWrite(&messages_.front());
+  taken_ = 0;
+  queue_.PopFront();
+  return false;
+}
+
+bool WatchCall::TakeEvents(WatchQueue::Message* message) {
+  size_t bytes = 0;
+  size_t batched_bytes = queue_.front().bytes;
+  do {
+    const model::StreamBatch& batch = std::get<model::WatchEvents>(queue_.front().output).batch;
+    message->revision = batch.revision;
+    for (; taken_ < batch.selected.size(); ++taken_, ++message->events) {
+      grpc::Slice event =
+          server_->event_cache()->Serialize(*batch.batch, batch.selected[taken_], call_.root());
+      bytes += event.size();
+      if (message->events > 0 && bytes > kWatchContentBytesMax) {
+        response_.set_partial(true);
+        return true;
+      }
+      message->slices.push_back(std::move(event));
+    }
+    progress_ = batch.revision;
+    taken_ = 0;
+    queue_.PopFront();
+    if (!batch_revisions_ || queue_.empty()) break;
+    batched_bytes += queue_.front().bytes;
+  } while (batched_bytes <= kBatchedBytesMax &&
+           std::holds_alternative<model::WatchEvents>(queue_.front().output));
   return true;
 }
 
-void WatchCall::OnWritten(bool ok) {
-  messages_.pop_front();
-  if (!messages_.empty() || partly_sent_ > 0) return;
-  const base::Instant oldest = queue_.front().taken;
-  size_t events = 0;
-  for (; sending_ > 0; --sending_, queue_.pop_front()) {
-    events += queue_.front().events();
-    bytes_ -= queue_.front().bytes;
+// A client that has named its start knows it, and hears of no progress before that revision.
+bool WatchCall::TakeProgress() {
+  const model::WatchOutput output = queue_.front().output;
+  queue_.PopFront();
+  if (const auto* started = std::get_if<model::WatchStarted>(&output)) {
+    progress_ = started->after;
+    response_.set_initial_done(send_initial_);
+    return starts_now_;
   }
-  if (ok) CountDelivery(oldest, events);
-  OnReleased(bytes_);
-}
-
-void WatchCall::DropOutput() {
-  queue_.clear();
-  bytes_ = 0;
-}
-
-size_t WatchCall::CountSendable() const {
-  if (!batch_revisions_) return 1;
-  size_t count = 0;
-  size_t bytes = 0;
-  for (const Item& item : queue_) {
-    bytes += item.bytes;
-    if (item.events() == 0 || bytes > kBatchedBytesMax) break;
-    ++count;
-  }
-  return std::max<size_t>(count, 1);
-}
-
-void WatchCall::AddMessage(model::Revision revision, v1::WatchResponse message,
-                           std::vector<grpc::Slice> events) {
-  server_->WriteHeader(revision, {}, message.mutable_header());
-  message.set_progress_revision(static_cast<int64_t>(progress_.value()));
-  call_.StripRoot(&message);
-  std::vector<grpc::Slice> slices = std::move(events);
-  slices.push_back(SerializeMessage(message));
-  messages_.emplace_back(slices.data(), slices.size());
-}
-
-void WatchCall::ExpandEvents() {
-  std::vector<grpc::Slice> events;
-  size_t bytes = kHeaderBytesMax;
-  model::Revision revision;
-  for (size_t i = 0; i < sending_; ++i) {
-    const auto& batch = std::get<model::StreamBatch>(queue_[i].body);
-    revision = batch.revision;
-    for (size_t next = std::exchange(partly_sent_, 0); next < batch.selected.size(); ++next) {
-      grpc::Slice event =
-          server_->event_cache()->Serialize(*batch.batch, batch.selected[next], call_.root());
-      if (!events.empty() && bytes + event.size() > model::kWatchMessageBytesMax) {
-        CHECK(sending_ == 1);  // by kBatchedBytesMax
-        partly_sent_ = next;
-        v1::WatchResponse message;
-        message.set_partial(true);
-        return AddMessage(revision, std::move(message), std::move(events));
-      }
-      bytes += event.size();
-      events.push_back(std::move(event));
-    }
-  }
-  progress_ = std::max(progress_, revision);
-  AddMessage(revision, {}, std::move(events));
-}
-
-// The progress revision does not advance before the initial state is complete. A client that
-// disconnects earlier has to start again.
-void WatchCall::ExpandInitial(const Initial& initial) {
-  v1::WatchResponse message;
-  size_t bytes = kHeaderBytesMax;
-  for (const model::WalkResult::Node& node : initial.part.nodes) {
-    v1::WalkEntry entry;
-    ToProto(node, &entry);
-    const size_t entry_bytes = entry.ByteSizeLong() + kFramingBytesMax;
-    if (message.initial_nodes_size() > 0 && bytes + entry_bytes > model::kWatchMessageBytesMax) {
-      AddMessage(initial.revision, std::exchange(message, {}));
-      bytes = kHeaderBytesMax;
-    }
-    bytes += entry_bytes;
-    *message.add_initial_nodes() = std::move(entry);
-  }
-  if (initial.done) progress_ = std::max(progress_, initial.revision);
-  message.set_initial_done(initial.done);
-  AddMessage(initial.revision, std::move(message));
+  const model::Revision revision = std::get<model::WatchProgress>(output).revision;
+  if (!progress_ || revision <= *progress_) return false;
+  progress_ = revision;
+  return true;
 }
 
 }  // namespace pando::api

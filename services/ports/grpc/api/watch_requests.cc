@@ -20,15 +20,9 @@ size_t MemoryOf(const io::WatchUpdate::Add& add) {
 
 io::WatchUpdate::Add ToAdd(const v1::AddWatch& in) {
   io::WatchUpdate::Add add{.watch = model::WatchId(static_cast<uint64_t>(in.watch_id()))};
-  io::WatchOpen open;
-  if (model::Error error = FromProto(in, &open); !error.ok()) {
-    add.refused = std::make_shared<model::Error>(std::move(error));
-    return add;
-  }
-  add.targets = std::move(open.targets);
-  add.start_revision = open.start_revision;
-  add.send_initial = open.send_initial;
-  return add;
+  model::Error error = FromProto(in, &add);
+  if (error.ok()) return add;
+  return {.watch = add.watch, .refused = std::make_shared<model::Error>(std::move(error))};
 }
 
 }  // namespace
@@ -48,6 +42,13 @@ model::Error FromProto(const v1::WatchManyRequest& in, io::WatchUpdate* out) {
     if (id > 0) out->cancel.emplace_back(static_cast<uint64_t>(id));  // others are not in use
   }
   out->bytes += out->cancel.size() * sizeof(model::WatchId);
+  return {};
+}
+
+model::Error FromProto(const v1::WatchRequest& in, io::WatchUpdate* out) {
+  *out = {.add = {{.watch = model::WatchId(1)}}, .is_last = true};
+  PANDO_RETURN_IF_INVALID(FromProto(in, &out->add.front()));
+  out->bytes = sizeof(*out) + MemoryOf(out->add.front());
   return {};
 }
 

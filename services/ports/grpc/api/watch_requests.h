@@ -1,4 +1,4 @@
-// Converts the requests of WatchMany to the model. Pure functions, like those of from_proto.h.
+// Converts the requests of Watch and WatchMany to updates of a multiplexed stream.
 #ifndef PANDO_API_WATCH_REQUESTS_H_
 #define PANDO_API_WATCH_REQUESTS_H_
 
@@ -11,6 +11,8 @@ namespace pando::api {
 // Sets all fields except stream and is_last. Returns an error that ends the stream; that of a
 // single watch is in Add::refused.
 [[nodiscard]] model::Error FromProto(const v1::WatchManyRequest& in, io::WatchUpdate* out);
+// Makes the only update of a call of Watch.
+[[nodiscard]] model::Error FromProto(const v1::WatchRequest& in, io::WatchUpdate* out);
 
 }  // namespace pando::api
 

@@ -1,132 +1,147 @@
 #include "api/watch_stream_call.h"
 
+#include <algorithm>
+#include <cstddef>
+#include <memory>
 #include <utility>
 
 #include "api/errors.h"
-#include "base/check.h"
-#include "model/limits.h"
+#include "api/raw.h"
 
 namespace pando::api {
+namespace {
+
+// An event that follows another one within this time is paced.
+constexpr base::Duration kBusyStreamInterval = 4 * frontend::FanOutPace::kPauseMax;
+// So much output is worth a write of its own.
+constexpr size_t kPacedBytesMax = model::kOutboxBytesMax / 4;
+
+}  // namespace
 
 WatchStreamCall::WatchStreamCall(const Call& call)
-    : server_(call.server()), call_(call), stream_(server_->NextId()) {}
+    : StreamCall(call), stream_(server_->NextId()), queue_(server_->event_cache(), call.root()) {}
 
-// The read is also sent if the header has neither a token nor a revision, because it is then
-// answered immediately.
-model::Error WatchStreamCall::CheckCaller(const Caller& caller, size_t bytes) {
-  io::RequestBatch batch;
-  batch.sink = shared_from_this();
-  batch.requests.push_back(MakeQuery(caller, call_.Deadline(), model::GetRevision{}));
-  batch.bytes = bytes;
-  if (server_->loop()->TryPost(std::move(batch))) return {};
-  return {.reason = model::Reason::kOverloaded,
-          .detail = "the server has too many requests waiting"};
-}
-
-void WatchStreamCall::Deliver(std::vector<io::Completion> completions) {
-  CHECK(completions.size() == 1);
-  const model::Reply& reply = completions.front().reply;
-  const base::MutexLock lock(&mutex_);
-  if (!reply.ok()) EndWith(ToStatus(reply), reply.error);
-  if (!ending()) {
-    opened_ = true;
-    Open(reply.revision);
+model::Error WatchStreamCall::Open(io::WatchUpdate update, size_t request_bytes) {
+  if (!update.add.empty() && !update.add.front().targets.empty()) {
+    SetTenant(update.add.front().targets.front().path, caller_);
+  } else {
+    SetTenant(call_.root() != nullptr ? call_.root()->path() : "/", caller_);
   }
-  Proceed();
+  PANDO_RETURN_IF_INVALID(server_->CountStream(this, tenant_));
+  request_bytes_ = request_bytes;
+  update.stream = stream_;
+  first_update_ = std::make_unique<io::WatchUpdate>(std::move(update));
+  return TryPost(MakeQuery(caller_, call_.Deadline(), model::GetRevision{}));
 }
 
-// --- The Outbox -------------------------------------------------------------------------------
+void WatchStreamCall::TakeReply(io::Completion& completion) {
+  if (!completion.reply.ok()) return EndWith(completion.reply.error);
+  opened_ = true;
+  queue_.RaiseRevision(completion.reply.revision);
+  const std::unique_ptr<io::WatchUpdate> update = std::move(first_update_);
+  // Only the first update of Watch is also the last. That call promises that no reply overtakes its
+  // initial state.
+  server_->inbox()->Post(io::MultiplexedOpen{
+      .stream = stream_,
+      .outbox = std::static_pointer_cast<WatchStreamCall>(shared_from_this()),
+      .session = caller_.header.session,
+      .identities = std::move(caller_.identities),
+      .lags_until_started = update->is_last && update->add.front().send_initial});
+  server_->inbox()->Post(std::move(*update));
+}
 
-bool WatchStreamCall::Fits(size_t queued, size_t bytes) {
-  const bool fits = queued == 0 || queued + bytes <= model::kOutboxBytesMax;
-  refused_ |= !fits;
+// --- From the core ----------------------------------------------------------------------------
+
+bool WatchStreamCall::Fits(size_t bytes) {
+  const bool fits = queue_.empty() || queue_.bytes() + bytes <= model::kOutboxBytesMax;
+  drain_due_ |= !fits;
   return fits;
 }
 
-// Waits until half of the Outbox is free. Otherwise a slow stream would switch between lagging and
-// live with every batch.
-void WatchStreamCall::OnReleased(size_t queued) {
-  if (!refused_ || queued > model::kOutboxBytesMax / 2) return;
-  refused_ = false;
-  server_->inbox()->Post(io::StreamDrained{stream_});
+bool WatchStreamCall::TryWrite(model::WatchOutput output) {
+  const size_t bytes = WatchQueue::BytesOf(output);
+  const base::MutexLock lock(&mutex_);
+  if (!ending() && !Fits(bytes)) return false;
+  Push(std::move(output), bytes);
+  return true;
 }
 
-void WatchStreamCall::CountDelivery(base::Instant oldest, size_t events) const {
-  const Options& options = server_->options();
-  if (events > 0 && options.on_watch_delivery) {
-    options.on_watch_delivery(options.now() - oldest, events);
+bool WatchStreamCall::Write(model::WatchOutput output) {
+  const size_t bytes = WatchQueue::BytesOf(output);
+  const base::MutexLock lock(&mutex_);
+  Push(std::move(output), bytes);
+  return Fits(0);
+}
+
+void WatchStreamCall::Push(model::WatchOutput output, size_t bytes) {
+  if (ending()) return;  // nobody will read it
+  base::Instant now;
+  bool may_wait = false;
+  if (std::holds_alternative<model::WatchEvents>(output)) {
+    now = server_->options().now();
+    may_wait = now < std::exchange(busy_until_, now + kBusyStreamInterval) &&
+               awaited_ <= written_.progress && queue_.bytes() + bytes < kPacedBytesMax;
   }
+  queue_.Push(std::move(output), bytes, now);
+  if (writing()) return;
+  if (!may_wait) return SchedulePump();
+  if (!std::exchange(paced_, true)) server_->fan_out()->Schedule(weak_from_this());
 }
 
-void WatchStreamCall::SchedulePump() {
-  if (!std::exchange(scheduled_, true)) server_->loop()->Schedule(shared_from_this());
-}
-
-// --- On the loop ------------------------------------------------------------------------------
-
-void WatchStreamCall::Pump() {
+void WatchStreamCall::Hurry(model::Revision revision) {
   const base::MutexLock lock(&mutex_);
-  scheduled_ = false;
-  Proceed();
+  awaited_ = std::max(awaited_, revision);
+  if (!writing() && !queue_.empty()) SchedulePump();
 }
 
-void WatchStreamCall::OnWriteDone(bool ok) {
+void WatchStreamCall::End(model::Error error) {
   const base::MutexLock lock(&mutex_);
-  CHECK(writing_);
-  writing_ = false;
-  if (!ok) broken_ = true;
-  OnWritten(ok);
-  Proceed();
-}
-
-void WatchStreamCall::OnCancel() {
-  const base::MutexLock lock(&mutex_);
-  broken_ = true;
-  Proceed();
-}
-
-// Normally the core ends its streams when it stops. This ends those that remain.
-void WatchStreamCall::GoAway() {
-  const base::MutexLock lock(&mutex_);
-  EndWith(GoingAway());
-  Proceed();
-}
-
-void WatchStreamCall::OnDone() {
-  server_->RemoveStream(this);
-  call_.ReleaseUnread();
-  const base::MutexLock lock(&mutex_);
-  if (opened_) server_->inbox()->Post(io::WatchClose{stream_});
-}
-
-void WatchStreamCall::EndWith(grpc::Status status, const model::Error& error) {
-  if (final_status_) return;
-  final_status_ = std::move(status);
-  call_.RecordResult(error);
-}
-
-void WatchStreamCall::EndByCore(const model::Error& error, bool may_complete) {
   if (ending()) return;
-  if (!error.ok()) {
-    EndWith(ToStatus(error), error);
+  if (!error.ok() || (may_complete_ && server_->serving())) {
+    EndWith(error);
   } else {
-    EndWith(may_complete && server_->serving() ? grpc::Status::OK : GoingAway());
+    EndWithStatus(GoingAway());
   }
   SchedulePump();
 }
 
-void WatchStreamCall::Proceed() {
-  if (finished()) return;
-  if (broken_ && !final_status_) {
-    final_status_ = grpc::Status::CANCELLED;
-    call_.RecordCancelled();
+// --- To the client ----------------------------------------------------------------------------
+
+void WatchStreamCall::Pump() {
+  {
+    const base::MutexLock lock(&mutex_);
+    paced_ = false;
   }
-  if (!final_status_) ReadOn();
-  if (writing_) return;
-  writing_ = !broken_ && WriteNext();
-  if (writing_ || !final_status_) return;
-  DropOutput();
-  Finish(*final_status_);
+  StreamCall::Pump();
+}
+
+bool WatchStreamCall::WriteNext() {
+  while (written_.slices.empty() && !queue_.empty()) written_ = NextMessage();
+  // If the core heard of any free space, a slow stream would switch between lagging and live with
+  // every batch.
+  if (queue_.bytes() <= model::kOutboxBytesMax / 2 && std::exchange(drain_due_, false)) {
+    server_->inbox()->Post(io::StreamDrained{stream_});
+  }
+  if (written_.slices.empty()) return false;
+  static_assert(+v1::WatchResponse::kHeaderFieldNumber ==
+                v1::WatchManyResponse::kHeaderFieldNumber);
+  v1::WatchResponse head;
+  server_->WriteHeader(written_.revision, {}, head.mutable_header());
+  written_.slices.push_back(SerializeMessage(head));
+  StartWrite(MakeBuffer(std::exchange(written_.slices, {})));
+  return true;
+}
+
+void WatchStreamCall::OnWritten() {
+  const Options& options = server_->options();
+  if (written_.events > 0 && options.on_watch_delivery) {
+    options.on_watch_delivery(options.now() - written_.oldest, written_.events);
+  }
+}
+
+void WatchStreamCall::Release() {
+  queue_.Clear();
+  if (opened()) server_->inbox()->Post(io::WatchClose{stream_});
 }
 
 }  // namespace pando::api

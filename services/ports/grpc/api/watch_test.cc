@@ -20,11 +20,16 @@ class Watch : public Loopback {
   ~Watch() override { context_.TryCancel(); }
 
   // Opens a watch, and returns once the core knows the stream.
-  io::WatchOpen Open() { return Open(OneTarget(false)); }
-  io::WatchOpen Open(const v1::WatchRequest& request) {
+  io::MultiplexedOpen Open() { return Open(OneTarget(false)); }
+  io::MultiplexedOpen Open(const v1::WatchRequest& request) {
     reader_ = tree_->Watch(&context_, request);
     Answer(NextRequests(), {Ok(1)});
-    return Next<io::WatchOpen>();
+    return NextOpen();
+  }
+  io::MultiplexedOpen NextOpen() {
+    auto open = Next<io::MultiplexedOpen>();
+    added_ = Next<io::WatchUpdate>().add.at(0);
+    return open;
   }
   static v1::WatchRequest OneTarget(bool once) {
     v1::WatchRequest request;
@@ -35,7 +40,7 @@ class Watch : public Loopback {
     return request;
   }
   // Returns a batch with one change for each of `data`, selected with its data.
-  static model::StreamBatch Batch(uint64_t revision, std::vector<std::string> data) {
+  static model::WatchOutput Batch(uint64_t revision, std::vector<std::string> data) {
     auto batch = std::make_shared<model::ChangeBatch>();
     batch->revision = Revision(revision);
     model::StreamBatch stream_batch{.revision = Revision(revision)};
@@ -47,13 +52,15 @@ class Watch : public Loopback {
       stream_batch.selected.push_back({static_cast<uint32_t>(i), true});
     }
     stream_batch.batch = std::move(batch);
-    return stream_batch;
+    return model::WatchEvents{.batch = std::move(stream_batch)};
   }
-  static model::StreamBatch Mark(uint64_t revision) { return {.revision = Revision(revision)}; }
+  static model::WatchOutput Started(uint64_t revision) {
+    return model::WatchStarted{.after = Revision(revision)};
+  }
 
   // Retries like the core: data that the client has already read may be in the outbox a moment
   // longer.
-  void WriteOnceThereIsRoom(const io::WatchOpen& open, const model::StreamBatch& batch) {
+  void WriteOnceThereIsRoom(const io::MultiplexedOpen& open, const model::WatchOutput& batch) {
     while (!open.outbox->TryWrite(batch)) {
       EXPECT_EQ(Next<io::StreamDrained>().stream, open.stream);
     }
@@ -67,12 +74,12 @@ class Watch : public Loopback {
 
   // Queues all batches before any is sent. Returns the revisions of the events of each message.
   std::vector<std::vector<int64_t>> SendBacklog(bool batch_revisions,
-                                                const std::vector<model::StreamBatch>& batches) {
+                                                const std::vector<model::WatchOutput>& batches) {
     v1::WatchRequest request = OneTarget(false);
     request.set_batch_revisions(batch_revisions);
-    const io::WatchOpen open = Open(request);
+    const io::MultiplexedOpen open = Open(request);
     RunOnLoop([open, batches] {
-      for (const model::StreamBatch& batch : batches) EXPECT_TRUE(open.outbox->TryWrite(batch));
+      for (const model::WatchOutput& batch : batches) EXPECT_TRUE(open.outbox->TryWrite(batch));
       open.outbox->End({});
     });
 
@@ -85,6 +92,7 @@ class Watch : public Loopback {
     return messages;
   }
 
+  io::WatchUpdate::Add added_;
   grpc::ClientContext context_;
   std::unique_ptr<grpc::ClientReader<v1::WatchResponse>> reader_;
 };
@@ -94,13 +102,13 @@ TEST_F(Watch, OpensStreamWithRequestedOptions) {
   request.set_start_revision(5);
   request.mutable_header()->set_session_id(9);
   context_.AddMetadata("pando-session-token-bin", kToken);
-  const io::WatchOpen open = Open(request);
+  const io::MultiplexedOpen open = Open(request);
   EXPECT_TRUE(open.stream);
   EXPECT_EQ(open.session, model::SessionId(9));
-  EXPECT_EQ(open.start_revision, Revision(5));
+  EXPECT_EQ(added_.start_revision, Revision(5));
   EXPECT_EQ(open.identities.size(), 2u);
-  ASSERT_EQ(open.targets.size(), 1u);
-  EXPECT_EQ(open.targets[0].kind, model::WatchTarget::Kind::kSubtree);
+  ASSERT_EQ(added_.targets.size(), 1u);
+  EXPECT_EQ(added_.targets[0].kind, model::WatchTarget::Kind::kSubtree);
 }
 
 // A read checks the header's token and min_revision.
@@ -138,8 +146,8 @@ TEST_F(Watch, FullInboxReturnsOverloaded) {
 }
 
 TEST_F(Watch, EventsAndProgressArriveInOrder) {
-  const io::WatchOpen open = Open();
-  ASSERT_TRUE(open.outbox->TryWrite(Mark(10)));
+  const io::MultiplexedOpen open = Open();
+  ASSERT_TRUE(open.outbox->TryWrite(Started(10)));
   v1::WatchResponse response = Read();
   EXPECT_EQ(response.progress_revision(), 10);
   EXPECT_EQ(response.events_size(), 0);
@@ -163,13 +171,27 @@ TEST_F(Watch, EventsAndProgressArriveInOrder) {
   EXPECT_EQ(delivered_, 3u);
 }
 
+TEST_F(Watch, ReportsNoProgressBeforeItsStartAndEndsWithItsWatch) {
+  v1::WatchRequest request = OneTarget(false);
+  request.set_start_revision(20);
+  const io::MultiplexedOpen open = Open(request);
+  open.outbox->Write(model::WatchProgress{Revision(9)});
+  open.outbox->Write(Started(19));
+  for (const uint64_t revision : {10u, 19u, 20u})
+    open.outbox->Write(model::WatchProgress{Revision(revision)});
+  ASSERT_EQ(Read().progress_revision(), 20);
+  const model::Error denied{.reason = Reason::kPermissionDenied};
+  open.outbox->Write(model::WatchEnded{.error = std::make_shared<model::Error>(denied)});
+  EXPECT_EQ(ReasonIn(reader_->Finish()), "PERMISSION_DENIED");
+}
+
 TEST_F(Watch, MessageHasOneRevisionByDefault) {
   EXPECT_THAT(SendBacklog(false, {Batch(11, {"a", "b"}), Batch(12, {"c"})}),
               ElementsAre(ElementsAre(11, 11), ElementsAre(12)));
 }
 
 TEST_F(Watch, WaitingRevisionsShareAMessageIfRequested) {
-  EXPECT_THAT(SendBacklog(true, {Mark(10), Batch(11, {"a", "b"}), Batch(12, {"c"})}),
+  EXPECT_THAT(SendBacklog(true, {Started(10), Batch(11, {"a", "b"}), Batch(12, {"c"})}),
               ElementsAre(testing::IsEmpty(), ElementsAre(11, 11, 12)));
   EXPECT_EQ(delivered_, 3u);
 }
@@ -182,8 +204,8 @@ TEST_F(Watch, RevisionsThatShareAMessageAreLimitedInSize) {
 }
 
 TEST_F(Watch, SplitsLargeRevisionIntoPartialMessages) {
-  const io::WatchOpen open = Open();
-  ASSERT_TRUE(open.outbox->TryWrite(Mark(10)));
+  const io::MultiplexedOpen open = Open();
+  ASSERT_TRUE(open.outbox->TryWrite(Started(10)));
   Read();
   const std::string large(model::kWatchMessageBytesMax / 2, 'x');
   WriteOnceThereIsRoom(open, Batch(11, {large, large, "small"}));
@@ -200,7 +222,7 @@ TEST_F(Watch, SplitsLargeRevisionIntoPartialMessages) {
 }
 
 TEST_F(Watch, FullOutboxRejectsBatchesUntilDrained) {
-  const io::WatchOpen open = Open();
+  const io::MultiplexedOpen open = Open();
   const std::string data(model::kOutboxBytesMax / 4, 'x');
   uint64_t taken = 0;
   // The transport buffers some batches, too, but not that many.
@@ -216,7 +238,7 @@ TEST_F(Watch, FullOutboxRejectsBatchesUntilDrained) {
 }
 
 TEST_F(Watch, EmptyOutboxAcceptsOversizedBatch) {
-  const io::WatchOpen open = Open();
+  const io::MultiplexedOpen open = Open();
   const std::string data(model::kOutboxBytesMax + 1, 'x');
   ASSERT_TRUE(open.outbox->TryWrite(Batch(1, {data})));
   EXPECT_EQ(Read().events(0).data().size(), data.size());
@@ -227,14 +249,15 @@ TEST_F(Watch, EmptyOutboxAcceptsOversizedBatch) {
 TEST_F(Watch, InitialStateArrivesBeforeEvents) {
   v1::WatchRequest request = OneTarget(false);
   request.set_send_initial(true);
-  const io::WatchOpen open = Open(request);
-  EXPECT_TRUE(open.send_initial);
+  const io::MultiplexedOpen open = Open(request);
+  EXPECT_TRUE(added_.send_initial);
   model::WalkResult part;
   part.nodes.push_back({.path = "/", .stat = {.version = 3}});
-  ASSERT_TRUE(open.outbox->TryWriteInitial(Revision(20), part));
+  ASSERT_TRUE(open.outbox->TryWrite(model::WatchInitial{.part = part}));
   part.nodes[0].path = "/a";
   part.nodes[0].data = "d";
-  open.outbox->WriteInitialDone(Revision(20), part);
+  open.outbox->Write(model::WatchInitial{.part = part});
+  open.outbox->Write(Started(20));
   ASSERT_TRUE(open.outbox->TryWrite(Batch(21, {"x"})));
 
   v1::WatchResponse response = Read();
@@ -251,13 +274,16 @@ TEST_F(Watch, InitialStateArrivesBeforeEvents) {
 }
 
 TEST_F(Watch, LargeInitialPartIsSplit) {
-  const io::WatchOpen open = Open();
+  v1::WatchRequest request = OneTarget(false);
+  request.set_send_initial(true);
+  const io::MultiplexedOpen open = Open(request);
   model::WalkResult part;
   for (int i = 0; i < 3; ++i) {
     part.nodes.push_back({.path = "/" + std::to_string(i),
                           .data = std::string(model::kWatchMessageBytesMax / 2, 'x')});
   }
-  open.outbox->WriteInitialDone(Revision(20), part);
+  open.outbox->Write(model::WatchInitial{.part = part});
+  open.outbox->Write(Started(20));
   for (int i = 0; i < 3; ++i) {
     const v1::WatchResponse response = Read();
     EXPECT_LE(response.ByteSizeLong(), model::kWatchMessageBytesMax);
@@ -267,7 +293,7 @@ TEST_F(Watch, LargeInitialPartIsSplit) {
 }
 
 TEST_F(Watch, ErrorArrivesAfterQueuedEvents) {
-  const io::WatchOpen open = Open();
+  const io::MultiplexedOpen open = Open();
   ASSERT_TRUE(open.outbox->TryWrite(Batch(11, {"a"})));
   open.outbox->End({.reason = Reason::kCompacted, .oldest = Revision(77)});
   EXPECT_EQ(Read().events_size(), 1);
@@ -288,7 +314,7 @@ TEST_F(Watch, OnlyCompletedOnceWatchEndsWithOk) {
   grpc::ClientContext once_context;
   reader_ = tree_->Watch(&once_context, OneTarget(true));
   Answer(NextRequests(), {Ok(1)});
-  Next<io::WatchOpen>().outbox->End({});
+  NextOpen().outbox->End({});
   EXPECT_TRUE(reader_->Finish().ok());
   Next<io::WatchClose>();
 
@@ -296,13 +322,13 @@ TEST_F(Watch, OnlyCompletedOnceWatchEndsWithOk) {
   grpc::ClientContext stopping_context;
   reader_ = tree_->Watch(&stopping_context, OneTarget(true));
   Answer(NextRequests(), {Ok(1)});
-  Next<io::WatchOpen>().outbox->End({});
+  NextOpen().outbox->End({});
   EXPECT_EQ(reader_->Finish().error_code(), grpc::UNAVAILABLE);
   reader_.reset();
 }
 
 TEST_F(Watch, CancelClosesTheStream) {
-  const io::WatchOpen open = Open();
+  const io::MultiplexedOpen open = Open();
   context_.TryCancel();
   EXPECT_EQ(Next<io::WatchClose>().stream, open.stream);
   // Later output is accepted, because a lagging stream would only cost the core time.

@@ -6,19 +6,19 @@
 #include <sys/socket.h>
 
 #include <algorithm>
+#include <array>
 #include <asio.hpp>
-#include <atomic>
 #include <chrono>
-#include <list>
 #include <thread>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
+#include "base/log.h"
 #include "net/listener.h"
 #include "tls/openssl.h"
-#include "transport/full_port.h"
+#include "transport/close_hook.h"
 #include "transport/read_quantum.h"
 
 namespace pando::transport {
@@ -28,11 +28,27 @@ using asio::ip::tcp;
 using Error = asio::error_code;
 using AcceptorSlot = grpc::experimental::ExternalConnectionAcceptor;
 
-// How often the open connections are counted: at least every kCountInterval, and with a pause that
-// is many times as long as the count.
-constexpr base::Duration kCountPausePerConnection = std::chrono::microseconds(10);
-constexpr base::Duration kCountPauseMax = std::chrono::milliseconds(100);
-constexpr std::chrono::seconds kCountInterval(1);
+constexpr std::chrono::seconds kSweepInterval(1);
+
+// These two tell a client, with TLS or without, that the port is full.
+//
+// RFC 8446, 5.1 and 6: type, version 3.3, length 2, level, description.
+std::string TlsAlert() {
+  return {SSL3_RT_ALERT, 3, 3, 0, 2, SSL3_AL_FATAL, TLS1_AD_INTERNAL_ERROR};
+}
+
+// RFC 9113, 4.1 and 6.8: length (3 bytes), type, flags, stream (4), last stream (4), error (4).
+// No SETTINGS frame comes first. With one, a gRPC client would count the connection as established
+// and keep calling this server instead of trying its next address.
+std::string GoAwayFrame() {
+  constexpr std::string_view kText = "the server has no room for more connections";
+  constexpr char kLength = 8 + kText.size();
+  constexpr char kGoAway = 0x7;
+  constexpr char kEnhanceYourCalm = 0xb;
+  std::string frame = {0, 0, kLength, kGoAway,         0, 0, 0, 0, 0, 0, 0, 0, 0,
+                       0, 0, 0,       kEnhanceYourCalm};
+  return frame.append(kText);
+}
 
 }  // namespace
 
@@ -66,9 +82,14 @@ class Acceptor::Core {
   void Start() {
     CHECK(!thread_.joinable());
     CHECK(!slots_.empty());
-    EnableReadQuantum();
+    if (!EnableReadQuantum()) {
+      base::Log(
+          base::Severity::kWarning,
+          "a client that floods its gRPC connection can delay all others: use Linux 4.18 or newer",
+          {});
+    }
     listener_->Start([this](tcp::socket socket) { Take(std::move(socket)); });
-    CountLater();
+    SweepLater();
     thread_ = std::thread([this] {
       pthread_setname_np(pthread_self(), "pando-accept");
       context_.run();
@@ -82,151 +103,103 @@ class Acceptor::Core {
   }
 
   int port() const { return port_; }
-  size_t connections() const { return connections_.load(std::memory_order_relaxed); }
-  OpenConnections* open_connections() { return &open_; }
+  size_t connections() const { return open_->size(); }
+  OpenConnections* open_connections() { return open_.get(); }
 
  private:
-  // A connection that has not sent anything. Shared by the handlers for its first byte and for its
-  // timeout; `over` is set by the first of them, so that the other does nothing.
-  struct Waiting {
-    Waiting(tcp::socket s, asio::io_context& context) : socket(std::move(s)), timer(context) {}
+  // A connection that gRPC does not have. Its pending handler owns it.
+  struct Pending {
+    ~Pending() {
+      if (socket.is_open()) open->Remove(id);
+    }
+    OpenConnections* open;
+    OpenConnections::Id id;
+    std::string caller;
     tcp::socket socket;
-    asio::steady_timer timer;
-    net::ConnectionLimit::Slot slot;
-    bool over = false;
-    std::list<std::shared_ptr<Waiting>>::iterator place;
   };
 
-  // Returns null if the port is full of clients that have sent something, or `host` is at its
-  // limit.
-  net::ConnectionLimit::Slot FindRoom(const std::string& host) {
-    const net::ConnectionLimit& limit = options_.connections;
-    if (auto slot = limit.TryAcquire(host)) return slot;
-    CountNow();
-    if (auto slot = limit.TryAcquire(host)) return slot;
-    if (waiting_.empty() || limit.IsAtLimit(host)) return {};
-    // Drop the oldest silent connection: clients that send nothing must not keep others out.
-    Refuse(waiting_.front().get(), net::Refusals::Reason::kCrowded, limit.WhyFull());
-    return limit.TryAcquire(host);
-  }
-
   void Take(tcp::socket socket) {
-    const std::string caller = net::RemoteAddress(socket);
-    const std::string host = HostOf(caller);
-    net::ConnectionLimit::Slot slot = FindRoom(host);
-    if (slot == nullptr && open_.TakesTrials()) {
-      return HandOver(std::move(socket), nullptr);
-    }
-    if (slot == nullptr) {
-      options_.refusals->Record(net::Refusals::Reason::kCrowded, caller,
-                                options_.connections.WhyFull(host));
-      return full_port_.TurnAway(std::move(socket));
-    }
-    const auto waiting = std::make_shared<Waiting>(std::move(socket), context_);
-    waiting->slot = std::move(slot);
-    waiting->place = waiting_.insert(waiting_.end(), waiting);
-    waiting->timer.expires_after(options_.first_byte_timeout);
-    waiting->timer.async_wait([this, waiting](const Error& error) {
-      if (error || waiting->over) return;
-      Refuse(
-          waiting.get(), net::Refusals::Reason::kSilent,
-          absl::StrCat("the client sent nothing for ",
-                       std::chrono::ceil<std::chrono::seconds>(options_.first_byte_timeout).count(),
-                       " s after it connected"));
-    });
-    waiting->socket.async_wait(tcp::socket::wait_read, [this, waiting](const Error& error) {
-      if (error == asio::error::operation_aborted || waiting->over) return;
-      CheckFirstByte(waiting.get());
-    });
-  }
-
-  void Refuse(Waiting* waiting, net::Refusals::Reason reason, std::string_view why) {
-    options_.refusals->Record(reason, net::RemoteAddress(waiting->socket), why);
-    End(waiting);
-  }
-
-  void End(Waiting* waiting) {
-    CHECK(!waiting->over);
-    waiting->over = true;
-    Error ignored;
-    waiting->socket.close(ignored);
-    waiting->timer.cancel();
-    waiting->slot.reset();
-    const std::shared_ptr<Waiting> last = *waiting->place;
-    waiting_.erase(last->place);
+    std::string caller = net::RemoteAddress(socket);
+    if (caller.empty()) return;
+    const auto [id, pause] = open_->Add(socket.native_handle(), caller, options_.now());
+    listener_->Hold(pause);
+    const std::shared_ptr<Pending> pending(
+        new Pending{open_.get(), id, std::move(caller), std::move(socket)});
+    pending->socket.async_wait(tcp::socket::wait_read,
+                               [this, pending](const Error&) { CheckFirstByte(pending); });
   }
 
   // Peeks at the first byte and leaves it for gRPC to read.
-  void CheckFirstByte(Waiting* waiting) {
+  void CheckFirstByte(const std::shared_ptr<Pending>& pending) {
     unsigned char first = 0;
-    const ssize_t got = recv(waiting->socket.native_handle(), &first, 1, MSG_PEEK | MSG_DONTWAIT);
-    if (got <= 0) {
-      End(waiting);  // closed before it sent anything
-    } else if (options_.tls && first != SSL3_RT_HANDSHAKE) {
-      Refuse(waiting, net::Refusals::Reason::kPlaintext,
-             "the caller does not speak TLS, but this port requires it");
-    } else if (options_.tls == nullptr && first == SSL3_RT_HANDSHAKE) {
-      Refuse(waiting, net::Refusals::Reason::kTls,
-             "the caller speaks TLS, but this port has no certificate configured");
+    if (recv(pending->socket.native_handle(), &first, 1, MSG_PEEK | MSG_DONTWAIT) <= 0) return;
+    const bool speaks_tls = first == SSL3_RT_HANDSHAKE;
+    if (!open_->OnFirstByte(pending->id)) {
+      // The send buffer is empty, so this does not block.
+      Error ignored;
+      pending->socket.send(asio::buffer(speaks_tls ? TlsAlert() : GoAwayFrame()), 0, ignored);
+      pending->socket.shutdown(tcp::socket::shutdown_send, ignored);
+      Drain(pending);
+    } else if (options_.tls != nullptr && !speaks_tls) {
+      options_.refusals->Record(net::Refusals::Reason::kPlaintext, pending->caller,
+                                "the caller does not speak TLS, but this port requires it");
+    } else if (options_.tls == nullptr && speaks_tls) {
+      options_.refusals->Record(
+          net::Refusals::Reason::kTls, pending->caller,
+          "the caller speaks TLS, but this port has no certificate configured");
     } else {
-      HandOver(std::move(waiting->socket), std::move(waiting->slot));
-      End(waiting);
+      HandOver(pending.get());
     }
   }
 
-  // Without `room`, the connection is on trial.
-  void HandOver(tcp::socket socket, net::ConnectionLimit::Slot room) {
-    const std::string caller = net::RemoteAddress(socket);
+  // Reads until the connection ends. Closing it with unread input would reset it, and the client
+  // might lose the answer.
+  void Drain(const std::shared_ptr<Pending>& pending) {
+    pending->socket.async_read_some(asio::buffer(discarded_),
+                                    [this, pending](const Error& error, size_t) {
+                                      if (!error) Drain(pending);
+                                    });
+  }
+
+  void HandOver(Pending* pending) {
     Error error;
-    socket.set_option(tcp::no_delay(true), error);
-    socket.native_non_blocking(true, error);
-    const int fd = socket.release(error);
+    pending->socket.set_option(tcp::no_delay(true), error);
+    pending->socket.native_non_blocking(true, error);
+    const int fd = pending->socket.release(error);
     if (error) return;
     fcntl(fd, F_SETFD, FD_CLOEXEC);
-    if (room != nullptr) {
-      open_.Add(fd, caller, std::move(room));
-    } else {
-      listener_->Hold(open_.AddOnTrial(fd, caller, options_.now()));
-    }
-    const size_t slot = options_.tls == nullptr ? 0 : options_.tls->handshakes()->Begin(fd, caller);
+    const std::shared_ptr<Handshakes> handshakes =
+        options_.tls == nullptr ? nullptr : options_.tls->handshakes();
+    NotifyOnClose(fd, [open = open_, id = pending->id, handshakes, fd] {
+      if (handshakes != nullptr) handshakes->Forget(fd);
+      open->Remove(id);
+    });
     AcceptorSlot::NewConnectionParameters parameters;
     parameters.listener_fd = listener_->descriptor();  // newer versions of gRPC insist on it
     parameters.fd = fd;
-    slots_.at(slot)->HandleNewConnection(&parameters);
+    slots_.at(handshakes == nullptr ? 0 : handshakes->Begin(fd, pending->caller))
+        ->HandleNewConnection(&parameters);
   }
 
-  // Counting checks every descriptor. The pause bounds that cost when connections arrive at a full
-  // port.
-  void CountNow() {
-    const base::Instant now = options_.now();
-    const base::Duration pause = static_cast<int64_t>(open_.size()) * kCountPausePerConnection;
-    if (now - counted_ < std::min(pause, kCountPauseMax)) return;
-    counted_ = now;
-    open_.Count();
-    connections_ = open_.size() + waiting_.size();
-  }
-
-  void CountLater() {
-    count_.expires_after(kCountInterval);
-    count_.async_wait([this](const Error& error) {
+  void SweepLater() {
+    sweep_.expires_after(kSweepInterval);
+    sweep_.async_wait([this](const Error& error) {
       if (error) return;
-      open_.Sweep(options_.now());
-      CountNow();
-      CountLater();
+      open_->Sweep(options_.now());
+      SweepLater();
     });
   }
 
   const Options options_;
+  // This is shared, because gRPC may close a socket after the acceptor is gone.
+  const std::shared_ptr<OpenConnections> open_ =
+      std::make_shared<OpenConnections>(options_.connections, options_.refusals);
+  std::array<char, 2048> discarded_{};
   asio::io_context context_{1};
-  asio::steady_timer count_{context_};
+  asio::steady_timer sweep_{context_};
   std::unique_ptr<net::Listener> listener_;
-  std::list<std::shared_ptr<Waiting>> waiting_;  // oldest first
-  FullPort full_port_;
-  OpenConnections open_{options_.connections, options_.refusals};
-  base::Instant counted_;
   std::vector<std::unique_ptr<AcceptorSlot>> slots_;  // one for each of ServerTls::credentials()
   int port_ = 0;
-  std::atomic<size_t> connections_{0};
   std::thread thread_;
 };
 

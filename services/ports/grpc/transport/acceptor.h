@@ -5,9 +5,7 @@
 // those that send nothing, and logs clients that use TLS on a plaintext port or the other way
 // round. Thread-safe; has a thread of its own.
 //
-//   accept ──► room? ──► first byte ──► TLS as expected? ──► gRPC
-//                ├── no, but there is a reserve: to gRPC, on trial (open_connections.h)
-//                └── no: FullPort tells the client
+//   accept ──► first byte ──► within the limits? ──► TLS as expected? ──► gRPC
 #ifndef PANDO_TRANSPORT_ACCEPTOR_H_
 #define PANDO_TRANSPORT_ACCEPTOR_H_
 
@@ -20,7 +18,7 @@
 
 #include "base/status.h"
 #include "base/time.h"
-#include "net/connection_limit.h"
+#include "frontend/connection_limit.h"
 #include "net/refusals.h"
 #include "transport/open_connections.h"
 #include "transport/server_tls.h"
@@ -32,8 +30,7 @@ class Acceptor {
   struct Options {
     std::string address;       // HOST:PORT; port 0 picks a free one
     ServerTls* tls = nullptr;  // null for plaintext; must outlive the acceptor and the gRPC server
-    net::ConnectionLimit connections{1};
-    base::Duration first_byte_timeout{0};  // how long a client may take to send its first byte
+    frontend::ConnectionLimit connections{1};
     std::function<base::Instant()> now;
     net::Refusals* refusals = nullptr;  // must outlive the acceptor; also names the port
   };
@@ -53,7 +50,7 @@ class Acceptor {
   void Stop();
 
   int port() const;
-  // Number of open connections, at most about a second old.
+  // Number of open connections.
   size_t connections() const;
   // For the check of each call. Valid as long as the acceptor.
   OpenConnections* open_connections();

@@ -11,13 +11,8 @@ Handshakes::Handshakes(size_t slots) : slots_(slots), own_(slots - 1) { CHECK(sl
 
 size_t Handshakes::Begin(int fd, std::string caller) {
   base::MutexLock lock(&mutex_);
-  // gRPC closes a socket only after the last call of its verifier, so that a closed socket's slot
-  // is free.
-  const auto free =
-      std::find_if(own_.begin(), own_.end(), [](const std::optional<PendingHandshake>& pending) {
-        return !pending || !pending->socket.IsOpen();
-      });
-  if (free != own_.end()) *free = PendingHandshake{ReleasedSocket(fd), std::move(caller)};
+  const auto free = std::find(own_.begin(), own_.end(), std::nullopt);
+  if (free != own_.end()) *free = PendingHandshake{fd, std::move(caller)};
   return static_cast<size_t>(free - own_.begin());
 }
 
@@ -28,6 +23,13 @@ std::string Handshakes::Finish(size_t slot) {
   std::string caller = std::move(own_[slot]->caller);
   own_[slot].reset();
   return caller;
+}
+
+void Handshakes::Forget(int fd) {
+  base::MutexLock lock(&mutex_);
+  for (std::optional<PendingHandshake>& pending : own_) {
+    if (pending && pending->fd == fd) pending.reset();
+  }
 }
 
 }  // namespace pando::transport

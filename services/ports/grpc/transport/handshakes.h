@@ -14,7 +14,6 @@
 #include <vector>
 
 #include "base/mutex.h"
-#include "transport/released_socket.h"
 
 namespace pando::transport {
 
@@ -29,10 +28,12 @@ class Handshakes {
   // Called when a certificate is verified at `slot`. Returns the client's address, "" if unknown,
   // and frees the slot.
   std::string Finish(size_t slot) PANDO_EXCLUDES(mutex_);
+  // Frees the slot of a connection that has ended, if it still has one.
+  void Forget(int fd) PANDO_EXCLUDES(mutex_);
 
  private:
   struct PendingHandshake {
-    ReleasedSocket socket;
+    int fd;
     std::string caller;
   };
 

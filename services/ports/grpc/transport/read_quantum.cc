@@ -27,6 +27,7 @@ struct ReadRun {
 };
 thread_local ReadRun read_run;
 std::atomic<bool> quantum_enabled = false;
+std::atomic<bool> grpc_has_read = false;
 
 ssize_t ReceiveFromLibc(int fd, msghdr* message, int flags) {
   using Function = ssize_t (*)(int, msghdr*, int);
@@ -63,6 +64,7 @@ ssize_t ReceiveInTurn(int fd, msghdr* message, int flags) {
   if (message->msg_control == nullptr || flags != 0 || !quantum_enabled) {
     return ReceiveFromLibc(fd, message, flags);
   }
+  grpc_has_read.store(true, std::memory_order_relaxed);
   ReadRun& run = read_run;
   if (run.fd != fd) run = {.fd = fd};
   if (run.bytes >= kReadQuantumBytes && SignalAgain(fd)) {
@@ -103,6 +105,8 @@ bool KernelSignalsAgain() {
 }
 
 }  // namespace
+
+bool TakeGrpcHasRead() { return grpc_has_read.exchange(false); }
 
 bool EnableReadQuantum() {
   if (!quantum_enabled && KernelSignalsAgain()) quantum_enabled = true;

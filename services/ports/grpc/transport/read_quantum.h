@@ -21,6 +21,10 @@ inline constexpr size_t kReadQuantumBytes = size_t{64} << 10;
 // again on request, as Linux does from 4.18 on. Thread-safe.
 bool EnableReadQuantum();
 
+// Returns true if a read was recognised as gRPC's since the last call. acceptor_test.cc checks
+// with this that the installed version of gRPC still reads in that way.
+bool TakeGrpcHasRead();
+
 }  // namespace pando::transport
 
 #endif  // PANDO_TRANSPORT_READ_QUANTUM_H_

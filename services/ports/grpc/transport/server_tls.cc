@@ -121,7 +121,7 @@ absl::StatusOr<std::unique_ptr<ServerTls>> ServerTls::Start(Options options) {
   const std::string path = made->pair_->path();
   const auto provider = std::make_shared<grpc::experimental::FileWatcherCertificateProvider>(
       path, path, kRefreshSeconds);
-  for (size_t slot = 0; slot < made->handshakes_.slots(); ++slot) {
+  for (size_t slot = 0; slot < made->handshakes_->slots(); ++slot) {
     grpc::experimental::TlsServerCredentialsOptions credentials(provider);
     credentials.watch_identity_key_cert_pairs();
     if (verifies) {
@@ -129,7 +129,7 @@ absl::StatusOr<std::unique_ptr<ServerTls>> ServerTls::Start(Options options) {
       credentials.set_certificate_verifier(
           grpc::experimental::ExternalCertificateVerifier::Create<ClientVerifier>(
               made->watcher_.get(), options.now, options.refusals, &made->intermediates_,
-              &made->handshakes_, slot));
+              made->handshakes_.get(), slot));
     } else {
       credentials.set_cert_request_type(GRPC_SSL_DONT_REQUEST_CLIENT_CERTIFICATE);
     }

@@ -42,18 +42,18 @@ class ServerTls {
   const std::vector<std::shared_ptr<grpc::ServerCredentials>>& credentials() const {
     return credentials_;
   }
-  Handshakes* handshakes() { return &handshakes_; }
+  const std::shared_ptr<Handshakes>& handshakes() { return handshakes_; }
   std::shared_ptr<const tls::Material> current() const { return watcher_->current(); }
   // Checks the files immediately. gRPC presents a new certificate within a second.
   void Reload() { watcher_->Reload(); }
 
  private:
-  explicit ServerTls(size_t slots) : handshakes_(slots) {}
+  explicit ServerTls(size_t slots) : handshakes_(std::make_shared<Handshakes>(slots)) {}
 
   std::unique_ptr<MemoryFile> pair_;
   std::unique_ptr<tls::Watcher> watcher_;
   Intermediates intermediates_;
-  Handshakes handshakes_;
+  const std::shared_ptr<Handshakes> handshakes_;
   std::vector<std::shared_ptr<grpc::ServerCredentials>> credentials_;
 };
 

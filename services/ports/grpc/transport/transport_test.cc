@@ -83,6 +83,7 @@ TEST(Handshakes, ClosedConnectionFreesSlot) {
   {
     const Pair gone;
     own = handshakes.Begin(gone.first(), "alice");
+    handshakes.Forget(gone.first());
   }
   EXPECT_EQ(handshakes.Begin(stays.first(), "bob"), own);
   EXPECT_EQ(handshakes.Finish(own), "bob");
@@ -106,91 +107,63 @@ TEST(Intermediates, IgnoresDuplicatesAndClearsWhenFull) {
   EXPECT_EQ(intermediates.All(), "new");
 }
 
-TEST(OpenConnections, ForgetsClosedAndReusedDescriptors) {
-  std::array<int, 2> first{};
-  ASSERT_EQ(socketpair(AF_UNIX, SOCK_STREAM, 0, first.data()), 0);
-  const net::ConnectionLimit limit(2);
-  net::Refusals refusals("client", [] { return base::Instant(); });
-  OpenConnections open(limit, &refusals);
-  open.Add(first[0], "10.0.0.1:1", limit.TryAcquire());
-  open.Add(first[1], "10.0.0.1:2", limit.TryAcquire());
-  open.Count();
-  EXPECT_EQ(open.size(), 2u);
-  close(first[1]);
-  EXPECT_EQ(open.size(), 2u);
-  EXPECT_FALSE(limit.TryAcquire());
-  open.Count();
-  EXPECT_EQ(open.size(), 1u);
-  EXPECT_TRUE(limit.TryAcquire());
-  std::array<int, 2> second{};
-  ASSERT_EQ(socketpair(AF_UNIX, SOCK_STREAM, 0, second.data()), 0);
-  ASSERT_EQ(dup2(second[0], first[0]), first[0]);
-  open.Count();
-  EXPECT_EQ(open.size(), 0u);
-  for (const int fd : {first[0], second[0], second[1]}) close(fd);
-}
-
 bool HasEnded(int fd) {
   char byte = 0;
   return recv(fd, &byte, 1, MSG_DONTWAIT) == 0;
 }
 
-TEST(OpenConnections, ClosesTrialsThatAreDisplacedOrExpire) {
+TEST(OpenConnections, ClosesProvisionalConnectionsThatAreDisplacedOrExpire) {
   const std::array<Pair, 3> sockets;
   net::Refusals refusals("client", [] { return base::Instant(); });
-  OpenConnections open(net::ConnectionLimit(0, {.reserve = 1, .trials = 1}), &refusals);
+  OpenConnections open(frontend::ConnectionLimit(0, {.reserve = 1, .provisional = 1}), &refusals);
   const base::Instant start;
   EXPECT_FALSE(open.checks_calls());
-  EXPECT_EQ(open.AddOnTrial(sockets[0].first(), "[fe80::1%eth0]:1", start), net::Trials::kGrace);
-  EXPECT_TRUE(open.Admit("[fe80::1%25eth0]:1", /*administrator=*/true, {}).ok());
+  EXPECT_EQ(open.Add(sockets[0].first(), "[fe80::1%eth0]:1", start).pause, frontend::Gate::kGrace);
+  EXPECT_TRUE(open.Admit("[fe80::1%25eth0]:1", /*exempt=*/true, {}).ok());
   EXPECT_FALSE(open.checks_calls());
 
-  open.AddOnTrial(sockets[1].first(), "10.0.0.1:2", start);
-  open.AddOnTrial(sockets[2].first(), "10.0.0.1:3", start);
+  open.Add(sockets[1].first(), "10.0.0.1:2", start);
+  open.Add(sockets[2].first(), "10.0.0.1:3", start);
   EXPECT_TRUE(HasEnded(sockets[1].second()));
-  EXPECT_FALSE(open.Admit("10.0.0.1:2", /*administrator=*/false, {}).ok());
+  EXPECT_FALSE(open.Admit("10.0.0.1:2", /*exempt=*/false, {}).ok());
   EXPECT_FALSE(HasEnded(sockets[2].second()));
-  open.Sweep(start + net::Trials::kTimeout);
+  open.Sweep(start + frontend::Gate::kTimeout);
   EXPECT_TRUE(HasEnded(sockets[2].second()));
   EXPECT_FALSE(HasEnded(sockets[0].second()));
 }
 
-TEST(OpenConnections, PortWithRoomBoundsDisplacedTrialsInsteadOfPausing) {
-  const Pair second;
+TEST(OpenConnections, PortThatIsNotFullBoundsDisplacedConnectionsInsteadOfPausing) {
+  const Pair sockets;
   net::Refusals refusals("client", [] { return base::Instant(); });
-  OpenConnections open(net::ConnectionLimit(9, {.reserve = 1, .trials = 1}), &refusals);
-  {
-    const Pair first;
-    EXPECT_EQ(open.AddOnTrial(first.first(), "10.0.0.1:1", base::Instant()), base::Duration(0));
-    EXPECT_TRUE(open.TakesTrials());
-    EXPECT_EQ(open.AddOnTrial(second.first(), "10.0.0.1:2", base::Instant()), base::Duration(0));
-    open.Count();
-    EXPECT_FALSE(open.TakesTrials());
-  }
-  open.Count();
-  EXPECT_TRUE(open.TakesTrials());
+  OpenConnections open(
+      frontend::ConnectionLimit(9, {.per_address = 1, .reserve = 1, .provisional = 1}), &refusals);
+  const auto reaches_grpc = [&] {
+    const OpenConnections::Added added = open.Add(sockets.first(), "10.0.0.1:1", base::Instant());
+    EXPECT_EQ(added.pause, base::Duration(0));
+    return open.OnFirstByte(added.id);
+  };
+  for (int i = 0; i < 3; ++i) EXPECT_TRUE(reaches_grpc());
+  EXPECT_FALSE(reaches_grpc());
+  open.Remove(OpenConnections::Id(2));
+  open.Remove(OpenConnections::Id(3));
+  EXPECT_TRUE(reaches_grpc());
 }
 
-TEST(OpenConnections, ProxyCountsForItsNewestIdentitiesAndOutlivesARefusal) {
+TEST(OpenConnections, ProxyOutlivesTheRefusalOfOneIdentity) {
   const Pair sockets;
-  const net::ConnectionLimit limit(1, {.per_identity = 1});
+  const frontend::ConnectionLimit limit(1, {.per_identity = 1});
   net::Refusals refusals("client", [] { return base::Instant(); });
   OpenConnections open(limit, &refusals);
-  open.Add(sockets.first(), "10.0.0.1:1", limit.TryAcquire());
-  const auto admits = [&](const std::string& id) {
-    return open.Admit("10.0.0.1:1", /*administrator=*/false, {{id, id}}).ok();
+  open.Add(sockets.first(), "10.0.0.1:1", base::Instant());
+  const auto admits = [&](const std::string& user) {
+    return open.Admit("10.0.0.1:1", /*exempt=*/false, {{"sasl", user}}).ok();
   };
-  for (size_t i = 0; i < OpenConnections::kIdentitiesMax; ++i)
-    EXPECT_TRUE(admits(std::to_string(i)));
-  EXPECT_FALSE(limit.TryAcquireIdentity("0"));
-  EXPECT_TRUE(admits("one more"));
-  const net::ConnectionLimit::Slot elsewhere = limit.TryAcquireIdentity("0");
-  EXPECT_TRUE(elsewhere);
-
-  EXPECT_FALSE(admits("0"));
+  const frontend::ConnectionLimit::Slot elsewhere = limit.TryAcquireIdentity("sasl:bob");
+  EXPECT_TRUE(admits("ann"));
+  EXPECT_FALSE(admits("bob"));
   open.Sweep(base::Instant());
   EXPECT_FALSE(HasEnded(sockets.second()));
-  EXPECT_TRUE(admits("1"));
+  EXPECT_TRUE(admits("ann"));
 }
 
 }  // namespace

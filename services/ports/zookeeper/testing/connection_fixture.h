@@ -49,8 +49,9 @@ class ConnectionTest : public testing::Test, public Host {
         connection_(kId, std::move(options), &state_, this) {}
 
   static Connection::Options Options() {
+    static const frontend::AccessPolicy kAccess{.super_digest = acl::DigestOf("super:secret")};
     return {.identities = {acl::kAnyone, {"ip", "10.0.0.1"}},
-            .super_digest = acl::DigestOf("super:secret"),
+            .access = &kAccess,
             .frame_bytes_max = 1'000,
             .reply_bytes_max = 1'000'000,
             .reconfig = true,

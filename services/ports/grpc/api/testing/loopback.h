@@ -74,8 +74,8 @@ class Loopback : public testing::Test {
     };
     options.namespaces = namespaces_.get();
     options.streams_max = streams_max_;
-    options.super_digest = super_digest_;
-    options.administrators = administrators_;
+    options.access.super_digest = super_digest_;
+    options.access.administrators = administrators_;
     options.on_audit = [this](const AuditEntry& entry) {
       base::MutexLock lock(&mutex_);
       audited_.push_back(absl::StrCat(entry.denied ? "denied " : "done ", base::View(entry.method),

@@ -1,0 +1,395 @@
+#include "admission/checks.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <limits>
+#include <optional>
+#include <string_view>
+#include <type_traits>
+#include <utility>
+#include <variant>
+
+#include "absl/container/flat_hash_set.h"
+#include "absl/strings/str_cat.h"
+#include "acl/membership.h"
+#include "acl/permission.h"
+#include "acl/scheme.h"
+#include "machine/versions.h"
+#include "machine/wording.h"
+#include "model/limits.h"
+#include "model/memory.h"
+#include "model/path.h"
+#include "model/usage.h"
+#include "model/zookeeper.h"
+
+namespace pando::admission {
+namespace {
+
+using model::Error;
+using model::Reason;
+
+// Calls `visit` for each operation, including those of both branches of a transaction.
+template <class Body, class Visit>
+void ForEachOperation(Body& body, const Visit& visit) {
+  const auto visit_one = [&visit](auto& one) {
+    if constexpr (requires { one.then_operations; }) {
+      for (auto* branch : {&one.then_operations, &one.else_operations}) {
+        for (auto& operation : *branch) std::visit(visit, operation);
+      }
+    } else if constexpr (requires { one.path; }) {
+      visit(one);
+    }
+  };
+  std::visit(visit_one, body);
+}
+
+int64_t Widen(int64_t version, int64_t current) {
+  // Clients see this value instead of a version that ends in 32 bits of -1 (jute/encode.cc),
+  // because an expected version of -1 means any.
+  const bool stands_in = version == std::numeric_limits<int32_t>::max();
+  if (stands_in && static_cast<uint32_t>(current) == 0xffff'ffff) return current;
+  const auto ahead =
+      static_cast<int32_t>(static_cast<uint32_t>(version) - static_cast<uint32_t>(current));
+  const int64_t widened = current + ahead;
+  return widened < 0 ? std::numeric_limits<int64_t>::max() : widened;
+}
+
+// The missing parents that a command would create. A short transaction can ask for a million of
+// them, which would block every server for a minute.
+class Parents {
+ public:
+  Parents(const machine::Machine& machine, const std::vector<model::Identity>& identities)
+      : machine_(machine), identities_(identities) {}
+  void Add(const model::Create& create) {
+    // The machine refuses such a path before it creates anything.
+    const bool invalid = create.path.size() > model::kPathBytesMax || !create.path.starts_with('/');
+    if (!create.create_parents || invalid) return;
+    // The answer must not depend on what exists in the namespace of others.
+    const bool hidden = !acl::MayEnter(*machine_.namespaces(), create.path, identities_);
+    for (std::string_view path = model::ParentPath(create.path); path.size() > 1;
+         path = model::ParentPath(path)) {
+      if (missing_.size() > model::kRecursiveNodesMax) return;
+      if ((!hidden && machine_.Has(path)) || !missing_.insert(path).second) return;
+    }
+  }
+  bool too_many() const { return missing_.size() > model::kRecursiveNodesMax; }
+
+ private:
+  const machine::Machine& machine_;
+  const std::vector<model::Identity>& identities_;
+  absl::flat_hash_set<std::string_view> missing_;
+};
+
+// Returns true for changes to nodes that exist in every ZooKeeper and cannot be deleted there.
+bool TakesZooKeepersNodes(const model::Create& create) {
+  const bool its_own = create.path == model::kZooKeeperPath || create.path == model::kQuotaPath;
+  return its_own && create.kind != model::NodeKind::kPersistent;
+}
+bool TakesZooKeepersNodes(const model::Delete& del) {
+  return del.path == model::kZooKeeperPath || del.path == model::kQuotaPath;
+}
+bool TakesZooKeepersNodes(const auto&) { return false; }
+
+Error TooLarge(std::string detail) {
+  return {.reason = Reason::kTooLarge, .detail = std::move(detail)};
+}
+
+size_t LongestBranch(const model::CommandBody& body) {
+  const auto* transaction = std::get_if<model::Transaction>(&body);
+  if (transaction == nullptr) return 0;
+  return std::max(transaction->then_operations.size(), transaction->else_operations.size());
+}
+
+Error CheckCounts(const model::CommandBody& body) {
+  const auto* transaction = std::get_if<model::Transaction>(&body);
+  if (transaction == nullptr) return {};
+  if (transaction->compares.size() > model::kTransactComparesMax) {
+    return TooLarge(absl::StrCat("the transaction has ", transaction->compares.size(),
+                                 " compares, and the limit is ", model::kTransactComparesMax));
+  }
+  if (LongestBranch(body) > model::kTransactOperationsMax) {
+    return TooLarge(absl::StrCat("the transaction has ", LongestBranch(body),
+                                 " operations in one branch, and the limit is ",
+                                 model::kTransactOperationsMax));
+  }
+  return {};
+}
+
+// Refuses what an older member would not decode, or would answer without naming the upgrade.
+// REQUIRES: the machine's version is below kZooKeeperParityVersion.
+Error CheckForOlderMembers(const model::Command& command, const machine::Machine& machine) {
+  Error error;
+  const size_t operations_max = machine::TransactOperationsMax(machine.version());
+  if (LongestBranch(command.body) > operations_max) {
+    error = machine::NeedsUpgrade(
+        absl::StrCat("a transaction of more than ", operations_max, " operations"),
+        Reason::kTooLarge);
+  }
+  ForEachOperation(command.body, [&](const auto& operation) {
+    if (!error.ok()) return;
+    if constexpr (std::is_same_v<decltype(operation), const model::ImportStat&>) {
+      error = machine::NeedsUpgrade("import_stat");
+    } else if constexpr (requires { operation.acl; }) {
+      if (!acl::NeedsSasl(operation.acl, command.identities)) return;
+      error = machine::NeedsUpgrade("the scheme sasl", Reason::kInvalidAcl);
+    }
+  });
+  return error;
+}
+
+template <class T, class... Ts>
+constexpr bool kIsOneOf = (std::is_same_v<std::remove_cvref_t<T>, Ts> || ...);
+
+// REQUIRES: the machine's version is below kNamespacesVersion.
+Error CheckWithoutNamespaces(const model::CommandBody& body) {
+  if (const auto* open = std::get_if<model::OpenSession>(&body)) {
+    return open->root.empty() ? Error() : machine::NeedsUpgrade("a root");
+  }
+  const bool is_new = std::visit(
+      [](const auto& one) {
+        return kIsOneOf<decltype(one), model::IdentifySession, model::JoinNamespace,
+                        model::CreateNamespace, model::SetNamespaceLimits, model::RemoveNamespace,
+                        model::SetNamespaceRole>;
+      },
+      body);
+  return is_new ? machine::NeedsUpgrade("a namespace") : Error();
+}
+
+Error NoEnsembleYet() {
+  return {.reason = Reason::kNoLeader,
+          .detail = "the server does not know its ensemble yet: it has just started"};
+}
+
+Error CheckVersion(const model::Command& command, const machine::Machine& machine) {
+  Error error = CheckWithoutNamespaces(command.body);
+  if (error.ok() && machine.version() < model::kZooKeeperParityVersion) {
+    error = CheckForOlderMembers(command, machine);
+  }
+  // A new ensemble sets its version before its id.
+  return error.ok() || machine.cluster() ? error : NoEnsembleYet();
+}
+
+// Returns true for an operation that servers before kMoveVersion cannot decode.
+bool NeedsMoveVersion(const model::Delete& del) { return del.if_possible; }
+bool NeedsMoveVersion(const model::Check& check) { return !check.expected_stat.empty(); }
+bool NeedsMoveVersion(const auto&) { return false; }
+
+// REQUIRES: the machine's version is below kMoveVersion.
+Error CheckBeforeMoveVersion(const model::CommandBody& body) {
+  bool is_new = false;
+  ForEachOperation(body, [&](const auto& one) { is_new = is_new || NeedsMoveVersion(one); });
+  return is_new ? machine::NeedsUpgrade("TryRemove or CheckStat") : Error();
+}
+
+// The ACLs of a command, as the nodes will have them: a short auth entry can stand for 16 KiB. An
+// ACL that is invalid but not too large is left to the machine, which keeps ZooKeeper's order of
+// checks.
+class Acls {
+ public:
+  explicit Acls(const std::vector<model::Identity>& identities) : identities_(identities) {}
+  void Add(const model::Acl& asked, std::string_view path) {
+    if (asked.empty() || !error_.ok() || asked == model::OpenAcl()) return;
+    model::Acl acl;
+    Error invalid = acl::Resolve(asked, identities_, model::kZooKeeperParityVersion, &acl);
+    const size_t bytes = acl::BytesOf(acl);
+    bytes_ += bytes;
+    if (acl.size() > model::kAclEntriesMax || bytes > model::kAclBytesMax) {
+      error_ = std::move(invalid);
+      error_.path = path.substr(0, model::kPathBytesMax);
+      machine::Reword(&error_);
+    } else if (bytes_ > model::kCommandBytesMax) {
+      error_ =
+          TooLarge(absl::StrCat("with the caller's credentials in place of auth, the ACLs of "
+                                "the request have more than ",
+                                model::kCommandBytesMax, " bytes: split it"));
+    }
+  }
+  const Error& error() const { return error_; }
+
+ private:
+  const std::vector<model::Identity>& identities_;
+  size_t bytes_ = 0;
+  Error error_;
+};
+
+Error CheckOperations(const model::Command& command, size_t value_bytes_max,
+                      const machine::Machine& machine) {
+  size_t largest = 0;
+  Parents parents(machine, command.identities);
+  Acls acls(command.identities);
+  bool reserved = false;
+  ForEachOperation(command.body, [&](const auto& operation) {
+    reserved = reserved || TakesZooKeepersNodes(operation);
+    if constexpr (requires { operation.data; }) {
+      largest = std::max(largest, model::DataBytes(operation.data));
+    }
+    if constexpr (requires { operation.create_parents; }) parents.Add(operation);
+    if constexpr (requires { operation.acl; }) acls.Add(operation.acl, operation.path);
+  });
+  if (largest > value_bytes_max) {
+    return TooLarge(
+        absl::StrCat("data of ", largest, " bytes is over the limit of ", value_bytes_max));
+  }
+  if (parents.too_many()) {
+    return TooLarge(absl::StrCat("the request would create more than ", model::kRecursiveNodesMax,
+                                 " missing parents: split it"));
+  }
+  if (!acls.error().ok()) return acls.error();
+  if (reserved && !acl::IsSuper(command.identities)) {
+    return {.reason = Reason::kPermissionDenied,
+            .path = model::kZooKeeperPath,
+            .detail =
+                "only the superuser may delete /zookeeper and /zookeeper/quota, or create "
+                "them as anything but persistent nodes"};
+  }
+  return {};
+}
+
+// True if the command adds to the memory of sessions: it opens one, or its reply is kept in
+// addition to others that the client does not acknowledge.
+bool GrowsSessions(const model::Command& command, const session::Session* session) {
+  if (std::holds_alternative<model::OpenSession>(command.body)) return true;
+  if (session == nullptr || std::holds_alternative<model::CloseSession>(command.body)) return false;
+  return !session->kept.empty() && command.first_outstanding <= session->kept.begin()->first;
+}
+
+// Clients need sessions in order to delete nodes, so sessions have room beyond the limit.
+Error CheckMemory(const model::Command& command, const machine::Machine& machine, TreeBudget budget,
+                  uint64_t growth) {
+  if (budget.bytes_max == 0) return {};
+  const machine::Machine::Counts counts = machine.counts();
+  if (counts.tree_bytes + budget.reserved_bytes + growth <= budget.bytes_max) return {};
+  const session::Session* session =
+      command.request ? machine.FindSession(command.session) : nullptr;
+  // A retry of a request that was applied must get its reply, not a refusal.
+  if (session != nullptr && session->kept.contains(command.request)) return {};
+  if (growth > 0) {
+    return {.reason = Reason::kQuotaExceeded,
+            .detail = absl::StrCat("the tree is at its memory limit: it takes ",
+                                   counts.tree_bytes + budget.reserved_bytes, " of ",
+                                   budget.bytes_max, " bytes, and this write adds ", growth,
+                                   "; delete nodes, or give the servers more memory "
+                                   "(--max-tree-bytes)")};
+  }
+  const uint64_t session_bytes_max = model::BufferBytesMax(SIZE_MAX, budget.bytes_max);
+  if (counts.session_bytes > session_bytes_max && GrowsSessions(command, session) &&
+      !acl::IsSuper(command.identities)) {
+    // On this reason the ZooKeeper port lets the client show that it is an administrator.
+    const auto* open = std::get_if<model::OpenSession>(&command.body);
+    const bool of_zookeeper = open != nullptr && open->protocol == model::Protocol::kZooKeeper;
+    return {.reason = of_zookeeper ? Reason::kQuotaExceeded : Reason::kOverloaded,
+            .detail = absl::StrCat("the tree is at its memory limit, and sessions take more than ",
+                                   session_bytes_max,
+                                   " bytes of it: close sessions, or try again later")};
+  }
+  return {};
+}
+
+}  // namespace
+
+Error Admit(const model::Command& command, size_t value_bytes_max, const machine::Machine& machine,
+            TreeBudget budget, uint64_t* growth) {
+  if (Error error = CheckCounts(command.body); !error.ok()) return error;
+  if (machine.version() < model::kNamespacesVersion) {
+    if (Error error = CheckVersion(command, machine); !error.ok()) return error;
+  }
+  if (machine.version() < model::kMoveVersion) {
+    if (Error error = CheckBeforeMoveVersion(command.body); !error.ok()) return error;
+  }
+  if (std::holds_alternative<model::FinalizeMove>(command.body) && !machine.move()) {
+    if (!machine.cluster()) return NoEnsembleYet();
+    return {.reason = Reason::kInvalidArgument,
+            .detail = "this ensemble has no move from ZooKeeper to finalize"};
+  }
+  if (Error error = CheckOperations(command, value_bytes_max, machine); !error.ok()) return error;
+  const uint64_t bytes = budget.bytes_max == 0 ? 0 : machine.GrowthOf(command);
+  if (growth != nullptr) *growth = bytes;
+  return CheckMemory(command, machine, budget, bytes);
+}
+
+bool IsAcceptedOnFullDisk(const model::CommandBody& body) {
+  if (const auto* set = std::get_if<model::SetNamespaceRole>(&body)) {
+    return set->member.role == model::NamespaceRole::kNone;
+  }
+  bool accepted = std::visit(
+      [](const auto& one) {
+        return kIsOneOf<decltype(one), model::OpenSession, model::AttachSession,
+                        model::ReattachSession, model::CloseSession, model::ExpireSessions,
+                        model::Reap, model::Delete, model::Transaction, model::IdentifySession,
+                        model::JoinNamespace, model::RemoveNamespace>;
+      },
+      body);
+  ForEachOperation(body, [&](const auto& operation) {
+    if (kIsOneOf<decltype(operation), model::Create, model::Set, model::SetAcl,
+                 model::ImportStat>) {
+      accepted = false;
+    }
+  });
+  return accepted;
+}
+
+void DropRepeatedAclEntries(model::CommandBody* body) {
+  ForEachOperation(*body, [](auto& operation) {
+    if constexpr (requires { operation.acl; }) acl::DropRepetitions(&operation.acl);
+  });
+}
+
+void DropClient(model::CommandBody* body) {
+  if (auto* open = std::get_if<model::OpenSession>(body)) {
+    open->protocol = model::Protocol::kUnknown;
+    open->name.clear();
+  }
+}
+
+void ClampSessionTimeout(model::CommandBody* body, const machine::Machine& machine) {
+  if (auto* open = std::get_if<model::OpenSession>(body)) {
+    open->timeout_ms = machine::ClampSessionTimeout(open->timeout_ms, machine.version());
+  } else if (auto* reattach = std::get_if<model::ReattachSession>(body)) {
+    reattach->timeout_ms = machine::ClampSessionTimeout(reattach->timeout_ms, machine.version());
+  }
+}
+
+void WidenVersions(model::CommandBody* body, const machine::Machine& machine) {
+  const auto widen = [&machine](std::optional<int64_t>* version, std::string_view path,
+                                int64_t model::Stat::*of) {
+    if (!version->has_value()) return;
+    const std::optional<model::Stat> stat = machine.StatOf(path);
+    *version = Widen(**version, stat ? (*stat).*of : 0);
+  };
+  ForEachOperation(*body, [&widen](auto& operation) {
+    if constexpr (requires { operation.expected_version; }) {
+      widen(&operation.expected_version, operation.path, &model::Stat::version);
+    }
+    if constexpr (requires { operation.expected_acl_version; }) {
+      widen(&operation.expected_acl_version, operation.path, &model::Stat::acl_version);
+    }
+  });
+}
+
+bool MayReturnData(const model::CommandBody& body) {
+  if (!std::holds_alternative<model::Transaction>(body)) return false;
+  bool reads = false;
+  ForEachOperation(body, [&](const auto& operation) {
+    reads = reads || std::is_same_v<decltype(operation), const model::Get&>;
+  });
+  return reads;
+}
+
+size_t BytesOf(const model::CommandBody& body) {
+  size_t bytes = sizeof(model::Command);
+  ForEachOperation(body, [&](const auto& operation) {
+    bytes += sizeof(model::Operation) + operation.path.size();
+    if constexpr (requires { operation.acl; }) {
+      bytes += operation.acl.size() * sizeof(model::AclEntry) + acl::BytesOf(operation.acl);
+    }
+    if constexpr (requires { operation.data; }) bytes += model::DataBytes(operation.data);
+  });
+  if (const auto* transaction = std::get_if<model::Transaction>(&body)) {
+    for (const model::Compare& compare : transaction->compares) {
+      bytes += sizeof compare + compare.path.size() + model::DataBytes(compare.bytes);
+    }
+  }
+  return bytes;
+}
+
+}  // namespace pando::admission

@@ -1,0 +1,65 @@
+// Admission: the checks before a command gets its number. They refuse commands that would cost all
+// servers too much, or that would remove nodes which ZooKeeper's clients need. The machine does not
+// repeat them: it applies whatever is committed.
+#ifndef PANDO_ADMISSION_CHECKS_H_
+#define PANDO_ADMISSION_CHECKS_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <variant>
+
+#include "machine/machine.h"
+#include "model/command.h"
+#include "model/reply.h"
+
+namespace pando::admission {
+
+// The limit on Machine::Counts::tree_bytes.
+struct TreeBudget {
+  uint64_t bytes_max = 0;       // 0: no limit
+  uint64_t reserved_bytes = 0;  // the growth of the commands that are admitted and not yet applied
+};
+
+// Returns OK, or why `command` is refused in the present state of `machine`. Sets `*growth`, unless
+// it is null, to the bytes that the caller reserves until an admitted command is applied. Takes
+// time linear in the size of the command.
+model::Error Admit(const model::Command& command, size_t value_bytes_max,
+                   const machine::Machine& machine, TreeBudget budget = {},
+                   uint64_t* growth = nullptr);
+
+// Returns true for what clients need in order to connect and to free space: the commands of
+// sessions, deletes, and transactions that write nothing else. Also for a revoke and for the
+// removal of a namespace.
+bool IsAcceptedOnFullDisk(const model::CommandBody& body);
+
+// Keeps the repetitions in ACLs out of the log. Does not change what the command does.
+void DropRepeatedAclEntries(model::CommandBody* body);
+
+// Returns true for the commands that ClampSessionTimeout, DropClient or SessionLimits concern.
+inline bool IsAboutSession(const model::CommandBody& body) {
+  return std::holds_alternative<model::OpenSession>(body) ||
+         std::holds_alternative<model::IdentifySession>(body) ||
+         std::holds_alternative<model::ReattachSession>(body) ||
+         std::holds_alternative<model::ExpireSessions>(body);
+}
+
+// Removes what an OpenSession says about its client, which older members cannot decode. A root
+// stays, and Admit refuses it.
+void DropClient(model::CommandBody* body);
+
+// Changes the timeout that `body` asks for to the nearest one that the machine's version allows.
+void ClampSessionTimeout(model::CommandBody* body, const machine::Machine& machine);
+
+// ZooKeeper's clients know only the low 32 bits of a version. Extends the versions that `body`
+// expects to 64 bits: to the value with these low bits that is nearest to the node's version in
+// `machine`.
+void WidenVersions(model::CommandBody* body, const machine::Machine& machine);
+
+// Returns true if the reply may carry data of nodes.
+bool MayReturnData(const model::CommandBody& body);
+// Returns the approximate size in memory.
+size_t BytesOf(const model::CommandBody& body);
+
+}  // namespace pando::admission
+
+#endif  // PANDO_ADMISSION_CHECKS_H_

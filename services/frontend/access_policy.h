@@ -1,0 +1,39 @@
+// AccessPolicy says what the identities of a client mean to this server, on every port.
+#ifndef PANDO_FRONTEND_ACCESS_POLICY_H_
+#define PANDO_FRONTEND_ACCESS_POLICY_H_
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "acl/digest.h"
+#include "acl/permission.h"
+
+namespace pando::frontend {
+
+using Identities = std::vector<model::Identity>;
+
+struct AccessPolicy {
+  // Returns true if the client may use the administrative methods.
+  bool IsAdministrator(const Identities& identities) const;
+  // Returns true if the limits on connections and sessions do not apply to the client. That holds
+  // for an administrator, unless everyone is one.
+  bool IsExempt(const Identities& identities) const;
+  bool Requires(std::string_view scheme) const;
+  // Returns true if no scheme is required, or if one of the identities has a required scheme.
+  bool HasRequiredScheme(const Identities& identities) const;
+
+  // The superuser's digest has the form "user:hash". It is empty if there is no superuser.
+  std::string super_digest = {};
+  acl::DigestAlgorithm digest_algorithm = acl::DigestAlgorithm::kSha1;
+  // The identities that have the permission ADMIN in this list are administrators.
+  model::Acl administrators = {};
+  std::vector<std::string> required_schemes = {};
+};
+
+// Under this policy nobody has to authenticate, and nobody is an administrator.
+inline const AccessPolicy kNoAccessPolicy;
+
+}  // namespace pando::frontend
+
+#endif  // PANDO_FRONTEND_ACCESS_POLICY_H_

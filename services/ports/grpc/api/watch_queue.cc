@@ -1,0 +1,218 @@
+#include "api/watch_queue.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <string>
+#include <utility>
+#include <variant>
+
+#include "api/errors.h"
+#include "api/raw.h"
+#include "api/to_proto.h"
+#include "base/check.h"
+#include "base/overloaded.h"
+#include "model/limits.h"
+#include "pando/v1/tree.pb.h"
+
+namespace pando::api {
+namespace {
+
+using ManyResponse = v1::WatchManyResponse;
+
+// What a message may have besides its header, its progress and the framing of its last element.
+constexpr size_t kContentBytesMax = model::kWatchMessageBytesMax - 512;
+// No further output joins a message beyond this size, so that only large output is ever split.
+constexpr size_t kGatheredBytesMax = 256 * model::kKiB;
+// A smaller event is copied: that costs less than a slice of its own.
+constexpr size_t kSharedEventBytesMin = 512;
+constexpr size_t kWatchIdBytesMax = 9;  // as a varint
+constexpr size_t kElementFramingBytesMax = 8;
+
+// The first byte of an event in the cache is the tag of its field in a WatchResponse.
+static_assert(v1::WatchResponse::kEventsFieldNumber < 16 && ManyResponse::kEventsFieldNumber < 16);
+constexpr char kEventsTag = ManyResponse::kEventsFieldNumber << 3 | 2;
+
+int64_t WireId(model::WatchId id) { return static_cast<int64_t>(id.value()); }
+
+}  // namespace
+
+// One message in the making. Protobuf lets fields come in any order, so the events, whose bytes are
+// shared, come first, and then all the rest.
+class WatchQueue::Builder {
+ public:
+  // The order in which a client processes a message. The initial state of one watch may overtake
+  // the start of another.
+  enum class Stage : uint8_t { kStarts, kEvents, kEnds };
+
+  // Returns false if the element belongs into the next message.
+  bool Admit(Stage stage, size_t bytes) {
+    if (bytes_ > 0 && (stage < stage_ || bytes_ + bytes > kContentBytesMax)) return false;
+    stage_ = stage;
+    bytes_ += bytes + kElementFramingBytesMax;
+    return true;
+  }
+
+  void AddEvent(const grpc::Slice& event) {
+    copied_.push_back(kEventsTag);
+    if (event.size() < kSharedEventBytesMin) {
+      copied_.append(event.begin() + 1, event.end());
+      return;
+    }
+    FlushCopied();
+    message_.slices.push_back(event.sub(1, event.size()));
+  }
+
+  void CountEvents(size_t events, base::Instant pushed) {
+    if (message_.events == 0) message_.oldest = pushed;
+    message_.events += events;
+  }
+
+  Message Finish(model::Revision progress, model::Revision highest) {
+    FlushCopied();
+    rest_.set_progress_revision(static_cast<int64_t>(progress.value()));
+    message_.slices.push_back(SerializeMessage(rest_));
+    message_.revision = highest;
+    message_.progress = progress;
+    return std::move(message_);
+  }
+
+  ManyResponse& rest() { return rest_; }
+  size_t bytes() const { return bytes_; }
+
+ private:
+  void FlushCopied() {
+    if (!copied_.empty()) message_.slices.emplace_back(copied_);
+    copied_.clear();
+  }
+
+  Message message_;
+  std::string copied_;
+  ManyResponse rest_;
+  Stage stage_ = Stage::kStarts;
+  size_t bytes_ = 0;  // an upper bound
+};
+
+size_t WatchQueue::BytesOf(const model::WatchOutput& output) {
+  return sizeof(Item) +
+         std::visit(
+             base::Overloaded{
+                 [](const model::WatchEvents& events) {
+                   return events.batch.bytes() +
+                          (events.ids.size() + events.ended.size()) * sizeof(model::WatchId);
+                 },
+                 [](const model::WatchInitial& initial) { return model::BytesOf(initial.part); },
+                 [](const model::WatchEnded& ended) {
+                   return ended.error == nullptr ? 0
+                                                 : sizeof(model::Error) + ended.error->path.size() +
+                                                       ended.error->detail.size();
+                 },
+                 [](const auto&) { return size_t{0}; },
+             },
+             output);
+}
+
+void WatchQueue::Push(model::WatchOutput output, size_t bytes, base::Instant now) {
+  bytes_ += bytes;
+  items_.push_back({std::move(output), bytes, now});
+}
+
+void WatchQueue::PopFront() {
+  bytes_ -= items_.front().bytes;
+  items_.pop_front();
+  sent_ = {};
+}
+
+void WatchQueue::Clear() {
+  items_.clear();
+  bytes_ = 0;
+  sent_ = {};
+}
+
+WatchQueue::Message WatchQueue::Pop() {
+  CHECK(!empty());
+  Builder message;
+  while (!items_.empty()) {
+    const Item& item = items_.front();
+    if (message.bytes() > 0 && message.bytes() + item.bytes > kGatheredBytesMax) break;
+    if (!std::visit([&](const auto& output) { return Add(output, &message); }, item.output)) break;
+    highest_ = std::max(highest_, progress_);
+    PopFront();
+  }
+  if (root_ != nullptr) root_->Strip(&message.rest());
+  return message.Finish(progress_, highest_);
+}
+
+bool WatchQueue::Add(const model::WatchProgress& progress, Builder*) {
+  progress_ = progress.revision;
+  return true;
+}
+
+bool WatchQueue::Add(const model::WatchInitial& initial, Builder* message) {
+  v1::WatchInitial* out = nullptr;
+  for (; sent_.element < initial.part.nodes.size(); ++sent_.element) {
+    v1::WalkEntry entry;
+    ToProto(initial.part.nodes[sent_.element], &entry);
+    const size_t watch_bytes = out == nullptr ? kWatchIdBytesMax + kElementFramingBytesMax : 0;
+    if (!message->Admit(Builder::Stage::kStarts, entry.ByteSizeLong() + watch_bytes)) return false;
+    if (out == nullptr) out = message->rest().add_initial();
+    out->set_watch_id(WireId(initial.watch));
+    *out->add_nodes() = std::move(entry);
+  }
+  return true;
+}
+
+bool WatchQueue::Add(const model::WatchStarted& started, Builder* message) {
+  if (!message->Admit(Builder::Stage::kStarts, 2 * kWatchIdBytesMax)) return false;
+  v1::WatchStarted* out = message->rest().add_started();
+  out->set_watch_id(WireId(started.watch));
+  out->set_progress_revision(static_cast<int64_t>(started.after.value()));
+  progress_ = started.progress;
+  highest_ = std::max(highest_, started.applied);
+  return true;
+}
+
+bool WatchQueue::Add(const model::WatchEvents& events, Builder* message) {
+  const size_t count = events.batch.selected.size();
+  while (sent_.element < count) {
+    if (AddNextEvent(events, message)) continue;
+    message->rest().set_partial(sent_.element > 0 || sent_.id > 0);
+    return false;
+  }
+  progress_ = events.batch.revision;
+  for (; sent_.element < count + events.ended.size(); ++sent_.element) {
+    if (!Add(model::WatchEnded{events.ended[sent_.element - count]}, message)) return false;
+  }
+  return true;
+}
+
+// An event with more watches than a message holds is repeated for the rest of them.
+bool WatchQueue::AddNextEvent(const model::WatchEvents& events, Builder* message) {
+  const grpc::Slice event =
+      cache_->Serialize(*events.batch.batch, events.batch.selected[sent_.element], root_);
+  const model::WatchEvents::Match match = events.matches[sent_.element];
+  const size_t begin = match.begin + sent_.id;
+  const size_t count =
+      std::min(match.end - begin, (kContentBytesMax - event.size()) / kWatchIdBytesMax);
+  const size_t bytes = event.size() + count * kWatchIdBytesMax + kElementFramingBytesMax;
+  if (!message->Admit(Builder::Stage::kEvents, bytes)) return false;
+  highest_ = std::max(highest_, events.batch.revision);
+  message->AddEvent(event);
+  message->CountEvents(count, items_.front().pushed);
+  auto* ids = message->rest().add_matches()->mutable_watch_ids();
+  ids->Reserve(static_cast<int>(count));
+  for (size_t i = begin; i < begin + count; ++i) ids->AddAlreadyReserved(WireId(events.ids[i]));
+  sent_.id += count;
+  if (begin + count == match.end) sent_ = {.element = sent_.element + 1};
+  return true;
+}
+
+bool WatchQueue::Add(const model::WatchEnded& ended, Builder* message) {
+  v1::WatchEnded out;
+  out.set_watch_id(WireId(ended.watch));
+  if (ended.error != nullptr) ToProto(model::Reply::Failure(*ended.error), out.mutable_error());
+  if (!message->Admit(Builder::Stage::kEnds, out.ByteSizeLong())) return false;
+  *message->rest().add_ended() = std::move(out);
+  return true;
+}
+
+}  // namespace pando::api

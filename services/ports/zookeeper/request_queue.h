@@ -1,0 +1,112 @@
+// RequestQueue has the unanswered requests of one connection. Each gets one reply, in order,
+// whether it needs several answers of the core or none.
+#ifndef PANDO_ZOOKEEPER_REQUEST_QUEUE_H_
+#define PANDO_ZOOKEEPER_REQUEST_QUEUE_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "jute/decode.h"
+#include "zookeeper/connection_context.h"
+#include "zookeeper/reconfiguration.h"
+#include "zookeeper/session.h"
+#include "zookeeper/translate.h"
+
+namespace pando::zookeeper {
+
+class RequestQueue {
+ public:
+  // Limits of the parts of a multiRead that go to the core at once, and of the copies of the
+  // client's identities in them. Further parts follow when these are answered.
+  static constexpr size_t kPartsAtOnceMax = 16'000;
+  static constexpr size_t kIdentityCopiesBytesMax = size_t{16} << 20;
+
+  RequestQueue(ConnectionContext& ctx, Session& session) : ctx_(ctx), session_(session) {}
+
+  // Takes a request whose frame has `bytes`. REQUIRES: accepts().
+  void Add(const jute::RequestHeader& header, jute::Decoded decoded, jute::Request&& request,
+           size_t bytes);
+  // Returns false while the queue is full, or its last request must end before the next begins.
+  bool accepts() const {
+    return !closing_ && reconfiguration_ == nullptr && unsubmitted_parts_.empty() &&
+           size() < kOutstandingMax && ctx_.lane.unanswered() < kOutstandingMax;
+  }
+  // Takes the core's next reply.
+  void OnCompletion(io::Completion&& completion);
+
+  // Returns false while the output must wait for a renewal, or for a contender to be withdrawn.
+  bool MayWrite(base::Instant now) const {
+    return session_.lease() == nullptr ||
+           (withdrawals_.empty() && session_.lease()->AllowsOutput(now));
+  }
+
+  // A ping overtakes the requests before it after this time. Clients ping after a third of their
+  // timeout, and give up after two thirds.
+  base::Duration PingPatience() const { return session_.timeout() / 8; }
+  base::Instant pings_overtake_at() const { return pings_overtake_at_; }
+  void AnswerWaitingPings();
+
+  size_t size() const { return outstanding_.size(); }
+  // Returns true once the client has sent its last request.
+  bool closing() const { return closing_; }
+  // Returns the size of a multiRead's reply that is being gathered, if that is large.
+  size_t large_parts_bytes() const { return large_parts_bytes_; }
+
+ private:
+  struct Outstanding {
+    PendingRequest request;
+    base::Instant began;
+    size_t bytes = 0;  // its part of the RequestWindow
+    // For the create of a contender: its reply, while the look at its queue is outstanding.
+    std::unique_ptr<model::Reply> created;
+  };
+
+  // request_queue.cc takes the requests to the core.
+  void OnPing(base::Instant now);
+  void RefuseReadOnly(jute::Opcode type, PendingRequest* pending) const;
+  size_t IdentityBytes() const;
+  void Reconfigure(jute::Reconfig request, PendingRequest* pending);
+  void SubmitReconfigurationStep();
+  void Submit(CoreRequest&& core_request);
+  void SubmitParts();
+  // Adds the look at the queue if the request that was submitted last creates a contender.
+  void LookAtQueueOfContender(PendingRequest* pending);
+
+  // replies.cc takes the core's answers to the client.
+  // Turns `created` into a failure, and deletes the node, if `queue` has an older place.
+  void WithdrawIfBehind(const model::Reply& queue, jute::Opcode type, model::Reply* created);
+  void OnWithdrawn(const model::Reply& reply);
+  // Closes the connection, and returns true, if ZooKeeper would not send `error` to a client.
+  bool EndsWith(const model::Error& error);
+  // Ends the connection without a reply to its oldest request, whose outcome is unknown.
+  void GiveUp(std::string why);
+  // Answers the requests at the front that need no further answer from the core.
+  void Advance();
+  // `reply` is the core's last answer; null if none was needed.
+  void Finish(const Outstanding& entry, const model::Reply* reply);
+  model::Reason FinishLocally(const PendingRequest& pending);
+  void TakePart(const PendingRequest& pending, model::Reply reply);
+  void TakeAllParts(const PendingRequest& pending, model::ManyResult all);
+  bool IsTooLarge(jute::Opcode type, size_t bytes) const;
+  void CountReply(const Outstanding& entry, model::Reason reason);
+
+  ConnectionContext& ctx_;
+  Session& session_;
+  std::deque<Outstanding> outstanding_;
+  std::unique_ptr<Reconfiguration> reconfiguration_;
+  std::vector<CoreRequest> unsubmitted_parts_;
+  // These are the numbers of the core's answers to withdrawals, for which no request waits.
+  std::vector<uint64_t> withdrawals_;
+  size_t large_parts_bytes_ = 0;
+  base::Instant pings_overtake_at_ = base::kNever;
+  bool speaks_keeper_ = false;  // The client has used an extension of keeper.h.
+  bool closing_ = false;
+};
+
+}  // namespace pando::zookeeper
+
+#endif  // PANDO_ZOOKEEPER_REQUEST_QUEUE_H_

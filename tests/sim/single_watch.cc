@@ -1,0 +1,63 @@
+#include "sim/single_watch.h"
+
+#include <memory>
+#include <optional>
+#include <utility>
+#include <variant>
+
+#include "io/multiplexed_stream.h"
+
+namespace pando::sim {
+namespace {
+
+class SingleWatchOutbox : public io::MultiplexedStream {
+ public:
+  explicit SingleWatchOutbox(SingleWatch watch) : watch_(std::move(watch)) {}
+
+  bool TryWrite(model::WatchOutput output) override {
+    if (auto* initial = std::get_if<model::WatchInitial>(&output))
+      return watch_.outbox->TryWriteInitial(std::move(initial->part));
+    if (auto* events = std::get_if<model::WatchEvents>(&output))
+      return watch_.outbox->TryWrite(std::move(events->batch));
+    const model::Revision revision = std::get<model::WatchProgress>(output).revision;
+    return ended_ || !after_ || revision <= *after_ ||
+           watch_.outbox->TryWrite({.revision = revision});
+  }
+  bool Write(model::WatchOutput output) override {
+    if (auto* initial = std::get_if<model::WatchInitial>(&output)) rest_ = std::move(initial->part);
+    if (const auto* ended = std::get_if<model::WatchEnded>(&output)) End(*ended->error);
+    const auto* started = std::get_if<model::WatchStarted>(&output);
+    if (started == nullptr) return true;
+    after_ = started->after;
+    if (watch_.send_initial) {
+      watch_.outbox->WriteInitialDone(*after_, std::move(rest_));
+    } else if (!watch_.start_revision) {
+      watch_.outbox->TryWrite({.revision = *after_});
+    }
+    return true;
+  }
+  void Hurry(model::Revision) override {}
+  void UpdateDone() override {}
+  void End(model::Error error) override {
+    if (!std::exchange(ended_, true)) watch_.outbox->End(std::move(error));
+  }
+
+ private:
+  const SingleWatch watch_;
+  model::WalkResult rest_;
+  std::optional<model::Revision> after_;
+  bool ended_ = false;
+};
+
+}  // namespace
+
+void OpenWatch(SimServer* server, SingleWatch watch) {
+  server->Post(io::MultiplexedOpen{watch.stream, std::make_shared<SingleWatchOutbox>(watch),
+                                   watch.session, watch.identities, watch.send_initial});
+  server->Post(io::WatchUpdate{.stream = watch.stream,
+                               .add = {{model::WatchId(1), std::move(watch.targets),
+                                        watch.start_revision, watch.send_initial}},
+                               .is_last = true});
+}
+
+}  // namespace pando::sim
