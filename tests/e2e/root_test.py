@@ -77,7 +77,8 @@ class Roots(SharedServerTest):
                          ("/a", {"path": "/none"}))
         self.namespace("/closed", "ann:a")
         denied = self.nobody.but(root="/closed/inner").call("TreeService/Get", path="/")
-        self.assertEqual((denied.reason, denied.metadata), ("PERMISSION_DENIED", {}))
+        self.assertEqual((denied.reason, denied.metadata),
+                         ("PERMISSION_DENIED", {"about_namespace": "true"}))
 
     def test_each_watch_gets_one_event_below_its_own_root(self):
         self.rooted("/four/app")

@@ -117,6 +117,8 @@ ServerError ErrorOf(const absl::Status& status) {
 }
 
 bool IsAboutNamespace(const ServerError& error) {
+  if (error.Metadata("about_namespace") == "true") return true;
+  // The first servers with namespaces do not send that key.
   return absl::StrContains(error.message, " namespace");
 }
 

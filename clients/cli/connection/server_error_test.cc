@@ -60,6 +60,13 @@ TEST(ServerError, RefusalIsExitStatusOne) {
   EXPECT_EQ(ExitOf(refused, /*is_write=*/false), kExitRefused);
 }
 
+TEST(ServerError, AnErrorAboutANamespaceGetsNoAdviceAboutNodes) {
+  ServerError error =
+      Error(grpc::StatusCode::NOT_FOUND, "NO_NODE", {{"path", "/a"}, {"about_namespace", "true"}});
+  error.message = "any text";
+  EXPECT_EQ(Describe(error), "/a: any text (NO_NODE)");
+}
+
 TEST(ServerError, MissingLeaderIsRetriedThenUnreachable) {
   const ServerError error =
       Error(grpc::StatusCode::UNAVAILABLE, "NO_LEADER", {{"retriable", "true"}});

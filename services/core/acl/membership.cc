@@ -45,7 +45,8 @@ model::Error CheckRole(const model::Namespace& space, NamespaceRole needed,
                         ? absl::StrCat("the caller is not a member of the namespace ", space.path)
                         : absl::StrCat("this needs the role ", model::RoleName(needed),
                                        " in the namespace ", space.path, ", and the caller has ",
-                                       model::RoleName(role))};
+                                       model::RoleName(role)),
+          .about_namespace = true};
 }
 
 bool MaySee(const model::Namespaces& namespaces, const model::Change& change,

@@ -92,9 +92,18 @@ std::optional<std::string_view> MatchWording(std::string_view pattern, std::stri
   return matches ? std::optional(detail.substr(at, detail.size() - fixed)) : std::nullopt;
 }
 
+// A kept reply stores this fact only in its text.
+bool IsAboutNamespace(const model::Error& error) {
+  const model::Reason reason = error.reason;
+  return (reason == kNoNode || reason == kNodeExists || reason == kNotEmpty ||
+          reason == kPermissionDenied) &&
+         error.detail.find(" namespace") != std::string::npos;
+}
+
 }  // namespace
 
 void Reword(model::Error* error) {
+  if (IsAboutNamespace(*error)) error->about_namespace = true;
   // A client's own text, such as a scheme, can be of any length.
   constexpr size_t kQuotedBytesMax = 64;
   for (const Wording& wording : kWordings) {

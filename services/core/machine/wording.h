@@ -11,7 +11,8 @@
 
 namespace pando::machine {
 
-// Replaces the recorded detail of `error` by the text for clients, if there is one.
+// Replaces the recorded detail of `error` by the text for clients, if there is one. Also sets
+// about_namespace.
 void Reword(model::Error* error);
 // The same for the error of a reply, and for that of a transaction's failed operation.
 void Reword(model::Reply* reply);

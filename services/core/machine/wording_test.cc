@@ -4,6 +4,7 @@
 
 #include "gmock/gmock.h"
 #include "machine/testing/machine_fixture.h"
+#include "model/machine_version.h"
 
 namespace pando::machine {
 namespace {
@@ -21,6 +22,18 @@ TEST_F(WordingTest, ClientsGetTheNewTextAndTheStateKeepsTheRecordedOne) {
   EXPECT_THAT(records_[codec::KeptReplyKey(session_, request_)],
               testing::HasSubstr("auth names whoever the caller is"));
   EXPECT_EQ(Do(transaction), first);
+}
+
+TEST_F(WordingTest, ErrorsAboutNamespacesAreMarkedAlsoWhenRepeated) {
+  Do(model::SetMachineVersion{model::kNamespacesVersion});
+  ASSERT_TRUE(Do(model::CreateNamespace{"/app"}).ok());
+  EXPECT_TRUE(Do(model::CreateNamespace{"/app"}).error.about_namespace);
+  EXPECT_FALSE(Do(model::Delete{"/no namespace"}).error.about_namespace);
+  session_ = Open();
+  request_ = model::RequestId(1);
+  const model::Reply first = Do(model::Delete{"/app"});
+  EXPECT_TRUE(first.error.about_namespace);
+  EXPECT_EQ(Do(model::Delete{"/app"}), first);
 }
 
 TEST_F(WordingTest, ClientsTextIsShortAndPrintable) {

@@ -7,6 +7,7 @@
 
 #include "codec/command.h"
 #include "codec/reply.h"
+#include "machine/wording.h"
 #include "model/limits.h"
 #include "session/session.h"
 
@@ -94,6 +95,7 @@ void Forwarding::AnswerCovered() {
       if (kept != session->kept.end()) {
         model::Reply reply;
         if (codec::DecodeReply(kept->second.reply, &reply)) {
+          machine::Reword(&reply);
           ctx_.Answer(pending.responder, command.session, std::move(reply));
           continue;
         }

@@ -121,7 +121,8 @@ class Sink : public io::ScanSink {
       if (readable_.MayEnter(target.path)) continue;
       return receiver_.abort({.reason = model::Reason::kPermissionDenied,
                               .path = target.path,
-                              .detail = "the caller is no longer a member of the namespace"});
+                              .detail = "the caller is no longer a member of the namespace",
+                              .about_namespace = true});
     }
     model::WalkResult rest;
     Add(node_, nullptr, &rest);

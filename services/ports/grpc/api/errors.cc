@@ -109,6 +109,7 @@ std::map<std::string, std::string> MetadataOf(const model::Reply& reply, bool re
   if (error.expected) metadata["expected_version"] = std::to_string(*error.expected);
   if (error.actual) metadata["actual_version"] = std::to_string(*error.actual);
   if (error.oldest) metadata["oldest_revision"] = std::to_string(error.oldest.value());
+  if (error.about_namespace) metadata["about_namespace"] = "true";
   if (error.maybe_applied) metadata["maybe_applied"] = "true";
   if (retriable) metadata["retriable"] = "true";
   const auto* transaction = std::get_if<model::TransactionResult>(&reply.result);

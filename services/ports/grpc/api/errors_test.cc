@@ -109,6 +109,9 @@ TEST(Errors, MetadataContainsErrorDetails) {
                   {.reason = Reason::kCompacted, .oldest = model::Revision(77)})),
               UnorderedElementsAre(Pair("oldest_revision", "77")));
   EXPECT_THAT(
+      MetadataOf(model::Reply::Failure({.reason = Reason::kNoNode, .about_namespace = true})),
+      UnorderedElementsAre(Pair("about_namespace", "true")));
+  EXPECT_THAT(
       MetadataOf(model::Reply::Failure({.reason = Reason::kTimeout, .maybe_applied = true})),
       UnorderedElementsAre(Pair("maybe_applied", "true"), Pair("retriable", "true")));
 }

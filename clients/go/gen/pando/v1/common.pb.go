@@ -13,6 +13,8 @@
 //   oldest_revision                    for COMPACTED: the oldest revision a watch can start from
 //   branch, failed_operation           for Transact: "then" or "else", and the operation's index
 //   leader                             the leader's client address, if the server knows it
+//   about_namespace                    "true": NO_NODE, NODE_EXISTS, NOT_EMPTY or PERMISSION_DENIED
+//                                      is about a namespace, not about a node or its ACL
 //   maybe_applied                      "true": the write has possibly been applied, or may yet be
 //   retriable                          "true": a retry may succeed later or on another server
 // Match on the code and the reason; the message is for people and may change. If a call ends
