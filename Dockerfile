@@ -34,7 +34,7 @@ LABEL org.opencontainers.image.title="Pando" \
 RUN apt-get update -q && \
   apt-get install -y -q --no-install-recommends \
     libgrpc++1.51 libjemalloc2 libleveldb1d libnghttp2-14 libprometheus-cpp-core1.0 libprotobuf32 libssl3 \
-    libgnutls30 libmicrohttpd12 libkrb5-3 libsasl2-2 libsasl2-modules libsasl2-modules-gssapi-mit libsnappy1v5 libxxhash0 zlib1g && \
+    libkrb5-3 libsasl2-2 libsasl2-modules libsasl2-modules-gssapi-mit libsnappy1v5 libxxhash0 zlib1g && \
   rm -rf /var/lib/apt/lists/* /var/cache/apt/* /var/cache/debconf/*-old /var/log/*.log /var/log/apt \
     /usr/lib/*/libgrpc*_unsecure.so.* /usr/lib/*/libprotoc.so.* /usr/lib/*/libgrpc_plugin_support.so.* && \
   install -d -o 65532 -g 0 -m 0770 /var/lib/pando

@@ -2,8 +2,7 @@
 # modules of services/, it uses only those in `libraries`. README.md describes the folders.
 find_package(nlohmann_json REQUIRED)
 find_package(CLI11 CONFIG REQUIRED)
-find_package(PkgConfig REQUIRED)
-pkg_check_modules(MICROHTTPD REQUIRED IMPORTED_TARGET libmicrohttpd gnutls)
+find_package(Boost CONFIG REQUIRED)
 
 set(libraries
   pando_client pando_protos pando_base
@@ -37,9 +36,9 @@ cli_library(pando_cli_core -O1 connection files mirror output process snapshot s
 target_link_libraries(pando_cli_core PUBLIC ${libraries} nlohmann_json::nlohmann_json)
 
 # This code mostly waits for a server or for its user.
-cli_library(pando_cli -O0 certs commands console dev doctor ensemble txn)
+cli_library(pando_cli -O0 certs commands console dev doctor ensemble http txn)
 target_link_libraries(pando_cli PUBLIC pando_cli_core CLI11::CLI11
-  PRIVATE pando_load PkgConfig::MICROHTTPD)
+  PRIVATE pando_load Boost::headers absl::time)
 target_compile_definitions(pando_cli PRIVATE PANDO_VERSION="${PROJECT_VERSION}")
 
 file(GLOB page CONFIGURE_DEPENDS console/page/*)

@@ -178,6 +178,20 @@ class Access(harness.TestCase):
             harness.wait_until(is_admitted, 30, "a connection")
         console.ok("PUT", NODES + "/afterwards", bytes(1 << 20))
 
+    def test_continue_pipelining_and_the_end_of_a_connection(self):
+        address = ("127.0.0.1", self.console().port)
+        for last, status in [(b"GET /healthz HTTP/1.0\r\nHost: localhost", b"200"),
+                             (b"GET /healthz HTTP/1.1", b"400"),
+                             (b"GET / HTTP/1.1\r\nHost: localhost\r\nContent-Length: x", b"400")]:
+            with socket.create_connection(address, 10) as client, client.makefile("rb") as replies:
+                client.sendall(b"PUT /none HTTP/1.1\r\nHost: localhost\r\nContent-Length: 1\r\n"
+                               b"Expect: 100-continue\r\n\r\n")
+                self.assertEqual(replies.readline(), b"HTTP/1.1 100 Continue\r\n")
+                client.sendall(b"xHEAD / HTTP/1.1\r\nHost: localhost\r\n\r\n" + last + b"\r\n\r\n")
+                responses = replies.read().split(b"HTTP/1.1 ")[1:]
+            self.assertEqual([one[:3] for one in responses], [b"404", b"200", status])
+            self.assertTrue(responses[1].endswith(b"\r\n\r\n"), "HEAD has got a body")
+
     def test_a_request_that_trickles_is_closed_and_a_quiet_watch_is_not(self):
         console = self.console("--client-timeout", "1s")
         events = console.events(NODES + "/quiet?watch")

@@ -2,9 +2,16 @@
 // a URL comes back as it was.
 #include "base/utf8.h"
 #include "cli/console/target.h"
+#include "cli/http/reader.h"
 #include "fuzz.h"
 
 FUZZ(bytes) {
+  // The same bytes are also read as whole requests.
+  pando::cli::http::Reader reader(bytes);
+  const auto ignore = [](const auto&) { return absl::OkStatus(); };
+  while (reader.ReadRequest(ignore, ignore).ok()) {
+  }
+
   namespace console = pando::cli::console;
   const auto target = console::ParseTarget(bytes);
   if (!target.ok()) return;

@@ -37,7 +37,7 @@ struct Request {
   std::string target;  // the path and the query, as sent
   Fields headers;      // names in lower case
   std::string body;
-  Dropped body_dropped = Dropped::kNo;  // see the limits of http_server.h
+  Dropped body_dropped = Dropped::kNo;  // see the limits of http_connection.h
 };
 
 // A body that is made while it is sent.

@@ -1,8 +1,7 @@
-// HttpServer: HTTP/1.1, plain or under TLS, on libmicrohttpd (docs/decisions/0029).
+// HttpServer: HTTP/1.1, plain or under TLS (docs/decisions/0029).
 //
 // Each connection has a thread, on which the handler and its Stream may block. One more thread
-// accepts connections, closes those that are past their deadline, and cancels the streams of
-// clients that have gone.
+// accepts connections, and cancels the streams of clients that have gone.
 #ifndef PANDO_CLIENTS_CLI_CONSOLE_HTTP_SERVER_H_
 #define PANDO_CLIENTS_CLI_CONSOLE_HTTP_SERVER_H_
 
@@ -20,11 +19,6 @@ namespace pando::cli::console {
 
 // Further connections are closed at once. Leaves room within the usual 1,024 file descriptors.
 inline constexpr unsigned kConnectionsMax = 500;
-// The library's memory for one connection, which must hold the request line and the headers.
-inline constexpr size_t kHeadBytesMax = size_t{64} << 10;
-// One body, which may be a largest transaction in base64; and those of all connections together.
-inline constexpr size_t kBodyBytesMax = size_t{8} << 20;
-inline constexpr size_t kAllBodiesBytesMax = size_t{64} << 20;
 
 class HttpServer {
  public:

@@ -17,7 +17,7 @@
 #include "base/quantity.h"
 #include "base/status.h"
 #include "base/text.h"
-#include "cli/console/http_server.h"
+#include "cli/console/http_connection.h"
 
 namespace pando::cli::console {
 namespace {
@@ -167,7 +167,7 @@ Response Answer(const Entry& entry, Exchange exchange) {
 }  // namespace
 
 Response Route(const Request& request, const Target& target, Shared* shared) {
-  // The HTTP library leaves out the body.
+  // HttpConnection leaves out the body.
   const std::string method = request.method == "HEAD" ? "GET" : request.method;
   std::set<std::string> allowed;
   for (const Entry& entry : kEntries) {

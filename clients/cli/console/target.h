@@ -1,5 +1,5 @@
-// Target: the path and the query of a URL. The HTTP library's own decoding ends a path at %00,
-// which would turn a request for one node into a request for another.
+// Target: the path and the query of a URL. A %00 does not end a path, which would turn a request
+// for one node into a request for another.
 #ifndef PANDO_CLIENTS_CLI_CONSOLE_TARGET_H_
 #define PANDO_CLIENTS_CLI_CONSOLE_TARGET_H_
 

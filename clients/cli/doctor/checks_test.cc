@@ -198,17 +198,14 @@ TEST(DoctorWording, IsAboveAgreesWithExactArithmetic) {
 }
 
 TEST(DoctorDiagnostics, SaysWhatIsWrongWithAnAnswer) {
-  const std::string ok = "HTTP/1.1 200 OK\r\n\r\n";
-  for (const auto& [answer, error] : std::vector<std::pair<std::string, std::string>>{
-           {"", "not HTTP"},
-           {"HTTP/1.\r\n\r\n", "status"},
-           {"HTTP/1.1 404 Not Found\r\n\r\n", "no /diagnostics"},
-           {"HTTP/1.1 503 Busy\r\n\r\n{}", "status '503'"},
-           {ok + "{\"id\":", "not a JSON object"},
-           {ok + std::string(100'000, '['), "not a JSON object"},
-           {ok + "{\"id\":-1}", "no valid 'id'"},
-           {ok + "{\"id\":1,\"cluster_id\":7}", "no valid 'cluster_id'"}}) {
-    EXPECT_THAT(absl::StrCat(ParseDiagnostics(answer).status().message()),
+  for (const auto& [status, body, error] : std::vector<std::tuple<int, std::string, std::string>>{
+           {404, "", "no /diagnostics"},
+           {503, "{}", "status '503'"},
+           {200, "{\"id\":", "not a JSON object"},
+           {200, std::string(100'000, '['), "not a JSON object"},
+           {200, "{\"id\":-1}", "no valid 'id'"},
+           {200, "{\"id\":1,\"cluster_id\":7}", "no valid 'cluster_id'"}}) {
+    EXPECT_THAT(absl::StrCat(ParseDiagnostics(status, body).status().message()),
                 testing::HasSubstr(error));
   }
 }

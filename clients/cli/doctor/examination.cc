@@ -162,7 +162,7 @@ absl::StatusOr<ServerState> AskHttpPort(const ConnectionOptions& options, int64_
   const absl::StatusOr<HttpAnswer> answer =
       HttpGet(address, "/diagnostics", options.tls, options.timeout);
   if (!answer.ok()) return answer.status();
-  absl::StatusOr<ServerDiagnostics> says = ParseDiagnostics(answer->bytes);
+  absl::StatusOr<ServerDiagnostics> says = ParseDiagnostics(answer->status, answer->body);
   if (!says.ok()) return says.status();
   // By default, every server advertises 127.0.0.1:7402.
   if (says->cluster_id != ClusterIdText(options.cluster) && says->cluster_id != ClusterIdText(0)) {

@@ -1,5 +1,4 @@
-// HttpGet: one GET on the HTTP port of a server. That port answers with the whole body and closes
-// the connection (decision 18), so a client needs as little of HTTP as the server does.
+// HttpGet: one GET on the HTTP port of a server.
 #ifndef PANDO_CLIENTS_CLI_DOCTOR_HTTP_GET_H_
 #define PANDO_CLIENTS_CLI_DOCTOR_HTTP_GET_H_
 
@@ -15,7 +14,8 @@ namespace pando::cli::doctor {
 inline constexpr size_t kHttpAnswerBytesMax = size_t{1} << 20;
 
 struct HttpAnswer {
-  std::string bytes;  // status line, headers and body
+  int status = 0;
+  std::string body;
   // After the connection and the TLS handshake, so that they enclose little but the server's work.
   std::chrono::system_clock::time_point sent;
   std::chrono::steady_clock::duration round_trip{0};

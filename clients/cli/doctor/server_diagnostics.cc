@@ -112,20 +112,12 @@ absl::StatusOr<ServerDiagnostics> FromJson(const nlohmann::json& all) {
 
 }  // namespace
 
-absl::StatusOr<ServerDiagnostics> ParseDiagnostics(std::string_view http_answer) {
-  constexpr std::string_view kVersionAndBlank = "HTTP/1.1 ";
-  constexpr std::string_view kEndOfHeaders = "\r\n\r\n";
-  const size_t end = http_answer.find(kEndOfHeaders);
-  if (!http_answer.starts_with("HTTP/1.") || end == std::string_view::npos) {
-    return absl::DataLossError("its answer is not HTTP: is it another port, or does it use TLS?");
+absl::StatusOr<ServerDiagnostics> ParseDiagnostics(int status, std::string_view body) {
+  if (status == 404) return absl::UnimplementedError("it has no /diagnostics");
+  if (status != 200) {
+    return absl::UnavailableError(absl::StrCat("it answers with status '", status, "'"));
   }
-  const std::string_view status = http_answer.substr(kVersionAndBlank.size(), 3);
-  if (status == "404") return absl::UnimplementedError("it has no /diagnostics");
-  if (status != "200") {
-    return absl::UnavailableError(absl::StrCat("it answers with status ", base::Quoted(status)));
-  }
-  const nlohmann::json all = nlohmann::json::parse(http_answer.substr(end + kEndOfHeaders.size()),
-                                                   nullptr, /*allow_exceptions=*/false);
+  const nlohmann::json all = nlohmann::json::parse(body, nullptr, /*allow_exceptions=*/false);
   if (!all.is_object()) return absl::DataLossError("its answer is not a JSON object");
   return FromJson(all);
 }

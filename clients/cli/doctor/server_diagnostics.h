@@ -66,9 +66,9 @@ struct ServerDiagnostics {
   std::map<std::string, std::string> settings;  // by flag
 };
 
-// `http_answer` has the status line and the headers too. UNIMPLEMENTED: there is no such route.
+// Takes the parts of an HTTP response. UNIMPLEMENTED: there is no such route.
 // Ignores unknown fields, which newer servers may send.
-absl::StatusOr<ServerDiagnostics> ParseDiagnostics(std::string_view http_answer);
+absl::StatusOr<ServerDiagnostics> ParseDiagnostics(int status, std::string_view body);
 
 }  // namespace pando::cli::doctor
 
