@@ -32,13 +32,13 @@ function(cli_library NAME OPTIMIZATION)
 endfunction()
 
 # This code runs once for each node of a tree, so its speed matters.
-cli_library(pando_cli_core -O1 connection files mirror output process snapshot subtree zookeeper)
-target_link_libraries(pando_cli_core PUBLIC ${libraries} nlohmann_json::nlohmann_json)
+cli_library(pando_cli_core -O1 connection files mirror output process snapshot subtree)
+target_link_libraries(pando_cli_core PUBLIC pando_load ${libraries} nlohmann_json::nlohmann_json)
 
 # This code mostly waits for a server or for its user.
 cli_library(pando_cli -O0 certs commands console dev doctor ensemble http txn)
 target_link_libraries(pando_cli PUBLIC pando_cli_core CLI11::CLI11
-  PRIVATE pando_load Boost::headers absl::time)
+  PRIVATE Boost::headers absl::time)
 target_compile_definitions(pando_cli PRIVATE PANDO_VERSION="${PROJECT_VERSION}")
 
 file(GLOB page CONFIGURE_DEPENDS console/page/*)

@@ -5,6 +5,8 @@
 file(GLOB sources CONFIGURE_DEPENDS *.cc)
 file(GLOB tests CONFIGURE_DEPENDS *_test.cc)
 list(REMOVE_ITEM sources ${tests})
+# The ZooKeeper client is part of this unit, which compiles Asio's inline code anyway.
+list(APPEND sources ../zookeeper/client.cc ../zookeeper/session.cc)
 
 # The include root is a folder with one link, as for every module (cmake/PandoModule.cmake).
 set(include_root ${CMAKE_BINARY_DIR}/include/bench)
@@ -24,7 +26,7 @@ target_link_libraries(pando_etcd_proto PUBLIC protobuf::libprotobuf)
 
 add_library(pando_load STATIC ${sources})
 set_target_properties(pando_load PROPERTIES UNITY_BUILD_BATCH_SIZE 0)
-target_include_directories(pando_load PUBLIC ${include_root})
+target_include_directories(pando_load PUBLIC ${include_root} ${CMAKE_BINARY_DIR}/include/cli)
 target_link_libraries(pando_load
   PUBLIC pando_base pando_jute pando_net pando_rpc pando_protos
   PRIVATE pando_etcd_proto Threads::Threads pando_warnings)

@@ -10,24 +10,17 @@
 #include "base/check.h"
 #include "base/status.h"
 #include "jute/decode_reply.h"
-#include "jute/encode_request.h"
-#include "jute/frame.h"
 #include "model/acl.h"
 
 namespace pando::load {
 namespace {
 
-constexpr size_t kFrameBytesMax = 64 << 20;
 constexpr int32_t kAnyVersion = -1;
 constexpr int32_t kEphemeral = 1;
 constexpr int32_t kEphemeralSequential = 3;
 
 jute::Create MakeCreate(std::string path, std::string_view data, int32_t flags) {
   return {jute::Opcode::kCreate, std::move(path), std::string(data), model::OpenAcl(), flags, 0};
-}
-
-absl::Status ProtocolError() {
-  return absl::UnavailableError("the server does not speak ZooKeeper's protocol");
 }
 
 std::string Text(jute::ErrorCode error) {
@@ -39,32 +32,19 @@ std::string_view LastOf(std::string_view path) { return path.substr(path.rfind('
 }  // namespace
 
 void ZooKeeperWire::Open() {
-  out_.clear();
-  in_.clear();
-  greeted_ = false;
   state_ = State::kOpen;
-  last_xid_ = 0;
-  jute::ConnectRequest request;
-  request.timeout_ms = 30'000;
-  request.password = std::string(jute::kPasswordBytes, '\0');
-  request.read_only = false;
-  jute::AppendConnectRequest(request, &out_);
+  session_.Open(std::chrono::seconds(30));
 }
 
-void ZooKeeperWire::Write(std::string* out) {
-  out->append(out_);
-  out_.clear();
-}
+void ZooKeeperWire::Write(std::string* out) { session_.Write(out); }
 
 void ZooKeeperWire::Beat() {
-  if (greeted_ && state_ == State::kOpen) {
-    jute::AppendRequest(jute::kPingXid, jute::Ping{}, &out_);
-  }
+  if (state_ == State::kOpen) session_.Ping();
 }
 
 void ZooKeeperWire::Request(const jute::Request& request, Step step, Tag tag) {
-  jute::AppendRequest(++last_xid_, request, &out_);
-  asked_.push_back({last_xid_, step, tag});
+  session_.Ask(request);
+  asked_.push_back({step, tag});
 }
 
 void ZooKeeperWire::Ask(const Operation& operation, Tag tag) {
@@ -127,64 +107,39 @@ void ZooKeeperWire::SetOneShotWatch() {
 }
 
 absl::Status ZooKeeperWire::Read(std::string_view bytes) {
-  // Usually complete frames, which are parsed without a copy.
-  std::string joined;
-  if (!in_.empty()) {
-    joined = std::move(in_);
-    in_.clear();
-    joined.append(bytes);
-    bytes = joined;
-  }
-  while (const std::optional<uint32_t> length = jute::LengthOfFrame(bytes)) {
-    if (*length > kFrameBytesMax) return ProtocolError();
-    if (bytes.size() < jute::kLengthBytes + *length) break;
-    PANDO_RETURN_IF_ERROR(OnFrame(bytes.substr(jute::kLengthBytes, *length)));
-    bytes.remove_prefix(jute::kLengthBytes + *length);
-  }
-  in_ = std::string(bytes);
-  return absl::OkStatus();
+  using Message = cli::ZooKeeperSession::Message;
+  const absl::Status read = session_.Read(bytes, [this](const Message& message) {
+    if (message.kind == Message::Kind::kOpened) OnOpened();
+    if (message.kind == Message::Kind::kReply) OnReply(message.error, message.record);
+    if (message.kind == Message::Kind::kEvent) OnEvent();
+    return absl::OkStatus();
+  });
+  if (read.ok()) return read;
+  return absl::UnavailableError(absl::IsUnavailable(read)
+                                    ? "the server refused a session"
+                                    : "the server does not speak ZooKeeper's protocol");
 }
 
-absl::Status ZooKeeperWire::OnFrame(std::string_view payload) {
-  return greeted_ ? OnReply(payload) : OnGreeting(payload);
-}
-
-absl::Status ZooKeeperWire::OnGreeting(std::string_view payload) {
-  jute::ConnectResponse greeting;
-  if (!jute::DecodeConnectResponse(payload, &greeting)) return ProtocolError();
-  if (greeting.timeout_ms == 0) return absl::UnavailableError("the server refused a session");
-  greeted_ = true;
+void ZooKeeperWire::OnOpened() {
   if (was_ready_) {
     MakeEphemeral();  // the kSession for which this connection was made
   } else {
     was_ready_ = true;
     listener().OnReady();
   }
-  return absl::OkStatus();
 }
 
-absl::Status ZooKeeperWire::OnReply(std::string_view payload) {
-  jute::ReplyHeader header;
-  std::string_view record;
-  if (!jute::DecodeReplyHeader(payload, &header, &record)) return ProtocolError();
-  if (header.xid == jute::kPingXid) return absl::OkStatus();
-  if (header.xid == jute::kNotificationXid) {
-    OnEvent();
-    return absl::OkStatus();
-  }
-  if (asked_.empty() || asked_.front().xid != header.xid) return ProtocolError();
+void ZooKeeperWire::OnReply(jute::ErrorCode error, std::string_view record) {
   const Asked asked = asked_.front();
   asked_.pop_front();
-  if (header.error == jute::ErrorCode::kOk) {
+  if (error == jute::ErrorCode::kOk) {
     Continue(asked, record);
-  } else if (asked.step == Step::kAhead && header.error == jute::ErrorCode::kNoNode) {
+  } else if (asked.step == Step::kAhead && error == jute::ErrorCode::kNoNode) {
     ReadQueue();  // the node ahead has been deleted meanwhile
   } else {
-    const bool exists = header.error == jute::ErrorCode::kNodeExists;
-    listener().OnAnswer(asked.tag, exists ? Outcome::kExists : Outcome::kFailed,
-                        Text(header.error));
+    const bool exists = error == jute::ErrorCode::kNodeExists;
+    listener().OnAnswer(asked.tag, exists ? Outcome::kExists : Outcome::kFailed, Text(error));
   }
-  return absl::OkStatus();
 }
 
 void ZooKeeperWire::OnEvent() {

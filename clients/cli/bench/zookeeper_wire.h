@@ -11,6 +11,7 @@
 #include <string_view>
 
 #include "bench/wire.h"
+#include "cli/zookeeper/session.h"
 #include "jute/records.h"
 
 namespace pando::load {
@@ -39,7 +40,6 @@ class ZooKeeperWire : public Wire {
     kAhead,  //   the place ahead is watched
   };
   struct Asked {
-    int32_t xid;
     Step step;
     Tag tag;
   };
@@ -58,21 +58,17 @@ class ZooKeeperWire : public Wire {
   void MakeEphemeral();
   void ReadQueue();
   void SetOneShotWatch();
-  absl::Status OnFrame(std::string_view payload);
-  absl::Status OnGreeting(std::string_view payload);
-  absl::Status OnReply(std::string_view payload);
+  void OnOpened();
+  void OnReply(jute::ErrorCode error, std::string_view record);
   void OnEvent();
   // Continues after a successful step.
   void Continue(const Asked& asked, std::string_view record);
   void OnQueue(std::string_view record);
   void OnOneShotWatchSet(std::string_view record);
 
-  std::string out_;
-  std::string in_;  // an incomplete frame
-  bool greeted_ = false;
+  cli::ZooKeeperSession session_;
   bool was_ready_ = false;
   State state_ = State::kOpen;
-  int32_t last_xid_ = 0;
   std::deque<Asked> asked_;
   LongOperation long_;
   std::string place_;  // the node that holds the lock or waits for it

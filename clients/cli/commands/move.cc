@@ -16,12 +16,12 @@
 #include "cli/mirror/pando_source.h"
 #include "cli/mirror/pando_target.h"
 #include "cli/mirror/verify.h"
+#include "cli/mirror/zookeeper_dry_target.h"
+#include "cli/mirror/zookeeper_source.h"
+#include "cli/mirror/zookeeper_target.h"
 #include "cli/output/progress.h"
 #include "cli/process/signals.h"
 #include "cli/zookeeper/client.h"
-#include "cli/zookeeper/dry_target.h"
-#include "cli/zookeeper/source.h"
-#include "cli/zookeeper/target.h"
 #include "model/path.h"
 
 namespace pando::cli {

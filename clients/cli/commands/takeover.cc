@@ -18,7 +18,7 @@
 #include "cli/files/files.h"
 #include "cli/process/child.h"
 #include "cli/process/exit_code.h"
-#include "cli/zookeeper/comparison.h"
+#include "cli/snapshot/zookeeper_comparison.h"
 #include "migration/backup_reader.h"
 #include "migration/configuration.h"
 

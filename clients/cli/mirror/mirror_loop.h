@@ -9,8 +9,8 @@
 #include <functional>
 
 #include "absl/status/statusor.h"
-#include "cli/mirror/doorbell.h"
 #include "cli/mirror/mirror.h"
+#include "cli/process/doorbell.h"
 
 namespace pando::cli {
 

@@ -17,8 +17,8 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "cli/connection/connection.h"
-#include "cli/mirror/doorbell.h"
 #include "cli/mirror/mirror.h"
+#include "cli/process/doorbell.h"
 #include "pando/v1/tree.pb.h"
 
 namespace pando::cli {

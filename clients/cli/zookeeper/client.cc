@@ -7,8 +7,6 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "base/check.h"
-#include "jute/encode_request.h"
-#include "jute/frame.h"
 
 namespace pando::cli {
 namespace {
@@ -26,8 +24,6 @@ constexpr int32_t kSessionTimeoutMs = 10'000;
 // abandoned.
 constexpr int kBeatsPerTimeout = 3;
 constexpr int kSilentBeats = 2;
-// Enough for the names of a million children.
-constexpr size_t kFrameBytesMax = 128 << 20;
 constexpr size_t kWaitingBytesMax = 32 << 20;
 
 }  // namespace
@@ -58,7 +54,9 @@ ZooKeeperClient::~ZooKeeperClient() {
     Error ignored;
     // Sends what it can without blocking. A session that is not closed expires later.
     const std::lock_guard lock(mutex_);
-    if (!is_writing_) socket_.write_some(asio::buffer(outgoing_), ignored);
+    std::string last;
+    protocol_.Write(&last);
+    if (!is_writing_) socket_.write_some(asio::buffer(last), ignored);
     context_.stop();
   });
   thread_.join();
@@ -84,17 +82,14 @@ std::vector<ZooKeeperClient::Event> ZooKeeperClient::Take() {
 void ZooKeeperClient::Ask(uint64_t session, const jute::Request& request) {
   const std::lock_guard lock(mutex_);
   if (session == 0 || session != session_) return;
-  const bool was_empty = outgoing_.empty();
-  last_xid_ = last_xid_ == INT32_MAX ? 1 : last_xid_ + 1;
-  asked_.push_back(last_xid_);
-  jute::AppendRequest(last_xid_, request, &outgoing_);
+  const bool was_empty = !protocol_.has_output();
+  protocol_.Ask(request);
   if (was_empty) asio::post(context_, [this] { Write(); });
 }
 
-void ZooKeeperClient::Emit(Event event, size_t bytes) {
+void ZooKeeperClient::Emit(Event event) {
   const std::lock_guard lock(mutex_);
   events_.push_back(std::move(event));
-  waiting_bytes_ += bytes;
   bell_.Ring();
 }
 
@@ -111,20 +106,10 @@ void ZooKeeperClient::Dial() {
 }
 
 void ZooKeeperClient::SendConnectRequest() {
-  jute::ConnectRequest greeting;
-  greeting.last_zxid_seen = last_zxid_;
-  greeting.timeout_ms = kSessionTimeoutMs;
-  greeting.password.assign(jute::kPasswordBytes, '\0');
-  greeting.read_only = false;
-  greeting_.clear();
-  jute::AppendConnectRequest(greeting, &greeting_);
-  for (const std::string& credential : options_.credentials) {
-    const size_t colon = credential.find(':');
-    jute::AppendRequest(jute::kAuthXid,
-                        jute::Auth{0, credential.substr(0, colon), credential.substr(colon + 1)},
-                        &greeting_);
+  {
+    const std::lock_guard lock(mutex_);
+    protocol_.Open(Millis(kSessionTimeoutMs), protocol_.last_zxid(), options_.credentials);
   }
-  credentials_left_ = options_.credentials.size();
   Write();
   Read();
 }
@@ -142,93 +127,53 @@ void ZooKeeperClient::Read() {
         }
         if (error) return Reconnect(error.message());
         heard_ = Clock::now();
-        input_.append(chunk_.data(), count);
-        TakeInput();
+        TakeInput({chunk_.data(), count});
       }));
 }
 
-void ZooKeeperClient::TakeInput() {
-  const uint64_t of = connection_;
-  size_t taken = 0;
-  for (;;) {
-    const std::string_view rest = std::string_view(input_).substr(taken);
-    const std::optional<uint32_t> length = jute::LengthOfFrame(rest);
-    if (!length) break;
-    if (*length > kFrameBytesMax) return Reconnect("it does not speak the ZooKeeper protocol");
-    if (rest.size() < jute::kLengthBytes + *length) break;
-    TakeFrame(rest.substr(jute::kLengthBytes, *length));
-    if (of != connection_ || failed_) return;
-    taken += jute::kLengthBytes + *length;
-  }
-  input_.erase(0, taken);
-  const std::lock_guard lock(mutex_);
-  // Otherwise Take resumes reading.
-  if (waiting_bytes_ < kWaitingBytesMax) Read();
-}
+void ZooKeeperClient::TakeInput(std::string_view bytes) {
+  std::unique_lock lock(mutex_);
+  const absl::Status read =
+      protocol_.Read(bytes, [this](const auto& message) { return TakeMessage(message); });
+  if (!events_.empty()) bell_.Ring();
+  const bool granted = protocol_.granted();
+  session_timeout_ = protocol_.timeout();
+  const bool is_full = waiting_bytes_ >= kWaitingBytesMax;
+  lock.unlock();
 
-void ZooKeeperClient::TakeFrame(std::string_view payload) {
-  if (!greeted_) return OnConnectResponse(payload);
-  jute::ReplyHeader header;
-  std::string_view record;
-  if (!jute::DecodeReplyHeader(payload, &header, &record))
-    return Reconnect("it sent a truncated reply");
-  last_zxid_ = std::max(last_zxid_, header.zxid);
-  if (header.xid == jute::kPingXid) return;
-  if (header.xid == jute::kNotificationXid) {
-    jute::Event event;
-    if (!jute::DecodeEvent(record, &event)) return Reconnect("it sent a truncated event");
-    return Emit(std::move(event), payload.size());
-  }
-  if (header.xid != jute::kAuthXid) return TakeReply(header, record);
-  if (header.error != jute::ErrorCode::kOk) {
+  if (absl::IsUnauthenticated(read)) {
     return Fail(absl::FailedPreconditionError(
         absl::StrCat(server(), " refuses the credentials of --zookeeper-auth")));
   }
-  if (credentials_left_ > 0 && --credentials_left_ == 0) Open();
+  if (!read.ok()) return Reconnect(std::string(read.message()));
+  if (granted && !std::exchange(greeted_, true)) Beat();
+  // Otherwise Take resumes reading.
+  if (!is_full) Read();
 }
 
-void ZooKeeperClient::OnConnectResponse(std::string_view payload) {
-  jute::ConnectResponse response;
-  if (!jute::DecodeConnectResponse(payload, &response)) {
-    return Reconnect("it does not speak the ZooKeeper protocol");
-  }
-  if (response.timeout_ms <= 0) return Reconnect("it refuses the session");
-  greeted_ = true;
-  session_timeout_ = Millis(response.timeout_ms);
-  Beat();
-  if (credentials_left_ == 0) Open();
-}
-
-void ZooKeeperClient::TakeReply(const jute::ReplyHeader& header, std::string_view record) {
-  {
-    const std::lock_guard lock(mutex_);
-    if (asked_.empty() || asked_.front() != header.xid) {
-      asked_.clear();
-    } else {
-      asked_.pop_front();
-      events_.push_back(Reply{header.error, std::string(record)});
-      waiting_bytes_ += record.size() + sizeof(Reply);
-      bell_.Ring();
-      return;
-    }
-  }
-  Reconnect(absl::StrCat("it answered request ", header.xid, " out of order"));
-}
-
-void ZooKeeperClient::Open() {
-  {
-    const std::lock_guard lock(mutex_);
+absl::Status ZooKeeperClient::TakeMessage(const ZooKeeperSession::Message& message) {
+  using Kind = ZooKeeperSession::Message::Kind;
+  if (message.kind == Kind::kOpened) {
     session_ = ++sessions_;
+    events_.push_back(Opened{session_});
+  } else if (message.kind == Kind::kReply) {
+    events_.push_back(Reply{message.error, std::string(message.record)});
+  } else {
+    jute::Event event;
+    if (!jute::DecodeEvent(message.record, &event))
+      return absl::DataLossError("it sent a truncated event");
+    events_.push_back(std::move(event));
   }
-  Emit(Opened{sessions_}, 0);
+  waiting_bytes_ += message.record.size() + sizeof(Reply);
+  return absl::OkStatus();
 }
 
 void ZooKeeperClient::Write() {
   if (is_writing_ || !socket_.is_open()) return;
-  writing_ = std::exchange(greeting_, {});
+  writing_.clear();
   {
     const std::lock_guard lock(mutex_);
-    writing_ += std::exchange(outgoing_, {});
+    protocol_.Write(&writing_);
   }
   if (writing_.empty()) return;
   is_writing_ = true;
@@ -245,7 +190,10 @@ void ZooKeeperClient::Beat() {
   if (reading_ && Clock::now() - heard_ > session_timeout_ * kSilentBeats / kBeatsPerTimeout) {
     return Reconnect("it stopped answering");
   }
-  if (greeting_.empty()) jute::AppendRequest(jute::kPingXid, jute::Ping{}, &greeting_);
+  {
+    const std::lock_guard lock(mutex_);
+    if (!protocol_.has_output()) protocol_.Ping();
+  }
   Write();
   timer_.expires_after(session_timeout_ / kBeatsPerTimeout);
   timer_.async_wait(ForThisConnection([this](const Error& error) {
@@ -261,17 +209,13 @@ void ZooKeeperClient::Reconnect(const std::string& reason) {
   const std::string at = server();
   bool was_open = false;
   greeted_ = reading_ = is_writing_ = false;
-  input_.clear();
-  greeting_.clear();
   {
     const std::lock_guard lock(mutex_);
     was_open = std::exchange(session_, 0) != 0;
-    asked_.clear();
-    outgoing_.clear();
   }
   if (was_open) {
     search_began_ = Clock::now();
-    Emit(Lost{absl::StrCat(at, ": ", reason)}, 0);
+    Emit(Lost{absl::StrCat(at, ": ", reason)});
   }
   if (Clock::now() - search_began_ > options_.timeout) {
     return Fail(absl::UnavailableError(
@@ -292,7 +236,7 @@ void ZooKeeperClient::Fail(absl::Status why) {
   Error ignored;
   socket_.close(ignored);
   timer_.cancel();
-  Emit(Failed{std::move(why)}, 0);
+  Emit(Failed{std::move(why)});
 }
 
 }  // namespace pando::cli

@@ -15,7 +15,6 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <mutex>
 #include <string>
 #include <thread>
@@ -23,7 +22,8 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "cli/mirror/doorbell.h"
+#include "cli/process/doorbell.h"
+#include "cli/zookeeper/session.h"
 #include "jute/decode_reply.h"
 #include "jute/records.h"
 #include "net/dialer.h"
@@ -78,12 +78,9 @@ class ZooKeeperClient {
   void Dial();
   void SendConnectRequest();
   void Read();
-  // Processes the complete frames in input_.
-  void TakeInput();
-  void TakeFrame(std::string_view payload);
-  void OnConnectResponse(std::string_view payload);
-  void TakeReply(const jute::ReplyHeader& header, std::string_view record);
-  void Open();
+  void TakeInput(std::string_view bytes);
+  // REQUIRES: mutex_ is held.
+  absl::Status TakeMessage(const ZooKeeperSession::Message& message);
   // Sends pending bytes, unless a write is in progress.
   void Write();
   // Sends a ping, and checks that the server still responds.
@@ -91,7 +88,7 @@ class ZooKeeperClient {
   // Closes the connection, and connects to the next server.
   void Reconnect(const std::string& reason);
   void Fail(absl::Status why);
-  void Emit(Event event, size_t bytes);
+  void Emit(Event event);
   // Wraps a handler so that it does nothing after the current connection has ended.
   template <class Function>
   auto ForThisConnection(Function function);
@@ -110,25 +107,19 @@ class ZooKeeperClient {
   uint64_t connection_ = 0;  // number of the current connection
   bool greeted_ = false;
   bool failed_ = false;
-  size_t credentials_left_ = 0;  // not yet accepted by the server
-  int64_t last_zxid_ = 0;
   Millis session_timeout_{0};
   Clock::time_point search_began_;
   Clock::time_point heard_;
   bool reading_ = false;
   std::array<char, 64 << 10> chunk_{};
-  std::string input_;
   std::string writing_;
   bool is_writing_ = false;
-  std::string greeting_;  // sent before outgoing_
 
   // --- Guarded by mutex_ ---
   std::mutex mutex_;
   std::vector<Event> events_;
   size_t waiting_bytes_ = 0;
-  std::string outgoing_;
-  std::deque<int32_t> asked_;  // xids, in order
-  int32_t last_xid_ = 0;
+  ZooKeeperSession protocol_;
   uint64_t sessions_ = 0;  // number of sessions opened so far
   uint64_t session_ = 0;   // the open session; 0: none
 

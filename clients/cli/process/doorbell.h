@@ -1,6 +1,6 @@
 // Doorbell: wakes up a thread when others have something for it. Thread-safe.
-#ifndef PANDO_CLIENTS_CLI_MIRROR_DOORBELL_H_
-#define PANDO_CLIENTS_CLI_MIRROR_DOORBELL_H_
+#ifndef PANDO_CLIENTS_CLI_PROCESS_DOORBELL_H_
+#define PANDO_CLIENTS_CLI_PROCESS_DOORBELL_H_
 
 #include <chrono>
 #include <condition_variable>
@@ -30,4 +30,4 @@ class Doorbell {
 
 }  // namespace pando::cli
 
-#endif  // PANDO_CLIENTS_CLI_MIRROR_DOORBELL_H_
+#endif  // PANDO_CLIENTS_CLI_PROCESS_DOORBELL_H_

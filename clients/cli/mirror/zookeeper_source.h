@@ -2,8 +2,8 @@
 //
 // A persistent recursive watch reports all changes of the subtree. Each new session sets it before
 // any other request, so no change is missed. Not thread-safe.
-#ifndef PANDO_CLIENTS_CLI_ZOOKEEPER_SOURCE_H_
-#define PANDO_CLIENTS_CLI_ZOOKEEPER_SOURCE_H_
+#ifndef PANDO_CLIENTS_CLI_MIRROR_ZOOKEEPER_SOURCE_H_
+#define PANDO_CLIENTS_CLI_MIRROR_ZOOKEEPER_SOURCE_H_
 
 #include <chrono>
 #include <cstdint>
@@ -67,4 +67,4 @@ std::string ErrorText(jute::ErrorCode error);
 
 }  // namespace pando::cli
 
-#endif  // PANDO_CLIENTS_CLI_ZOOKEEPER_SOURCE_H_
+#endif  // PANDO_CLIENTS_CLI_MIRROR_ZOOKEEPER_SOURCE_H_

@@ -1,11 +1,11 @@
-#include "cli/zookeeper/target.h"
+#include "cli/mirror/zookeeper_target.h"
 
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "base/overloaded.h"
 #include "base/status.h"
-#include "cli/zookeeper/source.h"
+#include "cli/mirror/zookeeper_source.h"
 #include "jute/encode_request.h"
 
 namespace pando::cli {

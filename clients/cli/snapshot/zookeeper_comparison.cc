@@ -1,4 +1,4 @@
-#include "cli/zookeeper/comparison.h"
+#include "cli/snapshot/zookeeper_comparison.h"
 
 #include <chrono>
 #include <tuple>

@@ -6,8 +6,8 @@
 //   ACL version            setACL, one request each, because a multi cannot hold them
 // No client ever sees other data or that child. Requests are made one at a time, because there may
 // be a million. Pure.
-#ifndef PANDO_CLIENTS_CLI_ZOOKEEPER_REQUESTS_H_
-#define PANDO_CLIENTS_CLI_ZOOKEEPER_REQUESTS_H_
+#ifndef PANDO_CLIENTS_CLI_MIRROR_ZOOKEEPER_REQUESTS_H_
+#define PANDO_CLIENTS_CLI_MIRROR_ZOOKEEPER_REQUESTS_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -71,4 +71,4 @@ class WriteRequests {
 
 }  // namespace pando::cli
 
-#endif  // PANDO_CLIENTS_CLI_ZOOKEEPER_REQUESTS_H_
+#endif  // PANDO_CLIENTS_CLI_MIRROR_ZOOKEEPER_REQUESTS_H_

@@ -1,4 +1,4 @@
-#include "cli/zookeeper/requests.h"
+#include "cli/mirror/zookeeper_requests.h"
 
 #include <algorithm>
 #include <utility>

@@ -1,4 +1,4 @@
-#include "cli/zookeeper/source.h"
+#include "cli/mirror/zookeeper_source.h"
 
 #include <algorithm>
 #include <utility>

@@ -1,6 +1,6 @@
 // Compares converted data with the ZooKeeper that it has come from, while that goes on writing.
-#ifndef PANDO_CLIENTS_CLI_ZOOKEEPER_COMPARISON_H_
-#define PANDO_CLIENTS_CLI_ZOOKEEPER_COMPARISON_H_
+#ifndef PANDO_CLIENTS_CLI_SNAPSHOT_ZOOKEEPER_COMPARISON_H_
+#define PANDO_CLIENTS_CLI_SNAPSHOT_ZOOKEEPER_COMPARISON_H_
 
 #include <cstdint>
 #include <string>
@@ -27,4 +27,4 @@ absl::StatusOr<LiveComparison> CompareWithZooKeeper(const migration::DataTree& t
 
 }  // namespace pando::cli
 
-#endif  // PANDO_CLIENTS_CLI_ZOOKEEPER_COMPARISON_H_
+#endif  // PANDO_CLIENTS_CLI_SNAPSHOT_ZOOKEEPER_COMPARISON_H_

@@ -3,8 +3,8 @@
 // Writes are sent in order, without waiting for replies. A write that was applied twice would count
 // twice. So if the connection breaks, or a node is not as expected, the node is read, and only what
 // is left to do is sent. Not thread-safe.
-#ifndef PANDO_CLIENTS_CLI_ZOOKEEPER_TARGET_H_
-#define PANDO_CLIENTS_CLI_ZOOKEEPER_TARGET_H_
+#ifndef PANDO_CLIENTS_CLI_MIRROR_ZOOKEEPER_TARGET_H_
+#define PANDO_CLIENTS_CLI_MIRROR_ZOOKEEPER_TARGET_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -17,8 +17,8 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "cli/mirror/mirror.h"
+#include "cli/mirror/zookeeper_requests.h"
 #include "cli/zookeeper/client.h"
-#include "cli/zookeeper/requests.h"
 
 namespace pando::cli {
 
@@ -88,4 +88,4 @@ class ZooKeeperTarget {
 
 }  // namespace pando::cli
 
-#endif  // PANDO_CLIENTS_CLI_ZOOKEEPER_TARGET_H_
+#endif  // PANDO_CLIENTS_CLI_MIRROR_ZOOKEEPER_TARGET_H_

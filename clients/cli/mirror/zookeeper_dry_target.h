@@ -2,8 +2,8 @@
 //
 // Each write becomes one probe for each permission that it needs. A pretended node is played by a
 // node with the same ACL, which the probe creates below the nearest real ancestor. Not thread-safe.
-#ifndef PANDO_CLIENTS_CLI_ZOOKEEPER_DRY_TARGET_H_
-#define PANDO_CLIENTS_CLI_ZOOKEEPER_DRY_TARGET_H_
+#ifndef PANDO_CLIENTS_CLI_MIRROR_ZOOKEEPER_DRY_TARGET_H_
+#define PANDO_CLIENTS_CLI_MIRROR_ZOOKEEPER_DRY_TARGET_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -16,8 +16,8 @@
 #include "absl/status/statusor.h"
 #include "cli/mirror/mirror.h"
 #include "cli/mirror/rehearsal.h"
+#include "cli/mirror/zookeeper_target.h"
 #include "cli/zookeeper/client.h"
-#include "cli/zookeeper/target.h"
 
 namespace pando::cli {
 
@@ -64,4 +64,4 @@ class ZooKeeperDryTarget {
 
 }  // namespace pando::cli
 
-#endif  // PANDO_CLIENTS_CLI_ZOOKEEPER_DRY_TARGET_H_
+#endif  // PANDO_CLIENTS_CLI_MIRROR_ZOOKEEPER_DRY_TARGET_H_

@@ -1,11 +1,11 @@
-#include "cli/zookeeper/dry_target.h"
+#include "cli/mirror/zookeeper_dry_target.h"
 
 #include <optional>
 #include <utility>
 
 #include "base/status.h"
-#include "cli/zookeeper/requests.h"
-#include "cli/zookeeper/source.h"
+#include "cli/mirror/zookeeper_requests.h"
+#include "cli/mirror/zookeeper_source.h"
 #include "jute/encode_request.h"
 #include "model/path.h"
 
