@@ -16,7 +16,6 @@
 #include "cli/mirror/pando_source.h"
 #include "cli/mirror/pando_target.h"
 #include "cli/mirror/verify.h"
-#include "cli/mirror/zookeeper_dry_target.h"
 #include "cli/mirror/zookeeper_source.h"
 #include "cli/mirror/zookeeper_target.h"
 #include "cli/output/progress.h"
@@ -312,20 +311,17 @@ absl::Status ExportZooKeeper(const Globals& globals, const MoveOptions& options)
   const auto copy = [&](Mirror* mirror, ProgressReporter* reporter, MirrorLoop loop) {
     Doorbell bell;
     ZooKeeperClient client(ClientOptions(globals, options), &bell);
-    const ZooKeeperTarget::Options target_options{
-        options.path, options.outstanding,
-        [&](const std::string& trouble) { reporter->Connection(trouble); }};
-    ZooKeeperTarget target(&client, target_options);
-    ZooKeeperDryTarget dry_target(&client, target_options);
+    ZooKeeperTarget target(
+        &client,
+        {options.path, options.outstanding,
+         [&](const std::string& trouble) { reporter->Connection(trouble); }, options.dry_run});
     PandoSource source(globals.Connect().options(), options.path, &bell);
     loop.bell = &bell;
     loop.source = [&](Mirror* of) {
       reporter->Advance();
       return source.Exchange(of);
     };
-    loop.target = [&](Mirror* of) {
-      return options.dry_run ? dry_target.Exchange(of) : target.Exchange(of);
-    };
+    loop.target = [&](Mirror* of) { return target.Exchange(of); };
     return RunMirrorLoop(mirror, loop);
   };
   const auto read_pando = [&] {

@@ -8,12 +8,8 @@ void Rehearsal::Accept(const Write& write) {
   if (write.kind == Write::Kind::kRemove) {
     nodes_.erase(write.path);
   } else if (write.is_new || (write.sets_acl && nodes_.contains(write.path))) {
-    Pretend(write.path, write.acl);
+    nodes_[write.path] = &*acls_.insert(write.acl).first;
   }
-}
-
-void Rehearsal::Pretend(const std::string& path, const model::Acl& acl) {
-  nodes_[path] = &*acls_.insert(acl).first;
 }
 
 const model::Acl* Rehearsal::AclOf(std::string_view path) const {

@@ -21,7 +21,6 @@ class Rehearsal {
  public:
   // The target would have accepted `write`.
   void Accept(const Write& write);
-  void Pretend(const std::string& path, const model::Acl& acl);
 
   // Returns the ACL of a pretended node; null for any other path.
   const model::Acl* AclOf(std::string_view path) const;

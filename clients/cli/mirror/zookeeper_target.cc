@@ -17,7 +17,9 @@ constexpr size_t kPendingBytesMax = 1 << 20;
 }  // namespace
 
 ZooKeeperTarget::ZooKeeperTarget(ZooKeeperClient* client, Options options)
-    : client_(*client), options_(std::move(options)) {}
+    : client_(*client), options_(std::move(options)) {
+  if (options_.dry_run) AddAncestors();
+}
 
 absl::StatusOr<bool> ZooKeeperTarget::Exchange(Mirror* mirror) {
   bool any = false;
@@ -27,6 +29,8 @@ absl::StatusOr<bool> ZooKeeperTarget::Exchange(Mirror* mirror) {
   }
   PANDO_RETURN_IF_ERROR(Report(mirror));
   while (jobs_.size() < options_.outstanding) {
+    // The probes of a write depend on which ancestors exist.
+    if (options_.dry_run && !jobs_.empty() && !jobs_.front().of_mirror) break;
     std::optional<Write> write = mirror->NextWrite();
     if (!write) break;
     any = true;
@@ -34,19 +38,21 @@ absl::StatusOr<bool> ZooKeeperTarget::Exchange(Mirror* mirror) {
       mirror->Written(*write, objection);
       continue;
     }
-    const std::string& top = options_.top;
-    if (write->is_new && write->path == top) {
-      for (size_t end = top.find('/', 1); end != std::string::npos; end = top.find('/', end + 1)) {
-        Add({.path = top.substr(0, end), .acl = model::OpenAcl(), .is_new = true},
-            /*of_mirror=*/false);
-      }
-    }
+    if (write->is_new && write->path == options_.top && !options_.dry_run) AddAncestors();
     Add(*std::move(write), /*of_mirror=*/true);
   }
   for (Job& job : jobs_) {
     if (session_ == 0 || !Advance(&job)) break;
   }
   return any;
+}
+
+void ZooKeeperTarget::AddAncestors() {
+  const std::string& top = options_.top;
+  for (size_t end = top.find('/', 1); end != std::string::npos; end = top.find('/', end + 1)) {
+    Add({.path = top.substr(0, end), .acl = model::OpenAcl(), .is_new = true},
+        /*of_mirror=*/false);
+  }
 }
 
 void ZooKeeperTarget::Add(Write write, bool of_mirror) {
@@ -59,13 +65,24 @@ void ZooKeeperTarget::Add(Write write, bool of_mirror) {
 void ZooKeeperTarget::Start(Job* job) {
   const Write& write = job->revised ? *job->revised : job->write;
   job->phase = Phase::kWriting;
-  job->requests.emplace(&write);
-  job->reached = write.before;
+  job->reached = options_.dry_run ? write.Unraised() : write.before;
+  if (!options_.dry_run) {
+    job->requests.emplace(&write);
+  } else if (job->of_mirror) {
+    job->probes = ProbesOf(write, rehearsal_);
+  } else {
+    job->probes = {{jute::Read{jute::Opcode::kExists, write.path}}};
+  }
   job->refusal.clear();
   job->obstacle.clear();
 }
 
 bool ZooKeeperTarget::Advance(Job* job) {
+  if (options_.dry_run) {
+    if (std::exchange(job->phase, Phase::kProbing) == Phase::kProbing) return true;
+    for (const WriteRequests::Step& probe : job->probes) Send(job, probe);
+    return true;
+  }
   if (job->phase == Phase::kToRead && job->unanswered == 0) {
     const std::string& path = job->write.path;
     job->phase = Phase::kReading;
@@ -92,12 +109,12 @@ void ZooKeeperTarget::Send(Job* job, const WriteRequests::Step& step) {
 
 absl::Status ZooKeeperTarget::Report(Mirror* mirror) {
   for (auto job = jobs_.begin(); job != jobs_.end();) {
-    if (job->phase != Phase::kWriting || job->unanswered > 0 ||
-        (job->refusal.empty() && !job->requests->done())) {
+    if (!job->has_ended()) {
       ++job;
       continue;
     }
     if (job->of_mirror && job->refusal.empty()) {
+      if (options_.dry_run) rehearsal_.Accept(job->write);
       mirror->WrittenWith(job->write, job->reached, job->obstacle);
     } else if (job->of_mirror) {
       mirror->Written(job->write, job->refusal);
@@ -135,7 +152,7 @@ void ZooKeeperTarget::ForgetRequests() {
   pending_bytes_ = 0;
   for (Job& job : jobs_) {
     if (std::exchange(job.unanswered, 0) == 0) continue;
-    if (job.of_mirror && job.write.kind != Write::Kind::kRemove) {
+    if (job.of_mirror && job.write.kind != Write::Kind::kRemove && !options_.dry_run) {
       job.phase = Phase::kToRead;
     } else {
       Start(&job);
@@ -150,10 +167,21 @@ absl::Status ZooKeeperTarget::TakeReply(const ZooKeeperClient::Reply& reply) {
   pending_bytes_ -= pending.bytes;
   --pending.job->unanswered;
   if (pending.job->phase == Phase::kReading) return TakeRead(pending, reply);
+  if (pending.job->phase == Phase::kProbing) TakeProbed(pending, reply);
   if (pending.job->phase == Phase::kWriting) {
     TakeWritten(pending, OutcomeOf(pending.type, reply).error);
   }
   return absl::OkStatus();
+}
+
+void ZooKeeperTarget::TakeProbed(const Pending& pending, const ZooKeeperClient::Reply& reply) {
+  const Job& job = *pending.job;
+  if (job.of_mirror) {
+    const size_t index = job.probes.size() - 1 - static_cast<size_t>(job.unanswered);
+    TakeWritten(pending, VerdictOf(job.probes[index].request, reply));
+  } else if (reply.error == jute::ErrorCode::kNoNode) {
+    rehearsal_.Accept(job.write);
+  }
 }
 
 void ZooKeeperTarget::TakeWritten(const Pending& pending, jute::ErrorCode error) {
@@ -173,7 +201,7 @@ void ZooKeeperTarget::TakeWritten(const Pending& pending, jute::ErrorCode error)
     job.refusal = ErrorText(error);
   } else if (job.obstacle.empty()) {
     job.obstacle = ErrorText(error);
-    job.requests->SkipRepeats();
+    if (job.requests) job.requests->SkipRepeats();
   }
 }
 

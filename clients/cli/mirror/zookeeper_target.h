@@ -17,6 +17,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "cli/mirror/mirror.h"
+#include "cli/mirror/zookeeper_probes.h"
 #include "cli/mirror/zookeeper_requests.h"
 #include "cli/zookeeper/client.h"
 
@@ -29,6 +30,7 @@ class ZooKeeperTarget {
     size_t outstanding = 256;
     // Called with the reason when the connection was lost, and with "" when it was restored.
     std::function<void(const std::string&)> on_connection;
+    bool dry_run = false;  // sends probes instead of writes
   };
   // `client` must outlive this object, and must not be used by others.
   ZooKeeperTarget(ZooKeeperClient* client, Options options);
@@ -42,6 +44,7 @@ class ZooKeeperTarget {
     kWriting,
     kToRead,  // once its requests are answered
     kReading,
+    kProbing,  // All probes of a dry run have been sent.
   };
   struct Job {
     Write write;
@@ -53,7 +56,14 @@ class ZooKeeperTarget {
     Answer found;
     Counters reached;
     std::string refusal;
-    std::string obstacle;  // why a counter was not raised
+    std::string obstacle;    // why a counter was not raised
+    ZooKeeperProbes probes;  // A dry run sends these, and has no `requests`.
+
+    bool has_ended() const {
+      if (unanswered > 0) return false;
+      if (!requests) return phase == Phase::kProbing;
+      return phase == Phase::kWriting && (!refusal.empty() || requests->done());
+    }
   };
   struct Pending {
     Job* job = nullptr;
@@ -68,9 +78,11 @@ class ZooKeeperTarget {
   void ForgetRequests();
   absl::Status TakeReply(const ZooKeeperClient::Reply& reply);
   static void TakeWritten(const Pending& pending, jute::ErrorCode error);
-  static absl::Status TakeRead(const Pending& pending, const ZooKeeperClient::Reply& reply);
+  absl::Status TakeRead(const Pending& pending, const ZooKeeperClient::Reply& reply);
+  void TakeProbed(const Pending& pending, const ZooKeeperClient::Reply& reply);
+  void AddAncestors();
   void Add(Write write, bool of_mirror);
-  static void Start(Job* job);
+  void Start(Job* job);
   // Sends the job's next requests. Returns false if later jobs have to wait for it.
   bool Advance(Job* job);
   void Send(Job* job, const WriteRequests::Step& step);
@@ -84,6 +96,7 @@ class ZooKeeperTarget {
   std::deque<Pending> pending_;
   size_t pending_bytes_ = 0;
   bool was_connected_ = false;
+  Rehearsal rehearsal_;
 };
 
 }  // namespace pando::cli
