@@ -10,7 +10,6 @@
 #include "absl/strings/str_format.h"
 #include "base/status.h"
 #include "cli/commands/command.h"
-#include "cli/files/skipped.h"
 #include "cli/mirror/mirror.h"
 #include "cli/mirror/mirror_loop.h"
 #include "cli/mirror/pando_source.h"
@@ -20,6 +19,8 @@
 #include "cli/mirror/zookeeper_target.h"
 #include "cli/output/progress.h"
 #include "cli/process/signals.h"
+#include "cli/subtree/node.h"
+#include "cli/transfer/skipped.h"
 #include "cli/zookeeper/client.h"
 #include "model/path.h"
 
@@ -64,7 +65,7 @@ ZooKeeperClient::Options ClientOptions(const Globals& globals, const MoveOptions
 
 absl::Status Check(const MoveOptions& options) {
   PANDO_RETURN_IF_ERROR(model::ValidatePath(options.path));
-  if (IsSystemPath(options.path)) {
+  if (subtree::IsSystemPath(options.path)) {
     return absl::InvalidArgumentError("/zookeeper belongs to ZooKeeper, and cannot be copied");
   }
   return absl::OkStatus();

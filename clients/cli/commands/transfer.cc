@@ -5,8 +5,8 @@
 #include "absl/strings/str_format.h"
 #include "base/status.h"
 #include "cli/commands/command.h"
-#include "cli/files/export.h"
-#include "cli/files/import.h"
+#include "cli/transfer/export.h"
+#include "cli/transfer/import.h"
 
 namespace pando::cli {
 namespace {

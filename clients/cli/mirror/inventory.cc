@@ -4,7 +4,6 @@
 
 #include "base/hash.h"
 #include "base/wire.h"
-#include "model/path.h"
 
 namespace pando::cli {
 
@@ -60,7 +59,5 @@ std::vector<std::string> DifferencesOf(const Inventory& a, const Inventory& b) {
   }
   return differences;
 }
-
-bool IsSystemPath(std::string_view path) { return model::IsWithin(path, "/zookeeper"); }
 
 }  // namespace pando::cli

@@ -37,9 +37,6 @@ uint64_t DigestOf(const Inventory& inventory);
 // Returns the paths that are missing in one of the inventories or differ, in order.
 std::vector<std::string> DifferencesOf(const Inventory& a, const Inventory& b);
 
-// Returns true for /zookeeper and the nodes below it, which are not copied.
-bool IsSystemPath(std::string_view path);
-
 }  // namespace pando::cli
 
 #endif  // PANDO_CLIENTS_CLI_MIRROR_INVENTORY_H_

@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
+#include "cli/subtree/node.h"
 #include "model/path.h"
 
 namespace pando::cli {
@@ -14,15 +15,6 @@ namespace {
 // Limits for pending writes. Above them, the source gets no more questions.
 constexpr size_t kWritesMax = 4'096;
 constexpr uint64_t kWriteBytesMax = 16 << 20;
-
-// Clients without ADMIN permission see "ann:x" instead of "ann:HASH".
-bool IsMasked(const model::Acl& acl) {
-  return std::any_of(acl.begin(), acl.end(), [](const model::AclEntry& entry) {
-    const std::string& id = entry.identity.id;
-    return entry.identity.scheme == "digest" && id.size() > 2 &&
-           id.compare(id.size() - 2, 2, ":x") == 0;
-  });
-}
 
 }  // namespace
 
@@ -60,7 +52,7 @@ void Mirror::Lost() {
 }
 
 void Mirror::Changed(const std::string& path) {
-  if (closed_ || IsSystemPath(path) || !model::IsWithin(path, options_.top)) return;
+  if (closed_ || subtree::IsSystemPath(path) || !model::IsWithin(path, options_.top)) return;
   Schedule(entries_.try_emplace(path).first, kRead, /*urgent=*/true);
   if (path == options_.top) return;
   // A child that is gone before it is read has taken a sequence number all the same.
@@ -172,7 +164,7 @@ void Mirror::Put(EntryIterator at, Answer answer) {
                  Raised(unraised.acl_version, answer.counters.acl_version),
                  Raised(unraised.next_sequence, deletes)};
   entry.copy_state = CopyState::kCopied;
-  entry.masked = IsMasked(answer.acl);
+  entry.masked = subtree::HidesHashes(answer.acl);
   entry.extra = false;
   entry.stuck = false;
   entry.at_target = true;
@@ -222,7 +214,7 @@ void Mirror::TakeChildren(EntryIterator at, const Answer& answer) {
   at->second.listed = answer.children_changed;
   for (const std::string& name : answer.names) {
     std::string path = model::JoinPath(at->first, name);
-    if (IsSystemPath(path)) continue;
+    if (subtree::IsSystemPath(path)) continue;
     const EntryIterator child = entries_.try_emplace(std::move(path)).first;
     Entry& entry = child->second;
     if (entry.copy_state == CopyState::kCopied || entry.copy_state == CopyState::kEphemeral)

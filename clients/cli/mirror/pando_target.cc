@@ -11,6 +11,8 @@
 #include "cli/connection/walk.h"
 #include "cli/output/acl_text.h"
 #include "cli/output/output.h"
+#include "cli/subtree/node.h"
+#include "cli/subtree/reads.h"
 #include "model/limits.h"
 #include "model/path.h"
 
@@ -70,19 +72,6 @@ Counters ReachedBy(const Write& write, bool with_stat) {
   return reached;
 }
 
-absl::StatusOr<bool> ExistsInPando(Connection* connection, std::string_view path) {
-  v1::GetRequest get;
-  get.set_path(std::string(path));
-  get.set_without_data(true);
-  v1::GetResponse response;
-  const absl::Status status =
-      connection->Call(CallKind::kRead, &v1::TreeService::Stub::Get, get, &response);
-  const std::string& reason = connection->refusal().reason;
-  if (status.ok() || reason == "PERMISSION_DENIED") return true;
-  if (reason == "NO_NODE") return false;
-  return status;
-}
-
 }  // namespace
 
 void AppendOperations(const Write& write, bool with_stat, v1::TransactRequest* transact) {
@@ -139,7 +128,7 @@ std::string ObjectionTo(const Write& write) {
 }
 
 absl::StatusOr<Inventory> PandoInventory(Connection* connection, const std::string& path) {
-  const absl::StatusOr<bool> exists = ExistsInPando(connection, path);
+  const absl::StatusOr<bool> exists = NodeExists(connection, path);
   if (!exists.ok()) return exists.status();
   Inventory inventory;
   if (!*exists) return inventory;
@@ -147,7 +136,7 @@ absl::StatusOr<Inventory> PandoInventory(Connection* connection, const std::stri
   request.set_path(path);
   request.set_with_acl(true);
   PANDO_RETURN_IF_ERROR(Walk(connection, request, [&](const v1::WalkEntry& entry) {
-    if (entry.stat().ephemeral_owner() == 0 && !IsSystemPath(entry.path())) {
+    if (entry.stat().ephemeral_owner() == 0 && !subtree::IsSystemPath(entry.path())) {
       model::NodeBytes data = DataOf(entry);
       NormalizeRoot(entry.path(), &data);
       inventory.emplace_hint(inventory.end(), entry.path(),
@@ -162,7 +151,8 @@ PandoTarget::PandoTarget(Connection* connection, Options options)
     : connection_(*connection), options_(std::move(options)) {}
 
 absl::Status PandoTarget::Prepare() {
-  const absl::StatusOr<bool> exists = ExistsInPando(&connection_, model::ParentPath(options_.top));
+  const absl::StatusOr<bool> exists =
+      NodeExists(&connection_, std::string(model::ParentPath(options_.top)));
   if (!exists.ok()) return exists.status();
   top_lacks_parent_ = !*exists;
   if (!options_.dry_run) return absl::OkStatus();

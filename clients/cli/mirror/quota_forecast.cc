@@ -6,19 +6,18 @@
 #include "absl/strings/str_cat.h"
 #include "base/status.h"
 #include "cli/connection/walk.h"
+#include "cli/subtree/quotas.h"
 #include "model/path.h"
-#include "model/zookeeper.h"
-#include "quota/nodes.h"
 
 namespace pando::cli {
 namespace {
 
 // A subtree that is missing or unreadable counts as empty.
-absl::Status WalkIfThere(Connection* connection, const std::string& path, bool with_data,
+absl::Status WalkIfThere(Connection* connection, const std::string& path,
                          const std::function<void(const v1::WalkEntry&)>& take) {
   v1::WalkRequest request;
   request.set_path(path);
-  request.set_without_data(!with_data);
+  request.set_without_data(true);
   absl::Status walked = Walk(connection, request, [&](const v1::WalkEntry& entry) {
     take(entry);
     return absl::OkStatus();
@@ -35,19 +34,16 @@ bool Exceeds(int64_t used, int64_t more, std::optional<int64_t> limit) {
 
 absl::StatusOr<QuotaForecast> QuotaForecast::Read(Connection* connection, const std::string& top) {
   QuotaForecast forecast;
-  const auto take_limits = [&](const v1::WalkEntry& entry) {
-    const std::string path(quota::ParseLimitsPath(entry.path()));
-    if (path.empty() || !(model::IsWithin(path, top) || model::IsWithin(top, path))) return;
-    forecast.quotas_.push_back({path, quota::ParseLimits(entry.data()), {}});
-  };
-  PANDO_RETURN_IF_ERROR(
-      WalkIfThere(connection, model::kQuotaPath, /*with_data=*/true, take_limits));
-  for (Quota& quota : forecast.quotas_) {
+  const auto quotas = subtree::ReadQuotas(connection, top);
+  if (connection->refusal().reason == "PERMISSION_DENIED") return forecast;
+  if (!quotas.ok()) return quotas.status();
+  for (const subtree::Quota& found : *quotas) {
+    Quota& quota = forecast.quotas_.emplace_back(Quota{found.path, found.limits, {}});
     const auto count = [&](const v1::WalkEntry& entry) {
       quota.usage += {1, entry.stat().data_length()};
       forecast.bytes_[entry.path()] = entry.stat().data_length();
     };
-    PANDO_RETURN_IF_ERROR(WalkIfThere(connection, quota.path, /*with_data=*/false, count));
+    PANDO_RETURN_IF_ERROR(WalkIfThere(connection, quota.path, count));
   }
   return forecast;
 }

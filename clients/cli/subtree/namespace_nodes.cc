@@ -2,6 +2,7 @@
 
 #include "base/status.h"
 #include "cli/subtree/batches.h"
+#include "cli/subtree/reads.h"
 #include "model/path.h"
 #include "model/zookeeper.h"
 
@@ -43,13 +44,9 @@ absl::Status DeletePage(Connection* connection, const std::string& top,
 
 absl::Status DeleteQuotasOf(Connection* connection, const std::string& top) {
   // Asked first, because a delete would be refused by the parent's ACL even if there are none.
-  v1::GetRequest quotas;
-  quotas.set_path(model::kQuotaPath + top);
-  v1::GetResponse found;
-  absl::Status read =
-      connection->Call(CallKind::kRead, &v1::TreeService::Stub::Get, quotas, &found);
-  if (read.ok()) return DeleteIfPresent(connection, quotas.path());
-  return connection->refusal().reason == "NO_NODE" ? absl::OkStatus() : read;
+  const std::string path = model::kQuotaPath + top;
+  const auto quotas = GetIfThere(connection, path);
+  return quotas.ok() && *quotas ? DeleteIfPresent(connection, path) : quotas.status();
 }
 
 }  // namespace

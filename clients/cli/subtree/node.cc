@@ -10,6 +10,7 @@
 #include "acl/scheme.h"
 #include "base/check.h"
 #include "base/quantity.h"
+#include "model/path.h"
 
 namespace pando::cli::subtree {
 namespace {
@@ -76,6 +77,8 @@ std::string AbsolutePath(std::string_view top, std::string_view relative) {
   std::string path(top == "/" && !relative.empty() ? "" : top);
   return path.append(relative);
 }
+
+bool IsSystemPath(std::string_view path) { return model::IsWithin(path, "/zookeeper"); }
 
 bool IsBelow(std::string_view path, std::string_view ancestor) {
   return path.size() > ancestor.size() && path[ancestor.size()] == '/' &&

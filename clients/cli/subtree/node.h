@@ -42,6 +42,8 @@ Node DecodeNode(std::string path, base::Reader* reader);
 // "/a/b" within "/a" -> "/b". REQUIRES: `path` is within `top`.
 std::string RelativePath(std::string_view top, std::string_view path);
 std::string AbsolutePath(std::string_view top, std::string_view relative);
+// Returns true for /zookeeper and the nodes below it, which are not copied.
+bool IsSystemPath(std::string_view path);
 // For relative paths. No path is below itself.
 bool IsBelow(std::string_view path, std::string_view ancestor);
 bool IsChild(std::string_view path, std::string_view parent);

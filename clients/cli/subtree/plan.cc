@@ -8,9 +8,9 @@
 #include "acl/permission.h"
 #include "acl/scheme.h"
 #include "base/status.h"
-#include "cli/mirror/inventory.h"
 #include "cli/output/acl_text.h"
 #include "cli/output/progress.h"
+#include "cli/subtree/node.h"
 #include "model/path.h"
 
 namespace pando::cli::subtree {

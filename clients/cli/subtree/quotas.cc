@@ -10,8 +10,9 @@
 #include "absl/strings/strip.h"
 #include "base/status.h"
 #include "cli/connection/walk.h"
-#include "cli/mirror/inventory.h"
+#include "cli/subtree/node.h"
 #include "cli/subtree/path_order.h"
+#include "cli/subtree/reads.h"
 #include "model/path.h"
 #include "model/zookeeper.h"
 #include "quota/nodes.h"
@@ -48,22 +49,6 @@ absl::Status CheckMayHaveQuota(const std::string& path) {
       "/ and /zookeeper cannot have a quota; pandod's --max-tree-bytes limits the whole tree");
 }
 
-// nullopt: there is no such node.
-absl::StatusOr<std::optional<v1::GetResponse>> GetIfThere(Connection* connection,
-                                                          const std::string& path) {
-  v1::GetRequest request;
-  request.set_path(path);
-  std::optional<v1::GetResponse> response(std::in_place);
-  absl::Status read =
-      connection->Call(CallKind::kRead, &v1::TreeService::Stub::Get, request, &*response);
-  if (connection->refusal().reason == "NO_NODE") {
-    response.reset();
-  } else if (!read.ok()) {
-    return read;
-  }
-  return response;
-}
-
 v1::CreateRequest* AppendCreate(const std::string& path, const std::string& data,
                                 v1::TransactRequest* transact) {
   v1::CreateRequest* create = transact->add_then_operations()->mutable_create();
@@ -78,9 +63,9 @@ absl::Status AppendNewQuota(Connection* connection, const std::string& path,
                             const QuotaChange& change, v1::TransactRequest* transact) {
   // They are missing until the first ZooKeeper client connects.
   for (const char* system : {model::kZooKeeperPath, model::kQuotaPath}) {
-    const auto there = GetIfThere(connection, system);
-    if (!there.ok() && connection->refusal().reason != "PERMISSION_DENIED") return there.status();
-    if (there.ok() && !*there) AppendCreate(system, "", transact);
+    const auto there = NodeExists(connection, system);
+    if (!there.ok()) return there.status();
+    if (!*there) AppendCreate(system, "", transact);
   }
   AppendCreate(quota::StatsPath(path), quota::FormatUsage({}), transact);
   AppendCreate(quota::LimitsPath(path), ChangedLimits("", change), transact)
@@ -138,9 +123,9 @@ absl::StatusOr<std::vector<Quota>> ReadQuotas(Connection* connection, const std:
 absl::Status SetQuota(Connection* connection, const std::string& path, const QuotaChange& change) {
   PANDO_RETURN_IF_ERROR(CheckMayHaveQuota(path));
   // The servers would accept a misspelt path. ADMIN does not imply READ.
-  const auto node = GetIfThere(connection, path);
-  if (!node.ok() && connection->refusal().reason != "PERMISSION_DENIED") return node.status();
-  if (node.ok() && !*node) {
+  const auto node = NodeExists(connection, path);
+  if (!node.ok()) return node.status();
+  if (!*node) {
     return absl::FailedPreconditionError(absl::StrCat("there is no node ", path, " (NO_NODE)"));
   }
   const auto before = GetIfThere(connection, quota::LimitsPath(path));

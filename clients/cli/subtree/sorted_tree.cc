@@ -10,14 +10,14 @@
 #include "base/status.h"
 #include "cli/connection/walk.h"
 #include "cli/files/files.h"
-#include "cli/mirror/inventory.h"
 #include "cli/output/acl_text.h"
 #include "cli/output/output.h"
 #include "cli/output/progress.h"
 #include "cli/subtree/counters.h"
 #include "cli/subtree/dump_parser.h"
+#include "cli/subtree/node.h"
 #include "cli/subtree/path_order.h"
-#include "model/limits.h"
+#include "cli/subtree/reads.h"
 
 namespace pando::cli::subtree {
 namespace {
@@ -124,25 +124,16 @@ class GapFinder {
     return NameChildren(parent.path);
   }
 
-  // A list names all children, but has no Stat for the unreadable ones.
   absl::Status NameChildren(const std::string& parent) {
-    v1::ListRequest request;
-    request.set_path(AbsolutePath(tree_.top, parent));
-    request.set_page_size(model::kListPageMax);
-    request.set_with_stat(true);
-    while (options_.with_unreadable || tree_.unreadable_example.empty()) {
-      v1::ListResponse response;
-      absl::Status listed =
-          connection_->Call(CallKind::kRead, &v1::TreeService::Stub::List, request, &response);
-      // If it is refused, the parent has changed since the walk.
-      if (!listed.ok() && connection_->refusal().reason.empty()) return listed;
-      for (const v1::ListEntry& child : response.entries()) {
-        if (!child.has_stat()) PANDO_RETURN_IF_ERROR(Found(parent + "/" + child.name()));
-      }
-      if (response.next_page_token().empty()) break;
-      request.set_page_token(response.next_page_token());
-    }
-    return absl::OkStatus();
+    if (!options_.with_unreadable && !tree_.unreadable_example.empty()) return absl::OkStatus();
+    absl::Status added;
+    const absl::Status listed = ForEachUnreadableChild(
+        connection_, AbsolutePath(tree_.top, parent), [&](const std::string& name) {
+          added = Found(parent + "/" + name);
+          return added.ok() && options_.with_unreadable;
+        });
+    // If the list is refused, the parent has changed since the walk.
+    return listed.ok() || !connection_->refusal().reason.empty() ? added : listed;
   }
 
   absl::Status Found(const std::string& path) {

@@ -10,43 +10,18 @@
 #include "cli/output/acl_text.h"
 #include "cli/output/progress.h"
 #include "cli/subtree/path_order.h"
-#include "model/limits.h"
+#include "cli/subtree/reads.h"
 #include "model/path.h"
 
 namespace pando::cli {
-namespace {
-
-using Stub = v1::TreeService::Stub;
-
-// A walk leaves out the nodes that the client may not read, but a list of their parent names them.
-absl::Status AddUnreadableChildren(Connection* connection, const std::string& parent,
-                                   std::vector<SurveyedNode>* nodes) {
-  v1::ListRequest request;
-  request.set_path(parent);
-  request.set_page_size(model::kListPageMax);
-  request.set_with_stat(true);
-  do {
-    v1::ListResponse response;
-    absl::Status listed = connection->Call(CallKind::kRead, &Stub::List, request, &response);
-    if (connection->refusal().reason == "NO_NODE") break;
-    if (!listed.ok()) return listed;
-    for (const v1::ListEntry& child : response.entries()) {
-      if (child.has_stat()) continue;
-      nodes->push_back({.path = model::JoinPath(parent, child.name()), .readable = false});
-    }
-    request.set_page_token(response.next_page_token());
-  } while (!request.page_token().empty());
-  return absl::OkStatus();
-}
-
-}  // namespace
 
 absl::StatusOr<std::vector<SurveyedNode>> SurveyDescendants(Connection* connection,
                                                             const std::string& top,
                                                             const SurveyFilter& filter) {
   // The server may lag behind the one that refused the whole subtree.
   v1::SyncResponse synced;
-  PANDO_RETURN_IF_ERROR(connection->Call(CallKind::kRead, &Stub::Sync, v1::SyncRequest(), &synced));
+  PANDO_RETURN_IF_ERROR(
+      connection->Call(CallKind::kRead, &v1::TreeService::Stub::Sync, v1::SyncRequest(), &synced));
 
   std::vector<SurveyedNode> nodes;
   std::map<std::string, int64_t, std::less<>> unseen_children;  // by parent
@@ -71,7 +46,12 @@ absl::StatusOr<std::vector<SurveyedNode>> SurveyDescendants(Connection* connecti
   PANDO_RETURN_IF_ERROR(Walk(connection, request, take));
 
   for (const auto& parent : unseen_children) {
-    PANDO_RETURN_IF_ERROR(AddUnreadableChildren(connection, parent.first, &nodes));
+    absl::Status listed =
+        ForEachUnreadableChild(connection, parent.first, [&](const std::string& name) {
+          nodes.push_back({.path = model::JoinPath(parent.first, name), .readable = false});
+          return true;
+        });
+    if (!listed.ok() && connection->refusal().reason != "NO_NODE") return listed;
   }
   std::sort(nodes.begin(), nodes.end(), [](const SurveyedNode& a, const SurveyedNode& b) {
     return PathBefore(a.path, b.path);
@@ -81,8 +61,8 @@ absl::StatusOr<std::vector<SurveyedNode>> SurveyDescendants(Connection* connecti
 
 absl::StatusOr<Caller> FetchCaller(Connection* connection) {
   v1::WhoAmIResponse response;
-  PANDO_RETURN_IF_ERROR(
-      connection->Call(CallKind::kRead, &Stub::WhoAmI, v1::WhoAmIRequest(), &response));
+  PANDO_RETURN_IF_ERROR(connection->Call(CallKind::kRead, &v1::TreeService::Stub::WhoAmI,
+                                         v1::WhoAmIRequest(), &response));
   Caller caller{.administrator = response.administrator()};
   for (const v1::Identity& identity : response.identities()) {
     caller.identities.push_back(ToModel(identity));

@@ -1,6 +1,6 @@
 // SkippedPaths: the paths that an import or export has skipped, with the reasons.
-#ifndef PANDO_CLIENTS_CLI_FILES_SKIPPED_H_
-#define PANDO_CLIENTS_CLI_FILES_SKIPPED_H_
+#ifndef PANDO_CLIENTS_CLI_TRANSFER_SKIPPED_H_
+#define PANDO_CLIENTS_CLI_TRANSFER_SKIPPED_H_
 
 #include <string>
 #include <string_view>
@@ -33,4 +33,4 @@ class SkippedPaths {
 
 }  // namespace pando::cli
 
-#endif  // PANDO_CLIENTS_CLI_FILES_SKIPPED_H_
+#endif  // PANDO_CLIENTS_CLI_TRANSFER_SKIPPED_H_

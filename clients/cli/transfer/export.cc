@@ -1,4 +1,4 @@
-#include "cli/files/export.h"
+#include "cli/transfer/export.h"
 
 #include <sys/stat.h>
 

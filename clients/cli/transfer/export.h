@@ -4,16 +4,16 @@
 // existing files, and leaves other files alone. Skipped and reported: the data of a node that
 // becomes a folder, nodes that the client may not read (if nodes below them are readable, they
 // become folders), and names that the local file system refuses.
-#ifndef PANDO_CLIENTS_CLI_FILES_EXPORT_H_
-#define PANDO_CLIENTS_CLI_FILES_EXPORT_H_
+#ifndef PANDO_CLIENTS_CLI_TRANSFER_EXPORT_H_
+#define PANDO_CLIENTS_CLI_TRANSFER_EXPORT_H_
 
 #include <string>
 
 #include "absl/status/statusor.h"
 #include "cli/connection/connection.h"
-#include "cli/files/import.h"
-#include "cli/files/skipped.h"
 #include "cli/output/progress.h"
+#include "cli/transfer/import.h"
+#include "cli/transfer/skipped.h"
 
 namespace pando::cli {
 
@@ -23,4 +23,4 @@ absl::StatusOr<TransferSummary> ExportSubtree(Connection* connection, const std:
 
 }  // namespace pando::cli
 
-#endif  // PANDO_CLIENTS_CLI_FILES_EXPORT_H_
+#endif  // PANDO_CLIENTS_CLI_TRANSFER_EXPORT_H_

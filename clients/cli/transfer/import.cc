@@ -1,4 +1,4 @@
-#include "cli/files/import.h"
+#include "cli/transfer/import.h"
 
 #include <deque>
 #include <optional>

@@ -4,8 +4,8 @@
 // Existing nodes are overwritten, and other nodes are left alone, so an interrupted import can be
 // run again. Skipped and reported: symlinks, special files, unreadable files, names that are not
 // valid in a path, and files that are too large for a node.
-#ifndef PANDO_CLIENTS_CLI_FILES_IMPORT_H_
-#define PANDO_CLIENTS_CLI_FILES_IMPORT_H_
+#ifndef PANDO_CLIENTS_CLI_TRANSFER_IMPORT_H_
+#define PANDO_CLIENTS_CLI_TRANSFER_IMPORT_H_
 
 #include <cstdint>
 #include <string>
@@ -14,8 +14,8 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "cli/connection/connection.h"
-#include "cli/files/skipped.h"
 #include "cli/output/progress.h"
+#include "cli/transfer/skipped.h"
 
 namespace pando::cli {
 
@@ -45,4 +45,4 @@ absl::StatusOr<TransferSummary> ImportEntries(Connection* connection,
 
 }  // namespace pando::cli
 
-#endif  // PANDO_CLIENTS_CLI_FILES_IMPORT_H_
+#endif  // PANDO_CLIENTS_CLI_TRANSFER_IMPORT_H_

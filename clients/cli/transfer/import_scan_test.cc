@@ -8,7 +8,7 @@
 #include <fstream>
 #include <string>
 
-#include "cli/files/import.h"
+#include "cli/transfer/import.h"
 
 namespace pando::cli {
 namespace {

@@ -1,4 +1,4 @@
-#include "cli/files/skipped.h"
+#include "cli/transfer/skipped.h"
 
 #include <gtest/gtest.h>
 

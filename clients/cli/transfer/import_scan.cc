@@ -5,8 +5,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/status.h"
-#include "cli/files/import.h"
 #include "cli/output/output.h"
+#include "cli/transfer/import.h"
 #include "model/path.h"
 
 namespace pando::cli {
