@@ -6,7 +6,7 @@ use tokio::sync::{mpsc, oneshot};
 use tokio::task::JoinHandle;
 use tokio::time::timeout;
 
-use crate::successors::Succession;
+use crate::succession::Succession;
 use crate::v1::GetRequest;
 use crate::{watch_subtree, CachedNode, Change, Error, Reason, Result, Session, Snapshot};
 

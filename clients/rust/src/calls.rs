@@ -8,7 +8,7 @@ use tokio::time::{sleep, timeout, Instant};
 
 use crate::acl::apply_default;
 use crate::backlog::Answer;
-use crate::link::tree;
+use crate::connection::tree;
 use crate::v1::pipeline_operation::Operation;
 use crate::v1::pipeline_result::Result as Answered;
 use crate::v1::{self, Consistency, RequestHeader};
@@ -109,7 +109,8 @@ impl Session {
         if request.targets.iter().any(|target| target.once) {
             return Err(Error::invalid("once is not supported: drop the watch instead"));
         }
-        let started = self.life().watches.add(request, self.life().header().min_revision);
+        let started =
+            Watch::start(&self.life().watches, request, self.life().header().min_revision);
         timeout(self.timeout, started).await.unwrap_or_else(|_| Err(Error::timeout(None)))
     }
 

@@ -9,8 +9,8 @@ use tokio::select;
 use tokio::sync::broadcast::{self, error::RecvError};
 
 use crate::claim::Service;
-use crate::link::next;
-use crate::successors::Succession;
+use crate::connection::next;
+use crate::succession::Succession;
 use crate::v1::election_service_client::ElectionServiceClient;
 use crate::v1::{ElectionLeader, LeaderRequest, ObserveRequest, ObserveResponse, RequestHeader};
 use crate::{Acquire, Error, Lock, Reason, Result, Session};

@@ -1,30 +1,34 @@
 //! The state of a session: connecting, attached to one server at a time, lost.
 
-use std::collections::{HashMap, HashSet};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use tokio::select;
 use tokio::sync::{mpsc, watch, Notify};
-use tokio::time::{sleep, sleep_until, timeout, Instant};
+use tokio::time::{sleep_until, Instant};
 use tonic::metadata::MetadataValue;
 use tonic::transport::Channel;
 use tonic::Request;
 
 use crate::backlog::Backlog;
-use crate::link::{Connection, Link, Signer};
-use crate::session::Event;
+use crate::connection::{Connection, Signer};
 use crate::v1;
-use crate::v1::namespace_service_client::NamespaceServiceClient;
 use crate::v1::session_service_client::SessionServiceClient;
 use crate::watches::Watches;
 use crate::{Error, Options, Reason, Result};
 
-/// Backoff after a round in which no endpoint was usable.
-const PAUSE_MIN: Duration = Duration::from_millis(20);
-const PAUSE_MAX: Duration = Duration::from_millis(500);
-/// A link that lasted at least this long resets the backoff.
-const LINK_GOOD: Duration = Duration::from_secs(1);
+/// A change of a session's state.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Event {
+    /// The session has been opened. Happens once, before all other events.
+    Connected,
+    /// The connection is broken, and calls wait for a new one. Pause work that a lock protects.
+    Suspended,
+    /// The session continues, on the same server or another one.
+    Reconnected,
+    /// The session has ended, and with it its ephemeral nodes. No event follows.
+    Lost,
+}
 
 /// What the session's links and its callers share.
 struct Standing {
@@ -81,90 +85,7 @@ impl Life {
         })
     }
 
-    /// Connects the session and keeps it connected until it ends.
-    pub async fn run(self: Arc<Self>) {
-        let mut search = Search::new(self.options.addresses().map(String::from).collect());
-        let end = select! {
-            error = self.live(&mut search) => Some(error),
-            () = self.unheard() => None,
-            () = self.closing.notified() => Some(Error::closed()),
-        };
-        let connected = self.event().is_some();
-        self.finish(match end {
-            Some(error) if error.reason == Reason::Closed || !connected => error,
-            Some(error) => Error::lost(error.to_string()),
-            None if connected => {
-                let within = self.timeout();
-                Error::lost(format!("no server confirmed the session within {within:?}: {search}"))
-            }
-            None => {
-                let within = self.options.connect_timeout;
-                Error::no_server(format!("no session within {within:?}: {search}"))
-            }
-        });
-    }
-
-    /// Keeps the session connected. Returns the first error that another server would return, too.
-    async fn live(&self, search: &mut Search) -> Error {
-        loop {
-            let error = match self.attach(search).await {
-                Ok(link) => {
-                    let began = Instant::now();
-                    self.backlog.rewind();
-                    self.turn(Some(link.channel.clone()));
-                    let error = link.serve().await;
-                    self.turn(None);
-                    if began.elapsed() > LINK_GOOD {
-                        search.rest();
-                    }
-                    if !error.is_final() {
-                        self.emit(Event::Suspended);
-                    }
-                    error
-                }
-                Err(error) => error,
-            };
-            if error.is_final() || self.id() == 0 && search.too_old.len() == search.endpoints.len()
-            {
-                return error;
-            }
-            search.leave(error).await;
-        }
-    }
-
-    async fn attach(&self, search: &mut Search) -> Result<Link<'_>> {
-        let patience = self.options.attempt_timeout;
-        timeout(patience, async {
-            let channel = self.options.transport(search.endpoint())?.connect().await?;
-            if self.options.root().is_some() && !self.knows_roots(channel.clone()).await? {
-                search.too_old.insert(search.at);
-                return Err(Error::outdated("the root"));
-            }
-            if self.id() == 0 {
-                self.open(Connection::new(channel.clone(), self.signer())).await?;
-            }
-            let sent = Instant::now();
-            let link = Link::attach(self, channel).await?;
-            self.renew(sent + self.timeout());
-            Ok(link)
-        })
-        .await
-        .unwrap_or_else(|_| {
-            let message = format!("took the connection, and did not answer within {patience:?}");
-            Err(Error::no_server(message))
-        })
-    }
-
-    /// Returns false for an older server, which would ignore the root.
-    async fn knows_roots(&self, channel: Channel) -> Result<bool> {
-        let mut client = NamespaceServiceClient::new(Connection::new(channel, self.signer()));
-        match client.get_root(v1::GetRootRequest::default()).await.map_err(Error::from) {
-            Err(error) if error.reason == Reason::Unimplemented => Ok(false),
-            answer => answer.map(|_| true),
-        }
-    }
-
-    async fn open(&self, connection: Connection) -> Result<()> {
+    pub async fn open(&self, connection: Connection) -> Result<()> {
         let timeout_ms = i64::try_from(self.options.session_timeout.as_millis())
             .map_err(|_| Error::invalid("session_timeout"))?;
         let mut request = Request::new(v1::OpenRequest { header: Some(self.header()), timeout_ms });
@@ -182,7 +103,7 @@ impl Life {
     }
 
     /// Returns when no server has confirmed the session in time.
-    async fn unheard(&self) {
+    pub async fn unheard(&self) {
         let mut lease = self.lease.subscribe();
         loop {
             let until = *lease.borrow_and_update();
@@ -193,7 +114,7 @@ impl Life {
         }
     }
 
-    fn turn(&self, channel: Option<Channel>) {
+    pub fn turn(&self, channel: Option<Channel>) {
         let found = channel.is_some();
         self.standing.lock().unwrap().channel = channel;
         if found {
@@ -203,13 +124,13 @@ impl Life {
         self.turned.send_replace(());
     }
 
-    fn emit(&self, event: Event) {
+    pub fn emit(&self, event: Event) {
         let mut standing = self.standing.lock().unwrap();
         standing.event = Some(event);
         standing.feeds.retain(|feed| feed.send(event).is_ok());
     }
 
-    fn finish(&self, end: Error) {
+    pub fn finish(&self, end: Error) {
         if self.event().is_some() && end.reason != Reason::Closed {
             self.emit(Event::Lost);
         }
@@ -316,63 +237,6 @@ impl Life {
 
     pub fn signer(&self) -> Signer {
         self.standing.lock().unwrap().signer.clone()
-    }
-}
-
-/// Tries the endpoints in turn, and remembers what was wrong with each.
-struct Search {
-    endpoints: Vec<String>,
-    at: usize,
-    tried: usize,
-    pause: Duration,
-    failures: HashMap<String, Error>,
-    /// The indexes of the endpoints that know no roots.
-    too_old: HashSet<usize>,
-}
-
-impl Search {
-    fn new(endpoints: Vec<String>) -> Self {
-        let (failures, too_old) = Default::default();
-        Self { endpoints, at: 0, tried: 0, pause: PAUSE_MIN, failures, too_old }
-    }
-
-    fn endpoint(&self) -> &str {
-        &self.endpoints[self.at]
-    }
-
-    /// Forgets the failures, and resets the backoff.
-    fn rest(&mut self) {
-        self.tried = 0;
-        self.pause = PAUSE_MIN;
-        self.failures.clear();
-    }
-
-    /// Moves to the next endpoint. Pauses after a round without a usable one.
-    async fn leave(&mut self, error: Error) {
-        self.failures.insert(self.endpoint().to_owned(), error);
-        self.at = (self.at + 1) % self.endpoints.len();
-        self.tried += 1;
-        if self.tried.is_multiple_of(self.endpoints.len()) {
-            sleep(self.pause).await;
-            self.pause = PAUSE_MAX.min(2 * self.pause);
-        }
-    }
-}
-
-impl std::fmt::Display for Search {
-    fn fmt(&self, to: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        let failed = |endpoint: &String| match self.failures.get(endpoint) {
-            Some(error) if error.reason == Reason::NoServer => {
-                Some(format!("{endpoint}: {}", error.message))
-            }
-            Some(error) => Some(format!("{endpoint}: {error}")),
-            None if endpoint == self.endpoint() => {
-                Some(format!("{endpoint}: has not answered yet"))
-            }
-            None => None,
-        };
-        let why: Vec<_> = self.endpoints.iter().filter_map(failed).collect();
-        to.write_str(&why.join("; "))
     }
 }
 

@@ -1,30 +1,22 @@
 //! The connection to the server that a session is attached to: a Pipeline, a KeepAlive and a
 //! WatchMany stream. It ends when the first of them fails. The session then tries the next server.
 
-use std::collections::HashMap;
 use std::future::pending;
-use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use tokio::select;
-use tokio::sync::{mpsc, OwnedSemaphorePermit, Semaphore, TryAcquireError};
+use tokio::sync::mpsc;
 use tokio::time::{sleep, timeout, Instant};
 use tokio_stream::wrappers::ReceiverStream;
-use tonic::metadata::{Ascii, Binary, MetadataValue};
-use tonic::service::interceptor::InterceptedService;
-use tonic::service::Interceptor;
 use tonic::transport::Channel;
-use tonic::{Code, GrpcMethod, Request, Status, Streaming};
-use tonic_types::{ErrorDetails, StatusExt};
+use tonic::Streaming;
 
+use crate::connection::{next, tree, Connection};
 use crate::life::Life;
 use crate::v1::session_service_client::SessionServiceClient;
-use crate::v1::tree_service_client::TreeServiceClient;
 use crate::v1::{self, Consistency, SessionState};
 use crate::{Error, Reason, Result};
 
-/// More than any message of the API, which have at most 4 MiB.
-const MESSAGE_BYTES_MAX: usize = 8 << 20;
 /// KeepAlives per session timeout. A server that does not answer one within a sixth of the timeout
 /// is abandoned, which leaves half of the timeout to find another.
 const BEATS_PER_TIMEOUT: u32 = 3;
@@ -34,116 +26,6 @@ const PATIENCE_PER_TIMEOUT: u32 = 6;
 const NO_LEADER_PAUSE: Duration = Duration::from_millis(200);
 const NO_LEADER_MAX: Duration = Duration::from_secs(1);
 const REOPEN_PAUSE: Duration = Duration::from_millis(20);
-/// Calls of a session that can wait for locks and elections. A server accepts 1,000 streams per
-/// connection. Without a limit, these calls could use all of them, and an Unlock that they wait for
-/// would have none.
-const WAITING_CALLS_MAX: usize = 500;
-
-/// A connection to the session's server, for the stubs of any service. It adds the session's
-/// credentials to each request.
-pub type Connection = InterceptedService<Channel, Signer>;
-
-/// Adds the session's credentials and root, and the deadline of the call, to each request. Refuses
-/// a Lock or Campaign if too many calls of the session wait already.
-#[derive(Clone)]
-pub struct Signer {
-    identities: Vec<MetadataValue<Ascii>>,
-    binary_identities: Vec<MetadataValue<Binary>>,
-    root: Option<MetadataValue<Binary>>,
-    token: Option<MetadataValue<Binary>>,
-    deadline: Option<Instant>,
-    /// Shared by all calls of the session.
-    permits: Arc<Semaphore>,
-    /// Set by the first Lock or Campaign of a call, and kept until the call has ended.
-    permit: Arc<OnceLock<std::result::Result<OwnedSemaphorePermit, TryAcquireError>>>,
-}
-
-impl Signer {
-    pub(crate) fn new(identities: &[String], root: Option<&str>) -> Result<Self> {
-        // gRPC's text metadata is ASCII, and does not end with a blank.
-        let (text, binary): (Vec<_>, Vec<_>) =
-            identities.iter().partition(|one| one.is_ascii() && !one.ends_with(' '));
-        let parse = |one: &&String| {
-            one.parse().map_err(|error| Error::invalid(format!("identity: {error}")))
-        };
-        Ok(Self {
-            identities: text.iter().map(parse).collect::<Result<_>>()?,
-            binary_identities: binary
-                .iter()
-                .map(|one| MetadataValue::from_bytes(one.as_bytes()))
-                .collect(),
-            root: root.map(|root| MetadataValue::from_bytes(root.as_bytes())),
-            token: None,
-            deadline: None,
-            permits: Arc::new(Semaphore::new(WAITING_CALLS_MAX)),
-            permit: Arc::default(),
-        })
-    }
-
-    pub(crate) fn with_token(self, token: &[u8]) -> Self {
-        Self { token: Some(MetadataValue::from_bytes(token)), ..self }
-    }
-
-    /// Returns a signer for all attempts of one call.
-    pub(crate) fn for_call(self, deadline: Option<Instant>) -> Self {
-        Self { deadline, permit: Arc::default(), ..self }
-    }
-
-    /// Counts a long call of another kind among those that wait, while the permit exists.
-    pub(crate) fn waiting_permit(&self) -> Result<OwnedSemaphorePermit> {
-        self.permits.clone().try_acquire_owned().map_err(|_| too_many_waiting().into())
-    }
-
-    /// Reports whether the call was refused because too many others wait.
-    pub(crate) fn has_refused(&self) -> bool {
-        matches!(self.permit.get(), Some(Err(_)))
-    }
-}
-
-impl Interceptor for Signer {
-    fn call(&mut self, mut request: Request<()>) -> std::result::Result<Request<()>, Status> {
-        let method = request.extensions().get::<GrpcMethod>().map(GrpcMethod::method);
-        if matches!(method, Some("Lock" | "Campaign")) {
-            let permit = self.permit.get_or_init(|| self.permits.clone().try_acquire_owned());
-            if permit.is_err() {
-                return Err(too_many_waiting());
-            }
-        }
-        let metadata = request.metadata_mut();
-        for identity in &self.identities {
-            metadata.append("pando-auth", identity.clone());
-        }
-        for identity in &self.binary_identities {
-            metadata.append_bin("pando-auth-bin", identity.clone());
-        }
-        if let Some(root) = &self.root {
-            metadata.insert_bin("pando-root-bin", root.clone());
-        }
-        if let Some(token) = &self.token {
-            metadata.insert_bin("pando-session-token-bin", token.clone());
-        }
-        if let Some(deadline) = self.deadline {
-            request.set_timeout(deadline.saturating_duration_since(Instant::now()));
-        }
-        Ok(request)
-    }
-}
-
-fn too_many_waiting() -> Status {
-    let message = format!("{WAITING_CALLS_MAX} calls of this session wait for locks or elections");
-    let metadata = HashMap::from([("retriable".into(), "true".into())]);
-    let details = ErrorDetails::with_error_info(Reason::Overloaded.name(), "pando", metadata);
-    Status::with_error_details(Code::ResourceExhausted, message, details)
-}
-
-pub(crate) fn tree(connection: &Connection) -> TreeServiceClient<Connection> {
-    TreeServiceClient::new(connection.clone()).max_decoding_message_size(MESSAGE_BYTES_MAX)
-}
-
-/// Returns the next message of a stream. Servers end streams without an error only to shut down.
-pub(crate) async fn next<M>(stream: &mut Streaming<M>) -> Result<M> {
-    stream.message().await?.ok_or_else(|| Error::no_server("the server is going away"))
-}
 
 pub(crate) struct Link<'a> {
     life: &'a Life,
@@ -308,26 +190,5 @@ async fn read_watches(
         let response = next(&mut stream).await?;
         life.heard(response.header);
         life.watches.take(response);
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use std::time::Duration;
-
-    use tokio::time::Instant;
-    use tonic::service::Interceptor;
-    use tonic::Request;
-
-    use super::Signer;
-
-    /// Without the deadline, a server would keep the session in a lock's queue after the call has
-    /// timed out.
-    #[test]
-    fn requests_include_the_deadline() {
-        let deadline = Instant::now() + Duration::from_secs(3600);
-        let mut signer = Signer::new(&[], None).unwrap().for_call(Some(deadline));
-        let request = signer.call(Request::new(())).unwrap();
-        assert!(request.metadata().contains_key("grpc-timeout"));
     }
 }

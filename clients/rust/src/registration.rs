@@ -6,7 +6,7 @@ use tokio::sync::{oneshot, watch, Mutex};
 use tokio::time::{sleep, timeout};
 
 use crate::calls::{ENDLESS, REFUSED_PAUSE};
-use crate::successors::Succession;
+use crate::succession::Succession;
 use crate::transaction::equals;
 use crate::v1::transact_operation::Operation;
 use crate::v1::{

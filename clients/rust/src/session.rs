@@ -4,25 +4,12 @@ use std::time::Duration;
 use tokio::sync::mpsc;
 use tokio::time::timeout;
 
-use crate::life::Life;
-use crate::successors::Successors;
+use crate::life::{Event, Life};
+use crate::successors::Held;
 use crate::v1::session_service_client::SessionServiceClient;
 use crate::{v1, Connection, Options, Result};
 
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(1);
-
-/// A change of a session's state.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Event {
-    /// The session has been opened. Happens once, before all other events.
-    Connected,
-    /// The connection is broken, and calls wait for a new one. Pause work that a lock protects.
-    Suspended,
-    /// The session continues, on the same server or another one.
-    Reconnected,
-    /// The session has ended, and with it its ephemeral nodes. No event follows.
-    Lost,
-}
 
 /// A session with an ensemble. It uses one server at a time. Clones refer to the same session.
 ///
@@ -36,18 +23,6 @@ pub struct Session {
     pub(crate) held: Arc<Held>,
     pub(crate) timeout: Duration,
     pub(crate) default_acl: Arc<[v1::AclEntry]>,
-}
-
-/// Disconnects the session when the last clone is dropped.
-pub(crate) struct Held {
-    pub life: Arc<Life>,
-    pub successors: Successors,
-}
-
-impl Drop for Held {
-    fn drop(&mut self) {
-        self.life.closing.notify_one();
-    }
 }
 
 impl Session {
@@ -102,11 +77,9 @@ impl Session {
     }
 
     /// Returns a session that is still looking for a server.
-    pub(crate) fn start(options: Options, name: String) -> Result<Self> {
+    fn start(options: Options, name: String) -> Result<Self> {
         let timeout = options.operation_timeout;
-        let life = Arc::new(Life::new(options, name)?);
-        tokio::spawn(life.clone().run());
-        let held = Arc::new(Held { life, successors: Successors::default() });
+        let held = Held::start(options, name)?;
         Ok(Self { held, timeout, default_acl: Arc::default() })
     }
 

@@ -3,18 +3,34 @@
 
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, Weak};
-use std::time::Duration;
 
-use tokio::time::sleep;
-
-use crate::calls::{ENDLESS, REFUSED_PAUSE};
-use crate::session::Held;
+use crate::life::Life;
 use crate::v1::ResponseHeader;
-use crate::{Error, Options, Result, Session};
+use crate::{failover, Error, Options, Result};
 
-const RETRY_PAUSE: Duration = Duration::from_millis(200);
 /// Sessions whose nodes are taken over. Older ones have long expired.
 const OWNERS_MAX: usize = 64;
+
+/// Disconnects the session when the last clone is dropped.
+pub(crate) struct Held {
+    pub life: Arc<Life>,
+    pub successors: Successors,
+}
+
+impl Drop for Held {
+    fn drop(&mut self) {
+        self.life.closing.notify_one();
+    }
+}
+
+impl Held {
+    /// Returns a session that is still looking for a server.
+    pub fn start(options: Options, name: String) -> Result<Arc<Self>> {
+        let life = Arc::new(Life::new(options, name)?);
+        tokio::spawn(failover::run(life.clone()));
+        Ok(Arc::new(Self { life, successors: Successors::default() }))
+    }
+}
 
 #[derive(Default)]
 struct Latest {
@@ -38,71 +54,32 @@ impl Successors {
     }
 
     /// Returns a successor that is open or about to be, and sees nothing older than `lost` has.
-    fn after(&self, lost: &Session) -> Result<Session> {
+    pub fn after(&self, lost: &Life) -> Result<Arc<Held>> {
         let mut latest = self.0.lock().unwrap();
         if latest.closed {
             return Err(Error::closed());
         }
-        let seen = lost.life().header();
-        let options = || Options { cluster_id: seen.cluster_id, ..lost.life().options.clone() };
+        let seen = lost.header();
+        let options = || Options { cluster_id: seen.cluster_id, ..lost.options.clone() };
         let held = match latest.held.upgrade().filter(|held| !held.life.has_ended()) {
             Some(held) => held,
-            None => Session::start(options(), lost.life().name.clone())?.held,
+            None => Held::start(options(), lost.name.clone())?,
         };
         held.life.heard(Some(ResponseHeader { revision: seen.min_revision, ..Default::default() }));
         latest.held = Arc::downgrade(&held);
-        Ok(Session { held, ..lost.clone() })
-    }
-}
-
-/// One object's way through the sessions. Their calls have no timeout: each is answered unless its
-/// session ends.
-pub(crate) struct Succession {
-    first: Session,
-    current: Session,
-}
-
-impl Succession {
-    pub fn new(first: &Session) -> Self {
-        Self { first: first.clone(), current: first.with_timeout(ENDLESS) }
+        Ok(held)
     }
 
-    /// Returns the session to use now, or CLOSED.
-    pub async fn session(&mut self) -> Result<Session> {
-        while self.current.life().has_ended() {
-            self.current = self.first.held.successors.after(&self.current)?;
-            if let Err(error) = self.current.opened().await {
-                sleep(if error.is_refusal() { REFUSED_PAUSE } else { RETRY_PAUSE }).await;
-            }
-        }
-        Ok(self.current.clone())
-    }
-
-    /// Notes that the current session may own nodes of registrations.
-    pub fn record_owner(&self) {
-        let owners = &mut self.first.held.successors.0.lock().unwrap().owners;
-        if !owners.contains(&self.current.id()) {
-            owners.push_front(self.current.id());
+    /// Notes that the session `id` may own nodes of registrations.
+    pub fn record_owner(&self, id: i64) {
+        let owners = &mut self.0.lock().unwrap().owners;
+        if !owners.contains(&id) {
+            owners.push_front(id);
             owners.truncate(OWNERS_MAX);
         }
     }
 
-    /// Reports whether a session is a predecessor of the current one, and may have left such nodes.
-    pub fn is_earlier_owner(&self, id: i64) -> bool {
-        id != self.current.id() && self.first.held.successors.0.lock().unwrap().owners.contains(&id)
-    }
-
-    /// Returns when it is time for a new attempt, or the error if none can mend it. Only an object
-    /// that has opened waits for the end of a refusal: until then, its caller gets the error.
-    pub async fn recover(&self, error: Error, has_opened: bool) -> Result<()> {
-        if !error.is_recoverable() || error.is_refusal() && !has_opened {
-            return Err(error);
-        }
-        if error.is_refusal() {
-            sleep(REFUSED_PAUSE).await;
-        } else if !self.current.life().has_ended() {
-            sleep(RETRY_PAUSE).await;
-        }
-        Ok(())
+    pub fn is_owner(&self, id: i64) -> bool {
+        self.0.lock().unwrap().owners.contains(&id)
     }
 }

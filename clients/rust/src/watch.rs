@@ -1,90 +1,13 @@
-//! Watch targets, and the program's side of a watch.
+//! The program's side of a watch.
 
 use std::collections::VecDeque;
 use std::future::Future;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
-use tokio::sync::Notify;
-
-use crate::v1::{EventKind, WalkEntry, WatchEvent, WatchKind, WatchTarget};
+use crate::inbox::{Inbox, WATCH_EVENTS_MAX};
+use crate::v1::{WalkEntry, WatchEvent, WatchRequest};
 use crate::watches::{Key, Watches};
 use crate::{Error, Reason, Result};
-
-/// A watch with more unread events lags: it leaves the stream until half of them are read.
-const WATCH_EVENTS_MAX: usize = 10_000;
-
-fn target(path: impl Into<String>, kind: WatchKind) -> WatchTarget {
-    WatchTarget { path: path.into(), kind: kind.into(), with_data: true, once: false }
-}
-
-/// Returns a target for all changes of one node.
-pub fn watch_node(path: impl Into<String>) -> WatchTarget {
-    target(path, WatchKind::Node)
-}
-
-/// Returns a target for the creation and deletion of a node's direct children.
-pub fn watch_children(path: impl Into<String>) -> WatchTarget {
-    target(path, WatchKind::Children)
-}
-
-/// Returns a target for all changes of a node and its descendants.
-pub fn watch_subtree(path: impl Into<String>) -> WatchTarget {
-    target(path, WatchKind::Subtree)
-}
-
-/// Reports whether a target selects an event. It has to agree with the server.
-pub(crate) fn matches(target: &WatchTarget, event: &WatchEvent) -> bool {
-    if target.kind() == WatchKind::Children {
-        let parent = event.path.rsplit_once('/').map_or("", |(parent, _)| parent);
-        let parent = if parent.is_empty() { "/" } else { parent };
-        return matches!(event.kind(), EventKind::Created | EventKind::Deleted)
-            && event.path != "/"
-            && parent == target.path;
-    }
-    let root = target.path.trim_end_matches('/');
-    let below = || event.path.strip_prefix(root).is_some_and(|rest| rest.starts_with('/'));
-    event.path == target.path || target.kind() == WatchKind::Subtree && below()
-}
-
-/// Takes the events of whole revisions. Runs while the session's watches are locked.
-type Sink = Box<dyn FnMut(Vec<WatchEvent>) + Send>;
-
-#[derive(Default)]
-struct Unread {
-    /// If there is one, it gets the events, and none is unread.
-    sink: Option<Sink>,
-    events: VecDeque<WatchEvent>,
-    lagging: bool,
-    /// CLOSED stands for an end without an error.
-    end: Option<Box<Error>>,
-}
-
-/// The events of a watch that the stream has delivered and the program has not read.
-#[derive(Default)]
-pub(crate) struct Inbox {
-    unread: Mutex<Unread>,
-    ready: Notify,
-}
-
-impl Inbox {
-    /// Adds the events of whole revisions. Returns true if the watch lags from now on.
-    pub fn put(&self, events: Vec<WatchEvent>) -> bool {
-        let mut unread = self.unread.lock().unwrap();
-        if let Some(sink) = &mut unread.sink {
-            sink(events);
-            return false;
-        }
-        unread.events.extend(events);
-        unread.lagging = unread.events.len() > WATCH_EVENTS_MAX;
-        self.ready.notify_one();
-        unread.lagging
-    }
-
-    pub fn end(&self, why: Error) {
-        self.unread.lock().unwrap().end = Some(Box::new(why));
-        self.ready.notify_one();
-    }
-}
 
 /// Delivers the events of its targets: each one once, in order and without gaps.
 pub struct Watch {
@@ -97,8 +20,20 @@ pub struct Watch {
 }
 
 impl Watch {
-    pub(crate) fn new(key: Key, inbox: Arc<Inbox>, home: Arc<Watches>) -> Self {
-        Self { initial: Vec::new(), start_revision: 0, key, inbox, home }
+    /// Returns the watch once it has started, not before `floor` unless the request says so.
+    pub(crate) async fn start(
+        home: &Arc<Watches>,
+        request: WatchRequest,
+        floor: i64,
+    ) -> Result<Self> {
+        let inbox = Arc::new(Inbox::default());
+        let (key, started) = home.add(request, floor, inbox.clone())?;
+        // From here on, dropping this future cancels the watch.
+        let mut watch =
+            Self { initial: Vec::new(), start_revision: 0, key, inbox, home: home.clone() };
+        let (initial, cursor) = started.await.unwrap_or_else(|_| Err(Error::closed()))?;
+        (watch.initial, watch.start_revision) = (initial, cursor + 1);
+        Ok(watch)
     }
 
     /// Returns the next event, and waits for it if necessary. Returns None after the session was

@@ -13,10 +13,11 @@ use std::sync::{Arc, Mutex};
 use tokio::sync::{oneshot, watch, Notify};
 
 use crate::backlog::measure;
+use crate::inbox::Inbox;
 use crate::progress::Progress;
+use crate::target::matches;
 use crate::v1::{self, WalkEntry, WatchEvent};
-use crate::watch::{matches, Inbox};
-use crate::{Error, Result, Watch};
+use crate::{Error, Result};
 
 /// Limit of a message with more than one change.
 const BATCH_BYTES_MAX: usize = 1 << 20;
@@ -263,19 +264,23 @@ pub(crate) struct Watches {
 }
 
 impl Watches {
-    /// Returns the watch once it has started, not before `floor` unless the request says so.
-    pub async fn add(self: &Arc<Self>, request: v1::WatchRequest, floor: i64) -> Result<Watch> {
+    /// Adds a watch whose events go to `inbox`. The receiver reports when it has started.
+    pub fn add(
+        &self,
+        request: v1::WatchRequest,
+        floor: i64,
+        inbox: Arc<Inbox>,
+    ) -> Result<(Key, oneshot::Receiver<Start>)> {
         let v1::WatchRequest { targets, start_revision, send_initial, .. } = request;
         let add = v1::AddWatch { watch_id: 0, targets, start_revision, send_initial };
         let (starter, started) = oneshot::channel();
-        let inbox = Arc::new(Inbox::default());
         let entry = Entry {
             bytes: measure(&add)? + ID_BYTES_MAX,
             add,
             floor,
             starter: Some(starter),
             initial: Vec::new(),
-            inbox: inbox.clone(),
+            inbox,
             cursor: 0,
             started_in: None,
         };
@@ -288,11 +293,7 @@ impl Watches {
             state.send(state.last_key);
             Ok(state.last_key)
         })?;
-        // From here on, dropping this future cancels the watch.
-        let mut watch = Watch::new(key, inbox, self.clone());
-        let (initial, cursor) = started.await.unwrap_or_else(|_| Err(Error::closed()))?;
-        (watch.initial, watch.start_revision) = (initial, cursor + 1);
-        Ok(watch)
+        Ok((key, started))
     }
 
     pub fn remove(&self, key: Key) {

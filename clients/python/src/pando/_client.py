@@ -30,10 +30,10 @@ class Client:
     `core` and `lineage` are for the event loop's thread.
     """
 
-    def __init__(self, options: Options, lineage: Lineage | None = None) -> None:
+    def __init__(self, options: Options, lineage: Lineage[Client] | None = None) -> None:
         self.options = options
         self.core = Core(options, self._emit)
-        self.lineage = lineage or Lineage(self)
+        self.lineage: Lineage[Client] = lineage or Lineage(self)
         self.opened: Future[None] = Future()
         self._default_acl = to_acl(options.default_acl)
         self._inbox = Inbox(shared_loop())

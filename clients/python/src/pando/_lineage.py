@@ -5,24 +5,38 @@ from __future__ import annotations
 import asyncio
 import logging
 from collections.abc import Coroutine
-from typing import TYPE_CHECKING, Any
+from concurrent.futures import Future
+from typing import Any, Generic, Protocol, TypeVar
 
 from pando._bridge import background, wait_async
+from pando._core import Core
 from pando.errors import PandoError, SessionClosedError, _timed_out
-
-if TYPE_CHECKING:
-    from pando._client import Client
 
 _log = logging.getLogger("pando")
 
 # Seconds between two attempts to open a successor. Each tries all endpoints for connect_timeout.
 _OPEN_PAUSE = 0.5
 
+ClientT = TypeVar("ClientT", bound="Replaceable")
 
-class Lineage:
+
+class Replaceable(Protocol):
+    """A lineage uses only this part of a session's client."""
+
+    core: Core
+    opened: Future[None]
+
+    def successor(self: ClientT) -> ClientT: ...
+
+    def close(self) -> Future[None]: ...
+
+    async def end(self) -> None: ...
+
+
+class Lineage(Generic[ClientT]):
     """Used by the event loop's thread only."""
 
-    def __init__(self, first: Client) -> None:
+    def __init__(self, first: ClientT) -> None:
         self.first = first
         self.latest = first  # the last that was open
         self.ended_ids: set[int] = set()  # of the sessions that have been replaced
@@ -30,7 +44,7 @@ class Lineage:
         self._tasks: set[asyncio.Task[None]] = set()
         self._closed = False
 
-    async def current(self, seconds: float | None = None) -> Client:
+    async def current(self, seconds: float | None = None) -> ClientT:
         """Returns the session that has not ended, once there is one."""
         while not self._closed:
             if self.latest.core.end is None:

@@ -34,7 +34,7 @@ fn created(revisions: &[i64], ids: &[i64], progress_revision: i64) -> WatchManyR
 async fn started(all: &Arc<Watches>, target: WatchTarget, revision: i64) -> Watch {
     let request = WatchRequest { targets: vec![target], ..Default::default() };
     let server = async { all.take(start(all.next_request().await.add[0].watch_id, revision)) };
-    tokio::join!(all.add(request, 0), server).0.unwrap()
+    tokio::join!(Watch::start(all, request, 0), server).0.unwrap()
 }
 
 /// Breaks the stream, and returns the start revisions on the next one.
@@ -112,14 +112,14 @@ async fn initial_state_is_not_older_than_the_session_has_seen() {
         assert!(all.update(State::request).unwrap().add[0].send_initial);
         all.take(start(2, 12));
     };
-    assert_eq!(tokio::join!(all.add(request, 12), server).0.unwrap().start_revision, 13);
+    assert_eq!(tokio::join!(Watch::start(&all, request, 12), server).0.unwrap().start_revision, 13);
 }
 
 #[tokio::test]
 async fn watch_that_no_message_can_hold_is_refused() {
     let all: Arc<Watches> = Arc::default();
     let targets = vec![watch_node("a".repeat(4000)); 1100];
-    let added = all.add(WatchRequest { targets, ..Default::default() }, 0).await;
+    let added = Watch::start(&all, WatchRequest { targets, ..Default::default() }, 0).await;
     assert_eq!(added.err().unwrap().reason, Reason::TooLarge);
     assert_eq!(all.update(State::request), None);
 }

@@ -1,0 +1,52 @@
+//! The queue between the stream of watch events and the program that reads one watch.
+
+use std::collections::VecDeque;
+use std::sync::Mutex;
+
+use tokio::sync::Notify;
+
+use crate::v1::WatchEvent;
+use crate::Error;
+
+/// A watch with more unread events lags: it leaves the stream until half of them are read.
+pub(crate) const WATCH_EVENTS_MAX: usize = 10_000;
+
+/// Takes the events of whole revisions. Runs while the session's watches are locked.
+type Sink = Box<dyn FnMut(Vec<WatchEvent>) + Send>;
+
+#[derive(Default)]
+pub(crate) struct Unread {
+    /// If there is one, it gets the events, and none is unread.
+    pub sink: Option<Sink>,
+    pub events: VecDeque<WatchEvent>,
+    pub lagging: bool,
+    /// CLOSED stands for an end without an error.
+    pub end: Option<Box<Error>>,
+}
+
+/// The events of a watch that the stream has delivered and the program has not read.
+#[derive(Default)]
+pub(crate) struct Inbox {
+    pub unread: Mutex<Unread>,
+    pub ready: Notify,
+}
+
+impl Inbox {
+    /// Adds the events of whole revisions. Returns true if the watch lags from now on.
+    pub fn put(&self, events: Vec<WatchEvent>) -> bool {
+        let mut unread = self.unread.lock().unwrap();
+        if let Some(sink) = &mut unread.sink {
+            sink(events);
+            return false;
+        }
+        unread.events.extend(events);
+        unread.lagging = unread.events.len() > WATCH_EVENTS_MAX;
+        self.ready.notify_one();
+        unread.lagging
+    }
+
+    pub fn end(&self, why: Error) {
+        self.unread.lock().unwrap().end = Some(Box::new(why));
+        self.ready.notify_one();
+    }
+}
