@@ -5,7 +5,6 @@
 #include <optional>
 #include <set>
 #include <thread>
-#include <tuple>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -14,6 +13,7 @@
 #include "cli/connection/diagnosis.h"
 #include "cli/doctor/http_get.h"
 #include "cli/doctor/wording.h"
+#include "cli/ensemble/ensemble_status.h"
 #include "cli/output/output.h"
 
 namespace pando::cli::doctor {
@@ -26,11 +26,6 @@ constexpr milliseconds kDiagnosisTime{300};
 
 int64_t MillisecondsSince1970(std::chrono::system_clock::time_point time) {
   return std::chrono::duration_cast<milliseconds>(time.time_since_epoch()).count();
-}
-
-absl::Status AskStatus(Connection* connection, v1::StatusResponse* response) {
-  return connection->Call(CallKind::kRead, &v1::ClusterService::Stub::Status, v1::StatusRequest(),
-                          response);
 }
 
 const v1::MemberStatus& RowOf(const v1::StatusResponse& response, int64_t id) {
@@ -115,13 +110,9 @@ std::vector<MemberAnswer> AskMembers(const Connection& connection,
 // failed was still heard when the first answers were made.
 v1::StatusResponse BestView(Connection* connection, const v1::StatusResponse& first,
                             const std::vector<MemberAnswer>& answers) {
-  const auto rank = [](const v1::StatusResponse& view) {
-    return std::tuple(view.leader_id() != 0, view.header().term(),
-                      view.leader_id() == view.header().server_id());
-  };
   const MemberAnswer* best = nullptr;
   for (const MemberAnswer& answer : answers) {
-    if (answer.view && (best == nullptr || rank(*answer.view) > rank(*best->view))) best = &answer;
+    if (answer.view && (best == nullptr || IsMoreRecent(*answer.view, *best->view))) best = &answer;
   }
   v1::StatusResponse fresh;
   if (best == nullptr) return AskStatus(connection, &fresh).ok() ? fresh : first;

@@ -15,6 +15,7 @@
 #include "base/status.h"
 #include "cli/doctor/checks.h"
 #include "cli/doctor/usage.h"
+#include "cli/ensemble/inspection.h"
 #include "pando/v1/inspection.grpc.pb.h"
 
 namespace pando::cli::doctor {
@@ -97,10 +98,7 @@ std::vector<SessionLoad> SampleMembers(const Connection& connection, const Exami
 }
 
 void AddSessionRow(const SessionLoad& load, const v1::SessionDetails& client, Listing* listing) {
-  std::vector<std::string> identities;
-  for (const v1::Identity& identity : client.identities()) {
-    identities.push_back(absl::StrCat(identity.scheme(), ":", identity.id()));
-  }
+  const std::vector<std::string> identities = IdentityTexts(client.identities());
   listing->table.Add({absl::StrCat(load.id), absl::StrCat(load.requests_per_second),
                       absl::StrCat(load.requests), absl::StrCat(load.watches),
                       absl::StrCat(client.ephemerals_count()), client.address(), client.name(),

@@ -19,27 +19,12 @@ namespace {
 constexpr std::chrono::milliseconds kAnswerMax{1'000};
 constexpr std::string_view kRolePrefix = "SERVER_ROLE_";
 
-absl::Status Ask(Connection* connection, v1::StatusResponse* response) {
-  return connection->Call(CallKind::kRead, &v1::ClusterService::Stub::Status, v1::StatusRequest(),
-                          response);
-}
-
 std::string RoleName(v1::ServerRole role) {
   const std::string name = v1::ServerRole_Name(role);
   return name.empty() ? absl::StrCat(static_cast<int>(role)) : name.substr(kRolePrefix.size());
 }
 
 const char* YesOrNo(bool yes) { return yes ? "yes" : "no"; }
-
-// Returns true if `a` is more recent: a leader of a later term replaces one of an earlier term, and
-// the others learn its verdicts after it.
-bool IsMoreRecent(const v1::StatusResponse& a, const v1::StatusResponse& b) {
-  const auto rank = [](const v1::StatusResponse& response) {
-    return std::tuple(response.leader_id() != 0, response.header().term(),
-                      response.leader_id() == response.header().server_id());
-  };
-  return rank(a) > rank(b);
-}
 
 std::string StatusJson(const EnsembleStatus& status) {
   const v1::StatusResponse& view = status.view;
@@ -65,9 +50,22 @@ std::string StatusJson(const EnsembleStatus& status) {
 
 }  // namespace
 
+absl::Status AskStatus(Connection* connection, v1::StatusResponse* response) {
+  return connection->Call(CallKind::kRead, &v1::ClusterService::Stub::Status, v1::StatusRequest(),
+                          response);
+}
+
+bool IsMoreRecent(const v1::StatusResponse& a, const v1::StatusResponse& b) {
+  const auto rank = [](const v1::StatusResponse& response) {
+    return std::tuple(response.leader_id() != 0, response.header().term(),
+                      response.leader_id() == response.header().server_id());
+  };
+  return rank(a) > rank(b);
+}
+
 absl::StatusOr<EnsembleStatus> FetchEnsembleStatus(Connection* connection) {
   v1::StatusResponse first;
-  PANDO_RETURN_IF_ERROR(Ask(connection, &first));
+  PANDO_RETURN_IF_ERROR(AskStatus(connection, &first));
   // Each thread writes its own element. A list does not move its elements.
   std::list<std::optional<v1::StatusResponse>> answers;
   std::vector<std::thread> threads;
@@ -83,7 +81,7 @@ absl::StatusOr<EnsembleStatus> FetchEnsembleStatus(Connection* connection) {
     threads.emplace_back([answer, options = std::move(options)] {
       Connection to_member(options);
       v1::StatusResponse response;
-      if (Ask(&to_member, &response).ok()) *answer = std::move(response);
+      if (AskStatus(&to_member, &response).ok()) *answer = std::move(response);
     });
   }
   for (std::thread& thread : threads) thread.join();

@@ -20,6 +20,12 @@ struct EnsembleStatus {
   std::set<int64_t> answered;  // ids of the servers that answered
 };
 
+// Asks only the server of `connection`.
+absl::Status AskStatus(Connection* connection, v1::StatusResponse* response);
+// Returns true if `a` is more recent: a leader of a later term replaces one of an earlier term, and
+// the others learn its verdicts after it.
+bool IsMoreRecent(const v1::StatusResponse& a, const v1::StatusResponse& b);
+
 // Asks the server of `connection`, then every other member at its own address, in parallel and for
 // at most a second. So the result is also correct for servers that are partitioned from each other.
 absl::StatusOr<EnsembleStatus> FetchEnsembleStatus(Connection* connection);
