@@ -32,7 +32,7 @@ function(cli_library NAME OPTIMIZATION)
 endfunction()
 
 # This code runs once for each node of a tree, so its speed matters.
-cli_library(pando_cli_core -O1 connection files mirror output process snapshot subtree transfer)
+cli_library(pando_cli_core -O2 connection files mirror output process snapshot subtree transfer)
 target_link_libraries(pando_cli_core PUBLIC pando_load ${libraries} nlohmann_json::nlohmann_json)
 
 # This code mostly waits for a server or for its user.
