@@ -4,7 +4,7 @@
 namespace pando::server {
 
 // Does what the command line of pandod asks for, and returns the exit status.
-int Main(int argc, char** argv);
+int Main(int argc, char* const* argv);
 
 }  // namespace pando::server
 

@@ -15,6 +15,7 @@
 #include "codec/command.h"
 #include "gtest/gtest.h"
 #include "sim/sim_server.h"
+#include "sim/single_watch.h"
 #include "sim/testing/calls.h"
 
 namespace pando::sim {
@@ -37,19 +38,19 @@ class Watcher {
 
   void Open() {
     stream_ = std::make_shared<Outbox>(this, ++last_stream_);
-    io::WatchOpen open;
+    SingleWatch open;
     open.stream = model::StreamId(last_stream_);
     open.outbox = stream_;
     open.identities = {{"world", "anyone"}};
     open.targets = {{.path = "/", .kind = model::WatchTarget::Kind::kSubtree, .with_data = true}};
     open.start_revision = seen_ + 1;
-    server_->Post(std::move(open));
+    OpenWatch(server_, std::move(open));
   }
   // Frees space in an Outbox that was full.
   void Drain() {
     if (stream_ == nullptr || !stream_->full) return;
     stream_->full = false;
-    server_->Post(io::StreamDrained{model::StreamId(last_stream_)});
+    server_->Post(WatchReceiverDrained{model::StreamId(last_stream_)});
   }
 
   const std::vector<Event>& events() const { return events_; }

@@ -80,6 +80,12 @@ TEST(Decompress, RefusesTruncatedDamagedAndExtendedData) {
   }
 }
 
+std::string ContentsOf(const grpc::ByteBuffer& message) {
+  grpc::Slice all;
+  EXPECT_TRUE(message.DumpToSingleSlice(&all).ok());
+  return {all.begin(), all.end()};
+}
+
 class RequestBytes : public Loopback {
  protected:
   // Sends `bytes` as the only request of a call, and returns the status of the call.

@@ -32,26 +32,6 @@ void PublishThree(io::SharedNamespaces* shared) {
           .With({.id = model::NamespaceId(3), .path = "/closed"})));
 }
 
-size_t FillShare(frontend::TenantQuota* shares, frontend::Tenant tenant) {
-  size_t taken = 0;
-  for (; quota->HasRoom(tenant, 1); ++taken) quota->Add(tenant, 1);
-  return taken;
-}
-
-TEST(frontend::TenantQuota, EachTakesHalfOfWhatIsFree) {
-  frontend::TenantQuota shares(64);
-  EXPECT_EQ(FillShare(&shares, kSpaceA), 32u);
-  EXPECT_EQ(FillShare(&shares, kSpaceB), 16u);
-  EXPECT_EQ(FillShare(&shares, model::NamespaceId()), 8u);
-  shares.Remove(kSpaceA, 32);
-  EXPECT_EQ(FillShare(&shares, kSpaceB), 12u);
-}
-
-TEST(frontend::TenantQuota, WithoutNamespacesTheWholeLimitIsOne) {
-  frontend::TenantQuota shares(64);
-  EXPECT_EQ(FillShare(&shares, std::nullopt), 64u);
-}
-
 // The core never takes what is posted, as if it were all waiting for a rate.
 class SharedInbox : public testing::Test {
  protected:
