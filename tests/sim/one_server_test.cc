@@ -50,7 +50,7 @@ class Watcher {
   void Drain() {
     if (stream_ == nullptr || !stream_->full) return;
     stream_->full = false;
-    server_->Post(WatchReceiverDrained{model::StreamId(last_stream_)});
+    server_->Post(io::StreamDrained{model::StreamId(last_stream_)});
   }
 
   const std::vector<Event>& events() const { return events_; }
@@ -58,7 +58,7 @@ class Watcher {
   const std::optional<model::Error>& ended() const { return ended_; }
 
  private:
-  struct Outbox : io::Stream {
+  struct Outbox : WatchReceiver {
     Outbox(Watcher* w, uint64_t n) : watcher(w), number(n) {}
     bool TryWrite(model::StreamBatch batch) override {
       if (number != watcher->last_stream_) return true;  // a stream opened before a restart
