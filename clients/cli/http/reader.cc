@@ -15,6 +15,8 @@ namespace {
 
 namespace beast = boost::beast::http;
 
+std::string ToString(boost::beast::string_view text) { return {text.data(), text.size()}; }
+
 // Reads one message. It enforces the limits itself, because Beast 1.74 applies its own limit to
 // each piece of a head separately, and has none for trailers.
 template <bool kIsRequest>
@@ -75,7 +77,8 @@ class MessageReader {
     const size_t size = unparsed_.size();
     if (head_bytes_ + size >= kHeadBytesMax) return TooLarge();
     unparsed_.resize(std::min(size + kPartBytes, kHeadBytesMax - head_bytes_));
-    const absl::StatusOr<size_t> count = source_(std::span(unparsed_).subspan(size));
+    const absl::StatusOr<size_t> count =
+        source_({unparsed_.data() + size, unparsed_.size() - size});
     unparsed_.resize(size + count.value_or(0));
     if (!count.ok() || *count > 0) return count.status();
     if (!parser_.got_some()) return absl::UnavailableError("the connection has ended");
@@ -90,14 +93,14 @@ class MessageReader {
               .is_http_1_0 = message.version() == 10,
               .keep_alive = parser_.keep_alive()};
     if constexpr (kIsRequest) {
-      head.method = std::string(message.method_string());
-      head.target = std::string(message.target());
+      head.method = ToString(message.method_string());
+      head.target = ToString(message.target());
     } else {
       head.status = static_cast<int>(message.result_int());
     }
     for (const auto& field : message) {
-      head.headers.emplace_back(absl::AsciiStrToLower(std::string(field.name_string())),
-                                std::string(field.value()));
+      head.headers.emplace_back(absl::AsciiStrToLower(ToString(field.name_string())),
+                                ToString(field.value()));
     }
     return head;
   }
@@ -126,7 +129,7 @@ absl::Status Reader::ReadResponse(const OnHead& on_head, const OnBody& on_body) 
 }
 
 std::string ReasonPhrase(int status) {
-  return std::string(beast::obsolete_reason(static_cast<beast::status>(status)));
+  return ToString(beast::obsolete_reason(static_cast<beast::status>(status)));
 }
 
 }  // namespace pando::cli::http
