@@ -11,11 +11,13 @@ import java.util.UUID;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.curator.framework.CuratorFramework;
 import org.apache.curator.framework.recipes.cache.CuratorCache;
 import org.apache.curator.framework.recipes.cache.TreeCache;
 import org.apache.curator.framework.recipes.leader.LeaderLatch;
+import org.apache.curator.framework.recipes.leader.LeaderLatchListener;
 import org.apache.curator.framework.recipes.locks.InterProcessMutex;
 import org.apache.curator.framework.recipes.nodes.PersistentNode;
 import org.apache.zookeeper.CreateMode;
@@ -98,7 +100,20 @@ class RecipesTest {
     }
     Await.until("a leader", () -> leaders(latches) == 1);
     LeaderLatch first = latches.stream().filter(LeaderLatch::hasLeadership).findAny().get();
+    // Until its client notices the kill, the first leader would satisfy the waits below.
+    AtomicBoolean deposed = new AtomicBoolean();
+    first.addListener(
+        new LeaderLatchListener() {
+          @Override
+          public void isLeader() {}
+
+          @Override
+          public void notLeader() {
+            deposed.set(true);
+          }
+        });
     Servers.killServerOf(clients.get(1 + latches.indexOf(first)));
+    Await.until("the leader notices the kill", deposed::get);
     Await.until("a leader without that server", () -> leaders(latches) == 1);
     Await.until("all know the same leader", () -> namesOfLeader(latches) == 1);
 
