@@ -28,7 +28,8 @@ constexpr int kCannotStart = 1;
 constexpr int kDiskFull = 75;
 
 int FailToStart(const absl::Status& error) {
-  base::Log(base::Severity::kError, "cannot start", {{"error", std::string(error.message())}});
+  base::Log(base::Severity::kError, "cannot start",
+            {{"error", static_cast<std::string>(error.message())}});
   return absl::IsResourceExhausted(error) ? kDiskFull : kCannotStart;
 }
 

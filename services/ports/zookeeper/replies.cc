@@ -12,6 +12,7 @@
 #include "base/check.h"
 #include "base/overloaded.h"
 #include "jute/encode.h"
+#include "jute/frame.h"
 #include "recipe/contender.h"
 #include "zookeeper/answer.h"
 #include "zookeeper/connection_watches.h"
