@@ -10,6 +10,10 @@ are those of PANDO_BIN (build/release/bin).
   kill ID                {}                     kill -9
   start ID               {}                     restarts the server, and waits until it is ready
   pause ID, resume ID    {}                     SIGSTOP, SIGCONT: connections stay open
+  roll                   {}                     stops and starts each server in turn
+  expire SESSION         {}                     ends the session with this decimal id
+  attached NAME          {"counts": [9, 8, 9]}  how many sessions of this name each server has
+  latch PATH             {}                     creates a child as Curator's LeaderLatch does
   front ID               {"endpoint": ...}      starts a TCP proxy for the server, for these faults:
   mute ENDPOINT          {}                     drops replies; requests pass
   silence ENDPOINT       {}                     drops everything; connections stay open
@@ -32,7 +36,11 @@ are those of PANDO_BIN (build/release/bin).
                          until watches from any earlier revision fail with COMPACTED
   silent                 {"endpoint": ...}      accepts connections and never answers
   nobody                 {"endpoint": ...}      nothing listens there
-  stranger               {"endpoint": ...}      a server of another ensemble
+  stranger               {"endpoint": ...}      a server of another ensemble, which deletes empty
+                         containers soon. These commands take its endpoint:
+  backup ENDPOINT        {}                     saves a backup
+  restore ENDPOINT       {}                     replaces it by a server restored from that backup
+  replace ENDPOINT       {}                     replaces it by an empty server of a new ensemble
   http                   {"endpoint": ...}      a port that speaks HTTP and not gRPC
   tls [expired]          {"endpoint": ...}      a server of another ensemble that requires client
                          certificates. Its own certificate is valid, or has expired. The answer has
@@ -46,11 +54,13 @@ A command that fails is answered by {"error": "..."}.
 import ctypes
 import json
 import pathlib
+import shutil
 import signal
 import ssl
 import sys
 import tempfile
 import time
+import uuid
 
 # The tests of six languages start this file, each with its own environment.
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent))
@@ -90,6 +100,7 @@ class Commands:
         self._fronts = {}
         self._others = []
         self._forgetful = {}
+        self._strangers = {}
 
     def begin(self):
         self._ensemble.start().leader()
@@ -113,6 +124,22 @@ class Commands:
 
     def resume(self, server):
         self._server(server).process.send_signal(signal.SIGCONT)
+
+    def roll(self):
+        for server in self._ensemble.servers.values():
+            server.stop()
+            server.start()
+
+    def expire(self, session):
+        self._ask("InspectionService/KillSession", session_id=int(session))
+
+    def attached(self, name):
+        sessions = self._ask("InspectionService/ListSessions").get("sessions", [])
+        servers = [one.get("server_id") for one in sessions if one.get("name") == name]
+        return {"counts": [servers.count(server) for server in self._ensemble.servers]}
+
+    def latch(self, path):
+        self._ensemble.pando("create", "-p", f"{path}/_c_{uuid.uuid4()}-latch-0000000000")
 
     def front(self, server):
         return {"endpoint": self._front_for(self._server(server))}
@@ -187,7 +214,22 @@ class Commands:
         return {"endpoint": f"127.0.0.1:{harness.free_ports(1)[0]}"}
 
     def stranger(self):
-        return {"endpoint": self._other_server().start().endpoint}
+        server = self._other_server()
+        server.flags.append("--container-lifetime=1s")
+        self._strangers[server.endpoint] = server.start()
+        return {"endpoint": server.endpoint}
+
+    def backup(self, endpoint):
+        server = self._strangers[endpoint]
+        server.pando("snapshot", "save", server.folder / "backup")
+
+    def restore(self, endpoint):
+        server = self._wipe(endpoint)
+        server.pando("snapshot", "restore", server.folder / "backup", "--data-dir", server.data_dir)
+        server.start()
+
+    def replace(self, endpoint):
+        self._wipe(endpoint).start()
 
     def tls(self, name="server"):
         server = self._other_server()
@@ -209,7 +251,16 @@ class Commands:
         return {"endpoint": f"127.0.0.1:{self._server(1).ports[2]}"}
 
     def _administer(self, rpc, **fields):
-        api.Caller(self._ensemble.leader().ports[0]).ask(f"NamespaceService/{rpc}", **fields)
+        self._ask(f"NamespaceService/{rpc}", **fields)
+
+    def _ask(self, method, **fields):
+        return api.Caller(self._ensemble.leader().ports[0]).ask(method, **fields)
+
+    def _wipe(self, endpoint):
+        server = self._strangers[endpoint]
+        server.kill()
+        shutil.rmtree(server.data_dir)
+        return server
 
     def _front_for(self, server):
         front = SessionFront(server.ports[0])
