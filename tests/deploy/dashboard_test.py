@@ -93,6 +93,14 @@ class Dashboard(unittest.TestCase):
         panel["targets"] = [{"expr": "pando_raft_term"}]
         self.assertEqual(alerts_without_panel(self.panels), {"PandoSlowSync"})
 
+    def test_no_tile_is_green_without_data(self):
+        """Grafana gives such a tile the colour of its lowest threshold, unless null is mapped."""
+        for panel in (panel for panel in self.panels if panel["type"] == "stat"):
+            shown = panel["fieldConfig"]["defaults"]
+            colours = [one["options"]["result"]["color"] for one in shown.get("mappings", [])
+                       if one["type"] == "special"] or [shown["thresholds"]["steps"][0]["color"]]
+            self.assertNotIn("green", colours, panel["title"])
+
     def test_every_query_is_of_the_chosen_ensemble(self):
         for expression in names_test.expressions_of(DASHBOARD):
             labels = re.findall(SERIES.pattern + r"(\{[^}]*\})?", expression)

@@ -60,11 +60,28 @@ class Scraped(harness.TestCase):
 
         return use
 
-    def drawn(self, expression):
-        """Returns the labels of the series that have a number; a quantile of nothing has none."""
+    def query(self, expression):
         for variable, value in VARIABLES.items():
             expression = expression.replace(variable, value)
-        return [series["metric"] for series in self.prometheus.query(expression)
+        return self.prometheus.query(expression)
+
+    def test_the_tiles_show_the_loss_of_the_majority(self):
+        panels = json.loads(names_test.DASHBOARDS[0].read_text())["panels"]
+
+        def shows(wanted):
+            return wanted == {
+                panel["title"]: [one["value"][1] for one in self.query(panel["targets"][0]["expr"])]
+                for panel in panels if panel["title"] in wanted}
+
+        harness.wait_until(lambda: shows({"Writes refused": ["0"]}), 30, "no refusal")
+        for server in self.ensemble.followers():
+            server.kill()
+        outage = {"Writes refused": ["1"], "Leader": ["0"], "Largest lag": [], "Spare voters": []}
+        harness.wait_until(lambda: shows(outage), 30, "the outage on all tiles")
+
+    def drawn(self, expression):
+        """Returns the labels of the series that have a number; a quantile of nothing has none."""
+        return [series["metric"] for series in self.query(expression)
                 if math.isfinite(float(series["value"][1]))]
 
     def test_all_alerts_and_panels_have_data(self):
