@@ -190,6 +190,9 @@ absl::Status ChangeLog::Append(const std::vector<io::StoreWrite>& window) {
   must_repair_ = true;
   next.pop_back();
   PANDO_RETURN_IF_ERROR(AppendBlocks(window, &next, &newest));
+  // Trim leaves the newest segment alone, and on a full disk no further window may come.
+  if (newest.bytes > std::max(options_.bytes_max, segment_bytes()))
+    PANDO_RETURN_IF_ERROR(StartSegment(&next, &newest));
   PANDO_RETURN_IF_ERROR(file_->Sync());
   must_repair_ = false;
   next.push_back(std::make_shared<Segment>(std::move(newest)));
@@ -225,14 +228,19 @@ absl::Status ChangeLog::AppendBlock(model::Revision last, const ChangeBatches& b
   const bool damaged = newest->header.after < kept()->after;
   if (older_format || (used && (damaged || newest->bytes >= segment_bytes() ||
                                 IsOld(newest->header.created, kSegmentsAim)))) {
-    if (!older_format) PANDO_RETURN_IF_ERROR(WriteSummary(file_.get(), newest));
-    PANDO_RETURN_IF_ERROR(file_->Sync());
-    const SegmentHeader header{newest->header.sequence + 1, newest->summary.last,
-                               options_.wall_clock()};
-    PANDO_RETURN_IF_ERROR(CreateSegment(header));
-    closed->push_back(std::make_shared<Segment>(std::exchange(*newest, Segment::Empty(header))));
+    PANDO_RETURN_IF_ERROR(StartSegment(closed, newest));
   }
   return WriteBlock(file_.get(), last, batches, newest->header.after, newest);
+}
+
+absl::Status ChangeLog::StartSegment(Segments* closed, Segment* newest) {
+  if (newest->header.format != 1) PANDO_RETURN_IF_ERROR(WriteSummary(file_.get(), newest));
+  PANDO_RETURN_IF_ERROR(file_->Sync());
+  const SegmentHeader header{newest->header.sequence + 1, newest->summary.last,
+                             options_.wall_clock()};
+  PANDO_RETURN_IF_ERROR(CreateSegment(header));
+  closed->push_back(std::make_shared<Segment>(std::exchange(*newest, Segment::Empty(header))));
+  return absl::OkStatus();
 }
 
 absl::Status ChangeLog::CreateSegment(const SegmentHeader& header) {

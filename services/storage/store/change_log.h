@@ -108,6 +108,7 @@ class ChangeLog final : public io::ChangeSource {
 
   // Steps of Append. They work on copies, which are published on success.
   absl::Status CreateSegment(const SegmentHeader& header);
+  absl::Status StartSegment(Segments* closed, Segment* newest);
   absl::Status AppendBlocks(const std::vector<io::StoreWrite>& window, Segments* closed,
                             Segment* newest);
   absl::Status AppendBlock(model::Revision last, const ChangeBatches& batches, Segments* closed,

@@ -71,6 +71,14 @@ TEST_F(ChangeLogTest, ReadsAppendedChanges) {
   EXPECT_EQ(Read(9), "1: -> 8");
 }
 
+TEST_F(ChangeLogTest, DropsALastRevisionThatIsLargerThanTheLog) {
+  ASSERT_TRUE(Append(1, 1, 2 * options_.bytes_max).ok());
+  EXPECT_LE(log_->bytes(), options_.bytes_max);
+  Reopen(1);
+  ASSERT_TRUE(Append(2, 2).ok());
+  EXPECT_EQ(Read(2), "2: 2 -> 2");
+}
+
 TEST_F(ChangeLogTest, PreservesAllFieldsOfChange) {
   auto batch = std::make_shared<model::ChangeBatch>();
   batch->revision = R(5);
