@@ -99,7 +99,7 @@ std::string Diagnostics::ToJson(const Present& present) const {
   const admin::RecentSyncs::Summary syncs = syncs_.Summarize();
   const admin::OpenFiles files = admin::CountOpenFiles();
   const MemoryLimit memory = FindMemoryLimit();
-  const nlohmann::json all = {
+  nlohmann::json all = {
       {"id", config_.id.value()},
       {"cluster_id", absl::StrCat(absl::Hex(present.cluster, absl::kZeroPad16))},
       {"not_serving", present.status.alive() ? server.not_serving : "its core loop is stuck"},
@@ -127,6 +127,10 @@ std::string Diagnostics::ToJson(const Present& present) const {
       {"ports", ports},
       {"settings", SharedSettings(config_)},
       {"time_ms", posix::WallNow().ms}};
+  if (server.nodes > 0) {
+    all["backup"] = {{"last_ms", server.last_backup.time.ms},
+                     {"max_age_ms", server.last_backup.age_max.count()}};
+  }
   return all.dump(1, ' ', false, nlohmann::json::error_handler_t::replace) + "\n";
 }
 

@@ -20,7 +20,7 @@ import harness
 from compat.convert_fixture import ARCHIVE
 from compat.random_writes import multi
 from fixture_servers import running
-from harness import http2
+from harness import api, http2
 from harness import zookeeper_client as zk
 from harness.protobuf import field, varint
 
@@ -105,6 +105,14 @@ def write_kinds_of_version_6(server, top):
         assert "tried" not in client.children(top)
 
 
+def write_kinds_of_version_7(server, top):
+    """The ordinary child makes one of the lock's two parents persistent."""
+    caller = api.Caller(server.ports[0]).with_session()
+    caller.ask("LockService/Lock", name=f"{top}/locks/a")
+    caller.ask("SessionService/Close")
+    contents.pando(server, "create", f"{top}/locks/note")
+
+
 def describe(server, folder, owners):
     """`owners` is {the top of a call of write_every_kind: its session}, the oldest first."""
     last = f"{list(owners)[-1]}/members/a"
@@ -125,6 +133,7 @@ def store(top, name, count):
         write_kinds_of_version_4(servers[0], "/app/old")
         write_kinds_of_version_5(servers[0])
         write_kinds_of_version_6(servers[0], "/app/old")
+        write_kinds_of_version_7(servers[0], "/app/old")
         for server in servers:
             harness.wait_until(lambda at=server.data_dir: list(at.glob("snapshots/*.snapshot")), 30,
                                "a snapshot")
@@ -147,6 +156,7 @@ def store(top, name, count):
         write_kinds_of_version_3(servers[0], "/app/new")
         write_kinds_of_version_4(servers[0], "/app/new")
         write_kinds_of_version_6(servers[0], "/app/new")
+        write_kinds_of_version_7(servers[0], "/app/new")
         describe(servers[0], killed, owners)
 
 

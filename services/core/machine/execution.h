@@ -155,7 +155,7 @@ class Execution {
   model::Error CountRewritten(const std::string& path, int64_t bytes);
   model::Error Permit(const acl::Need& need, std::string_view path, const tree::Node& node) const;
   void CreateNode(const std::string& path, const model::Create& create, model::NodeKind kind,
-                  codec::AclId acl);
+                  codec::AclId acl, bool implicit = false);
   codec::AclId InternAcl(const model::Acl& acl);
   // Deletes the node, but does not count it in its parent's directory. Returns its path, which is
   // valid until the next change.
@@ -170,6 +170,11 @@ class Execution {
   // end_session.cc
   // Deletes the session and its ephemeral nodes, all at one revision.
   void EndSession(model::SessionId id);
+
+  // implicit_parents.cc
+  bool JoinsQueue(const model::Create& create) const;
+  // Makes the node and its ancestors persistent, as far as they are implicit.
+  void MakeExplicit(std::string_view path);
 
   // import_stat.cc
   model::OperationResult Apply(const model::ImportStat& stat);

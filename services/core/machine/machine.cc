@@ -171,7 +171,8 @@ Machine::Counts Machine::counts() const {
           .sessions = state_.sessions().size(),
           .tree_bytes = state_.heap_bytes(),
           .session_bytes = state_.session_bytes(),
-          .high_sequence = high.empty() ? 0 : static_cast<uint64_t>(high.rbegin()->first)};
+          .high_sequence = high.empty() ? 0 : static_cast<uint64_t>(high.rbegin()->first),
+          .last_backup = state_.last_backup()};
 }
 
 }  // namespace pando::machine

@@ -149,6 +149,7 @@ class Machine {
     uint64_t tree_bytes = 0;
     uint64_t session_bytes = 0;  // the part of it that sessions and their kept replies take
     uint64_t high_sequence = 0;  // the first of HighSequences(); 0: there is none
+    model::LastBackup last_backup;
   };
   Counts counts() const;
 

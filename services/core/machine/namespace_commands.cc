@@ -88,9 +88,9 @@ model::Error Execution::CheckNewNamespace(const std::string& top) const {
   }
   const std::string_view existing = state_->tree().ExistingPrefix(top);
   if (existing.empty()) return NoNode("/");
-  const model::NodeKind kind = state_->tree().Find(existing)->record().kind;
-  if (kind == model::NodeKind::kEphemeral ||
-      (existing == top && kind != model::NodeKind::kPersistent)) {
+  const codec::NodeRecord node = state_->tree().Find(existing)->record();
+  if (node.kind == model::NodeKind::kEphemeral ||
+      (existing == top && node.kind != model::NodeKind::kPersistent && !node.implicit)) {
     return InvalidAt(top, absl::StrCat("the top node of a namespace is persistent, but ",
                                        base::View(existing), " can be deleted automatically"));
   }
@@ -104,6 +104,7 @@ model::Reply Execution::Execute(const model::CreateNamespace& create) {
   if (error.ok()) error = CheckLimits(create.top, create.limits);
   if (!error.ok()) return model::Reply::Failure(std::move(error));
   const std::string_view existing = state_->tree().ExistingPrefix(create.top);
+  MakeExplicit(existing);
   const codec::AclId inherited = state_->tree().Find(existing)->acl();
   for (size_t end = existing.size(); end < create.top.size();) {
     end = std::min(create.top.find('/', end + 1), create.top.size());

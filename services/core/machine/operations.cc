@@ -357,9 +357,11 @@ OperationResult Execution::Apply(const model::Create& create) {
     // A Stat needs the same permission as in a Get.
     if (Permit(acl::Needs(model::Get()), path, *existing).ok()) result.stat = existing->stat();
     result.existed = true;
+    if (create.kind == NodeKind::kPersistent) MakeExplicit(path);
     return result;
   }
-  if (parent->record().kind == NodeKind::kEphemeral) {
+  const codec::NodeRecord parent_record = parent->record();
+  if (parent_record.kind == NodeKind::kEphemeral) {
     return Failure({.reason = Reason::kNoChildrenForEphemerals,
                     .path = path,
                     .detail = "an ephemeral node has no children"});
@@ -372,9 +374,11 @@ OperationResult Execution::Apply(const model::Create& create) {
   if (Error error = CheckQuota(path, nodes, bytes); !error.ok()) return Failure(std::move(error));
 
   const codec::AclId acl_id = acl.empty() ? 0 : InternAcl(acl);
+  const bool joins = JoinsQueue(create);
+  if (parent_record.implicit && !joins) MakeExplicit(ancestor);
   static const model::Create kPlain;
   for (auto it = missing.rbegin(); it != missing.rend(); ++it) {
-    CreateNode(*it, kPlain, NodeKind::kPersistent, acl_id);
+    CreateNode(*it, kPlain, joins ? NodeKind::kContainer : NodeKind::kPersistent, acl_id, joins);
   }
   CreateNode(path, create, create.kind, acl_id);
   OperationResult result;
@@ -399,8 +403,9 @@ bool Execution::TakesNumber(const std::string& path, const model::Create& create
 }
 
 void Execution::CreateNode(const std::string& path, const model::Create& create, NodeKind kind,
-                           codec::AclId acl) {
+                           codec::AclId acl, bool implicit) {
   codec::NodeRecord node;
+  node.implicit = implicit;
   node.kind = kind;
   node.create_revision = node.modify_revision = revision_;
   node.ctime = node.mtime = state_->time();
@@ -458,6 +463,7 @@ OperationResult Execution::Apply(const model::Set& set) {
   record.mtime = state_->time();
   ++record.version;
   state_->PutNode(set.path, record);
+  if (record.implicit) MakeExplicit(set.path);
   RecordChange(ChangeKind::kDataChanged, set.path, *state_->tree().Find(set.path));
   changes_->back().previous = std::move(previous);
   OperationResult result;
@@ -594,6 +600,7 @@ OperationResult Execution::Apply(const model::SetAcl& set) {
     record.acl = acl_id;
     ++record.acl_version;
     state_->PutNode(path, record);
+    if (record.implicit) MakeExplicit(path);
     RecordAclChange(path);
   }
   OperationResult result;

@@ -3,9 +3,11 @@
 #include <algorithm>
 #include <limits>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
+#include "base/quantity.h"
 #include "base/wire.h"
 #include "codec/membership.h"
 #include "codec/move.h"
@@ -24,6 +26,19 @@ const std::shared_ptr<const model::Acl>& SharedOpenAcl() {
   // Without an owner, so that copies update no reference count, for which threads would contend.
   static const std::shared_ptr<const model::Acl> acl(std::shared_ptr<void>(), &model::OpenAcl());
   return acl;
+}
+
+model::LastBackup LastBackupOf(const codec::NodeRecord& node) {
+  constexpr size_t kDurationBytesMax = 64;
+  model::LastBackup backup{.time = node.mtime};
+  if (!node.data || node.data->size() > kDurationBytesMax) return backup;
+  std::string text(*node.data);
+  absl::StripAsciiWhitespace(&text);
+  const absl::StatusOr<base::Duration> age = base::ParseDuration(text);
+  if (age.ok() && *age > base::Duration::zero()) {
+    backup.age_max = std::chrono::ceil<std::chrono::milliseconds>(*age);
+  }
+  return backup;
 }
 
 bool IsReapable(NodeKind kind) { return kind == NodeKind::kContainer || kind == NodeKind::kTtl; }
@@ -429,6 +444,7 @@ void State::SetNode(std::string_view path, std::optional<std::string_view> value
     tree::DetachedNode erased = tree_.EraseNode(path);
     if (replaced != nullptr) *replaced = std::move(erased);
   }
+  if (path == model::kBackupPath) last_backup_ = LastBackupOf(after);
   IndexQuota(path, value ? std::optional(after.data.value_or("")) : std::nullopt);
 }
 

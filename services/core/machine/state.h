@@ -32,6 +32,7 @@
 #include "machine/clock_offsets.h"
 #include "model/acl.h"
 #include "model/ids.h"
+#include "model/last_backup.h"
 #include "model/membership.h"
 #include "model/move.h"
 #include "model/namespace.h"
@@ -61,6 +62,7 @@ class State {
   model::ClusterId cluster() const { return cluster_; }
   uint64_t origin() const { return origin_; }
   const std::optional<model::Move>& move() const { return move_; }
+  const model::LastBackup& last_backup() const { return last_backup_; }
   base::WallTime stamp() const { return stamp_; }
   const ClockOffsets& clock() const { return clock_; }
   // The ctime or mtime of a node that is written now.
@@ -251,6 +253,7 @@ class State {
   model::ClusterId cluster_;
   uint64_t origin_ = 0;
   std::optional<model::Move> move_;
+  model::LastBackup last_backup_;
   base::WallTime stamp_;
   ClockOffsets clock_;
   uint32_t version_ = 0;

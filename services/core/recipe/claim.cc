@@ -44,12 +44,6 @@ std::string PlacePath(std::string_view name, const Claim& claim) {
   return model::JoinPath(name, place);
 }
 
-bool IsPlaceName(std::string_view name) {
-  constexpr size_t kEnd = kPlacePrefix.size() + 16;
-  return name.starts_with(kPlacePrefix) && name.size() >= kEnd &&
-         name.find_first_not_of("0123456789abcdef", kPlacePrefix.size()) >= kEnd;
-}
-
 bool IsClaimOf(std::string_view name, model::SessionId session) {
   return name.starts_with(absl::StrFormat("%s%016x-", base::View(kPlacePrefix), session.value()));
 }

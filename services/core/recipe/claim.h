@@ -14,11 +14,14 @@
 #include <string_view>
 
 #include "model/ids.h"
+#include "model/place_name.h"
 #include "model/reply.h"
 
 namespace pando::recipe {
 
-inline constexpr std::string_view kPlacePrefix = "session-";
+using model::IsPlaceName;
+using model::kPlacePrefix;
+
 inline constexpr int32_t kPermitsMax = 1'000;
 
 struct Mode {
@@ -40,9 +43,6 @@ struct Claim {
 
 // The path of the claim's place in the queue `name`.
 std::string PlacePath(std::string_view name, const Claim& claim);
-
-// Whether `name` begins as PlacePath() makes it: with the prefix and a session's id.
-bool IsPlaceName(std::string_view name);
 
 // Whether `name` is that of a place of `session` with a claim id.
 bool IsClaimOf(std::string_view name, model::SessionId session);

@@ -423,6 +423,7 @@ Gauges Replica::gauges() const {
   gauges.tree_bytes = counts.tree_bytes;
   gauges.ephemerals = counts.ephemerals;
   gauges.sessions = counts.sessions;
+  gauges.last_backup = counts.last_backup;
   gauges.high_sequence = counts.high_sequence;
   gauges.machine_version = summary.version;
   gauges.move = summary.move;

@@ -19,6 +19,7 @@ constexpr uint8_t kHasData = 4;
 constexpr uint8_t kModified = 8;
 constexpr uint8_t kAclChanged = 16;
 constexpr uint8_t kHasAcl = 32;
+constexpr uint8_t kImplicit = 64;
 
 // The number of children is an int32 in ZooKeeper.
 constexpr int64_t kUncountedChildrenMax = int64_t{1} << 32;
@@ -175,9 +176,10 @@ std::string EncodeNode(const NodeRecord& node) {
   std::string bytes;
   bytes.reserve(24 + model::DataBytes(node.data));
   Writer writer(&bytes);
-  writer.Byte(static_cast<uint8_t>(
-      static_cast<uint8_t>(node.kind) | (node.data ? kHasData : 0) | (modified ? kModified : 0) |
-      (node.acl_version != 0 ? kAclChanged : 0) | (node.acl != 0 ? kHasAcl : 0)));
+  writer.Byte(
+      static_cast<uint8_t>(static_cast<uint8_t>(node.kind) | (node.data ? kHasData : 0) |
+                           (modified ? kModified : 0) | (node.acl_version != 0 ? kAclChanged : 0) |
+                           (node.acl != 0 ? kHasAcl : 0) | (node.implicit ? kImplicit : 0)));
   Write(&writer, node.create_revision);
   writer.Signed(node.ctime.ms);
   if (modified) {
@@ -199,8 +201,10 @@ bool DecodeNode(std::string_view bytes, NodeRecord* node) {
   *node = NodeRecord();
   Reader reader(bytes);
   const uint8_t flags = reader.Byte();
-  if (flags > (kKindBits | kHasData | kModified | kAclChanged | kHasAcl)) return false;
+  if (flags > (kKindBits | kHasData | kModified | kAclChanged | kHasAcl | kImplicit)) return false;
   node->kind = static_cast<model::NodeKind>(flags & kKindBits);
+  node->implicit = (flags & kImplicit) != 0;
+  if (node->implicit && node->kind != model::NodeKind::kContainer) return false;
   Read(&reader, &node->create_revision);
   node->ctime.ms = reader.Signed();
   node->modify_revision = node->create_revision;

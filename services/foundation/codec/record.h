@@ -106,6 +106,8 @@ inline constexpr std::string_view kVersionScalar = "version";
 
 struct NodeRecord {
   model::NodeKind kind = model::NodeKind::kPersistent;
+  // True for a container that exists only to hold locks. Any other use makes it persistent.
+  bool implicit = false;
   model::Revision create_revision;
   model::Revision modify_revision;
   base::WallTime ctime;

@@ -23,7 +23,10 @@ inline constexpr uint32_t kSelfRepairVersion = 5;
 // CheckStat.
 inline constexpr uint32_t kMoveVersion = 6;
 
-inline constexpr uint32_t kNewestVersion = kMoveVersion;
+// Makes the missing parents of a lock's node implicit containers (codec::NodeRecord::implicit).
+inline constexpr uint32_t kImplicitParentsVersion = 7;
+
+inline constexpr uint32_t kNewestVersion = kImplicitParentsVersion;
 
 }  // namespace pando::model
 

@@ -12,6 +12,7 @@
 #include "model/health.h"
 #include "model/ids.h"
 #include "model/inspection.h"
+#include "model/last_backup.h"
 #include "model/move.h"
 #include "model/reply.h"
 
@@ -34,6 +35,7 @@ struct ServerStatus {
   uint64_t ephemerals = 0;
   uint64_t sessions = 0;
   uint64_t high_sequence = 0;  // the highest of model/sequence.h; 0: there is none
+  LastBackup last_backup;
   uint32_t machine_version = 0;
   std::optional<Move> move;
   uint64_t streams = 0;

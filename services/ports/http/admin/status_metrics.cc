@@ -84,6 +84,11 @@ std::vector<MetricFamily> MetricsOf(const Status& status) {
           "pando_tree_high_sequence",
           "Highest next sequence number of a node that has used three quarters of 2^31; else 0",
           server.high_sequence),
+      StatusGauge("pando_backup_last_success_timestamp_seconds",
+                  "When a backup job last set /zookeeper/backup; 0 if none has",
+                  static_cast<uint64_t>(server.last_backup.time.ms / 1000)),
+      StatusGauge("pando_backup_max_age_seconds", "Age at which the last backup is overdue",
+                  static_cast<uint64_t>(server.last_backup.age_max.count() / 1000)),
       StatusGauge(
           "pando_move_reversible",
           "1 while a move from ZooKeeper is not final, so that session passwords are guessable",
