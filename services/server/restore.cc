@@ -14,6 +14,7 @@
 #include "codec/snapshot.h"
 #include "machine/machine.h"
 #include "model/limits.h"
+#include "model/lineage.h"
 #include "posix/lock.h"
 #include "posix/posix_disk.h"
 #include "posix/random.h"
@@ -125,9 +126,9 @@ absl::StatusOr<InitialState> Plan(const Backup& backup, model::Revision above,
   InitialState initial{.from = *header, .before = machine.counts(), .machine = std::move(loaded)};
   initial.mark.revision = AboveNearSessions(base + model::kRestoreRevisionGap, machine);
   initial.mark.term = header->mark.term;
-  // Zero would mean that the ensemble was not restored.
-  const uint64_t origin =
-      base::Hash64(codec::SnapshotEncoder(*header).encoded(), initial.mark.revision.value()) | 1;
+  const uint64_t origin = model::OriginOf(
+      machine.cluster(),
+      base::Hash64(codec::SnapshotEncoder(*header).encoded(), initial.mark.revision.value()));
   // A state that no ensemble has served comes from ZooKeeper, and has sessions only on request.
   const bool keep_sessions = !machine.cluster();
   initial.changed.Add(

@@ -69,6 +69,7 @@ ATTEMPTS = {
     "ElectionService/Resign": releases,
     "ElectionService/Leader": on_name,
     "ElectionService/Observe": on_name,
+    "HoldService/Hold": lambda path: [{"path": path}, {"path": path, "kind": "HOLD_KIND_NODE"}],
     "HistoryService/ListChanges": lambda path: [{"path": path}, {"path": path, "recursive": True}],
     "HistoryService/GetAtRevision": lambda path: [{"path": path, "revision": 5}],
     "InspectionService/ListWatches": on_path,
@@ -95,6 +96,7 @@ FOR_ADMINISTRATORS = {
 WITHOUT_NODES = {
     "TreeService/Sync", "TreeService/WhoAmI", "NamespaceService/GetRoot", "SessionService/Open",
     "SessionService/KeepAlive", "SessionService/Attach", "SessionService/Close",
+    "HoldService/Release",
 }
 
 

@@ -183,7 +183,8 @@ class Caller:
                     "pando-root-bin": self.root.encode(), "pando-session-token-bin": self.token,
                     "pando-client-name-bin": self.name.encode()}
         rpc = Rpc(self.port, method, {key: value for key, value in metadata.items() if value})
-        rpc.send(header={"session_id": self.session}, **fields)
+        session = 0 if method.startswith("HoldService/") else self.session
+        rpc.send(**{"header": {"session_id": session}, **fields})
         if not stays_open:
             rpc.call.half_close()
         return rpc

@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "model/limits.h"
 #include "model/path.h"
@@ -106,7 +107,7 @@ model::List Listing::NextPage() const {
                    .after = after_,
                    .prefix = std::string(with_contenders_ ? "" : kPlacePrefix),
                    .with_stat = true,
-                   .with_data = data_ == Data::kOfFirst};
+                   .with_data = data_ == Data::kOfFirst && !with_contenders_};
   if (leases_ == Leases::kReading) list.path = model::JoinPath(name_, kLeasesName);
   if (reads_head_) {
     list.page_size = 1;
@@ -130,15 +131,30 @@ bool Listing::Add(model::Reply reply) {
   CHECK(page != nullptr);
   if (reads_head_) return AddHead(page);
   if (with_contenders_) AddContenders(*page);
-  if (leases_ != Leases::kReading) AddPlaces(page);
+  const bool only_contenders = with_contenders_ && data_ != Data::kNone;
+  if (leases_ != Leases::kReading && !only_contenders) AddPlaces(page);
   after_ = std::move(page->next_after);
   if (!after_.empty()) return false;
   if (leases_ == Leases::kFound) {
     leases_ = Leases::kReading;
     return false;
   }
+  if (data_ != Data::kNone && places_.empty() && page->parent.children_count > 0) {
+    return std::exchange(with_contenders_, true);
+  }
   reads_head_ = data_ == Data::kOfHead && !places_.empty();
   return !reads_head_;
+}
+
+model::Error Listing::CheckNoContender() const {
+  if (!oldest_contender_) return {};
+  return {.reason = Reason::kInvalidArgument,
+          .path = name_,
+          .detail =
+              absl::StrCat("a recipe of Curator or kazoo uses this path (", oldest_contender_->path,
+                           "), and would ignore this caller: use that recipe, or another "
+                           "path"),
+          .foreign_recipe = true};
 }
 
 void Listing::Restart() {

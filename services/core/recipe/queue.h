@@ -81,6 +81,9 @@ class Listing {
   // All places, head first.
   std::vector<Place> TakePlaces();
   const std::optional<Contender>& oldest_contender() const { return oldest_contender_; }
+  // Returns an error if a contender was found. A listing with data looks for them if it finds no
+  // place, because the queue is then not free.
+  model::Error CheckNoContender() const;
 
  private:
   void Restart();

@@ -37,14 +37,6 @@ model::Error CheckPermits(const std::string& name, PlaceIterator head, PlaceIter
                              own->mode.permits, ": all its callers must give the same number")};
 }
 
-model::Error InUseByContender(const std::string& name, const std::string& contender) {
-  return {.reason = Reason::kInvalidArgument,
-          .path = name,
-          .detail = absl::StrCat("a recipe of Curator or kazoo uses this path (", contender,
-                                 "), and would ignore this caller: use that recipe, or another "
-                                 "path")};
-}
-
 // What `own`, which does not hold the lock, has to wait for.
 Waiter::Watch WatchFor(const std::string& name, PlaceIterator head, PlaceIterator own) {
   const auto excludes = [own](const Place& place) {
@@ -65,11 +57,10 @@ Waiter::Watch WatchFor(const std::string& name, PlaceIterator head, PlaceIterato
 }  // namespace
 
 bool Waiter::Watch::Wakes(const model::Change& change) {
-  if (change.kind != model::ChangeKind::kDeleted || change.stat.create_revision > token ||
-      !model::LastName(change.path).starts_with(kPlacePrefix)) {
+  if (change.kind != model::ChangeKind::kDeleted || change.stat.create_revision > token)
     return false;
-  }
   if (change.stat.create_revision == token) return true;
+  if (!model::LastName(change.path).starts_with(kPlacePrefix)) return false;
   if (ahead > 0) --ahead;
   return ahead == 0;
 }
@@ -168,7 +159,7 @@ Waiter::Step Waiter::Decide() {
   may_have_contenders_ = contender && contender->created <= token_;
   // A contender behind the head is about to withdraw, which a waiter can wait for.
   if (contender && contender->created <= (holds ? token_ : places.front().token)) {
-    return Leave(InUseByContender(name_, contender->path));
+    return Leave(listing_.CheckNoContender());
   }
   if (holds) return Done{.place = *own, .error = {}};
   if (timed_out_) return Leave(TimedOut());

@@ -15,6 +15,7 @@
 #include "codec/command.h"
 #include "codec/membership.h"
 #include "model/limits.h"
+#include "model/lineage.h"
 #include "model/mutant.h"
 
 namespace pando::replica {
@@ -54,7 +55,8 @@ void Leadership::Begin() {
   // Before any client's write, and before the id: a server that knows the id knows the version.
   RaiseVersion();
   if (!ctx_.state.cluster()) {
-    ProposeOwn(model::Bootstrap{.cluster = model::ClusterId(ctx_.rng.Next() | 1)});
+    ProposeOwn(model::Bootstrap{
+        .cluster = model::NewClusterId(ctx_.state.summary().origin, ctx_.rng.Next())});
   }
 }
 

@@ -66,6 +66,10 @@ struct Error {
   // True if kNoNode, kNodeExists, kNotEmpty or kPermissionDenied is about a namespace, and not
   // about a node or its ACL. Kept replies do not store it; machine::Reword restores it.
   bool about_namespace = false;
+  // True if kInvalidArgument means that a recipe of Curator or kazoo uses the path.
+  bool foreign_recipe = false;
+  // For kWrongCluster, this server's ensemble if it was restored from the one that was asked for.
+  ClusterId restored_cluster = {};
 
   bool ok() const { return reason == Reason::kOk; }
   friend bool operator==(const Error&, const Error&) = default;

@@ -684,7 +684,7 @@ pub mod election_service_client {
             self.inner.unary(req, path, codec).await
         }
         /// Returns the current leader.
-        /// Errors: INVALID_PATH, BEHIND, PERMISSION_DENIED.
+        /// Errors: INVALID_PATH, BEHIND, PERMISSION_DENIED, INVALID_ARGUMENT (foreign_recipe).
         /// Ordering: see RequestHeader.consistency and min_revision.
         /// Retries: always safe.
         pub async fn leader(
@@ -712,7 +712,8 @@ pub mod election_service_client {
             self.inner.unary(req, path, codec).await
         }
         /// Streams the current leader, then every change of leader.
-        /// Errors: INVALID_PATH, PERMISSION_DENIED, UNAVAILABLE (this server is shutting down).
+        /// Errors: INVALID_PATH, PERMISSION_DENIED, UNAVAILABLE (this server is shutting down),
+        /// INVALID_ARGUMENT (foreign_recipe).
         /// Ordering: by revision.
         /// Retries: always safe; a new stream starts with the leader at that time.
         pub async fn observe(
@@ -1842,7 +1843,7 @@ pub mod lock_service_client {
             self.inner.unary(req, path, codec).await
         }
         /// Returns the holder of a lock and its queue.
-        /// Errors: INVALID_PATH, BEHIND, PERMISSION_DENIED.
+        /// Errors: INVALID_PATH, BEHIND, PERMISSION_DENIED, INVALID_ARGUMENT (foreign_recipe).
         /// Ordering: see RequestHeader.consistency and min_revision.
         /// Retries: always safe.
         pub async fn describe(

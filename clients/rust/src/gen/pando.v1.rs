@@ -1395,7 +1395,7 @@ pub mod election_service_client {
             self.inner.unary(req, path, codec).await
         }
         /// Returns the current leader.
-        /// Errors: INVALID_PATH, BEHIND, PERMISSION_DENIED.
+        /// Errors: INVALID_PATH, BEHIND, PERMISSION_DENIED, INVALID_ARGUMENT (foreign_recipe).
         /// Ordering: see RequestHeader.consistency and min_revision.
         /// Retries: always safe.
         pub async fn leader(
@@ -1420,7 +1420,8 @@ pub mod election_service_client {
             self.inner.unary(req, path, codec).await
         }
         /// Streams the current leader, then every change of leader.
-        /// Errors: INVALID_PATH, PERMISSION_DENIED, UNAVAILABLE (this server is shutting down).
+        /// Errors: INVALID_PATH, PERMISSION_DENIED, UNAVAILABLE (this server is shutting down),
+        /// INVALID_ARGUMENT (foreign_recipe).
         /// Ordering: by revision.
         /// Retries: always safe; a new stream starts with the leader at that time.
         pub async fn observe(
@@ -3169,6 +3170,582 @@ pub mod history_service_client {
         }
     }
 }
+/// Request to acquire a lock.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct LockRequest {
+    /// Names the session.
+    #[prost(message, optional, tag = "1")]
+    pub header: ::core::option::Option<RequestHeader>,
+    /// Path of the lock's node, whose children are the places in the queue. Created if missing.
+    #[prost(string, tag = "2")]
+    pub name: ::prost::alloc::string::String,
+    /// Maximum time to wait. Absent: until the call's deadline. 0: do not wait.
+    #[prost(int64, optional, tag = "3")]
+    pub wait_timeout_ms: ::core::option::Option<i64>,
+    /// Data that Describe returns, for example to identify the client. At most 64 KiB.
+    #[prost(bytes = "vec", tag = "4")]
+    pub data: ::prost::alloc::vec::Vec<u8>,
+}
+/// An acquired lock.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct LockResponse {
+    /// State of the server that answered.
+    #[prost(message, optional, tag = "1")]
+    pub header: ::core::option::Option<ResponseHeader>,
+    /// Path of the ephemeral node that is the session's place in the queue. Pass it to Unlock.
+    #[prost(string, tag = "2")]
+    pub ownership_path: ::prost::alloc::string::String,
+    /// The create_revision of that node. Higher than the token of every earlier holder that this one
+    /// excludes.
+    #[prost(int64, tag = "3")]
+    pub fencing_token: i64,
+}
+/// Request to release a lock.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct UnlockRequest {
+    /// Names the session.
+    #[prost(message, optional, tag = "1")]
+    pub header: ::core::option::Option<RequestHeader>,
+    /// The ownership_path that Lock returned. Empty: `name` and `claim_id` identify the place.
+    #[prost(string, tag = "2")]
+    pub ownership_path: ::prost::alloc::string::String,
+}
+/// Confirms that the lock is released.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct UnlockResponse {
+    /// Its revision is that of the release.
+    #[prost(message, optional, tag = "1")]
+    pub header: ::core::option::Option<ResponseHeader>,
+}
+/// Request to describe a lock.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct DescribeRequest {
+    /// Identifies the caller and sets what the read must see.
+    #[prost(message, optional, tag = "1")]
+    pub header: ::core::option::Option<RequestHeader>,
+    /// The name passed to Lock.
+    #[prost(string, tag = "2")]
+    pub name: ::prost::alloc::string::String,
+}
+/// One place in a lock's queue.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct LockPlace {
+    /// The session that has the place.
+    #[prost(int64, tag = "1")]
+    pub session_id: i64,
+    /// Path of the place's ephemeral node.
+    #[prost(string, tag = "2")]
+    pub ownership_path: ::prost::alloc::string::String,
+    /// The create_revision of that node.
+    #[prost(int64, tag = "3")]
+    pub fencing_token: i64,
+    /// Creation time of that node by the leader's clock, in milliseconds since 1970.
+    #[prost(int64, tag = "4")]
+    pub since_ms: i64,
+    /// The data passed to Lock.
+    #[prost(bytes = "vec", tag = "5")]
+    pub data: ::prost::alloc::vec::Vec<u8>,
+}
+/// Holder and queue of a lock.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct DescribeResponse {
+    /// State of the server that answered.
+    #[prost(message, optional, tag = "1")]
+    pub header: ::core::option::Option<ResponseHeader>,
+    /// The current holder; of several, the first. Absent: the lock is free.
+    #[prost(message, optional, tag = "2")]
+    pub holder: ::core::option::Option<LockPlace>,
+    /// The sessions that wait, the next holder first. At most 1,000, whose paths and data have at most
+    /// 1 MiB.
+    #[prost(message, repeated, tag = "3")]
+    pub waiting: ::prost::alloc::vec::Vec<LockPlace>,
+    /// Number of sessions that wait, including those not in `waiting`.
+    #[prost(int64, tag = "4")]
+    pub waiting_count: i64,
+}
+/// Who may hold a lock at the same time.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum LockMode {
+    /// Same as EXCLUSIVE.
+    Unspecified = 0,
+    /// Granted when no place is ahead in the queue.
+    Exclusive = 1,
+    /// Granted when only shared places are ahead.
+    Shared = 2,
+    /// A semaphore: granted when fewer than `permits` places are ahead, and none of another mode.
+    Semaphore = 3,
+}
+impl LockMode {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Unspecified => "LOCK_MODE_UNSPECIFIED",
+            Self::Exclusive => "LOCK_MODE_EXCLUSIVE",
+            Self::Shared => "LOCK_MODE_SHARED",
+            Self::Semaphore => "LOCK_MODE_SEMAPHORE",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "LOCK_MODE_UNSPECIFIED" => Some(Self::Unspecified),
+            "LOCK_MODE_EXCLUSIVE" => Some(Self::Exclusive),
+            "LOCK_MODE_SHARED" => Some(Self::Shared),
+            "LOCK_MODE_SEMAPHORE" => Some(Self::Semaphore),
+            _ => None,
+        }
+    }
+}
+/// Generated client implementations.
+pub mod lock_service_client {
+    #![allow(
+        unused_variables,
+        dead_code,
+        missing_docs,
+        clippy::wildcard_imports,
+        clippy::let_unit_value,
+    )]
+    use tonic::codegen::*;
+    use tonic::codegen::http::Uri;
+    /// LockService grants locks by name, in order of arrival: exclusive, shared, or with permits.
+    #[derive(Debug, Clone)]
+    pub struct LockServiceClient<T> {
+        inner: tonic::client::Grpc<T>,
+    }
+    impl LockServiceClient<tonic::transport::Channel> {
+        /// Attempt to create a new client by connecting to a given endpoint.
+        pub async fn connect<D>(dst: D) -> Result<Self, tonic::transport::Error>
+        where
+            D: TryInto<tonic::transport::Endpoint>,
+            D::Error: Into<StdError>,
+        {
+            let conn = tonic::transport::Endpoint::new(dst)?.connect().await?;
+            Ok(Self::new(conn))
+        }
+    }
+    impl<T> LockServiceClient<T>
+    where
+        T: tonic::client::GrpcService<tonic::body::Body>,
+        T::Error: Into<StdError>,
+        T::ResponseBody: Body<Data = Bytes> + std::marker::Send + 'static,
+        <T::ResponseBody as Body>::Error: Into<StdError> + std::marker::Send,
+    {
+        pub fn new(inner: T) -> Self {
+            let inner = tonic::client::Grpc::new(inner);
+            Self { inner }
+        }
+        pub fn with_origin(inner: T, origin: Uri) -> Self {
+            let inner = tonic::client::Grpc::with_origin(inner, origin);
+            Self { inner }
+        }
+        pub fn with_interceptor<F>(
+            inner: T,
+            interceptor: F,
+        ) -> LockServiceClient<InterceptedService<T, F>>
+        where
+            F: tonic::service::Interceptor,
+            T::ResponseBody: Default,
+            T: tonic::codegen::Service<
+                http::Request<tonic::body::Body>,
+                Response = http::Response<
+                    <T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody,
+                >,
+            >,
+            <T as tonic::codegen::Service<
+                http::Request<tonic::body::Body>,
+            >>::Error: Into<StdError> + std::marker::Send + std::marker::Sync,
+        {
+            LockServiceClient::new(InterceptedService::new(inner, interceptor))
+        }
+        /// Compress requests with the given encoding.
+        ///
+        /// This requires the server to support it otherwise it might respond with an
+        /// error.
+        #[must_use]
+        pub fn send_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.inner = self.inner.send_compressed(encoding);
+            self
+        }
+        /// Enable decompressing responses.
+        #[must_use]
+        pub fn accept_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.inner = self.inner.accept_compressed(encoding);
+            self
+        }
+        /// Limits the maximum size of a decoded message.
+        ///
+        /// Default: `4MB`
+        #[must_use]
+        pub fn max_decoding_message_size(mut self, limit: usize) -> Self {
+            self.inner = self.inner.max_decoding_message_size(limit);
+            self
+        }
+        /// Limits the maximum size of an encoded message.
+        ///
+        /// Default: `usize::MAX`
+        #[must_use]
+        pub fn max_encoding_message_size(mut self, limit: usize) -> Self {
+            self.inner = self.inner.max_encoding_message_size(limit);
+            self
+        }
+        /// Acquires a lock, waiting in its queue if necessary.
+        /// Errors: INVALID_PATH (the name), TOO_LARGE (the data), TIMEOUT (wait_timeout_ms or the deadline
+        /// passed; the caller has left the queue, and the error is not retriable), SESSION_EXPIRED,
+        /// UNAUTHENTICATED, PERMISSION_DENIED, NO_SPACE, INVALID_ARGUMENT (the queue has places with
+        /// another number of permits, or a recipe of Curator or kazoo uses the name), NO_NODE (the place
+        /// of a claim was deleted while it waited).
+        /// Ordering: linearizable; the queue is in order of revision.
+        /// Retries: safe. A session has one place in a lock's queue. A retry keeps waiting in that place,
+        /// or returns the same token if the session already holds the lock. If a call is cancelled or its
+        /// response is lost, the session keeps its place: retry the call, call Unlock, or end the session.
+        /// With a claim_id, all this holds for each claim, except that a cancelled call leaves the queue.
+        pub async fn lock(
+            &mut self,
+            request: impl tonic::IntoRequest<super::LockRequest>,
+        ) -> std::result::Result<tonic::Response<super::LockResponse>, tonic::Status> {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/pando.v1.LockService/Lock",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut().insert(GrpcMethod::new("pando.v1.LockService", "Lock"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Releases a lock or leaves its queue.
+        /// Errors: INVALID_PATH, SESSION_EXPIRED, UNAUTHENTICATED, PERMISSION_DENIED (another session's
+        /// place), NO_SPACE.
+        /// Ordering: linearizable.
+        /// Retries: safe; succeeds if the place is already gone.
+        pub async fn unlock(
+            &mut self,
+            request: impl tonic::IntoRequest<super::UnlockRequest>,
+        ) -> std::result::Result<tonic::Response<super::UnlockResponse>, tonic::Status> {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/pando.v1.LockService/Unlock",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("pando.v1.LockService", "Unlock"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Returns the holder of a lock and its queue.
+        /// Errors: INVALID_PATH, BEHIND, PERMISSION_DENIED, INVALID_ARGUMENT (foreign_recipe).
+        /// Ordering: see RequestHeader.consistency and min_revision.
+        /// Retries: always safe.
+        pub async fn describe(
+            &mut self,
+            request: impl tonic::IntoRequest<super::DescribeRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::DescribeResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/pando.v1.LockService/Describe",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("pando.v1.LockService", "Describe"));
+            self.inner.unary(req, path, codec).await
+        }
+    }
+}
+/// Request to begin or resume a hold.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct HoldRequest {
+    /// Must not name a session.
+    #[prost(message, optional, tag = "1")]
+    pub header: ::core::option::Option<RequestHeader>,
+    /// Path of the lock, the election or the node.
+    #[prost(string, tag = "2")]
+    pub path: ::prost::alloc::string::String,
+    /// What to hold.
+    #[prost(enumeration = "HoldKind", tag = "3")]
+    pub kind: i32,
+    /// Data that others see. For a lock or a leadership, at most 64 KiB.
+    #[prost(bytes = "vec", tag = "4")]
+    pub data: ::prost::alloc::vec::Vec<u8>,
+    /// How long the hold lasts without a call. The server limits it to between 1 s and 10 min.
+    /// 0: 10 s.
+    #[prost(int64, tag = "5")]
+    pub timeout_ms: i64,
+    /// From the newest response of an earlier call with the same request. Empty: a new hold.
+    #[prost(bytes = "vec", tag = "6")]
+    pub resume_token: ::prost::alloc::vec::Vec<u8>,
+    /// For a lock, as in LockRequest.
+    #[prost(enumeration = "LockMode", tag = "7")]
+    pub mode: i32,
+    /// For a lock, as in LockRequest.
+    #[prost(int32, tag = "8")]
+    pub permits: i32,
+    /// For a node, as in CreateRequest.
+    #[prost(message, repeated, tag = "9")]
+    pub acl: ::prost::alloc::vec::Vec<AclEntry>,
+}
+/// The state of a hold.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct HoldResponse {
+    /// State of the server that answered.
+    #[prost(message, optional, tag = "1")]
+    pub header: ::core::option::Option<ResponseHeader>,
+    /// False while the call waits.
+    #[prost(bool, tag = "2")]
+    pub held: bool,
+    /// If held, the hold does not expire until this long after the client began this call, however
+    /// late the response is read. It allows for clocks whose speeds differ by 0.01 %; when that has
+    /// used up a tenth of the timeout, the call ends with UNAVAILABLE and must be resumed.
+    #[prost(int64, tag = "3")]
+    pub certain_ms: i64,
+    /// A secret with which anyone can resume or release the hold.
+    #[prost(bytes = "vec", tag = "4")]
+    pub resume_token: ::prost::alloc::vec::Vec<u8>,
+    /// If held, the path of the ephemeral node.
+    #[prost(string, tag = "5")]
+    pub ownership_path: ::prost::alloc::string::String,
+    /// If held, the create_revision of that node. See lock.proto for its use.
+    #[prost(int64, tag = "6")]
+    pub fencing_token: i64,
+}
+/// Request to end a hold.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ReleaseRequest {
+    /// Must not name a session.
+    #[prost(message, optional, tag = "1")]
+    pub header: ::core::option::Option<RequestHeader>,
+    /// From any response of Hold.
+    #[prost(bytes = "vec", tag = "2")]
+    pub resume_token: ::prost::alloc::vec::Vec<u8>,
+}
+/// Confirms that the hold has ended.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ReleaseResponse {
+    /// Its revision is that of the release.
+    #[prost(message, optional, tag = "1")]
+    pub header: ::core::option::Option<ResponseHeader>,
+}
+/// What a call holds.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum HoldKind {
+    /// Same as LOCK.
+    Unspecified = 0,
+    /// A lock, in one queue with the callers of LockService.Lock.
+    Lock = 1,
+    /// A leadership, in one election with the callers of ElectionService.Campaign.
+    Leadership = 2,
+    /// An ephemeral node, whose missing parents are created. The call waits while another session has
+    /// the node.
+    Node = 3,
+}
+impl HoldKind {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Unspecified => "HOLD_KIND_UNSPECIFIED",
+            Self::Lock => "HOLD_KIND_LOCK",
+            Self::Leadership => "HOLD_KIND_LEADERSHIP",
+            Self::Node => "HOLD_KIND_NODE",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "HOLD_KIND_UNSPECIFIED" => Some(Self::Unspecified),
+            "HOLD_KIND_LOCK" => Some(Self::Lock),
+            "HOLD_KIND_LEADERSHIP" => Some(Self::Leadership),
+            "HOLD_KIND_NODE" => Some(Self::Node),
+            _ => None,
+        }
+    }
+}
+/// Generated client implementations.
+pub mod hold_service_client {
+    #![allow(
+        unused_variables,
+        dead_code,
+        missing_docs,
+        clippy::wildcard_imports,
+        clippy::let_unit_value,
+    )]
+    use tonic::codegen::*;
+    use tonic::codegen::http::Uri;
+    /// HoldService keeps something for a client as long as a call is open.
+    #[derive(Debug, Clone)]
+    pub struct HoldServiceClient<T> {
+        inner: tonic::client::Grpc<T>,
+    }
+    impl HoldServiceClient<tonic::transport::Channel> {
+        /// Attempt to create a new client by connecting to a given endpoint.
+        pub async fn connect<D>(dst: D) -> Result<Self, tonic::transport::Error>
+        where
+            D: TryInto<tonic::transport::Endpoint>,
+            D::Error: Into<StdError>,
+        {
+            let conn = tonic::transport::Endpoint::new(dst)?.connect().await?;
+            Ok(Self::new(conn))
+        }
+    }
+    impl<T> HoldServiceClient<T>
+    where
+        T: tonic::client::GrpcService<tonic::body::Body>,
+        T::Error: Into<StdError>,
+        T::ResponseBody: Body<Data = Bytes> + std::marker::Send + 'static,
+        <T::ResponseBody as Body>::Error: Into<StdError> + std::marker::Send,
+    {
+        pub fn new(inner: T) -> Self {
+            let inner = tonic::client::Grpc::new(inner);
+            Self { inner }
+        }
+        pub fn with_origin(inner: T, origin: Uri) -> Self {
+            let inner = tonic::client::Grpc::with_origin(inner, origin);
+            Self { inner }
+        }
+        pub fn with_interceptor<F>(
+            inner: T,
+            interceptor: F,
+        ) -> HoldServiceClient<InterceptedService<T, F>>
+        where
+            F: tonic::service::Interceptor,
+            T::ResponseBody: Default,
+            T: tonic::codegen::Service<
+                http::Request<tonic::body::Body>,
+                Response = http::Response<
+                    <T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody,
+                >,
+            >,
+            <T as tonic::codegen::Service<
+                http::Request<tonic::body::Body>,
+            >>::Error: Into<StdError> + std::marker::Send + std::marker::Sync,
+        {
+            HoldServiceClient::new(InterceptedService::new(inner, interceptor))
+        }
+        /// Compress requests with the given encoding.
+        ///
+        /// This requires the server to support it otherwise it might respond with an
+        /// error.
+        #[must_use]
+        pub fn send_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.inner = self.inner.send_compressed(encoding);
+            self
+        }
+        /// Enable decompressing responses.
+        #[must_use]
+        pub fn accept_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.inner = self.inner.accept_compressed(encoding);
+            self
+        }
+        /// Limits the maximum size of a decoded message.
+        ///
+        /// Default: `4MB`
+        #[must_use]
+        pub fn max_decoding_message_size(mut self, limit: usize) -> Self {
+            self.inner = self.inner.max_decoding_message_size(limit);
+            self
+        }
+        /// Limits the maximum size of an encoded message.
+        ///
+        /// Default: `usize::MAX`
+        #[must_use]
+        pub fn max_encoding_message_size(mut self, limit: usize) -> Self {
+            self.inner = self.inner.max_encoding_message_size(limit);
+            self
+        }
+        /// Waits for the lock, the leadership or the node, and then holds it. Responds when it begins to
+        /// wait, when it holds, and five times per timeout.
+        ///
+        /// A server cannot tell a cancelled call from a broken connection, so a hold outlives its call by
+        /// the timeout. Within that time, repeat the request with resume_token on any server, or call
+        /// Release. Give each call a deadline of a third of the timeout: the client then leaves a silent
+        /// server in time. Without one, the server needs up to 40 s to notice a silent client.
+        /// Errors: UNAVAILABLE and DEADLINE_EXCEEDED (resume), SESSION_EXPIRED and NO_NODE (the hold is
+        /// lost), NODE_EXISTS (the node exists and is not ephemeral), and those of Lock and Create.
+        /// Ordering: linearizable.
+        /// Retries: safe; a hold whose first response was lost ends after its timeout.
+        pub async fn hold(
+            &mut self,
+            request: impl tonic::IntoRequest<super::HoldRequest>,
+        ) -> std::result::Result<
+            tonic::Response<tonic::codec::Streaming<super::HoldResponse>>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/pando.v1.HoldService/Hold",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut().insert(GrpcMethod::new("pando.v1.HoldService", "Hold"));
+            self.inner.server_streaming(req, path, codec).await
+        }
+        /// Ends a hold, or the wait for it, at once.
+        /// Errors: BEHIND, TIMEOUT, SESSION_EXPIRED (the hold had ended).
+        /// Ordering: linearizable.
+        /// Retries: safe.
+        pub async fn release(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ReleaseRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ReleaseResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/pando.v1.HoldService/Release",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("pando.v1.HoldService", "Release"));
+            self.inner.unary(req, path, codec).await
+        }
+    }
+}
 /// A session and its client, as of its latest connection.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct SessionDetails {
@@ -3607,315 +4184,6 @@ pub mod inspection_service_client {
             let mut req = request.into_request();
             req.extensions_mut()
                 .insert(GrpcMethod::new("pando.v1.InspectionService", "GetActivity"));
-            self.inner.unary(req, path, codec).await
-        }
-    }
-}
-/// Request to acquire a lock.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct LockRequest {
-    /// Names the session.
-    #[prost(message, optional, tag = "1")]
-    pub header: ::core::option::Option<RequestHeader>,
-    /// Path of the lock's node, whose children are the places in the queue. Created if missing.
-    #[prost(string, tag = "2")]
-    pub name: ::prost::alloc::string::String,
-    /// Maximum time to wait. Absent: until the call's deadline. 0: do not wait.
-    #[prost(int64, optional, tag = "3")]
-    pub wait_timeout_ms: ::core::option::Option<i64>,
-    /// Data that Describe returns, for example to identify the client. At most 64 KiB.
-    #[prost(bytes = "vec", tag = "4")]
-    pub data: ::prost::alloc::vec::Vec<u8>,
-}
-/// An acquired lock.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct LockResponse {
-    /// State of the server that answered.
-    #[prost(message, optional, tag = "1")]
-    pub header: ::core::option::Option<ResponseHeader>,
-    /// Path of the ephemeral node that is the session's place in the queue. Pass it to Unlock.
-    #[prost(string, tag = "2")]
-    pub ownership_path: ::prost::alloc::string::String,
-    /// The create_revision of that node. Higher than the token of every earlier holder that this one
-    /// excludes.
-    #[prost(int64, tag = "3")]
-    pub fencing_token: i64,
-}
-/// Request to release a lock.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct UnlockRequest {
-    /// Names the session.
-    #[prost(message, optional, tag = "1")]
-    pub header: ::core::option::Option<RequestHeader>,
-    /// The ownership_path that Lock returned. Empty: `name` and `claim_id` identify the place.
-    #[prost(string, tag = "2")]
-    pub ownership_path: ::prost::alloc::string::String,
-}
-/// Confirms that the lock is released.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct UnlockResponse {
-    /// Its revision is that of the release.
-    #[prost(message, optional, tag = "1")]
-    pub header: ::core::option::Option<ResponseHeader>,
-}
-/// Request to describe a lock.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct DescribeRequest {
-    /// Identifies the caller and sets what the read must see.
-    #[prost(message, optional, tag = "1")]
-    pub header: ::core::option::Option<RequestHeader>,
-    /// The name passed to Lock.
-    #[prost(string, tag = "2")]
-    pub name: ::prost::alloc::string::String,
-}
-/// One place in a lock's queue.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct LockPlace {
-    /// The session that has the place.
-    #[prost(int64, tag = "1")]
-    pub session_id: i64,
-    /// Path of the place's ephemeral node.
-    #[prost(string, tag = "2")]
-    pub ownership_path: ::prost::alloc::string::String,
-    /// The create_revision of that node.
-    #[prost(int64, tag = "3")]
-    pub fencing_token: i64,
-    /// Creation time of that node by the leader's clock, in milliseconds since 1970.
-    #[prost(int64, tag = "4")]
-    pub since_ms: i64,
-    /// The data passed to Lock.
-    #[prost(bytes = "vec", tag = "5")]
-    pub data: ::prost::alloc::vec::Vec<u8>,
-}
-/// Holder and queue of a lock.
-#[derive(Clone, PartialEq, ::prost::Message)]
-pub struct DescribeResponse {
-    /// State of the server that answered.
-    #[prost(message, optional, tag = "1")]
-    pub header: ::core::option::Option<ResponseHeader>,
-    /// The current holder; of several, the first. Absent: the lock is free.
-    #[prost(message, optional, tag = "2")]
-    pub holder: ::core::option::Option<LockPlace>,
-    /// The sessions that wait, the next holder first. At most 1,000, whose paths and data have at most
-    /// 1 MiB.
-    #[prost(message, repeated, tag = "3")]
-    pub waiting: ::prost::alloc::vec::Vec<LockPlace>,
-    /// Number of sessions that wait, including those not in `waiting`.
-    #[prost(int64, tag = "4")]
-    pub waiting_count: i64,
-}
-/// Who may hold a lock at the same time.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
-#[repr(i32)]
-pub enum LockMode {
-    /// Same as EXCLUSIVE.
-    Unspecified = 0,
-    /// Granted when no place is ahead in the queue.
-    Exclusive = 1,
-    /// Granted when only shared places are ahead.
-    Shared = 2,
-    /// A semaphore: granted when fewer than `permits` places are ahead, and none of another mode.
-    Semaphore = 3,
-}
-impl LockMode {
-    /// String value of the enum field names used in the ProtoBuf definition.
-    ///
-    /// The values are not transformed in any way and thus are considered stable
-    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
-    pub fn as_str_name(&self) -> &'static str {
-        match self {
-            Self::Unspecified => "LOCK_MODE_UNSPECIFIED",
-            Self::Exclusive => "LOCK_MODE_EXCLUSIVE",
-            Self::Shared => "LOCK_MODE_SHARED",
-            Self::Semaphore => "LOCK_MODE_SEMAPHORE",
-        }
-    }
-    /// Creates an enum from field names used in the ProtoBuf definition.
-    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
-        match value {
-            "LOCK_MODE_UNSPECIFIED" => Some(Self::Unspecified),
-            "LOCK_MODE_EXCLUSIVE" => Some(Self::Exclusive),
-            "LOCK_MODE_SHARED" => Some(Self::Shared),
-            "LOCK_MODE_SEMAPHORE" => Some(Self::Semaphore),
-            _ => None,
-        }
-    }
-}
-/// Generated client implementations.
-pub mod lock_service_client {
-    #![allow(
-        unused_variables,
-        dead_code,
-        missing_docs,
-        clippy::wildcard_imports,
-        clippy::let_unit_value,
-    )]
-    use tonic::codegen::*;
-    use tonic::codegen::http::Uri;
-    /// LockService grants locks by name, in order of arrival: exclusive, shared, or with permits.
-    #[derive(Debug, Clone)]
-    pub struct LockServiceClient<T> {
-        inner: tonic::client::Grpc<T>,
-    }
-    impl LockServiceClient<tonic::transport::Channel> {
-        /// Attempt to create a new client by connecting to a given endpoint.
-        pub async fn connect<D>(dst: D) -> Result<Self, tonic::transport::Error>
-        where
-            D: TryInto<tonic::transport::Endpoint>,
-            D::Error: Into<StdError>,
-        {
-            let conn = tonic::transport::Endpoint::new(dst)?.connect().await?;
-            Ok(Self::new(conn))
-        }
-    }
-    impl<T> LockServiceClient<T>
-    where
-        T: tonic::client::GrpcService<tonic::body::Body>,
-        T::Error: Into<StdError>,
-        T::ResponseBody: Body<Data = Bytes> + std::marker::Send + 'static,
-        <T::ResponseBody as Body>::Error: Into<StdError> + std::marker::Send,
-    {
-        pub fn new(inner: T) -> Self {
-            let inner = tonic::client::Grpc::new(inner);
-            Self { inner }
-        }
-        pub fn with_origin(inner: T, origin: Uri) -> Self {
-            let inner = tonic::client::Grpc::with_origin(inner, origin);
-            Self { inner }
-        }
-        pub fn with_interceptor<F>(
-            inner: T,
-            interceptor: F,
-        ) -> LockServiceClient<InterceptedService<T, F>>
-        where
-            F: tonic::service::Interceptor,
-            T::ResponseBody: Default,
-            T: tonic::codegen::Service<
-                http::Request<tonic::body::Body>,
-                Response = http::Response<
-                    <T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody,
-                >,
-            >,
-            <T as tonic::codegen::Service<
-                http::Request<tonic::body::Body>,
-            >>::Error: Into<StdError> + std::marker::Send + std::marker::Sync,
-        {
-            LockServiceClient::new(InterceptedService::new(inner, interceptor))
-        }
-        /// Compress requests with the given encoding.
-        ///
-        /// This requires the server to support it otherwise it might respond with an
-        /// error.
-        #[must_use]
-        pub fn send_compressed(mut self, encoding: CompressionEncoding) -> Self {
-            self.inner = self.inner.send_compressed(encoding);
-            self
-        }
-        /// Enable decompressing responses.
-        #[must_use]
-        pub fn accept_compressed(mut self, encoding: CompressionEncoding) -> Self {
-            self.inner = self.inner.accept_compressed(encoding);
-            self
-        }
-        /// Limits the maximum size of a decoded message.
-        ///
-        /// Default: `4MB`
-        #[must_use]
-        pub fn max_decoding_message_size(mut self, limit: usize) -> Self {
-            self.inner = self.inner.max_decoding_message_size(limit);
-            self
-        }
-        /// Limits the maximum size of an encoded message.
-        ///
-        /// Default: `usize::MAX`
-        #[must_use]
-        pub fn max_encoding_message_size(mut self, limit: usize) -> Self {
-            self.inner = self.inner.max_encoding_message_size(limit);
-            self
-        }
-        /// Acquires a lock, waiting in its queue if necessary.
-        /// Errors: INVALID_PATH (the name), TOO_LARGE (the data), TIMEOUT (wait_timeout_ms or the deadline
-        /// passed; the caller has left the queue, and the error is not retriable), SESSION_EXPIRED,
-        /// UNAUTHENTICATED, PERMISSION_DENIED, NO_SPACE, INVALID_ARGUMENT (the queue has places with
-        /// another number of permits, or a recipe of Curator or kazoo uses the name), NO_NODE (the place
-        /// of a claim was deleted while it waited).
-        /// Ordering: linearizable; the queue is in order of revision.
-        /// Retries: safe. A session has one place in a lock's queue. A retry keeps waiting in that place,
-        /// or returns the same token if the session already holds the lock. If a call is cancelled or its
-        /// response is lost, the session keeps its place: retry the call, call Unlock, or end the session.
-        /// With a claim_id, all this holds for each claim, except that a cancelled call leaves the queue.
-        pub async fn lock(
-            &mut self,
-            request: impl tonic::IntoRequest<super::LockRequest>,
-        ) -> std::result::Result<tonic::Response<super::LockResponse>, tonic::Status> {
-            self.inner
-                .ready()
-                .await
-                .map_err(|e| {
-                    tonic::Status::unknown(
-                        format!("Service was not ready: {}", e.into()),
-                    )
-                })?;
-            let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static(
-                "/pando.v1.LockService/Lock",
-            );
-            let mut req = request.into_request();
-            req.extensions_mut().insert(GrpcMethod::new("pando.v1.LockService", "Lock"));
-            self.inner.unary(req, path, codec).await
-        }
-        /// Releases a lock or leaves its queue.
-        /// Errors: INVALID_PATH, SESSION_EXPIRED, UNAUTHENTICATED, PERMISSION_DENIED (another session's
-        /// place), NO_SPACE.
-        /// Ordering: linearizable.
-        /// Retries: safe; succeeds if the place is already gone.
-        pub async fn unlock(
-            &mut self,
-            request: impl tonic::IntoRequest<super::UnlockRequest>,
-        ) -> std::result::Result<tonic::Response<super::UnlockResponse>, tonic::Status> {
-            self.inner
-                .ready()
-                .await
-                .map_err(|e| {
-                    tonic::Status::unknown(
-                        format!("Service was not ready: {}", e.into()),
-                    )
-                })?;
-            let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static(
-                "/pando.v1.LockService/Unlock",
-            );
-            let mut req = request.into_request();
-            req.extensions_mut()
-                .insert(GrpcMethod::new("pando.v1.LockService", "Unlock"));
-            self.inner.unary(req, path, codec).await
-        }
-        /// Returns the holder of a lock and its queue.
-        /// Errors: INVALID_PATH, BEHIND, PERMISSION_DENIED.
-        /// Ordering: see RequestHeader.consistency and min_revision.
-        /// Retries: always safe.
-        pub async fn describe(
-            &mut self,
-            request: impl tonic::IntoRequest<super::DescribeRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::DescribeResponse>,
-            tonic::Status,
-        > {
-            self.inner
-                .ready()
-                .await
-                .map_err(|e| {
-                    tonic::Status::unknown(
-                        format!("Service was not ready: {}", e.into()),
-                    )
-                })?;
-            let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static(
-                "/pando.v1.LockService/Describe",
-            );
-            let mut req = request.into_request();
-            req.extensions_mut()
-                .insert(GrpcMethod::new("pando.v1.LockService", "Describe"));
             self.inner.unary(req, path, codec).await
         }
     }

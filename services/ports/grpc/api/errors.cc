@@ -110,6 +110,10 @@ std::map<std::string, std::string> MetadataOf(const model::Reply& reply, bool re
   if (error.actual) metadata["actual_version"] = std::to_string(*error.actual);
   if (error.oldest) metadata["oldest_revision"] = std::to_string(error.oldest.value());
   if (error.about_namespace) metadata["about_namespace"] = "true";
+  if (error.foreign_recipe) metadata["foreign_recipe"] = "true";
+  if (error.restored_cluster) {
+    metadata["restored_cluster_id"] = std::to_string(error.restored_cluster.value());
+  }
   if (error.maybe_applied) metadata["maybe_applied"] = "true";
   if (retriable) metadata["retriable"] = "true";
   const auto* transaction = std::get_if<model::TransactionResult>(&reply.result);

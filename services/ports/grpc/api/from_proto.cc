@@ -7,6 +7,7 @@
 #include "api/errors.h"
 #include "codec/page_token.h"
 #include "model/limits.h"
+#include "model/lineage.h"
 #include "model/path.h"
 
 namespace pando::api {
@@ -202,7 +203,10 @@ Error FromProto(const v1::RequestHeader& in, model::ClusterId cluster, Header* o
     return {
         .reason = Reason::kWrongCluster,
         .detail = absl::StrCat("header.cluster_id is that of another ensemble: this server's is ",
-                               cluster.value())};
+                               cluster.value()),
+        .restored_cluster = model::IsRestoredFrom(cluster, model::ClusterId(in.cluster_id()))
+                                ? cluster
+                                : model::ClusterId()};
   }
   PANDO_RETURN_IF_INVALID(CheckNotNegative("session_id", in.session_id()));
   PANDO_RETURN_IF_INVALID(CheckNotNegative("request_id", in.request_id()));

@@ -14,21 +14,6 @@
 namespace pando::api {
 namespace {
 
-std::optional<recipe::Mode> ModeOf(const v1::LockRequest& request) {
-  using enum recipe::Mode::Kind;
-  switch (request.mode()) {
-    case v1::LOCK_MODE_UNSPECIFIED:
-    case v1::LOCK_MODE_EXCLUSIVE:
-      return recipe::Mode{kExclusive, request.permits()};
-    case v1::LOCK_MODE_SHARED:
-      return recipe::Mode{kShared, request.permits()};
-    case v1::LOCK_MODE_SEMAPHORE:
-      return recipe::Mode{kSemaphore, request.permits()};
-    default:
-      return std::nullopt;
-  }
-}
-
 v1::LockMode LockModeOf(recipe::Mode::Kind kind) {
   if (kind == recipe::Mode::Kind::kShared) return v1::LOCK_MODE_SHARED;
   return kind == recipe::Mode::Kind::kSemaphore ? v1::LOCK_MODE_SEMAPHORE : v1::LOCK_MODE_EXCLUSIVE;
@@ -46,6 +31,16 @@ void Write(const recipe::Place& in, v1::LockPlace* out) {
 
 }  // namespace
 
+model::Error FromProto(v1::LockMode mode, int32_t permits, recipe::Mode* out) {
+  if (!v1::LockMode_IsValid(mode)) {
+    return InvalidArgument(absl::StrCat("there is no lock mode ", static_cast<int>(mode)));
+  }
+  *out = {.permits = permits};
+  if (mode == v1::LOCK_MODE_SHARED) out->kind = recipe::Mode::Kind::kShared;
+  if (mode == v1::LOCK_MODE_SEMAPHORE) out->kind = recipe::Mode::Kind::kSemaphore;
+  return {};
+}
+
 LockService::LockService(ServerState* server) : Service(server) {
   Add(MethodOf("LockService/Lock"), &LockService::Lock);
   Add(MethodOf("LockService/Unlock"), &LockService::Unlock);
@@ -55,12 +50,10 @@ LockService::LockService(ServerState* server) : Service(server) {
 std::shared_ptr<Reactor> LockService::Lock(CallContext* context, const v1::LockRequest* request,
                                            v1::LockResponse* response) {
   const Call call(server_, MethodOf("LockService/Lock"), *context, request);
-  const std::optional<recipe::Mode> mode = ModeOf(*request);
-  if (!mode) {
-    return UnaryCall::Fail(call, InvalidArgument(absl::StrCat("there is no lock mode ",
-                                                              static_cast<int>(request->mode()))));
-  }
-  return WaitCall::Start(call, *request, *mode, response);
+  recipe::Mode mode;
+  const model::Error error = FromProto(request->mode(), request->permits(), &mode);
+  if (!error.ok()) return UnaryCall::Fail(call, error);
+  return WaitCall::Start(call, *request, mode, response);
 }
 
 std::shared_ptr<Reactor> LockService::Unlock(CallContext* context, const v1::UnlockRequest* request,

@@ -4,8 +4,11 @@
 
 #include "api/service.h"
 #include "pando/v1/lock.pb.h"
+#include "recipe/claim.h"
 
 namespace pando::api {
+
+model::Error FromProto(v1::LockMode mode, int32_t permits, recipe::Mode* out);
 
 class LockService : public Service {
  public:

@@ -58,6 +58,8 @@ inline constexpr Method kMethods[] = {
     {"ElectionService/Resign", Access::kSession},
     {"ElectionService/Leader", Access::kNode},
     {"ElectionService/Observe", Access::kNode},
+    {"HoldService/Hold", Access::kNode},
+    {"HoldService/Release", Access::kSession},
     {"HistoryService/ListChanges", Access::kNode},
     {"HistoryService/GetAtRevision", Access::kNode},
     {"NamespaceService/CreateNamespace", Access::kAdmin},

@@ -75,6 +75,7 @@ void ObserveCall::TakeReply(io::Completion& completion) {
   if (recipe::Listing::IsError(reply)) return EndWith(reply.error);
   const model::Revision revision = reply.revision;
   if (!listing_->Add(std::move(reply))) return PostPage();
+  if (const Error error = listing_->CheckNoContender(); !error.ok()) return EndWith(error);
   const std::vector<recipe::Place> places = listing_->TakePlaces();
   listing_.reset();
   SendIfChanged(revision, places.empty() ? nullptr : &places.front());

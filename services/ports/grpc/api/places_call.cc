@@ -36,6 +36,7 @@ void PlacesCall::OnReply(io::Completion& completion) {
   if (recipe::Listing::IsError(reply)) return End(reply.error);
   const model::Revision revision = reply.revision;
   if (!listing_.Add(std::move(reply))) return PostPage();
+  if (const Error error = listing_.CheckNoContender(); !error.ok()) return End(error);
   Succeed(write_(revision, listing_.TakePlaces()));
 }
 

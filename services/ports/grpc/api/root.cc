@@ -14,6 +14,7 @@
 #include "pando/internal/v1/error.pb.h"
 #include "pando/v1/election.pb.h"
 #include "pando/v1/history.pb.h"
+#include "pando/v1/hold.pb.h"
 #include "pando/v1/lock.pb.h"
 #include "pando/v1/tree.pb.h"
 
@@ -49,7 +50,8 @@ class PathFields {
   PathFields() {
     for (const pb::Descriptor* one :
          {v1::GetRequest::descriptor(), v1::LockRequest::descriptor(),
-          v1::CampaignRequest::descriptor(), v1::ListChangesRequest::descriptor()}) {
+          v1::CampaignRequest::descriptor(), v1::HoldRequest::descriptor(),
+          v1::ListChangesRequest::descriptor()}) {
       const pb::FileDescriptor* file = one->file();
       for (int i = 0; i < file->message_type_count(); ++i) Add(file->message_type(i));
     }

@@ -15,6 +15,7 @@
 #include "api/election_service.h"
 #include "api/health.h"
 #include "api/history_service.h"
+#include "api/hold_service.h"
 #include "api/inspection_service.h"
 #include "api/lock_service.h"
 #include "api/namespace_service.h"
@@ -60,6 +61,7 @@ class Server::Parts {
         cluster(&state),
         lock(&state),
         election(&state),
+        hold(&state),
         history(&state),
         namespaces(&state),
         inspection(&state) {
@@ -73,6 +75,7 @@ class Server::Parts {
   ClusterService cluster;
   LockService lock;
   ElectionService election;
+  HoldService hold;
   HistoryService history;
   NamespaceService namespaces;
   InspectionService inspection;

@@ -73,6 +73,28 @@ std::shared_ptr<Reactor> StartOnSession(const Call& call, const In& in, Out* out
 
 }  // namespace
 
+model::Error MakeOpenSession(const Call& call, const CallContext& context, const Caller& caller,
+                             int64_t timeout_ms, const std::string& token, io::Request* out) {
+  if (timeout_ms < 0) return InvalidArgument("timeout_ms is negative");
+  const std::string_view name = ClientNameOf(context);
+  if (name.size() > model::kClientNameBytesMax || !base::IsUtf8(name)) {
+    return InvalidArgument(
+        absl::StrCat("the client's name (pando-client-name-bin) must be UTF-8 of at most ",
+                     model::kClientNameBytesMax, " bytes"));
+  }
+  CHECK(token.size() == model::kTokenBytes);
+  const int64_t wanted = timeout_ms == 0 ? kTimeoutMsDefault : timeout_ms;
+  model::OpenSession open;
+  open.timeout_ms = std::clamp(wanted, model::kSessionTimeoutMsMin, model::kSessionTimeoutMsMax);
+  open.token_hash = acl::Sha256(token);
+  open.protocol = model::Protocol::kGrpc;
+  open.name = name;
+  if (call.root() != nullptr) open.root = call.root()->path();
+  *out = MakeCommand(*call.server(), caller, call.Deadline(), std::move(open));
+  out->by_administrator = call.server()->options().access.IsExempt(caller.identities);
+  return {};
+}
+
 SessionService::SessionService(ServerState* server) : Service(server) {
   Add(MethodOf("SessionService/Open"), &SessionService::Open);
   Add(MethodOf("SessionService/KeepAlive"), &SessionService::KeepAlive);
@@ -89,33 +111,17 @@ std::shared_ptr<Reactor> SessionService::Open(CallContext* context, const v1::Op
   model::Error error = call.Authorize(request->header(), &caller);
   if (error.ok() && caller.header.session)
     error = InvalidArgument("header.session_id must be 0: Open creates a new session");
-  if (error.ok() && request->timeout_ms() < 0) error = InvalidArgument("timeout_ms is negative");
-  const std::string_view name = ClientNameOf(*context);
-  if (error.ok() && (name.size() > model::kClientNameBytesMax || !base::IsUtf8(name))) {
-    error =
-        InvalidArgument(absl::StrCat("the client's name (pando-client-name-bin) must be UTF-8 "
-                                     "of at most ",
-                                     model::kClientNameBytesMax, " bytes"));
-  }
-  if (!error.ok()) return UnaryCall::Fail(call, error);
-
   const std::string token = server_->options().random_bytes(model::kTokenBytes);
-  CHECK(token.size() == model::kTokenBytes);
-  const int64_t wanted = request->timeout_ms() == 0 ? kTimeoutMsDefault : request->timeout_ms();
-  model::OpenSession open;
-  open.timeout_ms = std::clamp(wanted, model::kSessionTimeoutMsMin, model::kSessionTimeoutMsMax);
-  open.token_hash = acl::Sha256(token);
-  open.protocol = model::Protocol::kGrpc;
-  open.name = name;
-  if (call.root() != nullptr) open.root = call.root()->path();
+  io::Request opening;
+  if (error.ok())
+    error = MakeOpenSession(call, *context, caller, request->timeout_ms(), token, &opening);
+  if (!error.ok()) return UnaryCall::Fail(call, error);
   const auto write = [token](const model::Reply& reply, v1::OpenResponse* out) {
     const model::SessionResult& result = ResultOf<model::SessionResult>(reply);
     out->set_session_id(static_cast<int64_t>(result.session.value()));
     out->set_token(token);
     out->set_timeout_ms(result.timeout_ms);
   };
-  io::Request opening = MakeCommand(*server_, caller, call.Deadline(), std::move(open));
-  opening.by_administrator = server_->options().access.IsExempt(caller.identities);
   return UnaryCall::Post(call, std::move(opening), MakeResponseWriter(server_, response, write));
 }
 

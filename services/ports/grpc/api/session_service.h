@@ -7,6 +7,10 @@
 
 namespace pando::api {
 
+// Makes the request that opens a session with the secret `token`.
+model::Error MakeOpenSession(const Call& call, const CallContext& context, const Caller& caller,
+                             int64_t timeout_ms, const std::string& token, io::Request* out);
+
 class SessionService : public Service {
  public:
   explicit SessionService(ServerState* server);

@@ -4,9 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "acl/membership.h"
 #include "acl/permission.h"
-#include "acl/place.h"
 #include "api/errors.h"
 #include "base/check.h"
 #include "base/mutex.h"
@@ -18,65 +16,7 @@ namespace {
 using model::Error;
 using model::Reason;
 
-// A missing queue counts as open, and is created with the ACL of its first place. In a namespace
-// that must not name the caller: other members could not queue, nor the caller with a new password.
-model::Acl AclOfNewPlace(ServerState* server, const std::string& name, const model::Acl& queue,
-                         const std::vector<model::Identity>& identities) {
-  const frontend::Tenant tenant = server->loop()->inbox_quota()->TenantOf(name, identities);
-  const bool in_namespace = tenant.value_or(model::NamespaceId()) != model::NamespaceId();
-  if (in_namespace && queue == model::OpenAcl()) return {};
-  return acl::AclOfPlace(queue, identities);
-}
-
 }  // namespace
-
-// Receives the events of one watch. The first that wakes the waiter ends it.
-class WaitCall::OneShotWatch : public io::Stream,
-                               public Writer,
-                               public std::enable_shared_from_this<OneShotWatch> {
- public:
-  OneShotWatch(std::weak_ptr<WaitCall> call, EventLoop* loop, model::StreamId stream,
-               recipe::Waiter::Watch watch)
-      : call_(std::move(call)), loop_(loop), stream_(stream), watch_(std::move(watch)) {}
-
-  bool TryWrite(model::StreamBatch batch) override {
-    for (const model::StreamBatch::Selected& selected : batch.selected) {
-      if (watch_.Wakes(batch.batch->changes[selected.change])) Fire({});
-    }
-    return true;
-  }
-  void End(Error error) override {
-    // If the change log was compacted in the meantime, reading the queue again shows what has
-    // changed.
-    Fire(error.reason == Reason::kCompacted ? Error() : std::move(error));
-  }
-  // The methods above are called by the core's thread, which must not do more than schedule this.
-  void Pump() override {
-    Error error;
-    {
-      base::MutexLock lock(&mutex_);
-      error = *result_;
-    }
-    if (const auto call = call_.lock()) call->OnWatchFired(stream_, error);
-  }
-
- private:
-  void Fire(Error error) {
-    {
-      base::MutexLock lock(&mutex_);
-      if (result_) return;
-      result_ = std::move(error);
-    }
-    loop_->Schedule(shared_from_this());
-  }
-
-  const std::weak_ptr<WaitCall> call_;
-  EventLoop* const loop_;
-  const model::StreamId stream_;
-  recipe::Waiter::Watch watch_;  // used only by the core
-  base::Mutex mutex_;
-  std::optional<Error> result_ PANDO_GUARDED_BY(mutex_);
-};
 
 std::shared_ptr<Reactor> WaitCall::Start(const Call& call, const v1::RequestHeader& header,
                                          const std::string& name, recipe::Claim claim,
@@ -94,15 +34,7 @@ std::shared_ptr<Reactor> WaitCall::Start(const Call& call, const v1::RequestHead
   if (error.ok() && wait_timeout_ms && *wait_timeout_ms < 0) {
     error = InvalidArgument("wait_timeout_ms is negative");
   }
-  const size_t data_bytes_max =
-      std::min(model::kPlaceDataBytesMax, call.server()->options().value_bytes_max);
-  if (error.ok() && data.size() > data_bytes_max) {
-    error = {.reason = Reason::kTooLarge,
-             .path = name,
-             .detail = absl::StrCat("the data has ", data.size(),
-                                    " bytes, and the limit for a lock or an election is ",
-                                    data_bytes_max)};
-  }
+  if (error.ok()) error = CheckPlaceData(*call.server(), name, data);
   if (error.ok()) {
     InboxQuota* const quota = call.server()->loop()->inbox_quota();
     error = call.server()->CountStream(self.get(), quota->TenantOf(name, self->caller_.identities));
@@ -114,10 +46,7 @@ std::shared_ptr<Reactor> WaitCall::Start(const Call& call, const v1::RequestHead
   // A retry must take a place again, and not get the reply to the first attempt. The request
   // therefore has no id.
   self->caller_.header.request = {};
-  self->waiter_.emplace(
-      name, claim, data,
-      [server = call.server(), name, identities = self->caller_.identities](
-          const model::Acl& queue) { return AclOfNewPlace(server, name, queue, identities); });
+  self->waiter_.emplace(NewWaiter(call.server(), self->caller_, name, claim, data));
   if (wait_timeout_ms == 0) self->waiter_->OnTimeout();
   self->SetAlarm(wait_timeout_ms);
   call.server()->AddStream(self);  // first, so that it misses no outage that follows its request
@@ -154,23 +83,11 @@ void WaitCall::OnReply(io::Completion& completion) {
   Execute(waiter_->OnReply(reply));
 }
 
-void WaitCall::OnWatchFired(model::StreamId stream, const Error& error) {
-  if (finished() || stream != stream_) return;
-  Unwatch();
+void WaitCall::OnWatchFired(const Error& error) {
   if (error.reason == Reason::kPermissionDenied) return OnRevoked(error);
-  if (const Error denied = CheckStillWriter(); !denied.ok()) return OnRevoked(denied);
+  if (const Error denied = CheckRole(); !denied.ok()) return OnRevoked(denied);
   if (!error.ok()) return End(error);
   Execute(waiter_->OnDeleted());
-}
-
-// A member whose role was lowered to read keeps its watch, but must not get the lock.
-Error WaitCall::CheckStillWriter() const {
-  io::SharedNamespaces::View namespaces(server_->options().namespaces);
-  namespaces.Refresh();
-  const model::Namespace* space = namespaces.get().Of(watched_);
-  return space == nullptr
-             ? Error()
-             : acl::CheckRole(*space, model::NamespaceRole::kWrite, caller_.identities);
 }
 
 // The caller can no longer release its place, which would block the queue until its session ends.
@@ -184,22 +101,22 @@ void WaitCall::OnRevoked(const Error& error) {
 
 void WaitCall::OnTimeout() {
   waiter_->OnTimeout();
-  if (!stream_) return;  // a reply is pending
-  Unwatch();
-  if (const Error denied = CheckStillWriter(); !denied.ok()) return OnRevoked(denied);
+  if (!watch_.is_open()) return;  // a reply is pending
+  watch_.Close();
+  if (const Error denied = CheckRole(); !denied.ok()) return OnRevoked(denied);
   Execute(waiter_->OnDeleted());
 }
 
 void WaitCall::OnCancel() {
   call_.RecordCancelled();
-  const bool watching = static_cast<bool>(stream_);
+  const bool watching = watch_.is_open();
   FinishWith(grpc::Status::CANCELLED);
   // If the client's own clock ended the call, that is a timeout, too.
   if (waiter_->claim().id == 0 && server_->options().now() < due_) {
     waiter_.reset();
     return;
   }
-  if (!CheckStillWriter().ok()) caller_.identities.push_back(acl::kSuper);
+  if (!CheckRole().ok()) caller_.identities.push_back(acl::kSuper);
   waiter_->Cancel();
   if (watching) Execute(waiter_->OnDeleted());
 }
@@ -220,24 +137,15 @@ void WaitCall::OnDone() { server_->RemoveStream(this); }
 // --- Actions ----------------------------------------------------------------------------------
 
 void WaitCall::Execute(recipe::Waiter::Step step) {
-  if (auto* write = std::get_if<recipe::Waiter::Write>(&step)) {
-    io::Request request =
-        MakeCommand(*server_, caller_, base::kNever, std::move(write->transaction));
-    std::get<model::Command>(request.body).attachment = write->attachment;
-    Post(std::move(request));
-  } else if (std::holds_alternative<recipe::Waiter::Renew>(step)) {
-    Post({.token_hash = caller_.token_hash, .body = io::KeepAlive{caller_.header.session}});
-  } else if (auto* read = std::get_if<recipe::Waiter::Read>(&step)) {
-    io::Request request{.body = model::Query{{acl::kSuper}, {}, std::move(read->query)}};
-    if (read->linearizable) request.consistency = io::Consistency::kLinearizable;
-    Post(std::move(request));
-  } else if (auto* watch = std::get_if<recipe::Waiter::Watch>(&step)) {
-    Watch(std::move(*watch));
+  if (auto* watch = std::get_if<recipe::Waiter::Watch>(&step)) {
+    watched_ = watch->targets.front().path;
+    watch_.Open(caller_, std::move(*watch));
+  } else if (const auto* done = std::get_if<recipe::Waiter::Done>(&step)) {
+    CHECK(!finished() || !done->error.ok());
+    if (done->error.ok()) write_(revision_, done->place);
+    End(done->error);
   } else {
-    const auto& done = std::get<recipe::Waiter::Done>(step);
-    CHECK(!finished() || !done.error.ok());
-    if (done.error.ok()) write_(revision_, done.place);
-    End(done.error);
+    Post(RequestOf(*server_, caller_, std::move(step)));
   }
 }
 
@@ -245,26 +153,6 @@ void WaitCall::Post(io::Request request) {
   // No client would repeat the request of a call that has finished.
   if (finished()) return server_->inbox()->Post(BatchOf(std::move(request)));
   if (const Error error = TryPost(std::move(request)); !error.ok()) End(error);
-}
-
-void WaitCall::Watch(recipe::Waiter::Watch watch) {
-  stream_ = model::StreamId(server_->NextId());
-  watched_ = watch.targets.front().path;
-  io::WatchOpen open;
-  open.stream = stream_;
-  open.identities = caller_.identities;
-  open.ignores_acls = true;
-  open.targets = watch.targets;
-  open.start_revision = watch.from;
-  open.outbox =
-      std::make_shared<OneShotWatch>(std::static_pointer_cast<WaitCall>(shared_from_this()),
-                                     server_->loop(), stream_, std::move(watch));
-  server_->inbox()->Post(std::move(open));
-}
-
-void WaitCall::Unwatch() {
-  if (stream_) server_->inbox()->Post(io::WatchClose{stream_});
-  stream_ = {};
 }
 
 void WaitCall::End(const Error& error) {
@@ -276,7 +164,7 @@ void WaitCall::End(const Error& error) {
 }
 
 void WaitCall::FinishWith(const grpc::Status& status) {
-  Unwatch();
+  watch_.Close();
   alarm_.Cancel();
   Finish(status);
 }

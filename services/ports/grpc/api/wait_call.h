@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "api/core_call.h"
+#include "api/waiter_steps.h"
 #include "base/time.h"
 #include "io/client.h"
 #include "recipe/waiter.h"
@@ -54,23 +55,19 @@ class WaitCall : public CoreCall, public OpenStream {
   void OnNotServing() override;
 
  private:
-  class OneShotWatch;
-
   static std::shared_ptr<Reactor> Start(const Call& call, const v1::RequestHeader& header,
                                         const std::string& name, recipe::Claim claim,
                                         const std::string& data,
                                         std::optional<int64_t> wait_timeout_ms,
                                         WriteResponse write);
 
-  void OnWatchFired(model::StreamId stream, const model::Error& error);
-  model::Error CheckStillWriter() const;
+  void OnWatchFired(const model::Error& error);
+  model::Error CheckRole() const { return CheckStillWriter(*server_, caller_, watched_); }
   void OnRevoked(const model::Error& error);
   void OnTimeout();
   void SetAlarm(std::optional<int64_t> wait_timeout_ms);
   void Execute(recipe::Waiter::Step step);
   void Post(io::Request request);
-  void Watch(recipe::Waiter::Watch watch);
-  void Unwatch();
   // Ends the call but keeps its place, so that the client can wait on at another server.
   void Interrupt(const grpc::Status& status);
   void End(const model::Error& error);
@@ -82,9 +79,8 @@ class WaitCall : public CoreCall, public OpenStream {
   base::Instant due_;  // when the wait ends
   // Set from the time the request is accepted until there is nothing left to do.
   std::optional<recipe::Waiter> waiter_;
-  // The watch's stream; none while there is no watch.
   std::string watched_;  // a path in the queue
-  model::StreamId stream_;
+  WaiterWatch watch_{server_, [this](const model::Error& error) { OnWatchFired(error); }};
   model::Revision revision_;  // revision of the last reply
   Alarm alarm_;
 };

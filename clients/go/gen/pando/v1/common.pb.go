@@ -15,6 +15,9 @@
 //   leader                             the leader's client address, if the server knows it
 //   about_namespace                    "true": NO_NODE, NODE_EXISTS, NOT_EMPTY or PERMISSION_DENIED
 //                                      is about a namespace, not about a node or its ACL
+//   foreign_recipe                     "true": a recipe of Curator or kazoo uses the path
+//   restored_cluster_id                for WRONG_CLUSTER: this ensemble's id, in decimal, if it was
+//                                      restored from a backup of the one that the header names
 //   maybe_applied                      "true": the write has possibly been applied, or may yet be
 //   retriable                          "true": a retry may succeed later or on another server
 // Match on the code and the reason; the message is for people and may change. If a call ends

@@ -53,12 +53,13 @@ type ElectionServiceClient interface {
 	// Retries: safe; succeeds if the candidacy has already ended.
 	Resign(ctx context.Context, in *ResignRequest, opts ...grpc.CallOption) (*ResignResponse, error)
 	// Returns the current leader.
-	// Errors: INVALID_PATH, BEHIND, PERMISSION_DENIED.
+	// Errors: INVALID_PATH, BEHIND, PERMISSION_DENIED, INVALID_ARGUMENT (foreign_recipe).
 	// Ordering: see RequestHeader.consistency and min_revision.
 	// Retries: always safe.
 	Leader(ctx context.Context, in *LeaderRequest, opts ...grpc.CallOption) (*LeaderResponse, error)
 	// Streams the current leader, then every change of leader.
-	// Errors: INVALID_PATH, PERMISSION_DENIED, UNAVAILABLE (this server is shutting down).
+	// Errors: INVALID_PATH, PERMISSION_DENIED, UNAVAILABLE (this server is shutting down),
+	// INVALID_ARGUMENT (foreign_recipe).
 	// Ordering: by revision.
 	// Retries: always safe; a new stream starts with the leader at that time.
 	Observe(ctx context.Context, in *ObserveRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[ObserveResponse], error)
@@ -143,12 +144,13 @@ type ElectionServiceServer interface {
 	// Retries: safe; succeeds if the candidacy has already ended.
 	Resign(context.Context, *ResignRequest) (*ResignResponse, error)
 	// Returns the current leader.
-	// Errors: INVALID_PATH, BEHIND, PERMISSION_DENIED.
+	// Errors: INVALID_PATH, BEHIND, PERMISSION_DENIED, INVALID_ARGUMENT (foreign_recipe).
 	// Ordering: see RequestHeader.consistency and min_revision.
 	// Retries: always safe.
 	Leader(context.Context, *LeaderRequest) (*LeaderResponse, error)
 	// Streams the current leader, then every change of leader.
-	// Errors: INVALID_PATH, PERMISSION_DENIED, UNAVAILABLE (this server is shutting down).
+	// Errors: INVALID_PATH, PERMISSION_DENIED, UNAVAILABLE (this server is shutting down),
+	// INVALID_ARGUMENT (foreign_recipe).
 	// Ordering: by revision.
 	// Retries: always safe; a new stream starts with the leader at that time.
 	Observe(*ObserveRequest, grpc.ServerStreamingServer[ObserveResponse]) error

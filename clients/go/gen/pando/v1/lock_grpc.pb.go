@@ -58,7 +58,7 @@ type LockServiceClient interface {
 	// Retries: safe; succeeds if the place is already gone.
 	Unlock(ctx context.Context, in *UnlockRequest, opts ...grpc.CallOption) (*UnlockResponse, error)
 	// Returns the holder of a lock and its queue.
-	// Errors: INVALID_PATH, BEHIND, PERMISSION_DENIED.
+	// Errors: INVALID_PATH, BEHIND, PERMISSION_DENIED, INVALID_ARGUMENT (foreign_recipe).
 	// Ordering: see RequestHeader.consistency and min_revision.
 	// Retries: always safe.
 	Describe(ctx context.Context, in *DescribeRequest, opts ...grpc.CallOption) (*DescribeResponse, error)
@@ -127,7 +127,7 @@ type LockServiceServer interface {
 	// Retries: safe; succeeds if the place is already gone.
 	Unlock(context.Context, *UnlockRequest) (*UnlockResponse, error)
 	// Returns the holder of a lock and its queue.
-	// Errors: INVALID_PATH, BEHIND, PERMISSION_DENIED.
+	// Errors: INVALID_PATH, BEHIND, PERMISSION_DENIED, INVALID_ARGUMENT (foreign_recipe).
 	// Ordering: see RequestHeader.consistency and min_revision.
 	// Retries: always safe.
 	Describe(context.Context, *DescribeRequest) (*DescribeResponse, error)

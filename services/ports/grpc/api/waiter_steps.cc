@@ -1,0 +1,149 @@
+#include "api/waiter_steps.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "acl/membership.h"
+#include "acl/place.h"
+#include "acl/scheme.h"
+#include "api/event_loop.h"
+#include "api/server_state.h"
+#include "base/check.h"
+#include "base/mutex.h"
+#include "model/limits.h"
+
+namespace pando::api {
+namespace {
+
+using model::Error;
+using model::Reason;
+
+// A missing queue counts as open, and is created with the ACL of its first place. In a namespace
+// that must not name the caller: other members could not queue, nor the caller with a new password.
+model::Acl AclOfNewPlace(ServerState* server, const std::string& name, const model::Acl& queue,
+                         const std::vector<model::Identity>& identities) {
+  const frontend::Tenant tenant = server->loop()->inbox_quota()->TenantOf(name, identities);
+  const bool in_namespace = tenant.value_or(model::NamespaceId()) != model::NamespaceId();
+  if (in_namespace && queue == model::OpenAcl()) return {};
+  return acl::AclOfPlace(queue, identities);
+}
+
+}  // namespace
+
+Error CheckPlaceData(const ServerState& server, const std::string& name, const std::string& data) {
+  const size_t bytes_max = std::min(model::kPlaceDataBytesMax, server.options().value_bytes_max);
+  if (data.size() <= bytes_max) return {};
+  return {.reason = Reason::kTooLarge,
+          .path = name,
+          .detail = absl::StrCat("the data has ", data.size(),
+                                 " bytes, and the limit for a lock or an election is ", bytes_max)};
+}
+
+recipe::Waiter NewWaiter(ServerState* server, const Caller& caller, const std::string& name,
+                         const recipe::Claim& claim, const std::string& data) {
+  return {name, claim, data,
+          [server, name, identities = caller.identities](const model::Acl& queue) {
+            return AclOfNewPlace(server, name, queue, identities);
+          }};
+}
+
+Error CheckStillWriter(const ServerState& server, const Caller& caller, const std::string& path) {
+  io::SharedNamespaces::View namespaces(server.options().namespaces);
+  namespaces.Refresh();
+  const model::Namespace* space = namespaces.get().Of(path);
+  if (space == nullptr) return {};
+  return acl::CheckRole(*space, model::NamespaceRole::kWrite, caller.identities);
+}
+
+io::Request RequestOf(const ServerState& server, const Caller& caller, recipe::Waiter::Step step) {
+  if (auto* write = std::get_if<recipe::Waiter::Write>(&step)) {
+    io::Request request = MakeCommand(server, caller, base::kNever, std::move(write->transaction));
+    std::get<model::Command>(request.body).attachment = write->attachment;
+    return request;
+  }
+  if (auto* read = std::get_if<recipe::Waiter::Read>(&step)) {
+    io::Request request{.body = model::Query{{acl::kSuper}, {}, std::move(read->query)}};
+    if (read->linearizable) request.consistency = io::Consistency::kLinearizable;
+    return request;
+  }
+  CHECK(std::holds_alternative<recipe::Waiter::Renew>(step));
+  return {.token_hash = caller.token_hash, .body = io::KeepAlive{caller.header.session}};
+}
+
+// Receives the events of one watch. The first that wakes the waiter ends it.
+class WaiterWatch::Outbox : public io::Stream,
+                            public Writer,
+                            public std::enable_shared_from_this<Outbox> {
+ public:
+  Outbox(WaiterWatch* owner, recipe::Waiter::Watch watch)
+      : owner_(owner), loop_(owner->server_->loop()), watch_(std::move(watch)) {}
+
+  void Detach() { owner_ = nullptr; }
+
+  bool TryWrite(model::StreamBatch batch) override {
+    for (const model::StreamBatch::Selected& selected : batch.selected) {
+      if (watch_.Wakes(batch.batch->changes[selected.change])) Fire({});
+    }
+    return true;
+  }
+  void End(Error error) override {
+    // If the change log was compacted in the meantime, reading the queue again shows what has
+    // changed.
+    Fire(error.reason == Reason::kCompacted ? Error() : std::move(error));
+  }
+  // The methods above are called by the core's thread, which must not do more than schedule this.
+  void Pump() override {
+    Error error;
+    {
+      base::MutexLock lock(&mutex_);
+      error = *result_;
+    }
+    WaiterWatch* const owner = owner_;
+    if (owner == nullptr) return;
+    owner->Close();
+    owner->on_fired_(error);
+  }
+
+ private:
+  void Fire(Error error) {
+    {
+      base::MutexLock lock(&mutex_);
+      if (result_) return;
+      result_ = std::move(error);
+    }
+    loop_->Schedule(shared_from_this());
+  }
+
+  WaiterWatch* owner_;  // Only the loop uses this.
+  EventLoop* const loop_;
+  recipe::Waiter::Watch watch_;  // used only by the core
+  base::Mutex mutex_;
+  std::optional<Error> result_ PANDO_GUARDED_BY(mutex_);
+};
+
+void WaiterWatch::Open(const Caller& caller, recipe::Waiter::Watch watch) {
+  stream_ = model::StreamId(server_->NextId());
+  io::WatchOpen open;
+  open.stream = stream_;
+  open.identities = caller.identities;
+  open.ignores_acls = true;
+  open.targets = watch.targets;
+  open.start_revision = watch.from;
+  open.outbox = outbox_ = std::make_shared<Outbox>(this, std::move(watch));
+  server_->inbox()->Post(std::move(open));
+}
+
+void WaiterWatch::Close() {
+  if (!is_open()) return;
+  std::exchange(outbox_, nullptr)->Detach();
+  server_->inbox()->Post(io::WatchClose{stream_});
+}
+
+}  // namespace pando::api
