@@ -139,7 +139,9 @@ class Commands:
         return {"counts": [servers.count(server) for server in self._ensemble.servers]}
 
     def latch(self, path):
-        self._ensemble.pando("create", "-p", f"{path}/_c_{uuid.uuid4()}-latch-0000000000")
+        api.Caller(self._ensemble.leader().ports[0]).with_session().ask(
+            "TreeService/Create", path=f"{path}/_c_{uuid.uuid4()}-latch-0000000000",
+            kind="NODE_KIND_EPHEMERAL", create_parents=True)
 
     def front(self, server):
         return {"endpoint": self._front_for(self._server(server))}
