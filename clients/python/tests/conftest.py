@@ -4,12 +4,13 @@ from __future__ import annotations
 
 import asyncio
 import itertools
+import os
 import time
 from collections.abc import Callable, Iterator
 from typing import Any, TypeVar
 
 import pytest
-from ensemble import Ensemble
+from ensemble import DRIVER, Ensemble
 
 import pando
 from pando._loop import shared_loop
@@ -21,6 +22,8 @@ Value = TypeVar("Value")
 PATIENCE = 30
 
 _NAMES = itertools.count(1)
+
+os.environ.setdefault("PANDO_BIN", str(DRIVER.parents[2] / "build" / "release" / "bin"))
 
 
 @pytest.fixture(scope="session")
@@ -45,6 +48,7 @@ def connect(ensemble: Ensemble) -> Iterator[Connect]:
     sessions: list[pando.Session] = []
 
     def connect(endpoints: Any = None, **options: Any) -> pando.Session:
+        options.setdefault("ordered_endpoints", True)
         sessions.append(pando.connect(endpoints or ensemble.endpoints, **options))
         return sessions[-1]
 

@@ -78,6 +78,16 @@ class Ensemble:
     def fault(self, name: str, front: str) -> None:
         self._ask(f"{name} {front}")
 
+    def roll(self) -> None:
+        self._ask("roll")
+
+    def expire(self, session_id: int) -> None:
+        self._ask(f"expire {session_id}")
+
+    def attached(self, name: str) -> list[int]:
+        """Returns how many sessions of this name each server has."""
+        return list(self._ask(f"attached {name}")["counts"])
+
     def watches(self, server: int) -> dict[str, Any]:
         """Returns the numbers of the server's watch "streams" and "targets"."""
         return self._ask(f"watches {server}")

@@ -6,7 +6,7 @@ import gc
 import subprocess
 import sys
 import weakref
-from concurrent.futures import Future, ThreadPoolExecutor
+from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 import pytest
@@ -56,23 +56,6 @@ def test_an_internal_error_ends_the_session(
             session.get(root, timeout=5)
     assert [*events] == [SessionEvent.CONNECTED, SessionEvent.LOST]
     assert session.state is SessionEvent.LOST
-
-
-def test_a_blocking_call_in_a_callback_is_refused(connect: Connect, root: str) -> None:
-    session = connect()
-    refused: Future[str] = Future()
-
-    def block(_: Any) -> None:
-        for call in (lambda: session.get(root), session.close, lambda: connect()):
-            try:
-                call()
-            except RuntimeError as error:
-                message = str(error)
-        refused.set_result(message)
-
-    session.submit(tree.GetRequest(path=root)).add_done_callback(block)
-    assert "callback" in refused.result(5)
-    assert session.exists(root, timeout=2)
 
 
 def test_closing_a_session_ends_its_waiting_calls(connect: Connect, root: str) -> None:

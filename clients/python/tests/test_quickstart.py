@@ -19,9 +19,11 @@ OUTPUTS = [
 ]
 
 
-def test_quickstart(ensemble: Ensemble) -> None:
+def test_quickstart(ensemble: Ensemble, tmp_path: pathlib.Path) -> None:
     blocks = re.findall(r"^```python\n(.*?)^```", README.read_text(), re.DOTALL | re.MULTILINE)
     assert len(blocks[0].splitlines()) <= 20
+    (tmp_path / "test_application.py").write_text(blocks.pop())
+    subprocess.run([sys.executable, "-m", "pytest"], cwd=tmp_path, timeout=60, check=True)
     environment = {**os.environ, "PANDO_ENDPOINTS": ",".join(ensemble.endpoints)}
     for block, expected in zip(blocks, OUTPUTS, strict=True):
         out = subprocess.check_output(

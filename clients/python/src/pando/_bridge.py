@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import contextvars
 import threading
 from collections import deque
 from collections.abc import Callable, Coroutine
@@ -96,7 +97,8 @@ def spawn(inbox: Inbox, work: Coroutine[Any, Any, Result], *, cancellable: bool)
         if future.cancelled():
             inbox.post(task.cancel)
 
-    inbox.post(start)
+    # Interceptors find the caller's trace in its context.
+    inbox.post(contextvars.copy_context().run, start)
     return future
 
 

@@ -5,20 +5,21 @@ They run in the caller's thread. In the blocking API, _wait blocks, so they neve
 
 from __future__ import annotations
 
-from collections.abc import Coroutine, Sequence
+import contextlib
+from collections.abc import Callable, Coroutine, Sequence
 from concurrent.futures import Future
 from typing import Any, TypeVar
 
 from pando._bridge import wait_async
-from pando._claim import Claim
+from pando._claim import Claim, campaign_until_elected
 from pando._client import Client
 from pando._core import SessionEvent
 from pando._mirror import Mirror
 from pando._observer import Observer
 from pando._operation import Request
 from pando._registrar import Registrar
-from pando._values import Acl, Data, to_acl, to_bytes
-from pando.errors import NoNodeError
+from pando._values import Acl, Data, to_acl, to_bytes, to_kind
+from pando.errors import NoNodeError, SessionClosedError, TimedOutError
 from pando.v1 import common_pb2 as common
 from pando.v1 import election_pb2, lock_pb2
 from pando.v1 import tree_pb2 as tree
@@ -34,17 +35,17 @@ class BaseSession:
 
     @property
     def id(self) -> int:
-        return self._client.core.session_id
+        return self._client.newest.core.session_id
 
     @property
     def timeout(self) -> float:
         """The session timeout in seconds, as granted by the ensemble."""
-        return self._client.core.timeout
+        return self._client.newest.core.timeout
 
     @property
     def state(self) -> SessionEvent:
         """The latest event."""
-        return self._client.state
+        return self._client.events.latest
 
 
 class Calls:
@@ -57,6 +58,7 @@ class Calls:
         data: Data = None,
         *,
         kind: common.NodeKind = common.NODE_KIND_PERSISTENT,
+        ephemeral: bool = False,
         sequential: bool = False,
         ttl_ms: int = 0,
         acl: Acl = (),
@@ -68,7 +70,7 @@ class Calls:
         request = tree.CreateRequest(
             path=path,
             data=to_bytes(data),
-            kind=kind,
+            kind=to_kind(kind, ephemeral),
             sequential=sequential,
             ttl_ms=ttl_ms,
             acl=to_acl(acl),
@@ -154,7 +156,7 @@ class Calls:
         request = tree.WalkRequest(
             path=path, max_depth=max_depth, without_data=without_data, with_acl=with_acl
         )
-        return await self._run(self._client.core.walk(request, self._client.seconds(timeout)))
+        return await self._on_newest(lambda client, left: client.core.walk(request, left), timeout)
 
     async def get_acl(self, path: str, *, timeout: float | None = None) -> tree.GetAclResponse:
         """Returns a node's ACL."""
@@ -223,8 +225,9 @@ class Calls:
         The call is retried until a server answers it, which is safe for every rpc outside
         TreeService. At most 500 calls to Lock and Campaign can wait; others raise OverloadedError.
         """
-        seconds = self._client.seconds(timeout)
-        return await self._run(self._client.core.unary(method, request, response_type, seconds))
+        return await self._on_newest(
+            lambda client, left: client.core.unary(method, request, response_type, left), timeout
+        )
 
     # --- Objects, which each API wraps in a class of its own ----------------------------------
 
@@ -240,7 +243,9 @@ class Calls:
         request = tree.AddWatch(
             targets=targets, start_revision=start_revision, send_initial=send_initial
         )
-        return await self._run(_open_watch(self._client, request, self._client.seconds(timeout)))
+        return await self._on_newest(
+            lambda client, left: _open_watch(client, request, left), timeout
+        )
 
     async def _lock(
         self, path: str, shared: bool, permits: int | None, data: Data, timeout: float | None
@@ -252,31 +257,62 @@ class Calls:
             request.mode = lock_pb2.LOCK_MODE_SHARED
         elif permits is not None:
             request.mode, request.permits = lock_pb2.LOCK_MODE_SEMAPHORE, permits
-        return await self._run(Claim(self._client, request).acquire(timeout))
+        return await self._claim(request, timeout)
 
     async def _campaign(self, path: str, data: Data, timeout: float | None) -> Claim:
         request = election_pb2.CampaignRequest(name=path, data=to_bytes(data))
-        return await self._run(Claim(self._client, request).acquire(timeout))
+        return await self._claim(request, timeout)
+
+    async def _claim(
+        self, request: lock_pb2.LockRequest | election_pb2.CampaignRequest, timeout: float | None
+    ) -> Claim:
+        async def acquire(client: Client, left: float | None) -> Claim:
+            return await Claim(client, request).acquire(left)
+
+        return await self._run(self._client.on_newest(acquire, timeout))
+
+    async def _begin_term(self, path: str, data: Data) -> Claim | None:
+        """Returns None once the session is closed."""
+        request = election_pb2.CampaignRequest(name=path, data=to_bytes(data))
+        with contextlib.suppress(SessionClosedError):
+            return await self._run(campaign_until_elected(self._client, request))
+        return None
+
+    async def _end_term(self, claim: Claim) -> None:
+        # A generator can be finalized at the end of the program, when the loop no longer answers.
+        if claim.held:
+            with contextlib.suppress(TimedOutError):  # The release goes on in the background.
+                await self._wait(self._client.clean_up(claim.release(self._client.seconds(None))))
+        else:
+            claim._abandon()
 
     async def _observe(self, path: str, timeout: float | None) -> Observer:
         return await self._run(Observer(self._client, path).open(self._client.seconds(timeout)))
 
-    async def _register(self, path: str, data: Data, acl: Acl, timeout: float | None) -> Registrar:
-        registrar = Registrar(self._client, path, to_bytes(data), to_acl(acl))
-        return await self._run(registrar.open(self._client.seconds(timeout)))
+    async def _register(
+        self, path: str, data: Data, acl: Acl, wait: bool, timeout: float | None
+    ) -> Registrar:
+        registrar = Registrar(self._client, path, to_bytes(data), to_acl(acl), wait)
+        return await self._run(registrar.open(timeout if wait else self._client.seconds(timeout)))
 
     async def _mirror(self, path: str, timeout: float | None) -> Mirror:
         return await self._run(Mirror(self._client, path).open(self._client.seconds(timeout)))
 
     async def _current(self, timeout: float | None) -> Client:
-        return await self._run(self._client.lineage.current(timeout))
+        client = await self._run(self._client.lineage.current(timeout))
+        return self._client if client.options.reopen else client
 
     # --- Event loop ---------------------------------------------------------------------------
 
     async def _ask(
         self, request: Request, timeout: float | None, linearizable: bool = False
     ) -> Any:
-        return await self._wait(self._client.submit(request, timeout, linearizable))
+        return await self._wait(self._client.submit(request, timeout, linearizable, on_newest=True))
+
+    async def _on_newest(
+        self, work: Callable[[Client, float], Coroutine[Any, Any, Answer]], timeout: float | None
+    ) -> Answer:
+        return await self._run(self._client.on_newest(work, self._client.seconds(timeout)))
 
     async def _run(self, work: Coroutine[Any, Any, Answer]) -> Answer:
         return await self._wait(self._client.run(work))

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import copy
 import math
 import re
 from concurrent.futures import Future
@@ -15,6 +16,7 @@ from pando._bridge import Resource, background, wait_async
 from pando._client import Client
 from pando._core import finish_within
 from pando._node_watch import NodeWatch
+from pando._subscriptions import REFUSAL_PAUSE, is_refusal
 from pando.errors import (
     NoNodeError,
     NoSpaceError,
@@ -208,3 +210,16 @@ class Claim(Resource):
             except PandoError as error:
                 return error
             return None
+
+
+async def campaign_until_elected(client: Client, request: election_pb2.CampaignRequest) -> Claim:
+    """Queues again on the successor of each session that is lost meanwhile."""
+    while True:
+        client = await client.lineage.current()
+        try:
+            return await Claim(client, copy.copy(request)).acquire(None)
+        except PandoError as error:
+            if not (isinstance(error, SessionLostError | TimedOutError) or is_refusal(error)):
+                raise
+        if client.core.end is None:
+            await asyncio.sleep(REFUSAL_PAUSE)

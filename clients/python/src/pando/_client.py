@@ -3,25 +3,33 @@
 from __future__ import annotations
 
 import asyncio
+import atexit
 import contextlib
-import dataclasses
-import threading
+import time
 import weakref
 from collections.abc import Callable, Coroutine
-from concurrent.futures import Future, InvalidStateError
+from concurrent.futures import Future, InvalidStateError, wait
 from typing import Any, TypeVar
 
 from pando._bridge import Inbox, spawn
 from pando._core import Core, SessionEvent
+from pando._events import Events
+from pando._future import LightFuture
 from pando._lineage import Lineage
 from pando._loop import is_inherited, shared_loop
 from pando._operation import Operation, Request
 from pando._values import to_acl
 from pando.errors import PandoError, SessionClosedError
-from pando.feed import Feed
 from pando.options import Options
 
 Result = TypeVar("Result")
+Seconds = TypeVar("Seconds", float, float | None)
+
+# Seconds for which the end of the program waits for its sessions to close.
+_EXIT_PATIENCE = 2.0
+
+# The sessions that the program has opened. Unlike a WeakSet, this can be copied while it changes.
+_first_clients: weakref.WeakKeyDictionary[Client, None] = weakref.WeakKeyDictionary()
 
 
 class Client:
@@ -30,47 +38,56 @@ class Client:
     `core` and `lineage` are for the event loop's thread.
     """
 
-    def __init__(self, options: Options, lineage: Lineage[Client] | None = None) -> None:
+    def __init__(self, options: Options, predecessor: Client | None = None) -> None:
         self.options = options
-        self.core = Core(options, self._emit)
-        self.lineage: Lineage[Client] = lineage or Lineage(self)
+        self.lineage: Lineage[Client] = predecessor.lineage if predecessor else Lineage(self)
+        self.events: Events = predecessor.events if predecessor and options.reopen else Events()
+        self.core: Core = Core(
+            options, self._emit, self.lineage.log, predecessor.core if predecessor else None
+        )
         self.opened: Future[None] = Future()
         self._default_acl = to_acl(options.default_acl)
         self._inbox = Inbox(shared_loop())
-        # Weak, so that a feed lives only as long as the program uses it.
-        self._feeds: weakref.WeakSet[Feed[SessionEvent]] = weakref.WeakSet()
-        self._latest: list[SessionEvent] = []  # empty until the session is open
-        self._feeds_lock = threading.Lock()
-        self._has_ended = False
-        self._life = spawn(self._inbox, self._live(), cancellable=False)
+        self.ended = spawn(self._inbox, self._live(), cancellable=False)
+        if predecessor is None:
+            _first_clients[self] = None
 
     @property
-    def state(self) -> SessionEvent:
-        with self._feeds_lock:
-            return self._latest[0]
-
-    def events(self) -> Feed[SessionEvent]:
-        feed: Feed[SessionEvent] = Feed()
-        with self._feeds_lock:
-            feed._put(self._latest)
-            if self._has_ended:
-                feed._end()
-            else:
-                self._feeds.add(feed)
-        return feed
+    def newest(self) -> Client:
+        """The session of the program's calls: this one or, with `reopen`, its latest successor."""
+        return self.lineage.latest if self.options.reopen else self
 
     def seconds(self, timeout: float | None) -> float:
         return self.options.operation_timeout if timeout is None else timeout
 
     def submit(
-        self, request: Request, timeout: float | None = None, linearizable: bool = False
-    ) -> Future[Any]:
+        self,
+        request: Request,
+        timeout: float | None = None,
+        linearizable: bool = False,
+        *,
+        on_newest: bool = False,
+    ) -> LightFuture:
         operation = Operation(request, self.seconds(timeout), linearizable, self._default_acl)
         if is_inherited(self._inbox.loop):
             operation.fail(_inherited())
+        elif on_newest and self.options.reopen:
+            self._inbox.post(self.lineage.submit, operation)
         else:
             self._inbox.post(self.core.submit, operation)
         return operation.future
+
+    async def on_newest(
+        self, work: Callable[[Client, Seconds], Coroutine[Any, Any, Result]], seconds: Seconds
+    ) -> Result:
+        """Runs `work` with the newest session and the time left. With `reopen`, waits for one."""
+        client = self.newest
+        if self.options.reopen and client.core.end is not None:
+            began = time.monotonic()
+            client = await self.lineage.current(seconds)
+            if seconds is not None:
+                seconds = max(round(seconds - (time.monotonic() - began), 3), 0.0)
+        return await work(client, seconds)
 
     def post(self, callback: Callable[..., object], *arguments: object) -> None:
         """Calls `callback` on the event loop."""
@@ -97,23 +114,19 @@ class Client:
         return self.clean_up(self.lineage.close() if self.lineage.first is self else self.end())
 
     def successor(self) -> Client:
-        options = dataclasses.replace(self.options, cluster_id=self.core.header().cluster_id)
-        return Client(options, self.lineage)
+        return Client(self.options, self)
 
     async def end(self) -> None:
         """Closes this session alone."""
         await self.core.close()
-        await asyncio.wrap_future(self._life)
+        await asyncio.wrap_future(self.ended)
 
     async def _live(self) -> None:
         try:
             await self.core.run(self._tell_opened)
         finally:
-            with self._feeds_lock:
-                self._has_ended = True
-                for feed in self._feeds:
-                    feed._end()
-                self._feeds.clear()
+            if not self.options.reopen:
+                self.events.end()
 
     def _tell_opened(self, error: PandoError | None) -> None:
         with contextlib.suppress(InvalidStateError):  # the caller has stopped waiting
@@ -123,10 +136,18 @@ class Client:
                 self.opened.set_exception(error)
 
     def _emit(self, event: SessionEvent) -> None:
-        with self._feeds_lock:
-            self._latest = [event]
-            for feed in self._feeds:
-                feed._put([event])
+        if event is SessionEvent.CONNECTED:
+            self.lineage.adopt(self)
+        elif event is SessionEvent.LOST and self.options.reopen:
+            self.lineage.reopen()
+        self.events.emit(event)
+
+
+@atexit.register
+def _close_all() -> None:
+    """Frees the locks and ephemeral nodes of a program that ends without closing its sessions."""
+    clients = [reference() for reference in _first_clients.keyrefs()]
+    wait([client.close() for client in clients if client is not None], _EXIT_PATIENCE)
 
 
 def _inherited() -> PandoError:

@@ -10,6 +10,7 @@ import asyncio
 import contextlib
 import enum
 import itertools
+import logging
 import time
 from collections.abc import Awaitable, Callable, Iterator
 from typing import Any, TypeVar
@@ -17,12 +18,16 @@ from typing import Any, TypeVar
 import grpc
 import grpc.aio
 
+from pando._addresses import Address
 from pando._backlog import OPERATION_BYTES_MAX, Backlog
 from pando._deadlines import Deadlines
+from pando._endpoints import Endpoints
 from pando._link import Link, answered
 from pando._loop import SESSION_TASK, small_thread_stacks
 from pando._operation import Operation
+from pando._spreading import find_preferred
 from pando._subscriptions import Subscription, Subscriptions
+from pando._worker import Log
 from pando.errors import (
     OverloadedError,
     PandoError,
@@ -30,6 +35,7 @@ from pando.errors import (
     SessionLostError,
     TimedOutError,
     UnavailableError,
+    WrongClusterError,
     _timed_out,
     _too_large,
     _upgrade_needed,
@@ -41,10 +47,7 @@ from pando.v1 import tree_pb2 as tree
 
 Answer = TypeVar("Answer")
 
-# Pause in seconds after a round in which no endpoint worked. Doubles each time.
-_PAUSE_MIN = 0.02
-_PAUSE_MAX = 0.5
-# A link that lasted this long resets the pause.
+# A link that lasted this long resets the pause between attempts.
 _LINK_GOOD = 1.0
 # Pause between two attempts of a call, while the session notices that its link is broken.
 _CALL_PAUSE = 0.02
@@ -64,23 +67,29 @@ class SessionEvent(enum.Enum):
     SUSPENDED = "SUSPENDED"
     # The session continues on a server. Its ephemeral nodes still exist.
     RECONNECTED = "RECONNECTED"
-    # The session has ended. Its ephemeral nodes are deleted, or will be. Always the last event.
+    # The session has ended. Its ephemeral nodes are deleted, or will be. The last event,
+    # unless the option `reopen` follows it with CONNECTED.
     LOST = "LOST"
 
 
 class Core:
-    def __init__(self, options: Options, emit: Callable[[SessionEvent], None]) -> None:
+    def __init__(
+        self,
+        options: Options,
+        emit: Callable[[SessionEvent], None],
+        log: Log,
+        predecessor: Core | None,
+    ) -> None:
         self._options = options
         self._emit = emit
-        self._endpoint = 0
-        self._tried = 0
-        self._pause = _PAUSE_MIN
-        self._failures: dict[str, PandoError] = {}
-        self._too_old: set[int] = set()  # indexes of the endpoints that know no roots
-        self._cluster_id = options.cluster_id
+        self._log = log
+        self._endpoints = Endpoints(options)
+        self._state: SessionEvent | None = None
+        self._is_successor = predecessor is not None
+        self._cluster_id: int = predecessor._cluster_id if predecessor else options.cluster_id
         self._revision = 0
         self._backlog = Backlog()
-        self._deadlines = Deadlines(self._backlog, _expire)
+        self._deadlines = Deadlines(self._backlog, expire)
         self.subscriptions = Subscriptions()
         self.claim_ids = itertools.count(1)
         self._life: asyncio.Task[Any] | None = None
@@ -89,6 +98,7 @@ class Core:
         self._link: Link | None = None
         self._linked = asyncio.Event()
         self._waiting_calls = 0
+        self._queued_calls = 0  # those of them that have a place in a queue
         self._end: PandoError | None = None
         self._closing = False
         self.session_id = 0
@@ -122,15 +132,20 @@ class Core:
             async with asyncio.timeout(self._options.connect_timeout) as self._lease:
                 while True:
                     link = await self._connect()
-                    self._emit(SessionEvent.RECONNECTED if connected else SessionEvent.CONNECTED)
                     if not connected:
                         connected = True
+                        self._enter(SessionEvent.CONNECTED)
                         opened(None)
-                    error = await self._serve(link)
-                    if _is_final(error):
-                        raise error
-                    self._emit(SessionEvent.SUSPENDED)
-                    await self._leave(error)
+                    elif self._state is SessionEvent.SUSPENDED:
+                        self._enter(SessionEvent.RECONNECTED)
+                    outcome = await self._serve(link)
+                    if isinstance(outcome, Address):
+                        self._log.write(
+                            logging.INFO, f"session {self.session_id} moves to {outcome}"
+                        )
+                        self._endpoints.go_to(outcome)
+                    else:
+                        self._leave(outcome)
         except TimeoutError:
             self._end = self._unheard(connected)
         except PandoError as error:
@@ -162,29 +177,26 @@ class Core:
     async def _connect(self) -> Link:
         """Returns a link to the first endpoint that works."""
         while True:
-            endpoint = self._options.addresses[self._endpoint]
+            await self._endpoints.advance()
+            address = self._endpoints.current
             with small_thread_stacks():
-                channel = self._options.channel(endpoint)
+                link = Link(self._options.channel(address.target, address.endpoint), self)
             try:
-                return await self._attach(channel)
+                return await self._attach(link)
             except PandoError as error:
-                await channel.close()
-                all_too_old = len(self._too_old) == len(self._options.addresses)
-                if _is_final(error) or (all_too_old and self.session_id == 0):
-                    raise
-                await self._leave(error)
+                await link.close()
+                self._leave(error)
             except BaseException:
-                await channel.close()
+                await link.close()
                 raise
 
-    async def _attach(self, channel: grpc.aio.Channel) -> Link:
-        link = Link(channel, self)
+    async def _attach(self, link: Link) -> Link:
         try:
             async with asyncio.timeout(self._options.attempt_timeout):
                 if self._options.root:
-                    await self._check_root(channel)
+                    await self._check_root(link.channel)
                 if self.session_id == 0:
-                    await self._open(channel)
+                    await self._open(link.channel)
                 sent = asyncio.get_running_loop().time()
                 await link.attach()
         except TimeoutError:
@@ -202,7 +214,6 @@ class Core:
         except PandoError as error:
             if error.code is not grpc.StatusCode.UNIMPLEMENTED:
                 raise
-            self._too_old.add(self._endpoint)
             raise _upgrade_needed("the root") from None
 
     async def _open(self, channel: grpc.aio.Channel) -> None:
@@ -218,37 +229,68 @@ class Core:
         self.timeout = response.timeout_ms / 1000
         self.metadata.append(("pando-session-token-bin", response.token))
 
-    async def _serve(self, link: Link) -> PandoError:
+    async def _serve(self, link: Link) -> PandoError | Address:
         loop = asyncio.get_running_loop()
         began = loop.time()
         self._backlog.rewind()
         self._link = link
         self._linked.set()
         try:
-            return await link.serve(self._backlog, self.subscriptions)
+            return await link.serve(self._backlog, self.subscriptions, self._await_move())
         finally:
             self._link = None
             self._linked.clear()
-            await link.channel.close()
+            await link.close()
             if loop.time() - began > _LINK_GOOD:
-                self._tried, self._pause = 0, _PAUSE_MIN
-                self._failures.clear()
+                self._endpoints.reset()
 
-    async def _leave(self, error: PandoError) -> None:
-        """Moves on to the next endpoint, with a pause after a round in which none worked."""
-        self._failures[self._options.addresses[self._endpoint]] = error
-        self._endpoint = (self._endpoint + 1) % len(self._options.addresses)
-        self._tried += 1
-        if self._tried % len(self._options.addresses) == 0:
-            await asyncio.sleep(self._pause)
-            self._pause = min(self._pause * 2, _PAUSE_MAX)
+    async def _await_move(self) -> Address:
+        """Returns the address of a server that the session prefers, once it can move there."""
+        if self._options.ordered_endpoints:
+            await asyncio.Future()
+        while True:
+            address = await find_preferred(self._endpoints, self._options, self)
+            # A call that waits for a lock would lose its place with the connection.
+            if not self._queued_calls and not self._closing:
+                return address
+
+    def _leave(self, error: PandoError) -> None:
+        """Gives up the current address. Raises the error if no other can do better."""
+        endpoints = self._endpoints
+        endpoints.fail(error)
+        all_too_old = self._options.root and endpoints.are_all_too_old
+        if _is_final(error) or (all_too_old and self.session_id == 0):
+            raise error
+        if self._state in (SessionEvent.CONNECTED, SessionEvent.RECONNECTED):
+            self._enter(SessionEvent.SUSPENDED, error)
+        may_follow = self.session_id == 0 and not self._options.cluster_id
+        if may_follow and endpoints.is_round_over and (restored := endpoints.restored_cluster_id):
+            self._log.write(
+                logging.WARNING,
+                f"the ensemble was restored from a backup: continuing in cluster {restored:016x}",
+            )
+            self._cluster_id = restored
+            endpoints.reset()
+
+    def _enter(self, state: SessionEvent, cause: PandoError | None = None) -> None:
+        self._state = state
+        message = f"session {self.session_id} is {state.name} at {self._endpoints.current}"
+        if cause is None:
+            self._log.write(logging.INFO, message)
+        else:
+            self._log.write(logging.WARNING, f"{message}: {cause}")
+        self._emit(state)
 
     def _unheard(self, connected: bool) -> PandoError:
-        current = self._options.addresses[self._endpoint]
-        said = {current: "has not answered yet"} | self._failures
-        why = "; ".join(f"{endpoint}: {error}" for endpoint, error in said.items())
+        why = self._endpoints.problems
         if connected:
             return _lost(f"no server confirmed the session within {self.timeout} s: {why}")
+        if self._is_successor and self._endpoints.are_of_another_cluster:
+            return WrongClusterError(
+                f"another ensemble has replaced that of the lost session: {why}",
+                "WRONG_CLUSTER",
+                grpc.StatusCode.FAILED_PRECONDITION,
+            )
         timeout = self._options.connect_timeout
         return UnavailableError(
             f"no session within {timeout} s: {why}", "", grpc.StatusCode.UNAVAILABLE
@@ -259,7 +301,7 @@ class Core:
         assert end is not None
         closed = isinstance(end, SessionClosedError)
         if connected and not closed:
-            self._emit(SessionEvent.LOST)
+            self._enter(SessionEvent.LOST, end)
         self._deadlines.stop()
         for operation in list(self._backlog):
             operation.fail(_of_operation(end, operation))
@@ -357,11 +399,13 @@ class Core:
 
         if (size := request.ByteSize()) > OPERATION_BYTES_MAX:
             raise _too_large(size, OPERATION_BYTES_MAX)
-        with self.waiting_call() if method in _WAITING_METHODS else contextlib.nullcontext():
+        if method not in _WAITING_METHODS:
+            return await self.call(body, seconds)
+        with self.waiting_call(is_queued=True):
             return await self.call(body, seconds)
 
     @contextlib.contextmanager
-    def waiting_call(self) -> Iterator[None]:
+    def waiting_call(self, *, is_queued: bool = False) -> Iterator[None]:
         """Counts a call that occupies a stream for as long as other clients like."""
         if self._waiting_calls >= _WAITING_CALLS_MAX:
             raise OverloadedError(
@@ -371,10 +415,12 @@ class Core:
                 {"retriable": "true"},
             )
         self._waiting_calls += 1
+        self._queued_calls += is_queued
         try:
             yield
         finally:
             self._waiting_calls -= 1
+            self._queued_calls -= is_queued
 
     async def walk(
         self, request: tree.WalkRequest, seconds: float
@@ -445,7 +491,7 @@ def _lost(message: str) -> SessionLostError:
     return SessionLostError(message, "SESSION_EXPIRED", grpc.StatusCode.FAILED_PRECONDITION)
 
 
-def _expire(operation: Operation) -> None:
+def expire(operation: Operation) -> None:
     error = _timed_out(f"not answered within {operation.timeout} s")
     operation.fail(_of_operation(error, operation))
 

@@ -7,9 +7,12 @@ call. This one keeps the attributes through which wait() and as_completed() see 
 from __future__ import annotations
 
 import _thread
+from collections.abc import Callable
 from concurrent.futures import Future
 from concurrent.futures._base import CANCELLED, CANCELLED_AND_NOTIFIED, FINISHED, PENDING
 from typing import Any
+
+from pando._worker import Worker
 
 
 class _Condition(_thread.RLock):  # type: ignore[misc]
@@ -38,6 +41,7 @@ class LightFuture(Future[Any]):
     """Thread-safe. A final state never changes, so it is read without the lock."""
 
     _condition: Any
+    worker: Worker | None = None  # runs the callbacks of a future that the program has
 
     def __init__(self) -> None:
         self._condition = _Condition()
@@ -54,6 +58,13 @@ class LightFuture(Future[Any]):
             return super().result(timeout)
         finally:
             del self  # or the traceback of its own exception would keep it in a cycle
+
+    def add_done_callback(self, fn: Callable[[Future[Any]], object]) -> None:
+        worker = self.worker
+        if worker is None or self.done():
+            super().add_done_callback(fn)
+        else:
+            super().add_done_callback(lambda future: worker.post(fn, future))
 
     def cancelled(self) -> bool:
         return self._state in _CANCELLED

@@ -8,13 +8,15 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-from collections.abc import Awaitable, Callable, Sequence
+from collections.abc import Awaitable, Callable, Coroutine, Sequence
 from typing import Any, Protocol
 
 import grpc
 import grpc.aio
 
+from pando._addresses import Address
 from pando._backlog import Backlog
+from pando._bridge import background
 from pando._operation import Operation
 from pando._subscriptions import Subscriptions
 from pando.errors import (
@@ -39,7 +41,7 @@ _PATIENCE_PER_TIMEOUT = 1 / 6
 _NO_LEADER_PAUSE = 0.2
 _NO_LEADER_MAX = 1.0
 # Pause before a KeepAlive or a WatchMany is opened again on the same link.
-_STREAM_PAUSE = 0.05
+_STREAM_PAUSE = 0.02
 # Temporary errors: the operation is resent to another server.
 _TEMPORARY = {"NO_LEADER", "BEHIND", "OVERLOADED", "TIMEOUT"}
 
@@ -96,6 +98,17 @@ async def _stop(tasks: Sequence[asyncio.Task[Any]]) -> None:
     await asyncio.gather(*tasks, return_exceptions=True)
 
 
+def _end(call: Any) -> None:
+    """Cancels a stream. With interceptors, gRPC keeps a task for it until its requests end."""
+    call.cancel()
+    background(_end_requests(call))
+
+
+async def _end_requests(call: Any) -> None:
+    with contextlib.suppress(Exception):  # An interceptor's error has reached the reader already.
+        await answered(call.done_writing())
+
+
 async def _outlast(stream: Callable[[], Awaitable[None]]) -> None:
     """Runs a stream again if its server only disagrees with the Pipeline's, as behind a proxy.
 
@@ -122,30 +135,38 @@ class Link:
         await answered(self._pipeline.write(tree.PipelineRequest(header=self._lease.header())))
         self._lease.heard((await next_message(self._pipeline)).header)
 
+    async def close(self) -> None:
+        await self.channel.close()
+        if self._pipeline is not None:
+            _end(self._pipeline)
+        self._pipeline = None  # A call keeps its socket open, and a traceback may keep this link.
+
     def wake(self) -> None:
         """Must be called after adding to the backlog."""
         self._wake.set()
 
-    async def serve(self, backlog: Backlog, watches: Subscriptions) -> PandoError:
-        """Serves the session until a stream fails, and returns the error."""
+    async def serve(
+        self, backlog: Backlog, watches: Subscriptions, move: Coroutine[Any, Any, Address]
+    ) -> PandoError | Address:
+        """Serves the session. Returns the error of a stream, or the address that `move` returns."""
         # Not a TaskGroup: in Python 3.11, a failed one leaves its task marked as being cancelled.
-        parts = [
+        parts: list[asyncio.Task[Any]] = [
             asyncio.create_task(part)
             for part in (
                 self._send(backlog),
                 self._receive(backlog, watches),
                 _outlast(self._beat),
                 _outlast(lambda: self._watch(watches)),
+                move,
             )
         ]
         try:
             ended, _ = await asyncio.wait(parts, return_when=asyncio.FIRST_COMPLETED)
-            ended.pop().result()
+            return ended.pop().result()
         except PandoError as error:
             return error
         finally:
             await _stop(parts)
-        raise AssertionError("a part of a link ends only with an error")
 
     # --- Pipeline -----------------------------------------------------------------------------
 
@@ -191,7 +212,7 @@ class Link:
         header: common.ResponseHeader,
         backlog: Backlog,
     ) -> PandoError | None:
-        """Gives a result to its caller. A temporary error is returned instead."""
+        """Gives a result to its caller. Returns an error that ends the link."""
         kind = result.WhichOneof("result")
         if kind == "error":
             error = operation_error(result.error)
@@ -199,7 +220,7 @@ class Link:
                 backlog.keep(operation)
                 return error
             operation.fail(error)
-            return None
+            return error if isinstance(error, SessionLostError) else None
         response = getattr(result, str(kind))
         own_header = response.header
         own_header.CopyFrom(header)
@@ -210,9 +231,15 @@ class Link:
     # --- KeepAlive ----------------------------------------------------------------------------
 
     async def _beat(self) -> None:
-        loop = asyncio.get_running_loop()
         stub = session_pb2_grpc.SessionServiceStub(self.channel)
         call = stub.KeepAlive(metadata=self._lease.metadata)
+        try:
+            await self._beat_on(call)
+        finally:
+            _end(call)
+
+    async def _beat_on(self, call: Any) -> None:
+        loop = asyncio.get_running_loop()
         leader_lost: float | None = None
         while True:
             sent = loop.time()
@@ -257,7 +284,7 @@ class Link:
                 watches.fail_all(_upgrade_needed("the watches"))
             finally:
                 watches.disconnected()
-                call.cancel()
+                _end(call)
                 await _stop([writing])
 
     async def _write_watches(self, call: Any, watches: Subscriptions) -> None:

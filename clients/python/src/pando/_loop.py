@@ -50,7 +50,7 @@ def is_inherited(loop: asyncio.AbstractEventLoop) -> bool:
 def check_may_block() -> None:
     """Raises RuntimeError on the loop's own thread, which would wait for itself."""
     if threading.current_thread() is _thread:
-        raise RuntimeError("a blocking call in a callback of a future: use submit() there")
+        raise RuntimeError("a blocking call in an interceptor or a finalizer: use submit() there")
 
 
 @contextlib.contextmanager

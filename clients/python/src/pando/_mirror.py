@@ -34,8 +34,15 @@ class Mirror(Survivor):
         # Weak, so that a feed lives only as long as the program uses it.
         self._feeds: weakref.WeakSet[Changes] = weakref.WeakSet()
         self._has_ended = False
+        self._source: tuple[Client, Subscription] | None = None
 
     # --- For readers --------------------------------------------------------------------------
+
+    @property
+    def stale(self) -> bool:
+        assert self._source is not None
+        client, subscription = self._source
+        return not (subscription.is_current and client.core.is_guaranteed)
 
     def get(self, path: str) -> Node | None:
         with self._lock:
@@ -91,7 +98,8 @@ class Mirror(Survivor):
         with contextlib.suppress(NoNodeError):
             await wait_async(client.submit(tree.GetRequest(path=self.path, without_data=True)))
         self._watch_errors = asyncio.Queue()
-        subscription = Subscription(self._request, self)
+        subscription = Subscription(self._request, self, tracks_lag=True)
+        self._source = client, subscription
         try:
             await client.core.subscribe(subscription, None)
             self._ready.set()

@@ -27,12 +27,13 @@ _UNSEEN_NODE_PAUSE = 1.0
 
 class Registrar(Survivor):
     def __init__(
-        self, client: Client, path: str, data: bytes | None, acl: list[common.AclEntry]
+        self, client: Client, path: str, data: bytes | None, acl: list[common.AclEntry], wait: bool
     ) -> None:
         super().__init__(client, f"the registration of {path}")
         self.path = path
         self._data = data
         self._acl = acl
+        self._wait = wait
         self._node: NodeWatch | None = None
         # The session and the create_revision of the last node that it made.
         self._owner = client
@@ -83,7 +84,8 @@ class Registrar(Survivor):
         """Makes the node if it may. Returns False if only another attempt can tell more."""
         owner = node.stat.ephemeral_owner if node.stat is not None else None
         is_left_over = owner in client.lineage.ended_ids
-        if owner is not None and not is_left_over and self._ready.is_set():
+        may_wait = self._wait or self._ready.is_set()
+        if owner is not None and not is_left_over and may_wait:
             return True  # its own, or that of another, who must go first
         async with self._writing:
             transaction = BaseTransaction(client)
@@ -93,7 +95,7 @@ class Registrar(Survivor):
             try:
                 response = await _commit(self._create(transaction))
             except NodeExistsError:
-                if not self._ready.is_set():
+                if not may_wait:
                     raise
                 return False
             stat = response.results[-1].create.stat
@@ -149,4 +151,4 @@ class Registrar(Survivor):
 
 async def _commit(transaction: BaseTransaction) -> tree.TransactResponse:
     """Has no timeout, so the outcome is unknown only if the session ends."""
-    return await wait_async(transaction._commit(math.inf))
+    return await wait_async(transaction._commit(math.inf, on_newest=False))

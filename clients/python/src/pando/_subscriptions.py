@@ -55,7 +55,7 @@ def matches(target: tree.WatchTarget, event: tree.WatchEvent) -> bool:
 
 
 class Subscription:
-    def __init__(self, request: tree.AddWatch, sink: Sink) -> None:
+    def __init__(self, request: tree.AddWatch, sink: Sink, *, tracks_lag: bool = False) -> None:
         self.request = request
         self.sink = sink
         self.size = request.ByteSize()
@@ -68,6 +68,9 @@ class Subscription:
         self.cursor = 0
         self.has_started = False
         self.watch_id = 0  # 0: not on the stream
+        self.tracks_lag = tracks_lag
+        # With `tracks_lag`: it is active, and has caught up. Any thread may read this.
+        self.is_current = False
 
     def as_requested(self, event: tree.WatchEvent) -> tree.WatchEvent:
         """Returns an event without the data that only another watch has asked for."""
@@ -108,6 +111,8 @@ class _Stream:
         self.active: dict[Subscription, int] = {}  # with the message that started each
         # Their initial state was older than `seen`. They start again when the server has caught up.
         self.stale: set[Subscription] = set()
+        # Those that track their lag, with the revision at which each has caught up.
+        self.catching_up: dict[Subscription, int] = {}
         self.cancels: list[int] = []
         self.partial: list[tuple[tree.WatchEvent, tree.WatchMatch]] = []
         self.progress = _Progress()
@@ -214,6 +219,10 @@ class Subscriptions:
         for ended in response.ended:
             if subscription := stream.sent.get(ended.watch_id):
                 self._fail(subscription, operation_error(ended.error))
+        for subscription, revision in list(stream.catching_up.items()):
+            if subscription.cursor >= revision or self._has_reached(revision):
+                subscription.is_current = True
+                del stream.catching_up[subscription]
         for subscription in list(stream.stale):
             if self._has_reached(subscription.seen):
                 self._leave_stream(subscription)
@@ -261,6 +270,9 @@ class Subscriptions:
             revision = max(revision, subscription.seen)
         self._stream.active[subscription] = self._stream.progress.messages
         self._resuming.discard(subscription)
+        if subscription.tracks_lag:
+            goal = self._stream.last_start if subscription.has_started else revision
+            self._stream.catching_up[subscription] = goal
         if not subscription.has_started:
             subscription.has_started, subscription.cursor = True, revision
             if not subscription.opened.done():
@@ -304,6 +316,8 @@ class Subscriptions:
         if (since := stream.active.pop(subscription, None)) is not None:
             subscription.cursor = max(subscription.cursor, stream.progress.highest_since(since))
         stream.stale.discard(subscription)
+        stream.catching_up.pop(subscription, None)
+        subscription.is_current = False
         stream.cancels.append(subscription.watch_id)
         subscription.watch_id, subscription.initial = 0, []
         self.changed.set()

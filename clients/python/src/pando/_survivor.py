@@ -21,8 +21,6 @@ from pando.errors import (
     _timed_out,
 )
 
-_log = logging.getLogger("pando")
-
 # Seconds before an object reads its state again after COMPACTED.
 _COMPACTED_PAUSE = 0.1
 _PASSING = (CompactedError, SessionClosedError, SessionLostError, TimedOutError, UnavailableError)
@@ -39,7 +37,7 @@ class Survivor(Resource):
         self._task: asyncio.Task[None] | None = None
         self._last_error: PandoError | None = None
 
-    async def open(self, seconds: float) -> Self:
+    async def open(self, seconds: float | None) -> Self:
         self._task = self.client.lineage.run(self._run())
         self._task.add_done_callback(lambda _: self._finish())
         try:
@@ -98,6 +96,8 @@ class Survivor(Resource):
             self.error = PandoError(f"an internal error of the client: {error!r}")
             self.error.__cause__ = error
         if self.error is not None and self._ready.is_set():
-            _log.error("%s has ended: %s", self._description, self.error)
+            self.client.lineage.log.write(
+                logging.ERROR, f"{self._description} has ended: {self.error}"
+            )
         self._ended()
         self._ready.set()

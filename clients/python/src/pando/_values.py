@@ -65,3 +65,11 @@ def _parse_entry(text: str) -> common.AclEntry:
 def _invalid(text: str, why: str) -> InvalidError:
     message = f"{text!r} is not an ACL entry: {why}"
     return InvalidError(message, "INVALID_ACL", grpc.StatusCode.INVALID_ARGUMENT)
+
+
+def to_kind(kind: common.NodeKind, ephemeral: bool) -> common.NodeKind:
+    if not ephemeral:
+        return kind
+    if kind not in (common.NODE_KIND_PERSISTENT, common.NODE_KIND_EPHEMERAL):
+        raise ValueError("a node is ephemeral or of another kind, not both")
+    return common.NODE_KIND_EPHEMERAL

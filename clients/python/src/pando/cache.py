@@ -32,6 +32,11 @@ class BaseView:
         return self._mirror.revision
 
     @property
+    def stale(self) -> bool:
+        """Whether changes may be missing: it has no server, is catching up, or has ended."""
+        return self._mirror.stale
+
+    @property
     def error(self) -> PandoError | None:
         """What has ended the updates for good, such as PermissionDeniedError."""
         return self._mirror.error

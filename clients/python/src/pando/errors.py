@@ -85,6 +85,10 @@ class BadVersionError(PandoError):
     """The node does not have the expected version."""
 
 
+class CompareFailedError(PandoError):
+    """A condition of commit_or_fail() is false."""
+
+
 class InvalidError(PandoError):
     """The request is invalid: a path, another argument, an ACL, or its size."""
 

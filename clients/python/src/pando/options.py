@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 
 import grpc
@@ -86,7 +86,7 @@ def _split_root(endpoints: Sequence[str]) -> tuple[list[str], str]:
 class Options:
     """The options of connect(). Timeouts are in seconds."""
 
-    # HOST:PORT each, or lists of them with commas, tried in this order and used one at a time.
+    # HOST:PORT each, or lists of them with commas. Each address of a HOST is a server.
     # A path after the last, as in "a:7400,b:7400/app", is the root that all paths are relative to.
     endpoints: Sequence[str]
     # The ensemble ends the session if it does not hear from the client for this long.
@@ -107,6 +107,14 @@ class Options:
     default_acl: Acl = field(default=(), repr=False)
     # What `pando session ls` shows for the session, such as "billing on host-7".
     name: str = ""
+    # Tries the endpoints in their order. By default, sessions spread over all servers.
+    ordered_endpoints: bool = False
+    # Returns the addresses (IP:PORT) of a HOST:PORT, and may block. None: the system's resolver.
+    resolver: Callable[[str], Sequence[str]] | None = None
+    # After LOST, the Session continues with a new session. Its locks and watches still end.
+    reopen: bool = False
+    # Those of grpc.aio, for both APIs. They are part of every heartbeat, so they must not block.
+    interceptors: Sequence[grpc.aio.ClientInterceptor] = ()
     # The parts of `endpoints`. The root is empty for the whole tree.
     addresses: Sequence[str] = field(init=False, repr=False)
     root: str = field(init=False, repr=False)
@@ -121,6 +129,10 @@ class Options:
             object.__setattr__(self, "identities", (self.identities,) if self.identities else ())
         if self.tls is not None and bool(self.tls.certificate) != bool(self.tls.key):
             raise ValueError("tls: the certificate and the key must be given together")
+        object.__setattr__(self, "interceptors", tuple(self.interceptors))
+        for interceptor in self.interceptors:
+            if not isinstance(interceptor, grpc.aio.ClientInterceptor):
+                raise TypeError(f"interceptors: {interceptor!r} is no interceptor of grpc.aio")
         for name in (
             "session_timeout",
             "connect_timeout",
@@ -130,7 +142,8 @@ class Options:
             if getattr(self, name) <= 0:
                 raise ValueError(f"{name}: must be more than 0 seconds")
 
-    def channel(self, endpoint: str) -> grpc.aio.Channel:
+    def channel(self, endpoint: str, name: str | None = None) -> grpc.aio.Channel:
+        """`name` is the HOST:PORT that was resolved to `endpoint`."""
         options: list[tuple[str, int | str]] = [
             # A new channel must not inherit the backoff of an earlier one that failed.
             ("grpc.use_local_subchannel_pool", 1),
@@ -141,9 +154,13 @@ class Options:
             ("grpc.service_config_disable_resolution", 1),
             ("grpc.max_receive_message_length", _MESSAGE_BYTES_MAX),
         ]
-        if self.tls is None:
-            return grpc.aio.insecure_channel(endpoint, options)
-        if self.tls.server_name is not None:
+        if self.tls is not None and self.tls.server_name is not None:
             options.append(("grpc.ssl_target_name_override", self.tls.server_name))
+        elif name is not None and name != endpoint:
+            options.append(("grpc.default_authority", name))
+        if self.tls is None:
+            return grpc.aio.insecure_channel(endpoint, options, interceptors=self.interceptors)
         credentials = grpc.ssl_channel_credentials(self.tls.ca, self.tls.key, self.tls.certificate)
-        return grpc.aio.secure_channel(endpoint, credentials, options)
+        return grpc.aio.secure_channel(
+            endpoint, credentials, options, interceptors=self.interceptors
+        )

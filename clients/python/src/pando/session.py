@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 import functools
-from collections.abc import Callable, Coroutine, Sequence
+from collections.abc import Callable, Coroutine, Generator, Sequence
 from concurrent.futures import Future
 from types import TracebackType
 from typing import Any, Concatenate, ParamSpec, TypeVar, overload
+
+import grpc.aio
 
 from pando._bridge import wait
 from pando._calls import BaseSession, Calls
@@ -15,6 +17,7 @@ from pando._core import SessionEvent
 from pando._loop import check_may_block
 from pando._operation import Request
 from pando._values import Acl, Data
+from pando._worker import Worker
 from pando.cache import Discovery, TreeCache
 from pando.feed import ClosableFeed, Feed
 from pando.lock import Leadership, Lock
@@ -41,8 +44,12 @@ def connect(
     identities: Sequence[str] = (),
     default_acl: Acl = (),
     name: str = "",
+    ordered_endpoints: bool = False,
+    resolver: Callable[[str], Sequence[str]] | None = None,
+    reopen: bool = False,
+    interceptors: Sequence[grpc.aio.ClientInterceptor] = (),
 ) -> Session:
-    """Opens a session on the first endpoint that answers. For the arguments, see Options.
+    """Opens a session on one of the endpoints. For the arguments, see Options.
 
     Raises UnavailableError if none answers in time, with the problem of each endpoint in the
     message, and UnauthenticatedError if a credential is not accepted. In a forked process, raises
@@ -60,6 +67,10 @@ def connect(
             identities=identities,
             default_acl=default_acl,
             name=name,
+            ordered_endpoints=ordered_endpoints,
+            resolver=resolver,
+            reopen=reopen,
+            interceptors=interceptors,
         )
     )
 
@@ -97,7 +108,8 @@ class Session(BaseSession):
     Calls wait while there is no server. After their timeout (by default operation_timeout) they
     raise TimedOutError, whose `maybe_applied` tells whether a write had been sent. Calls that a
     broken connection leaves unanswered are resent to the next server, and applied exactly once.
-    Sequential calls of one thread are applied in order. After SessionLostError, all calls fail.
+    Sequential calls of one thread are applied in order. After SessionLostError, all calls fail,
+    unless the option `reopen` is set.
     """
 
     def __init__(self, options: Options) -> None:
@@ -111,13 +123,14 @@ class Session(BaseSession):
 
     def _wrap(self, client: Client) -> Session:
         self._client, self._calls = client, _BlockingCalls(client)
+        self._callbacks = Worker("pando callbacks")
         return self
 
     # --- Session ------------------------------------------------------------------------------
 
     def events(self) -> Feed[SessionEvent]:
         """Returns a feed of events that begins with the latest one and ends with the session."""
-        return self._client.events()
+        return self._client.events.feed()
 
     def current(self, *, timeout: float | None = None) -> Session:
         """Returns this session or, once it is lost, the successor that its objects continue on.
@@ -202,6 +215,17 @@ class Session(BaseSession):
         """Enters an election, and returns once elected. Waits as lock() does."""
         return Leadership(_run(self._calls._campaign(path, data, timeout)))
 
+    def leaderships(self, path: str, data: Data = None) -> Generator[Leadership, None, None]:
+        """Stays in an election, also after a lost session, and yields each time it is elected.
+
+        Each step resigns and queues again. Leaving the loop resigns. Closing the session ends it.
+        """
+        while claim := _run(self._calls._begin_term(path, data)):
+            try:
+                yield Leadership(claim)
+            finally:
+                _run(self._calls._end_term(claim))
+
     leader = _blocking(Calls.leader)
 
     def observe(
@@ -216,13 +240,20 @@ class Session(BaseSession):
     # --- Registrations and caches -------------------------------------------------------------
 
     def register(
-        self, path: str, data: Data = None, *, acl: Acl = (), timeout: float | None = None
+        self,
+        path: str,
+        data: Data = None,
+        *,
+        acl: Acl = (),
+        wait: bool = False,
+        timeout: float | None = None,
     ) -> Registration:
         """Creates an ephemeral node, with its parents, that comes back after a lost session.
 
-        Raises NodeExistsError if the path is taken.
+        Raises NodeExistsError if the path is taken. With `wait`, it waits until the path is free
+        instead, without limit unless it has a timeout.
         """
-        return Registration(_run(self._calls._register(path, data, acl, timeout)))
+        return Registration(_run(self._calls._register(path, data, acl, wait, timeout)))
 
     def discover(self, path: str, *, timeout: float | None = None) -> Discovery:
         """Returns a local copy of a node's children. The node need not exist."""
@@ -254,9 +285,10 @@ class Session(BaseSession):
         """Sends a request of TreeService without waiting. Many requests share a message.
 
         Cancelling the future does not cancel a request that has been sent. Callbacks of the future
-        run on a thread that all sessions share, and must not block: blocking calls of a session
-        raise RuntimeError there.
+        run one after another in a thread of the session. They may block, and call the session.
         """
-        return self._client.submit(request, timeout, linearizable)
+        future = self._client.submit(request, timeout, linearizable, on_newest=True)
+        future.worker = self._callbacks
+        return future
 
     call = _blocking(Calls.call)

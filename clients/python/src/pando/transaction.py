@@ -5,10 +5,13 @@ from __future__ import annotations
 from concurrent.futures import Future
 from typing import Self
 
+import grpc
+
 from pando._bridge import wait
 from pando._client import Client
 from pando._loop import check_may_block
-from pando._values import Acl, Data, to_acl, to_bytes
+from pando._values import Acl, Data, to_acl, to_bytes, to_kind
+from pando.errors import CompareFailedError
 from pando.v1 import common_pb2 as common
 from pando.v1 import tree_pb2 as tree
 
@@ -57,6 +60,7 @@ class BaseTransaction:
         data: Data = None,
         *,
         kind: common.NodeKind = common.NODE_KIND_PERSISTENT,
+        ephemeral: bool = False,
         sequential: bool = False,
         ttl_ms: int = 0,
         acl: Acl = (),
@@ -66,7 +70,7 @@ class BaseTransaction:
         request = tree.CreateRequest(
             path=path,
             data=to_bytes(data),
-            kind=kind,
+            kind=to_kind(kind, ephemeral),
             sequential=sequential,
             ttl_ms=ttl_ms,
             acl=to_acl(acl),
@@ -124,8 +128,20 @@ class BaseTransaction:
             tree.Compare(path=path, subject=subject, relation=relation, number=number, data=data)
         )
 
-    def _commit(self, timeout: float | None) -> Future[tree.TransactResponse]:
-        return self._client.submit(self._request, timeout)
+    def _commit(
+        self, timeout: float | None, *, on_newest: bool = True
+    ) -> Future[tree.TransactResponse]:
+        return self._client.submit(self._request, timeout, on_newest=on_newest)
+
+    def _require_true(self, response: tree.TransactResponse) -> tree.TransactResponse:
+        if response.compared_true:
+            return response
+        paths = ", ".join(compare.path for compare in self._request.compares)
+        raise CompareFailedError(
+            f"a condition of the transaction on {paths} is false",
+            "COMPARE_FAILED",
+            grpc.StatusCode.FAILED_PRECONDITION,
+        )
 
 
 class Transaction(BaseTransaction):
@@ -138,3 +154,7 @@ class Transaction(BaseTransaction):
         """
         check_may_block()
         return wait(self._commit(timeout))
+
+    def commit_or_fail(self, *, timeout: float | None = None) -> tree.TransactResponse:
+        """Commits, and raises CompareFailedError if a condition, such as a guard, is false."""
+        return self._require_true(self.commit(timeout=timeout))

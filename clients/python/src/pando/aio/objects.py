@@ -124,3 +124,7 @@ class Transaction(BaseTransaction):
     async def commit(self, *, timeout: float | None = None) -> tree.TransactResponse:
         """Applies one branch, all of it or nothing."""
         return await wait_async(self._commit(timeout))
+
+    async def commit_or_fail(self, *, timeout: float | None = None) -> tree.TransactResponse:
+        """Commits, and raises CompareFailedError if a condition, such as a guard, is false."""
+        return self._require_true(await self.commit(timeout=timeout))

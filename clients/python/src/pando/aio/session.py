@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Sequence
+from collections.abc import AsyncGenerator, Callable, Sequence
 from typing import Any, Self
+
+import grpc.aio
 
 from pando._bridge import wait_async
 from pando._calls import BaseSession, Calls
@@ -33,6 +35,10 @@ async def connect(
     identities: Sequence[str] = (),
     default_acl: Acl = (),
     name: str = "",
+    ordered_endpoints: bool = False,
+    resolver: Callable[[str], Sequence[str]] | None = None,
+    reopen: bool = False,
+    interceptors: Sequence[grpc.aio.ClientInterceptor] = (),
 ) -> Session:
     """Opens a session, as pando.connect does."""
     client = Client(
@@ -47,6 +53,10 @@ async def connect(
             identities=identities,
             default_acl=default_acl,
             name=name,
+            ordered_endpoints=ordered_endpoints,
+            resolver=resolver,
+            reopen=reopen,
+            interceptors=interceptors,
         )
     )
     try:
@@ -65,7 +75,7 @@ class Session(BaseSession, Calls):
 
     def events(self) -> Feed[SessionEvent]:
         """Returns a feed of events that begins with the latest one and ends with the session."""
-        return Feed(self._client.events())
+        return Feed(self._client.events.feed())
 
     async def current(self, *, timeout: float | None = None) -> Session:
         """Returns this session or, once it is lost, its successor; see pando.Session.current."""
@@ -90,7 +100,9 @@ class Session(BaseSession, Calls):
         self, request: Request, timeout: float | None = None, linearizable: bool = False
     ) -> asyncio.Future[Any]:
         """Sends a request of TreeService at once, in the order of the calls to submit()."""
-        return asyncio.wrap_future(self._client.submit(request, timeout, linearizable))
+        return asyncio.wrap_future(
+            self._client.submit(request, timeout, linearizable, on_newest=True)
+        )
 
     @opener
     async def watch(
@@ -123,6 +135,14 @@ class Session(BaseSession, Calls):
         """Enters an election, and returns once elected. Waits as lock() does."""
         return Leadership(await self._campaign(path, data, timeout))
 
+    async def leaderships(self, path: str, data: Data = None) -> AsyncGenerator[Leadership, None]:
+        """Stays in an election, for `async for`; see pando.Session.leaderships."""
+        while claim := await self._begin_term(path, data):
+            try:
+                yield Leadership(claim)
+            finally:
+                await self._end_term(claim)
+
     @opener
     async def observe(
         self, path: str, *, timeout: float | None = None
@@ -132,10 +152,16 @@ class Session(BaseSession, Calls):
 
     @opener
     async def register(
-        self, path: str, data: Data = None, *, acl: Acl = (), timeout: float | None = None
+        self,
+        path: str,
+        data: Data = None,
+        *,
+        acl: Acl = (),
+        wait: bool = False,
+        timeout: float | None = None,
     ) -> Registration:
         """Creates an ephemeral node that comes back; see pando.Session.register."""
-        return Registration(await self._register(path, data, acl, timeout))
+        return Registration(await self._register(path, data, acl, wait, timeout))
 
     @opener
     async def discover(self, path: str, *, timeout: float | None = None) -> Discovery:

@@ -1,0 +1,83 @@
+"""Endpoints: which address a session tries next, and why the others have failed."""
+
+from __future__ import annotations
+
+import asyncio
+import itertools
+
+import grpc
+
+from pando._addresses import Address, Addresses
+from pando.errors import PandoError, WrongClusterError
+from pando.options import Options
+
+# Seconds between two rounds in which no address worked. The pause doubles each time.
+_PAUSE_MIN = 0.02
+_PAUSE_MAX = 0.5
+
+
+class Endpoints:
+    """Goes through the addresses in rounds. Used by the event loop's thread only."""
+
+    def __init__(self, options: Options) -> None:
+        self._addresses = Addresses(options)
+        self._untried: list[Address] = []
+        self._failures: dict[Address, PandoError] = {}
+        self._pause = 0.0
+        self.current = Address("", "")
+
+    @property
+    def is_round_over(self) -> bool:
+        return not self._untried
+
+    async def advance(self) -> None:
+        """Sets `current` to the next address. Between rounds, it pauses and resolves the names."""
+        while not self._untried:
+            await asyncio.sleep(self._pause)
+            self._pause = min(max(self._pause * 2, _PAUSE_MIN), _PAUSE_MAX)
+            await self._addresses.resolve()
+            self._untried = list(self._addresses.ranked)
+            self._failures = {a: why for a, why in self._failures.items() if a in self._untried}
+        self.current = self._untried.pop(0)
+
+    def fail(self, error: PandoError) -> None:
+        self._failures[self.current] = error
+
+    def reset(self) -> None:
+        """Forgets the failures, and begins a round of the addresses other than `current`."""
+        self._failures.clear()
+        self._pause = _PAUSE_MIN
+        self._untried = [one for one in self._addresses.ranked if one != self.current]
+
+    def go_to(self, address: Address) -> None:
+        """Makes `address` the next one, and `current` the one to fall back on."""
+        self._untried = list(dict.fromkeys([address, self.current, *self._untried]))
+
+    async def preferred(self) -> list[Address]:
+        """Resolves the names, and returns the addresses that rank before `current`."""
+        await self._addresses.resolve()
+        return list(itertools.takewhile(lambda one: one != self.current, self._addresses.ranked))
+
+    @property
+    def are_all_too_old(self) -> bool:
+        """Whether every server lacks an rpc that the session's root needs."""
+        codes = [error.code for error in self._failures.values()]
+        return codes.count(grpc.StatusCode.UNIMPLEMENTED) == len(self._addresses.ranked)
+
+    @property
+    def are_of_another_cluster(self) -> bool:
+        """Whether at least half say so. One stray server must not end a client in an outage."""
+        count = sum(isinstance(error, WrongClusterError) for error in self._failures.values())
+        return count > 0 and 2 * count >= len(self._addresses.ranked)
+
+    @property
+    def restored_cluster_id(self) -> int:
+        """The id of an ensemble that was restored from the one that was asked for, or 0."""
+        ids = (error.metadata.get("restored_cluster_id") for error in self._failures.values())
+        return int(next(filter(None, ids), 0))
+
+    @property
+    def problems(self) -> str:
+        waiting = {self.current: "has not answered yet"} if self.current.target else {}
+        said = [*(waiting | self._failures).items(), *self._addresses.unresolved.items()]
+        return "; ".join(f"{where}: {why}" for where, why in said)
