@@ -1,6 +1,7 @@
 import { invalid, type PandoError } from "./errors.js";
 import type { Operation } from "./operation.js";
 import { Queue } from "./queue.js";
+import { unencodable } from "./validation.js";
 
 /** The servers keep 1,024 replies per session for retries. No more operations may be in flight. */
 export const UNANSWERED_MAX = 1000;
@@ -35,9 +36,14 @@ export class Backlog {
   #kept: Operation[] = [];
   #lastRequestId = 0n;
 
-  /** Fails the operation with TOO_LARGE if no message can hold it. */
+  /** Fails the operation if it cannot be encoded, or no message can hold it. */
   add(operation: Operation): void {
-    operation.number(this.#lastRequestId + 1n);
+    try {
+      operation.number(this.#lastRequestId + 1n);
+    } catch (thrown) {
+      operation.fail(unencodable(thrown));
+      return;
+    }
     if (operation.encoded.length > OPERATION_BYTES_MAX) {
       operation.fail(tooLarge(operation.encoded.length));
       return;

@@ -7,6 +7,9 @@ export const WAITING_CALLS_MAX = 500;
 /** Other calls in flight. Thousands at once would delay the heartbeats on their connection. */
 export const SHORT_CALLS_MAX = 100;
 
+/** How a call waits for other clients: with a place in a queue, or as an observer. */
+export type Wait = "place" | "observer";
+
 /**
  * Shares the 1,000 streams of a connection among the calls that need one of their own. If waiting
  * calls could use them all, the Unlock that they wait for would be queued behind them.
@@ -15,18 +18,26 @@ export class StreamBudget {
   /** Each returns false if its call has given up. */
   readonly #queued = new Queue<() => boolean>();
   #waiting = 0;
+  #places = 0;
   #short = 0;
 
+  get hasPlaces(): boolean {
+    return this.#places > 0;
+  }
+
   /** Runs a call that waits for other clients, or throws OVERLOADED. */
-  async waiting<T>(call: () => Promise<T>): Promise<T> {
+  async waiting<T>(call: () => Promise<T>, how: Wait): Promise<T> {
     if (this.#waiting >= WAITING_CALLS_MAX) {
       throw overloaded(`${WAITING_CALLS_MAX} calls of this session wait for locks or elections`);
     }
+    const places = how === "place" ? 1 : 0;
     this.#waiting++;
+    this.#places += places;
     try {
       return await call();
     } finally {
       this.#waiting--;
+      this.#places -= places;
     }
   }
 

@@ -23,6 +23,7 @@ export class TreeCache {
   readonly #listeners = new Set<(change: Change) => unknown>();
   /** Undefined until the subtree has been read. */
   #watch: Watch | undefined;
+  #core: Core | undefined;
 
   private constructor(successors: Successors, path: string, loaded: () => void) {
     this.path = path;
@@ -34,24 +35,37 @@ export class TreeCache {
         () => this.#watch !== undefined,
       )
       .catch((why) => {
+        if (this.#watch !== undefined) {
+          successors.report(`the cache of ${path}`, why);
+        }
         this.#life.abort(why);
         return why instanceof SessionClosedError ? undefined : why;
       });
   }
 
   /** @internal */
-  static open(successors: Successors, path: string, timeoutMs: number): Promise<TreeCache> {
-    return new Promise((resolve, reject) => {
-      const cache: TreeCache = new TreeCache(successors, path, () => {
-        clearTimeout(timer);
-        resolve(cache);
-      });
-      const timer = after(timeoutMs, () => cache.#life.abort(timedOut(timeoutMs)));
-      onAbort(cache.#life.signal, (why) => {
-        clearTimeout(timer);
-        reject(why);
-      });
+  static open(
+    successors: Successors,
+    path: string,
+    timeoutMs: number,
+    signal?: AbortSignal,
+  ): Promise<TreeCache> {
+    let timer: NodeJS.Timeout | undefined;
+    let forget = () => {};
+    return new Promise<TreeCache>((resolve, reject) => {
+      const cache: TreeCache = new TreeCache(successors, path, () => resolve(cache));
+      timer = after(timeoutMs, () => cache.#life.abort(timedOut(timeoutMs)));
+      forget = onAbort(signal, (reason) => cache.#life.abort(reason));
+      onAbort(cache.#life.signal, reject);
+    }).finally(() => {
+      clearTimeout(timer);
+      forget();
     });
+  }
+
+  /** Whether changes may be missing: it has no server, is catching up, or has ended. */
+  get stale(): boolean {
+    return !(this.#watch?.isCurrent && this.#core?.isGuaranteed);
   }
 
   /** The revision of the last change or full read. */
@@ -104,6 +118,7 @@ export class TreeCache {
     const forget = onAbort(signal, () => watch.close());
     try {
       this.#watch = watch;
+      this.#core = core;
       this.#tell(this.#tree.replace(watch.initial, watch.startRevision - 1n));
       loaded();
       while (await watch.wait()) {

@@ -18,8 +18,9 @@ import { type Compare, CompareSubject, EventKind } from "./gen/pando/v1/tree.js"
 import type { CallOptions } from "./requests.js";
 import { statOf } from "./stat.js";
 import type { Method } from "./stream.js";
-import { abortable, after, FOREVER, isEndless, REFUSED_PAUSE_MS } from "./timers.js";
+import { abortable, after, FOREVER, isEndless, onAbort, REFUSED_PAUSE_MS } from "./timers.js";
 import { equals } from "./transaction.js";
+import { CALL, checkOptions } from "./validation.js";
 import { node, type Watch } from "./watch.js";
 
 // Time for the server's answer to arrive after the timeout of a wait.
@@ -61,7 +62,7 @@ export async function claim(
     throw new RangeError("the timeout of a wait must be at least 0 ms");
   }
   signal?.throwIfAborted();
-  const until = performance.now() + timeoutMs;
+  const until = performance.now() + Number(timeoutMs);
   const leftMs = () => Math.max(Math.ceil(until - performance.now()), 0);
   const graceMs = timeoutMs === 0 ? core.settings.operationTimeoutMs : ANSWER_GRACE_MS;
   for (;;) {
@@ -75,7 +76,7 @@ export async function claim(
       const answers = await core.call(
         leftMs() + graceMs,
         (link, given) => link.call(rpcs.enter, message(core.header()), given),
-        { signal, waits: true },
+        { signal, waits: "place" },
       );
       place = answers[0] as LockResponse;
       if (SESSION_PLACE.test(place.ownershipPath)) {
@@ -188,6 +189,7 @@ export class Claim {
    * release continues in the background.
    */
   async release(options: CallOptions = {}): Promise<void> {
+    checkOptions(options, CALL);
     if (this.lost.aborted) {
       return;
     }
@@ -196,10 +198,12 @@ export class Claim {
     this.#left ??= this.#leave();
     const late = new AbortController();
     const timer = after(timeoutMs, () => late.abort(timedOut(timeoutMs)));
+    const forget = onAbort(options.signal, (reason) => late.abort(reason));
     try {
       await abortable(this.#left, late.signal);
     } finally {
       clearTimeout(timer);
+      forget();
     }
   }
 

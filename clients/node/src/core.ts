@@ -1,7 +1,8 @@
 import { setMaxListeners } from "node:events";
 import { applyDefaultAcl } from "./acl.js";
+import { type Address, describe } from "./addresses.js";
 import { Backlog } from "./backlog.js";
-import { StreamBudget } from "./budget.js";
+import { StreamBudget, type Wait } from "./budget.js";
 import { Endpoints } from "./endpoints.js";
 import {
   asPandoError,
@@ -16,8 +17,8 @@ import {
   timedOut,
   UnavailableError,
   unavailable,
+  wrongCluster,
 } from "./errors.js";
-import { Feed } from "./feed.js";
 import { RequestHeader, type ResponseHeader } from "./gen/pando/v1/common.js";
 import { GetRootRequest, NamespaceServiceService } from "./gen/pando/v1/namespace.js";
 import { SessionServiceService } from "./gen/pando/v1/session.js";
@@ -26,6 +27,8 @@ import type { Lease } from "./lease.js";
 import { Link } from "./link.js";
 import { type Answer, type Body, Operation } from "./operation.js";
 import { positive, type Settings } from "./options.js";
+import type { ReadOptions } from "./requests.js";
+import { findPreferred } from "./spreading.js";
 import { Connection } from "./stream.js";
 import { abortable, after, FOREVER, isEndless, onAbort, pause } from "./timers.js";
 import type { Watch } from "./watch.js";
@@ -38,8 +41,8 @@ import { Watches } from "./watches.js";
  * - SUSPENDED: The server is gone or does not answer, and calls wait. Pause work that a lock
  *   protects.
  * - RECONNECTED: The session continues on a server. Its ephemeral nodes still exist.
- * - LOST: The session has ended. Its ephemeral nodes are deleted, or will be. Always the last
- *   event.
+ * - LOST: The session has ended. Its ephemeral nodes are deleted, or will be. The last event,
+ *   unless the option `reopen` follows it with CONNECTED.
  */
 export type SessionEvent = "CONNECTED" | "SUSPENDED" | "RECONNECTED" | "LOST";
 
@@ -65,7 +68,8 @@ export class Core implements Lease {
   readonly #streams = new StreamBudget();
   readonly #watches: Watches;
   readonly #endpoints: Endpoints;
-  readonly #feeds = new Set<Feed<SessionEvent>>();
+  readonly #listener: (core: Core, event: SessionEvent) => void;
+  readonly #isSuccessor: boolean;
   readonly #over = new AbortController(); // aborted when the session ends, with the reason
   #waiting: (() => void)[] = []; // calls that wait for a link or the end
   #lease: NodeJS.Timeout | undefined; // ends the session
@@ -78,14 +82,20 @@ export class Core implements Lease {
   #woken = false;
   #closing = false;
 
-  /** A successor stays in the ensemble of its `predecessor`, and never sees older state. */
-  constructor(settings: Settings, predecessor?: Core) {
+  /** A successor stays in the ensemble of its `predecessor`, or follows one restored from it. */
+  constructor(
+    settings: Settings,
+    listener: (core: Core, event: SessionEvent) => void,
+    predecessor?: Core,
+  ) {
+    this.#listener = listener;
+    this.#isSuccessor = predecessor !== undefined;
     this.settings = settings;
     this.timeoutMs = settings.sessionTimeoutMs;
     this.#clusterId = predecessor?.header().clusterId ?? settings.clusterId;
     this.#revision = predecessor?.header().minRevision ?? 0n;
     setMaxListeners(0, this.#over.signal); // any number of locks may wait for it
-    this.#endpoints = new Endpoints(settings.endpoints);
+    this.#endpoints = new Endpoints(settings);
     this.#watches = new Watches(
       () => this.#wake(),
       () => this.#link?.release(),
@@ -123,18 +133,6 @@ export class Core implements Lease {
     return pause(ms, this.#over.signal);
   }
 
-  /** Returns a feed of events that begins with the latest one. */
-  events(): Feed<SessionEvent> {
-    const feed = new Feed<SessionEvent>(() => this.#feeds.delete(feed));
-    feed.put(this.state === undefined ? [] : [this.state]);
-    if (this.#end === undefined) {
-      this.#feeds.add(feed);
-    } else {
-      feed.end();
-    }
-    return feed;
-  }
-
   /** Ends the session. Without a server to tell, the ensemble ends it after its timeout. */
   async close(): Promise<void> {
     if (this.isOver) {
@@ -157,10 +155,13 @@ export class Core implements Lease {
       const since = performance.now();
       this.#backlog.rewind();
       this.#link = link;
-      this.#emit(this.state === undefined ? "CONNECTED" : "RECONNECTED");
+      if (this.state === undefined || this.state === "SUSPENDED") {
+        this.#emit(this.state === undefined ? "CONNECTED" : "RECONNECTED");
+      }
       opened();
       link.serve();
       this.#tellWaiting();
+      const move = await this.#awaitMove(link);
       const why = await link.ended;
       this.#link = undefined;
       this.#over.signal.throwIfAborted();
@@ -170,15 +171,40 @@ export class Core implements Lease {
       if (isFinal(why)) {
         throw lost(why.message);
       }
-      this.#emit("SUSPENDED");
-      await this.#leave(why);
+      if (move === undefined) {
+        this.#leave(why);
+      } else {
+        this.settings.log("info", `session ${this.id} moves to ${describe(move)}`);
+        this.#endpoints.goTo(move);
+      }
     }
+  }
+
+  /** Ends the link once the session can move to a server that it prefers, and returns that one. */
+  async #awaitMove(link: Link): Promise<Address | undefined> {
+    const ended = new AbortController();
+    void link.ended.then((why) => ended.abort(why));
+    try {
+      while (!this.settings.orderedEndpoints) {
+        const address = await findPreferred(this.#endpoints, this.settings, this, ended.signal);
+        // A call that waits for a lock would lose its place with the connection.
+        if (!this.#streams.hasPlaces && !this.#closing) {
+          link.fail(unavailable("the session moves to another server"));
+          return address;
+        }
+      }
+    } catch (thrown) {
+      link.fail(asPandoError(thrown));
+    }
+    return undefined;
   }
 
   /** Returns a link to the first endpoint that works. */
   async #connect(): Promise<Link> {
     for (;;) {
       const { settings } = this;
+      await this.#endpoints.advance(this.#over.signal);
+      this.#over.signal.throwIfAborted();
       const connection = new Connection(this.#endpoints.current, settings, () => this.#token);
       const link = new Link(connection, this, this.#watches);
       const give = () => link.fail(this.#end as PandoError);
@@ -189,10 +215,7 @@ export class Core implements Lease {
         return link;
       }
       this.#over.signal.throwIfAborted();
-      if (isFinal(why) || (this.id === 0n && this.#endpoints.allTooOld)) {
-        throw why;
-      }
-      await this.#leave(why);
+      this.#leave(why);
     }
   }
 
@@ -234,7 +257,6 @@ export class Core implements Lease {
       if (asPandoError(thrown).reason !== "UNIMPLEMENTED") {
         throw thrown;
       }
-      this.#endpoints.markTooOld();
       throw outdated("the root");
     }
   }
@@ -252,18 +274,38 @@ export class Core implements Lease {
     this.id = opened.sessionId;
   }
 
-  /** Moves on to the next endpoint, with a pause after a round in which none worked. */
-  async #leave(why: PandoError): Promise<void> {
-    await this.pause(this.#endpoints.leave(why));
+  /** Gives up the current address. Throws the error if no other can do better. */
+  #leave(why: PandoError): void {
+    const endpoints = this.#endpoints;
+    endpoints.fail(why);
+    if (isFinal(why) || (this.id === 0n && this.settings.root !== "" && endpoints.allTooOld)) {
+      throw why;
+    }
+    if (this.state === "CONNECTED" || this.state === "RECONNECTED") {
+      this.#emit("SUSPENDED", why);
+    }
+    const mayFollow = this.id === 0n && !this.settings.clusterId;
+    if (mayFollow && endpoints.isRoundOver && endpoints.restoredClusterId !== 0n) {
+      this.#clusterId = endpoints.restoredClusterId;
+      this.#revision = 0n;
+      const id = this.#clusterId.toString(16).padStart(16, "0");
+      this.settings.log(
+        "warn",
+        `the ensemble was restored from a backup: continuing in cluster ${id}`,
+      );
+      endpoints.wasGood();
+    }
   }
 
   #unheard(): void {
     const why = this.#endpoints.failures;
-    this.#finish(
-      this.state === undefined
-        ? unavailable(`no session within ${this.settings.connectTimeoutMs} ms: ${why}`)
-        : lost(`no server confirmed the session within ${this.timeoutMs} ms: ${why}`),
-    );
+    if (this.state !== undefined) {
+      this.#finish(lost(`no server confirmed the session within ${this.timeoutMs} ms: ${why}`));
+    } else if (this.#isSuccessor && this.#endpoints.areOfAnotherCluster) {
+      this.#finish(wrongCluster(`another ensemble has replaced that of the lost session: ${why}`));
+    } else {
+      this.#finish(unavailable(`no session within ${this.settings.connectTimeoutMs} ms: ${why}`));
+    }
   }
 
   get #end(): PandoError | undefined {
@@ -277,12 +319,9 @@ export class Core implements Lease {
     const end = this.#closing ? closed("the session was closed") : why;
     clearTimeout(this.#lease);
     if (this.state !== undefined && !(end instanceof SessionClosedError)) {
-      this.#emit("LOST");
+      this.#emit("LOST", end);
     }
     this.#over.abort(end);
-    for (const feed of this.#feeds) {
-      feed.end();
-    }
     for (const operation of this.#backlog.clear()) {
       operation.abandon(end);
     }
@@ -290,11 +329,11 @@ export class Core implements Lease {
     this.#tellWaiting();
   }
 
-  #emit(event: SessionEvent): void {
+  #emit(event: SessionEvent, cause?: PandoError): void {
     this.state = event;
-    for (const feed of this.#feeds) {
-      feed.put([event]);
-    }
+    const message = `session ${this.id} is ${event} at ${describe(this.#endpoints.current)}`;
+    this.settings.log(cause ? "warn" : "info", cause ? `${message}: ${cause.message}` : message);
+    this.#listener(this, event);
   }
 
   // --- Lease, for the links -------------------------------------------------------------------
@@ -329,10 +368,13 @@ export class Core implements Lease {
   ask<K extends Body["$case"]>(
     body: Extract<Body, { $case: K }>,
     timeoutMs: number,
-    linearizable = false,
+    { linearizable = false, signal }: ReadOptions = {},
   ): Promise<Answer<K>> {
     applyDefaultAcl(body, this.settings.defaultAcl);
     const operation = new Operation(body, linearizable, timeoutMs, () => timedOut(timeoutMs));
+    if (signal) {
+      operation.cancelOn(signal);
+    }
     if (this.#end === undefined) {
       this.#backlog.add(operation);
       this.#wake();
@@ -360,7 +402,7 @@ export class Core implements Lease {
   async call<A>(
     timeoutMs: number,
     body: (link: Link, signal: AbortSignal, deadline: Date | undefined) => Promise<A>,
-    { signal, waits }: { signal?: AbortSignal; waits?: boolean } = {},
+    { signal, waits }: { signal?: AbortSignal; waits?: Wait } = {},
   ): Promise<A> {
     const deadline = isEndless(timeoutMs) ? undefined : new Date(Date.now() + timeoutMs);
     let last: PandoError | undefined;
@@ -388,7 +430,7 @@ export class Core implements Lease {
     };
     try {
       return await (waits
-        ? this.#streams.waiting(repeat)
+        ? this.#streams.waiting(repeat, waits)
         : this.#streams.short(repeat, given.signal));
     } finally {
       clearTimeout(timer);

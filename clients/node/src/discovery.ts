@@ -23,6 +23,11 @@ export class Discovery {
     return this.#cache.ended;
   }
 
+  /** See TreeCache.stale. */
+  get stale(): boolean {
+    return this.#cache.stale;
+  }
+
   /** Returns the data of each member by its name, in the order of the names. */
   members(): Map<string, Buffer | undefined> {
     const cache = this.#cache;

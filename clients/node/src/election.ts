@@ -1,6 +1,13 @@
 import { Claim, claim, type Grant, type WaitOptions } from "./claim.js";
 import type { Core } from "./core.js";
-import { noNode, type PandoError, SessionClosedError, unavailable } from "./errors.js";
+import {
+  closed,
+  noNode,
+  type PandoError,
+  SessionClosedError,
+  TimedOutError,
+  unavailable,
+} from "./errors.js";
 import { Feed } from "./feed.js";
 import {
   type ElectionLeader,
@@ -11,7 +18,7 @@ import { LockRequest } from "./gen/pando/v1/lock.js";
 import type { Link } from "./link.js";
 import { bytes, type CallOptions, type Data } from "./requests.js";
 import type { Successors } from "./successors.js";
-import { FOREVER } from "./timers.js";
+import { FOREVER, onAbort } from "./timers.js";
 import { Transaction } from "./transaction.js";
 
 // Beyond these, an observer forgets the oldest.
@@ -53,9 +60,44 @@ export async function campaign(
   return new Leadership(await claim(core, RPCS, request, options));
 }
 
+export async function* leaderships(
+  successors: Successors,
+  name: string,
+  data: Data | undefined,
+  signal: AbortSignal | undefined,
+): AsyncGenerator<Leadership, void> {
+  const life = successors.join();
+  // This is apart from `life`, whose end may close the successor while it still leads.
+  const waiting = new AbortController();
+  const stop = (reason: unknown) => waiting.abort(reason);
+  const forget = onAbort(signal, stop);
+  onAbort(life.signal, stop);
+  const enter = (core: Core) => campaign(core, name, data, { signal: waiting.signal });
+  try {
+    for (;;) {
+      const leadership = await successors.run(waiting.signal, enter, () => true);
+      try {
+        yield leadership;
+      } finally {
+        // After a timeout, the release goes on in the background.
+        await leadership
+          .resign()
+          .catch((why) => why instanceof TimedOutError || Promise.reject(why));
+      }
+    }
+  } catch (thrown) {
+    if (!(thrown instanceof SessionClosedError)) {
+      throw thrown;
+    }
+  } finally {
+    forget();
+    life.abort();
+  }
+}
+
 export function observe(successors: Successors, name: string): Feed<ElectionLeader | null> {
   const life = successors.join();
-  const feed = new Feed<ElectionLeader | null>(() => life.abort());
+  const feed = new Feed<ElectionLeader | null>(() => life.abort(closed("the observer was closed")));
   let last: ObserveResponse | undefined;
   const take = (response: ObserveResponse) => {
     if ((response.header?.revision ?? 0n) >= (last?.header?.revision ?? 0n)) {
@@ -79,11 +121,12 @@ export function observe(successors: Successors, name: string): Feed<ElectionLead
     throw unavailable("the server is going away");
   };
   const end = (why: unknown) => {
+    successors.report(`the observer of ${name}`, why);
     feed.end(why instanceof SessionClosedError ? undefined : (why as Error));
     life.abort();
   };
   const follow = async (core: Core) => {
-    const how = { signal: life.signal, waits: true };
+    const how = { signal: life.signal, waits: "observer" } as const;
     // As a result, because call() would ask an overloaded server again almost at once.
     const overloaded = (why: PandoError) =>
       why.reason === "OVERLOADED" ? why : Promise.reject(why);

@@ -1,4 +1,7 @@
+import { type Address, Addresses, describe } from "./addresses.js";
 import type { PandoError } from "./errors.js";
+import type { Settings } from "./options.js";
+import { pause } from "./timers.js";
 
 // Pause after a round in which no endpoint worked. Doubles each time.
 const PAUSE_MIN_MS = 20;
@@ -6,56 +9,86 @@ const PAUSE_MAX_MS = 500;
 
 /** Which endpoint to try next, and why the others failed. */
 export class Endpoints {
-  readonly #all: readonly string[];
+  current: Address = { target: "", endpoint: "" };
+
+  readonly #addresses: Addresses;
+  /** By the target of the address. */
   readonly #failures = new Map<string, PandoError>();
-  /** The indexes of those that know no roots. */
-  readonly #tooOld = new Set<number>();
-  #index = 0;
-  #tried = 0;
-  #pauseMs = PAUSE_MIN_MS;
+  #untried: Address[] = [];
+  #pauseMs = 0;
 
-  constructor(all: readonly string[]) {
-    this.#all = all;
+  constructor(settings: Settings) {
+    this.#addresses = new Addresses(settings);
   }
 
-  get current(): string {
-    return this.#all[this.#index] as string;
+  get isRoundOver(): boolean {
+    return this.#untried.length === 0;
   }
 
-  /** Notes that the current server cannot serve a root. */
-  markTooOld(): void {
-    this.#tooOld.add(this.#index);
+  /** Sets `current` to the next address. Between rounds, it pauses and resolves the names. */
+  async advance(signal: AbortSignal): Promise<void> {
+    while (this.isRoundOver) {
+      await pause(this.#pauseMs, signal);
+      this.#pauseMs = Math.min(Math.max(this.#pauseMs * 2, PAUSE_MIN_MS), PAUSE_MAX_MS);
+      await this.#addresses.resolve(signal);
+      this.#untried = [...this.#addresses.ranked];
+    }
+    this.current = this.#untried.shift() as Address;
   }
 
-  get allTooOld(): boolean {
-    return this.#tooOld.size === this.#all.length;
+  fail(why: PandoError): void {
+    this.#failures.set(this.current.target, why);
   }
 
-  /** Resets the pause. */
+  /** Resets the pause, and begins a round of the addresses other than `current`. */
   wasGood(): void {
     this.#failures.clear();
-    this.#tried = 0;
     this.#pauseMs = PAUSE_MIN_MS;
+    this.#untried = this.#addresses.ranked.filter((one) => one.target !== this.current.target);
   }
 
-  /** Moves on to the next endpoint. Returns the pause before it, in milliseconds. */
-  leave(why: PandoError): number {
-    this.#failures.set(this.current, why);
-    this.#index = (this.#index + 1) % this.#all.length;
-    this.#tried++;
-    if (this.#tried % this.#all.length !== 0) {
-      return 0;
-    }
-    const pause = this.#pauseMs;
-    this.#pauseMs = Math.min(pause * 2, PAUSE_MAX_MS);
-    return pause;
+  /** Makes an address the next one, and `current` the one to fall back on. */
+  goTo(address: Address): void {
+    const others = this.#untried.filter((one) => one.target !== address.target);
+    this.#untried = [address, this.current, ...others];
+  }
+
+  /** Resolves the names, and returns the addresses that rank before `current`. */
+  async preferred(signal: AbortSignal): Promise<readonly Address[]> {
+    await this.#addresses.resolve(signal);
+    const { ranked } = this.#addresses;
+    const own = ranked.findIndex((one) => one.target === this.current.target);
+    return own < 0 ? ranked : ranked.slice(0, own);
+  }
+
+  /** Whether every server lacks an rpc that the session's root needs. */
+  get allTooOld(): boolean {
+    return this.#errors.every((error) => error?.reason === "UNIMPLEMENTED");
+  }
+
+  /** Whether at least half say so. One stray server must not end a client in an outage. */
+  get areOfAnotherCluster(): boolean {
+    const count = this.#errors.filter((error) => error?.reason === "WRONG_CLUSTER").length;
+    return count > 0 && 2 * count >= this.#errors.length;
+  }
+
+  /** The id of an ensemble that was restored from the one that was asked for, or 0. */
+  get restoredClusterId(): bigint {
+    const ids = this.#errors.map((error) => error?.metadata.restored_cluster_id);
+    return BigInt(ids.find((id) => id !== undefined) ?? 0);
   }
 
   /** A message with the problem of each endpoint that was tried. */
   get failures(): string {
-    return this.#all
-      .filter((where) => this.#failures.has(where) || where === this.current)
-      .map((where) => `${where}: ${this.#failures.get(where)?.message ?? "has not answered yet"}`)
+    const tried = this.#addresses.ranked
+      .filter(({ target }) => this.#failures.has(target) || target === this.current.target)
+      .map((one) => [describe(one), this.#failures.get(one.target)?.message]);
+    return [...tried, ...this.#addresses.unresolved]
+      .map(([where, why]) => `${where}: ${why ?? "has not answered yet"}`)
       .join("; ");
+  }
+
+  get #errors(): (PandoError | undefined)[] {
+    return this.#addresses.ranked.map(({ target }) => this.#failures.get(target));
   }
 }

@@ -49,6 +49,8 @@ export class NoParentError extends PandoError {}
 export class NotEmptyError extends PandoError {}
 /** The node does not have the expected version. */
 export class BadVersionError extends PandoError {}
+/** A condition of commitOrFail() is false. */
+export class CompareFailedError extends PandoError {}
 /** The request is invalid: a path, another argument, an ACL, or its size. */
 export class InvalidError extends PandoError {}
 /** The session has ended. Its ephemeral nodes are deleted, or will be. */
@@ -96,6 +98,7 @@ const CLASSES: Record<string, typeof PandoError> = {
   WRONG_CLUSTER: WrongClusterError,
   // Reasons of this package, not of the servers.
   NO_SERVER: UnavailableError,
+  COMPARE_FAILED: CompareFailedError,
   CLOSED: SessionClosedError,
 };
 
@@ -109,6 +112,14 @@ export function unavailable(text: string): PandoError {
 
 export function lost(text: string): PandoError {
   return make(text, "SESSION_EXPIRED", status.FAILED_PRECONDITION);
+}
+
+export function wrongCluster(text: string): PandoError {
+  return make(text, "WRONG_CLUSTER", status.FAILED_PRECONDITION);
+}
+
+export function compareFailed(text: string): PandoError {
+  return make(text, "COMPARE_FAILED", status.FAILED_PRECONDITION);
 }
 
 export function closed(text: string): PandoError {
@@ -187,9 +198,13 @@ export function isRefusal(thrown: unknown): boolean {
   return thrown instanceof PandoError && (thrown.reason === "QUOTA_EXCEEDED" || thrown.retriable);
 }
 
-/** Whether the caller lacks a right. That ends every object. */
+/** Whether the caller lacks a right, or its ensemble is gone. That ends every object. */
 export function isDenial(thrown: unknown): boolean {
-  return thrown instanceof PermissionDeniedError || thrown instanceof UnauthenticatedError;
+  return (
+    thrown instanceof PermissionDeniedError ||
+    thrown instanceof UnauthenticatedError ||
+    thrown instanceof WrongClusterError
+  );
 }
 
 /** Returns the same error with `maybeApplied`. */

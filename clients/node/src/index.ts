@@ -9,6 +9,7 @@ export { Leadership } from "./election.js";
 export {
   BadVersionError,
   CompactedError,
+  CompareFailedError,
   InvalidError,
   NodeExistsError,
   NoNodeError,
@@ -26,8 +27,9 @@ export {
 } from "./errors.js";
 export { Feed } from "./feed.js";
 export { Lock, type LockOptions } from "./lock.js";
+export type { Logger } from "./log.js";
 export type { Options, Tls } from "./options.js";
-export { Registration } from "./registration.js";
+export { type RegisterOptions, Registration } from "./registration.js";
 export type { CallOptions, CreateOptions, Data, ReadOptions } from "./requests.js";
 export { connect, Session } from "./session.js";
 export type { CachedNode, Change } from "./subtree.js";

@@ -1,7 +1,7 @@
 import { maybeApplied, type PandoError } from "./errors.js";
 import type { ResponseHeader } from "./gen/pando/v1/common.js";
 import { PipelineOperation, type PipelineResult } from "./gen/pando/v1/tree.js";
-import { after } from "./timers.js";
+import { after, onAbort } from "./timers.js";
 
 export type Body = NonNullable<PipelineOperation["operation"]>;
 type Kind = Body["$case"];
@@ -27,6 +27,7 @@ export class Operation {
 
   readonly #body: Body;
   readonly #timer: NodeJS.Timeout | undefined;
+  #forgetSignal: (() => void) | undefined;
   #resolve: (value: NonNullable<PipelineResult["result"]>["value"]) => void = () => {};
   #reject: (error: PandoError) => void = () => {};
 
@@ -39,6 +40,11 @@ export class Operation {
       this.#reject = reject;
     });
     this.#timer = after(timeoutMs, () => this.abandon(late()));
+  }
+
+  /** Fails the operation with the signal's reason when that aborts. If unsent, it stays so. */
+  cancelOn(signal: AbortSignal): void {
+    this.#forgetSignal = onAbort(signal, (reason) => this.fail(reason as PandoError));
   }
 
   number(requestId: bigint): void {
@@ -69,6 +75,7 @@ export class Operation {
     const first = !this.done;
     this.done = true;
     clearTimeout(this.#timer);
+    this.#forgetSignal?.();
     return first;
   }
 }

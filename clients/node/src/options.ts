@@ -1,7 +1,14 @@
-import { type ChannelCredentials, type ClientOptions, credentials } from "@grpc/grpc-js";
+import {
+  type ChannelCredentials,
+  type ClientOptions,
+  credentials,
+  type Interceptor,
+} from "@grpc/grpc-js";
 import { type Acl, aclEntries } from "./acl.js";
 import type { AclEntry } from "./gen/pando/v1/common.js";
+import { type Log, type Logger, logTo } from "./log.js";
 import { checkPair, cleanPem } from "./pem.js";
+import { checkOptions, type Schema } from "./validation.js";
 
 /** TLS options. Certificates and the key are PEM texts. */
 export interface Tls {
@@ -36,7 +43,35 @@ export interface Options {
   defaultAcl?: Acl;
   /** What `pando session ls` shows for the session, such as "billing on host-7". */
   name?: string;
+  /** Tries the endpoints in their order. By default, sessions spread over all servers. */
+  orderedEndpoints?: boolean;
+  /** Returns the addresses (IP:PORT) of a HOST:PORT. Default: the system's resolver. */
+  resolver?: (endpoint: string) => readonly string[] | Promise<readonly string[]>;
+  /** After LOST, the Session continues with a new session. Its locks and watches still end. */
+  reopen?: boolean;
+  /** gRPC's interceptors, for every call. */
+  interceptors?: readonly Interceptor[];
+  /** Gets the session's events. Default: standard error, if NODE_DEBUG has `pando`. */
+  logger?: Logger;
 }
+
+const OPTIONS: Record<keyof Options, Schema[string]> = {
+  sessionTimeoutMs: "number",
+  connectTimeoutMs: "number",
+  operationTimeoutMs: "number",
+  attemptTimeoutMs: "number",
+  clusterId: "bigint",
+  tls: "object",
+  identities: "object",
+  defaultAcl: "any",
+  name: "string",
+  orderedEndpoints: "boolean",
+  resolver: "function",
+  reopen: "boolean",
+  interceptors: "object",
+  logger: "any",
+};
+const TLS_OPTIONS: Schema = { ca: "any", certificate: "any", key: "any", serverName: "string" };
 
 // The largest message of the API has 4 MiB.
 const MESSAGE_BYTES_MAX = 8 << 20;
@@ -61,8 +96,14 @@ export class Settings {
   readonly defaultAcl: AclEntry[];
   readonly credentials: ChannelCredentials;
   readonly channel: ClientOptions;
+  readonly orderedEndpoints: boolean;
+  readonly resolver: Options["resolver"];
+  readonly reopen: boolean;
+  readonly log: Log;
 
   constructor(endpoints: string | readonly string[], options: Options) {
+    checkOptions(options, OPTIONS);
+    checkOptions(options.tls ?? {}, TLS_OPTIONS);
     [this.endpoints, this.root] = splitRoot(splitEndpoints(endpoints));
     this.name = options.name ?? "";
     this.sessionTimeoutMs = positive(options.sessionTimeoutMs ?? 10_000);
@@ -73,7 +114,14 @@ export class Settings {
     this.identities = [...(options.identities ?? [])];
     this.defaultAcl = aclEntries(options.defaultAcl);
     this.credentials = credentialsOf(options.tls);
-    this.channel = channelOptions(options.tls);
+    this.channel = {
+      ...channelOptions(options.tls),
+      interceptors: [...(options.interceptors ?? [])],
+    };
+    this.orderedEndpoints = options.orderedEndpoints ?? false;
+    this.resolver = options.resolver;
+    this.reopen = options.reopen ?? false;
+    this.log = logTo(options.logger);
   }
 }
 
@@ -81,7 +129,7 @@ export function positive(timeoutMs: number): number {
   if (!(timeoutMs > 0)) {
     throw new RangeError("a timeout must be more than 0 ms");
   }
-  return timeoutMs;
+  return Number(timeoutMs);
 }
 
 function splitEndpoints(lists: string | readonly string[]): string[] {

@@ -128,7 +128,7 @@ export class Pipeline {
     }
   }
 
-  /** Gives a result to its caller. A temporary error is returned instead. */
+  /** Gives a result to its caller. Returns an error that ends the link. */
   #finish(
     { requestId, revision, result }: PipelineResult,
     header: ResponseHeader | undefined,
@@ -147,6 +147,6 @@ export class Pipeline {
       return error;
     }
     operation.fail(error);
-    return undefined;
+    return error.reason === "SESSION_EXPIRED" ? error : undefined;
   }
 }

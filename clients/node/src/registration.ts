@@ -12,7 +12,7 @@ import {
 } from "./errors.js";
 import { type AclEntry, NodeKind, type Stat } from "./gen/pando/v1/common.js";
 import { CompareSubject, EventKind } from "./gen/pando/v1/tree.js";
-import { bytes, type Data } from "./requests.js";
+import { bytes, type CallOptions, type Data } from "./requests.js";
 import { statOf } from "./stat.js";
 import type { Successors } from "./successors.js";
 import { after, FOREVER, onAbort, pause, REFUSED_PAUSE_MS } from "./timers.js";
@@ -21,6 +21,14 @@ import { node } from "./watch.js";
 
 // A write without a timeout is answered unless its session ends, so its outcome is never in doubt.
 const UNTIL_ANSWERED = { timeoutMs: FOREVER };
+
+/** The options of Session.register(). */
+export interface RegisterOptions extends CallOptions {
+  /** Default: the session's defaultAcl. */
+  acl?: Acl;
+  /** Waits until the path is free, without a limit unless `timeoutMs` or `signal` sets one. */
+  wait?: boolean;
+}
 
 /**
  * An ephemeral node that comes back by itself after it is deleted or its session is lost. If another
@@ -31,6 +39,7 @@ export class Registration {
 
   readonly #life: AbortController;
   readonly #acl: AclEntry[];
+  readonly #waits: boolean;
   readonly #successors: Successors;
   /** Whether it has ever had its node. */
   #isOpen = false;
@@ -41,7 +50,13 @@ export class Registration {
   #writes: Promise<unknown> = Promise.resolve();
   #closed: Promise<void> | undefined;
 
-  private constructor(successors: Successors, path: string, data?: Data, acl?: Acl) {
+  private constructor(
+    successors: Successors,
+    path: string,
+    data: Data | undefined,
+    { acl, wait }: RegisterOptions,
+  ) {
+    this.#waits = wait ?? false;
     this.path = path;
     this.#data = bytes(data);
     this.#acl = aclEntries(acl);
@@ -54,15 +69,17 @@ export class Registration {
     successors: Successors,
     path: string,
     data: Data | undefined,
-    acl: Acl | undefined,
+    options: RegisterOptions,
     timeoutMs: number,
   ): Promise<Registration> {
-    const made = new Registration(successors, path, data, acl);
+    const made = new Registration(successors, path, data, options);
     const { signal } = made.#life;
     let timer: NodeJS.Timeout | undefined;
+    let forget = () => {};
     try {
       await new Promise<void>((opened, failed) => {
         timer = after(timeoutMs, () => failed(timedOut(timeoutMs)));
+        forget = onAbort(options.signal, failed);
         successors
           .run(
             signal,
@@ -71,6 +88,9 @@ export class Registration {
           )
           .catch((why) => {
             failed(why);
+            if (made.#isOpen) {
+              successors.report(`the registration of ${path}`, why);
+            }
             made.#end(why);
           });
       });
@@ -79,6 +99,7 @@ export class Registration {
       throw thrown;
     } finally {
       clearTimeout(timer);
+      forget();
     }
     return made;
   }
@@ -89,8 +110,8 @@ export class Registration {
   }
 
   /**
-   * Why the last attempt to bring the node back has failed, if it has. PermissionDeniedError and
-   * UnauthenticatedError end the registration; after all others, it keeps trying.
+   * Why the last attempt to bring the node back has failed, if it has. PermissionDeniedError,
+   * UnauthenticatedError and WrongClusterError end the registration; after others, it keeps trying.
    */
   get error(): PandoError | undefined {
     return this.#error;
@@ -143,7 +164,9 @@ export class Registration {
     try {
       for (let stat = watch.initial[0]?.stat; ; ) {
         await this.#mend(core, stat);
-        opened();
+        if (this.#isOpen) {
+          opened();
+        }
         // Another client's node may have an ACL that hides its deletion.
         const last = (await watch.takeAll(this.#node ? FOREVER : REFUSED_PAUSE_MS)).at(-1);
         signal.throwIfAborted();
@@ -182,7 +205,8 @@ export class Registration {
         return await this.#create(core, owner);
       } catch (thrown) {
         const isOver = this.#closed !== undefined || core.isOver;
-        if (!this.#isOpen || isOver || isRecoverable(thrown) || isDenial(thrown)) {
+        const mayWait = this.#isOpen || (this.#waits && thrown instanceof NodeExistsError);
+        if (!mayWait || isOver || isRecoverable(thrown) || isDenial(thrown)) {
           throw thrown;
         }
         this.#error = thrown as PandoError;

@@ -1,9 +1,9 @@
 import { type Acl, aclEntries } from "./acl.js";
 import { TreeCache } from "./cache.js";
 import type { WaitOptions } from "./claim.js";
-import { Core, type SessionEvent } from "./core.js";
+import type { Core, SessionEvent } from "./core.js";
 import { Discovery } from "./discovery.js";
-import { campaign, type Leadership, observe } from "./election.js";
+import { campaign, type Leadership, leaderships, observe } from "./election.js";
 import { invalid, NoNodeError } from "./errors.js";
 import type { Feed } from "./feed.js";
 import { Consistency, type RequestHeader, type ResponseHeader } from "./gen/pando/v1/common.js";
@@ -32,23 +32,35 @@ import {
   WatchRequest,
   type WatchTarget,
 } from "./gen/pando/v1/tree.js";
+import { Handle } from "./handle.js";
 import { acquire, type Lock, type LockOptions } from "./lock.js";
 import type { Answer, Body } from "./operation.js";
 import { type Options, Settings } from "./options.js";
-import { Registration } from "./registration.js";
+import { type RegisterOptions, Registration } from "./registration.js";
 import {
   bytes,
   type CallOptions,
+  CREATE,
   type CreateOptions,
   createRequest,
   type Data,
+  DELETE,
   type Fields,
   type ReadOptions,
   type Without,
 } from "./requests.js";
 import type { Method } from "./stream.js";
-import { Successors } from "./successors.js";
+import { FOREVER } from "./timers.js";
 import { Transaction } from "./transaction.js";
+import {
+  CALL,
+  checkFields,
+  checkOptions,
+  encoded,
+  schemaOf,
+  VERSIONED,
+  WAIT,
+} from "./validation.js";
 import type { Watch } from "./watch.js";
 
 // Calls that wait at the server for other clients.
@@ -56,10 +68,12 @@ const WAITING_METHODS: readonly string[] = [
   LockServiceService.lock.path,
   ElectionServiceService.campaign.path,
 ];
+const LIST = schemaOf(ListRequest.fromPartial({}), "pageToken");
+const WALK = schemaOf(WalkRequest.fromPartial({}));
+const SET_ACL = schemaOf(SetAclRequest.fromPartial({}), "acl");
 
 /**
- * Opens a session on the first endpoint that answers. Endpoints are HOST:PORT, tried in their
- * order.
+ * Opens a session on one of the endpoints, which are HOST:PORT. Each address of a HOST is a server.
  *
  * Throws UnavailableError if none answers in time, with the problem of each endpoint in the
  * message, and UnauthenticatedError if a credential is not accepted.
@@ -68,9 +82,9 @@ export async function connect(
   endpoints: string | readonly string[],
   options: Options = {},
 ): Promise<Session> {
-  const core = new Core(new Settings(endpoints, options));
-  await core.open();
-  return new Session(core);
+  const handle = new Handle(new Settings(endpoints, options));
+  await handle.core.open();
+  return new Session(handle);
 }
 
 /**
@@ -80,32 +94,30 @@ export async function connect(
  * maybeApplied tells whether a write had been sent. Calls that a broken connection leaves
  * unanswered are resent to the next server, and applied exactly once. Calls are applied in the
  * order in which they are made, except after a temporary error. After SessionLostError, all calls
- * fail.
+ * fail, unless the option `reopen` is set. An unknown option of any call is a process warning.
  */
 export class Session {
-  readonly #core: Core;
-  readonly #successors: Successors;
+  readonly #handle: Handle;
 
   /** @internal */
-  constructor(core: Core) {
-    this.#core = core;
-    this.#successors = new Successors(core);
+  constructor(handle: Handle) {
+    this.#handle = handle;
   }
 
   // --- Session --------------------------------------------------------------------------------
 
   get id(): bigint {
-    return this.#core.id;
+    return this.#handle.core.id;
   }
 
   /** The session timeout, as granted by the ensemble. */
   get timeoutMs(): number {
-    return this.#core.timeoutMs;
+    return this.#handle.core.timeoutMs;
   }
 
   /** The latest event. */
   get state(): SessionEvent {
-    return this.#core.state as SessionEvent;
+    return this.#handle.core.state as SessionEvent;
   }
 
   /**
@@ -113,7 +125,7 @@ export class Session {
    * you stop reading before that.
    */
   events(): Feed<SessionEvent> {
-    return this.#core.events();
+    return this.#handle.events();
   }
 
   /**
@@ -122,7 +134,7 @@ export class Session {
    * otherwise outlive a lost session.
    */
   async close(): Promise<void> {
-    await Promise.all([this.#successors.close(), this.#core.close()]);
+    await this.#handle.close();
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -137,17 +149,20 @@ export class Session {
     data?: Data,
     options: CallOptions & CreateOptions = {},
   ): Promise<CreateResponse> {
+    checkOptions(options, CREATE, CALL);
     const value = createRequest(path, data, options);
     return this.#ask({ $case: "create", value }, options);
   }
 
   /** Returns a node's data and Stat, no older than what the session has seen before. */
-  get(path: string, options: ReadOptions = {}): Promise<GetResponse> {
+  async get(path: string, options: ReadOptions = {}): Promise<GetResponse> {
+    checkOptions(options, CALL);
     return this.#ask({ $case: "get", value: GetRequest.fromPartial({ path }) }, options);
   }
 
   /** Returns whether the node exists. */
   async exists(path: string, options: ReadOptions = {}): Promise<boolean> {
+    checkOptions(options, CALL);
     try {
       const value = GetRequest.fromPartial({ path, withoutData: true });
       await this.#ask({ $case: "get", value }, options);
@@ -161,20 +176,22 @@ export class Session {
   }
 
   /** Replaces a node's data, if it has the expected version. */
-  set(
+  async set(
     path: string,
     data: Data,
     options: CallOptions & { expectedVersion?: bigint } = {},
   ): Promise<SetResponse> {
+    checkOptions(options, VERSIONED, CALL);
     const value = SetRequest.fromPartial({ ...options, path, data: bytes(data) });
     return this.#ask({ $case: "set", value }, options);
   }
 
   /** Deletes a node, if it has the expected version; with `recursive`, its subtree. */
-  delete(
+  async delete(
     path: string,
     options: CallOptions & Without<Fields<typeof DeleteRequest>, "path"> = {},
   ): Promise<DeleteResponse> {
+    checkOptions(options, DELETE, CALL);
     const value = DeleteRequest.fromPartial({ ...options, path });
     return this.#ask({ $case: "delete", value }, options);
   }
@@ -184,6 +201,7 @@ export class Session {
     path: string,
     options: ReadOptions & Without<Fields<typeof ListRequest>, "path" | "pageToken"> = {},
   ): Promise<ListEntry[]> {
+    checkOptions(options, LIST, CALL);
     const entries: ListEntry[] = [];
     const value = ListRequest.fromPartial({ ...options, path });
     do {
@@ -199,17 +217,17 @@ export class Session {
     path: string,
     options: ReadOptions & Without<Fields<typeof WalkRequest>, "path"> = {},
   ): Promise<{ revision: bigint; entries: WalkEntry[] }> {
+    checkOptions(options, WALK, CALL);
     const request = WalkRequest.fromPartial({ ...options, path });
-    const parts = await this.#core.call(this.#core.timeoutOf(options), (link, signal) =>
-      link.call(TreeServiceService.walk, { ...request, header: this.#header(options) }, signal),
-    );
+    const parts = await this.#call(TreeServiceService.walk, request, options);
     return {
       revision: parts[0]?.revision ?? 0n,
       entries: parts.flatMap((part) => part.entries),
     };
   }
 
-  getAcl(path: string, options: ReadOptions = {}): Promise<GetAclResponse> {
+  async getAcl(path: string, options: ReadOptions = {}): Promise<GetAclResponse> {
+    checkOptions(options, CALL);
     return this.#ask({ $case: "getAcl", value: GetAclRequest.fromPartial({ path }) }, options);
   }
 
@@ -219,6 +237,7 @@ export class Session {
     acl: Acl | undefined,
     options: CallOptions & Without<Fields<typeof SetAclRequest>, "path" | "acl"> = {},
   ): Promise<SetAclResponse> {
+    checkOptions(options, SET_ACL, CALL);
     const value = SetAclRequest.fromPartial({ ...options, path, acl: aclEntries(acl) });
     return this.#ask({ $case: "setAcl", value }, options);
   }
@@ -227,21 +246,24 @@ export class Session {
    * Applies all thenOperations if every compare is true, else all elseOperations. If an operation
    * fails, none is applied.
    */
-  transact(
+  async transact(
     request: Without<Fields<typeof TransactRequest>, never>,
     options: CallOptions = {},
   ): Promise<TransactResponse> {
+    checkOptions(options, CALL);
     const value = TransactRequest.fromPartial(request);
+    checkFields(request, value);
     return this.#ask({ $case: "transact", value }, options);
   }
 
   /** Returns a builder for a transaction. Its commit() runs it. */
   transaction(): Transaction {
-    return new Transaction(this.#core);
+    return new Transaction(this.#handle);
   }
 
   /** After this, reads of the session show every write committed before the call. */
   async sync(options: CallOptions = {}): Promise<void> {
+    checkOptions(options, CALL);
     await this.#ask({ $case: "sync", value: SyncRequest.fromPartial({}) }, options);
   }
 
@@ -255,12 +277,16 @@ export class Session {
     targets: WatchTarget | readonly WatchTarget[],
     options: CallOptions & { startRevision?: bigint; sendInitial?: boolean } = {},
   ): Promise<Watch> {
+    checkOptions(options, { startRevision: "bigint", sendInitial: "boolean" }, CALL);
     const all = Array.isArray(targets) ? [...targets] : [targets as WatchTarget];
     if (all.some((target) => target.once)) {
       throw invalid("once is not supported: close() the watch instead", "INVALID_ARGUMENT");
     }
     const request = WatchRequest.fromPartial({ ...options, targets: all });
-    return this.#core.watch(request, this.#core.timeoutOf(options));
+    checkFields(all, request.targets);
+    return this.#handle.use(this.#handle.timeoutOf(options), options.signal, (core, leftMs) =>
+      core.watch(request, leftMs, options.signal),
+    );
   }
 
   /**
@@ -272,12 +298,8 @@ export class Session {
     Q extends { header?: RequestHeader | undefined },
     A extends { header?: ResponseHeader | undefined },
   >(method: Method<Q, A>, request: Omit<Q, "header">, options: ReadOptions = {}): Promise<A> {
-    const [answer] = await this.#core.call(
-      this.#core.timeoutOf(options),
-      (link, signal, deadline) =>
-        link.call(method, { ...request, header: this.#header(options) } as Q, signal, deadline),
-      { waits: WAITING_METHODS.includes(method.path) },
-    );
+    checkOptions(options, CALL);
+    const [answer] = await this.#call(method, request as Q, options);
     return answer as A;
   }
 
@@ -287,13 +309,32 @@ export class Session {
    * Acquires a lock, and waits for it without a limit unless `timeoutMs` or `signal` sets one. Each
    * call has its own place in the queue, so a lock is not reentrant.
    */
-  lock(path: string, options: LockOptions = {}): Promise<Lock> {
-    return acquire(this.#core, path, options);
+  async lock(path: string, options: LockOptions = {}): Promise<Lock> {
+    checkOptions(options, { shared: "boolean", permits: "number", data: "any" }, WAIT);
+    return this.#handle.use(options.timeoutMs ?? FOREVER, options.signal, (core, timeoutMs) =>
+      acquire(core, path, { ...options, timeoutMs }),
+    );
   }
 
   /** Enters an election, and returns when this candidate is the leader. Waits as lock() does. */
-  campaign(path: string, data?: Data, options: WaitOptions = {}): Promise<Leadership> {
-    return campaign(this.#core, path, data, options);
+  async campaign(path: string, data?: Data, options: WaitOptions = {}): Promise<Leadership> {
+    checkOptions(options, WAIT);
+    return this.#handle.use(options.timeoutMs ?? FOREVER, options.signal, (core, timeoutMs) =>
+      campaign(core, path, data, { ...options, timeoutMs }),
+    );
+  }
+
+  /**
+   * Stays in an election, also after a lost session, and yields each time it is elected. Each step
+   * of `for await` resigns and queues again. Leaving the loop resigns. Closing the session ends it.
+   */
+  leaderships(
+    path: string,
+    data?: Data,
+    options: Pick<WaitOptions, "signal"> = {},
+  ): AsyncGenerator<Leadership, void> {
+    checkOptions(options, { signal: "object" });
+    return leaderships(this.#handle.successors, path, data, options.signal);
   }
 
   /** Returns the leader of an election, or null if there is none. */
@@ -307,25 +348,18 @@ export class Session {
    * the latest 256 unread changes.
    */
   observe(path: string): Feed<ElectionLeader | null> {
-    return observe(this.#successors, path);
+    return observe(this.#handle.successors, path);
   }
 
   /**
    * Creates an ephemeral node, with its parents, that comes back after it is deleted or the session
-   * is lost. Throws NodeExistsError if the path is taken.
+   * is lost. Throws NodeExistsError if the path is taken, unless it may `wait`.
    */
-  register(
-    path: string,
-    data?: Data,
-    options: CallOptions & { acl?: Acl } = {},
-  ): Promise<Registration> {
-    return Registration.open(
-      this.#successors,
-      path,
-      data,
-      options.acl,
-      this.#core.timeoutOf(options),
-    );
+  async register(path: string, data?: Data, options: RegisterOptions = {}): Promise<Registration> {
+    checkOptions(options, { acl: "any", wait: "boolean" }, CALL);
+    const isEndless = options.wait && options.timeoutMs === undefined;
+    const timeoutMs = isEndless ? FOREVER : this.#handle.timeoutOf(options);
+    return Registration.open(this.#handle.successors, path, data, options, timeoutMs);
   }
 
   /** Returns the children of a node, such as registrations, and keeps them up to date. */
@@ -334,19 +368,42 @@ export class Session {
   }
 
   /** Returns a copy of a subtree that is kept up to date. The node need not exist. */
-  cache(path: string, options: CallOptions = {}): Promise<TreeCache> {
-    return TreeCache.open(this.#successors, path, this.#core.timeoutOf(options));
+  async cache(path: string, options: CallOptions = {}): Promise<TreeCache> {
+    checkOptions(options, CALL);
+    return TreeCache.open(
+      this.#handle.successors,
+      path,
+      this.#handle.timeoutOf(options),
+      options.signal,
+    );
   }
 
   #ask<K extends Body["$case"]>(
     body: Extract<Body, { $case: K }>,
     options: ReadOptions,
   ): Promise<Answer<K>> {
-    return this.#core.ask(body, this.#core.timeoutOf(options), options.linearizable);
+    return this.#handle.ask(body, this.#handle.timeoutOf(options), options);
   }
 
-  #header(options: ReadOptions): RequestHeader {
+  /** Returns all responses of an rpc outside the Pipeline. */
+  #call<Q, A extends { header?: ResponseHeader | undefined }>(
+    method: Method<Q, A>,
+    request: Q,
+    options: ReadOptions,
+  ): Promise<A[]> {
+    // gRPC would report an encoder's error like a broken connection, and the call would be repeated.
+    const fields = { ...request, header: undefined };
+    const sent = encoded(() => method.requestSerialize(fields));
+    checkFields(fields, method.requestDeserialize?.(sent) ?? fields);
     const consistency = options.linearizable ? Consistency.LINEARIZABLE : Consistency.UNSPECIFIED;
-    return { ...this.#core.header(), consistency };
+    const message = (core: Core) => ({ ...request, header: { ...core.header(), consistency } });
+    const waits = WAITING_METHODS.includes(method.path) ? "place" : undefined;
+    return this.#handle.use(this.#handle.timeoutOf(options), options.signal, (core, leftMs) =>
+      core.call(
+        leftMs,
+        (link, signal, deadline) => link.call(method, message(core), signal, deadline),
+        { signal: options.signal, waits },
+      ),
+    );
   }
 }

@@ -5,6 +5,7 @@ import {
   type StatusObject,
   status,
 } from "@grpc/grpc-js";
+import type { Address } from "./addresses.js";
 import { asPandoError, callFailure, type PandoError } from "./errors.js";
 import { SessionServiceService } from "./gen/pando/v1/session.js";
 import type { Settings } from "./options.js";
@@ -14,6 +15,7 @@ import { SocketKeeper } from "./sockets.js";
 export interface Method<Q, A> {
   path: string;
   requestSerialize(request: Q): Buffer;
+  requestDeserialize?(bytes: Buffer): unknown;
   responseDeserialize(bytes: Buffer): A;
 }
 
@@ -35,9 +37,13 @@ export class Connection {
   readonly #settings: Settings;
   readonly #token: () => Buffer | undefined;
 
-  constructor(endpoint: string, settings: Settings, token: () => Buffer | undefined) {
+  constructor({ target, endpoint }: Address, settings: Settings, token: () => Buffer | undefined) {
     this.#sockets = new SocketKeeper(settings.credentials);
-    this.#client = new Client(endpoint, this.#sockets, settings.channel);
+    const named = target !== endpoint && {
+      "grpc.default_authority": endpoint,
+      "grpc.ssl_target_name_override": endpoint.split(":")[0],
+    };
+    this.#client = new Client(target, this.#sockets, { ...named, ...settings.channel });
     this.#settings = settings;
     this.#token = token;
   }

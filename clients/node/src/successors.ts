@@ -1,8 +1,6 @@
-import { Core } from "./core.js";
-import { closed, isDenial, isRecoverable, isRefusal } from "./errors.js";
+import type { Core } from "./core.js";
+import { closed, isDenial, isRecoverable, isRefusal, SessionClosedError } from "./errors.js";
 import { abortable, onAbort, pause, REFUSED_PAUSE_MS } from "./timers.js";
-
-const RETRY_PAUSE_MS = 200;
 
 /**
  * The sessions of the objects that outlive a lost session: first the program's own, then one after
@@ -10,6 +8,7 @@ const RETRY_PAUSE_MS = 200;
  */
 export class Successors {
   readonly #first: Core;
+  readonly #create: (predecessor: Core) => Core;
   readonly #users = new Set<AbortController>();
   readonly #endedIds = new Set<bigint>();
   #latest: Core;
@@ -17,7 +16,8 @@ export class Successors {
   #opened: Promise<unknown> = Promise.resolve();
   #closed = false;
 
-  constructor(first: Core) {
+  constructor(first: Core, create: (predecessor: Core) => Core) {
+    this.#create = create;
     this.#first = first;
     this.#latest = first;
   }
@@ -54,7 +54,7 @@ export class Successors {
     isOpen: () => boolean,
   ): Promise<T> {
     for (;;) {
-      const core = await this.#current(signal);
+      const core = await this.current(signal);
       try {
         return await body(core);
       } catch (thrown) {
@@ -63,7 +63,7 @@ export class Successors {
           throw thrown;
         }
         if (!core.isOver) {
-          await pause(pauseAfter(thrown), signal);
+          await pause(REFUSED_PAUSE_MS, signal);
         }
       }
     }
@@ -78,13 +78,26 @@ export class Successors {
     return this.#closeSuccessor();
   }
 
-  async #current(signal: AbortSignal): Promise<Core> {
+  /** Logs the error that has ended an object, unless the program has closed it. */
+  report(object: string, why: unknown): void {
+    if (!(why instanceof SessionClosedError)) {
+      this.#first.settings.log("error", `${object} has ended: ${why}`);
+    }
+  }
+
+  /** Returns the session that has not ended, once there is one. Throws if it is refused for good. */
+  async current(signal: AbortSignal): Promise<Core> {
     for (;;) {
       signal.throwIfAborted();
       if (this.#latest.isOver) {
         this.#endedIds.add(this.#latest.id);
-        this.#latest = new Core(this.#first.settings, this.#latest);
-        this.#opened = this.#latest.open().catch((why) => why);
+        this.#latest = this.#create(this.#latest);
+        this.#opened = this.#latest.open().catch((why) => {
+          if (!(why instanceof SessionClosedError)) {
+            this.#first.settings.log("warn", `cannot replace the lost session: ${why.message}`);
+          }
+          return why;
+        });
       }
       const core = this.#latest;
       const why = await abortable(this.#opened, signal);
@@ -94,7 +107,7 @@ export class Successors {
       if (isDenial(why)) {
         throw why;
       }
-      await pause(pauseAfter(why), signal);
+      await pause(REFUSED_PAUSE_MS, signal);
     }
   }
 
@@ -103,8 +116,4 @@ export class Successors {
       await this.#latest.close();
     }
   }
-}
-
-function pauseAfter(thrown: unknown): number {
-  return isRefusal(thrown) ? REFUSED_PAUSE_MS : RETRY_PAUSE_MS;
 }

@@ -1,4 +1,5 @@
 import type { Core } from "./core.js";
+import { compareFailed } from "./errors.js";
 import {
   type Compare,
   CompareRelation,
@@ -13,10 +14,13 @@ import {
 import {
   bytes,
   type CallOptions,
+  CREATE,
   type CreateOptions,
   createRequest,
   type Data,
+  DELETE,
 } from "./requests.js";
+import { CALL, checkOptions, VERSIONED } from "./validation.js";
 
 /** Returns the condition that a number of a node has a value. */
 export function equals(path: string, subject: CompareSubject, number: bigint): Compare {
@@ -31,12 +35,12 @@ export function equals(path: string, subject: CompareSubject, number: bigint): C
  *     await session.transaction().if(lock.guard).set("/a", "1").else().get("/a").commit();
  */
 export class Transaction {
-  readonly #core: Core;
+  readonly #core: Pick<Core, "ask" | "timeoutOf">;
   readonly #request = TransactRequest.fromPartial({});
   #branch = this.#request.thenOperations;
 
   /** @internal */
-  constructor(core: Core) {
+  constructor(core: Pick<Core, "ask" | "timeoutOf">) {
     this.#core = core;
   }
 
@@ -69,20 +73,24 @@ export class Transaction {
   }
 
   create(path: string, data?: Data, options: CreateOptions = {}): this {
+    checkOptions(options, CREATE);
     return this.#add({ $case: "create", value: createRequest(path, data, options) });
   }
 
   set(path: string, data: Data, options: { expectedVersion?: bigint } = {}): this {
+    checkOptions(options, VERSIONED);
     const value = SetRequest.fromPartial({ ...options, path, data: bytes(data) });
     return this.#add({ $case: "set", value });
   }
 
   delete(path: string, options: { expectedVersion?: bigint; recursive?: boolean } = {}): this {
+    checkOptions(options, DELETE);
     return this.#add({ $case: "delete", value: DeleteRequest.fromPartial({ ...options, path }) });
   }
 
   /** Fails the transaction unless the node exists, with the expected version. */
   check(path: string, options: { expectedVersion?: bigint } = {}): this {
+    checkOptions(options, VERSIONED);
     return this.#add({ $case: "check", value: { path, expectedVersion: options.expectedVersion } });
   }
 
@@ -91,9 +99,20 @@ export class Transaction {
   }
 
   /** Runs the transaction. `comparedTrue` of the response tells which operations ran. */
-  commit(options: CallOptions = {}): Promise<TransactResponse> {
+  async commit(options: CallOptions = {}): Promise<TransactResponse> {
+    checkOptions(options, CALL);
     const timeoutMs = this.#core.timeoutOf(options);
-    return this.#core.ask({ $case: "transact", value: this.#request }, timeoutMs);
+    return this.#core.ask({ $case: "transact", value: this.#request }, timeoutMs, options);
+  }
+
+  /** Commits, and throws CompareFailedError if a condition, such as a guard, is false. */
+  async commitOrFail(options: CallOptions = {}): Promise<TransactResponse> {
+    const response = await this.commit(options);
+    if (!response.comparedTrue) {
+      const paths = this.#request.compares.map((compare) => compare.path).join(", ");
+      throw compareFailed(`a condition of the transaction on ${paths} is false`);
+    }
+    return response;
   }
 
   #add(operation: TransactOperation["operation"]): this {

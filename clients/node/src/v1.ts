@@ -3,6 +3,7 @@ export * from "./gen/pando/v1/cluster.js";
 export * from "./gen/pando/v1/common.js";
 export * from "./gen/pando/v1/election.js";
 export * from "./gen/pando/v1/history.js";
+export * from "./gen/pando/v1/hold.js";
 export * from "./gen/pando/v1/inspection.js";
 export * from "./gen/pando/v1/lock.js";
 export * from "./gen/pando/v1/namespace.js";

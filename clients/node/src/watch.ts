@@ -44,6 +44,8 @@ export interface Home {
   closed(): void;
   /** Called when no more than half of EVENTS_MAX are unread. */
   hasRoom(): void;
+  /** Whether the watch is on a stream, and has caught up with its server. */
+  isCurrent(): boolean;
 }
 
 /**
@@ -71,6 +73,11 @@ export class Watch extends Feed<WatchEvent> {
     this.targets = targets;
     this.initial = initial;
     this.startRevision = cursor + 1n;
+  }
+
+  /** @internal */
+  get isCurrent(): boolean {
+    return this.#home.isCurrent();
   }
 
   protected override taken(): void {

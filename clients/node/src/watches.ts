@@ -10,6 +10,7 @@ import {
   type WatchRequest,
 } from "./gen/pando/v1/tree.js";
 import { Progress } from "./progress.js";
+import { encoded } from "./validation.js";
 import { EVENTS_MAX, matches, Watch } from "./watch.js";
 
 // What the id and the start revision of an AddWatch, and its tag and length, may add to it.
@@ -34,6 +35,8 @@ interface Entry {
   id: bigint;
   /** The number of the message that started it under this id, or 0. */
   startedIn: number;
+  /** The server's revision when it last resumed the watch, or 0. */
+  resumedAt: bigint;
 }
 
 /** What is known of the current stream. */
@@ -46,6 +49,8 @@ class StreamState {
   serverId = 0n;
   /** The server's revision when it last started a watch. Later replies know all watches. */
   startedAt = 0n;
+  /** The same for the last watch that it resumed. */
+  resumedAt = 0n;
   /** The reportRevision that is outstanding, and whether it has been sent. */
   report?: { revision: bigint; sent: boolean };
 }
@@ -82,7 +87,9 @@ export class Watches {
     request: WatchRequest,
     floor: bigint,
   ): { started: Promise<Watch>; cancel(why: unknown): void } {
-    const bytes = AddWatch.encode({ ...request, watchId: 0n }).finish().length + ADD_OVERHEAD_BYTES;
+    const bytes =
+      encoded(() => AddWatch.encode({ ...request, watchId: 0n }).finish()).length +
+      ADD_OVERHEAD_BYTES;
     if (bytes > OPERATION_BYTES_MAX) {
       throw tooLarge(bytes);
     }
@@ -98,6 +105,7 @@ export class Watches {
         cursor: 0n,
         id: 0n,
         startedIn: 0,
+        resumedAt: 0n,
       };
       this.#send(entry);
     });
@@ -169,6 +177,10 @@ export class Watches {
     if (stream.report !== undefined && stream.report.revision <= response.progressRevision) {
       stream.report = undefined;
     }
+    // Without events, only a report tells that the resumed watches have caught up.
+    if (stream.resumedAt > response.progressRevision) {
+      this.#askReport(stream.resumedAt);
+    }
     for (const entry of full.filter((one) => this.#live.has(one))) {
       this.#leave(entry);
       this.#live.delete(entry);
@@ -223,6 +235,8 @@ export class Watches {
     entry.startedIn = this.#stream.progress.next;
     this.#resuming.delete(entry);
     if (entry.watch !== undefined) {
+      this.#stream.resumedAt = this.#stream.startedAt;
+      entry.resumedAt = this.#stream.startedAt;
       return;
     }
     // Behind a proxy, the stream's server may be behind the one that the session has read from.
@@ -236,6 +250,8 @@ export class Watches {
     const home = {
       closed: () => this.#end(entry, undefined),
       hasRoom: () => this.#lagging.delete(entry) && this.#send(entry),
+      isCurrent: () =>
+        entry.startedIn > 0 && this.#stream.progress.since(entry.startedIn) >= entry.resumedAt,
     };
     entry.watch = new Watch(home, entry.request.targets, entry.initial, entry.cursor);
     this.#live.add(entry);

@@ -10,6 +10,7 @@ interface Answer {
   endpoint: string;
   id: number;
   direct: string;
+  counts: number[];
   streams: number;
   targets: number;
 }
@@ -91,10 +92,34 @@ export class Ensemble {
   }
 
   async fault(
-    name: "mute" | "silence" | "cut" | "sustain" | "abandon" | "compact" | "calm",
+    name:
+      | "mute"
+      | "silence"
+      | "cut"
+      | "sustain"
+      | "abandon"
+      | "compact"
+      | "calm"
+      | "backup"
+      | "restore"
+      | "replace"
+      | "latch",
     front: string,
   ): Promise<void> {
     await this.#ask(`${name} ${front}`);
+  }
+
+  async roll(): Promise<void> {
+    await this.#ask("roll");
+  }
+
+  async expire(sessionId: bigint): Promise<void> {
+    await this.#ask(`expire ${sessionId}`);
+  }
+
+  /** Returns how many sessions of this name each server has. */
+  async attached(name: string): Promise<number[]> {
+    return (await this.#ask(`attached ${name}`)).counts;
   }
 
   /** Makes a node a namespace: without members, or open to all but with room for one watch. */

@@ -16,10 +16,19 @@ async function run(name: string, index: number): Promise<string> {
   const readme = readFileSync(`${folder}README.md`, "utf8");
   const block = [...readme.matchAll(/```ts\n(.*?)```/gs)][index]?.[1] ?? "";
   const own = readFileSync(`${folder}test/${name}.ts`, "utf8");
-  assert.equal(block, own.replace('"../src/index.js"', '"pando-client"'));
+  assert.equal(
+    block,
+    own
+      .replace('"../src/index.js"', '"pando-client"')
+      .replace("../src/testing.js", "pando-client/testing"),
+  );
   assert.ok(block.trim().split("\n").length <= LINES_MAX);
 
-  const env = { ...process.env, PANDO_ENDPOINTS: world.ensemble.endpoints.join(",") };
+  const env = {
+    ...process.env,
+    NODE_TEST_CONTEXT: undefined,
+    PANDO_ENDPOINTS: world.ensemble.endpoints.join(","),
+  };
   const program = new URL(`${name}.js`, import.meta.url).pathname;
   return (await promisify(execFile)(process.execPath, [program], { env })).stdout;
 }
@@ -31,4 +40,8 @@ test("quickstart", async () => {
 
 test("the README's example of the objects runs", async () => {
   assert.equal(await run("readme", 1), "leader: ann\nmembers: a\ndeleted /web/a []\n");
+});
+
+test("the README's test of an application passes", async () => {
+  assert.match(await run("application", 2), /pass 1/);
 });

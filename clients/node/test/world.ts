@@ -5,6 +5,8 @@ import { connect, type Feed, type Options, type Session, type SessionEvent } fro
 import { LockServiceService } from "../src/v1.js";
 import { Ensemble } from "./ensemble.js";
 
+process.env.PANDO_BIN ??= new URL("../../../../build/release/bin", import.meta.url).pathname;
+
 /** Time for something that must happen. */
 export const PATIENCE_MS = 30_000;
 /** On a busy machine, the session opens, stays on its server, and no call times out. */
@@ -42,7 +44,10 @@ export class World {
 
   /** Connects to the ensemble by default. */
   async connect(endpoints?: string | string[], options: Options = {}): Promise<Session> {
-    const session = await connect(endpoints ?? this.ensemble.endpoints, options);
+    const session = await connect(endpoints ?? this.ensemble.endpoints, {
+      orderedEndpoints: true,
+      ...options,
+    });
     this.#sessions.push(session);
     return session;
   }

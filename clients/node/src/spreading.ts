@@ -1,0 +1,40 @@
+/** Finds out when a session can move to a server that it prefers, such as one that has restarted. */
+
+import type { Address } from "./addresses.js";
+import type { Endpoints } from "./endpoints.js";
+import { SyncRequest, TreeServiceService } from "./gen/pando/v1/tree.js";
+import type { Lease } from "./lease.js";
+import type { Settings } from "./options.js";
+import { Connection, Stream } from "./stream.js";
+import { pause } from "./timers.js";
+
+/** Returns once an address that ranks before the current one serves. */
+export async function findPreferred(
+  endpoints: Endpoints,
+  settings: Settings,
+  lease: Lease,
+  signal: AbortSignal,
+): Promise<Address> {
+  for (;;) {
+    await pause(lease.timeoutMs * (1 + Math.random()), signal);
+    for (const address of await endpoints.preferred(signal)) {
+      const isServing = await serves(address, settings, lease.header().clusterId);
+      signal.throwIfAborted();
+      if (isServing) {
+        return address;
+      }
+    }
+  }
+}
+
+/** Sync succeeds only on a server that has a leader and has caught up with it. */
+function serves(address: Address, settings: Settings, clusterId: bigint): Promise<boolean> {
+  const connection = new Connection(address, settings, () => undefined);
+  const deadline = new Date(Date.now() + settings.attemptTimeoutMs);
+  return new Promise<boolean>((resolve) => {
+    const ended = (error?: Error) => resolve(error === undefined);
+    const stream = new Stream(connection, TreeServiceService.sync, () => {}, ended, deadline);
+    stream.send(SyncRequest.fromPartial({ header: { clusterId } }));
+    stream.finish();
+  }).finally(() => connection.close());
+}
