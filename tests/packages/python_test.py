@@ -5,6 +5,7 @@ import tomllib
 import unittest
 
 import common
+import harness
 
 README = "clients/python/README.md"
 
@@ -47,6 +48,17 @@ class PythonPackage(common.PackageTest):
 
     def test_source_distribution(self):
         self.check(self.environment("user", self.build("sdist")))
+
+    def test_the_server_wheel_is_all_that_the_fixture_needs(self):
+        self.command("install", "-Ds", "-t", "programs/bin", harness.PANDO, harness.PANDOD)
+        self.command(common.ROOT / "scripts/bundle-libraries", "programs")
+        self.command(common.ROOT / "scripts/server-wheel", "programs", ".")
+        [wheel] = self.folder.glob("pando_server-*.whl")
+        python = self.environment("user", wheel, self.build("wheel"), "pytest")
+        test = self.write("test_application.py", common.code_blocks(README, "python")[-1])
+        self.assertIn("1 passed", self.command("env", "-i", python, "-m", "pytest", test))
+        libraries = self.command("ldd", python.with_name("pando"))
+        self.assertIn("user/bin/../lib/pando/libgrpc", libraries)
 
     def test_git_url(self):
         [lines] = common.code_blocks(README, "sh")
