@@ -135,6 +135,9 @@ class History(OneServer):
                 ("ListChanges", {"path": "a"}, "INVALID_PATH"),
                 ("ListChanges", {"path": "/", "start_revision": -1}, "start_revision"),
                 ("ListChanges", {"path": "/", "since_ms": -1}, "since_ms"),
+                ("ListChanges", {"path": "/", "page_size": -1}, "page_size"),
+                ("ListChanges", {"path": "/", "end_revision": -1}, "end_revision"),
+                ("ListChanges", {"path": "/", "end_revision": 1 << 40}, "INVALID_ARGUMENT"),
                 ("ListChanges", {"path": "/", "page_token": b"\xff"}, "page_token"),
                 ("GetAtRevision", {"path": "/a/", "revision": 1}, "INVALID_PATH"),
                 ("GetAtRevision", {"path": "/"}, "revision must be positive")):

@@ -1,4 +1,4 @@
-// ChangePage: one page of the changes of a node or a subtree, oldest first. The pages of a list
+// ChangePage: one page of the changes of a node or a subtree, in either order. The pages of a list
 // together have the events that a watch of the caller would get, up to the revision of the first.
 #ifndef PANDO_HISTORY_CHANGE_PAGE_H_
 #define PANDO_HISTORY_CHANGE_PAGE_H_
@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -13,6 +14,7 @@
 
 #include "base/time.h"
 #include "history/path_reader.h"
+#include "history/previous_node.h"
 #include "model/change.h"
 #include "model/limits.h"
 
@@ -20,9 +22,10 @@ namespace pando::history {
 
 // Where a page begins.
 struct PagePosition {
-  model::Revision through;  // the end of the list
+  model::Revision through;  // the newest of the list
   model::Revision revision;
   uint64_t listed = 0;  // changes of `revision` that earlier pages had
+  bool newest_first = false;
   friend bool operator==(const PagePosition&, const PagePosition&) = default;
 };
 // A token is valid on every server, for the list of the same path.
@@ -35,6 +38,7 @@ struct PageLimits {
   size_t bytes_max = model::kMiB;
   // It also ends after this many steps, so that a call is short however few changes match.
   size_t steps_max = 64;
+  size_t entries_max = SIZE_MAX;
 };
 
 class ChangePage final : public PathReader {
@@ -46,11 +50,18 @@ class ChangePage final : public PathReader {
     base::WallTime since = {};
     bool without_data = false;
     std::optional<PagePosition> position = {};  // none: the first page
+    bool newest_first = false;
+    model::Revision end = {};    // none: the revision that the server has applied
+    bool with_previous = false;  // see ListChangesRequest
   };
   struct Entry {
     model::Change change;                 // without ACLs and previous data
     base::WallTime time;                  // 0: unknown
     std::optional<model::Author> author;  // none: unknown
+    // These three are as in the message HistoryEntry.
+    std::optional<PreviousNode> previous;
+    bool unreadable = false;
+    bool namespace_removed = false;
   };
 
   ChangePage(Request request, std::vector<model::Identity> identities, std::function<void()> done,
@@ -66,10 +77,20 @@ class ChangePage final : public PathReader {
 
  private:
   bool Advance(io::ChangeSource* source) override;
-  // Returns false if next_ is older than what is kept.
-  bool NoteOldest(const model::KeptHistory& kept, const io::ChangeSource& source);
-  // Adds the batch's changes after the first listed_. Returns false if the page is full.
+  bool AdvanceForwards(io::ChangeSource* source);
+  bool AdvanceBackwards(io::ChangeSource* source);
+  io::ChangeSource::Found FindBetween(io::ChangeSource* source, model::Revision from,
+                                      model::Revision last);
+  void NoteOldest(const model::KeptHistory& kept, const io::ChangeSource& source);
+  // Returns true if next_ has left the range of the list.
+  bool IsListComplete() const;
+  // Adds the batch's changes after the first listed_. Returns false if the page is full or has
+  // failed.
   bool Add(const model::ChangeBatch& batch);
+  bool IsOfRemovedNamespace(const model::Change& change) const;
+  // Returns true if a watch of the parent's children would report the change to the caller.
+  bool MayKnowName(const model::Change& change) const;
+  Entry EntryOf(const model::ChangeBatch& batch, const model::Change& change) const;
 
   const Request request_;
   const PageLimits limits_;
@@ -80,6 +101,15 @@ class ChangePage final : public PathReader {
   std::vector<Entry> entries_;
   model::Revision oldest_;
   base::WallTime oldest_time_;
+
+  // The log can only be read forwards. Going backwards, the page collects a part of it that ends at
+  // next_, and then adds that in reverse.
+  struct Part {
+    model::Revision first;
+    model::Revision unread;
+    std::vector<std::shared_ptr<const model::ChangeBatch>> batches = {};
+  };
+  std::optional<Part> part_;
 };
 
 }  // namespace pando::history

@@ -113,8 +113,12 @@ class RandomHistory : public HistoryFixture {
     ChangePage::Request request{.path = rng_.Chance(200) ? "/" : AnyPath(),
                                 .recursive = rng_.Chance(600)};
     if (rng_.Chance(300)) request.since = {now_.ms - static_cast<int64_t>(rng_.Below(100'000))};
+    request.newest_first = rng_.Chance(500);
     SCOPED_TRACE(absl::StrCat("list ", request.path, " at ", machine_.applied().value()));
-    const Listing got = List(request, caller, {.bytes_max = rng_.Below(20'000), .steps_max = 1});
+    const Listing got = List(request, caller,
+                             {.bytes_max = rng_.Below(20'000),
+                              .steps_max = rng_.Between(1, 3),
+                              .entries_max = rng_.Between(1, 20)});
     ++outcomes_[absl::StrCat("list ", model::ReasonName(got.error.reason))];
     ASSERT_EQ(got.error.ok(), acl::MayEnter(*machine_.namespaces(), request.path, caller));
     if (!got.error.ok()) return;
@@ -133,9 +137,11 @@ class RandomHistory : public HistoryFixture {
       }
     }
     std::vector<Row> rows;
-    for (const auto& [change, time, author] : got.entries) {
-      rows.emplace_back(change.revision, change.kind, change.path, change.data, time);
+    for (const ChangePage::Entry& entry : got.entries) {
+      const model::Change& change = entry.change;
+      rows.emplace_back(change.revision, change.kind, change.path, change.data, entry.time);
     }
+    if (request.newest_first) std::reverse(rows.begin(), rows.end());
     EXPECT_TRUE(rows == want) << rows.size() << " changes instead of " << want.size();
   }
 

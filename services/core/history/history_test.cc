@@ -93,6 +93,59 @@ TEST_F(HistoryTest, DataOfARemovedNamespaceStaysClosed) {
   EXPECT_EQ(GetAt("/a", set).data, "secret");
 }
 
+TEST_F(HistoryTest, NewestChangeOfABusyNodeTakesOneStep) {
+  const model::Revision created = Create("/busy", "");
+  Flood("/busy");
+  const model::Revision last = Set("/busy", "last");
+  ChangePage page({.path = "/busy", .newest_first = true}, kAnn, [] {},
+                  {.steps_max = 1, .entries_max = 1});
+  ASSERT_TRUE(Read(&page).ok());
+  ASSERT_EQ(page.entries().size(), 1u);
+  EXPECT_EQ(page.entries()[0].change.data, "last");
+  const Listing range =
+      List({.path = "/busy", .start = last - 3, .newest_first = true, .end = last - 1});
+  ASSERT_EQ(range.entries.size(), 3u);
+  EXPECT_EQ(range.entries[0].change.revision, last - 1);
+  EXPECT_EQ(List({.path = "/busy", .start = created, .newest_first = true}).error.reason,
+            Reason::kCompacted);
+}
+
+TEST_F(HistoryTest, PreviousNodeIsShownOnlyToItsReaders) {
+  const model::Acl only_ann = {{model::kRead, kAnn.front()}};
+  model::Create create{.path = "/a", .data = "secret"};
+  create.kind = model::NodeKind::kTtl;
+  create.ttl_ms = 5'000;
+  create.acl = only_ann;
+  Do(create);
+  Do(model::SetAcl{.path = "/a", .acl = model::OpenAcl()});
+  Reopen();
+  const Listing of_ann = List({.path = "/a", .with_previous = true}, kAnn);
+  const model::WalkResult::Node node = of_ann.entries.at(1).previous.value().node;
+  EXPECT_EQ(node.acl, only_ann);
+  EXPECT_EQ(node.kind, model::NodeKind::kTtl);
+  EXPECT_EQ(node.ttl_ms, 5'000);
+
+  const Listing of_bob = List({.path = "/a", .with_previous = true}, kBob);
+  ASSERT_EQ(of_bob.entries.size(), 2u);
+  EXPECT_TRUE(of_bob.entries[0].unreadable);
+  EXPECT_EQ(of_bob.entries[0].change.data, std::nullopt);
+  EXPECT_EQ(of_bob.entries[0].change.stat, model::Stat());
+  EXPECT_TRUE(of_bob.entries[1].unreadable);
+  EXPECT_FALSE(of_bob.entries[1].previous);
+}
+
+TEST_F(HistoryTest, PreviousNodesTellOutsidersNothingOfANamespace) {
+  MakeNamespace("/a", kAnn);
+  const ChangePage::Request request{
+      .path = "/", .recursive = true, .start = Create("/a/x", ""), .with_previous = true};
+  Do(model::Delete{"/a/x"});
+  EXPECT_EQ(List(request, kAnn).entries.size(), 2u);
+  EXPECT_TRUE(List(request, kBob).entries.empty());
+  Do(model::RemoveNamespace{"/a"});
+  EXPECT_EQ(List(request, kAnn).error.reason, Reason::kPermissionDenied);
+  EXPECT_TRUE(List(request).entries.at(1).namespace_removed);
+}
+
 TEST_F(HistoryTest, CancelledReaderEndsAtItsNextStep) {
   bool done = false;
   ChangePage page({.path = "/"}, kAnn, [&done] { done = true; });

@@ -9,6 +9,8 @@
 #include "acl/oldest_kept.h"
 #include "acl/permission.h"
 #include "base/check.h"
+#include "history/previous_node.h"
+#include "model/limits.h"
 
 namespace pando::history {
 
@@ -57,18 +59,8 @@ bool PastNode::Undo(const model::Change& next) {
     return FailNoNode();
   }
   if (!MayRead(next)) return FailDenied();
-  model::Stat stat = next.stat;
-  if (next.kind == model::ChangeKind::kAclChanged) {
-    // Of several such changes at one revision, only the last has the data.
-    if (!next.data && next.stat.data_length > 0) return false;
-    --stat.acl_version;
-    return Succeed(next.data, stat);
-  }
-  if (!next.previous) return false;
-  if (next.kind == model::ChangeKind::kDataChanged) --stat.version;
-  stat.modify_revision = next.previous->modify_revision;
-  stat.mtime = next.previous->mtime;
-  return Succeed(model::NodeBytes(next.previous->data.view()), stat);
+  PreviousNode previous = NodeBefore(next);
+  return !previous.data_omitted && Succeed(std::move(previous.node.data), previous.node.stat);
 }
 
 bool PastNode::FindEarlierChange(io::ChangeSource* source) {
@@ -87,7 +79,8 @@ bool PastNode::FindEarlierChange(io::ChangeSource* source) {
                    .oldest = undone_ + 1});
     }
     part_last_ = part_first_ - 1;
-    part_first_ = next_ = std::max(oldest, source->SegmentStart(part_last_));
+    part_first_ = next_ =
+        std::max(oldest, source->PartStart(part_last_, model::kChangesReadBytesMax));
   }
   if (next_ < oldest) return FailCompacted(std::max(oldest, undone_ + 1));
   const io::ChangeSource::Found found =

@@ -47,7 +47,7 @@ class PastNode final : public PathReader {
   model::OperationResult present_;
   model::Revision next_;  // where the search goes on
 
-  // The search for the earlier change goes back one segment at a time, and forward in each.
+  // The search for the earlier change goes back one part at a time, and forward in each.
   model::Revision undone_;  // the revision of the later change; none until that is found
   model::Revision part_first_;
   model::Revision part_last_;

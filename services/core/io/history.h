@@ -3,6 +3,7 @@
 #ifndef PANDO_IO_HISTORY_H_
 #define PANDO_IO_HISTORY_H_
 
+#include <cstddef>
 #include <memory>
 #include <string_view>
 #include <vector>
@@ -43,9 +44,9 @@ class ChangeSource {
   // Searches the beginning of the range: about kChangesReadBytesMax of the log. REQUIRES: the range
   // is not empty, and the log has reached its end.
   virtual Found Find(const Search& search) = 0;
-  // Returns the first revision of the segment that holds `revision`. A change without
-  // Change::previous usually follows another one of its node in the same segment.
-  virtual model::Revision SegmentStart(model::Revision revision) const = 0;
+  // Returns a revision at which Find can begin without reading earlier ones, at most about `bytes`
+  // before `revision`. A reader that goes backwards searches one such part after the other.
+  virtual model::Revision PartStart(model::Revision revision, size_t bytes) const = 0;
   // Returns a time by which `revision` had been made, by this server's clock.
   virtual base::WallTime MadeBy(model::Revision revision) const = 0;
 };

@@ -64,7 +64,8 @@ void Execution::EndSession(model::SessionId id) {
                          .acl = state_->AclOf(leaf.record.acl),
                          .parent_acl = state_->AclOf(leaf.parent_acl),
                          .space = space == nullptr ? model::NamespaceId() : space->id,
-                         .previous = KeepPrevious(leaf.record, keeper)});
+                         .previous = KeepPrevious(leaf.record, keeper),
+                         .node_kind = model::NodeKind::kEphemeral});
     if (keeper) *keeper = std::move(leaf.node);
   };
   const auto count_in_parent = [&](std::string_view parent, int64_t erased) {

@@ -199,7 +199,7 @@ class Execution {
   }
   // Reports a changed ACL. If a command changes the ACL of a node several times, only the last
   // change includes the data: there could be thousands of them for one large node.
-  void RecordAclChange(const std::string& path);
+  void RecordAclChange(const std::string& path, std::shared_ptr<const model::Acl> previous);
 
   State* const state_;
   const model::Revision revision_;

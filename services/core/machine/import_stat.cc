@@ -89,7 +89,7 @@ model::OperationResult Execution::Apply(const model::ImportStat& stat) {
     RecordChange(model::ChangeKind::kDataChanged, stat.path, *node);
     changes_->back().previous = std::move(previous);
   } else if (changed) {
-    RecordAclChange(stat.path);
+    RecordAclChange(stat.path, state_->AclOf(after.acl));
   }
   return result;
 }

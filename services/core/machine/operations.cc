@@ -217,6 +217,8 @@ void Execution::RecordChange(ChangeKind kind, std::string path, const tree::Node
   change.acl = state_->AclOf(record.acl);
   change.parent_acl = state_->AclOf(parent_acl);
   change.space = NamespaceIdOf(change.path);
+  change.node_kind = record.kind;
+  change.ttl_ms = record.ttl_ms;
 }
 
 std::optional<model::Change::Previous> Execution::KeepPrevious(const codec::NodeRecord& record,
@@ -235,13 +237,17 @@ NodeKeeper Execution::KeeperFor(const codec::NodeRecord& record) {
   return std::make_shared<tree::DetachedNode>();
 }
 
-void Execution::RecordAclChange(const std::string& path) {
+void Execution::RecordAclChange(const std::string& path,
+                                std::shared_ptr<const model::Acl> previous) {
   const auto [told, first] = acl_changes_.try_emplace(path, changes_->size());
   if (!first) {
-    (*changes_)[told->second].data.reset();
+    // Empty data stays, because the history could not tell it from null data otherwise.
+    model::Change& earlier = (*changes_)[told->second];
+    if (earlier.stat.data_length > 0) earlier.data.reset();
     told->second = changes_->size();
   }
   RecordChange(ChangeKind::kAclChanged, path, *state_->tree().Find(path));
+  changes_->back().previous_acl = std::move(previous);
 }
 
 codec::AclId Execution::InternAcl(const model::Acl& acl) {
@@ -597,11 +603,12 @@ OperationResult Execution::Apply(const model::SetAcl& set) {
   const codec::AclId acl_id = InternAcl(acl);
   for (const std::string& path : *paths) {
     codec::NodeRecord record = state_->tree().Find(path)->record();
+    std::shared_ptr<const model::Acl> previous = state_->AclOf(record.acl);
     record.acl = acl_id;
     ++record.acl_version;
     state_->PutNode(path, record);
     if (record.implicit) MakeExplicit(path);
-    RecordAclChange(path);
+    RecordAclChange(path, std::move(previous));
   }
   OperationResult result;
   result.path = set.path;

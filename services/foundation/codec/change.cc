@@ -41,7 +41,11 @@ struct AclUse {
   uint64_t number;
 };
 
-// In the byte of a change's kind.
+// The parts of a change's first byte. In format 2, the two in the middle are always 0.
+constexpr uint8_t kChangeKindBits = 0x07;
+constexpr uint8_t kHasPreviousAcl = 0x08;
+constexpr uint8_t kNodeKindBits = 0x70;  // the NodeKind plus 1, or 0 if it is unknown
+constexpr int kNodeKindShift = 4;
 constexpr uint8_t kHasPrevious = 0x80;
 
 // Revisions and times are written as distances from a nearby one, which are short. The arithmetic
@@ -119,8 +123,10 @@ void WriteLoggedChange(base::Writer* writer, const model::ChangeBatch& batch,
   const model::Revision in_share_after =
       std::max(logged_after, model::Revision(change.space.value()));
   const bool with_previous = change.previous && change.previous->modify_revision <= in_share_after;
-  writer->Byte(
-      static_cast<uint8_t>(static_cast<uint8_t>(change.kind) | (with_previous ? kHasPrevious : 0)));
+  const int node_kind = change.node_kind ? static_cast<int>(*change.node_kind) + 1 : 0;
+  writer->Byte(static_cast<uint8_t>(
+      static_cast<int>(change.kind) | (change.previous_acl ? kHasPreviousAcl : 0) |
+      (node_kind << kNodeKindShift) | (with_previous ? kHasPrevious : 0)));
   Write(writer, change.space);
   writer->Bytes(change.path);
   WriteStatOfChange(writer, batch, change.stat);
@@ -134,9 +140,11 @@ void WriteLoggedChange(base::Writer* writer, const model::ChangeBatch& batch,
   }
   WriteNumberedAcl(writer, change.acl, acls);
   WriteNumberedAcl(writer, change.parent_acl, acls);
+  if (change.previous_acl) WriteNumberedAcl(writer, change.previous_acl, acls);
+  if (change.node_kind == model::NodeKind::kTtl) writer->Signed(change.ttl_ms);
 }
 
-// Decodes format 2. Allocates nothing for a change that is not wanted.
+// Decodes formats 2 and 3. Allocates nothing for a change that is not wanted.
 class ChangeDecoder {
  public:
   ChangeDecoder(std::string_view bytes, const ChangeFilter& wanted, ChangeTally* tally)
@@ -171,7 +179,7 @@ class ChangeDecoder {
 
   void ReadChange() {
     const uint8_t first = reader_.Byte();
-    const auto kind = static_cast<model::ChangeKind>(first & ~kHasPrevious);
+    const auto kind = static_cast<model::ChangeKind>(first & kChangeKindBits);
     if (kind < model::ChangeKind::kCreated || kind > model::ChangeKind::kAclChanged) reader_.Fail();
     const model::NamespaceId space(reader_.Varint());
     const std::string_view path = reader_.Bytes();
@@ -186,6 +194,10 @@ class ChangeDecoder {
     }
     const size_t acl = ReadAclNumber();
     const size_t parent_acl = ReadAclNumber();
+    const bool has_previous_acl = (first & kHasPreviousAcl) != 0;
+    const size_t previous_acl = has_previous_acl ? ReadAclNumber() : 0;
+    const std::optional<model::NodeKind> node_kind = NodeKindIn(first);
+    const int64_t ttl_ms = node_kind == model::NodeKind::kTtl ? reader_.Signed() : 0;
     if (!reader_.ok()) return;
     const size_t before = std::exchange(uncounted_, BytesLeft());
     AddUse({space, before - uncounted_, revision_}, &tally_->shares);
@@ -206,7 +218,17 @@ class ChangeDecoder {
                                .acl = acls_[acl],
                                .parent_acl = acls_[parent_acl],
                                .space = space,
-                               .previous = std::move(previous)});
+                               .previous = std::move(previous),
+                               .previous_acl = has_previous_acl ? acls_[previous_acl] : nullptr,
+                               .node_kind = node_kind,
+                               .ttl_ms = ttl_ms});
+  }
+
+  std::optional<model::NodeKind> NodeKindIn(uint8_t first) {
+    const int number = (first & kNodeKindBits) >> kNodeKindShift;
+    if (number == 0) return std::nullopt;
+    if (number - 1 > static_cast<int>(model::NodeKind::kTtl)) reader_.Fail();
+    return static_cast<model::NodeKind>(number - 1);
   }
 
   model::NodeBytes ReadData(bool wanted) {

@@ -37,11 +37,12 @@ struct ChangeTally {
 // Returns true for the changes that are wanted. Null: all are.
 using ChangeFilter = std::function<bool(model::NamespaceId space, std::string_view path)>;
 
-// Appends format 2 to `*out`. Change::previous is left out if it is the data of a change of the
+// Appends format 3 to `*out`. Change::previous is left out if it is the data of a change of the
 // same share above revision `logged_after`, which a reader can look up. REQUIRES: the revisions
 // strictly increase, and no batch is empty.
 ChangeTally EncodeChanges(const ChangeBatches& batches, model::Revision logged_after,
                           std::string* out);
+// Reads format 2 or 3.
 // Appends the batches that have wanted changes, with only these; the others are not copied. The
 // tally counts all. Returns false if `bytes` is not a valid encoding; the results are then
 // unspecified.

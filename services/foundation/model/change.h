@@ -42,6 +42,10 @@ struct Change {
     base::WallTime mtime;
   };
   std::optional<Previous> previous;
+  // An undo needs these three. They are absent in a change that was logged before format 3.
+  std::shared_ptr<const Acl> previous_acl = nullptr;  // only for kAclChanged
+  std::optional<NodeKind> node_kind = std::nullopt;
+  int64_t ttl_ms = 0;
 
   // The memory charged to a window or an Outbox.
   size_t bytes() const {

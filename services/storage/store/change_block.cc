@@ -74,8 +74,8 @@ bool DecodeSegmentHeader(std::string_view bytes, uint64_t sequence, SegmentHeade
   header->sequence = reader.Fixed64();
   header->after = model::Revision(reader.Fixed64());
   header->created = {static_cast<int64_t>(reader.Fixed64())};
-  const bool known =
-      header->format == kChangeLogFormat || (header->format == 1 && header->generation == 0);
+  const bool known = (header->format >= 2 && header->format <= kChangeLogFormat) ||
+                     (header->format == 1 && header->generation == 0);
   return magic == kSegmentMagic && known && header->sequence == sequence;
 }
 

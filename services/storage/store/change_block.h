@@ -26,7 +26,7 @@
 
 namespace pando::store {
 
-inline constexpr uint32_t kChangeLogFormat = 2;
+inline constexpr uint32_t kChangeLogFormat = 3;
 inline constexpr size_t kSegmentHeaderBytes = 48;
 inline constexpr size_t kBlockHeaderBytes = 40;
 inline constexpr size_t kSegmentFooterBytes = 16;

@@ -380,9 +380,9 @@ std::shared_ptr<const Segment> ChangeLog::SegmentOf(model::Revision revision) co
   return found == segments_.end() ? nullptr : *found;
 }
 
-model::Revision ChangeLog::SegmentStart(model::Revision revision) const {
+model::Revision ChangeLog::PartStart(model::Revision revision, size_t bytes) const {
   const std::shared_ptr<const Segment> segment = SegmentOf(revision);
-  return segment == nullptr ? revision : segment->header.after + 1;
+  return segment == nullptr ? revision : PartStartInSegment(*segment, revision, bytes);
 }
 
 base::WallTime ChangeLog::MadeBy(model::Revision revision) const {

@@ -83,7 +83,8 @@ class ChangeLog final : public io::ChangeSource {
   Found Read(model::Revision from, size_t bytes_max) PANDO_EXCLUDES(mutex_);
 
   Found Find(const Search& search) override PANDO_EXCLUDES(mutex_);
-  model::Revision SegmentStart(model::Revision revision) const override PANDO_EXCLUDES(mutex_);
+  model::Revision PartStart(model::Revision revision, size_t bytes) const override
+      PANDO_EXCLUDES(mutex_);
   base::WallTime MadeBy(model::Revision revision) const override PANDO_EXCLUDES(mutex_);
 
   // For a scrub. All three are thread-safe.

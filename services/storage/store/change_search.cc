@@ -99,4 +99,12 @@ absl::StatusOr<bool> SearchSegment(io::Disk* disk, const std::string& dir, const
   return false;
 }
 
+model::Revision PartStartInSegment(const Segment& segment, model::Revision revision, size_t bytes) {
+  const auto last = SpanOf(segment, revision);
+  const auto first = std::partition_point(
+      segment.summary.spans.begin(), last,
+      [&](const BlockSpan& span) { return last->offset - span.offset > bytes; });
+  return first->after + 1;
+}
+
 }  // namespace pando::store

@@ -23,6 +23,9 @@ absl::StatusOr<bool> SearchSegment(io::Disk* disk, const std::string& dir, const
                                    const io::ChangeSource::Search& search, size_t* budget,
                                    io::ChangeSource::Found* found);
 
+// As ChangeSource::PartStart. REQUIRES: the segment holds `revision`.
+model::Revision PartStartInSegment(const Segment& segment, model::Revision revision, size_t bytes);
+
 }  // namespace pando::store
 
 #endif  // PANDO_STORE_CHANGE_SEARCH_H_

@@ -115,6 +115,22 @@ TEST(Golden, ChangeLogOfFormat2) {
   EXPECT_EQ(decoded, summary);
 }
 
+TEST(Golden, ChangeOfFormat3) {
+  const auto batch = std::make_shared<model::ChangeBatch>(*SomeBatches().front());
+  model::Change& change = batch->changes.front();
+  change.kind = model::ChangeKind::kAclChanged;
+  change.previous.reset();
+  change.previous_acl = std::make_shared<const model::Acl>(model::Acl{{1, {"sasl", "a"}}});
+  change.node_kind = model::NodeKind::kTtl;
+  change.ttl_ms = 5;
+  std::string body;
+  codec::EncodeChanges({batch}, model::Revision(8), &body);
+  EXPECT_EQ(absl::BytesToHexString(body),
+            "0109d00f010a6469676573743a616e6e0603617070014c03022f610500001300"
+            "040000000000056461746100011f05776f726c6406616e796f6e650001010104"
+            "7361736c01610a");
+}
+
 TEST(Golden, Snapshot) {
   const std::string bytes = absl::HexStringToBytes(
       "504e44534e5030310100000000000000c1000000000000000900000000000000"

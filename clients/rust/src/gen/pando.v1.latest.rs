@@ -1596,6 +1596,246 @@ pub mod tree_service_client {
         }
     }
 }
+/// One change.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct HistoryEntry {
+    /// The change, as a watch reports it.
+    #[prost(message, optional, tag = "1")]
+    pub event: ::core::option::Option<crate::v1::WatchEvent>,
+    /// By the leader's clock, in milliseconds since 1970. 0: unknown.
+    #[prost(int64, tag = "2")]
+    pub time_ms: i64,
+    /// Who made it. Absent: unknown, because an older version of Pando logged it.
+    #[prost(message, optional, tag = "3")]
+    pub author: ::core::option::Option<crate::v1::Author>,
+    /// With with_previous: the node before the change, unless the change has created it. Its Stat's
+    /// fields about children are those at the change. An older version of Pando logged neither its
+    /// kind nor an ACL that was replaced; these are then absent.
+    #[prost(message, optional, tag = "4")]
+    pub previous: ::core::option::Option<WalkEntry>,
+    /// `previous` lacks its data and, if the change is a set, the Stat's fields about the data. The
+    /// node's change before this one has them, if it is still kept.
+    #[prost(bool, tag = "5")]
+    pub previous_data_omitted: bool,
+    /// With with_previous: the caller may not read the node as it was, so `previous` is absent. The
+    /// event of a creation or a deletion then has only its revision, kind and path.
+    #[prost(bool, tag = "6")]
+    pub unreadable: bool,
+    /// The node was in a namespace that has been removed since. Only the superuser sees such changes.
+    #[prost(bool, tag = "7")]
+    pub namespace_removed: bool,
+}
+/// Request for one page of changes.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ListChangesRequest {
+    /// Identifies the caller and sets what the read must see.
+    #[prost(message, optional, tag = "1")]
+    pub header: ::core::option::Option<crate::v1::RequestHeader>,
+    /// Path of the node, which need not exist.
+    #[prost(string, tag = "2")]
+    pub path: ::prost::alloc::string::String,
+    /// Includes all nodes below it.
+    #[prost(bool, tag = "3")]
+    pub recursive: bool,
+    /// The oldest revision to list. 0: the oldest that is kept.
+    #[prost(int64, tag = "4")]
+    pub start_revision: i64,
+    /// Leaves out changes before this time, in milliseconds since 1970.
+    #[prost(int64, tag = "5")]
+    pub since_ms: i64,
+    /// Leaves out the data of the events.
+    #[prost(bool, tag = "6")]
+    pub without_data: bool,
+    /// The next_page_token of the previous page. Empty: the first page.
+    #[prost(bytes = "vec", tag = "7")]
+    pub page_token: ::prost::alloc::vec::Vec<u8>,
+    /// Reverses the order. Without a start_revision, the list ends where the change log begins.
+    #[prost(bool, tag = "8")]
+    pub newest_first: bool,
+    /// Maximum number of entries in the page. 0: as many as fit.
+    #[prost(int32, tag = "9")]
+    pub page_size: i32,
+    /// The newest revision to list, which must exist. 0: the present one.
+    #[prost(int64, tag = "10")]
+    pub end_revision: i64,
+    /// Adds what is needed to reconstruct a subtree as it was: the node before each change, and the
+    /// creations and deletions of unreadable nodes whose parents are readable. Fails with
+    /// PERMISSION_DENIED instead of leaving out the changes of a removed namespace.
+    #[prost(bool, tag = "11")]
+    pub with_previous: bool,
+}
+/// One page of changes.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ListChangesResponse {
+    /// State of the server that answered.
+    #[prost(message, optional, tag = "1")]
+    pub header: ::core::option::Option<crate::v1::ResponseHeader>,
+    /// At most 3 MiB.
+    #[prost(message, repeated, tag = "2")]
+    pub entries: ::prost::alloc::vec::Vec<HistoryEntry>,
+    /// Empty: this is the last page. The list has no change that is newer than its first page.
+    #[prost(bytes = "vec", tag = "3")]
+    pub next_page_token: ::prost::alloc::vec::Vec<u8>,
+    /// The history of the path is complete from this revision on.
+    #[prost(int64, tag = "4")]
+    pub oldest_revision: i64,
+    /// The same as a time, in milliseconds since 1970. 0: no change was ever dropped.
+    #[prost(int64, tag = "5")]
+    pub oldest_time_ms: i64,
+    /// As in the request, unless the server is too old to know that field and those after it.
+    #[prost(bool, tag = "6")]
+    pub newest_first: bool,
+}
+/// Generated client implementations.
+pub mod history_service_client {
+    #![allow(
+        unused_variables,
+        dead_code,
+        missing_docs,
+        clippy::wildcard_imports,
+        clippy::let_unit_value,
+    )]
+    use tonic::codegen::*;
+    use tonic::codegen::http::Uri;
+    /// HistoryService reads the change log.
+    #[derive(Debug, Clone)]
+    pub struct HistoryServiceClient<T> {
+        inner: tonic::client::Grpc<T>,
+    }
+    impl HistoryServiceClient<tonic::transport::Channel> {
+        /// Attempt to create a new client by connecting to a given endpoint.
+        pub async fn connect<D>(dst: D) -> Result<Self, tonic::transport::Error>
+        where
+            D: TryInto<tonic::transport::Endpoint>,
+            D::Error: Into<StdError>,
+        {
+            let conn = tonic::transport::Endpoint::new(dst)?.connect().await?;
+            Ok(Self::new(conn))
+        }
+    }
+    impl<T> HistoryServiceClient<T>
+    where
+        T: tonic::client::GrpcService<tonic::body::Body>,
+        T::Error: Into<StdError>,
+        T::ResponseBody: Body<Data = Bytes> + std::marker::Send + 'static,
+        <T::ResponseBody as Body>::Error: Into<StdError> + std::marker::Send,
+    {
+        pub fn new(inner: T) -> Self {
+            let inner = tonic::client::Grpc::new(inner);
+            Self { inner }
+        }
+        pub fn with_origin(inner: T, origin: Uri) -> Self {
+            let inner = tonic::client::Grpc::with_origin(inner, origin);
+            Self { inner }
+        }
+        pub fn with_interceptor<F>(
+            inner: T,
+            interceptor: F,
+        ) -> HistoryServiceClient<InterceptedService<T, F>>
+        where
+            F: tonic::service::Interceptor,
+            T::ResponseBody: Default,
+            T: tonic::codegen::Service<
+                http::Request<tonic::body::Body>,
+                Response = http::Response<
+                    <T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody,
+                >,
+            >,
+            <T as tonic::codegen::Service<
+                http::Request<tonic::body::Body>,
+            >>::Error: Into<StdError> + std::marker::Send + std::marker::Sync,
+        {
+            HistoryServiceClient::new(InterceptedService::new(inner, interceptor))
+        }
+        /// Compress requests with the given encoding.
+        ///
+        /// This requires the server to support it otherwise it might respond with an
+        /// error.
+        #[must_use]
+        pub fn send_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.inner = self.inner.send_compressed(encoding);
+            self
+        }
+        /// Enable decompressing responses.
+        #[must_use]
+        pub fn accept_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.inner = self.inner.accept_compressed(encoding);
+            self
+        }
+        /// Limits the maximum size of a decoded message.
+        ///
+        /// Default: `4MB`
+        #[must_use]
+        pub fn max_decoding_message_size(mut self, limit: usize) -> Self {
+            self.inner = self.inner.max_decoding_message_size(limit);
+            self
+        }
+        /// Limits the maximum size of an encoded message.
+        ///
+        /// Default: `usize::MAX`
+        #[must_use]
+        pub fn max_encoding_message_size(mut self, limit: usize) -> Self {
+            self.inner = self.inner.max_encoding_message_size(limit);
+            self
+        }
+        /// Lists the changes of a node or a subtree, one page at a time. A page may be empty although more
+        /// follow.
+        /// Errors: COMPACTED (start_revision is older than the change log).
+        /// Ordering: see RequestHeader.consistency and min_revision.
+        /// Retries: always safe.
+        pub async fn list_changes(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ListChangesRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ListChangesResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/pando.v1.HistoryService/ListChanges",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("pando.v1.HistoryService", "ListChanges"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Returns a node as it was at a revision.
+        /// Errors: NO_NODE (it did not exist then), COMPACTED, INVALID_ARGUMENT (a future revision).
+        /// Retries: always safe.
+        pub async fn get_at_revision(
+            &mut self,
+            request: impl tonic::IntoRequest<crate::v1::GetAtRevisionRequest>,
+        ) -> std::result::Result<
+            tonic::Response<crate::v1::GetAtRevisionResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/pando.v1.HistoryService/GetAtRevision",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("pando.v1.HistoryService", "GetAtRevision"));
+            self.inner.unary(req, path, codec).await
+        }
+    }
+}
 /// Request to acquire a lock.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct LockRequest {

@@ -2962,13 +2962,13 @@ pub struct ListChangesRequest {
     /// Includes all nodes below it.
     #[prost(bool, tag = "3")]
     pub recursive: bool,
-    /// The first revision to list. 0: the oldest that is kept.
+    /// The oldest revision to list. 0: the oldest that is kept.
     #[prost(int64, tag = "4")]
     pub start_revision: i64,
     /// Leaves out changes before this time, in milliseconds since 1970.
     #[prost(int64, tag = "5")]
     pub since_ms: i64,
-    /// Leaves out the data.
+    /// Leaves out the data of the events.
     #[prost(bool, tag = "6")]
     pub without_data: bool,
     /// The next_page_token of the previous page. Empty: the first page.
@@ -2984,7 +2984,7 @@ pub struct ListChangesResponse {
     /// At most 3 MiB.
     #[prost(message, repeated, tag = "2")]
     pub entries: ::prost::alloc::vec::Vec<HistoryEntry>,
-    /// Empty: this is the last page. The list ends at the revision of its first page.
+    /// Empty: this is the last page. The list has no change that is newer than its first page.
     #[prost(bytes = "vec", tag = "3")]
     pub next_page_token: ::prost::alloc::vec::Vec<u8>,
     /// The history of the path is complete from this revision on.
@@ -3112,8 +3112,8 @@ pub mod history_service_client {
             self.inner = self.inner.max_encoding_message_size(limit);
             self
         }
-        /// Lists the changes of a node or a subtree, oldest first, one page at a time. A page may be empty
-        /// although more follow.
+        /// Lists the changes of a node or a subtree, one page at a time. A page may be empty although more
+        /// follow.
         /// Errors: COMPACTED (start_revision is older than the change log).
         /// Ordering: see RequestHeader.consistency and min_revision.
         /// Retries: always safe.

@@ -12,11 +12,14 @@ use std::path::{Path, PathBuf};
 
 use tonic_prost_build::{configure, Config, FileDescriptorSet};
 
-/// The fields that messages of release 0.1.0 have gained.
+/// The fields that messages have gained since their first release.
 const ADDED_FIELDS: &[(&str, &[&str])] = &[
     ("AddMemberRequest", &["becomes_voter"]),
     ("CampaignRequest", &["claim_id"]),
     ("DescribeResponse", &["other_holders", "holders_count"]),
+    ("HistoryEntry", &["previous", "previous_data_omitted", "unreadable", "namespace_removed"]),
+    ("ListChangesRequest", &["newest_first", "page_size", "end_revision", "with_previous"]),
+    ("ListChangesResponse", &["newest_first"]),
     ("LockPlace", &["mode", "permits"]),
     ("LockRequest", &["mode", "permits", "claim_id"]),
     ("Member", &["becomes_voter"]),

@@ -21,20 +21,32 @@ model::Error ChangeRequestFromProto(const v1::ListChangesRequest& in,
   PANDO_RETURN_IF_INVALID(CheckPath(in.path()));
   if (in.start_revision() < 0) return InvalidArgument("start_revision must not be negative");
   if (in.since_ms() < 0) return InvalidArgument("since_ms must not be negative");
+  if (in.end_revision() < 0) return InvalidArgument("end_revision must not be negative");
+  if (in.page_size() < 0) return InvalidArgument("page_size must not be negative");
   *out = {.path = in.path(),
           .recursive = in.recursive(),
           .start = model::Revision(static_cast<uint64_t>(in.start_revision())),
           .since = {in.since_ms()},
-          .without_data = in.without_data()};
+          .without_data = in.without_data(),
+          .newest_first = in.newest_first(),
+          .end = model::Revision(static_cast<uint64_t>(in.end_revision())),
+          .with_previous = in.with_previous()};
   if (in.page_token().empty()) return {};
   out->position = history::DecodePosition(in.page_token(), in.path(), in.recursive());
-  if (out->position) return {};
-  return InvalidArgument("page_token is not from a page with the same path and recursive");
+  if (out->position && out->position->newest_first == in.newest_first()) return {};
+  return InvalidArgument(
+      "page_token is not from a page with the same path, recursive and newest_first");
 }
 
 void HistoryEntryToProto(const history::ChangePage::Entry& in, v1::HistoryEntry* out) {
   ToProto(in.change, /*with_data=*/true, out->mutable_event());
   out->set_time_ms(in.time.ms);
+  out->set_unreadable(in.unreadable);
+  out->set_namespace_removed(in.namespace_removed);
+  if (in.previous) {
+    ToProto(in.previous->node, out->mutable_previous());
+    out->set_previous_data_omitted(in.previous->data_omitted);
+  }
   if (!in.author) return;
   v1::Author* author = out->mutable_author();
   // A user name may be any bytes, and one invalid string would make the whole page unreadable.
@@ -55,12 +67,12 @@ class ListChangesCall final : public HistoryCall {
     if (error.ok()) error = ChangeRequestFromProto(request_, &request);
     if (!error.ok()) return End(error);
     // The earlier pages may be from a server that is ahead of this one.
-    if (request.position) {
-      caller_.header.min_revision =
-          std::max(caller_.header.min_revision, request.position->through);
-    }
-    page_ =
-        std::make_shared<history::ChangePage>(std::move(request), caller_.identities, WhenRead());
+    caller_.header.min_revision = std::max(
+        caller_.header.min_revision, request.position ? request.position->through : request.end);
+    history::PageLimits limits;
+    if (request_.page_size() > 0) limits.entries_max = static_cast<size_t>(request_.page_size());
+    page_ = std::make_shared<history::ChangePage>(std::move(request), caller_.identities,
+                                                  WhenRead(), limits);
     StartReader(page_);
   }
 
@@ -74,6 +86,7 @@ class ListChangesCall final : public HistoryCall {
       response_->set_next_page_token(
           history::EncodePosition(*next, request_.path(), request_.recursive()));
     }
+    response_->set_newest_first(request_.newest_first());
     response_->set_oldest_revision(Number(page_->oldest()));
     response_->set_oldest_time_ms(page_->oldest_time().ms);
     return response_->ByteSizeLong();

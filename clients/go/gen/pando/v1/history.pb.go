@@ -96,9 +96,21 @@ type HistoryEntry struct {
 	// By the leader's clock, in milliseconds since 1970. 0: unknown.
 	TimeMs int64 `protobuf:"varint,2,opt,name=time_ms,json=timeMs,proto3" json:"time_ms,omitempty"`
 	// Who made it. Absent: unknown, because an older version of Pando logged it.
-	Author        *Author `protobuf:"bytes,3,opt,name=author,proto3" json:"author,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Author *Author `protobuf:"bytes,3,opt,name=author,proto3" json:"author,omitempty"`
+	// With with_previous: the node before the change, unless the change has created it. Its Stat's
+	// fields about children are those at the change. An older version of Pando logged neither its
+	// kind nor an ACL that was replaced; these are then absent.
+	Previous *WalkEntry `protobuf:"bytes,4,opt,name=previous,proto3" json:"previous,omitempty"`
+	// `previous` lacks its data and, if the change is a set, the Stat's fields about the data. The
+	// node's change before this one has them, if it is still kept.
+	PreviousDataOmitted bool `protobuf:"varint,5,opt,name=previous_data_omitted,json=previousDataOmitted,proto3" json:"previous_data_omitted,omitempty"`
+	// With with_previous: the caller may not read the node as it was, so `previous` is absent. The
+	// event of a creation or a deletion then has only its revision, kind and path.
+	Unreadable bool `protobuf:"varint,6,opt,name=unreadable,proto3" json:"unreadable,omitempty"`
+	// The node was in a namespace that has been removed since. Only the superuser sees such changes.
+	NamespaceRemoved bool `protobuf:"varint,7,opt,name=namespace_removed,json=namespaceRemoved,proto3" json:"namespace_removed,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *HistoryEntry) Reset() {
@@ -152,6 +164,34 @@ func (x *HistoryEntry) GetAuthor() *Author {
 	return nil
 }
 
+func (x *HistoryEntry) GetPrevious() *WalkEntry {
+	if x != nil {
+		return x.Previous
+	}
+	return nil
+}
+
+func (x *HistoryEntry) GetPreviousDataOmitted() bool {
+	if x != nil {
+		return x.PreviousDataOmitted
+	}
+	return false
+}
+
+func (x *HistoryEntry) GetUnreadable() bool {
+	if x != nil {
+		return x.Unreadable
+	}
+	return false
+}
+
+func (x *HistoryEntry) GetNamespaceRemoved() bool {
+	if x != nil {
+		return x.NamespaceRemoved
+	}
+	return false
+}
+
 // Request for one page of changes.
 type ListChangesRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -161,14 +201,24 @@ type ListChangesRequest struct {
 	Path string `protobuf:"bytes,2,opt,name=path,proto3" json:"path,omitempty"`
 	// Includes all nodes below it.
 	Recursive bool `protobuf:"varint,3,opt,name=recursive,proto3" json:"recursive,omitempty"`
-	// The first revision to list. 0: the oldest that is kept.
+	// The oldest revision to list. 0: the oldest that is kept.
 	StartRevision int64 `protobuf:"varint,4,opt,name=start_revision,json=startRevision,proto3" json:"start_revision,omitempty"`
 	// Leaves out changes before this time, in milliseconds since 1970.
 	SinceMs int64 `protobuf:"varint,5,opt,name=since_ms,json=sinceMs,proto3" json:"since_ms,omitempty"`
-	// Leaves out the data.
+	// Leaves out the data of the events.
 	WithoutData bool `protobuf:"varint,6,opt,name=without_data,json=withoutData,proto3" json:"without_data,omitempty"`
 	// The next_page_token of the previous page. Empty: the first page.
-	PageToken     []byte `protobuf:"bytes,7,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	PageToken []byte `protobuf:"bytes,7,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	// Reverses the order. Without a start_revision, the list ends where the change log begins.
+	NewestFirst bool `protobuf:"varint,8,opt,name=newest_first,json=newestFirst,proto3" json:"newest_first,omitempty"`
+	// Maximum number of entries in the page. 0: as many as fit.
+	PageSize int32 `protobuf:"varint,9,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
+	// The newest revision to list, which must exist. 0: the present one.
+	EndRevision int64 `protobuf:"varint,10,opt,name=end_revision,json=endRevision,proto3" json:"end_revision,omitempty"`
+	// Adds what is needed to reconstruct a subtree as it was: the node before each change, and the
+	// creations and deletions of unreadable nodes whose parents are readable. Fails with
+	// PERMISSION_DENIED instead of leaving out the changes of a removed namespace.
+	WithPrevious  bool `protobuf:"varint,11,opt,name=with_previous,json=withPrevious,proto3" json:"with_previous,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -252,6 +302,34 @@ func (x *ListChangesRequest) GetPageToken() []byte {
 	return nil
 }
 
+func (x *ListChangesRequest) GetNewestFirst() bool {
+	if x != nil {
+		return x.NewestFirst
+	}
+	return false
+}
+
+func (x *ListChangesRequest) GetPageSize() int32 {
+	if x != nil {
+		return x.PageSize
+	}
+	return 0
+}
+
+func (x *ListChangesRequest) GetEndRevision() int64 {
+	if x != nil {
+		return x.EndRevision
+	}
+	return 0
+}
+
+func (x *ListChangesRequest) GetWithPrevious() bool {
+	if x != nil {
+		return x.WithPrevious
+	}
+	return false
+}
+
 // One page of changes.
 type ListChangesResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -259,12 +337,14 @@ type ListChangesResponse struct {
 	Header *ResponseHeader `protobuf:"bytes,1,opt,name=header,proto3" json:"header,omitempty"`
 	// At most 3 MiB.
 	Entries []*HistoryEntry `protobuf:"bytes,2,rep,name=entries,proto3" json:"entries,omitempty"`
-	// Empty: this is the last page. The list ends at the revision of its first page.
+	// Empty: this is the last page. The list has no change that is newer than its first page.
 	NextPageToken []byte `protobuf:"bytes,3,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
 	// The history of the path is complete from this revision on.
 	OldestRevision int64 `protobuf:"varint,4,opt,name=oldest_revision,json=oldestRevision,proto3" json:"oldest_revision,omitempty"`
 	// The same as a time, in milliseconds since 1970. 0: no change was ever dropped.
-	OldestTimeMs  int64 `protobuf:"varint,5,opt,name=oldest_time_ms,json=oldestTimeMs,proto3" json:"oldest_time_ms,omitempty"`
+	OldestTimeMs int64 `protobuf:"varint,5,opt,name=oldest_time_ms,json=oldestTimeMs,proto3" json:"oldest_time_ms,omitempty"`
+	// As in the request, unless the server is too old to know that field and those after it.
+	NewestFirst   bool `protobuf:"varint,6,opt,name=newest_first,json=newestFirst,proto3" json:"newest_first,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -332,6 +412,13 @@ func (x *ListChangesResponse) GetOldestTimeMs() int64 {
 		return x.OldestTimeMs
 	}
 	return 0
+}
+
+func (x *ListChangesResponse) GetNewestFirst() bool {
+	if x != nil {
+		return x.NewestFirst
+	}
+	return false
 }
 
 // Request for a node at a revision.
@@ -473,11 +560,17 @@ const file_pando_v1_history_proto_rawDesc = "" +
 	"identities\x12\x1d\n" +
 	"\n" +
 	"session_id\x18\x02 \x01(\x03R\tsessionId\x12\x12\n" +
-	"\x04name\x18\x03 \x01(\tR\x04name\"}\n" +
+	"\x04name\x18\x03 \x01(\tR\x04name\"\xaf\x02\n" +
 	"\fHistoryEntry\x12*\n" +
 	"\x05event\x18\x01 \x01(\v2\x14.pando.v1.WatchEventR\x05event\x12\x17\n" +
 	"\atime_ms\x18\x02 \x01(\x03R\x06timeMs\x12(\n" +
-	"\x06author\x18\x03 \x01(\v2\x10.pando.v1.AuthorR\x06author\"\xfb\x01\n" +
+	"\x06author\x18\x03 \x01(\v2\x10.pando.v1.AuthorR\x06author\x12/\n" +
+	"\bprevious\x18\x04 \x01(\v2\x13.pando.v1.WalkEntryR\bprevious\x122\n" +
+	"\x15previous_data_omitted\x18\x05 \x01(\bR\x13previousDataOmitted\x12\x1e\n" +
+	"\n" +
+	"unreadable\x18\x06 \x01(\bR\n" +
+	"unreadable\x12+\n" +
+	"\x11namespace_removed\x18\a \x01(\bR\x10namespaceRemoved\"\x83\x03\n" +
 	"\x12ListChangesRequest\x12/\n" +
 	"\x06header\x18\x01 \x01(\v2\x17.pando.v1.RequestHeaderR\x06header\x12\x12\n" +
 	"\x04path\x18\x02 \x01(\tR\x04path\x12\x1c\n" +
@@ -486,13 +579,19 @@ const file_pando_v1_history_proto_rawDesc = "" +
 	"\bsince_ms\x18\x05 \x01(\x03R\asinceMs\x12!\n" +
 	"\fwithout_data\x18\x06 \x01(\bR\vwithoutData\x12\x1d\n" +
 	"\n" +
-	"page_token\x18\a \x01(\fR\tpageToken\"\xf0\x01\n" +
+	"page_token\x18\a \x01(\fR\tpageToken\x12!\n" +
+	"\fnewest_first\x18\b \x01(\bR\vnewestFirst\x12\x1b\n" +
+	"\tpage_size\x18\t \x01(\x05R\bpageSize\x12!\n" +
+	"\fend_revision\x18\n" +
+	" \x01(\x03R\vendRevision\x12#\n" +
+	"\rwith_previous\x18\v \x01(\bR\fwithPrevious\"\x93\x02\n" +
 	"\x13ListChangesResponse\x120\n" +
 	"\x06header\x18\x01 \x01(\v2\x18.pando.v1.ResponseHeaderR\x06header\x120\n" +
 	"\aentries\x18\x02 \x03(\v2\x16.pando.v1.HistoryEntryR\aentries\x12&\n" +
 	"\x0fnext_page_token\x18\x03 \x01(\fR\rnextPageToken\x12'\n" +
 	"\x0foldest_revision\x18\x04 \x01(\x03R\x0eoldestRevision\x12$\n" +
-	"\x0eoldest_time_ms\x18\x05 \x01(\x03R\foldestTimeMs\"w\n" +
+	"\x0eoldest_time_ms\x18\x05 \x01(\x03R\foldestTimeMs\x12!\n" +
+	"\fnewest_first\x18\x06 \x01(\bR\vnewestFirst\"w\n" +
 	"\x14GetAtRevisionRequest\x12/\n" +
 	"\x06header\x18\x01 \x01(\v2\x17.pando.v1.RequestHeaderR\x06header\x12\x12\n" +
 	"\x04path\x18\x02 \x01(\tR\x04path\x12\x1a\n" +
@@ -527,28 +626,30 @@ var file_pando_v1_history_proto_goTypes = []any{
 	(*GetAtRevisionRequest)(nil),  // 4: pando.v1.GetAtRevisionRequest
 	(*GetAtRevisionResponse)(nil), // 5: pando.v1.GetAtRevisionResponse
 	(*WatchEvent)(nil),            // 6: pando.v1.WatchEvent
-	(*RequestHeader)(nil),         // 7: pando.v1.RequestHeader
-	(*ResponseHeader)(nil),        // 8: pando.v1.ResponseHeader
-	(*Stat)(nil),                  // 9: pando.v1.Stat
+	(*WalkEntry)(nil),             // 7: pando.v1.WalkEntry
+	(*RequestHeader)(nil),         // 8: pando.v1.RequestHeader
+	(*ResponseHeader)(nil),        // 9: pando.v1.ResponseHeader
+	(*Stat)(nil),                  // 10: pando.v1.Stat
 }
 var file_pando_v1_history_proto_depIdxs = []int32{
 	6,  // 0: pando.v1.HistoryEntry.event:type_name -> pando.v1.WatchEvent
 	0,  // 1: pando.v1.HistoryEntry.author:type_name -> pando.v1.Author
-	7,  // 2: pando.v1.ListChangesRequest.header:type_name -> pando.v1.RequestHeader
-	8,  // 3: pando.v1.ListChangesResponse.header:type_name -> pando.v1.ResponseHeader
-	1,  // 4: pando.v1.ListChangesResponse.entries:type_name -> pando.v1.HistoryEntry
-	7,  // 5: pando.v1.GetAtRevisionRequest.header:type_name -> pando.v1.RequestHeader
-	8,  // 6: pando.v1.GetAtRevisionResponse.header:type_name -> pando.v1.ResponseHeader
-	9,  // 7: pando.v1.GetAtRevisionResponse.stat:type_name -> pando.v1.Stat
-	2,  // 8: pando.v1.HistoryService.ListChanges:input_type -> pando.v1.ListChangesRequest
-	4,  // 9: pando.v1.HistoryService.GetAtRevision:input_type -> pando.v1.GetAtRevisionRequest
-	3,  // 10: pando.v1.HistoryService.ListChanges:output_type -> pando.v1.ListChangesResponse
-	5,  // 11: pando.v1.HistoryService.GetAtRevision:output_type -> pando.v1.GetAtRevisionResponse
-	10, // [10:12] is the sub-list for method output_type
-	8,  // [8:10] is the sub-list for method input_type
-	8,  // [8:8] is the sub-list for extension type_name
-	8,  // [8:8] is the sub-list for extension extendee
-	0,  // [0:8] is the sub-list for field type_name
+	7,  // 2: pando.v1.HistoryEntry.previous:type_name -> pando.v1.WalkEntry
+	8,  // 3: pando.v1.ListChangesRequest.header:type_name -> pando.v1.RequestHeader
+	9,  // 4: pando.v1.ListChangesResponse.header:type_name -> pando.v1.ResponseHeader
+	1,  // 5: pando.v1.ListChangesResponse.entries:type_name -> pando.v1.HistoryEntry
+	8,  // 6: pando.v1.GetAtRevisionRequest.header:type_name -> pando.v1.RequestHeader
+	9,  // 7: pando.v1.GetAtRevisionResponse.header:type_name -> pando.v1.ResponseHeader
+	10, // 8: pando.v1.GetAtRevisionResponse.stat:type_name -> pando.v1.Stat
+	2,  // 9: pando.v1.HistoryService.ListChanges:input_type -> pando.v1.ListChangesRequest
+	4,  // 10: pando.v1.HistoryService.GetAtRevision:input_type -> pando.v1.GetAtRevisionRequest
+	3,  // 11: pando.v1.HistoryService.ListChanges:output_type -> pando.v1.ListChangesResponse
+	5,  // 12: pando.v1.HistoryService.GetAtRevision:output_type -> pando.v1.GetAtRevisionResponse
+	11, // [11:13] is the sub-list for method output_type
+	9,  // [9:11] is the sub-list for method input_type
+	9,  // [9:9] is the sub-list for extension type_name
+	9,  // [9:9] is the sub-list for extension extendee
+	0,  // [0:9] is the sub-list for field type_name
 }
 
 func init() { file_pando_v1_history_proto_init() }

@@ -32,8 +32,8 @@ const (
 //
 // HistoryService reads the change log.
 type HistoryServiceClient interface {
-	// Lists the changes of a node or a subtree, oldest first, one page at a time. A page may be empty
-	// although more follow.
+	// Lists the changes of a node or a subtree, one page at a time. A page may be empty although more
+	// follow.
 	// Errors: COMPACTED (start_revision is older than the change log).
 	// Ordering: see RequestHeader.consistency and min_revision.
 	// Retries: always safe.
@@ -78,8 +78,8 @@ func (c *historyServiceClient) GetAtRevision(ctx context.Context, in *GetAtRevis
 //
 // HistoryService reads the change log.
 type HistoryServiceServer interface {
-	// Lists the changes of a node or a subtree, oldest first, one page at a time. A page may be empty
-	// although more follow.
+	// Lists the changes of a node or a subtree, one page at a time. A page may be empty although more
+	// follow.
 	// Errors: COMPACTED (start_revision is older than the change log).
 	// Ordering: see RequestHeader.consistency and min_revision.
 	// Retries: always safe.
