@@ -78,7 +78,14 @@ class WebConsole final : public Console {
   }
 
   Response Answer(const Request& request, bool* is_page) {
-    if (auto refusal = RefuseUnknownHost(request, options_.hosts)) return *std::move(refusal);
+    // A load balancer's check may have no Host header, which a browser always sends.
+    const bool is_probe = request.target == "/" || request.target == "/healthz";
+    if (request.method == "OPTIONS" && (is_probe || request.target == "*")) {
+      return {200, {{"Allow", "GET, HEAD, OPTIONS"}}};
+    }
+    if (!is_probe || ValueOf(request.headers, "host")) {
+      if (auto refusal = RefuseUnknownHost(request, options_.hosts)) return *std::move(refusal);
+    }
     const absl::StatusOr<Target> target = ParseTarget(request.target);
     if (!target.ok()) {
       return ErrorResponse("INVALID_ARGUMENT", absl::StrCat(target.status().message()));

@@ -72,11 +72,13 @@ std::optional<Request> Parse(std::string_view input) {
   const size_t target_end = line.rfind(' ');
   if (method_end >= target_end) return Request{.error = 400};
   const std::string_view method = line.substr(0, method_end);
-  const std::string_view target = line.substr(method_end + 1, target_end - method_end - 1);
+  std::string_view target = line.substr(method_end + 1, target_end - method_end - 1);
+  // HAProxy's default check, which must not find a server up that does not serve.
+  if (method == "OPTIONS" && (target == "/" || target == "*")) target = "/readyz";
   if (!line.substr(target_end + 1).starts_with("HTTP/1.") || !target.starts_with('/')) {
     return Request{.error = 400};
   }
-  if (method != "GET" && method != "HEAD") return Request{.error = 405};
+  if (method != "GET" && method != "HEAD" && method != "OPTIONS") return Request{.error = 405};
   const size_t path_end = std::min(target.find('?'), target.size());
   return Request{.head_only = method == "HEAD",
                  .path = std::string(target.substr(0, path_end)),
@@ -97,8 +99,7 @@ std::optional<std::string> CommandOf(std::string_view path) {
 std::string Format(const HttpResponse& answer, bool head_only) {
   return absl::StrCat("HTTP/1.1 ", answer.status, " ", ReasonPhrase(answer.status),
                       "\r\nContent-Type: ", answer.type, "\r\nContent-Length: ", answer.body.size(),
-                      "\r\nConnection: close\r\n",
-                      answer.status == 405 ? "Allow: GET, HEAD\r\n" : "", "\r\n",
+                      "\r\nConnection: close\r\nAllow: GET, HEAD, OPTIONS\r\n\r\n",
                       head_only ? "" : answer.body.c_str());
 }
 

@@ -8,6 +8,8 @@
 //   GET /             a list of these
 //   ?verbose          every check of the first two, not only the failing ones
 //
+// HEAD and OPTIONS get the status of GET, except that OPTIONS / gets that of /readyz.
+//
 // One thread and one request per connection. Probes must be answered even when the core hangs or
 // somebody misuses the port, so the first three are answered from Metrics alone, without waiting
 // for another thread, and every connection has a deadline that no client can extend. When there are
