@@ -10,6 +10,7 @@
 #include "base/status.h"
 #include "cli/commands/command.h"
 #include "cli/connection/credentials.h"
+#include "cli/connection/unread_nodes.h"
 #include "cli/connection/walk.h"
 #include "cli/output/acl_text.h"
 #include "cli/subtree/batches.h"
@@ -53,10 +54,17 @@ absl::Status ForEach(Connection* connection, const AclOptions& options,
   request.set_path(options.path);
   request.set_without_data(true);
   request.set_with_acl(true);
-  return Walk(connection, request, [&take](const v1::WalkEntry& node) {
+  UnreadNodes unread(options.path);
+  PANDO_RETURN_IF_ERROR(Walk(connection, request, [&](const v1::WalkEntry& node) {
+    unread.OnRead(node);
     take(node.path(), ToModel(node.acl()));
     return absl::OkStatus();
-  });
+  }));
+  if (unread.count() > 0 && !options.dry_run) {
+    Note(absl::StrCat("warning: nodes that you may not read are left out: at least ",
+                      unread.count()));
+  }
+  return absl::OkStatus();
 }
 
 absl::Status Get(const Globals& globals, const AclOptions& options) {

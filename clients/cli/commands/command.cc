@@ -163,7 +163,8 @@ ConnectionOptions Globals::ToConnectionOptions() const {
           .credentials = credentials,
           .tls = tls,
           .announce_wait = ::isatty(STDERR_FILENO) != 0,
-          .name = name};
+          .name = name,
+          .warn_of_stale_reads = true};
 }
 
 Connection Globals::ConnectWithoutRoot() const {

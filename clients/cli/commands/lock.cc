@@ -6,9 +6,9 @@
 #include "base/status.h"
 #include "cli/commands/command.h"
 #include "cli/commands/held_place.h"
+#include "cli/ensemble/lock_queue.h"
 #include "model/limits.h"
 #include "pando/v1/election.grpc.pb.h"
-#include "pando/v1/lock.grpc.pb.h"
 
 namespace pando::cli {
 namespace {
@@ -67,11 +67,12 @@ Json PlaceJson(const Place& place) {
 
 absl::Status ShowLock(const Globals& globals, const QueueOptions& options) {
   Connection connection = globals.Connect();
-  v1::DescribeRequest request;
-  request.set_name(options.name);
-  v1::DescribeResponse response;
-  PANDO_RETURN_IF_ERROR(
-      connection.Call(CallKind::kRead, &v1::LockService::Stub::Describe, request, &response));
+  const absl::StatusOr<LockQueue> queue = FetchLockQueue(&connection, options.name);
+  if (!queue.ok()) return queue.status();
+  if (!queue->foreign_recipe.empty()) {
+    Note(absl::StrCat("ZooKeeper clients use this lock: ", queue->foreign_recipe));
+  }
+  const v1::DescribeResponse& response = queue->places;
   if (globals.FormatOr(Format::kTable) == Format::kJson) {
     Json holders = Json::array();
     if (response.has_holder()) holders.push_back(PlaceJson(response.holder()));
@@ -102,6 +103,9 @@ absl::Status ShowLock(const Globals& globals, const QueueOptions& options) {
   for (const v1::LockPlace& place : response.other_holders()) add("holds", place);
   for (const v1::LockPlace& place : response.waiting()) add("waits", place);
   Print(table.Render(globals.FormatOr(Format::kTable)));
+  const int64_t shown = 1 + response.other_holders_size() + response.waiting_size();
+  const int64_t total = std::max<int64_t>(response.holders_count(), 1) + response.waiting_count();
+  if (shown < total) Note(absl::StrCat("these are the first ", shown, " of ", total, " clients"));
   return absl::OkStatus();
 }
 

@@ -253,6 +253,9 @@ absl::Status NamespaceLs(const Globals& globals, const NamespaceOptions& /*optio
   Connection connection = globals.ConnectWithoutRoot();
   const auto all = FetchNamespaces(&connection, "");
   if (!all.ok()) return all.status();
+  if (const auto caller = FetchCaller(&connection); caller.ok() && !caller->administrator) {
+    Note("you are not an administrator, so this lists only namespaces of which you are a member");
+  }
   const Format format = globals.FormatOr(Format::kTable);
   Json json = Json::array();
   Table table({{"PATH"},

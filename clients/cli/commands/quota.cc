@@ -8,7 +8,9 @@
 #include "cli/commands/command.h"
 #include "cli/subtree/node.h"
 #include "cli/subtree/quotas.h"
+#include "cli/subtree/reads.h"
 #include "model/path.h"
+#include "model/zookeeper.h"
 
 namespace pando::cli {
 namespace {
@@ -70,6 +72,10 @@ absl::Status QuotaShow(const Globals& globals, const QuotaArguments& arguments) 
   const absl::StatusOr<QuotaTarget> target = QuotaTargetOf(globals, arguments.path);
   if (!target.ok()) return target.status();
   Connection connection(target->ensemble);
+  // A walk leaves out the quotas of a namespace that this client may not enter.
+  if (target->path != "/") {
+    PANDO_RETURN_IF_ERROR(GetIfThere(&connection, model::kQuotaPath + target->path).status());
+  }
   const auto quotas = subtree::ReadQuotas(&connection, target->path);
   if (quotas.ok()) PrintQuotas(*quotas, target->root, globals.FormatOr(Format::kTable));
   return quotas.status();

@@ -7,9 +7,9 @@
 #include "base/text.h"
 #include "cli/commands/command.h"
 #include "cli/ensemble/inspection.h"
+#include "cli/ensemble/lock_queue.h"
 #include "model/path.h"
 #include "pando/v1/inspection.grpc.pb.h"
-#include "pando/v1/lock.grpc.pb.h"
 
 namespace pando::cli {
 namespace {
@@ -83,14 +83,11 @@ absl::Status SessionLs(const Globals& globals) {
   return absl::OkStatus();
 }
 
-// Returns "held" or "waiting"; "queued" if the queue is that of another recipe, or not readable.
+// Returns "held" or "waiting"; "queued" if the queue does not tell, or is not readable.
 std::string StateOfPlace(Connection* connection, const std::string& place) {
-  v1::DescribeRequest request;
-  request.set_name(std::string{model::ParentPath(place)});
-  v1::DescribeResponse queue;
-  if (!connection->Call(CallKind::kRead, &v1::LockService::Stub::Describe, request, &queue).ok()) {
-    return "queued";
-  }
+  const auto found = FetchLockQueue(connection, std::string{model::ParentPath(place)});
+  if (!found.ok()) return "queued";
+  const v1::DescribeResponse& queue = found->places;
   const auto is_it = [&](const v1::LockPlace& other) { return other.ownership_path() == place; };
   if (is_it(queue.holder()) ||
       std::any_of(queue.other_holders().begin(), queue.other_holders().end(), is_it)) {

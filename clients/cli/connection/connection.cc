@@ -27,6 +27,7 @@ using std::chrono::milliseconds;
 constexpr milliseconds kConnectMax{1'000};
 // Time beyond the timeout, for each endpoint, to find out why it did not answer.
 constexpr milliseconds kDiagnosisMax{300};
+constexpr milliseconds kHealthCheckEvery{1'000};
 constexpr milliseconds kPauseMin{20};
 constexpr milliseconds kPauseMax{500};
 
@@ -106,6 +107,7 @@ absl::Status Connection::Call(CallKind kind, const Body& body) {
       PrepareCall(kind, &context);
       status = body(*server_, &context);
     }
+    if (status.ok() || status.error_code() == grpc::StatusCode::NOT_FOUND) WarnIfReadIsStale(kind);
     if (status.ok()) return absl::OkStatus();
 
     if (status.error_code() == grpc::StatusCode::UNIMPLEMENTED &&
@@ -143,6 +145,33 @@ absl::Status Connection::Call(CallKind kind, const Body& body) {
     if (ends || !Pause()) return FinalStatus(error, is_write);
     if (!error.reason.empty()) said = FinalStatus(error, is_write);
   }
+}
+
+bool Connection::IsServerStale() {
+  if (server_ == nullptr) return false;
+  if (Clock::now() >= server_->next_health_check) {
+    grpc::ClientContext context;
+    context.set_deadline(WallDeadline(Clock::now() + kConnectMax));
+    bool serving = false;
+    server_->is_stale = AskHealth(server_->channel.get(), &context, &serving).ok() && !serving;
+    server_->next_health_check = Clock::now() + kHealthCheckEvery;
+  }
+  return server_->is_stale;
+}
+
+void Connection::LeaveStaleServer() {
+  // If no server serves, the search is repeated only as often as the health check.
+  const bool is_due = server_ != nullptr && Clock::now() >= server_->next_health_check;
+  if (is_due && options_.endpoints.size() > 1 && IsServerStale()) server_ = nullptr;
+}
+
+void Connection::WarnIfReadIsStale(CallKind kind) {
+  if (kind != CallKind::kRead && kind != CallKind::kStream) return;
+  if (!options_.warn_of_stale_reads || !options_.prefer_serving || options_.linearizable) return;
+  if (!IsServerStale()) return;
+  Note(absl::StrCat("warning: this may be out of date, because the server at ", server_->endpoint,
+                    " is cut off, behind or without a leader; see `pando status`"));
+  AcceptStaleReads();
 }
 
 void Connection::PrepareCall(CallKind kind, grpc::ClientContext* context) const {

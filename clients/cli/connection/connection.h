@@ -54,6 +54,8 @@ struct Server {
   std::unique_ptr<v1::TreeService::Stub> tree;
   std::unique_ptr<v1::ClusterService::Stub> cluster;
   bool knows_roots = false;  // it has answered GetRoot
+  bool is_stale = false;     // its last health check has said that it does not serve
+  std::chrono::steady_clock::time_point next_health_check;
 };
 
 enum class CallKind {
@@ -77,6 +79,8 @@ struct ConnectionOptions {
   bool announce_wait = false;  // say at once on stderr why the first connection takes time
   std::string root = {};       // the node that all paths are relative to; empty: the whole tree
   std::string name = {};       // of sessions
+  // With prefer_serving: say once on stderr that a server which does not serve has answered a read.
+  bool warn_of_stale_reads = false;
 };
 
 class Connection {
@@ -107,6 +111,13 @@ class Connection {
       return status;
     });
   }
+
+  // Returns true if the current server says that it does not serve, so that what it reads may be
+  // old. Asks it at most once a second.
+  bool IsServerStale();
+  // Makes the next call look for a better server in that case. For connections that live long.
+  void LeaveStaleServer();
+  void AcceptStaleReads() { options_.warn_of_stale_reads = false; }
 
   // Opens a session, whose errors are for Failure.
   absl::StatusOr<std::unique_ptr<client::Session>> OpenSession(std::chrono::milliseconds timeout);
@@ -139,6 +150,7 @@ class Connection {
   absl::StatusOr<client::Options> ClientOptions();
   // Gives a call the credentials, the root and, unless it is a stream, its deadline.
   void PrepareCall(CallKind kind, grpc::ClientContext* context) const;
+  void WarnIfReadIsStale(CallKind kind);
   // Asks `server_` about the root, if there is one and it has not been asked.
   grpc::Status CheckRoot();
   // Sets `server_` to a connected server. UNAVAILABLE: none was found within the timeout.

@@ -59,10 +59,11 @@ absl::StatusOr<DevCommand> ParseDevCommand(std::string_view line, int servers) {
     if (words.size() == 1) return command;
     return absl::InvalidArgumentError(absl::StrCat(words[0], " takes no arguments"));
   }
+  if (words.size() == 2 && words[1] == "leader") return DevCommand{row->kind, DevCommand::kLeader};
   const bool is_number = words.size() == 2 && absl::SimpleAtoi(words[1], &command.server);
   if (is_number && command.server >= 1 && command.server <= servers) return command;
   return absl::InvalidArgumentError(
-      absl::StrCat(words[0], " takes the number of a server, 1 to ", servers));
+      absl::StrCat(words[0], " takes the number of a server, 1 to ", servers, ", or `leader`"));
 }
 
 std::string DevHelp() {
@@ -71,7 +72,7 @@ std::string DevHelp() {
     const std::string usage = absl::StrCat(base::View(row.name), row.names_server ? " N" : "");
     absl::StrAppendFormat(&text, "  %-12s  %s\n", usage, std::string(row.help));
   }
-  return text;
+  return text + "  N is the number of a server, or `leader`.\n";
 }
 
 }  // namespace pando::cli

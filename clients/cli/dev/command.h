@@ -12,7 +12,8 @@ namespace pando::cli {
 struct DevCommand {
   enum class Kind { kNothing, kKill, kStart, kWipe, kPartition, kHeal, kStatus, kHelp, kQuit };
   Kind kind = Kind::kNothing;
-  int server = 0;  // from kKill to kHeal
+  static constexpr int kLeader = -1;
+  int server = 0;  // from kKill to kHeal: its number, or kLeader
 };
 
 // INVALID_ARGUMENT: the command does not exist, or the server's number is above `servers`.

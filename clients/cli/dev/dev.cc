@@ -44,6 +44,7 @@ constexpr milliseconds kStartMax{5'000};
 // How long `wipe N` waits for the server's vote.
 constexpr milliseconds kRepairMax{30'000};
 constexpr milliseconds kPromoteMax{60'000};
+constexpr milliseconds kElectionMax{5'000};
 constexpr milliseconds kStatusMax{2'000};
 constexpr milliseconds kConsoleCallMax{5'000};
 constexpr milliseconds kForever{3'600'000};
@@ -243,7 +244,12 @@ class Dev {
     if (!done.ok()) Print(absl::StrCat(done.message(), "\n"));
   }
 
-  absl::Status Do(const DevCommand& command) {
+  absl::Status Do(DevCommand command) {
+    if (command.server == DevCommand::kLeader) {
+      const absl::StatusOr<int> leader = WaitForLeader();
+      if (!leader.ok()) return leader.status();
+      command.server = *leader;
+    }
     switch (command.kind) {
       case DevCommand::Kind::kNothing:
         return absl::OkStatus();
@@ -368,11 +374,27 @@ class Dev {
     return absl::OkStatus();
   }
 
-  absl::Status ShowStatus() {
+  absl::StatusOr<EnsembleStatus> FetchStatus() const {
     Connection connection({.endpoints = DevEndpoints(options_),
                            .timeout = kStatusMax,
                            .tls = DevClientTls(options_)});
-    const absl::StatusOr<EnsembleStatus> status = FetchEnsembleStatus(&connection);
+    return FetchEnsembleStatus(&connection);
+  }
+
+  // Right after a kill or a partition, the servers may still name the former leader.
+  absl::StatusOr<int> WaitForLeader() {
+    const Clock::time_point deadline = Clock::now() + kElectionMax;
+    while (!signals_.Stopped() && Clock::now() < deadline) {
+      const absl::StatusOr<EnsembleStatus> status = FetchStatus();
+      const int id = status.ok() ? static_cast<int>(status->view.leader_id()) : 0;
+      if (id >= 1 && id <= options_.servers && servers_.Runs(id) && !cut_.contains(id)) return id;
+      signals_.Wait(kAskEvery);
+    }
+    return absl::FailedPreconditionError("none of these servers leads; see `status`");
+  }
+
+  absl::Status ShowStatus() {
+    const absl::StatusOr<EnsembleStatus> status = FetchStatus();
     if (!status.ok()) return status.status();
     Print(EnsembleStatusText(*status, Format::kTable));
     for (int id = 1; id <= options_.servers; ++id) {

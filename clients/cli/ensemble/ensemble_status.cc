@@ -24,6 +24,26 @@ std::string RoleName(v1::ServerRole role) {
   return name.empty() ? absl::StrCat(static_cast<int>(role)) : name.substr(kRolePrefix.size());
 }
 
+// The servers call a voter that they do not hear a follower. A learner is one by the membership.
+std::string ShownRole(const EnsembleStatus& status, const v1::MemberStatus& member) {
+  const bool is_known = member.reachable() || status.answered.contains(member.id()) ||
+                        member.role() == v1::SERVER_ROLE_LEARNER;
+  return is_known ? RoleName(member.role()) : "UNKNOWN";
+}
+
+// A server that is cut off or slow does not know what the others have committed. A healthy one
+// keeps its own figure, because the servers were not asked at the same instant.
+void CorrectLags(v1::StatusResponse* view) {
+  int64_t committed = 0;
+  for (const v1::MemberStatus& member : view->members()) {
+    committed = std::max(committed, member.applied_revision() + member.lag());
+  }
+  for (v1::MemberStatus& member : *view->mutable_members()) {
+    if (member.reachable() && member.health() == v1::MEMBER_HEALTH_HEALTHY) continue;
+    member.set_lag(committed - member.applied_revision());
+  }
+}
+
 const char* YesOrNo(bool yes) { return yes ? "yes" : "no"; }
 
 std::string StatusJson(const EnsembleStatus& status) {
@@ -31,7 +51,7 @@ std::string StatusJson(const EnsembleStatus& status) {
   Json members = Json::array();
   for (const v1::MemberStatus& member : view.members()) {
     members.push_back({{"id", member.id()},
-                       {"role", RoleName(member.role())},
+                       {"role", ShownRole(status, member)},
                        {"term", member.term()},
                        {"applied", member.applied_revision()},
                        {"lag", member.lag()},
@@ -51,6 +71,7 @@ std::string StatusJson(const EnsembleStatus& status) {
 }  // namespace
 
 absl::Status AskStatus(Connection* connection, v1::StatusResponse* response) {
+  connection->AcceptStaleReads();  // the response itself says how the server is
   return connection->Call(CallKind::kRead, &v1::ClusterService::Stub::Status, v1::StatusRequest(),
                           response);
 }
@@ -118,6 +139,7 @@ EnsembleStatus CombineStatus(const v1::StatusResponse& first,
     const bool lost_vote = status.view.leader_id() != 0 && seen.role() == v1::SERVER_ROLE_LEARNER;
     if (lost_vote) row->set_role(seen.role());
   }
+  CorrectLags(&status.view);
   return status;
 }
 
@@ -142,7 +164,7 @@ std::string EnsembleStatusText(const EnsembleStatus& status, Format format) {
                {"HEALTH"}});
   for (const v1::MemberStatus& member : view.members()) {
     const auto disk_bytes = static_cast<uint64_t>(member.disk_bytes());
-    table.Add({absl::StrCat(member.id()), RoleName(member.role()), absl::StrCat(member.term()),
+    table.Add({absl::StrCat(member.id()), ShownRole(status, member), absl::StrCat(member.term()),
                absl::StrCat(member.applied_revision()), absl::StrCat(member.lag()),
                format == Format::kRaw ? absl::StrCat(disk_bytes) : BytesText(disk_bytes),
                member.version(), YesOrNo(member.reachable()),

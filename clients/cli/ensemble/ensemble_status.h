@@ -15,7 +15,7 @@ namespace pando::cli {
 
 struct EnsembleStatus {
   // The ensemble as seen by one server, preferably one that knows a leader. The entry of each
-  // server that answered is its own, except for `reachable`, `health` and the role LEARNER.
+  // server that answered is its own, except for `reachable`, `health`, `lag` and the role LEARNER.
   v1::StatusResponse view;
   std::set<int64_t> answered;  // ids of the servers that answered
 };

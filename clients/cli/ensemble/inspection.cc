@@ -44,6 +44,7 @@ absl::StatusOr<std::map<int64_t, Response>> AskEveryMember(
     options.endpoints = {member.addresses().client()};
     options.timeout = std::min(options.timeout, kOtherMemberTimeout);
     options.announce_wait = false;
+    options.warn_of_stale_reads = false;
     Response response;
     const absl::Status asked =
         Connection(std::move(options)).Call(CallKind::kRead, method, request, &response);
