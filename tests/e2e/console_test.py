@@ -54,11 +54,46 @@ class Api(harness.TestCase):
             stale = self.call(method, node, headers={"If-Match": '"0"'})
             self.assertEqual(stale.refusal, (412, "BAD_VERSION"))
             self.assertEqual(stale.json["metadata"]["actual_version"], "1")
-            for tag in ('W/"1"', '"1", "2"', "-1", '""'):
+            for tag in ('"1', '"1" "2"', "-1", '*, "1"'):
                 self.assertEqual(self.call(method, node, headers={"If-Match": tag}).status, 400)
         read = self.ok("GET", node)
         self.assertEqual((read.body, read.headers["ETag"]), (b"b", '"1"'))
         self.ok("DELETE", node, headers={"If-Match": "1"})
+
+    def test_conditions_follow_rfc_9110(self):
+        node = NODES + "/conditional"
+        for match, none, read, written in [
+                ('"7", "a,b" ,,"0"', None, 200, 200), ('W/"0"', None, 412, 412),
+                ('"00"', None, 412, 412), ('""', None, 412, 412), ("", None, 412, 412),
+                (None, '"7", W/"0"', 304, 412), (None, "*", 304, 412), (None, '"7"', 200, 200),
+                ("*", '"7"', 200, 200), ('"0"', '"0"', 304, 412), ('"7"', '"0"', 412, 412)]:
+            given = {"If-Match": match, "If-None-Match": none}
+            headers = {name: tags for name, tags in given.items() if tags is not None}
+            self.call("DELETE", node)
+            self.ok("PUT", node, "a")
+            statuses = [self.call(*request, headers=headers).status for request in [
+                ("GET", node), ("HEAD", node),
+                ("PUT", node + "?acl", {"acl": ["world:anyone:cdrwa"]}), ("DELETE", node)]]
+            self.call("POST", node)
+            statuses.append(self.call("PUT", node, "b", headers).status)
+            self.assertEqual(statuses, [read] * 2 + [written] * 3, headers)
+        same = {"If-None-Match": '"0"'}
+        self.assertEqual(self.call("GET", node, headers=same).headers["ETag"], '"0"')
+        self.assertEqual(self.call("PUT", node + "/child", headers=same).status, 201)
+        self.assertEqual(self.get(node + "?stat", same)["stat"]["children_count"], 1)
+        for target in ("/v1/transactions", node + "/new"):
+            self.assertEqual(self.call("POST", target, "create /x", {"If-Match": "*"}).status, 412)
+
+    def test_a_unique_etag_does_not_match_a_node_that_was_created_again(self):
+        node = NODES + "/reborn"
+        old = self.ok("PUT", node + "?unique_etag", "old").headers["ETag"]
+        self.assertEqual(self.call("GET", node, headers={"If-None-Match": old}).status, 304)
+        self.ok("POST", "/v1/transactions", "rm /reborn\ncreate /reborn new")
+        for method in ("PUT", "DELETE"):
+            self.assertEqual(self.call(method, node, headers={"If-Match": old}).status, 412)
+        read = self.ok("GET", node + "?unique_etag", headers={"If-None-Match": old})
+        self.assertEqual(read.body, b"new")
+        self.assertIn("revision", self.ok("PUT", node, "", {"If-Match": read.headers["ETag"]}).json)
 
     def test_a_name_may_have_any_characters(self):
         name = "a b+c%d?e#f&<é>\"'"
@@ -265,7 +300,7 @@ class Api(harness.TestCase):
                 ("GET", NODES + "/a?stat&stat", "stat is given twice"),
                 ("POST", NODES + "/a?container&ttl_ms=5", "exclude each other"),
                 ("GET", "/v1/sessions/0x1", "not the decimal id"),
-                ("PATCH", NODES + "/a", "takes DELETE, GET, POST, PUT"),
+                ("PATCH", NODES + "/a", "takes DELETE, GET, HEAD, OPTIONS, POST, PUT"),
                 ("GET", "/v1/nodesx", "there is nothing at")]:
             self.assertIn(fault, self.call(method, target).json["message"])
 
@@ -274,7 +309,9 @@ class Api(harness.TestCase):
         for template, item in OPENAPI["paths"].items():
             path = re.sub("{.*}", "1", template)
             methods = sorted(method.upper() for method in item if method != "parameters")
-            self.assertEqual(self.call("PATCH", path).headers["Allow"], ", ".join(methods))
+            allowed = ", ".join(sorted([*methods, "OPTIONS", *["HEAD"] * ("GET" in methods)]))
+            self.assertEqual(self.call("PATCH", path).headers["Allow"], allowed)
+            self.assertEqual(self.ok("OPTIONS", path).headers["Allow"], allowed)
             for method in methods:
                 described, taken = query_names(item[method.lower()]), set()
                 for view in ("", *described):  # a flag may select other parameters
@@ -313,8 +350,14 @@ class Failover(harness.TestCase):
         server.kill()
         refused = console.call("PUT", NODES + "/n")
         self.assertEqual((refused.refusal, refused.json["metadata"]), ((503, "NO_SERVER"), {}))
-        name, _, error = events.next()
+        name, last, error = events.next()
         self.assertEqual((name, error["reason"], events.next()), ("end", "NO_SERVER", None))
+        self.assertEqual(console.call("GET", NODES + "?watch").status, 503)
+        # An EventSource would not try again after that status.
+        again = console.events(NODES + "?watch",
+                               {"Accept": "text/event-stream", "Last-Event-ID": last})
+        self.addCleanup(again.close)
+        self.assertEqual(again.next()[:2], ("end", last))
         server.start()
         harness.wait_until(lambda: console.call("PUT", NODES + "/n").status < 300, 30, "a write")
 

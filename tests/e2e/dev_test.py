@@ -16,6 +16,7 @@ import unittest
 import urllib.request
 
 import harness
+from harness.console import Console
 
 OK, REFUSED, USAGE, UNREACHABLE = 0, 1, 2, 69
 
@@ -178,12 +179,12 @@ class Ensemble(harness.TestCase):
         dev.pando("create", "/before", "x")
         for _ in range(2):
             leader = dev.leader()
-            dev.say(f"kill {leader}", f"server {leader} is killed")
+            dev.say("kill leader", f"server {leader} is killed")
             dev.say(f"kill {leader}", f"server {leader} does not run")
             self.assertEqual(dev.servers[leader].http("/healthz")[0], 0)
             dev.pando("create", "-s", "/n-")
             shown = dev.say("status", f"server {leader} does not run")
-            self.assertRegex(shown, rf"\n +{leader} .* no +no ")
+            self.assertRegex(shown, rf"\n +{leader} +UNKNOWN .* no +no ")
             dev.say(f"start {leader}", f"server {leader} serves")
             dev.say(f"start {leader}", f"server {leader} runs already")
         names = dev.pando("ls", "--linearizable", "/").stdout.split()
@@ -195,6 +196,31 @@ class Ensemble(harness.TestCase):
         dev.process.stdin.flush()
         self.assertEqual(dev.process.wait(harness.STOP_S), OK)
         self.assertTrue(dev.all_stopped())
+
+    def test_a_server_that_is_cut_off_does_not_pass_for_up_to_date(self):
+        dev = self.dev()
+        dev.started()
+        cut = dev.servers[1]
+        cut.pando("create", "/n", "old")
+        endpoints = ",".join(server.endpoint for server in dev.servers.values())
+        roaming, bound = (self.enterContext(contextlib.closing(Console(cut.environment(), *flags)))
+                          for flags in (["--endpoints", endpoints], []))
+        self.assertIsNone(roaming.ok("GET", "/v1/nodes/n").headers["Pando-Stale"])
+        self.assertEqual(cut.pando("get", "/n").stderr, "")
+        dev.say("partition 1", "is cut off")
+        harness.wait_until(lambda: cut.http("/readyz")[0] == 503, 30, "not serving")
+        for _ in range(5):
+            dev.pando("set", "/n", "new", to=[2, 3])
+
+        def lag():
+            shown = dev.pando("status", "-o", "json", check=False).stdout
+            return json.loads(shown)["members"][0]["lag"]
+
+        harness.wait_until(lambda: lag() >= 5, 10, "the lag")
+        for words in (["get", "/n"], ["get", "/none"], ["lock", "/l", "--show"], ["session", "ls"]):
+            self.assertEqual(cut.pando(*words, check=False).stderr.count("out of date"), 1, words)
+        self.assertEqual(bound.ok("GET", "/v1/nodes/n").headers["Pando-Stale"], "true")
+        harness.wait_until(lambda: roaming.get("/v1/nodes/n") == b"new", 30, "another server")
 
     def wipe(self, dev, server_id):
         def storage():

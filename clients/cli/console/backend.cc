@@ -2,11 +2,12 @@
 
 #include <algorithm>
 #include <chrono>
-#include <string_view>
 
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "pando/client/internal/channel.h"
 #include "pando/client/internal/root.h"
+#include "pando/v1/namespace.grpc.pb.h"
 
 namespace pando::cli::console {
 namespace {
@@ -15,20 +16,32 @@ constexpr size_t kIdleConnectionsMax = 16;
 constexpr std::chrono::milliseconds kMemberAnswerMax{1'000};
 // As a credential, it gives up the identities of the connection (docs/acls.md).
 constexpr char kProxyMark[] = "proxy";
-// What version 0.1.0 says to it. Callers cannot cause this: their credentials have a colon.
-constexpr std::string_view kProxyMarkRefused = "a credential (pando-auth) must have the form";
+
+// Returns true for version 0.1.0, which knows neither roots nor kProxyMark.
+bool IsFirstRelease(const Server& server) {
+  grpc::ClientContext context;
+  context.set_deadline(std::chrono::system_clock::now() + kMemberAnswerMax);
+  v1::GetRootResponse response;
+  const grpc::Status status =
+      v1::NamespaceService::Stub(server.channel).GetRoot(&context, {}, &response);
+  return status.error_code() == grpc::StatusCode::UNIMPLEMENTED;
+}
+
+// `refusal`: of the last call, which need not be what has made the work fail.
+ServerError FailureOfWork(const absl::Status& outcome, ServerError refusal) {
+  const std::string message(outcome.message());
+  if (absl::IsInvalidArgument(outcome)) return {.reason = "INVALID_ARGUMENT", .message = message};
+  if (absl::IsUnavailable(outcome) || absl::IsAborted(outcome)) {
+    return {.reason = "NO_SERVER", .message = message, .metadata = {{"maybe_applied", "true"}}};
+  }
+  if (refusal.reason.empty()) refusal.reason = "CONFLICT";
+  refusal.message = message;
+  return refusal;
+}
 
 // `last`: the status of the last attempt; OK if there was none.
 ServerError FailureOf(const absl::Status& outcome, const grpc::Status& last) {
   ServerError error = last.ok() ? ServerError() : ErrorOf(last);
-  if (error.reason == "UNAUTHENTICATED" &&
-      error.message.find(kProxyMarkRefused) != std::string::npos) {
-    return {.reason = "UNIMPLEMENTED",
-            .message =
-                "this version of the server would give every caller the console's address and "
-                "certificate as identities; upgrade it, or start the console with "
-                "--share-identity"};
-  }
   if (!error.reason.empty()) return error;
   if (error.code == grpc::StatusCode::UNIMPLEMENTED) {
     return {.reason = "UNIMPLEMENTED",
@@ -56,6 +69,7 @@ Backend::Backend(ConnectionOptions options, bool share_identity)
   root_ = std::exchange(options_.root, "");
   options_.credentials.clear();
   options_.announce_wait = false;
+  options_.warn_of_stale_reads = false;
 }
 
 void Backend::Identify(const Caller& caller, grpc::ClientContext* context) const {
@@ -82,6 +96,7 @@ void Backend::OnResponseHeader(const v1::ResponseHeader& header) {
 
 Failure Backend::Call(CallKind kind, const Caller& caller, const Connection::Body& body) {
   std::unique_ptr<Connection> connection = Borrow();
+  connection->LeaveStaleServer();
   Failure failure;
   if (kind == CallKind::kWrite) {
     // The server may have gone while the connection was idle. A read finds that out and moves on,
@@ -93,19 +108,57 @@ Failure Backend::Call(CallKind kind, const Caller& caller, const Connection::Bod
                      });
   }
   if (!failure) failure = CallOn(connection.get(), kind, caller, body);
+  if (kind != CallKind::kWrite && connection->IsServerStale()) caller.has_stale_read = true;
   GiveBack(std::move(connection));
+  if (failure) FollowRestore(*failure);
   return failure;
+}
+
+void Backend::FollowRestore(const ServerError& error) {
+  uint64_t restored = 0;
+  if (options_.cluster == 0 && absl::SimpleAtoi(error.Metadata("restored_cluster_id"), &restored)) {
+    revision_ = 0;
+    cluster_ = restored;
+  }
+}
+
+Failure Backend::Run(const Caller& caller, const std::function<absl::Status(Connection*)>& work) {
+  // This finds wrong credentials and an outage while it is certain that nothing has been written.
+  v1::SyncResponse synced;
+  if (Failure failure = Read(caller, &v1::TreeService::Stub::Sync, {}, &synced)) return failure;
+  ConnectionOptions options = options_;
+  options.cluster = cluster_;
+  options.min_revision = revision_;
+  options.root = root_;
+  options.credentials = caller.credentials;
+  if (!share_identity_) options.credentials.insert(options.credentials.begin(), kProxyMark);
+  Connection connection(std::move(options));
+  const absl::Status outcome = work(&connection);
+  // Later reads through this console must see what the work has written.
+  if (!absl::IsUnavailable(outcome)) Read(caller, &v1::TreeService::Stub::Sync, {}, &synced);
+  return outcome.ok() ? Failure() : FailureOfWork(outcome, connection.refusal());
 }
 
 Failure Backend::CallOn(Connection* connection, CallKind kind, const Caller& caller,
                         const Connection::Body& body) const {
   grpc::Status last;
+  bool refuses_mark = false;
   const absl::Status outcome =
       connection->Call(kind, [&](const Server& server, grpc::ClientContext* context) {
         Identify(caller, context);
         last = body(server, context);
+        refuses_mark = !share_identity_ && last.error_code() == grpc::StatusCode::UNAUTHENTICATED &&
+                       IsFirstRelease(server);
         return last;
       });
+  if (refuses_mark) {
+    return ServerError{
+        .reason = "UNIMPLEMENTED",
+        .message =
+            "this version of the server would give every caller the console's address and "
+            "certificate as identities; upgrade it, or start the console with "
+            "--share-identity"};
+  }
   return outcome.ok() ? Failure() : FailureOf(outcome, last);
 }
 

@@ -26,6 +26,8 @@ struct Caller {
   std::vector<std::string> credentials;  // SCHEME:CREDENTIAL each
   int64_t min_revision = 0;
   bool linearizable = false;
+  // Backend sets this when a server that does not serve has answered a read.
+  mutable bool has_stale_read = false;
 };
 
 // nullopt: success. An error always has a reason.
@@ -58,6 +60,12 @@ class Backend {
   // succeeds.
   bool CallMember(const std::string& endpoint, const Caller& caller, const Connection::Body& body);
 
+  // Runs a function of the command line on a new connection with the caller's identities.
+  Failure Run(const Caller& caller, const std::function<absl::Status(Connection*)>& work);
+
+  // Returns "" if the console serves the whole tree.
+  const std::string& root() const { return root_; }
+
   // For bodies.
   void PrepareRead(const Caller& caller, v1::RequestHeader* header) const;
   void OnResponseHeader(const v1::ResponseHeader& header);
@@ -77,6 +85,7 @@ class Backend {
 
   Failure CallOn(Connection* connection, CallKind kind, const Caller& caller,
                  const Connection::Body& body) const;
+  void FollowRestore(const ServerError& error);
   std::unique_ptr<Connection> Borrow();
   void GiveBack(std::unique_ptr<Connection> connection);
 

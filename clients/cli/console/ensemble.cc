@@ -79,6 +79,7 @@ Response GetWhoAmI(const Exchange& exchange) {
       exchange.caller, &v1::TreeService::Stub::WhoAmI, v1::WhoAmIRequest(), &caller);
   if (failure) return ErrorResponse(*failure);
   Json json = ToJson(caller);
+  json["root"] = exchange.shared.backend.root();
   json["read_only"] = exchange.shared.read_only;
   return JsonResponse(json);
 }

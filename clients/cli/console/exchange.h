@@ -12,6 +12,7 @@
 #include "absl/strings/numbers.h"
 #include "cli/console/backend.h"
 #include "cli/console/http.h"
+#include "cli/console/preconditions.h"
 #include "cli/console/proto_json.h"
 #include "cli/console/responses.h"
 
@@ -30,6 +31,7 @@ struct Exchange {
   std::string path;  // the part after the route's prefix; "/" if there is none
   Fields query;
   Caller caller;
+  Preconditions preconditions = {};
 
   bool Has(std::string_view name) const { return ValueOf(query, name).has_value(); }
   bool Flag(std::string_view name) const {
@@ -68,6 +70,9 @@ Response PutAcl(const Exchange& exchange);
 Response PostNode(const Exchange& exchange);
 Response DeleteNode(const Exchange& exchange);
 Response PostTransaction(const Exchange& exchange);
+
+// access.cc
+Response GetAccess(const Exchange& exchange);
 
 // watch.cc
 Response GetWatch(const Exchange& exchange);

@@ -2,6 +2,7 @@
 #ifndef PANDO_CLIENTS_CLI_CONSOLE_HTTP_H_
 #define PANDO_CLIENTS_CLI_CONSOLE_HTTP_H_
 
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
@@ -50,11 +51,18 @@ class Stream {
   virtual void Cancel() = 0;
 };
 
+// Identifies a state of a node's data or ACL (preconditions.h).
+struct EntityTag {
+  int64_t version = 0;
+  int64_t create_revision = 0;
+};
+
 struct Response {
   int status = 200;
   Fields headers = {};
   std::string body = {};
   std::shared_ptr<Stream> stream = {};  // if set, instead of `body`
+  std::optional<EntityTag> tag = {};    // Route makes the header ETag of it
 };
 
 }  // namespace pando::cli::console

@@ -5,12 +5,13 @@
 #include <vector>
 
 #include "absl/strings/escaping.h"
-#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "base/text.h"
 #include "cli/console/exchange.h"
 #include "cli/console/target.h"
+#include "cli/console/write_condition.h"
 #include "cli/output/acl_text.h"
+#include "cli/subtree/batches.h"
 #include "cli/txn/txn.h"
 #include "cli/txn/txn_parser.h"
 #include "model/limits.h"
@@ -29,50 +30,19 @@ Response Invalid(const absl::Status& status) {
   return ErrorResponse("INVALID_ARGUMENT", absl::StrCat(status.message()));
 }
 
-Response WithETag(int64_t version, Response response) {
-  response.headers.emplace_back("ETag", absl::StrCat("\"", version, "\""));
+Response WithETag(const v1::Stat& stat, Response response) {
+  response.tag = {stat.version(), stat.create_revision()};
   return response;
 }
 
-// The headers If-Match and If-None-Match of a write.
-struct Condition {
-  bool exists = false;
-  bool absent = false;
-  std::optional<int64_t> version;
-};
-
-absl::StatusOr<Condition> ConditionOf(const Request& request, bool may_create) {
-  const std::vector<std::string> match = ValuesOf(request.headers, "if-match");
-  const std::vector<std::string> none = ValuesOf(request.headers, "if-none-match");
-  if (match.size() + none.size() > 1) {
-    return absl::InvalidArgumentError("send at most one If-Match or If-None-Match");
-  }
-  if (!none.empty() && (!may_create || base::TrimBlanks(none.front()) != "*")) {
-    return absl::InvalidArgumentError("If-None-Match can only be *, in a PUT of a node's data");
-  }
-  Condition condition{.exists = !match.empty(), .absent = !none.empty(), .version = {}};
-  std::string_view tag = match.empty() ? "*" : base::TrimBlanks(match.front());
-  if (tag == "*") return condition;
-  // The quotes are optional, because a shell removes them unless they are quoted again.
-  if (tag.size() > 2 && tag.starts_with('"') && tag.ends_with('"')) {
-    tag = tag.substr(1, tag.size() - 2);
-  }
-  int64_t version = 0;
-  if (!absl::SimpleAtoi(std::string(tag), &version) || version < 0) {
-    return absl::InvalidArgumentError(absl::StrCat(
-        "If-Match must be * or one version such as \"3\", not ", base::Quoted(match.front())));
-  }
-  condition.version = version;
-  return condition;
+Response WithAclETag(const v1::Stat& stat, Response response) {
+  response.tag = {stat.acl_version(), stat.create_revision()};
+  return response;
 }
 
-Response Refused(const ServerError& error, const Condition& condition) {
-  Response response = ErrorResponse(error);
-  if ((condition.exists && (error.reason == "BAD_VERSION" || error.reason == "NO_NODE")) ||
-      (condition.absent && error.reason == "NODE_EXISTS")) {
-    response.status = 412;
-  }
-  return response;
+bool NeedsBatches(const Exchange& exchange, const Failure& failure) {
+  return failure && failure->reason == "TOO_LARGE" && exchange.Flag("recursive") &&
+         exchange.Flag("batches");
 }
 
 Failure ReadNode(const Exchange& exchange, bool with_data, v1::GetResponse* node) {
@@ -131,7 +101,7 @@ absl::StatusOr<v1::CreateRequest> CreateRequestOf(const Exchange& exchange) {
 }
 
 Response Created(const v1::CreateResponse& created) {
-  Response response = WithETag(created.stat().version(), JsonResponse(ToJson(created), 201));
+  Response response = WithETag(created.stat(), JsonResponse(ToJson(created), 201));
   response.headers.emplace_back("Location", absl::StrCat("/v1/nodes", EncodePath(created.path())));
   return response;
 }
@@ -142,22 +112,22 @@ Response GetData(const Exchange& exchange) {
   v1::GetResponse node;
   if (const Failure failure = ReadNode(exchange, true, &node)) return ErrorResponse(*failure);
   // A browser saves it instead of showing it, whatever it looks like.
-  return WithETag(node.stat().version(), {node.has_data() ? 200 : 204,
-                                          {{"Content-Type", "application/octet-stream"},
-                                           {"Content-Disposition", "attachment"}},
-                                          node.data()});
+  return WithETag(node.stat(), {node.has_data() ? 200 : 204,
+                                {{"Content-Type", "application/octet-stream"},
+                                 {"Content-Disposition", "attachment"}},
+                                node.data()});
 }
 
 Response GetStat(const Exchange& exchange) {
   v1::GetResponse node;
   if (const Failure failure = ReadNode(exchange, false, &node)) return ErrorResponse(*failure);
-  return WithETag(node.stat().version(), JsonResponse(ToJson(node)));
+  return WithETag(node.stat(), JsonResponse(ToJson(node)));
 }
 
 Response GetJson(const Exchange& exchange) {
   v1::GetResponse node;
   if (const Failure failure = ReadNode(exchange, true, &node)) return ErrorResponse(*failure);
-  return WithETag(node.stat().version(), JsonResponse(ToJson(node)));
+  return WithETag(node.stat(), JsonResponse(ToJson(node)));
 }
 
 Response GetChildren(const Exchange& exchange) {
@@ -181,7 +151,7 @@ Response GetAcl(const Exchange& exchange) {
   const Failure failure =
       exchange.shared.backend.Read(exchange.caller, &Tree::GetAcl, request, &acl);
   if (failure) return ErrorResponse(*failure);
-  return WithETag(acl.stat().acl_version(), JsonResponse(ToJson(acl)));
+  return WithAclETag(acl.stat(), JsonResponse(ToJson(acl)));
 }
 
 Response GetHistory(const Exchange& exchange) {
@@ -199,71 +169,92 @@ Response GetHistory(const Exchange& exchange) {
 
 // Not a transaction with a compare, which would need the permission to read the node.
 Response PutNode(const Exchange& exchange) {
-  const absl::StatusOr<Condition> condition = ConditionOf(exchange.request, /*may_create=*/true);
-  if (!condition.ok()) return Invalid(condition.status());
   const absl::StatusOr<v1::CreateRequest> create = CreateRequestOf(exchange);
   if (!create.ok()) return Invalid(create.status());
-  v1::SetRequest set;
+  WriteCondition condition;
+  Failure failure = ResolveCondition(exchange, &condition);
+  if (failure) return RefusedWrite(exchange, *failure);
+  v1::TransactOperation operation;
+  v1::SetRequest& set = *operation.mutable_set();
   set.set_path(exchange.path);
   if (create->has_data()) set.set_data(create->data());
-  if (condition->version) set.set_expected_version(*condition->version);
+  if (condition.version) set.set_expected_version(*condition.version);
 
-  Backend& backend = exchange.shared.backend;
-  Failure failure;
   for (int tries = 0; tries < kPutTriesMax; ++tries) {
-    if (!condition->absent) {
-      v1::SetResponse changed;
-      failure = backend.Write(exchange.caller, &Tree::Set, set, &changed);
-      if (!failure) return WithETag(changed.stat().version(), JsonResponse(ToJson(changed)));
-      if (condition->exists || failure->reason != "NO_NODE") break;
+    if (!condition.absent) {
+      v1::TransactResult result;
+      failure = WriteIf(exchange, condition, operation, &result);
+      if (!failure) return WithETag(result.set().stat(), JsonResponse(ToJson(result.set())));
+      if (condition.exists || failure->reason != "NO_NODE") break;
     }
     v1::CreateResponse created;
-    failure = backend.Write(exchange.caller, &Tree::Create, *create, &created);
+    failure = exchange.shared.backend.Write(exchange.caller, &Tree::Create, *create, &created);
     if (!failure) return Created(created);
-    if (condition->absent || failure->reason != "NODE_EXISTS") break;
+    if (condition.absent || failure->reason != "NODE_EXISTS") break;
   }
-  return Refused(*failure, *condition);
+  return RefusedWrite(exchange, *failure);
 }
 
 Response PutAcl(const Exchange& exchange) {
-  const absl::StatusOr<Condition> condition = ConditionOf(exchange.request, /*may_create=*/false);
-  if (!condition.ok()) return Invalid(condition.status());
   const absl::StatusOr<std::string> text = base::DecodeText(exchange.request.body);
   if (!text.ok()) return Invalid(text.status());
   v1::GetAclResponse given;  // for its field "acl"
   if (const absl::Status read = FromJson(*text, &given); !read.ok()) return Invalid(read);
-  v1::SetAclRequest request;
+  WriteCondition condition;
+  Failure failure = ResolveCondition(exchange, &condition);
+  if (failure) return RefusedWrite(exchange, *failure);
+  v1::TransactOperation operation;
+  v1::SetAclRequest& request = *operation.mutable_set_acl();
   request.set_path(exchange.path);
   *request.mutable_acl() = given.acl();
   request.set_recursive(exchange.Flag("recursive"));
-  if (condition->version) request.set_expected_acl_version(*condition->version);
-  v1::SetAclResponse changed;
-  const Failure failure =
-      exchange.shared.backend.Write(exchange.caller, &Tree::SetAcl, request, &changed);
-  if (failure) return Refused(*failure, *condition);
-  return WithETag(changed.stat().acl_version(), JsonResponse(ToJson(changed)));
+  if (condition.version) request.set_expected_acl_version(*condition.version);
+  v1::TransactResult result;
+  failure = WriteIf(exchange, condition, operation, &result);
+  const bool in_batches = NeedsBatches(exchange, failure);
+  if (in_batches) {
+    failure = exchange.shared.backend.Run(exchange.caller, [&](Connection* connection) {
+      const absl::StatusOr<v1::SetAclResponse> top = SetAclInBatches(connection, request);
+      if (top.ok()) *result.mutable_set_acl() = *top;
+      return top.status();
+    });
+  }
+  if (failure) return RefusedWrite(exchange, *failure);
+  Json json = ToJson(result.set_acl());
+  if (in_batches) json.erase("changed_count");  // it counts only the last batch
+  return WithAclETag(result.set_acl().stat(), JsonResponse(json));
 }
 
 Response PostNode(const Exchange& exchange) {
   const absl::StatusOr<v1::CreateRequest> request = CreateRequestOf(exchange);
   if (!request.ok()) return Invalid(request.status());
+  WriteCondition condition;
+  Failure failure = ResolveCondition(exchange, &condition);
+  if (failure) return RefusedWrite(exchange, *failure);
   v1::CreateResponse created;
-  const Failure failure =
-      exchange.shared.backend.Write(exchange.caller, &Tree::Create, *request, &created);
-  return failure ? ErrorResponse(*failure) : Created(created);
+  failure = exchange.shared.backend.Write(exchange.caller, &Tree::Create, *request, &created);
+  return failure ? RefusedWrite(exchange, *failure) : Created(created);
 }
 
 Response DeleteNode(const Exchange& exchange) {
-  const absl::StatusOr<Condition> condition = ConditionOf(exchange.request, /*may_create=*/false);
-  if (!condition.ok()) return Invalid(condition.status());
-  v1::DeleteRequest request;
+  WriteCondition condition;
+  Failure failure = ResolveCondition(exchange, &condition);
+  if (failure) return RefusedWrite(exchange, *failure);
+  v1::TransactOperation operation;
+  v1::DeleteRequest& request = *operation.mutable_delete_();
   request.set_path(exchange.path);
   request.set_recursive(exchange.Flag("recursive"));
-  if (condition->version) request.set_expected_version(*condition->version);
-  v1::DeleteResponse deleted;
-  const Failure failure =
-      exchange.shared.backend.Write(exchange.caller, &Tree::Delete, request, &deleted);
-  return failure ? Refused(*failure, *condition) : JsonResponse(ToJson(deleted));
+  if (condition.version) request.set_expected_version(*condition.version);
+  v1::TransactResult result;
+  failure = WriteIf(exchange, condition, operation, &result);
+  if (NeedsBatches(exchange, failure)) {
+    failure = exchange.shared.backend.Run(exchange.caller, [&](Connection* connection) {
+      const absl::StatusOr<int64_t> removed = DeleteInBatches(connection, request);
+      result.mutable_delete_()->set_removed_count(removed.value_or(0));
+      return removed.status();
+    });
+  }
+  return failure ? RefusedWrite(exchange, *failure) : JsonResponse(ToJson(result.delete_()));
 }
 
 // The body tells its format. Its Content-Type does not: curl calls everything a form.

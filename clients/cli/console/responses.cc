@@ -13,6 +13,7 @@ constexpr std::pair<std::string_view, int> kStatusOfReason[] = {
     {"READ_ONLY", 403},
     {"NO_ROUTE", 404},
     {"WRONG_METHOD", 405},
+    {"CONFLICT", 409},
     {"UNIMPLEMENTED", 501},
     {"NO_SERVER", 503},
     // The API's, where gRPC's code says too little or the console uses them, too.

@@ -36,19 +36,21 @@ struct Entry {
 // The first entry that fits is used. A parameter is a flag, a number (#), a text ($), or a text
 // that can be repeated (*).
 constexpr Entry kEntries[] = {
-    {"GET", "/v1/nodes/", "stat", "revision#", GetStat},
-    {"GET", "/v1/nodes/", "json", "revision#", GetJson},
+    {"GET", "/v1/nodes/", "stat", "revision# unique_etag", GetStat},
+    {"GET", "/v1/nodes/", "json", "revision# unique_etag", GetJson},
     {"GET", "/v1/nodes/", "children", "prefix$ page_size# page_token$ with_stat with_data",
      GetChildren},
-    {"GET", "/v1/nodes/", "acl", "", GetAcl},
+    {"GET", "/v1/nodes/", "acl", "unique_etag", GetAcl},
+    {"GET", "/v1/nodes/", "access", "", GetAccess},
     {"GET", "/v1/nodes/", "history", "recursive start_revision# since_ms# without_data page_token$",
      GetHistory},
     {"GET", "/v1/nodes/", "watch", "recursive start_revision# without_data", GetWatch},
-    {"GET", "/v1/nodes/", "", "revision#", GetData},
-    {"PUT", "/v1/nodes/", "acl", "recursive", PutAcl},
-    {"PUT", "/v1/nodes/", "", "parents null grant*", PutNode},
-    {"POST", "/v1/nodes/", "", "parents null grant* sequential container ttl_ms#", PostNode},
-    {"DELETE", "/v1/nodes/", "", "recursive", DeleteNode},
+    {"GET", "/v1/nodes/", "", "revision# unique_etag", GetData},
+    {"PUT", "/v1/nodes/", "acl", "recursive batches unique_etag", PutAcl},
+    {"PUT", "/v1/nodes/", "", "parents null grant* unique_etag", PutNode},
+    {"POST", "/v1/nodes/", "", "parents null grant* sequential container ttl_ms# unique_etag",
+     PostNode},
+    {"DELETE", "/v1/nodes/", "", "recursive batches", DeleteNode},
     {"POST", "/v1/transactions", "", "", PostTransaction},
     {"GET", "/v1/watch", "", "node* children* subtree* start_revision# without_data", GetWatch},
     {"GET", "/v1/search/", "", "name$ data$ limit#", GetMatches},
@@ -139,6 +141,30 @@ absl::StatusOr<std::vector<std::string>> CredentialsOf(const Request& request) {
   return credentials;
 }
 
+Response PreconditionFailed() {
+  Response response = ErrorResponse("BAD_VERSION", "If-Match or If-None-Match does not hold");
+  response.status = 412;
+  return response;
+}
+
+Response AnswerRead(const Entry& entry, const Exchange& exchange) {
+  Response response = entry.answer(exchange);
+  if (response.status >= 300) return response;
+  if (!exchange.preconditions.IfMatchHolds(true, response.tag)) return PreconditionFailed();
+  // The views in JSON have a Stat, which can change while their tag stays the same.
+  const std::optional<EntityTag> tag = entry.view.empty() ? response.tag : std::nullopt;
+  if (exchange.preconditions.IfNoneMatchHolds(true, tag)) return response;
+  return {.status = 304, .tag = response.tag};
+}
+
+// Only nodes have tags, and their routes check them together with the write.
+Response AnswerWrite(const Entry& entry, const Exchange& exchange) {
+  const bool exists = entry.method == "DELETE";
+  const bool holds = exchange.preconditions.IfMatchHolds(exists, std::nullopt) &&
+                     exchange.preconditions.IfNoneMatchHolds(exists, std::nullopt);
+  return holds || entry.path == "/v1/nodes/" ? entry.answer(exchange) : PreconditionFailed();
+}
+
 Response Answer(const Entry& entry, Exchange exchange) {
   const Request& request = exchange.request;
   if (exchange.shared.read_only && entry.method != "GET") {
@@ -161,7 +187,17 @@ Response Answer(const Entry& entry, Exchange exchange) {
   exchange.caller = {.credentials = *std::move(credentials),
                      .min_revision = exchange.Number("min_revision"),
                      .linearizable = exchange.Flag("linearizable")};
-  return entry.answer(exchange);
+  absl::StatusOr<Preconditions> preconditions = ParsePreconditions(request.headers);
+  if (!preconditions.ok()) {
+    return ErrorResponse("INVALID_ARGUMENT", absl::StrCat(preconditions.status().message()));
+  }
+  exchange.preconditions = *std::move(preconditions);
+  Response response = (entry.method == "GET" ? AnswerRead : AnswerWrite)(entry, exchange);
+  if (response.tag) {
+    response.headers.emplace_back("ETag", TagText(*response.tag, exchange.Flag("unique_etag")));
+  }
+  if (exchange.caller.has_stale_read) response.headers.emplace_back("Pando-Stale", "true");
+  return response;
 }
 
 }  // namespace
@@ -183,7 +219,10 @@ Response Route(const Request& request, const Target& target, Shared* shared) {
     return ErrorResponse("NO_ROUTE", absl::StrCat("there is nothing at ", base::Quoted(target.path),
                                                   "; /v1/openapi.json lists the routes"));
   }
+  if (allowed.contains("GET")) allowed.emplace("HEAD");
+  allowed.emplace("OPTIONS");
   const std::string methods = absl::StrJoin(allowed, ", ");
+  if (method == "OPTIONS") return {204, {{"Allow", methods}}};
   Response response = ErrorResponse("WRONG_METHOD", "this route takes " + methods);
   response.headers.emplace_back("Allow", methods);
   return response;

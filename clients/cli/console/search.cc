@@ -10,6 +10,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "cli/connection/unread_nodes.h"
 #include "cli/console/exchange.h"
 #include "model/path.h"
 #include "recipe/claim.h"
@@ -40,14 +41,17 @@ Response RunScan(const Exchange& exchange, bool with_data, const char* name, con
   v1::WalkResponse part;
   int64_t scanned = 0;
   bool complete = false;
+  UnreadNodes unread(exchange.path);
   const auto walk = [&](const Server& server, grpc::ClientContext* context) {
     scan.start();
     scanned = 0;
+    unread = UnreadNodes(exchange.path);
     context->set_deadline(deadline);
     const auto rpc = server.tree->Walk(context, request);
     bool has_room = true;
     while (has_room && rpc->Read(&part)) {
       for (int i = 0; has_room && i < part.entries_size(); ++i, ++scanned) {
+        unread.OnRead(part.entries(i));
         has_room = scan.take(part.entries(i));
       }
     }
@@ -63,7 +67,8 @@ Response RunScan(const Exchange& exchange, bool with_data, const char* name, con
   return JsonResponse({{"revision", part.revision()},
                        {name, scan.found()},
                        {"scanned", scanned},
-                       {"complete", complete}});
+                       {"complete", complete},
+                       {"unreadable", complete ? unread.count() : 0}});
 }
 
 bool HasText(std::string_view text, const std::string& lower_case) {

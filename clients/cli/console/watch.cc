@@ -7,12 +7,16 @@
 //
 // A client that sends its last id as Last-Event-ID gets every event once, even if it has lost the
 // connection within a transaction. If the console loses its server, it continues in the same way.
+//
+// An EventSource connects again after a stream has ended, but never after a status other than 200.
+// So it gets an error that may pass as a stream with only `end`, and a final one as a status.
 #include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "base/mutex.h"
@@ -24,6 +28,7 @@ namespace {
 
 // Leaves some of kConnectionsMax to other requests.
 constexpr int kEventStreamsMax = 400;
+constexpr char kRetryField[] = "retry: 1000\n";
 
 // The first event that the client does not have.
 struct Position {
@@ -68,7 +73,7 @@ class EventStream final : public Stream {
     Failure failure = Open();
     if (failure) return failure;
     if (next_.revision == 0) next_ = {message_.progress_revision() + 1, 0};
-    unsent_ = absl::StrCat("retry: 1000\n", Mark("ready"));
+    unsent_ = absl::StrCat(kRetryField, Mark("ready"));
     unsent_ += TakeMessage();
     return std::nullopt;
   }
@@ -84,8 +89,7 @@ class EventStream final : public Stream {
       std::exchange(reader_, nullptr)->Finish();
       if (IsCancelled()) break;
       const Failure failure = Open();
-      unsent_ = failure ? absl::StrCat("event: end\ndata: ", Line(ErrorJson(*failure)), "\n\n")
-                        : TakeMessage();
+      unsent_ = failure ? End(*failure) : TakeMessage();
     }
     return std::exchange(unsent_, {});
   }
@@ -94,6 +98,12 @@ class EventStream final : public Stream {
     const base::MutexLock lock(&mutex_);
     cancelled_ = true;
     if (context_ != nullptr) context_->TryCancel();
+  }
+
+  // By the HTML standard, a stream whose events have no id makes its client forget the last one.
+  std::string End(const ServerError& error) const {
+    return absl::StrCat("event: end\n", next_.revision == 0 ? "" : "id: " + Id() + "\n",
+                        "data: ", Line(ErrorJson(error)), "\n\n");
   }
 
  private:
@@ -205,9 +215,15 @@ Response GetWatch(const Exchange& exchange) {
                                                           " is not the id of an event"));
   }
   const auto stream = std::make_shared<EventStream>(exchange, WatchRequestOf(exchange), *position);
-  if (const Failure failure = stream->Start()) return ErrorResponse(*failure);
   // nginx would collect the events otherwise.
-  return {200, {{"Content-Type", "text/event-stream"}, {"X-Accel-Buffering", "no"}}, "", stream};
+  const Fields headers = {{"Content-Type", "text/event-stream"}, {"X-Accel-Buffering", "no"}};
+  const Failure failure = stream->Start();
+  if (!failure) return {200, headers, "", stream};
+  Response refusal = ErrorResponse(*failure);
+  const bool may_pass = refusal.status >= 502;
+  const std::string accepted = ValueOf(exchange.request.headers, "accept").value_or("");
+  if (!may_pass || !absl::StrContains(accepted, "text/event-stream")) return refusal;
+  return {200, headers, kRetryField + stream->End(*failure)};
 }
 
 }  // namespace pando::cli::console

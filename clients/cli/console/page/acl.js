@@ -1,7 +1,7 @@
 // The tab with a node's ACL.
-import { caller, get, writeIf } from "./api.js";
+import { get, inBatches, writeIf } from "./api.js";
 import { ask, button, checkbox, field, fill, h, muted, problem, table } from "./dom.js";
-import { visible } from "./format.js";
+import { identity, visible } from "./format.js";
 
 const PERMISSIONS = { r: "Read", w: "Write", c: "Create", d: "Delete", a: "Admin" };
 
@@ -16,36 +16,54 @@ function edit(path, { acl, stat }, refresh) {
       expected_acl_version: stat.acl_version,
       recursive: recursive.input.checked,
     };
-    await writeIf(path, "CREATE_REVISION", stat.create_revision, { set_acl });
+    await writeIf(path, "CREATE_REVISION", stat.create_revision, { set_acl }).catch(
+      inBatches("PUT", path, `${stat.acl_version}-${stat.create_revision}`, {
+        query: { acl: "", recursive: set_acl.recursive },
+        body: JSON.stringify({ acl: set_acl.acl }),
+      }),
+    );
     refresh();
   };
   const body = [
     field("One SCHEME:ID:PERMISSIONS a line", area),
     muted("For example world:anyone:r, or auth::cdrwa for yourself."),
     recursive.element,
+    muted("More than 10,000 nodes are changed in batches, which is not atomic."),
   ];
   ask({ title: `ACL of ${visible(path)}`, body, verb: "Save", submit });
 }
 
-function row(entry) {
+function gate({ path, members }) {
+  const names = members.map((one) => `${identity(one.identity)} (${one.role.toLowerCase()})`);
+  const text = `Only members of the namespace ${visible(path)} get here, as far as their roles allow.`;
+  return h("p.notice", {}, text, names.length > 0 && ` They are ${names.join(", ")}.`);
+}
+
+function row(entry, namespace) {
   const colon = entry.lastIndexOf(":");
   const marks = Object.keys(PERMISSIONS).map((letter) =>
     entry.slice(colon).includes(letter) ? h("span.good", {}, "✓") : muted("–"),
   );
-  return [h("span.path", {}, visible(entry.slice(0, colon))), ...marks];
+  const who = visible(entry.slice(0, colon));
+  const isMembers = namespace && who === "world:anyone";
+  return [isMembers ? "Any member of the namespace" : h("span.path", {}, who), ...marks];
 }
 
 export function aclTab(path, refresh) {
   const element = h("div.stack");
-  const show = async () => {
+  const show = async ({ access }) => {
     try {
       const read = await get("nodes", path, { acl: "" });
       const about = muted("Children do not inherit these permissions.");
       const change = button("Edit", () => edit(path, read, refresh), { key: "e" });
       fill(
         element,
-        h("div.bar", {}, about, h("span.spacer"), !caller.read_only && change),
-        table(["Identity", ...Object.values(PERMISSIONS)], read.acl.map(row)),
+        h("div.bar", {}, about, h("span.spacer"), access.may_set_acl && change),
+        access.namespace && gate(access.namespace),
+        table(
+          ["Identity", ...Object.values(PERMISSIONS)],
+          read.acl.map((entry) => row(entry, access.namespace)),
+        ),
       );
     } catch (error) {
       fill(element, problem(error));

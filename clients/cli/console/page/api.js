@@ -3,7 +3,10 @@
 import { encodePath } from "./format.js";
 
 // What /v1/whoami has said.
-export const caller = { identities: [], administrator: false, read_only: false };
+export const caller = { identities: [], administrator: false, read_only: false, root: "" };
+
+// Has the event "stale" or "fresh" for each read that a server has answered.
+export const reads = new EventTarget();
 
 export const credential = () => sessionStorage.getItem("credential");
 
@@ -33,6 +36,9 @@ async function send(method, target, { as = credential(), headers = {}, ...option
     const doubt = method === "GET" ? "" : "; the change may have been made";
     throw apiError("NO_CONSOLE", `check that \`pando console\` still runs${doubt}`);
   });
+  if (method === "GET" && (response.ok || response.status === 404)) {
+    reads.dispatchEvent(new Event(response.headers.has("Pando-Stale") ? "stale" : "fresh"));
+  }
   if (response.ok) return response;
   const error = await response.json().catch(() => ({}));
   const message = error.message ?? `the response has the HTTP status ${response.status}`;
@@ -57,6 +63,25 @@ export async function writeIf(path, subject, number, operation) {
   const how =
     subject === "CREATE_REVISION" ? "been deleted, and perhaps created again," : "changed";
   throw apiError("BAD_VERSION", `the node has ${how} meanwhile`);
+}
+
+// Returns a handler for the error of `writeIf`, which repeats a recursive write in batches if it was
+// too large for one transaction.
+export const inBatches =
+  (method, path, tag, { query, body } = {}) =>
+  (error) => {
+    if (error.reason !== "TOO_LARGE") throw error;
+    const target = url("nodes", path, { ...query, batches: "" });
+    return call(method, target, { body, headers: { "If-Match": `"${tag}"` } });
+  };
+
+// Returns all that the caller may see. `as`: another credential; null for none.
+export async function allNamespaces(as) {
+  let all = [];
+  for (let page = { has_more: true }; page.has_more; all = all.concat(page.namespaces)) {
+    page = await call("GET", url("namespaces", "", { after: all.at(-1)?.path ?? "" }), { as });
+  }
+  return all;
 }
 
 // Yields the names of a watch's events. EventSource cannot send credentials in a header.

@@ -1,6 +1,6 @@
 // Starts the page, and shows the view that the address names: #/VIEW/PATH?QUERY.
-import { setUpAccount } from "./account.js";
-import { caller, get } from "./api.js";
+import { checkAccount, setUpAccount } from "./account.js";
+import { caller, get, reads } from "./api.js";
 import { browseView } from "./browse.js";
 import { ask, fill, h } from "./dom.js";
 import { ensembleView } from "./ensemble.js";
@@ -111,12 +111,16 @@ function showHealth() {
 }
 
 document.documentElement.dataset.theme = localStorage.getItem("theme") ?? "";
-setUpAccount(byId("account"));
+setUpAccount();
+for (const name of ["stale", "fresh"]) {
+  reads.addEventListener(name, () => byId("stale").toggleAttribute("hidden", name === "fresh"));
+}
 byId("theme").addEventListener("click", toggleTheme);
 byId("help").addEventListener("click", showKeys);
 fill(document.querySelector("main"), h("p.empty", {}, "Connecting…"));
 // If this fails, the view says why.
 Object.assign(caller, await get("whoami").catch(() => ({})));
+checkAccount();
 byId("read-only").hidden = !caller.read_only;
 byId("find").addEventListener("submit", onFind);
 addEventListener("keydown", onKey);

@@ -1,9 +1,10 @@
 // The view of the tree, with the selected node beside it.
+import { allNamespaces } from "./api.js";
 import { fill, h } from "./dom.js";
 import { href } from "./format.js";
 import { Live } from "./live.js";
 import { nodePanel } from "./node.js";
-import { coalesced, sleep } from "./tasks.js";
+import { coalesced, repeat, sleep } from "./tasks.js";
 import { Tree } from "./tree.js";
 
 export function browseView(first, signal) {
@@ -47,6 +48,8 @@ export function browseView(first, signal) {
     tree.select(route.path);
   };
   update(first);
+  // No watch reports a new namespace.
+  repeat(signal, async () => tree.markNamespaces(await allNamespaces()), 5000);
   const side = h("aside", {}, tree.element, h("footer", {}, state));
   return { element: h("div.browse", {}, side, pane), update, focus: tree.element };
 }

@@ -1,5 +1,5 @@
 // The tab with a node's data, and its editor.
-import { caller, writeIf } from "./api.js";
+import { writeIf } from "./api.js";
 import {
   bytesOf,
   colouredJson,
@@ -202,12 +202,15 @@ export function dataTab(path, refresh) {
       bytes?.length > 0 && h("div.segments", {}, forms),
       h("span.spacer"),
       bytes?.length > 0 && button("Download", () => download(path, bytes)),
-      !caller.read_only && button("Edit", edit, { key: "e" }),
+      node.access.may_set && button("Edit", edit, { key: "e" }),
     ];
     fill(element, h("div.bar", {}, tools), shown(form, node, bytes, pretty));
   };
   const show = (now) => {
-    const isSame = now?.stat.modify_revision === node?.stat.modify_revision && node !== undefined;
+    const isSame =
+      now?.stat.modify_revision === node?.stat.modify_revision &&
+      now?.access.may_set === node?.access.may_set &&
+      node !== undefined;
     node = now;
     if (!isSame) render();
   };

@@ -72,7 +72,10 @@ export function heading(title, about, ...tools) {
 }
 
 const ADVICE = {
-  PERMISSION_DENIED: ["Not allowed", "Sign in with credentials that have this permission."],
+  PERMISSION_DENIED: [
+    "Not allowed",
+    "Sign in as a user who has this permission. A wrong password gets this error, too.",
+  ],
   UNAUTHENTICATED: ["Not signed in", "Sign in with valid credentials."],
   UNIMPLEMENTED: ["Not supported by the server"],
   NO_SERVER: ["No server answers"],

@@ -7,6 +7,9 @@ import { ailmentOf, isOutage } from "./monitor.js";
 const KINDS = { leader: "good", candidate: "warn", down: "bad" };
 
 const roleOf = (member) => (member.answers ? member.role.toLowerCase() : "down");
+// A server that is cut off may still take itself for a follower, or for the leader.
+const bandOf = (member) =>
+  member.answers && member.health === "unreachable" ? "cut-off" : roleOf(member);
 
 function memberCard(member) {
   const role = roleOf(member);
@@ -43,11 +46,11 @@ function charts(all, members) {
     return [sample.at, (1000 * entries) / (sample.at - samples[k].at)];
   });
   const outages = all.filter(({ error }) => error && isOutage(error)).map(({ at }) => [at, "down"]);
-  const rolesOf = (id) => [...of(id, roleOf), ...outages].sort(([a], [b]) => a - b);
+  const rolesOf = (id) => [...of(id, bandOf), ...outages].sort(([a], [b]) => a - b);
   const roles = members.map(({ id }) => [`Server ${id}`, rolesOf(id)]);
   const lags = members.map(({ id }) => of(id, (member) => member.lag));
-  const kinds = ["leader", "follower", "learner", "candidate", "down"]
-    .filter((role) => role !== "learner" || roles.flat(3).includes(role))
+  const kinds = ["leader", "follower", "learner", "candidate", "cut-off", "down"]
+    .filter((role) => !["learner", "cut-off"].includes(role) || roles.flat(3).includes(role))
     .map((role) => legend(role, role));
   const servers = members.map(({ id }, i) => legend(`series-${i % 5}`, `${id}`));
   const [measured, newest] = rates.at(-1) ?? [];

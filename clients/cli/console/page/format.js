@@ -5,6 +5,11 @@ export const number = (value) => Number(value).toLocaleString("en-US");
 export const count = (value, one, many = `${one}s`) =>
   `${number(value)} ${value === 1 ? one : many}`;
 
+export const leftOut = (unreadable) =>
+  unreadable > 0
+    ? ` This leaves out at least ${count(unreadable, "node")} that you may not read.`
+    : "";
+
 export function size(bytes) {
   const units = ["B", "KiB", "MiB", "GiB", "TiB"];
   const unit = Math.min(Math.floor(Math.log2(Math.max(bytes, 1)) / 10), units.length - 1);

@@ -1,7 +1,7 @@
 // Tells a view when to read again. Events are not applied one by one: the view reads what it shows
 // after each, and whenever the watch starts. So it costs the same however much changes.
 import { eventNames } from "./api.js";
-import { isFinal, sleep } from "./tasks.js";
+import { isFinal, repeat, sleep } from "./tasks.js";
 
 // Beyond this, reading once a second is cheaper than listening.
 const EVENTS_PER_SECOND_MAX = 500;
@@ -10,6 +10,7 @@ const TARGETS_BYTES_MAX = 7000;
 
 export class Live {
   #targets = [];
+  #isPartial = false; // some targets did not fit, so the view is also read at intervals
   #running = new AbortController();
   #stopped;
   #onChange;
@@ -23,6 +24,7 @@ export class Live {
     signal.addEventListener("abort", () => this.#running.abort());
     // A browser has six connections to a host for all its tabs, so hidden ones give theirs up.
     document.addEventListener("visibilitychange", () => this.#restart(), { signal });
+    repeat(signal, async () => this.#isPartial && onChange(), 2000);
   }
 
   // `targets`: pairs of a kind and a path, the most important first.
@@ -32,6 +34,7 @@ export class Live {
       bytes += new URLSearchParams([target]).toString().length + 1;
       return bytes <= TARGETS_BYTES_MAX;
     });
+    this.#isPartial = fitting.length < targets.length;
     if (JSON.stringify(fitting) === JSON.stringify(this.#targets)) return;
     this.#targets = fitting;
     this.#restart();

@@ -1,13 +1,24 @@
 // The view of locks and elections, each with its queue.
 import { caller, get } from "./api.js";
 import { badge, button, empty, h, heading, muted, table } from "./dom.js";
-import { childOf, count, href, pathLink, sessionLink, time, visible } from "./format.js";
+import {
+  childOf,
+  clock,
+  count,
+  href,
+  leftOut,
+  pathLink,
+  sessionLink,
+  time,
+  visible,
+} from "./format.js";
 import { polled } from "./tasks.js";
 
+const POLL_MS = 2000;
 const QUEUES_MAX = 20;
 const PLACES_MAX = 100;
-// To find locks the servers walk the tree. In a larger one they do so only when asked.
-const REPEATED_WALK_NODES_MAX = 10_000;
+// To find locks the servers walk the tree. A larger one is walked less often.
+const WALKED_NODES_PER_SECOND_MAX = 5000;
 
 // By session. Only administrators see them, and only those of the first page are worth a request.
 async function clientNames() {
@@ -19,6 +30,7 @@ async function clientNames() {
 async function pandoQueue(path) {
   const queue = await get("queues", path);
   const holders = queue.holder ? [queue.holder, ...queue.other_holders] : [];
+  const total = Math.max(queue.holders_count, holders.length) + queue.waiting_count;
   const row = (place, i, names) => [
     i < holders.length ? badge("holds", "good") : badge("waits"),
     sessionLink(place.session_id),
@@ -27,44 +39,54 @@ async function pandoQueue(path) {
     time(place.since_ms),
     place.fencing_token,
   ];
-  return { places: [...holders, ...queue.waiting], row };
+  return { places: [...holders, ...queue.waiting], total, row };
 }
 
 // Only the recipe's clients know who holds it. The order is that of the nodes' creation.
 async function zooKeeperQueue(path) {
   const list = (of) => get("nodes", of, { children: "", with_stat: "", page_size: 10_000 });
-  let { entries } = await list(path);
+  let { entries, stat: parent } = await list(path);
   if (entries.some(({ name }) => name === "leases")) {
-    ({ entries } = await list(childOf(path, "leases"))); // Curator's semaphore
+    ({ entries, stat: parent } = await list(childOf(path, "leases"))); // Curator's semaphore
   }
   const places = entries.filter(({ stat }) => stat);
+  const total = parent.children_count;
   places.sort((a, b) => a.stat.create_revision - b.stat.create_revision);
   const row = ({ name, stat }, i) => [
-    i === 0 ? badge("first", "good") : badge(`place ${i + 1}`),
+    places.length < total
+      ? badge("queued")
+      : i === 0
+        ? badge("first", "good")
+        : badge(`place ${i + 1}`),
     stat.ephemeral_owner ? sessionLink(stat.ephemeral_owner) : muted("–"),
     "ZooKeeper",
     visible(name),
     time(stat.ctime_ms),
     stat.create_revision,
   ];
-  return { places, row };
+  return { places, total, row };
 }
 
 async function queueOf({ path, recipe }) {
   const read = recipe === "PANDO" ? pandoQueue : zooKeeperQueue;
   // One lock that is gone or hidden is no reason to show none.
   const queue = await read(path).catch((error) => ({ places: [], error: error.message }));
-  return { ...queue, path, total: queue.places.length, places: queue.places.slice(0, PLACES_MAX) };
+  return { ...queue, path, places: queue.places.slice(0, PLACES_MAX) };
 }
 
-function render({ queues, names, others, complete }) {
+function render({ queues, names, others, complete, unreadable, asOf }) {
   const headings = ["Place", "Session", "Mode", "Client", "Since", "#Fencing token"];
   const section = ({ path, places, total, row, error }) =>
     h(
       "section.stack.tight.queue",
       {},
-      h("div.bar", {}, h("h2", {}, pathLink(path)), muted(error ?? count(total, "client"))),
-      total > 0 &&
+      h(
+        "div.bar",
+        {},
+        h("h2", {}, pathLink(path)),
+        muted(error ?? count(total, "client"), places.length < total && `; ${places.length} shown`),
+      ),
+      places.length > 0 &&
         table(
           headings,
           places.map((place, i) => row(place, i, names)),
@@ -73,19 +95,34 @@ function render({ queues, names, others, complete }) {
   const row = ({ path, places_count }) => [pathLink(path, "locks"), places_count];
   return [
     !complete && h("p.notice.warn", {}, "The search stopped early. Choose a subtree for the rest."),
-    queues.length === 0 && empty("Nobody holds a lock here."),
+    unreadable > 0 && h("p.notice.warn", {}, leftOut(unreadable)),
+    queues.length === 0 &&
+      empty(
+        complete && unreadable === 0
+          ? `Nobody holds a lock here${asOf ? `, as of ${asOf}` : ""}.`
+          : "No lock was found in the part that was searched.",
+      ),
+    asOf &&
+      muted(
+        `This tree is large, so it is searched less often; last at ${asOf}. Find locks searches now.`,
+      ),
     queues.map(section),
     others.length > 0 && table(["More locks", "#Clients"], others.map(row)),
   ];
 }
 
+const pauseMsOf = ({ scanned }) => (1000 * scanned) / WALKED_NODES_PER_SECOND_MAX;
+
 export function locksView({ path }, signal) {
   let found;
   const load = async () => {
-    if (!found || found.scanned <= REPEATED_WALK_NODES_MAX) found = await get("locks", path);
-    const queues = await Promise.all(found.locks.slice(0, QUEUES_MAX).map(queueOf));
+    if (!found || Date.now() - found.at >= pauseMsOf(found))
+      found = { at: Date.now(), ...(await get("locks", path)) };
+    const { locks, complete, unreadable } = found;
+    const asOf = pauseMsOf(found) > POLL_MS && clock(found.at);
+    const queues = await Promise.all(locks.slice(0, QUEUES_MAX).map(queueOf));
     const names = queues.length > 0 && (await clientNames());
-    return { queues, names, others: found.locks.slice(QUEUES_MAX), complete: found.complete };
+    return { queues, names, others: locks.slice(QUEUES_MAX), complete, unreadable, asOf };
   };
   const below = h("input", { value: path, "aria-label": "Below", spellcheck: "false" });
   const onsubmit = (event) => {
@@ -100,5 +137,5 @@ export function locksView({ path }, signal) {
     "Who holds each lock or leads each election, and who waits.",
     form,
   );
-  return { element: h("div.page.stack", {}, title, polled(signal, load, render)) };
+  return { element: h("div.page.stack", {}, title, polled(signal, load, render, POLL_MS)) };
 }

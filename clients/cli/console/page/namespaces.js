@@ -1,5 +1,5 @@
 // The view of namespaces, with their usage and limits.
-import { get } from "./api.js";
+import { caller, get } from "./api.js";
 import { badge, empty, h, heading, muted } from "./dom.js";
 import { count, href, identity, number, pathLink, size } from "./format.js";
 import { polled } from "./tasks.js";
@@ -59,6 +59,7 @@ export function namespacesView({ query }, signal) {
   const after = query.get("after") ?? "";
   const load = () => get("namespaces", "", { after });
   const list = polled(signal, load, (page) => render(page, after));
-  const title = heading("Namespaces", "Subtrees with their own members and limits.");
+  const part = caller.administrator ? "" : " You see only those of which you are a member.";
+  const title = heading("Namespaces", `Subtrees with their own members and limits.${part}`);
   return { element: h("div.page.stack", {}, title, list) };
 }

@@ -1,6 +1,7 @@
 // The panel of one node: its path, what can be done to it, and its tabs.
+import { markVerified } from "./account.js";
 import { aclTab } from "./acl.js";
-import { call, caller, get, url, writeIf } from "./api.js";
+import { call, caller, get, inBatches, url, writeIf } from "./api.js";
 import { dataTab, hasDraft } from "./data.js";
 import { ask, badge, button, checkbox, facts, field, fill, h, muted, problem } from "./dom.js";
 import {
@@ -66,11 +67,21 @@ function askToDelete(path, { children_count, create_revision, version }, refresh
   const recursive = checkbox(below);
   const submit = async () => {
     const remove = { path, expected_version: version, recursive: recursive.input.checked };
-    await writeIf(path, "CREATE_REVISION", create_revision, { delete: remove });
+    await writeIf(path, "CREATE_REVISION", create_revision, { delete: remove }).catch(
+      inBatches("DELETE", path, `${version}-${create_revision}`, {
+        query: { recursive: remove.recursive },
+      }),
+    );
     location.hash = href("tree", parentOf(path));
     refresh();
   };
-  const body = [h("p", {}, "This cannot be undone."), children_count > 0 && recursive.element];
+  const body = [
+    h("p", {}, "This cannot be undone."),
+    children_count > 0 && [
+      recursive.element,
+      muted("More than 10,000 nodes are deleted in batches, which is not atomic."),
+    ],
+  ];
   ask({ title: `Delete ${visible(path)}?`, body, verb: "Delete", kind: "danger", submit });
 }
 
@@ -82,8 +93,9 @@ function crumbs(path) {
   return h("h1.path", {}, ancestorsOf(path).map(link), visible(nameOf(path)));
 }
 
-function summary(stat) {
+function summary({ stat, access }) {
   return [
+    access.namespace && badge(`namespace ${visible(access.namespace.path)}`, "namespace"),
     stat.ephemeral_owner !== 0 && badge("ephemeral", "warn"),
     stat.ephemeral_owner !== 0 && h("span", {}, "session ", sessionLink(stat.ephemeral_owner)),
     h("span", {}, `version ${stat.version}`),
@@ -121,10 +133,10 @@ export function nodePanel(path, wanted, refresh) {
   const show = (error) => {
     const isMissing = error?.reason === "NO_NODE";
     if (isMissing || error?.reason === "PERMISSION_DENIED") node = null;
-    fill(about, node && summary(node.stat));
+    fill(about, node && summary(node));
     fill(said, isMissing ? missing() : error && problem(error));
-    add.hidden = caller.read_only || !node || node.stat.ephemeral_owner !== 0;
-    remove.hidden = caller.read_only || !node || path === "/";
+    add.hidden = !node?.access.may_create || node.stat.ephemeral_owner !== 0;
+    remove.hidden = !node?.access.may_delete;
     const outlivesNode = current === "history" || (current === "data" && hasDraft(path));
     tab.element.hidden = !node && !(isMissing && outlivesNode);
     if (!tab.element.hidden) tab.show(node);
@@ -135,7 +147,14 @@ export function nodePanel(path, wanted, refresh) {
       // A change elsewhere in the tree is no reason to fetch a megabyte again.
       const stat = node && (await get("nodes", path, { stat: "" })).stat;
       const isSame = stat && stat.modify_revision === node.stat.modify_revision;
-      node = isSame ? { ...node, stat } : await get("nodes", path, { json: "" });
+      const [read, access] = await Promise.all([
+        isSame ? { ...node, stat } : get("nodes", path, { json: "" }),
+        isSame && stat.acl_version === node.stat.acl_version
+          ? node.access
+          : get("nodes", path, { access: "" }),
+      ]);
+      node = { ...read, access };
+      if (access.confirms_password) markVerified();
     } catch (caught) {
       error = caught;
     }

@@ -1,12 +1,12 @@
 // The view that finds nodes by their name or data.
 import { get } from "./api.js";
 import { empty, field, h, heading, muted, table } from "./dom.js";
-import { count, href, number, pathLink, size, time } from "./format.js";
+import { count, href, leftOut, number, pathLink, size, time } from "./format.js";
 import { polled } from "./tasks.js";
 
 const MATCHES_MAX = 500;
 
-function results({ matches, scanned, complete }) {
+function results({ matches, scanned, complete, unreadable }) {
   const row = ({ path, stat }) => [
     pathLink(path),
     size(stat.data_length),
@@ -14,7 +14,9 @@ function results({ matches, scanned, complete }) {
     time(stat.mtime_ms),
   ];
   const found = `${count(matches.length, "match", "matches")} in ${count(scanned, "node")}.`;
-  const rest = complete ? "" : " The search stopped there: narrow it to see the rest.";
+  const rest = complete
+    ? leftOut(unreadable)
+    : " The search stopped there: narrow it to see the rest.";
   if (matches.length === 0) return empty(found, rest);
   return [muted(found, rest), table(["Path", "#Data", "#Children", "Modified"], matches.map(row))];
 }

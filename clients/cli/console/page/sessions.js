@@ -28,7 +28,10 @@ const COLUMNS = {
   "#Ephemerals": (one) => number(one.ephemerals_count),
 };
 
-function list({ sessions, has_more }) {
+function list({ sessions, has_more }, after) {
+  if (sessions.length === 0 && after) {
+    return empty("There are no more. ", h("a", { href: href("sessions") }, "First page"));
+  }
   if (sessions.length === 0) return empty("No client has a session.");
   const row = (one) => [
     sessionLink(one.session_id),
@@ -62,6 +65,8 @@ function details({ session, ephemerals, places }) {
   return [
     heading(`Session ${session.session_id}`, "Its client, and what it holds.", end),
     h("div.card.padded", {}, facts(pairs)),
+    ephemerals.length < session.ephemerals_count &&
+      muted(`The first ${number(ephemerals.length)} of its ephemeral nodes:`),
     ephemerals.length > 0 && table(["Ephemeral node", "In the queue of"], ephemerals.map(row)),
   ];
 }
@@ -73,6 +78,10 @@ export function sessionsView({ path, query }, signal) {
   }
   const page = { page_size: PAGE_SIZE, after: query.get("after") ?? 0 };
   const title = heading("Sessions", "The clients of all servers, on both ports.");
-  const all = polled(signal, () => get("sessions", "", page), list);
+  const all = polled(
+    signal,
+    () => get("sessions", "", page),
+    (read) => list(read, page.after),
+  );
   return { element: h("div.page.stack", {}, title, all) };
 }

@@ -27,6 +27,15 @@ export function coalesced(work, pauseMs) {
 export const isFinal = (error) =>
   ["PERMISSION_DENIED", "UNAUTHENTICATED", "UNIMPLEMENTED"].includes(error.reason);
 
+// Runs `work` now, and again while the page is visible, until `signal` aborts or an error is final.
+export async function repeat(signal, work, everyMs) {
+  for (let isFirst = true; !signal.aborted; isFirst = false) {
+    const isOver = (isFirst || !document.hidden) && (await work().then(() => false, isFinal));
+    if (isOver || everyMs === Infinity) return;
+    await sleep(everyMs);
+  }
+}
+
 // Returns an element that shows `render(await load())`, again and again until `signal` aborts. It
 // is left alone while nothing changes, so that the user can select its text.
 export function polled(signal, load, render, everyMs = 2000) {
@@ -38,14 +47,8 @@ export function polled(signal, load, render, everyMs = 2000) {
     const state = failed ? loaded.message : JSON.stringify({ ...loaded, revision: 0 });
     if (state !== shown) fill(element, failed ? problem(loaded) : render(loaded));
     shown = state;
-    return !(failed && isFinal(loaded));
+    if (failed) throw loaded;
   };
-  (async () => {
-    while (!signal.aborted) {
-      if ((shown === undefined || !document.hidden) && !(await update())) return;
-      if (everyMs === Infinity) return;
-      await sleep(everyMs);
-    }
-  })();
+  repeat(signal, update, everyMs);
   return element;
 }

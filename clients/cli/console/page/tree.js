@@ -1,7 +1,7 @@
 // The tree of nodes. An open node shows one page of its children, so the page holds and reads the
 // same for 500,000 children as for 100.
-import { get } from "./api.js";
-import { button, fill, h, muted } from "./dom.js";
+import { caller, get } from "./api.js";
+import { badge, button, fill, h, muted } from "./dom.js";
 import { ancestorsOf, childOf, href, nameOf, number, parentOf, visible } from "./format.js";
 
 const PAGE_SIZE = 100;
@@ -73,7 +73,8 @@ class Folder {
     fill(this.range, last === first ? "none" : `${number(first + 1)}–${number(last)}`);
     this.back.disabled = this.#tokens.length === 1;
     this.forth.disabled = this.#next === "";
-    fill(this.note, this.error?.reason === "PERMISSION_DENIED" ? "not allowed" : "not available");
+    const trouble = this.entries.length > 0 ? "out of date" : "not available";
+    fill(this.note, this.error?.reason === "PERMISSION_DENIED" ? "not allowed" : trouble);
     this.onLoad();
   }
 }
@@ -83,6 +84,7 @@ export class Tree {
   #rows = new Map(); // what is shown, in order: { element, stat } by path
   #selected = "/";
   #ids = 0;
+  #namespaces = new Set(); // their paths in the whole tree
 
   // `onShow`: other rows may be in view. `onSelect(path)`: the user has moved with a key.
   constructor(onShow, onSelect) {
@@ -101,6 +103,11 @@ export class Tree {
     await Promise.all(closed.map((one) => this.#open(one)));
     this.#render();
     this.#rows.get(this.#selected)?.element.scrollIntoView({ block: "nearest" });
+  }
+
+  markNamespaces(namespaces) {
+    this.#namespaces = new Set(namespaces.map(({ path }) => path));
+    this.#render();
   }
 
   refresh() {
@@ -146,7 +153,7 @@ export class Tree {
       add(row.element, depth);
       if (!folder) return;
       if (folder.isPaged) add(folder.pager, depth + 1);
-      if (folder.error && folder.entries.length === 0) add(folder.note, depth + 1);
+      if (folder.error) add(folder.note, depth + 1);
       // The way to the selected node is shown even if it is not on this page.
       const way = [...ancestorsOf(this.#selected), this.#selected][depth + 1];
       const isListed = () => folder.entries.some(({ name }) => name === nameOf(way));
@@ -187,8 +194,11 @@ export class Tree {
     let tail = children > 0 ? number(children) : "";
     if (stat?.ephemeral_owner) tail = "ephemeral";
     if (!stat && !isPinned && path !== "/") tail = "no access";
-    if (tail !== row.tail) fill(element.lastChild, muted(tail));
-    row.tail = tail;
+    const isNamespace = this.#namespaces.has(caller.root + (path === "/" ? "" : path));
+    if (tail !== row.tail || isNamespace !== row.isNamespace) {
+      fill(element.lastChild, isNamespace && [badge("namespace", "namespace"), " "], muted(tail));
+    }
+    Object.assign(row, { tail, isNamespace });
   }
 
   async #onKey(event) {
