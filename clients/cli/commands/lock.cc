@@ -69,9 +69,7 @@ absl::Status ShowLock(const Globals& globals, const QueueOptions& options) {
   Connection connection = globals.Connect();
   const absl::StatusOr<LockQueue> queue = FetchLockQueue(&connection, options.name);
   if (!queue.ok()) return queue.status();
-  if (!queue->foreign_recipe.empty()) {
-    Note(absl::StrCat("ZooKeeper clients use this lock: ", queue->foreign_recipe));
-  }
+  if (queue->is_foreign) Note("this lock belongs to a recipe of Curator or kazoo");
   const v1::DescribeResponse& response = queue->places;
   if (globals.FormatOr(Format::kTable) == Format::kJson) {
     Json holders = Json::array();

@@ -71,8 +71,8 @@ absl::StatusOr<LockQueue> FetchLockQueue(Connection* connection, const std::stri
   const absl::Status described =
       connection->Call(CallKind::kRead, &v1::LockService::Stub::Describe, request, &queue.places);
   if (described.ok()) return queue;
-  queue.foreign_recipe = connection->refusal().Metadata("foreign_recipe");
-  if (queue.foreign_recipe.empty()) return described;
+  queue.is_foreign = !connection->refusal().Metadata("foreign_recipe").empty();
+  if (!queue.is_foreign) return described;
   const auto contenders = FetchContenders(connection, name);
   if (!contenders.ok() || contenders->empty()) return described;
   queue.places = DescribeContenders(*contenders);

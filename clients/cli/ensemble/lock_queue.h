@@ -12,7 +12,7 @@ namespace pando::cli {
 
 struct LockQueue {
   v1::DescribeResponse places;
-  std::string foreign_recipe;  // as the server names it; empty for Pando's own
+  bool is_foreign = false;  // a recipe of Curator or kazoo uses it
 };
 
 // Fails, naming the recipe, if the nodes that this client may read do not tell who holds the lock.
