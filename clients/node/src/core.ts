@@ -169,7 +169,7 @@ export class Core implements Lease {
         this.#endpoints.wasGood();
       }
       if (isFinal(why)) {
-        throw lost(why.message);
+        throw why instanceof SessionLostError ? why : lost(why.message);
       }
       if (move === undefined) {
         this.#leave(why);

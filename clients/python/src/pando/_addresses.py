@@ -38,17 +38,17 @@ class Addresses:
     def __init__(self, options: Options) -> None:
         self._options = options
         self._seed = os.urandom(16)
-        self._names = [name for name in options.addresses if _NAMED.fullmatch(name)]
-        self._targets = {one: [] if one in self._names else [one] for one in options.addresses}
+        self.names = [name for name in options.addresses if _NAMED.fullmatch(name)]
+        self._targets = {one: [] if one in self.names else [one] for one in options.addresses}
         self._lookups: dict[str, Future[list[str]]] = {}
         self._progress = asyncio.Event()
         self.ranked: list[Address] = []
         # The problem of each name that has never had an address.
-        self.unresolved = dict.fromkeys(self._names, "the name is not resolved yet")
+        self.unresolved = dict.fromkeys(self.names, "the name is not resolved yet")
 
     async def resolve(self) -> None:
         """Updates `ranked`. A slow lookup goes on, and a later call uses its answer."""
-        for name in self._names:
+        for name in self.names:
             if name not in self._lookups:
                 self._lookups[name] = self._start_lookup(name)
         with contextlib.suppress(TimeoutError):

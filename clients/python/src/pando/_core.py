@@ -149,7 +149,8 @@ class Core:
         except TimeoutError:
             self._end = self._unheard(connected)
         except PandoError as error:
-            self._end = _lost(str(error)) if connected else error
+            why = error.message if isinstance(error, SessionLostError) else str(error)
+            self._end = _lost(why) if connected else error
             if self._closing:
                 self._end = SessionClosedError("the session was closed")
         except asyncio.CancelledError:
@@ -246,7 +247,7 @@ class Core:
 
     async def _await_move(self) -> Address:
         """Returns the address of a server that the session prefers, once it can move there."""
-        if self._options.ordered_endpoints:
+        if self._options.ordered_endpoints or self._endpoints.is_settled:
             await asyncio.Future()
         while True:
             address = await find_preferred(self._endpoints, self._options, self)

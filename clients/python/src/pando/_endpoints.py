@@ -30,6 +30,11 @@ class Endpoints:
     def is_round_over(self) -> bool:
         return not self._untried
 
+    @property
+    def is_settled(self) -> bool:
+        """Whether no address can ever rank before `current`."""
+        return not self._addresses.names and self.current == self._addresses.ranked[0]
+
     async def advance(self) -> None:
         """Sets `current` to the next address. Between rounds, it pauses and resolves the names."""
         while not self._untried:
