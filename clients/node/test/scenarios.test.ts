@@ -86,7 +86,7 @@ test("leaves_nothing", async () => {
   const silent = await world.ensemble.other("silent");
   const before = footprint();
   for (let i = 0; i < 10; i++) {
-    const session = await connect([nobody, world.ensemble.endpoint(1)]);
+    const session = await connect([nobody, world.ensemble.endpoint(1)], { orderedEndpoints: true });
     await session.watch(node(world.root));
     await session.close();
   }

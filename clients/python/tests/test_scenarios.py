@@ -92,7 +92,7 @@ def test_leaves_nothing(ensemble: Ensemble, root: str) -> None:
     nobody, silent = ensemble.other("nobody"), ensemble.other("silent")
     before = footprint()
     for _ in range(10):
-        with pando.connect([nobody, ensemble.endpoint(1)]) as session:
+        with pando.connect([nobody, ensemble.endpoint(1)], ordered_endpoints=True) as session:
             session.watch(pando.watch_node(root))
     with pytest.raises(pando.UnavailableError):
         pando.connect(silent, connect_timeout=0.3)

@@ -18,7 +18,7 @@ def test_many_watches(ensemble: Ensemble, root: str) -> None:
 
     async def body() -> None:
         async with pando.aio.connect(
-            endpoints, session_timeout=60, operation_timeout=60
+            endpoints, session_timeout=60, operation_timeout=60, ordered_endpoints=True
         ) as session:
             watches = await asyncio.gather(*(session.watch(pando.watch_node(p)) for p in paths))
             eventually(lambda: ensemble.watches(own) == {"streams": 1, "targets": 10_000})
