@@ -32,8 +32,9 @@ function(cli_library NAME OPTIMIZATION)
 endfunction()
 
 # This code runs once for each node of a tree, so its speed matters.
-cli_library(pando_cli_core -O2 connection files mirror output process snapshot subtree transfer)
-target_link_libraries(pando_cli_core PUBLIC pando_load ${libraries} nlohmann_json::nlohmann_json)
+cli_library(pando_cli_core -O2 connection copy files mirror output process snapshot subtree transfer)
+target_link_libraries(pando_cli_core PUBLIC pando_load ${libraries} nlohmann_json::nlohmann_json
+  PRIVATE absl::time)
 
 # This code mostly waits for a server or for its user.
 cli_library(pando_cli -O0 certs commands console dev doctor ensemble http txn)

@@ -412,7 +412,9 @@ class Transfers(CliTest):
         self.out("create", "/top/secret", "z")
         for path in ("/top/closed", "/top/closed/hidden", "/top/secret"):
             self.out("acl", "set", path, "world:anyone:cdwa")
-        self.assertEqual(self.out("tree", "/top"),
+        drawn = self.pandod.pando("tree", "/top")
+        self.assertIn("you may not read 2 nodes", drawn.stderr)
+        self.assertEqual(drawn.stdout,
                          "/top\n└── closed (not readable)\n    └── open\n\n3 nodes\n")
         done = self.run_cli("export", "/top", self.folder / "out")
         self.assertEqual(done.returncode, REFUSED)
@@ -612,6 +614,7 @@ class General(CliTest):
                                     "txn", "acl", "whoami", "lock", "elect", "import", "export",
                                     "session", "member", "leader", "snapshot", "status", "health",
                                     "dev", "bench", "completion", "certs", "config", "watchers",
+                                    "mv", "undo",
                                     "namespace", "console", "edit", "find", "du", "cp", "diff",
                                     "dump", "load", "quota", "history", "doctor"})
         for command in commands:

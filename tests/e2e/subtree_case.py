@@ -16,11 +16,13 @@ REFUSED, USAGE = 1, 2
 class SubtreeCase(harness.TestCase):
     """Each test has a node of its own, `top`, which does not exist yet."""
 
+    FLAGS = ()
+
     @classmethod
     def setUpClass(cls):
         folder = pathlib.Path(tempfile.mkdtemp(prefix="pando-e2e-"))
         cls.addClassCleanup(shutil.rmtree, folder, ignore_errors=True)
-        cls.pandod = harness.Server(folder)
+        cls.pandod = harness.Server(folder, *cls.FLAGS)
         cls.addClassCleanup(cls.pandod.close)
         cls.pandod.start()
 
@@ -46,6 +48,11 @@ class SubtreeCase(harness.TestCase):
                  f"{json.dumps(path, ensure_ascii=False)}\n" for path in ("", *paths)]
         for start in range(0, len(lines), 4000):
             self.out("txn", "-", input="".join(lines[start:start + 4000]))
+
+    def revision(self):
+        """Returns the revision of a new write, as text."""
+        path = self.out("create", "-s", "/mark-").strip()
+        return str(self.json("get", path)["stat"]["create_revision"])
 
     def session(self):
         """Returns a ZooKeeper client and the id of its session."""

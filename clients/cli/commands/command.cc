@@ -114,11 +114,13 @@ CommandLine::CommandLine() {
   AddFind(this);
   AddDu(this);
   AddCp(this);
+  AddMv(this);
   AddDiff(this);
   AddDump(this);
   AddLoad(this);
   AddWatch(this);
   AddHistory(this);
+  AddUndo(this);
   AddTxn(this);
   AddImport(this);
   AddExport(this);

@@ -67,6 +67,8 @@ void AddEdit(CommandLine* line);
 void AddFind(CommandLine* line);
 void AddDu(CommandLine* line);
 void AddCp(CommandLine* line);
+void AddMv(CommandLine* line);
+void AddUndo(CommandLine* line);
 void AddDiff(CommandLine* line);
 void AddDump(CommandLine* line);
 void AddLoad(CommandLine* line);

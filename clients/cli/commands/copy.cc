@@ -1,13 +1,16 @@
-// dump, load and cp.
-#include "cli/subtree/copy.h"
+// dump, load, cp and mv.
+#include "cli/copy/copy.h"
 
 #include <memory>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "base/read_file.h"
 #include "base/status.h"
 #include "cli/commands/command.h"
+#include "cli/commands/moment.h"
 #include "cli/commands/other_ensemble.h"
+#include "cli/copy/report.h"
 #include "cli/subtree/dump.h"
 #include "cli/subtree/survey.h"
 #include "model/path.h"
@@ -19,22 +22,39 @@ struct LoadArguments {
   std::string file;
   std::string path;
   bool has_path = false;
-  subtree::CopyOptions copy;
+  CopyOptions copy;
 };
 
 struct CpArguments {
   std::string source;
   std::string target;
   bool recursive = false;
-  subtree::CopyOptions copy;
+  CopyOptions copy;
+  subtree::Moment moment;
   OtherEnsemble other;
 };
+
+struct MvArguments {
+  std::string source;
+  std::string target;
+  bool atomic = false;
+  CopyOptions copy;
+};
+
+// These commands list their steps only in a dry run.
+absl::Status ShowOrApply(const Globals& globals, Connection* connection, CopyPlan* plan) {
+  const Format format = globals.FormatOr(Format::kTable);
+  PANDO_RETURN_IF_ERROR(PrintPlan(plan, format));
+  return FinishPlan(connection, plan, /*dry_run=*/plan->options.list_steps, format);
+}
 
 absl::Status RunDump(const Globals& globals, const subtree::DumpOptions& options) {
   if (options.file.empty()) return absl::InvalidArgumentError("FILE: the name is empty");
   Connection connection = globals.Connect();
   const absl::StatusOr<subtree::DumpSummary> summary = subtree::Dump(&connection, options);
-  if (!summary.ok() || options.file == base::kStandardInput) return summary.status();
+  if (!summary.ok()) return summary.status();
+  for (const std::string& warning : summary->warnings) Note("warning: " + warning);
+  if (options.file == base::kStandardInput) return absl::OkStatus();
   const Format format = globals.FormatOr(Format::kTable);
   if (format == Format::kJson) {
     Print(Line({{"revision", summary->revision},
@@ -60,9 +80,11 @@ absl::Status RunLoad(const Globals& globals, const LoadArguments& arguments) {
     Note(absl::StrCat("warning: the dump lacks ", subtree::NodesText(dump.unreadable),
                       " that its writer could not read"));
   }
-  return subtree::CopyTree(&dump, globals.ToConnectionOptions(),
-                           arguments.has_path ? arguments.path : dump.top, arguments.copy,
-                           globals.FormatOr(Format::kTable));
+  const std::string top = arguments.has_path ? arguments.path : dump.top;
+  Connection connection = globals.Connect();
+  CopyPlan plan;
+  PANDO_RETURN_IF_ERROR(PlanCopy(&connection, std::move(dump), top, arguments.copy, &plan));
+  return ShowOrApply(globals, &connection, &plan);
 }
 
 absl::StatusOr<subtree::Location> ParseCpLocation(const std::string& text) {
@@ -72,24 +94,13 @@ absl::StatusOr<subtree::Location> ParseCpLocation(const std::string& text) {
       text, " is neither /PATH nor HOST:PORT/PATH; for files, use `pando dump` and `pando load`"));
 }
 
-absl::Status CheckHasNoChildren(Connection* connection, const std::string& path) {
-  v1::GetRequest request;
-  request.set_path(path);
-  request.set_without_data(true);
-  v1::GetResponse response;
-  PANDO_RETURN_IF_ERROR(
-      connection->Call(CallKind::kRead, &v1::TreeService::Stub::Get, request, &response));
-  if (response.stat().children_count() == 0) return absl::OkStatus();
-  return absl::FailedPreconditionError(path + " has children; `pando cp -r` copies them, too");
-}
-
 absl::Status RunCp(const Globals& globals, const CpArguments& arguments) {
   const absl::StatusOr<subtree::Location> from = ParseCpLocation(arguments.source);
   if (!from.ok()) return from.status();
   const absl::StatusOr<subtree::Location> to = ParseCpLocation(arguments.target);
   if (!to.ok()) return to.status();
   PANDO_RETURN_IF_ERROR(arguments.other.CheckIsUsed(*from, *to));
-  if (arguments.source == arguments.target) {
+  if (arguments.source == arguments.target && arguments.moment.is_present()) {
     return absl::InvalidArgumentError("SOURCE and TARGET are the same node");
   }
   // A target that cannot be reached is found out before a large source is read.
@@ -99,34 +110,54 @@ absl::Status RunCp(const Globals& globals, const CpArguments& arguments) {
   subtree::SortedTree tree;
   {
     Connection source(arguments.other.OptionsFor(globals, *from));
-    subtree::ReadOptions read;
-    read.with_data = read.with_unreadable = true;
-    read.with_acl = !arguments.copy.no_acls;
-    absl::Status status;
-    if (!arguments.recursive) status = CheckHasNoChildren(&source, from->path);
-    if (status.ok()) status = subtree::ReadTree(&source, from->path, read, &tree);
-    PANDO_RETURN_IF_ERROR(base::Annotate(status, "SOURCE"));
+    subtree::ReadOptions read = SourceReadOptions(arguments.copy);
+    if (!arguments.recursive) read.depth_max = 1;
+    PANDO_RETURN_IF_ERROR(base::Annotate(
+        subtree::ReadTreeAt(&source, from->path, arguments.moment, read, &tree), "SOURCE"));
   }
-  subtree::WarnOfUnknownKinds(tree);
-  PANDO_RETURN_IF_ERROR(subtree::CopyTree(&tree, target.options(), to->path, arguments.copy,
-                                          globals.FormatOr(Format::kTable)));
+  if (!arguments.recursive && tree.nodes.size() > 1) {
+    return absl::FailedPreconditionError("SOURCE: " + from->path +
+                                         " has children; `pando cp -r` copies them, too");
+  }
+  CopyPlan plan;
+  PANDO_RETURN_IF_ERROR(PlanCopy(&target, std::move(tree), to->path, arguments.copy, &plan));
+  PANDO_RETURN_IF_ERROR(ShowOrApply(globals, &target, &plan));
   // These were deleted or opened before their names could be listed.
-  if (tree.unreadable == 0) return absl::OkStatus();
-  return absl::FailedPreconditionError("SOURCE: " + subtree::UnreadableText(tree));
+  if (plan.source.unreadable == 0) return absl::OkStatus();
+  return absl::FailedPreconditionError("SOURCE: " + subtree::UnreadableText(plan.source));
 }
 
-void AddCopyOptions(CLI::App* command, subtree::CopyOptions* options) {
-  command->add_flag("--dry-run", options->dry_run,
-                    "List what would be created, updated or refused, and change nothing");
+absl::Status RunMv(const Globals& globals, const MvArguments& arguments) {
+  Connection connection = globals.Connect();
+  CopyPlan plan;
+  PANDO_RETURN_IF_ERROR(
+      PlanMove(&connection, arguments.source, arguments.target, arguments.copy, &plan));
+  if (arguments.atomic) PANDO_RETURN_IF_ERROR(CheckAtomic(plan));
+  return ShowOrApply(globals, &connection, &plan);
+}
+
+void AddPlanOptions(CLI::App* command, CopyOptions* options) {
+  options->show_progress = true;
+  command->add_flag("--dry-run", options->list_steps,
+                    "List what would be written or refused, and change nothing");
+  command->add_flag("--no-namespaces", options->no_namespaces,
+                    "Let nodes leave the protection of their namespace");
   command->add_flag("--no-acls", options->no_acls,
                     "New nodes are open to everyone, and existing ones keep their ACLs");
+}
+
+void AddCopyOptions(CLI::App* command, CopyOptions* options) {
+  AddPlanOptions(command, options);
+  command->add_flag("--delete", options->delete_extras,
+                    "Delete the nodes that only the target has, except ephemeral ones, and replace "
+                    "those of another kind");
   command->add_flag("-p,--preserve", options->preserve, "Copy versions and times, too");
 }
 
 constexpr char kCopyRules[] =
-    "Copies data, ACLs, kinds and sequence numbers, but no ephemeral nodes. Writes only what\n"
-    "differs, and keeps nodes that only the target has. Not atomic: if it is interrupted, run it\n"
-    "again. Exits with status 1 if a node could not be made like its source.";
+    "Copies data, ACLs, kinds, sequence numbers and namespaces, but no ephemeral nodes. Writes\n"
+    "only what differs. Not atomic: if it is interrupted, run it again. Exits with status 1 if a\n"
+    "node could not be made like its source.";
 
 }  // namespace
 
@@ -140,6 +171,7 @@ void AddDump(CommandLine* line) {
   command->add_flag("--no-acls", options->no_acls, "Leave out the ACLs");
   command->add_flag("--partial", options->partial,
                     "Succeed even if you may not read some nodes, or the hashes in their ACLs");
+  AddMoment(line, command, &options->moment);
   command->footer(
       "FILE is replaced only by a complete dump, and only you can read it. A dump of / leaves out\n"
       "/zookeeper. See docs/formats/dump.md.");
@@ -171,9 +203,25 @@ void AddCp(CommandLine* line) {
       ->required();
   command->add_flag("-r,-R,--recursive", arguments->recursive, "Copy all descendants, too");
   AddCopyOptions(command, &arguments->copy);
+  AddMoment(line, command, &arguments->moment, "Read SOURCE");
   arguments->other.AddTo(line, command);
   command->footer(absl::StrCat(
       "Reads SOURCE at one revision before it writes, so TARGET may be within it.\n", kCopyRules));
+}
+
+void AddMv(CommandLine* line) {
+  const auto arguments = std::make_shared<MvArguments>();
+  CLI::App* command = AddCommand(line, &line->app, "mv", "Move or rename a node with its subtree",
+                                 [line, arguments] { return RunMv(line->globals, *arguments); });
+  AddPath(command, &arguments->source, "The topmost node", "SOURCE")->required();
+  AddPath(command, &arguments->target, "Its new path (not its parent), which must not exist",
+          "TARGET")
+      ->required();
+  AddPlanOptions(command, &arguments->copy);
+  command->add_flag("--atomic", arguments->atomic, "Fail if it does not fit one transaction");
+  command->footer(
+      "Keeps data, ACLs, kinds, versions and times. Watchers see deletions and creations. Moves\n"
+      "nothing if the subtree has an ephemeral node or the top of a namespace.");
 }
 
 }  // namespace pando::cli

@@ -8,6 +8,7 @@
 #include "base/read_file.h"
 #include "base/status.h"
 #include "cli/commands/command.h"
+#include "cli/commands/moment.h"
 #include "cli/commands/other_ensemble.h"
 #include "cli/process/exit_code.h"
 
@@ -21,19 +22,23 @@ constexpr int kExitTrouble = 2;
 struct DiffArguments {
   std::string a;
   std::string b;
+  subtree::Moment moment;  // of A
   bool quiet = false;
   subtree::DiffOptions diff;
   OtherEnsemble other;
 };
 
 absl::Status ReadForDiff(const Globals& globals, const DiffArguments& arguments,
-                         const subtree::Location& location, subtree::SortedTree* tree) {
+                         const subtree::Location& location, const subtree::Moment& moment,
+                         subtree::SortedTree* tree) {
   if (location.is_dump()) return subtree::ReadDump(location.file, tree);
   Connection connection(arguments.other.OptionsFor(globals, location));
   subtree::ReadOptions read;
   read.with_data = read.with_unreadable = true;
   read.with_acl = !arguments.diff.no_acls;
-  absl::Status status = subtree::ReadTree(&connection, location.path, read, tree);
+  // A subtree that is compared with itself may have been created or deleted since.
+  read.may_be_missing = arguments.b.empty() || arguments.b == arguments.a;
+  absl::Status status = subtree::ReadTreeAt(&connection, location.path, moment, read, tree);
   std::error_code ignored;
   const bool is_file = connection.refusal().reason == "NO_NODE" && location.endpoints.empty() &&
                        std::filesystem::is_regular_file(location.path, ignored);
@@ -45,7 +50,13 @@ absl::Status ReadForDiff(const Globals& globals, const DiffArguments& arguments,
 absl::StatusOr<uint64_t> CountDifferences(const Globals& globals, const DiffArguments& arguments) {
   const absl::StatusOr<subtree::Location> a = subtree::ParseLocation(arguments.a);
   if (!a.ok()) return a.status();
-  const absl::StatusOr<subtree::Location> b = subtree::ParseLocation(arguments.b);
+  if (arguments.moment.is_present() && arguments.b.empty())
+    return absl::InvalidArgumentError("B is required, unless --revision or --backup is given");
+  if (!arguments.moment.is_present() && a->is_dump())
+    return absl::InvalidArgumentError(
+        "--revision and --backup are for A, which must not be a dump then");
+  const absl::StatusOr<subtree::Location> b =
+      arguments.b.empty() ? a : subtree::ParseLocation(arguments.b);
   if (!b.ok()) return b.status();
   PANDO_RETURN_IF_ERROR(arguments.other.CheckIsUsed(*a, *b));
   if (a->file == base::kStandardInput && b->file == base::kStandardInput) {
@@ -53,8 +64,11 @@ absl::StatusOr<uint64_t> CountDifferences(const Globals& globals, const DiffArgu
   }
   subtree::SortedTree tree_a;
   subtree::SortedTree tree_b;
-  PANDO_RETURN_IF_ERROR(base::Annotate(ReadForDiff(globals, arguments, *a, &tree_a), "A"));
-  PANDO_RETURN_IF_ERROR(base::Annotate(ReadForDiff(globals, arguments, *b, &tree_b), "B"));
+  PANDO_RETURN_IF_ERROR(
+      base::Annotate(ReadForDiff(globals, arguments, *a, arguments.moment, &tree_a), "A"));
+  PANDO_RETURN_IF_ERROR(base::Annotate(ReadForDiff(globals, arguments, *b, {}, &tree_b), "B"));
+  if (!a->is_dump() && tree_a.nodes.size() + tree_b.nodes.size() == 0)
+    return absl::NotFoundError(absl::StrCat("there is no node ", a->path, " (NO_NODE)"));
   absl::StatusOr<uint64_t> count =
       subtree::DiffTrees(&tree_a, &tree_b, arguments.diff, globals.FormatOr(Format::kTable),
                          [&](std::string_view text) {
@@ -91,8 +105,10 @@ void AddDiff(CommandLine* line) {
                        "/PATH; HOST:PORT,.../PATH in another ensemble; or a dump: FILE, file:/FILE "
                        "or -")
           ->required());
-  line->inputs.AddDash(
-      command->add_option("B", arguments->b, "The other subtree, in the same forms")->required());
+  line->inputs.AddDash(command->add_option("B", arguments->b,
+                                           "The other subtree, in the same forms (with --revision "
+                                           "or --backup, by default A as it is now)"));
+  AddMoment(line, command, &arguments->moment, "Read A");
   command->add_flag("-q,--quiet", arguments->quiet, "Print nothing: the exit status tells");
   command->add_flag("--no-acls", arguments->diff.no_acls, "Do not compare ACLs");
   command->add_flag("--no-ephemerals", arguments->diff.no_ephemerals, "Ignore ephemeral nodes");

@@ -5,6 +5,7 @@
 #include "absl/strings/str_format.h"
 #include "base/status.h"
 #include "cli/commands/command.h"
+#include "cli/commands/moment.h"
 #include "cli/subtree/sizes.h"
 
 namespace pando::cli {
@@ -14,6 +15,7 @@ constexpr size_t kLargestCountMax = 10'000;
 
 struct DuArguments {
   std::string path = "/";
+  subtree::Moment moment;
   size_t depth = 1;
   size_t largest = 0;  // 0: all, in the order of their paths
   std::string by = "bytes";
@@ -56,7 +58,8 @@ absl::Status RunDu(const Globals& globals, const DuArguments& arguments) {
   subtree::SortedTree tree;
   subtree::ReadOptions read;
   read.with_system = true;
-  PANDO_RETURN_IF_ERROR(subtree::ReadTree(&connection, arguments.path, read, &tree));
+  PANDO_RETURN_IF_ERROR(
+      subtree::ReadTreeAt(&connection, arguments.path, arguments.moment, read, &tree));
 
   SizeListing listing(globals.FormatOr(Format::kTable));
   subtree::LargestSizes largest(arguments.largest, arguments.by == "nodes"
@@ -101,6 +104,7 @@ void AddDu(CommandLine* line) {
   command->add_option("--by", arguments->by, "What makes a subtree large (default bytes)")
       ->check(CLI::IsMember({"bytes", "nodes"}))
       ->needs(largest);
+  AddMoment(line, command, &arguments->moment);
   command->footer("The last row is the total. Exits with status 1 if you may not read some nodes.");
 }
 

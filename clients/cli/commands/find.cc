@@ -4,6 +4,7 @@
 
 #include "base/status.h"
 #include "cli/commands/command.h"
+#include "cli/commands/moment.h"
 #include "cli/subtree/node_filter.h"
 #include "cli/subtree/sorted_tree.h"
 
@@ -12,6 +13,7 @@ namespace {
 
 struct FindArguments {
   std::string path = "/";
+  subtree::Moment moment;
   int depth = 0;  // 0: all
   subtree::Conditions conditions;
 };
@@ -45,7 +47,8 @@ absl::Status RunFind(const Globals& globals, const FindArguments& arguments) {
   };
   Connection connection = globals.Connect();
   subtree::SortedTree tree;
-  PANDO_RETURN_IF_ERROR(subtree::ReadTree(&connection, arguments.path, read, &tree));
+  PANDO_RETURN_IF_ERROR(
+      subtree::ReadTreeAt(&connection, arguments.path, arguments.moment, read, &tree));
   PANDO_RETURN_IF_ERROR(found.ForEach([&](const std::string& path, const std::string& json) {
     PrintLines((format == Format::kJson ? json : path) + "\n", format);
     return absl::OkStatus();
@@ -101,6 +104,7 @@ void AddFind(CommandLine* line) {
   command->add_option("--depth", arguments->depth, "Number of levels below PATH (default: all)")
       ->transform(AtLeast(1))
       ->type_name("N");
+  AddMoment(line, command, &arguments->moment);
   command->footer(
       "Prints one path per line; with -o json, one object with the Stat. Exits with status 1 if "
       "you\n"

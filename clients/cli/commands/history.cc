@@ -12,6 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "base/status.h"
+#include "cli/subtree/changes.h"
 #include "pando/v1/history.grpc.pb.h"
 
 namespace pando::cli {
@@ -21,6 +22,7 @@ struct HistoryOptions {
   std::string path;
   bool recursive = false;
   std::optional<std::chrono::milliseconds> since;
+  size_t newest = 0;  // 0: all, oldest first
 };
 
 std::string ChangeKindText(v1::EventKind kind) {
@@ -89,28 +91,12 @@ class HistoryPrinter {
   size_t count_ = 0;
 };
 
-// Prints all pages. `*first` gets what the first one says about the log's reach.
-absl::Status PrintHistoryPages(Connection* connection, v1::ListChangesRequest request,
-                               HistoryPrinter* printer, v1::ListChangesResponse* first) {
-  do {
-    v1::ListChangesResponse page;
-    PANDO_RETURN_IF_ERROR(
-        connection->Call(CallKind::kRead, &v1::HistoryService::Stub::ListChanges, request, &page));
-    if (request.page_token().empty()) {
-      first->set_oldest_revision(page.oldest_revision());
-      first->set_oldest_time_ms(page.oldest_time_ms());
-    }
-    for (const v1::HistoryEntry& entry : page.entries()) printer->Add(entry);
-    if (!FlushOutput()) return absl::InternalError("cannot write to the standard output");
-    request.set_page_token(page.next_page_token());
-  } while (!request.page_token().empty());
-  return absl::OkStatus();
-}
-
 absl::Status PrintHistory(const Globals& globals, const HistoryOptions& options) {
   v1::ListChangesRequest request;
   request.set_path(options.path);
   request.set_recursive(options.recursive);
+  request.set_newest_first(options.newest > 0);
+  request.set_page_size(static_cast<int32_t>(std::min<size_t>(options.newest, INT32_MAX)));
   if (options.since) {
     const auto now = std::chrono::duration_cast<std::chrono::milliseconds>(
         std::chrono::system_clock::now().time_since_epoch());
@@ -119,20 +105,24 @@ absl::Status PrintHistory(const Globals& globals, const HistoryOptions& options)
   Connection connection = globals.Connect();
   const Format format = globals.FormatOr(Format::kTable);
   HistoryPrinter printer(format);
-  v1::ListChangesResponse first;
-  const absl::Status status = PrintHistoryPages(&connection, request, &printer, &first);
+  const auto start = subtree::ForEachChange(
+      &connection, request, [&](const v1::HistoryEntry& entry) -> absl::StatusOr<bool> {
+        printer.Add(entry);
+        if (!FlushOutput()) return absl::InternalError("cannot write to the standard output");
+        return printer.count() != options.newest;
+      });
   printer.Flush();
-  PANDO_RETURN_IF_ERROR(status);
+  if (!start.ok()) return start.status();
   FlushOutput();
   if (printer.count() == 0 && format == Format::kTable) {
     Note(absl::StrCat("the change log has no changes of ", options.path,
                       options.since ? " in that time" : "", " that you may read",
                       options.recursive ? "" : "; -r includes the nodes below it"));
   }
-  if (first.oldest_time_ms() != 0 && first.oldest_time_ms() >= request.since_ms()) {
-    Note(absl::StrCat("the change log reaches back to revision ", first.oldest_revision(),
-                      " (about ", TimeText(first.oldest_time_ms()),
-                      "); earlier changes are not kept"));
+  const bool has_enough = options.newest > 0 && printer.count() == options.newest;
+  if (!has_enough && start->time_ms != 0 && start->time_ms >= request.since_ms()) {
+    Note(absl::StrCat("the change log reaches back to revision ", start->revision, " (about ",
+                      TimeText(start->time_ms), "); earlier changes are not kept"));
   }
   return absl::OkStatus();
 }
@@ -156,12 +146,16 @@ absl::StatusOr<v1::GetResponse> GetAtRevision(const Globals& globals, const std:
 
 void AddHistory(CommandLine* line) {
   const auto options = std::make_shared<HistoryOptions>();
-  CLI::App* command =
-      AddCommand(line, &line->app, "history",
-                 "Print past changes with their time, value and author, oldest first",
-                 [line, options] { return PrintHistory(line->globals, *options); });
+  CLI::App* command = AddCommand(line, &line->app, "history",
+                                 "Print past changes with their time, value and author",
+                                 [line, options] { return PrintHistory(line->globals, *options); });
   AddPath(command, &options->path, "The node, which need not exist any more")->required();
   command->add_flag("-r,--recursive", options->recursive, "Include all descendants");
+  command
+      ->add_option("-n,--newest", options->newest,
+                   "Only the newest N changes, newest first (default: all, oldest first)")
+      ->transform(AtLeast(1))
+      ->type_name("N");
   AddDuration(command, "--since", &options->since,
               "Only the changes of the last TIME (default: all that the change log has)");
 }

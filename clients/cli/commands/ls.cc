@@ -1,12 +1,11 @@
-#include <algorithm>
 #include <memory>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "base/status.h"
 #include "cli/commands/command.h"
-#include "cli/connection/walk.h"
-#include "cli/subtree/path_order.h"
+#include "cli/commands/moment.h"
+#include "cli/subtree/walk_entry.h"
 #include "model/path.h"
 
 namespace pando::cli {
@@ -14,6 +13,7 @@ namespace {
 
 struct LsOptions {
   std::string path = "/";
+  subtree::Moment moment;
   bool long_form = false;
   bool recursive = false;
 };
@@ -83,30 +83,30 @@ absl::Status ListChildren(Connection* connection, const LsOptions& options, bool
   return absl::OkStatus();
 }
 
-absl::Status ListSubtree(Connection* connection, const LsOptions& options, Format format) {
-  v1::WalkRequest request;
-  request.set_path(options.path);
-  request.set_without_data(true);
-  std::vector<v1::WalkEntry> entries;
-  PANDO_RETURN_IF_ERROR(Walk(connection, request, [&](const v1::WalkEntry& entry) {
-    entries.push_back(entry);
+absl::Status ListSubtree(const Globals& globals, const LsOptions& options, Format format) {
+  subtree::ReadOptions read;
+  read.depth_max = options.recursive ? 0 : 1;
+  read.with_unreadable = !options.recursive;
+  subtree::SortedTree tree;
+  PANDO_RETURN_IF_ERROR(ReadListedTree(globals, options.path, options.moment, read, &tree));
+  Listing listing(format, options.long_form);
+  PANDO_RETURN_IF_ERROR(subtree::ForEachNode(&tree, [&](const subtree::Node& node) {
+    if (node.path.empty()) return absl::OkStatus();
+    const v1::WalkEntry entry = subtree::EntryOf(tree.top, node);
+    listing.Add(options.recursive ? entry.path() : node.path.substr(1), entry.path(),
+                node.unreadable ? nullptr : &entry.stat());
     return absl::OkStatus();
   }));
-  std::sort(entries.begin(), entries.end(), [](const v1::WalkEntry& a, const v1::WalkEntry& b) {
-    return PathBefore(a.path(), b.path());
-  });
-  Listing listing(format, options.long_form);
-  for (const v1::WalkEntry& entry : entries) {
-    if (entry.path() != options.path) listing.Add(entry.path(), entry.path(), &entry.stat());
-  }
   listing.Finish();
+  if (options.recursive) WarnIfIncomplete(tree);
   return absl::OkStatus();
 }
 
 absl::Status Ls(const Globals& globals, const LsOptions& options) {
-  Connection connection = globals.Connect();
   const Format format = globals.FormatOr(Format::kTable);
-  if (options.recursive) return ListSubtree(&connection, options, format);
+  if (options.recursive || !options.moment.is_present())
+    return ListSubtree(globals, options, format);
+  Connection connection = globals.Connect();
   const bool with_stat = options.long_form || format == Format::kJson;
   return ListChildren(&connection, options, with_stat, format);
 }
@@ -123,6 +123,7 @@ void AddLs(CommandLine* line) {
                     "Show version, number of children, size, time and owner");
   command->add_flag("-R", options->recursive,
                     "List all descendants, with their paths, at one revision");
+  AddMoment(line, command, &options->moment);
 }
 
 }  // namespace pando::cli

@@ -51,6 +51,7 @@ struct MoveOptions {
   bool dry_run = false;
   bool merge = false;
   bool delete_extras = false;
+  bool no_namespaces = false;
   bool verify = false;
   size_t outstanding = 256;
   uint64_t rate = 0;
@@ -316,7 +317,7 @@ absl::Status ExportZooKeeper(const Globals& globals, const MoveOptions& options)
         &client,
         {options.path, options.outstanding,
          [&](const std::string& trouble) { reporter->Connection(trouble); }, options.dry_run});
-    PandoSource source(globals.Connect().options(), options.path, &bell);
+    PandoSource source(globals.Connect().options(), options.path, options.no_namespaces, &bell);
     loop.bell = &bell;
     loop.source = [&](Mirror* of) {
       reporter->Advance();
@@ -413,6 +414,8 @@ void AddExportZooKeeper(CommandLine* line, CLI::App* parent) {
                  "Copy a tree to ZooKeeper or another Pando, and follow its changes",
                  [line, options] { return ExportZooKeeper(line->globals, *options); });
   AddMoveOptions(line, command, options.get());
+  command->add_flag("--no-namespaces", options->no_namespaces,
+                    "Copy the nodes of namespaces, although only their ACLs protect the copies");
   options->repeats_max = kRepeatsMax;
   command
       ->add_option("--max-repeats", options->repeats_max,

@@ -1,12 +1,10 @@
-#include <algorithm>
 #include <memory>
 #include <string_view>
 
 #include "absl/strings/str_cat.h"
 #include "base/status.h"
 #include "cli/commands/command.h"
-#include "cli/connection/walk.h"
-#include "cli/subtree/path_order.h"
+#include "cli/commands/moment.h"
 #include "cli/subtree/tree_drawing.h"
 
 namespace pando::cli {
@@ -14,21 +12,20 @@ namespace {
 
 struct TreeOptions {
   std::string path = "/";
+  subtree::Moment moment;
   int depth = 0;  // 0: all
 };
 
 absl::Status Tree(const Globals& globals, const TreeOptions& options) {
-  Connection connection = globals.Connect();
-  v1::WalkRequest request;
-  request.set_path(options.path);
-  request.set_max_depth(options.depth);
-  request.set_without_data(true);
+  subtree::ReadOptions read;
+  read.depth_max = options.depth;
+  subtree::SortedTree tree;
+  PANDO_RETURN_IF_ERROR(ReadListedTree(globals, options.path, options.moment, read, &tree));
   std::vector<std::string> paths;
-  PANDO_RETURN_IF_ERROR(Walk(&connection, request, [&](const v1::WalkEntry& entry) {
-    paths.push_back(entry.path());
+  PANDO_RETURN_IF_ERROR(subtree::ForEachNode(&tree, [&](const subtree::Node& node) {
+    paths.push_back(subtree::AbsolutePath(tree.top, node.path));
     return absl::OkStatus();
   }));
-  std::sort(paths.begin(), paths.end(), PathBefore);
 
   switch (globals.FormatOr(Format::kTable)) {
     case Format::kTable:
@@ -41,6 +38,7 @@ absl::Status Tree(const Globals& globals, const TreeOptions& options) {
       for (const std::string& path : paths) Print(path + "\n");
       break;
   }
+  WarnIfIncomplete(tree);
   return absl::OkStatus();
 }
 
@@ -54,6 +52,7 @@ void AddTree(CommandLine* line) {
   command->add_option("--depth", options->depth, "Number of levels below it (default: all)")
       ->transform(AtLeast(1))
       ->type_name("N");
+  AddMoment(line, command, &options->moment);
 }
 
 }  // namespace pando::cli

@@ -8,6 +8,7 @@
 #include "cli/connection/server_error.h"
 #include "cli/output/acl_text.h"
 #include "cli/output/output.h"
+#include "cli/subtree/namespaces.h"
 
 namespace pando::cli {
 namespace {
@@ -24,8 +25,13 @@ void PutStat(const v1::Stat& stat, Answer* answer) {
 
 }  // namespace
 
-PandoSource::PandoSource(ConnectionOptions options, std::string top, Doorbell* bell)
-    : top_(std::move(top)), bell_(*bell), reads_(options), watch_(std::move(options)) {}
+PandoSource::PandoSource(ConnectionOptions options, std::string top, bool no_namespaces,
+                         Doorbell* bell)
+    : top_(std::move(top)),
+      no_namespaces_(no_namespaces),
+      bell_(*bell),
+      reads_(options),
+      watch_(std::move(options)) {}
 
 absl::Status PandoSource::Watch() {
   const absl::StatusOr<client::internal::Sessionless*> streams = watch_.Client();
@@ -75,7 +81,18 @@ absl::StatusOr<bool> PandoSource::Exchange(Mirror* mirror) {
     return TakeResult(operation, result, mirror);
   };
   PANDO_RETURN_IF_ERROR(RunPipeline(&reads_, traffic));
+  // The target gets what was read only after this, so a new namespace is noticed in time.
+  if (!no_namespaces_) PANDO_RETURN_IF_ERROR(CheckHasNoNamespace());
   return true;
+}
+
+absl::Status PandoSource::CheckHasNoNamespace() {
+  const absl::StatusOr<subtree::Origin> origin = subtree::ReadOrigin(&reads_, top_);
+  if (!origin.ok() || origin->namespaces.empty()) return origin.status();
+  return absl::FailedPreconditionError(
+      "the ZooKeeper protocol has no namespaces, so outsiders would get into the copy of " +
+      origin->namespaces.front().space.path +
+      "; use `pando cp -r` for another Pando, or --no-namespaces to leave the nodes to their ACLs");
 }
 
 bool PandoSource::TakeChanges(Mirror* mirror) {

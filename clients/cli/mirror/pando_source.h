@@ -26,7 +26,9 @@ namespace pando::cli {
 class PandoSource {
  public:
   // `bell` rings when the watch has events. It must outlive this object.
-  PandoSource(ConnectionOptions options, std::string top, Doorbell* bell);
+  // Without `no_namespaces`, Exchange fails once the tree has a namespace that this client can
+  // read.
+  PandoSource(ConnectionOptions options, std::string top, bool no_namespaces, Doorbell* bell);
   PandoSource(const PandoSource&) = delete;
   PandoSource& operator=(const PandoSource&) = delete;
 
@@ -43,6 +45,7 @@ class PandoSource {
   };
 
   absl::Status Watch();
+  absl::Status CheckHasNoNamespace();
   bool TakeChanges(Mirror* mirror);
   // Waits until the watch has reached `revision`, and passes its events to the mirror.
   absl::Status CatchUp(int64_t revision, Mirror* mirror);
@@ -51,6 +54,7 @@ class PandoSource {
                           Mirror* mirror);
 
   const std::string top_;
+  const bool no_namespaces_;
   Doorbell& bell_;
   Connection reads_;
   bool watching_ = false;

@@ -4,12 +4,6 @@
 
 namespace pando::cli {
 
-Counters Write::Unraised() const {
-  if (is_new) return {};
-  return {before.version + (sets_data ? 1 : 0), before.acl_version + (sets_acl ? 1 : 0),
-          before.next_sequence};
-}
-
 Write Revised(Write write, const Answer& found) {
   if (found.outcome == Answer::Outcome::kNoNode) {
     write.is_new = write.sets_data = write.sets_acl = true;

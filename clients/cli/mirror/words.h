@@ -1,4 +1,4 @@
-// The types that a Mirror exchanges with its source (Question, Answer) and its target (Write).
+// The types that a Mirror exchanges with its source (Question, Answer).
 #ifndef PANDO_CLIENTS_CLI_MIRROR_WORDS_H_
 #define PANDO_CLIENTS_CLI_MIRROR_WORDS_H_
 
@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "cli/copy/write.h"
 #include "cli/subtree/counters.h"
 #include "model/acl.h"
 #include "model/node.h"
@@ -49,32 +50,6 @@ struct Answer {
   model::Acl acl;
   // For kChildren.
   std::vector<std::string> names;
-};
-
-struct Write {
-  enum class Kind {
-    kPut,
-    kRemove,
-    kCount,  // only raises the next sequence number
-  };
-  Kind kind = Kind::kPut;
-  std::string path;
-  // For kPut: the whole node, and which parts the target does not have yet.
-  model::NodeBytes data;
-  model::Acl acl;
-  int64_t ctime_ms = 0;
-  int64_t mtime_ms = 0;
-  bool is_new = false;
-  bool sets_data = false;
-  bool sets_acl = false;
-  // The counters in the target, given all earlier writes. `after` is at least Unraised().
-  Counters before;
-  Counters after;
-  uint64_t number = 0;  // counts the writes of a Mirror from 1
-
-  uint64_t bytes() const { return data ? data->size() : 0; }
-  // Returns the counters after writing the data and the ACL once.
-  Counters Unraised() const;
 };
 
 // Returns what is left to do of `write` if the target has `found` instead of what the write

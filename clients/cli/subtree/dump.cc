@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include <cstddef>
+#include <iterator>
 #include <memory>
 #include <utility>
 
@@ -21,9 +22,10 @@ namespace {
 
 class DumpOutput {
  public:
-  absl::Status Open(const std::string& name) {
-    if (name == base::kStandardInput) return absl::OkStatus();
-    absl::StatusOr<std::unique_ptr<NewFile>> file = NewFile::Create(name);
+  absl::Status Open(const DumpOptions& options) {
+    sink_ = options.sink;
+    if (sink_ || options.file == base::kStandardInput) return absl::OkStatus();
+    absl::StatusOr<std::unique_ptr<NewFile>> file = NewFile::Create(options.file);
     if (!file.ok()) return file.status();
     file_ = *std::move(file);
     return absl::OkStatus();
@@ -43,26 +45,31 @@ class DumpOutput {
   static constexpr size_t kBufferBytes = 64 << 10;
 
   absl::Status Flush() {
-    absl::Status written = file_ != nullptr
+    absl::Status written = sink_ ? sink_(buffer_)
+                           : file_ != nullptr
                                ? file_->Write(buffer_)
                                : WriteAll(STDOUT_FILENO, "the standard output", buffer_);
     buffer_.clear();
     return written;
   }
 
-  std::unique_ptr<NewFile> file_;  // null: the standard output
+  // Without either of these, it writes to the standard output.
+  std::function<absl::Status(std::string_view)> sink_;
+  std::unique_ptr<NewFile> file_;
   std::string buffer_;
 };
 
 // A dump that silently lacks something is found out only when it is needed.
-absl::Status CheckComplete(const SortedTree& tree, bool partial) {
+absl::Status CheckComplete(const SortedTree& tree, bool partial,
+                           std::vector<std::string>* warnings) {
   if (tree.unreadable > 0) {
     if (!partial) {
-      return absl::FailedPreconditionError(absl::StrCat(
-          "no dump was made: ", UnreadableText(tree),
-          "; give credentials with --auth-file, or --partial for a dump without them"));
+      return absl::FailedPreconditionError(
+          absl::StrCat("no dump was made: ", UnreadableText(tree),
+                       tree.lost > 0 ? "; use --backup" : "; give credentials with --auth-file",
+                       ", or --partial for a dump without them"));
     }
-    Note("warning: " + UnreadableText(tree));
+    warnings->push_back(UnreadableText(tree));
   }
   if (tree.hidden_hashes > 0) {
     const std::string hidden =
@@ -72,7 +79,40 @@ absl::Status CheckComplete(const SortedTree& tree, bool partial) {
       return absl::FailedPreconditionError(absl::StrCat(
           "no dump was made: ", hidden, "; give credentials with --auth-file, or --no-acls"));
     }
-    Note("warning: " + hidden);
+    warnings->push_back(hidden);
+  }
+  return absl::OkStatus();
+}
+
+std::string NamespaceLine(const model::Namespace& space, bool with_members) {
+  Json line = {{"namespace", space.path}};
+  if (with_members) {
+    Json& members = line["members"] = Json::array();
+    for (const auto& [identity, role] : space.members) {
+      members.push_back(
+          absl::StrCat(identity.scheme, ":", identity.id, ":", model::RoleName(role)));
+    }
+  }
+  for (size_t i = 0; i < std::size(kDumpedLimits); ++i) {
+    const int64_t limit = space.limits.*model::kNamespaceLimits[i];
+    if (limit != 0) line[kDumpedLimits[i]] = limit;
+  }
+  return Line(line);
+}
+
+absl::Status WriteDumpHeader(const SortedTree& tree, bool no_acls, DumpOutput* output) {
+  const Origin& origin = tree.origin;
+  Json header = {{"format", kDumpFormat},
+                 {"version", origin.namespaces.empty() ? 1 : kDumpVersion},
+                 {"path", tree.top},
+                 {"revision", tree.revision},
+                 {"cluster", origin.cluster}};
+  if (!origin.namespaces.empty() && !origin.root.empty()) header["root"] = origin.root;
+  PANDO_RETURN_IF_ERROR(output->Add(Line(header)));
+  for (const auto& [space, members_known] : origin.namespaces) {
+    // A dump of a part of a namespace does not need the password hashes of its members.
+    const bool is_whole = model::IsWithin(space.path, origin.WholePath(tree.top));
+    PANDO_RETURN_IF_ERROR(output->Add(NamespaceLine(space, members_known && is_whole && !no_acls)));
   }
   return absl::OkStatus();
 }
@@ -115,28 +155,22 @@ std::string DumpLine(const std::string& top, const Node& node) {
 
 absl::StatusOr<DumpSummary> Dump(Connection* connection, const DumpOptions& options) {
   DumpOutput output;
-  PANDO_RETURN_IF_ERROR(output.Open(options.file));
+  PANDO_RETURN_IF_ERROR(output.Open(options));
   SortedTree tree;
   DumpSummary summary;
-  const auto write_header = [&] {
-    return output.Add(Line({{"format", kDumpFormat},
-                            {"version", kDumpVersion},
-                            {"path", options.path},
-                            {"revision", tree.revision},
-                            {"cluster", ClusterIdText(connection->cluster())}}));
-  };
+  const auto write_header = [&] { return WriteDumpHeader(tree, options.no_acls, &output); };
   ReadOptions read;
-  read.with_data = true;
+  read.with_data = read.with_namespaces = true;
   read.with_acl = !options.no_acls;
-  read.show_progress = !output.is_terminal();
+  read.show_progress = !options.sink && !output.is_terminal();
   read.consume = [&](const v1::WalkEntry&, const Node& node) -> absl::Status {
     if (summary.nodes++ == 0) PANDO_RETURN_IF_ERROR(write_header());
     summary.bytes += static_cast<uint64_t>(node.data_length);
     return output.Add(DumpLine(options.path, node));
   };
-  PANDO_RETURN_IF_ERROR(ReadTree(connection, options.path, read, &tree));
-  PANDO_RETURN_IF_ERROR(CheckComplete(tree, options.partial));
-  WarnOfUnknownKinds(tree);
+  PANDO_RETURN_IF_ERROR(ReadTreeAt(connection, options.path, options.moment, read, &tree));
+  PANDO_RETURN_IF_ERROR(CheckComplete(tree, options.partial, &summary.warnings));
+  if (!tree.kinds_known) summary.warnings.emplace_back(kUnknownKinds);
 
   if (summary.nodes == 0) PANDO_RETURN_IF_ERROR(write_header());
   Json end = {{"end", true}, {"nodes", summary.nodes}};

@@ -3,12 +3,15 @@
 #define PANDO_CLIENTS_CLI_SUBTREE_DUMP_H_
 
 #include <cstdint>
+#include <functional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "absl/status/statusor.h"
 #include "cli/connection/connection.h"
 #include "cli/subtree/node.h"
+#include "cli/subtree/source.h"
 
 namespace pando::cli::subtree {
 
@@ -17,6 +20,9 @@ struct DumpOptions {
   std::string file = "-";  // "-": the standard output
   bool no_acls = false;
   bool partial = false;  // accept unreadable nodes and hidden hashes
+  Moment moment = {};
+  // If set, it gets the dump in pieces, instead of `file`.
+  std::function<absl::Status(std::string_view)> sink = nullptr;
 };
 
 struct DumpSummary {
@@ -24,6 +30,7 @@ struct DumpSummary {
   uint64_t nodes = 0;
   uint64_t bytes = 0;  // of data
   uint64_t unreadable = 0;
+  std::vector<std::string> warnings;
 };
 
 // After an error, a file is as it was before, and the standard output lacks the dump's last line.

@@ -1,5 +1,6 @@
 #include "cli/subtree/dump_parser.h"
 
+#include <iterator>
 #include <optional>
 #include <utility>
 
@@ -78,6 +79,19 @@ absl::Status ParseDumpedKind(const std::optional<std::string>& name, Node* node)
   return absl::OkStatus();
 }
 
+std::optional<model::NamespaceMember> ParseDumpedMember(const std::string& text) {
+  const size_t first = text.find(':');
+  const size_t last = text.rfind(':');
+  if (first == last) return std::nullopt;
+  using Role = model::NamespaceRole;
+  for (const Role role : {Role::kRead, Role::kWrite, Role::kAdmin}) {
+    if (text.substr(last + 1) != model::RoleName(role)) continue;
+    return model::NamespaceMember{{text.substr(0, first), text.substr(first + 1, last - first - 1)},
+                                  role};
+  }
+  return std::nullopt;
+}
+
 }  // namespace
 
 DumpParser::DumpParser(std::function<absl::Status(Node)> take)
@@ -108,6 +122,7 @@ absl::Status DumpParser::TakeLine(std::string_view line) {
     return input_ended_ ? base::Annotate(fields.status(), "the dump is truncated or damaged")
                         : fields.status();
   }
+  if (fields->Has("namespace")) return TakeNamespace(*std::move(fields));
   return fields->Has("end") ? TakeEnd(*std::move(fields)) : TakeNode(*std::move(fields));
 }
 
@@ -128,10 +143,16 @@ absl::Status DumpParser::TakeHeader(std::string_view line) {
   }
   const std::optional<std::string> top = fields->TakeString("path");
   fields->Ignore("revision");
+  if (version > 1) {
+    origin_.cluster = fields->TakeString("cluster").value_or("");
+    origin_.root = fields->TakeString("root").value_or("");
+  }
   fields->Ignore("cluster");
   PANDO_RETURN_IF_ERROR(fields->Finish());
-  if (version == 0) return Malformed("'version' must be ", kDumpVersion);
+  if (version == 0) return Malformed("'version' must be 1 or ", kDumpVersion);
   PANDO_RETURN_IF_ERROR(CheckDumpedPath(top));
+  if (origin_.root == "/") origin_.root.clear();
+  if (!origin_.root.empty()) PANDO_RETURN_IF_ERROR(CheckDumpedPath(origin_.root));
   top_ = *top;
   return absl::OkStatus();
 }
@@ -173,6 +194,34 @@ absl::Status DumpParser::TakeNode(JsonFields fields) {
   PANDO_RETURN_IF_ERROR(ParseDumpedKind(kind, &node));
   ++nodes_;
   return take_(std::move(node));
+}
+
+absl::Status DumpParser::TakeNamespace(JsonFields fields) {
+  model::Namespace space;
+  space.path = fields.TakeString("namespace").value_or("");
+  const std::optional<JsonFields::Strings> members = fields.TakeStrings("members");
+  for (size_t i = 0; i < std::size(kDumpedLimits); ++i) {
+    space.limits.*model::kNamespaceLimits[i] =
+        fields.TakeNumber(kDumpedLimits[i], kCountMax).value_or(0);
+  }
+  PANDO_RETURN_IF_ERROR(fields.Finish());
+  PANDO_RETURN_IF_ERROR(CheckDumpedPath(space.path));
+  if (!Overlap(space.path, origin_.WholePath(top_))) {
+    return Malformed("the namespace ", base::Quoted(space.path),
+                     " is neither above nor within the path in the first line");
+  }
+  // One more than an ensemble can have may stand for those that it has removed.
+  if (origin_.namespaces.size() > model::kNamespacesMax)
+    return Malformed("the dump has more than ", model::kNamespacesMax, " namespaces");
+  for (const std::string& text : members.value_or(JsonFields::Strings())) {
+    std::optional<model::NamespaceMember> member = ParseDumpedMember(text);
+    if (!member)
+      return Malformed("entry ", space.members.size() + 1,
+                       " of 'members' is not SCHEME:ID:ROLE, like sasl:ann:write");
+    space.members.push_back(*std::move(member));
+  }
+  origin_.namespaces.push_back({std::move(space), members.has_value()});
+  return absl::OkStatus();
 }
 
 absl::Status DumpParser::TakeEnd(JsonFields fields) {

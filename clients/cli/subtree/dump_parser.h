@@ -15,11 +15,17 @@
 #include "cli/subtree/json_fields.h"
 #include "cli/subtree/line_splitter.h"
 #include "cli/subtree/node.h"
+#include "cli/subtree/origin.h"
 
 namespace pando::cli::subtree {
 
 inline constexpr char kDumpFormat[] = "pando-dump";
-inline constexpr int64_t kDumpVersion = 1;
+// Version 2 adds namespaces. A dump without any is written as version 1.
+inline constexpr int64_t kDumpVersion = 2;
+// In the order of model::kNamespaceLimits.
+inline constexpr const char* kDumpedLimits[] = {"max_nodes",         "max_bytes",
+                                                "max_sessions",      "max_watches",
+                                                "writes_per_second", "write_bytes_per_second"};
 // Enough for the largest node if each of its bytes is escaped.
 inline constexpr size_t kDumpLineMax = 16 << 20;
 
@@ -36,6 +42,7 @@ class DumpParser {
 
   // The path of the topmost node; empty before the first line.
   const std::string& top() const { return top_; }
+  const Origin& origin() const { return origin_; }
   // How many nodes the writer could not read, according to the last line.
   int64_t unreadable() const { return unreadable_; }
 
@@ -44,11 +51,13 @@ class DumpParser {
   absl::Status TakeLine(std::string_view line);
   absl::Status TakeHeader(std::string_view line);
   absl::Status TakeNode(JsonFields fields);
+  absl::Status TakeNamespace(JsonFields fields);
   absl::Status TakeEnd(JsonFields fields);
 
   const std::function<absl::Status(Node)> take_;
   LineSplitter lines_;
   std::string top_;
+  Origin origin_;
   int64_t nodes_ = 0;
   int64_t unreadable_ = 0;
   bool input_ended_ = false;

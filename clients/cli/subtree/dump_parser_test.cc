@@ -124,6 +124,8 @@ TEST(DumpParser, NamesTheLineAndTheCause) {
       {R"({"path":"/a","data":null,"acl":["world:anyone:x"]})", "entry 1 of 'acl'"},
       {R"({"path":"/a","data":null,"kind":"file"})", "'kind' must be"},
       {R"({"path":"/a","data":null,"kind":"ttl"})", "a node of the kind ttl needs"},
+      {R"({"namespace":"/b"})", "neither above nor within"},
+      {R"({"namespace":"/a","members":["sasl:ann:rw"]})", "entry 1 of 'members'"},
       {R"({"path":"/a","data":null,"version":-1})", "'version' must be a whole number"},
       {R"({"path":"/a","data":null,"version":1.5})", "'version' must be a whole number"},
       {R"({"end":true,"nodes":1})", "the dump was written with 1 nodes, but has 0"},
@@ -139,7 +141,7 @@ TEST(DumpParser, RefusesWhatIsNotOneWholeDump) {
   EXPECT_THAT(Refusal("\n"), HasSubstr("empty"));
   EXPECT_THAT(Refusal("{\n"), HasSubstr("line 1: not a dump"));
   EXPECT_THAT(Refusal("\x1f\x8b\x08..."), HasSubstr("compressed"));
-  EXPECT_THAT(Refusal(R"({"format":"pando-dump","version":2,"new":1})"), HasSubstr("newer pando"));
+  EXPECT_THAT(Refusal(R"({"format":"pando-dump","version":3,"new":1})"), HasSubstr("newer pando"));
   EXPECT_THAT(Refusal(absl::StrCat(kFirstLine, "\n")), HasSubstr("truncated"));
   EXPECT_THAT(Refusal(absl::StrCat(kFirstLine, "\n{\"pa")), HasSubstr("2: the dump is truncated"));
   EXPECT_THAT(Refusal(DumpWith("") + DumpWith("")), HasSubstr("line 4: there is more"));

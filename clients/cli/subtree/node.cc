@@ -19,9 +19,10 @@ namespace {
 constexpr const char* kKindNames[] = {"persistent", "ephemeral", "container", "ttl"};
 
 constexpr int64_t Node::*kNumbers[] = {
-    &Node::ttl_ms,        &Node::version,        &Node::acl_version,
-    &Node::next_sequence, &Node::ctime_ms,       &Node::mtime_ms,
-    &Node::data_length,   &Node::children_count, &Node::line};
+    &Node::ttl_ms,   &Node::version,          &Node::acl_version,     &Node::next_sequence,
+    &Node::ctime_ms, &Node::mtime_ms,         &Node::data_length,     &Node::children_count,
+    &Node::line,     &Node::create_revision,  &Node::modify_revision, &Node::children_revision,
+    &Node::owner,    &Node::later_version_max};
 
 bool HidesHash(const model::AclEntry& entry) {
   return entry.identity.scheme == acl::kDigestScheme && entry.identity.id.ends_with(":x");
@@ -36,18 +37,33 @@ bool MayBeSame(const model::AclEntry& a, const model::AclEntry& b) {
 
 }  // namespace
 
-void EncodeNode(const Node& node, base::Writer* writer) {
-  writer->Bool(node.data.has_value());
-  if (node.data) writer->Bytes(*node.data);
-  writer->Varint(node.acl.size());
-  for (const model::AclEntry& entry : node.acl) {
+void EncodeAcl(const model::Acl& acl, base::Writer* writer) {
+  writer->Varint(acl.size());
+  for (const model::AclEntry& entry : acl) {
     writer->Varint(entry.permissions);
     writer->Bytes(entry.identity.scheme);
     writer->Bytes(entry.identity.id);
   }
+}
+
+model::Acl DecodeAcl(base::Reader* reader) {
+  model::Acl acl(reader->Count());
+  for (model::AclEntry& entry : acl) {
+    entry.permissions = static_cast<uint32_t>(reader->Varint());
+    entry.identity.scheme = reader->Bytes();
+    entry.identity.id = reader->Bytes();
+  }
+  return acl;
+}
+
+void EncodeNode(const Node& node, base::Writer* writer) {
+  writer->Bool(node.data.has_value());
+  if (node.data) writer->Bytes(*node.data);
+  EncodeAcl(node.acl, writer);
   writer->Bool(node.kind.has_value());
   if (node.kind) writer->Byte(static_cast<uint8_t>(*node.kind));
   writer->Bool(node.unreadable);
+  writer->Bool(node.lost);
   for (const auto number : kNumbers) writer->Signed(node.*number);
 }
 
@@ -55,14 +71,10 @@ Node DecodeNode(std::string path, base::Reader* reader) {
   Node node;
   node.path = std::move(path);
   if (reader->Bool()) node.data.emplace(reader->Bytes());
-  node.acl.resize(reader->Count());
-  for (model::AclEntry& entry : node.acl) {
-    entry.permissions = static_cast<uint32_t>(reader->Varint());
-    entry.identity.scheme = reader->Bytes();
-    entry.identity.id = reader->Bytes();
-  }
+  node.acl = DecodeAcl(reader);
   if (reader->Bool()) node.kind = static_cast<model::NodeKind>(reader->Byte());
   node.unreadable = reader->Bool();
+  node.lost = reader->Bool();
   for (const auto number : kNumbers) node.*number = reader->Signed();
   CHECK(reader->ok());
   return node;

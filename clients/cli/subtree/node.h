@@ -24,10 +24,17 @@ struct Node {
   int64_t next_sequence = 0;
   int64_t ctime_ms = 0;  // 0: not known
   int64_t mtime_ms = 0;
-  // Only from an ensemble.
+  // Only from an ensemble or a backup.
+  int64_t create_revision = 0;
+  int64_t modify_revision = 0;
+  int64_t children_revision = 0;  // 0: not known
+  int64_t owner = 0;
   int64_t data_length = 0;
   int64_t children_count = 0;
   bool unreadable = false;  // only the path is known
+  // Only from the history.
+  bool lost = false;              // it is unreadable because the history lacks its data or ACL
+  int64_t later_version_max = 0;  // the highest version that its path has had since
   // Only from a dump.
   int64_t line = 0;
 
@@ -35,6 +42,8 @@ struct Node {
   friend bool operator==(const Node&, const Node&) = default;
 };
 
+void EncodeAcl(const model::Acl& acl, base::Writer* writer);
+model::Acl DecodeAcl(base::Reader* reader);
 // All but the path, for a Spool. The encoding does not outlive the process.
 void EncodeNode(const Node& node, base::Writer* writer);
 Node DecodeNode(std::string path, base::Reader* reader);

@@ -1,5 +1,6 @@
 #include "cli/subtree/sorted_tree.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <optional>
 #include <utility>
@@ -10,38 +11,17 @@
 #include "base/status.h"
 #include "cli/connection/walk.h"
 #include "cli/files/files.h"
-#include "cli/output/acl_text.h"
 #include "cli/output/output.h"
 #include "cli/output/progress.h"
-#include "cli/subtree/counters.h"
 #include "cli/subtree/dump_parser.h"
+#include "cli/subtree/namespaces.h"
 #include "cli/subtree/node.h"
 #include "cli/subtree/path_order.h"
 #include "cli/subtree/reads.h"
+#include "cli/subtree/walk_entry.h"
 
 namespace pando::cli::subtree {
 namespace {
-
-Node NodeOf(const std::string& top, const v1::WalkEntry& entry) {
-  const v1::Stat& stat = entry.stat();
-  Node node;
-  node.path = RelativePath(top, entry.path());
-  node.data = DataOf(entry);
-  node.acl = ToModel(entry.acl());
-  if (entry.kind() == v1::NODE_KIND_PERSISTENT) node.kind = model::NodeKind::kPersistent;
-  if (entry.kind() == v1::NODE_KIND_CONTAINER) node.kind = model::NodeKind::kContainer;
-  if (entry.kind() == v1::NODE_KIND_TTL) node.kind = model::NodeKind::kTtl;
-  if (stat.ephemeral_owner() != 0) node.kind = model::NodeKind::kEphemeral;
-  node.ttl_ms = entry.ttl_ms();
-  node.version = stat.version();
-  node.acl_version = stat.acl_version();
-  node.next_sequence = CountersOf(stat).next_sequence;
-  node.ctime_ms = stat.ctime_ms();
-  node.mtime_ms = stat.mtime_ms();
-  node.data_length = stat.data_length();
-  node.children_count = stat.children_count();
-  return node;
-}
 
 // Yields one node for each path.
 class NodeReader {
@@ -165,6 +145,14 @@ absl::Status CheckNoPathRepeats(SortedTree* tree) {
   });
 }
 
+absl::Status FinishDump(DumpParser* parser, SortedTree* tree) {
+  PANDO_RETURN_IF_ERROR(parser->Finish());
+  tree->top = parser->top();
+  tree->origin = parser->origin();
+  tree->unreadable = static_cast<uint64_t>(parser->unreadable());
+  return CheckNoPathRepeats(tree);
+}
+
 }  // namespace
 
 absl::Status SortedTree::Add(const Node& node) {
@@ -174,9 +162,42 @@ absl::Status SortedTree::Add(const Node& node) {
   return nodes.Add(node.path, value);
 }
 
+bool IsWanted(const SortedTree& tree, const ReadOptions& options, std::string_view path) {
+  if (options.depth_max > 0 && std::count(path.begin(), path.end(), '/') > options.depth_max)
+    return false;
+  return options.with_system || tree.top != "/" || !tree.origin.root.empty() || path.empty() ||
+         !IsSystemPath(path);
+}
+
+absl::Status TakeNode(Node node, const v1::WalkEntry* entry, const ReadOptions& options,
+                      SortedTree* tree) {
+  if (node.unreadable) {
+    if (tree->unreadable++ == 0) tree->unreadable_example = AbsolutePath(tree->top, node.path);
+    if (node.lost) ++tree->lost;
+    return options.with_unreadable ? tree->Add(node) : absl::OkStatus();
+  }
+  if (!options.with_data) node.data.reset();
+  if (!options.with_acl) node.acl.clear();
+  if (!node.kind) tree->kinds_known = false;
+  if (HidesHashes(node.acl)) ++tree->hidden_hashes;
+  if (options.consume) {
+    PANDO_RETURN_IF_ERROR(entry != nullptr ? options.consume(*entry, node)
+                                           : options.consume(EntryOf(tree->top, node), node));
+    node.data.reset();
+    node.acl.clear();
+  }
+  return tree->Add(node);
+}
+
 absl::Status ReadTree(Connection* connection, const std::string& top, const ReadOptions& options,
                       SortedTree* tree) {
   tree->top = top;
+  tree->origin.root = connection->options().root;
+  if (options.with_namespaces) {
+    absl::StatusOr<Origin> origin = ReadOrigin(connection, top);
+    if (!origin.ok()) return origin.status();
+    tree->origin = *std::move(origin);
+  }
   v1::WalkRequest request;
   request.set_path(top);
   request.set_max_depth(options.depth_max);
@@ -184,26 +205,21 @@ absl::Status ReadTree(Connection* connection, const std::string& top, const Read
   request.set_with_acl(options.with_acl);
   std::optional<Progress> progress;
   if (options.show_progress) progress.emplace(/*total=*/0);
-  const bool skips_system =
-      !options.with_system && top == "/" && connection->options().root.empty();
   int64_t system_children = 0;
   const auto take = [&](const v1::WalkEntry& entry) -> absl::Status {
-    if (skips_system && IsSystemPath(entry.path())) {
+    Node node = NodeOf(top, entry);
+    if (!IsWanted(*tree, options, node.path)) {
       system_children = 1;
       return absl::OkStatus();
     }
-    if (progress) progress->Step(static_cast<uint64_t>(entry.stat().data_length()));
-    Node node = NodeOf(top, entry);
-    if (!node.kind) tree->kinds_known = false;
-    if (HidesHashes(node.acl)) ++tree->hidden_hashes;
-    if (options.consume) {
-      PANDO_RETURN_IF_ERROR(options.consume(entry, node));
-      node.data.reset();
-      node.acl.clear();
-    }
-    return tree->Add(node);
+    // An old server tells its cluster only now, because it has refused to list namespaces.
+    if (node.path.empty()) tree->origin.cluster = ClusterIdText(connection->cluster());
+    if (progress) progress->Step(static_cast<uint64_t>(node.data_length));
+    return TakeNode(std::move(node), &entry, options, tree);
   };
-  PANDO_RETURN_IF_ERROR(Walk(connection, request, take, &tree->revision));
+  const absl::Status walked = Walk(connection, request, take, &tree->revision);
+  if (options.may_be_missing && connection->refusal().reason == "NO_NODE") return absl::OkStatus();
+  PANDO_RETURN_IF_ERROR(walked);
   return GapFinder(connection, options, tree).Run(system_children);
 }
 
@@ -218,12 +234,15 @@ absl::Status ReadDump(const std::string& file, SortedTree* tree) {
   const absl::Status read =
       ReadInParts(file, [&](std::string_view bytes) { return parsed = parser.Feed(bytes); });
   if (parsed.ok() && !read.ok()) return absl::InvalidArgumentError(read.message());
-  if (parsed.ok()) parsed = parser.Finish();
-  tree->top = parser.top();
-  tree->unreadable = static_cast<uint64_t>(parser.unreadable());
-  if (parsed.ok()) parsed = CheckNoPathRepeats(tree);
+  if (parsed.ok()) parsed = FinishDump(&parser, tree);
   if (!absl::IsInvalidArgument(parsed)) return parsed;
   return base::Annotate(parsed, base::FileDisplayName(file));
+}
+
+absl::Status ReadDumpText(std::string_view text, SortedTree* tree) {
+  DumpParser parser([tree](const Node& node) { return tree->Add(node); });
+  PANDO_RETURN_IF_ERROR(parser.Feed(text));
+  return FinishDump(&parser, tree);
 }
 
 absl::Status ForEachNode(SortedTree* tree, const std::function<absl::Status(Node)>& take) {
@@ -258,16 +277,13 @@ std::string NodesText(uint64_t count) {
 }
 
 std::string UnreadableText(const SortedTree& tree) {
-  const std::string text = "you may not read " + NodesText(tree.unreadable);
+  const char* const cause = tree.lost == 0 ? "you may not read "
+                            : tree.lost == tree.unreadable
+                                ? "the history lacks the data or ACL of "
+                                : "the history lacks, or you may not read, ";
+  const std::string text = cause + NodesText(tree.unreadable);
   if (tree.unreadable_example.empty()) return text;
   return text + (tree.unreadable == 1 ? ", " : ", such as ") + tree.unreadable_example;
-}
-
-void WarnOfUnknownKinds(const SortedTree& tree) {
-  if (tree.kinds_known) return;
-  Note(
-      "warning: this version of the server does not tell containers and TTL nodes from persistent "
-      "nodes; their copies will be persistent");
 }
 
 }  // namespace pando::cli::subtree

@@ -6,10 +6,12 @@
 #include <cstdint>
 #include <functional>
 #include <string>
+#include <string_view>
 
 #include "absl/status/status.h"
 #include "cli/connection/connection.h"
 #include "cli/subtree/node.h"
+#include "cli/subtree/origin.h"
 #include "cli/subtree/spool.h"
 #include "pando/v1/tree.pb.h"
 
@@ -20,9 +22,11 @@ struct SortedTree {
 
   std::string top;
   int64_t revision = 0;  // 0 for a dump
+  Origin origin;         // has namespaces only if they were asked for
   Spool nodes;
   // Nodes that are known to exist and were not readable. There may be more below them.
   uint64_t unreadable = 0;
+  uint64_t lost = 0;               // those of them that the history lacks
   std::string unreadable_example;  // may be empty
   uint64_t hidden_hashes = 0;      // nodes for which HidesHashes is true
   bool kinds_known = true;         // false: the server is too old to tell
@@ -36,11 +40,20 @@ struct ReadOptions {
   int depth_max = 0;  // 0: all levels
   // Adds a Node for each unreadable one whose path can be found out.
   bool with_unreadable = false;
+  bool with_namespaces = false;
+  // A missing topmost node results in a tree without nodes, and not in NO_NODE.
+  bool may_be_missing = false;
   bool show_progress = true;
   // Gets each readable node as it arrives, before its children. The tree then keeps neither data
   // nor ACLs.
   std::function<absl::Status(const v1::WalkEntry& entry, const Node& node)> consume;
 };
+
+// These two are for the readers of a tree. IsWanted returns true if `options` ask for the node at
+// the relative `path`. TakeNode adds what they ask for of a node; `entry` is its entry, or null.
+bool IsWanted(const SortedTree& tree, const ReadOptions& options, std::string_view path);
+absl::Status TakeNode(Node node, const v1::WalkEntry* entry, const ReadOptions& options,
+                      SortedTree* tree);
 
 // Has the errors of Walk.
 absl::Status ReadTree(Connection* connection, const std::string& top, const ReadOptions& options,
@@ -48,6 +61,7 @@ absl::Status ReadTree(Connection* connection, const std::string& top, const Read
 // Reads and checks a whole dump; "-" is the standard input. INVALID_ARGUMENT: it cannot be read,
 // or is malformed or truncated.
 absl::Status ReadDump(const std::string& file, SortedTree* tree);
+absl::Status ReadDumpText(std::string_view text, SortedTree* tree);
 
 // Calls `take` for each node, right before its descendants. An error stops it.
 absl::Status ForEachNode(SortedTree* tree, const std::function<absl::Status(Node)>& take);
@@ -60,7 +74,10 @@ absl::Status ForEachPair(SortedTree* a, SortedTree* b,
 std::string NodesText(uint64_t count);
 // "you may not read 2 nodes, such as /a/b".
 std::string UnreadableText(const SortedTree& tree);
-void WarnOfUnknownKinds(const SortedTree& tree);
+// The warning for a tree without kinds_known.
+inline constexpr char kUnknownKinds[] =
+    "an older version of Pando did not tell containers and TTL nodes from persistent nodes; their "
+    "copies will be persistent";
 
 }  // namespace pando::cli::subtree
 

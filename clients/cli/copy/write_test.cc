@@ -1,4 +1,4 @@
-#include "cli/mirror/pando_target.h"
+#include "cli/copy/write.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -27,7 +27,7 @@ v1::TransactRequest TransactionOf(const Write& write, bool with_stat = true) {
   return transact;
 }
 
-TEST(PandoTarget, ANewNodeGetsItsCountersAtOnce) {
+TEST(NodeWrite, ANewNodeGetsItsCountersAtOnce) {
   Write write = PutOf("/queue");
   write.after = {7, 2, 1'000};
   const v1::TransactRequest transact = TransactionOf(write);
@@ -39,7 +39,7 @@ TEST(PandoTarget, ANewNodeGetsItsCountersAtOnce) {
             1'000);
 }
 
-TEST(PandoTarget, AnUpdateCannotBeAppliedTwice) {
+TEST(NodeWrite, AnUpdateCannotBeAppliedTwice) {
   Write write = PutOf("/a");
   write.is_new = false;
   write.before = {3, 1, 0};
@@ -54,7 +54,7 @@ TEST(PandoTarget, AnUpdateCannotBeAppliedTwice) {
   EXPECT_EQ(plain.then_operations(1).set_acl().expected_acl_version(), 1);
 }
 
-TEST(PandoTarget, NullDataStaysNull) {
+TEST(NodeWrite, NullDataStaysNull) {
   Write write = PutOf("/a");
   write.data.reset();
   EXPECT_FALSE(TransactionOf(write).then_operations(0).create().has_data());
@@ -62,7 +62,7 @@ TEST(PandoTarget, NullDataStaysNull) {
   EXPECT_FALSE(TransactionOf(write).then_operations(0).set().has_data());
 }
 
-TEST(PandoTarget, RejectsInvalidAndTooLargeNodes) {
+TEST(NodeWrite, RejectsInvalidAndTooLargeNodes) {
   EXPECT_EQ(ObjectionTo(PutOf("/a")), "");
   EXPECT_NE(ObjectionTo(PutOf("/a/\xff")), "");
   EXPECT_NE(ObjectionTo(PutOf("/" + std::string(model::kPathBytesMax, 'n'))), "");

@@ -1,0 +1,46 @@
+#include "cli/commands/moment.h"
+
+#include <cstdint>
+
+namespace pando::cli {
+
+void AddMoment(CommandLine* line, CLI::App* command, subtree::Moment* moment,
+               const std::string& verb, const std::string& name) {
+  const auto parse = [moment](const std::string& text) {
+    const absl::StatusOr<subtree::Moment> parsed = subtree::ParseMoment(text);
+    if (parsed.ok()) *moment = *parsed;
+    return std::string(parsed.status().message());
+  };
+  CLI::Option* past = command->add_option(name)
+                          ->description(verb +
+                                        " as it was after a revision, at a time "
+                                        "(2026-01-31T09:30:00Z), or some time ago (10m)")
+                          ->check(parse)
+                          ->type_name("REV|TIME");
+  line->inputs.AddFile(command
+                           ->add_option("--backup", moment->backup,
+                                        verb + " as it is in a file of `pando snapshot save`")
+                           ->check([](const std::string& file) {
+                             return std::string(file.empty() ? "the name is empty" : "");
+                           })
+                           ->excludes(past)
+                           ->type_name("FILE"));
+}
+
+absl::Status ReadListedTree(const Globals& globals, const std::string& top,
+                            const subtree::Moment& moment, subtree::ReadOptions options,
+                            subtree::SortedTree* tree) {
+  Connection connection = globals.Connect();
+  options.with_system = true;
+  options.show_progress = false;
+  tree->nodes = subtree::Spool(SIZE_MAX);
+  return subtree::ReadTreeAt(&connection, top, moment, options, tree);
+}
+
+void WarnIfIncomplete(const subtree::SortedTree& tree) {
+  if (tree.unreadable == 0) return;
+  FlushOutput();
+  Note("warning: the list is incomplete: " + subtree::UnreadableText(tree));
+}
+
+}  // namespace pando::cli

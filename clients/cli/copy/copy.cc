@@ -1,0 +1,245 @@
+#include "cli/copy/copy.h"
+
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "base/status.h"
+#include "cli/copy/plan_writer.h"
+#include "cli/copy/planner.h"
+#include "cli/copy/protection.h"
+#include "cli/output/acl_text.h"
+#include "cli/output/output.h"
+#include "cli/subtree/changes.h"
+#include "cli/subtree/namespaces.h"
+#include "cli/subtree/survey.h"
+#include "model/path.h"
+
+namespace pando::cli {
+namespace {
+
+struct Ancestry {
+  std::string missing;  // the topmost ancestor that does not exist, or ""
+  // This client's on the nearest existing ancestor, as far as it can tell.
+  uint32_t permissions = model::kAllPermissions;
+};
+
+absl::StatusOr<Ancestry> ReadAncestry(Connection* connection, std::string_view top,
+                                      const TargetCaller& caller) {
+  Ancestry ancestry;
+  while (top != "/") {
+    top = model::ParentPath(top);
+    v1::GetAclRequest request;
+    request.set_path(top.data(), top.size());
+    v1::GetAclResponse response;
+    absl::Status read =
+        connection->Call(CallKind::kRead, &v1::TreeService::Stub::GetAcl, request, &response);
+    const std::string& reason = connection->refusal().reason;
+    if (reason == "NO_NODE") {
+      ancestry.missing = top;
+      continue;
+    }
+    if (!read.ok() && reason != "PERMISSION_DENIED") return read;
+    if (read.ok()) ancestry.permissions = caller.Granted(ToModel(response.acl()));
+    break;
+  }
+  return ancestry;
+}
+
+absl::Status CreateAncestors(Connection* connection, const std::string& top) {
+  const std::string_view parent = model::ParentPath(top);
+  v1::CreateRequest request;
+  request.set_path(parent.data(), parent.size());
+  request.set_create_parents(true);
+  request.set_if_not_exists(true);
+  v1::CreateResponse response;
+  return connection->Call(CallKind::kRepeatableWrite, &v1::TreeService::Stub::Create, request,
+                          &response);
+}
+
+absl::Status CheckWritable(const Connection& connection, const std::string& top) {
+  PANDO_RETURN_IF_ERROR(base::Annotate(model::ValidatePath(top), "PATH"));
+  if (!connection.options().root.empty() || !subtree::IsSystemPath(top)) return absl::OkStatus();
+  return absl::InvalidArgumentError("/zookeeper belongs to the servers: name another node");
+}
+
+absl::Status BeginPlan(Connection* connection, CopyPurpose purpose, const std::string& top,
+                       const CopyOptions& options, CopyPlan* plan) {
+  PANDO_RETURN_IF_ERROR(CheckWritable(*connection, top));
+  // A plan that is made from an old state would leave out writes.
+  const absl::StatusOr<int64_t> revision = subtree::SyncedRevision(connection);
+  if (!revision.ok()) return revision.status();
+  plan->purpose = purpose;
+  plan->options = options;
+  plan->top = top;
+  plan->revision = *revision;
+  return absl::OkStatus();
+}
+
+absl::Status CheckPlace(const CopyPlan& plan, bool exists, const Ancestry& ancestry) {
+  if (plan.purpose == CopyPurpose::kCopy) return absl::OkStatus();
+  const bool moves = plan.purpose == CopyPurpose::kMove;
+  if (moves && exists)
+    return absl::FailedPreconditionError(absl::StrCat(
+        plan.top, " exists already; name the new node itself, not its parent (NODE_EXISTS)"));
+  if (!exists && plan.source.nodes.size() == 0) {
+    return absl::FailedPreconditionError(absl::StrCat("there is no node ", plan.top,
+                                                      ", and there was none at revision ",
+                                                      plan.source.revision, " (NO_NODE)"));
+  }
+  if (ancestry.missing.empty()) return absl::OkStatus();
+  return absl::FailedPreconditionError(absl::StrCat(
+      "there is no node ", ancestry.missing, "; ", moves ? "" : "undo that instead, or ",
+      "create the parent of ", plan.top, " first (NO_PARENT)"));
+}
+
+// Reads the target, and completes a plan that has its source.
+absl::Status CompareWithTarget(Connection* connection, CopyPlan* plan) {
+  const absl::StatusOr<Caller> fetched = FetchCaller(connection);
+  if (!fetched.ok()) return fetched.status();
+  const TargetCaller caller(fetched->identities);
+  const absl::StatusOr<Ancestry> ancestry = ReadAncestry(connection, plan->top, caller);
+  if (!ancestry.ok()) return ancestry.status();
+  subtree::ReadOptions read = SourceReadOptions(plan->options);
+  read.with_acl = read.may_be_missing = true;
+  subtree::SortedTree target;
+  PANDO_RETURN_IF_ERROR(base::Annotate(subtree::ReadTree(connection, plan->top, read, &target),
+                                       "nothing was written, because the target cannot be read"));
+  PANDO_RETURN_IF_ERROR(CheckPlace(*plan, target.nodes.size() > 0, *ancestry));
+  if (!plan->source.kinds_known) plan->warnings.emplace_back(subtree::kUnknownKinds);
+  if (!plan->options.no_acls && target.hidden_hashes > 0)
+    plan->warnings.emplace_back(
+        "password hashes were not compared where you lack ADMIN permission");
+  if (!plan->options.no_namespaces)
+    PANDO_RETURN_IF_ERROR(PlanNamespaces(connection, *fetched, target.origin, plan));
+  PANDO_RETURN_IF_ERROR(PlanWrites(&target, caller, ancestry->permissions, plan));
+  plan->creates_ancestors = !ancestry->missing.empty() && plan->counts.created > 0;
+  if (plan->purpose != CopyPurpose::kMove || plan->counts.failed > 0) return absl::OkStatus();
+  const absl::StatusOr<Ancestry> of_source = ReadAncestry(connection, plan->source.top, caller);
+  if (!of_source.ok()) return of_source.status();
+  return PlanSourceRemoval(caller, of_source->permissions, plan);
+}
+
+absl::Status CreateNamespacesAndPlanAgain(Connection* connection, CopyPlan* plan) {
+  const std::vector<model::Namespace> namespaces = plan->namespaces;
+  for (const model::Namespace& space : namespaces) {
+    PANDO_RETURN_IF_ERROR(base::Annotate(
+        subtree::CreateNamespace(connection, space),
+        "no node was copied, because the namespace " + space.path + " cannot be set up"));
+  }
+  const CopyCounts planned = plan->counts;
+  plan->warnings.clear();
+  PANDO_RETURN_IF_ERROR(CompareWithTarget(connection, plan));
+  if (plan->namespaces != namespaces)
+    return absl::FailedPreconditionError(
+        "no node was copied, because a namespace was removed meanwhile");
+  // The nodes that came with the namespaces still count as created.
+  if (plan->counts.failed == planned.failed) plan->counts = planned;
+  return absl::OkStatus();
+}
+
+absl::Status CheckSubtreeUnchanged(Connection* connection, const std::string& top, bool recursive,
+                                   int64_t since) {
+  v1::ListChangesRequest request;
+  request.set_path(top);
+  request.set_recursive(recursive);
+  request.set_start_revision(since + 1);
+  request.set_without_data(true);
+  const bool has_root = !connection->options().root.empty();
+  const auto check = [&](const v1::HistoryEntry& entry) -> absl::StatusOr<bool> {
+    const v1::WatchEvent& event = entry.event();
+    if (event.stat().ephemeral_owner() != 0 || (!has_root && subtree::IsSystemPath(event.path())))
+      return true;
+    return absl::FailedPreconditionError(absl::StrCat(
+        "nothing was written, because ", event.path(), " has changed meanwhile, at revision ",
+        event.revision(), "; look at the plan again"));
+  };
+  return subtree::ForEachChange(connection, request, check).status();
+}
+
+}  // namespace
+
+subtree::ReadOptions SourceReadOptions(const CopyOptions& options) {
+  subtree::ReadOptions read;
+  read.with_data = read.with_unreadable = read.with_namespaces = true;
+  read.with_acl = !options.no_acls;
+  read.depth_max = options.only_top ? 1 : 0;
+  read.show_progress = options.show_progress;
+  return read;
+}
+
+absl::Status PlanCopy(Connection* connection, subtree::SortedTree source, const std::string& top,
+                      const CopyOptions& options, CopyPlan* plan) {
+  if (options.delete_extras && (source.unreadable > 0 || source.nodes.size() == 0)) {
+    return absl::FailedPreconditionError(
+        "nothing was written, because the source is incomplete or empty, and --delete would delete "
+        "what it lacks");
+  }
+  PANDO_RETURN_IF_ERROR(BeginPlan(connection, CopyPurpose::kCopy, top, options, plan));
+  plan->source = std::move(source);
+  return CompareWithTarget(connection, plan);
+}
+
+absl::Status PlanUndo(Connection* connection, const std::string& top, const subtree::Moment& moment,
+                      const CopyOptions& options, CopyPlan* plan) {
+  PANDO_RETURN_IF_ERROR(BeginPlan(connection, CopyPurpose::kUndo, top, options, plan));
+  plan->options.delete_extras = true;
+  subtree::ReadOptions read = SourceReadOptions(options);
+  // A backup without the subtree is more likely the wrong file than a request to delete it.
+  read.may_be_missing = moment.backup.empty();
+  PANDO_RETURN_IF_ERROR(subtree::ReadTreeAt(connection, top, moment, read, &plan->source));
+  if (plan->source.origin.cluster != ClusterIdText(connection->cluster())) {
+    plan->warnings.push_back("the backup is of another ensemble, " + plan->source.origin.cluster);
+  }
+  return CompareWithTarget(connection, plan);
+}
+
+absl::Status PlanMove(Connection* connection, const std::string& from, const std::string& to,
+                      const CopyOptions& options, CopyPlan* plan) {
+  PANDO_RETURN_IF_ERROR(CheckWritable(*connection, from));
+  PANDO_RETURN_IF_ERROR(BeginPlan(connection, CopyPurpose::kMove, to, options, plan));
+  if (model::IsWithin(to, from))
+    return absl::InvalidArgumentError(from + " cannot be moved into itself");
+  plan->options.preserve = true;
+  subtree::ReadOptions read = SourceReadOptions(options);
+  read.with_acl = true;
+  PANDO_RETURN_IF_ERROR(subtree::ReadTree(connection, from, read, &plan->source));
+  return CompareWithTarget(connection, plan);
+}
+
+absl::Status CheckUnchanged(Connection* connection, const CopyPlan& plan, int64_t since) {
+  const absl::StatusOr<int64_t> now = subtree::SyncedRevision(connection);
+  if (!now.ok() || *now == since) return now.status();
+  if (since > *now)
+    return absl::FailedPreconditionError(
+        absl::StrCat("revision ", since, " is in the future: the ensemble is at revision ", *now));
+  const std::string& top = plan.purpose == CopyPurpose::kMove ? plan.source.top : plan.top;
+  return CheckSubtreeUnchanged(connection, top, !plan.options.only_top, since);
+}
+
+absl::Status CheckFeasible(const CopyPlan& plan) {
+  const bool moves = plan.purpose == CopyPurpose::kMove;
+  if (plan.counts.failed == 0 || plan.purpose == CopyPurpose::kCopy ||
+      (!moves && plan.options.partial))
+    return absl::OkStatus();
+  return absl::FailedPreconditionError(absl::StrCat(
+      "nothing was written, because ", subtree::NodesText(plan.counts.failed),
+      moves ? " cannot be moved" : " cannot be put back; --partial writes the others"));
+}
+
+absl::Status CheckAtomic(const CopyPlan& plan) {
+  if (plan.atomic()) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      "nothing was written, because this does not fit one transaction (TOO_LARGE)");
+}
+
+absl::Status ApplyPlan(Connection* connection, CopyPlan* plan) {
+  PANDO_RETURN_IF_ERROR(CheckFeasible(*plan));
+  if (plan->creates_ancestors) PANDO_RETURN_IF_ERROR(CreateAncestors(connection, plan->top));
+  if (!plan->namespaces.empty())
+    PANDO_RETURN_IF_ERROR(CreateNamespacesAndPlanAgain(connection, plan));
+  return WritePlan(connection, plan);
+}
+
+}  // namespace pando::cli

@@ -1,0 +1,175 @@
+#include "cli/copy/node_plan.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "acl/permission.h"
+#include "acl/scheme.h"
+#include "cli/output/acl_text.h"
+#include "model/limits.h"
+
+namespace pando::cli {
+namespace {
+
+// Returns the identity that is shared with the fewest others.
+model::Identity NarrowestIdentity(const std::vector<model::Identity>& identities) {
+  model::Identity narrowest = acl::kAnyone;
+  for (const model::Identity& identity : identities) {
+    if (acl::IsAuthenticated(identity)) return identity;
+    if (identity.scheme == acl::kIpScheme) narrowest = identity;
+  }
+  return narrowest;
+}
+
+bool HasAll(uint32_t granted, uint32_t needed) { return (granted & needed) == needed; }
+
+// Returns `acl` without the entries of the readers that `other` does not have.
+model::Acl WithCommonReaders(model::Acl acl, const model::Acl& other) {
+  std::erase_if(acl, [&](const model::AclEntry& entry) {
+    return (entry.permissions & model::kRead) != 0 &&
+           !acl::Allows(other, model::kRead, {entry.identity});
+  });
+  return acl;
+}
+
+bool HasOtherReaders(const model::Acl& acl, const model::Acl& than) {
+  return WithCommonReaders(acl, than).size() != acl.size();
+}
+
+bool ChangesAcl(const subtree::Node& wanted, const subtree::Node& target,
+                const TargetCaller& caller) {
+  return subtree::AclsDiffer(wanted.acl, target.acl) && !subtree::HidesHashes(wanted.acl) &&
+         acl::Allows(target.acl, model::kAdmin, caller.identities());
+}
+
+// Each child that is created raises the number by one.
+int64_t SequenceBeforeChildren(const subtree::Node& wanted, const ChildWrites& children) {
+  return std::max<int64_t>(wanted.next_sequence - children.created, 0);
+}
+
+// Gives `write` the contents of `wanted`. With `acl_last`, the node gets its ACL in a second write.
+NodePlan FillWrites(Write write, subtree::Node wanted, bool acl_last) {
+  write.path = wanted.path;
+  if (write.sets_data) write.data = std::move(wanted.data);
+  if (write.sets_acl && !acl_last) write.acl = wanted.acl;
+  Counters& after = write.after = write.Unraised();
+  after.next_sequence = std::max(after.next_sequence, wanted.next_sequence);
+  if (write.sets_stat) {
+    after.version = std::max(after.version, wanted.version);
+    after.acl_version = std::max(after.acl_version, wanted.acl_version - (acl_last ? 1 : 0));
+    write.ctime_ms = wanted.ctime_ms;
+    write.mtime_ms = wanted.mtime_ms;
+  }
+  NodePlan plan;
+  if (acl_last) {
+    plan.last_acl = {.path = wanted.path,
+                     .acl = std::move(wanted.acl),
+                     .sets_acl = true,
+                     .before = after,
+                     .sets_stat = false};
+  }
+  if (write.sets_data || write.sets_acl || write.sets_stat) plan.write = std::move(write);
+  return plan;
+}
+
+// Decides when the new ACL of an existing node is set, and returns true if that is last. The
+// first write may then set a temporary ACL.
+//
+// Watchers and the history show each change to the readers of the ACL at that moment. So the ACL
+// precedes new data if it has fewer readers, and otherwise follows it. New readers never get in
+// before the old data is gone.
+bool OrderAcl(const model::Acl& before, const model::Acl& after, const ChildWrites& children,
+              const TargetCaller& caller, Write* write) {
+  uint32_t needed = model::kAdmin;
+  if (write->sets_data) needed |= model::kWrite;
+  if (children.created > 0) needed |= model::kCreate;
+  if (children.any_deleted) needed |= model::kDelete;
+  const uint32_t granted = caller.Granted(before);
+  write->acl_first =
+      write->sets_data && (HasOtherReaders(before, after) || !HasAll(granted, model::kWrite));
+  const bool would_expose = write->acl_first && HasOtherReaders(after, before);
+  const bool is_last = would_expose || !HasAll(caller.Granted(after), needed);
+  write->sets_acl = !is_last || write->acl_first || !HasAll(granted, needed);
+  if (is_last && write->sets_acl)
+    write->acl = caller.WithOwnEntry(would_expose ? WithCommonReaders(before, after) : after);
+  return is_last;
+}
+
+}  // namespace
+
+TargetCaller::TargetCaller(std::vector<model::Identity> identities)
+    : identities_(std::move(identities)), with_redacted_(WithRedactedDigests(identities_)) {}
+
+uint32_t TargetCaller::Granted(const model::Acl& acl) const {
+  return acl::Granted(acl, with_redacted_);
+}
+
+model::Acl TargetCaller::WithOwnEntry(model::Acl acl) const {
+  acl.push_back({model::kAllPermissions, NarrowestIdentity(identities_)});
+  const bool fits = acl.size() <= model::kAclEntriesMax && acl::BytesOf(acl) <= model::kAclBytesMax;
+  return fits ? acl : model::Acl{acl.back()};
+}
+
+NodePlan PlanCreation(subtree::Node wanted, const ChildWrites& children,
+                      const TargetCaller& caller) {
+  Write write;
+  write.is_new = write.sets_data = write.sets_acl = true;
+  write.sets_stat = wanted.version != 0 || wanted.acl_version != 0 || wanted.ctime_ms != 0 ||
+                    wanted.mtime_ms != 0;
+  write.node_kind = wanted.kind.value_or(model::NodeKind::kPersistent);
+  write.ttl_ms = wanted.ttl_ms;
+  wanted.next_sequence = SequenceBeforeChildren(wanted, children);
+  const bool acl_last = children.created > 0 && !wanted.acl.empty() &&
+                        !HasAll(caller.Granted(wanted.acl), model::kCreate);
+  if (acl_last) write.acl = caller.WithOwnEntry(wanted.acl);
+  return FillWrites(std::move(write), std::move(wanted), acl_last);
+}
+
+uint32_t PermissionsDuringUpdate(const subtree::Node& wanted, const subtree::Node& target,
+                                 const TargetCaller& caller) {
+  if (ChangesAcl(wanted, target, caller)) return model::kAllPermissions;
+  return caller.Granted(target.acl);
+}
+
+NodePlan PlanUpdate(subtree::Node wanted, const subtree::Node& target, const ChildWrites& children,
+                    const TargetCaller& caller) {
+  std::string obstacle;
+  if (subtree::KindsDiffer(wanted, target)) {
+    obstacle = absl::StrCat("its kind is ", subtree::KindText(target), " in the target and ",
+                            subtree::KindText(wanted), " in the source; delete it first");
+  }
+  const bool may_admin = acl::Allows(target.acl, model::kAdmin, caller.identities());
+  const bool changes_acl = ChangesAcl(wanted, target, caller);
+  if (!changes_acl && subtree::AclsDiffer(wanted.acl, target.acl)) {
+    obstacle = may_admin ? kHiddenHashes : "you lack ADMIN permission to change its ACL";
+    // The data must not become readable for more clients than in the source.
+    if (HasOtherReaders(target.acl, wanted.acl)) return {.obstacle = obstacle};
+  }
+  Write write;
+  write.before = {target.version, target.acl_version, target.next_sequence};
+  // ZooKeeper's root has empty data, and Pando's null.
+  const bool both_blank =
+      wanted.path == "/" && wanted.data.value_or("") == target.data.value_or("");
+  if (wanted.data != target.data && !both_blank) {
+    write.sets_data = HasAll(PermissionsDuringUpdate(wanted, target, caller), model::kWrite);
+    if (!write.sets_data) obstacle = "you lack WRITE permission on it";
+  }
+  wanted.next_sequence = SequenceBeforeChildren(wanted, children);
+  const bool is_behind = wanted.next_sequence > target.next_sequence;
+  const bool stat_differs =
+      wanted.version > target.version || wanted.acl_version > target.acl_version ||
+      (wanted.ctime_ms != 0 && wanted.ctime_ms != target.ctime_ms) ||
+      (wanted.mtime_ms != 0 && (wanted.mtime_ms != target.mtime_ms || write.sets_data));
+  write.sets_stat = (stat_differs || is_behind) && may_admin;
+  if ((stat_differs || is_behind) && !may_admin && obstacle.empty()) {
+    obstacle = stat_differs ? "you lack ADMIN permission to set its versions and times"
+                            : "you lack ADMIN permission to raise its next sequence number";
+  }
+  const bool acl_last = changes_acl && OrderAcl(target.acl, wanted.acl, children, caller, &write);
+  NodePlan plan = FillWrites(std::move(write), std::move(wanted), acl_last);
+  plan.obstacle = std::move(obstacle);
+  return plan;
+}
+
+}  // namespace pando::cli

@@ -1,0 +1,55 @@
+#include "cli/copy/plan.h"
+
+#include "base/wire.h"
+#include "model/limits.h"
+
+namespace pando::cli {
+
+absl::Status CopyPlan::AddWrite(subtree::Spool* phase, const std::string& key, const Write& write,
+                                uint64_t node_bytes) {
+  const std::string encoded = EncodeWrite(write);
+  // Each operation repeats the path, and has a Stat in the response.
+  constexpr uint64_t kOperationBytes = 160;
+  const bool sets_both = !write.is_new && write.sets_data && write.sets_acl;
+  const uint64_t operations = 1U + (sets_both ? 1U : 0U) + (write.sets_stat ? 1U : 0U);
+  size.bytes += encoded.size() +
+                operations * (kOperationBytes + source.origin.root.size() + write.path.size());
+  if (write.expected_create_revision != 0) ++size.compares;
+  if (write.sets_acl) size.rewritten_bytes += node_bytes;
+  if (write.sets_stat) size.rewritten_bytes += node_bytes;
+  return phase->Add(key, encoded);
+}
+
+bool CopyPlan::atomic() const {
+  constexpr uint64_t kBytesMax = model::kCommandBytesMax / 4 * 3;
+  return purpose != CopyPurpose::kCopy && namespaces.empty() && size.bytes <= kBytesMax &&
+         size.compares <= model::kTransactComparesMax &&
+         size.rewritten_bytes <= static_cast<uint64_t>(model::kRewrittenBytesMax);
+}
+
+void CopyPlan::AddFailure(const std::string& path, const std::string& reason) {
+  ++counts.failed;
+  if (failures.size() < kFailuresMax) failures.push_back(path + ": " + reason);
+}
+
+absl::Status CopyPlan::AddStep(const CopyStep& step) {
+  if (!options.list_steps) return absl::OkStatus();
+  std::string value;
+  base::Writer writer(&value);
+  for (const std::string* text : {&step.action, &step.reason, &step.detail}) writer.Bytes(*text);
+  for (const std::string& change : step.changes) writer.Bytes(change);
+  return steps.Add(step.path, value);
+}
+
+absl::Status ForEachStep(CopyPlan* plan, const std::function<void(const CopyStep&)>& take) {
+  return plan->steps.ForEach([&](const std::string& path, const std::string& value) {
+    base::Reader reader(value);
+    CopyStep step{.path = path};
+    for (std::string* text : {&step.action, &step.reason, &step.detail}) *text = reader.Bytes();
+    while (reader.ok() && !reader.done()) step.changes.emplace_back(reader.Bytes());
+    take(step);
+    return absl::OkStatus();
+  });
+}
+
+}  // namespace pando::cli

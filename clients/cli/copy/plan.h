@@ -1,0 +1,103 @@
+// CopyPlan: the writes that make a target like its source.
+//
+// It is made from both trees before anything is written. So it has no write for a node that is
+// right already, it can be shown first, and a subtree can be copied into itself. Its large parts
+// are in temporary files.
+#ifndef PANDO_CLIENTS_CLI_COPY_PLAN_H_
+#define PANDO_CLIENTS_CLI_COPY_PLAN_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "cli/copy/write.h"
+#include "cli/subtree/sorted_tree.h"
+#include "cli/subtree/spool.h"
+#include "model/namespace.h"
+
+namespace pando::cli {
+
+struct CopyOptions {
+  bool no_acls = false;        // new nodes are open, and existing ones keep their ACLs
+  bool no_namespaces = false;  // nodes may leave the protection of their namespace
+  bool preserve = false;       // copies versions and times
+  // Deletes the nodes that only the target has, and replaces those of another kind.
+  bool delete_extras = false;
+  bool only_top = false;    // leaves all descendants alone
+  bool partial = false;     // an undo is written although some nodes cannot be put back
+  bool list_steps = false;  // for ForEachStep
+  bool show_progress = false;
+};
+
+// An undo and a move never overwrite a change that was made after their plan. They are one
+// transaction if they fit, and write nothing if the plan shows that a node would fail.
+enum class CopyPurpose { kCopy, kUndo, kMove };
+
+// What is done to one node, in words.
+struct CopyStep {
+  std::string path;
+  std::string action;                // create, update, delete, replace, keep or fail
+  std::vector<std::string> changes;  // data, acl, stat
+  std::string reason;                // why the node is kept or fails
+  std::string detail;                // for an undo: the values before and after, shortened
+};
+
+// A node that is replaced counts as deleted and as created.
+struct CopyCounts {
+  uint64_t created = 0;
+  uint64_t updated = 0;
+  uint64_t deleted = 0;
+  uint64_t unchanged = 0;
+  uint64_t ephemeral = 0;  // left alone, because they belong to a session
+  uint64_t failed = 0;
+};
+
+struct CopyPlan {
+  static constexpr size_t kFailuresMax = 10;
+
+  // Adds to one of the three phases. Writes are sent in the order of their keys, and those with the
+  // same key in the order in which they were added. `node_bytes` is the size of the node's data.
+  absl::Status AddWrite(subtree::Spool* phase, const std::string& key, const Write& write,
+                        uint64_t node_bytes);
+  absl::Status AddStep(const CopyStep& step);
+  void AddFailure(const std::string& path, const std::string& reason);
+  bool empty() const {
+    return writes.size() + last_acls.size() + source_removals.size() + namespaces.size() == 0;
+  }
+  bool atomic() const;
+
+  CopyPurpose purpose = CopyPurpose::kCopy;
+  CopyOptions options;
+  std::string top;
+  int64_t revision = 0;  // the plan has seen all changes up to this one
+  CopyCounts counts;
+  std::vector<std::string> warnings;
+  std::vector<std::string> failures;  // "PATH: reason" of the first kFailuresMax
+  subtree::Spool steps;
+
+  // These are created first. That creates nodes, so the plan is then made again from `source`.
+  std::vector<model::Namespace> namespaces;
+  subtree::SortedTree source;
+  bool creates_ancestors = false;
+  // Each phase begins when the one before is answered.
+  subtree::Spool writes;
+  subtree::Spool last_acls;        // those that would refuse this client a part of `writes`
+  subtree::Spool source_removals;  // of a move
+
+  // What the writes would take of the limits of one transaction.
+  struct Size {
+    uint64_t bytes = 0;
+    uint64_t compares = 0;
+    uint64_t rewritten_bytes = 0;
+  } size;
+};
+
+// Calls `take` in the order of the paths. Without list_steps, there are no steps.
+absl::Status ForEachStep(CopyPlan* plan, const std::function<void(const CopyStep&)>& take);
+
+}  // namespace pando::cli
+
+#endif  // PANDO_CLIENTS_CLI_COPY_PLAN_H_

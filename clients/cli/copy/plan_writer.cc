@@ -1,0 +1,110 @@
+#include "cli/copy/plan_writer.h"
+
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "base/status.h"
+#include "cli/copy/writer.h"
+#include "cli/output/progress.h"
+
+namespace pando::cli {
+namespace {
+
+absl::Status WriteAtomically(Connection* connection, CopyPlan* plan) {
+  v1::TransactRequest request;
+  // A move deletes first, so that it needs no room in a quota for both subtrees.
+  for (subtree::Spool* phase : {&plan->source_removals, &plan->writes, &plan->last_acls}) {
+    PANDO_RETURN_IF_ERROR(phase->ForEach([&](const std::string&, const std::string& value) {
+      const Write write = DecodeWrite(value);
+      AppendOperations(write, write.sets_stat, &request);
+      return absl::OkStatus();
+    }));
+  }
+  v1::TransactResponse response;
+  absl::Status sent = connection->Call(CallKind::kWrite, &v1::TreeService::Stub::Transact,
+                                       std::move(request), &response);
+  const ServerError& error = connection->refusal();
+  const std::string& reason = error.reason;
+  if (sent.ok() ? response.compared_true() : reason.empty()) return sent;
+  const bool is_conflict = sent.ok() || reason == "BAD_VERSION" || reason == "NODE_EXISTS" ||
+                           reason == "NOT_EMPTY" || reason == "NO_PARENT";
+  if (!is_conflict)
+    return absl::FailedPreconditionError("nothing was written: " + DescribeOperationError(error));
+  return absl::FailedPreconditionError(
+      absl::StrCat("nothing was written, because another client has changed ",
+                   sent.ok() ? "the subtree" : error.Metadata("path"), " meanwhile"));
+}
+
+class PhaseWriter {
+ public:
+  PhaseWriter(Connection* connection, CopyPlan* plan) : connection_(connection), plan_(*plan) {}
+
+  absl::Status Run(subtree::Spool* phase) {
+    if (phase->size() == 0) return absl::OkStatus();
+    const bool of_last_acls = phase == &plan_.last_acls;
+    std::optional<Progress> progress;
+    if (plan_.options.show_progress) progress.emplace(phase->size());
+    subtree::Spool::Reader writes(phase);
+    WriteTraffic traffic;
+    traffic.next = [&]() -> std::optional<Write> {
+      while (writes.Next()) {
+        if (!of_last_acls || !refused_.contains(writes.path())) return DecodeWrite(writes.value());
+      }
+      return std::nullopt;
+    };
+    traffic.on_outcome = [&](const Write& write, const WriteReport& outcome) {
+      if (progress) progress->Step(write.bytes());
+      const ServerError& error = outcome.error;
+      if (error.reason == "NO_SPACE") return absl::FailedPreconditionError(outcome.refusal);
+      // This client had ADMIN, so a denial by the ACL means that an earlier attempt has set it.
+      const bool was_set =
+          of_last_acls && error.reason == "PERMISSION_DENIED" && !IsAboutNamespace(error);
+      if (!was_set) Count(write, outcome);
+      return absl::OkStatus();
+    };
+    PANDO_RETURN_IF_ERROR(RunWrites(connection_, traffic));
+    return writes.status();
+  }
+
+ private:
+  void Count(const Write& write, const WriteReport& outcome) {
+    if (outcome.refusal.empty() && outcome.obstacle.empty()) return;
+    if (!outcome.refusal.empty() && plan_.last_acls.size() > 0) refused_.insert(write.path);
+    CopyCounts& counts = plan_.counts;
+    uint64_t& planned = write.kind == Write::Kind::kRemove ? counts.deleted
+                        : write.is_new                     ? counts.created
+                                                           : counts.updated;
+    if (planned > 0) --planned;
+    plan_.AddFailure(write.path, outcome.error.reason == "NO_PARENT"
+                                     ? "its parent is missing"
+                                     : outcome.refusal + outcome.obstacle);
+  }
+
+  Connection* const connection_;
+  CopyPlan& plan_;
+  // These nodes have other data than planned, so they must not get the ACL that was meant for it.
+  std::set<std::string> refused_;
+};
+
+}  // namespace
+
+absl::Status WritePlan(Connection* connection, CopyPlan* plan) {
+  if (plan->empty()) return absl::OkStatus();
+  if (plan->atomic()) return WriteAtomically(connection, plan);
+  const bool moves = plan->purpose == CopyPurpose::kMove;
+  PhaseWriter writer(connection, plan);
+  absl::Status copied = writer.Run(&plan->writes);
+  if (copied.ok()) copied = writer.Run(&plan->last_acls);
+  if (!moves) return base::Annotate(copied, "the copy is incomplete, run the command again");
+  if (!copied.ok() || plan->counts.failed > 0) {
+    plan->counts.deleted = 0;
+    return base::Annotate(copied, "the source is unchanged, and its copy is incomplete");
+  }
+  return base::Annotate(writer.Run(&plan->source_removals),
+                        "the copy is complete, and the source is partly deleted");
+}
+
+}  // namespace pando::cli

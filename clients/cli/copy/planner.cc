@@ -1,0 +1,317 @@
+#include "cli/copy/planner.h"
+
+#include <algorithm>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "acl/scheme.h"
+#include "base/status.h"
+#include "cli/output/acl_text.h"
+#include "cli/output/output.h"
+#include "cli/output/progress.h"
+#include "model/path.h"
+
+namespace pando::cli {
+namespace {
+
+std::string ValuesText(const subtree::Node& wanted, const subtree::Node* target) {
+  constexpr size_t kColumnsMax = 30;
+  if (target == nullptr) return wanted.data ? Preview(wanted.data, kColumnsMax) : "";
+  std::vector<std::string> parts;
+  if (subtree::KindsDiffer(wanted, *target))
+    parts.push_back(
+        absl::StrCat("kind ", subtree::KindText(*target), " -> ", subtree::KindText(wanted)));
+  if (wanted.data != target->data)
+    parts.push_back(absl::StrCat("data ", Preview(target->data, kColumnsMax), " -> ",
+                                 Preview(wanted.data, kColumnsMax)));
+  if (subtree::AclsDiffer(wanted.acl, target->acl))
+    parts.push_back(absl::StrCat("acl ", AclText(target->acl), " -> ", AclText(wanted.acl)));
+  return absl::StrJoin(parts, ", ");
+}
+
+// Gets the paths of both trees in order. A node is planned after its descendants, because its
+// sequence number, its ACL and its deletion depend on what happens to them.
+class Planner {
+ public:
+  struct Task {
+    subtree::SortedTree* source;
+    subtree::SortedTree* target;
+    uint32_t permissions_above;
+    subtree::Spool* removals;  // the phase for deletions; null: nothing is deleted
+    // The nodes of another kind whose subtrees cannot be deleted and created anew. If the planner
+    // adds any, its plan is void.
+    std::set<std::string>* irreplaceable;
+  };
+
+  Planner(const Task& task, const TargetCaller& caller, CopyPlan* plan)
+      : task_(task), caller_(caller), plan_(*plan) {
+    above_.permissions = task.permissions_above;
+    above_.no_children = nullptr;
+  }
+
+  absl::Status Run() {
+    std::optional<Progress> progress;
+    if (plan_.options.show_progress) progress.emplace(task_.source->nodes.size());
+    PANDO_RETURN_IF_ERROR(
+        subtree::ForEachPair(task_.source, task_.target, [&](Node* source, Node* target) {
+          if (progress && source != nullptr)
+            progress->Step(source->data ? source->data->size() : 0);
+          return Open(source, target);
+        }));
+    while (!open_.empty()) PANDO_RETURN_IF_ERROR(Close());
+    return absl::OkStatus();
+  }
+
+ private:
+  using Node = subtree::Node;
+  static constexpr char kNoParent[] = "its parent is missing";
+
+  struct Visit {
+    std::string path;            // relative
+    std::optional<Node> wanted;  // if it can be written
+    std::optional<Node> target;
+    std::string obstacle;
+    bool removes = false;
+    bool replaces = false;  // it is in a subtree that is deleted and created anew
+    // The following are for its children.
+    const char* no_children = kNoParent;  // why it can have no new ones, or null
+    uint32_t permissions = 0;
+    bool source_unknown = false;  // the source may have nodes here that were not read
+    // The deletions in a subtree share the key of its top, so they are sent children first.
+    std::string removal_key;
+    // The following are set by its descendants.
+    ChildWrites children;
+    bool must_stay = false;
+  };
+
+  Visit& parent() { return open_.empty() ? above_ : open_.back(); }
+  std::string Absolute(const std::string& path) const {
+    return subtree::AbsolutePath(task_.target->top, path);
+  }
+
+  absl::Status Open(Node* source, Node* target) {
+    Visit visit;
+    visit.path = source != nullptr ? source->path : target->path;
+    while (!open_.empty() && !subtree::IsBelow(visit.path, open_.back().path))
+      PANDO_RETURN_IF_ERROR(Close());
+    if (plan_.options.only_top && !visit.path.empty()) {
+      if (target != nullptr) parent().must_stay = true;
+      return absl::OkStatus();
+    }
+    const bool skips_source = source != nullptr && source->is_ephemeral();
+    const bool skips_target =
+        source == nullptr && target->is_ephemeral() && task_.removals != nullptr;
+    if (skips_source || skips_target) ++plan_.counts.ephemeral;
+    if (skips_source) source = nullptr;
+    visit.source_unknown = parent().source_unknown || (source != nullptr && source->unreadable);
+    visit.removal_key = parent().removal_key;
+    visit.replaces = parent().replaces || MustReplace(source, target);
+    if (target != nullptr) OpenTarget(std::move(*target), /*is_extra=*/source == nullptr, &visit);
+    if (source != nullptr && visit.obstacle.empty())
+      visit.obstacle = OpenSource(std::move(*source), &visit);
+    open_.push_back(std::move(visit));
+    return absl::OkStatus();
+  }
+
+  bool MustReplace(const Node* source, const Node* target) const {
+    return task_.removals != nullptr && source != nullptr && target != nullptr &&
+           subtree::KindsDiffer(*source, *target) && !task_.irreplaceable->contains(target->path);
+  }
+
+  void OpenTarget(Node node, bool is_extra, Visit* visit) {
+    const Node& target = visit->target.emplace(std::move(node));
+    if (!target.unreadable) visit->permissions = caller_.Granted(target.acl);
+    if (!visit->replaces) {
+      visit->no_children = target.unreadable       ? "you may not read its parent in the target"
+                           : target.is_ephemeral() ? "its parent is ephemeral in the target"
+                                                   : nullptr;
+      if (!is_extra || task_.removals == nullptr || visit->source_unknown) return;
+    }
+    visit->obstacle = WhyNotDeleted(target);
+    visit->removes = visit->obstacle.empty() && !target.is_ephemeral();
+    if (visit->removal_key.empty()) visit->removal_key = Absolute(visit->path);
+  }
+
+  // These three return the obstacle, or "".
+  std::string WhyNotDeleted(const Node& target) {
+    if (target.is_ephemeral())
+      return plan_.purpose == CopyPurpose::kMove ? "it is ephemeral, and belongs to its session"
+                                                 : "";
+    if (target.unreadable) return "you may not read it, so it is not deleted";
+    const subtree::Origin& origin = task_.target->origin;
+    const std::string path = origin.WholePath(Absolute(target.path));
+    for (const subtree::SourceNamespace& one : origin.namespaces) {
+      if (one.space.path == path)
+        return "it is the top of a namespace, which only `pando namespace rm` deletes";
+    }
+    if (Absolute(target.path) == "/") return "the root cannot be deleted";
+    return (parent().permissions & model::kDelete) != 0
+               ? ""
+               : "you lack DELETE permission on its parent";
+  }
+
+  std::string OpenSource(Node node, Visit* visit) {
+    const Node* target = visit->target && !visit->replaces ? &*visit->target : nullptr;
+    node.path = Absolute(visit->path);
+    if (std::string obstacle = Prepare(/*is_new=*/target == nullptr, &node); !obstacle.empty())
+      return obstacle;
+    if (target != nullptr) {
+      if (target->unreadable) return "it exists in the target, and you may not read it";
+      if (target->is_ephemeral()) return "it exists in the target as an ephemeral node";
+      visit->permissions = PermissionsDuringUpdate(node, *target, caller_);
+    } else {
+      if (!visit->path.empty() && (open_.empty() || !subtree::IsChild(visit->path, parent().path)))
+        return kNoParent;
+      if (parent().no_children != nullptr) return parent().no_children;
+      if ((parent().permissions & model::kCreate) == 0)
+        return "you lack CREATE permission on its parent";
+      if (subtree::HidesHashes(node.acl)) return kHiddenHashes;
+      ++parent().children.created;
+      visit->no_children = nullptr;
+      visit->permissions |= model::kCreate;
+    }
+    visit->wanted = std::move(node);
+    return "";
+  }
+
+  std::string Prepare(bool is_new, Node* node) {
+    if (node->lost) return "the history lacks its data or ACL; use --backup";
+    if (node->unreadable) return "you may not read it in the source";
+    if (task_.target->origin.root.empty() && subtree::IsSystemPath(node->path))
+      return "/zookeeper belongs to the servers";
+    const absl::Status valid = model::ValidatePath(node->path);
+    if (!valid.ok()) return absl::StrCat(valid.message());
+    if (plan_.options.no_acls) node->acl.clear();
+    // A node that comes back must not take a version that has stood for other data.
+    const int64_t continued =
+        node->later_version_max > node->version ? node->later_version_max + 1 : node->version;
+    if (!plan_.options.preserve)
+      node->version = node->acl_version = node->ctime_ms = node->mtime_ms = 0;
+    if (plan_.purpose == CopyPurpose::kUndo && is_new) node->version = continued;
+    // With its old time, it could expire before its children are there.
+    if (node->kind == model::NodeKind::kTtl) node->mtime_ms = 0;
+    if (node->acl.empty() || node->acl == last_valid_acl_ || subtree::HidesHashes(node->acl))
+      return "";
+    model::Acl resolved;
+    const model::Error invalid = acl::Resolve(node->acl, caller_.identities(), &resolved);
+    if (!invalid.ok()) return "its ACL is invalid: " + invalid.detail;
+    node->acl = last_valid_acl_ = resolved;
+    return "";
+  }
+
+  absl::Status Close() {
+    Visit visit = std::move(open_.back());
+    open_.pop_back();
+    const bool stays = visit.must_stay || !visit.obstacle.empty() ||
+                       (visit.target && !visit.removes) || (visit.wanted && !visit.replaces);
+    if (stays) parent().must_stay = true;
+    if (stays && visit.replaces && !parent().replaces) task_.irreplaceable->insert(visit.path);
+
+    CopyStep step{.path = Absolute(visit.path)};
+    if (visit.removes && stays) {
+      step.action = "keep";
+      step.reason = "nodes below it stay";
+    } else if (visit.removes && visit.target) {
+      step.action = "delete";
+      PANDO_RETURN_IF_ERROR(AddRemoval(*visit.target, visit.removal_key));
+    }
+    if (visit.wanted) PANDO_RETURN_IF_ERROR(AddPut(*std::move(visit.wanted), &visit, &step));
+    if (!visit.obstacle.empty()) {
+      step.action = "fail";
+      step.reason = visit.obstacle;
+      plan_.AddFailure(step.path, step.reason);
+    }
+    return step.action.empty() ? absl::OkStatus() : plan_.AddStep(step);
+  }
+
+  absl::Status AddRemoval(const Node& target, const std::string& key) {
+    ++plan_.counts.deleted;
+    parent().children.any_deleted = true;
+    const Write removal{.kind = Write::Kind::kRemove,
+                        .path = Absolute(target.path),
+                        .before = {target.version},
+                        .sets_stat = false,
+                        .expected_create_revision = target.create_revision};
+    return plan_.AddWrite(task_.removals, key, removal, 0);
+  }
+
+  absl::Status AddPut(Node wanted, Visit* visit, CopyStep* step) {
+    const Node* target = visit->target ? &*visit->target : nullptr;
+    const bool is_new = target == nullptr || visit->replaces;
+    if (plan_.purpose == CopyPurpose::kUndo) step->detail = ValuesText(wanted, target);
+    const auto bytes =
+        static_cast<uint64_t>(std::max(wanted.data_length, is_new ? 0 : target->data_length));
+    NodePlan node = is_new ? PlanCreation(std::move(wanted), visit->children, caller_)
+                           : PlanUpdate(std::move(wanted), *target, visit->children, caller_);
+    visit->obstacle = node.obstacle;
+    uint64_t* count = &plan_.counts.unchanged;
+    if (is_new) {
+      count = &plan_.counts.created;
+      step->action = target == nullptr ? "create" : "replace";
+    } else if (node.write || node.last_acl) {
+      count = &plan_.counts.updated;
+      step->action = "update";
+      if (node.write && node.write->sets_data) step->changes.emplace_back("data");
+      if (node.last_acl || node.write->sets_acl) step->changes.emplace_back("acl");
+      if (node.write && node.write->sets_stat) step->changes.emplace_back("stat");
+    }
+    if (node.obstacle.empty()) ++*count;
+
+    const auto add = [&](subtree::Spool* phase, std::optional<Write> write) {
+      if (!write) return absl::OkStatus();
+      write->expects_versions = plan_.purpose != CopyPurpose::kCopy;
+      if (write->expects_versions && !is_new)
+        write->expected_create_revision = target->create_revision;
+      return plan_.AddWrite(phase, step->path, *write, bytes);
+    };
+    PANDO_RETURN_IF_ERROR(add(&plan_.writes, std::move(node.write)));
+    return add(&plan_.last_acls, std::move(node.last_acl));
+  }
+
+  const Task task_;
+  const TargetCaller& caller_;
+  CopyPlan& plan_;
+  model::Acl last_valid_acl_;  // most nodes have that of the one before
+  Visit above_;                // stands for the parent of the topmost node
+  std::vector<Visit> open_;    // the last path, and those of its ancestors that a tree has
+};
+
+}  // namespace
+
+absl::Status PlanWrites(subtree::SortedTree* target, const TargetCaller& caller,
+                        uint32_t permissions_above, CopyPlan* plan) {
+  std::set<std::string> irreplaceable;
+  subtree::Spool* const removals = plan->options.delete_extras ? &plan->writes : nullptr;
+  // Each further round goes one level deeper, so the depth of the tree limits their number.
+  for (;;) {
+    plan->counts = {};
+    plan->size = {};
+    plan->failures.clear();
+    for (subtree::Spool* spool : {&plan->steps, &plan->writes, &plan->last_acls})
+      *spool = subtree::Spool();
+    const size_t known = irreplaceable.size();
+    Planner planner({&plan->source, target, permissions_above, removals, &irreplaceable}, caller,
+                    plan);
+    PANDO_RETURN_IF_ERROR(planner.Run());
+    if (irreplaceable.size() == known) return absl::OkStatus();
+  }
+}
+
+absl::Status PlanSourceRemoval(const TargetCaller& caller, uint32_t permissions_above,
+                               CopyPlan* plan) {
+  subtree::SortedTree nothing;
+  std::set<std::string> irreplaceable;
+  Planner planner(
+      {&nothing, &plan->source, permissions_above, &plan->source_removals, &irreplaceable}, caller,
+      plan);
+  PANDO_RETURN_IF_ERROR(planner.Run());
+  plan->counts.ephemeral = 0;  // they count as failures
+  return absl::OkStatus();
+}
+
+}  // namespace pando::cli

@@ -1,0 +1,31 @@
+// Reads the pages of the history.
+#ifndef PANDO_CLIENTS_CLI_SUBTREE_CHANGES_H_
+#define PANDO_CLIENTS_CLI_SUBTREE_CHANGES_H_
+
+#include <cstdint>
+#include <functional>
+
+#include "absl/status/statusor.h"
+#include "cli/connection/connection.h"
+#include "pando/v1/history.pb.h"
+
+namespace pando::cli::subtree {
+
+// Returns the ensemble's newest revision, which all later reads of the connection see.
+absl::StatusOr<int64_t> SyncedRevision(Connection* connection);
+
+// How far back the change log reaches, as in a ListChangesResponse.
+struct HistoryStart {
+  int64_t revision = 0;
+  int64_t time_ms = 0;
+};
+
+// Calls `take` for each change until it returns false or an error. Fails if the server is too old
+// for newest_first or with_previous.
+absl::StatusOr<HistoryStart> ForEachChange(
+    Connection* connection, v1::ListChangesRequest request,
+    const std::function<absl::StatusOr<bool>(const v1::HistoryEntry&)>& take);
+
+}  // namespace pando::cli::subtree
+
+#endif  // PANDO_CLIENTS_CLI_SUBTREE_CHANGES_H_

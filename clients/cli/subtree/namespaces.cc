@@ -1,0 +1,83 @@
+#include "cli/subtree/namespaces.h"
+
+#include "base/status.h"
+#include "cli/output/acl_text.h"
+#include "cli/output/output.h"
+#include "pando/v1/namespace.grpc.pb.h"
+
+namespace pando::cli::subtree {
+namespace {
+
+using NamespaceRpcs = v1::NamespaceService::Stub;
+static_assert(static_cast<int>(model::NamespaceRole::kAdmin) == v1::NAMESPACE_ROLE_ADMIN);
+
+SourceNamespace NamespaceOf(const v1::Namespace& listed) {
+  const v1::NamespaceLimits& limits = listed.limits();
+  SourceNamespace found;
+  found.space.path = listed.path();
+  found.space.limits = {limits.max_nodes(),         limits.max_bytes(),
+                        limits.max_sessions(),      limits.max_watches(),
+                        limits.writes_per_second(), limits.write_bytes_per_second()};
+  for (const v1::NamespaceMember& member : listed.members()) {
+    found.space.members.push_back(
+        {ToModel(member.identity()), static_cast<model::NamespaceRole>(member.role())});
+  }
+  found.members_known = listed.role() == v1::NAMESPACE_ROLE_ADMIN || !listed.members().empty();
+  return found;
+}
+
+}  // namespace
+
+absl::StatusOr<Origin> ReadOrigin(Connection* connection, const std::string& top) {
+  Origin origin;
+  origin.root = connection->options().root;
+  v1::ListNamespacesRequest request;
+  v1::ListNamespacesResponse page;
+  do {
+    const absl::Status listed =
+        connection->Call(CallKind::kRead, &NamespaceRpcs::ListNamespaces, request, &page);
+    // These are the answers of an ensemble that is too old to have namespaces.
+    const ServerError& refusal = connection->refusal();
+    if (refusal.code == grpc::StatusCode::UNIMPLEMENTED || refusal.reason == "INVALID_ARGUMENT")
+      break;
+    PANDO_RETURN_IF_ERROR(listed);
+    for (const v1::Namespace& space : page.namespaces()) {
+      request.set_after(space.path());
+      if (space.role() != v1::NAMESPACE_ROLE_UNSPECIFIED &&
+          Overlap(space.path(), origin.WholePath(top))) {
+        origin.namespaces.push_back(NamespaceOf(space));
+      }
+    }
+  } while (page.has_more());
+  origin.cluster = ClusterIdText(connection->cluster());
+  return origin;
+}
+
+absl::Status CreateNamespace(Connection* connection, const model::Namespace& space) {
+  v1::CreateNamespaceRequest create;
+  create.set_path(space.path);
+  v1::NamespaceLimits& limits = *create.mutable_limits();
+  limits.set_max_nodes(space.limits.nodes_max);
+  limits.set_max_bytes(space.limits.bytes_max);
+  limits.set_max_sessions(space.limits.sessions_max);
+  limits.set_max_watches(space.limits.watches_max);
+  limits.set_writes_per_second(space.limits.writes_per_second);
+  limits.set_write_bytes_per_second(space.limits.write_bytes_per_second);
+  v1::CreateNamespaceResponse created;
+  PANDO_RETURN_IF_ERROR(
+      connection->Call(CallKind::kWrite, &NamespaceRpcs::CreateNamespace, create, &created));
+  for (const auto& [identity, role] : space.members) {
+    v1::GrantRequest grant;
+    grant.set_path(space.path);
+    v1::NamespaceMember& member = *grant.mutable_member();
+    member.mutable_identity()->set_scheme(identity.scheme);
+    member.mutable_identity()->set_id(identity.id);
+    member.set_role(static_cast<v1::NamespaceRole>(role));
+    v1::GrantResponse granted;
+    PANDO_RETURN_IF_ERROR(
+        connection->Call(CallKind::kRepeatableWrite, &NamespaceRpcs::Grant, grant, &granted));
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace pando::cli::subtree

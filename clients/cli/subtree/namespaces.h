@@ -1,0 +1,22 @@
+// Reads and creates the namespaces that concern a subtree.
+#ifndef PANDO_CLIENTS_CLI_SUBTREE_NAMESPACES_H_
+#define PANDO_CLIENTS_CLI_SUBTREE_NAMESPACES_H_
+
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "cli/connection/connection.h"
+#include "cli/subtree/origin.h"
+
+namespace pando::cli::subtree {
+
+// Has only the namespaces of which this client is a member, because it can neither read nor write
+// the nodes of the others.
+absl::StatusOr<Origin> ReadOrigin(Connection* connection, const std::string& top);
+
+// Creates the namespace with its limits, and then adds its members.
+absl::Status CreateNamespace(Connection* connection, const model::Namespace& space);
+
+}  // namespace pando::cli::subtree
+
+#endif  // PANDO_CLIENTS_CLI_SUBTREE_NAMESPACES_H_

@@ -1,0 +1,236 @@
+#include "cli/subtree/past_tree.h"
+
+#include <algorithm>
+#include <limits>
+#include <map>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "base/status.h"
+#include "cli/output/output.h"
+#include "cli/subtree/changes.h"
+#include "cli/subtree/counters.h"
+#include "cli/subtree/walk_entry.h"
+#include "model/path.h"
+#include "pando/v1/history.grpc.pb.h"
+
+namespace pando::cli::subtree {
+namespace {
+
+Node UnreadableNode(std::string path, bool lost) {
+  Node node;
+  node.path = std::move(path);
+  node.unreadable = true;
+  node.lost = lost;
+  return node;
+}
+
+class PastTreeReader {
+ public:
+  PastTreeReader(Connection* connection, int64_t revision, const ReadOptions& options)
+      : connection_(connection), revision_(revision), options_(options), wider_(options) {
+    wider_.with_unreadable = wider_.may_be_missing = true;
+    wider_.consume = nullptr;
+    // The deepest nodes need the number of their children.
+    if (wider_.depth_max > 0 && wider_.depth_max < std::numeric_limits<int>::max())
+      ++wider_.depth_max;
+  }
+
+  absl::Status Read(const std::string& top, SortedTree* tree) {
+    // The changes are read after the walk, so they include all that it has seen.
+    PANDO_RETURN_IF_ERROR(ReadTree(connection_, top, wider_, &present_));
+    PANDO_RETURN_IF_ERROR(ReadLaterChanges());
+    PANDO_RETURN_IF_ERROR(ReadEarlierChanges());
+    tree->top = top;
+    tree->revision = revision_;
+    tree->origin = present_.origin;
+    if (!in_removed_namespace_.empty()) {
+      tree->origin.namespaces.emplace_back().space.path =
+          tree->origin.WholePath(in_removed_namespace_);
+    }
+    return Merge(tree);
+  }
+
+ private:
+  v1::ListChangesRequest Request() const {
+    v1::ListChangesRequest request;
+    request.set_path(present_.top);
+    request.set_recursive(true);
+    return request;
+  }
+
+  absl::Status ReadLaterChanges() {
+    v1::ListChangesRequest request = Request();
+    request.set_start_revision(revision_ + 1);
+    request.set_without_data(true);
+    request.set_with_previous(true);
+    const auto take = [this](const v1::HistoryEntry& entry) -> absl::StatusOr<bool> {
+      PANDO_RETURN_IF_ERROR(TakeLater(entry));
+      return true;
+    };
+    return ForEachChange(connection_, request, take).status();
+  }
+
+  absl::Status TakeLater(const v1::HistoryEntry& entry) {
+    const v1::WatchEvent& event = entry.event();
+    const std::string path = RelativePath(present_.top, event.path());
+    if (!IsWanted(present_, wider_, path)) return absl::OkStatus();
+    const auto [place, is_first] = changed_.try_emplace(path);
+    Counters& highest = place->second;
+    highest.version = std::max(highest.version, event.stat().version());
+    highest.next_sequence = std::max(highest.next_sequence, CountersOf(event.stat()).next_sequence);
+    if (event.kind() == v1::EVENT_KIND_CREATED || event.stat().create_revision() > revision_)
+      return absl::OkStatus();
+    NoteNamespace(entry);
+    if (is_first) return TakeFirst(path, entry);
+    // Of several changes of an ACL in one transaction, the first lacks the data.
+    const v1::WalkEntry& previous = entry.previous();
+    if (!incomplete_.contains(path) || entry.unreadable() || entry.previous_data_omitted() ||
+        previous.stat().modify_revision() > revision_) {
+      return absl::OkStatus();
+    }
+    return Complete(path, DataOf(previous), previous.stat());
+  }
+
+  absl::Status TakeFirst(const std::string& path, const v1::HistoryEntry& entry) {
+    if (entry.unreadable()) return earlier_.Add(UnreadableNode(path, /*lost=*/false));
+    Node node = NodeOf(present_.top, entry.previous());
+    if (options_.with_acl && node.acl.empty())
+      return earlier_.Add(UnreadableNode(path, /*lost=*/true));
+    const bool lacks_stat = entry.event().kind() == v1::EVENT_KIND_DATA_CHANGED;
+    if (!entry.previous_data_omitted() || (!options_.with_data && !lacks_stat))
+      return earlier_.Add(node);
+    incomplete_.emplace(path, std::move(node));
+    return absl::OkStatus();
+  }
+
+  absl::Status ReadEarlierChanges() {
+    if (incomplete_.empty()) return absl::OkStatus();
+    v1::ListChangesRequest request = Request();
+    request.set_newest_first(true);
+    request.set_end_revision(revision_);
+    request.set_without_data(!options_.with_data);
+    const auto take = [this](const v1::HistoryEntry& entry) -> absl::StatusOr<bool> {
+      PANDO_RETURN_IF_ERROR(TakeEarlier(entry));
+      return !incomplete_.empty();
+    };
+    PANDO_RETURN_IF_ERROR(ForEachChange(connection_, request, take).status());
+    for (const auto& [path, node] : incomplete_) {
+      PANDO_RETURN_IF_ERROR(earlier_.Add(UnreadableNode(path, /*lost=*/true)));
+    }
+    return absl::OkStatus();
+  }
+
+  absl::Status TakeEarlier(const v1::HistoryEntry& entry) {
+    const v1::WatchEvent& event = entry.event();
+    const std::string path = RelativePath(present_.top, event.path());
+    const auto found = incomplete_.find(path);
+    if (found == incomplete_.end()) return absl::OkStatus();
+    // The top node of a namespace is deleted just after the namespace, so only this change tells.
+    if (found->second.modify_revision != 0) NoteNamespace(entry);
+    if (event.stat().create_revision() == found->second.create_revision &&
+        event.stat().version() == found->second.version) {
+      return Complete(path, DataOf(event), event.stat());
+    }
+    // Either an ImportStat has skipped versions, or a change in between is hidden from this client.
+    v1::GetAtRevisionRequest request;
+    request.set_path(event.path());
+    request.set_revision(revision_);
+    v1::GetAtRevisionResponse past;
+    PANDO_RETURN_IF_ERROR(connection_->Call(
+        CallKind::kRead, &v1::HistoryService::Stub::GetAtRevision, request, &past));
+    return Complete(path, DataOf(past), past.stat());
+  }
+
+  absl::Status Complete(const std::string& path, model::NodeBytes data, const v1::Stat& stat) {
+    Node node = std::move(incomplete_.extract(path).mapped());
+    node.data = std::move(data);
+    node.data_length = stat.data_length();
+    node.version = stat.version();
+    node.modify_revision = stat.modify_revision();
+    node.mtime_ms = stat.mtime_ms();
+    return earlier_.Add(node);
+  }
+
+  void NoteNamespace(const v1::HistoryEntry& entry) {
+    if (!entry.namespace_removed()) return;
+    std::string& ancestor = in_removed_namespace_;
+    if (ancestor.empty()) ancestor = entry.event().path();
+    while (!model::IsWithin(entry.event().path(), ancestor))
+      ancestor.resize(model::ParentPath(ancestor).size());
+  }
+
+  // Returns the node as it was, or null if it did not exist.
+  Node* Choose(Node* now, Node* earlier) const {
+    if (earlier != nullptr) return earlier;
+    return changed_.contains(now->path) || now->create_revision > revision_ ? nullptr : now;
+  }
+
+  absl::Status Merge(SortedTree* tree) {
+    std::map<std::string, int64_t> more_children;  // than the parent has now
+    PANDO_RETURN_IF_ERROR(ForEachPair(&present_, &earlier_, [&](Node* now, Node* earlier) {
+      const std::string& path = (now != nullptr ? now : earlier)->path;
+      const bool existed = Choose(now, earlier) != nullptr;
+      if (!path.empty() && existed != (now != nullptr))
+        more_children[path.substr(0, path.rfind('/'))] += existed ? 1 : -1;
+      return absl::OkStatus();
+    }));
+    return ForEachPair(&present_, &earlier_, [&](Node* now, Node* earlier) {
+      Node* node = Choose(now, earlier);
+      if (node == nullptr || !IsWanted(*tree, options_, node->path)) return absl::OkStatus();
+      const auto more = more_children.find(node->path);
+      node->children_count = (now != nullptr ? now->children_count : 0) +
+                             (more != more_children.end() ? more->second : 0);
+      AddLaterFacts(now, node);
+      if (tree->nodes.size() == 0) PANDO_RETURN_IF_ERROR(CheckTop(*node));
+      return TakeNode(std::move(*node), nullptr, options_, tree);
+    });
+  }
+
+  void AddLaterFacts(const Node* now, Node* node) const {
+    if (node->children_revision > revision_) node->children_revision = 0;
+    if (now != nullptr && now->create_revision == node->create_revision) {
+      node->kind = now->kind;
+      node->ttl_ms = now->ttl_ms;
+    }
+    if (const auto highest = changed_.find(node->path); highest != changed_.end()) {
+      node->later_version_max = highest->second.version;
+      const int64_t next_sequence =
+          std::max(highest->second.next_sequence, now != nullptr ? now->next_sequence : 0);
+      if (std::exchange(node->next_sequence, next_sequence) != next_sequence)
+        node->children_revision = 0;
+    }
+    // The change that has set this data is hidden from this client.
+    if (node->modify_revision > revision_) *node = UnreadableNode(node->path, /*lost=*/false);
+  }
+
+  absl::Status CheckTop(const Node& first) const {
+    if (first.path.empty() && (!first.unreadable || (first.lost && options_.with_unreadable)))
+      return absl::OkStatus();
+    return absl::FailedPreconditionError(
+        absl::StrCat(first.lost ? "the history lacks " : "you may not read ", present_.top,
+                     " as it was at revision ", revision_,
+                     first.lost ? " (COMPACTED)" : " (PERMISSION_DENIED)"));
+  }
+
+  Connection* const connection_;
+  const int64_t revision_;
+  const ReadOptions& options_;
+  ReadOptions wider_;  // for the present tree and the changes
+  SortedTree present_;
+  // The paths with a change after the revision, and the highest counters of those changes.
+  std::map<std::string, Counters> changed_;
+  SortedTree earlier_;                      // the changed nodes that existed at the revision
+  std::map<std::string, Node> incomplete_;  // such nodes whose data is not found yet
+  // The common ancestor of the nodes whose namespace has been removed, or "".
+  std::string in_removed_namespace_;
+};
+
+}  // namespace
+
+absl::Status ReadPastTree(Connection* connection, const std::string& top, int64_t revision,
+                          const ReadOptions& options, SortedTree* tree) {
+  return PastTreeReader(connection, revision, options).Read(top, tree);
+}
+
+}  // namespace pando::cli::subtree
