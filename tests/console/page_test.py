@@ -214,7 +214,8 @@ class Nodes(BrowserCase):
         page = self.open("/tree/fixed", console)
         self.shows("text", "pre")
         expect(page.get_by_text("read-only")).to_be_visible()
-        expect(page.get_by_role("button", name=re.compile("Edit|Delete|New"))).to_have_count(0)
+        changes = re.compile("Edit|Delete|New|Move|Import")
+        expect(page.get_by_role("button", name=changes)).to_have_count(0)
 
     def test_the_diff_is_a_shortest_one(self):
         wrong = self.open("/tree").evaluate("""async () => {

@@ -340,6 +340,21 @@ class Failover(harness.TestCase):
         self.assertFalse(answers[leader.id])
         self.assertTrue(answers[successor.id])
 
+    def test_it_follows_into_a_restored_ensemble(self):
+        server = self.server().start()
+        console = Console(server.environment())
+        self.addCleanup(console.close)
+        last = str(console.ok("PUT", NODES + "/n").json["revision"])
+        server.pando("snapshot", "save", self.folder / "backup")
+        server.stop()
+        again = self.server(data_dir=self.folder / "restored", ports=server.ports)
+        again.pando("snapshot", "restore", self.folder / "backup", "--data-dir", again.data_dir)
+        again.start()
+        harness.wait_until(lambda: console.call("GET", NODES + "/n").status == 200, 30, "a read")
+        resumed = console.call("GET", NODES + "/n?watch",
+                               headers={"Accept": "text/event-stream", "Last-Event-ID": last})
+        self.assertEqual(resumed.refusal, (410, "COMPACTED"))
+
     def test_without_a_server_it_says_so(self):
         server = self.server().start()
         console = Console(server.environment(), "--timeout", "1s")

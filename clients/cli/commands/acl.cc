@@ -14,6 +14,7 @@
 #include "cli/connection/walk.h"
 #include "cli/output/acl_text.h"
 #include "cli/subtree/batches.h"
+#include "cli/subtree/namespaces.h"
 #include "cli/subtree/survey.h"
 #include "model/limits.h"
 
@@ -70,7 +71,7 @@ absl::Status ForEach(Connection* connection, const AclOptions& options,
 absl::Status Get(const Globals& globals, const AclOptions& options) {
   Connection connection = globals.Connect();
   const Format format = globals.FormatOr(Format::kTable);
-  return ForEach(&connection, options, [&](const std::string& path, const model::Acl& acl) {
+  const auto print = [&](const std::string& path, const model::Acl& acl) {
     if (format == Format::kJson) {
       Print(Line({{"path", path}, {"acl", AclJson(acl)}}) + "\n");
     } else if (options.recursive) {
@@ -80,7 +81,17 @@ absl::Status Get(const Globals& globals, const AclOptions& options) {
         Print(FieldText(AclEntryText(entry), format) + "\n");
       }
     }
-  });
+  };
+  PANDO_RETURN_IF_ERROR(ForEach(&connection, options, print));
+  const absl::StatusOr<subtree::Origin> origin = subtree::ReadOrigin(&connection, options.path);
+  if (!origin.ok()) return origin.status();
+  for (const subtree::SourceNamespace& one : origin->namespaces) {
+    if (!options.recursive && !model::IsWithin(origin->WholePath(options.path), one.space.path))
+      continue;
+    Note(absl::StrCat("only members of the namespace ", one.space.path,
+                      " reach its nodes, whatever their ACLs say"));
+  }
+  return absl::OkStatus();
 }
 
 // --- set --------------------------------------------------------------------------------------

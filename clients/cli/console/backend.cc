@@ -133,7 +133,9 @@ Failure Backend::Run(const Caller& caller, const std::function<absl::Status(Conn
   options.credentials = caller.credentials;
   if (!share_identity_) options.credentials.insert(options.credentials.begin(), kProxyMark);
   Connection connection(std::move(options));
+  runs_.acquire();
   const absl::Status outcome = work(&connection);
+  runs_.release();
   // Later reads through this console must see what the work has written.
   if (!absl::IsUnavailable(outcome)) Read(caller, &v1::TreeService::Stub::Sync, {}, &synced);
   return outcome.ok() ? Failure() : FailureOfWork(outcome, connection.refusal());

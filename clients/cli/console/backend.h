@@ -12,6 +12,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <semaphore>
 #include <string>
 #include <utility>
 #include <vector>
@@ -61,6 +62,7 @@ class Backend {
   bool CallMember(const std::string& endpoint, const Caller& caller, const Connection::Body& body);
 
   // Runs a function of the command line on a new connection with the caller's identities.
+  // Such work holds whole subtrees, so it waits while kRunsMax others run.
   Failure Run(const Caller& caller, const std::function<absl::Status(Connection*)>& work);
 
   // Returns "" if the console serves the whole tree.
@@ -73,6 +75,8 @@ class Backend {
   void Identify(const Caller& caller, grpc::ClientContext* context) const;
 
  private:
+  static constexpr int kRunsMax = 4;
+
   template <class Stub, class In, class Out>
   Failure Unary(CallKind kind, const Caller& caller, Method<Stub, In, Out> method,
                 const In& request, Out* response) {
@@ -94,6 +98,7 @@ class Backend {
   const bool share_identity_;
   std::atomic<uint64_t> cluster_;
   std::atomic<int64_t> revision_;  // the newest that a response has had
+  std::counting_semaphore<kRunsMax> runs_{kRunsMax};
   base::Mutex mutex_;
   std::vector<std::unique_ptr<Connection>> idle_ PANDO_GUARDED_BY(mutex_);
   std::map<std::string, std::shared_ptr<const Server>> members_ PANDO_GUARDED_BY(mutex_);

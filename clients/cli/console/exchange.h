@@ -74,6 +74,12 @@ Response PostTransaction(const Exchange& exchange);
 // access.cc
 Response GetAccess(const Exchange& exchange);
 
+// subtrees.cc
+Response PostUndo(const Exchange& exchange);
+Response PostMove(const Exchange& exchange);
+Response GetDump(const Exchange& exchange);
+Response PostDump(const Exchange& exchange);
+
 // watch.cc
 Response GetWatch(const Exchange& exchange);
 

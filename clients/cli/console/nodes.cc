@@ -64,6 +64,11 @@ Failure ReadNode(const Exchange& exchange, bool with_data, v1::GetResponse* node
   return failure;
 }
 
+int32_t PageSizeOf(const Exchange& exchange) {
+  return static_cast<int32_t>(
+      std::min(exchange.Number("page_size"), static_cast<int64_t>(model::kListPageMax)));
+}
+
 template <class In>
 absl::Status TakePageToken(const Exchange& exchange, In* request) {
   return absl::WebSafeBase64Unescape(exchange.Text("page_token"), request->mutable_page_token())
@@ -134,8 +139,7 @@ Response GetChildren(const Exchange& exchange) {
   v1::ListRequest request;
   request.set_path(exchange.path);
   request.set_prefix(exchange.Text("prefix"));
-  request.set_page_size(static_cast<int32_t>(
-      std::min(exchange.Number("page_size"), static_cast<int64_t>(model::kListPageMax))));
+  request.set_page_size(PageSizeOf(exchange));
   request.set_with_stat(exchange.Flag("with_stat"));
   request.set_with_data(exchange.Flag("with_data"));
   if (const absl::Status taken = TakePageToken(exchange, &request); !taken.ok()) {
@@ -159,12 +163,23 @@ Response GetHistory(const Exchange& exchange) {
   request.set_path(exchange.path);
   request.set_recursive(exchange.Flag("recursive"));
   request.set_start_revision(exchange.Number("start_revision"));
+  request.set_end_revision(exchange.Number("end_revision"));
+  request.set_newest_first(exchange.Flag("newest_first"));
+  request.set_page_size(PageSizeOf(exchange));
   request.set_since_ms(exchange.Number("since_ms"));
   request.set_without_data(exchange.Flag("without_data"));
   if (const absl::Status taken = TakePageToken(exchange, &request); !taken.ok()) {
     return Invalid(taken);
   }
-  return exchange.Read(&History::ListChanges, request);
+  v1::ListChangesResponse page;
+  const Failure failure =
+      exchange.shared.backend.Read(exchange.caller, &History::ListChanges, request, &page);
+  if (failure) return ErrorResponse(*failure);
+  if (page.newest_first() != request.newest_first()) {
+    return ErrorResponse("UNIMPLEMENTED",
+                         "this version of the server lists changes only oldest first; upgrade it");
+  }
+  return JsonResponse(ToJson(page));
 }
 
 // Not a transaction with a compare, which would need the permission to read the node.

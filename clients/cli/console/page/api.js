@@ -30,7 +30,7 @@ export function url(route, path, query = {}) {
 
 export const asLatin1 = (bytes) => Array.from(bytes, (byte) => String.fromCharCode(byte)).join("");
 
-async function send(method, target, { as = credential(), headers = {}, ...options } = {}) {
+export async function send(method, target, { as = credential(), headers = {}, ...options } = {}) {
   if (as) headers["Pando-Auth"] = asLatin1(new TextEncoder().encode(as));
   const response = await fetch(target, { method, headers, ...options }).catch(() => {
     const doubt = method === "GET" ? "" : "; the change may have been made";

@@ -20,6 +20,7 @@ const KEYS = [
   ["e", "Edit"],
   ["Ctrl+Enter", "Save"],
   ["n", "New child"],
+  ["m", "Move"],
   ["d", "Delete"],
   ["t", "Light or dark"],
 ];
@@ -113,7 +114,10 @@ function showHealth() {
 document.documentElement.dataset.theme = localStorage.getItem("theme") ?? "";
 setUpAccount();
 for (const name of ["stale", "fresh"]) {
-  reads.addEventListener(name, () => byId("stale").toggleAttribute("hidden", name === "fresh"));
+  reads.addEventListener(name, () => {
+    monitor.isAlarmed = name === "stale";
+    byId("stale").hidden = name === "fresh";
+  });
 }
 byId("theme").addEventListener("click", toggleTheme);
 byId("help").addEventListener("click", showKeys);

@@ -11,8 +11,8 @@ import {
   toHex,
 } from "./bytes.js";
 import { diff } from "./diff.js";
-import { button, fill, h, muted, problem } from "./dom.js";
-import { nameOf, size, time } from "./format.js";
+import { button, download, fill, h, muted, problem } from "./dom.js";
+import { fileNameOf, size, time } from "./format.js";
 
 // The browser takes seconds to lay out more.
 const HEX_BYTES_MAX = 128 * 1024;
@@ -135,12 +135,6 @@ class Editor {
   }
 }
 
-function download(path, bytes) {
-  const href = URL.createObjectURL(new Blob([bytes], { type: "application/octet-stream" }));
-  h("a", { href, download: path === "/" ? "root" : nameOf(path) }).click();
-  URL.revokeObjectURL(href);
-}
-
 function shown(form, node, bytes, pretty) {
   if (bytes === null) return h("p.empty.card", {}, "This node has no data (null).");
   if (bytes.length === 0) return h("p.empty.card", {}, "The data is empty.");
@@ -201,7 +195,7 @@ export function dataTab(path, refresh) {
     const tools = [
       bytes?.length > 0 && h("div.segments", {}, forms),
       h("span.spacer"),
-      bytes?.length > 0 && button("Download", () => download(path, bytes)),
+      bytes?.length > 0 && button("Download", () => download(fileNameOf(path), bytes)),
       node.access.may_set && button("Edit", edit, { key: "e" }),
     ];
     fill(element, h("div.bar", {}, tools), shown(form, node, bytes, pretty));

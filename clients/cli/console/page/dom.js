@@ -71,6 +71,12 @@ export function heading(title, about, ...tools) {
   return h("div.heading", {}, h("div", {}, h("h1", {}, title), h("p.muted", {}, about)), tools);
 }
 
+export function download(name, bytes) {
+  const href = URL.createObjectURL(new Blob([bytes], { type: "application/octet-stream" }));
+  h("a", { href, download: name }).click();
+  URL.revokeObjectURL(href);
+}
+
 const ADVICE = {
   PERMISSION_DENIED: [
     "Not allowed",
@@ -92,7 +98,8 @@ export function problem(error) {
   return h("div.notice.bad", { role: "alert" }, h("strong", {}, title), " ", reason, text);
 }
 
-// Shows a form. It closes once `submit` has succeeded, and shows the error otherwise.
+// Shows a form. It closes once `submit` has succeeded, unless that returns false, and shows the
+// error otherwise. Returns the button that submits it.
 export function ask({ title, body, verb, kind = "primary", submit }) {
   const said = h("div");
   const confirm = verb && h(`button.${kind}`, { type: "submit" }, verb);
@@ -105,8 +112,8 @@ export function ask({ title, body, verb, kind = "primary", submit }) {
     event.preventDefault();
     setBusy(true);
     try {
-      await submit();
-      dialog.close();
+      fill(said);
+      if ((await submit()) !== false) dialog.close();
     } catch (error) {
       fill(said, problem(error));
     }
@@ -118,4 +125,5 @@ export function ask({ title, body, verb, kind = "primary", submit }) {
   const dialog = h("dialog", { onclose: () => dialog.remove(), "aria-label": title }, form);
   document.body.append(dialog);
   dialog.showModal();
+  return confirm;
 }

@@ -31,6 +31,7 @@ export const identity = ({ scheme, id }) => visible(`${scheme}:${id}`);
 
 export const parentOf = (path) => path.slice(0, path.lastIndexOf("/")) || "/";
 export const nameOf = (path) => path.slice(path.lastIndexOf("/") + 1) || "/";
+export const fileNameOf = (path) => (path === "/" ? "root" : nameOf(path));
 export const childOf = (path, name) => `${path === "/" ? "" : path}/${name}`;
 // "/a/b" has "/" and "/a".
 export const ancestorsOf = (path) =>

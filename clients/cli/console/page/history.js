@@ -1,11 +1,12 @@
 // The tab with a node's changes, as far as the change log has them, and the diff of each.
-import { get } from "./api.js";
+import { caller, get } from "./api.js";
 import { diff } from "./diff.js";
-import { badge, empty, fill, h, muted, problem } from "./dom.js";
-import { count, time, visible } from "./format.js";
+import { badge, button, checkbox, empty, fill, h, muted, problem } from "./dom.js";
+import { clock, count, time, visible } from "./format.js";
 import { coalesced } from "./tasks.js";
+import { askToRestoreDeleted, askToRestoreSubtree, askToRestoreVersion } from "./undo.js";
 
-const ENTRIES_MAX = 200;
+const PAGE_SIZE = 50;
 const KINDS = {
   CREATED: ["created", "good"],
   DELETED: ["deleted", "bad"],
@@ -20,7 +21,7 @@ function authorOf({ author }) {
   return visible(parts.join(" · ")) || "anonymous, or the ensemble";
 }
 
-async function diffOf(path, { revision }) {
+async function diffOf({ path, revision }) {
   const at = (when) =>
     get("nodes", path, { json: "", revision: when }).catch((error) => {
       if (error.reason !== "NO_NODE") throw error;
@@ -33,50 +34,121 @@ async function diffOf(path, { revision }) {
   }
 }
 
-function item(path, entry) {
+function actions({ path, revision, kind, stat }, onDone) {
+  if (caller.read_only || stat.ephemeral_owner) return null;
+  const restore = (label, to) => button(label, () => askToRestoreVersion(path, to, onDone));
+  const buttons =
+    kind === "DELETED"
+      ? button("Undo the deletion", () => askToRestoreDeleted(path, revision, onDone))
+      : [
+          kind !== "CREATED" && restore("Restore the version before", revision - 1),
+          restore("Restore this version", revision),
+        ];
+  return h("div.actions", {}, buttons);
+}
+
+function item(entry, withPath, onDone) {
   const { event } = entry;
   const body = h("div", {}, empty("Loading…"));
   const summary = h(
     "summary",
     {},
     badge(...(KINDS[event.kind] ?? [event.kind])),
-    h("strong", {}, `version ${event.stat.version}`),
+    withPath
+      ? h("strong.clip", { title: visible(event.path) }, visible(event.path))
+      : h("strong", {}, `version ${event.stat.version}`),
     h("span", {}, time(entry.time_ms)),
     h("span.muted.spacer.clip", {}, authorOf(entry)),
     muted(`revision ${event.revision}`),
   );
-  const ontoggle = async ({ target }) => target.open && fill(body, await diffOf(path, event));
-  return h("details.change", { ontoggle }, summary, body);
+  const ontoggle = async ({ target }) => target.open && fill(body, await diffOf(event));
+  return h("details.change", { ontoggle }, summary, body, actions(event, onDone));
 }
 
-export function historyTab(path) {
+// Reads only as many changes as it shows. `update` adds those that have been made since.
+function changeList(path, recursive, onDone) {
   const about = h("div", {}, muted("Loading…"));
   const list = h("div.card.changes", { hidden: true });
-  const element = h("div.stack", {}, about, list);
-  let start = 0;
-  let total = 0;
-  const load = async () => {
-    // The log is read from its start, and only the newest entries are kept.
-    let entries = [];
-    let found = 0;
-    let page = { next_page_token: "" };
-    do {
-      const query = { history: "", without_data: "", start_revision: start };
-      page = await get("nodes", path, { ...query, page_token: page.next_page_token });
-      found += page.entries.length;
-      entries = entries.concat(page.entries).slice(-ENTRIES_MAX);
-    } while (page.next_page_token && element.isConnected);
-    const isFirst = total === 0;
-    total += found;
-    if (entries.length > 0) start = entries.at(-1).event.revision + 1;
-    list.prepend(...entries.map((entry) => item(path, entry)).reverse());
-    while (list.children.length > ENTRIES_MAX) list.lastChild.remove();
-    if (isFirst && total > 0) list.firstChild.open = true;
-    list.hidden = total === 0;
-    const newest = total > ENTRIES_MAX ? `The newest ${ENTRIES_MAX} of ` : "";
-    const since = page.oldest_revision > 1 ? ` since revision ${page.oldest_revision}` : "";
-    fill(about, muted(`${newest}${count(total, "change")}${since}.`));
+  const more = button("Older changes", () => {
+    wanted = list.children.length + PAGE_SIZE;
+    update();
+  });
+  more.hidden = true;
+  const element = h("div.stack", {}, about, list, more);
+  let wanted = PAGE_SIZE;
+  let newest = 0; // the revision of the first row
+  let oldest; // the page of the last row
+
+  const read = (query) =>
+    get("nodes", path, {
+      history: "",
+      newest_first: "",
+      without_data: "",
+      recursive,
+      page_size: PAGE_SIZE,
+      ...query,
+    });
+  const rows = (entries) => entries.map((entry) => item(entry, recursive, onDone));
+  // Returns false if the list has to start anew, because too much has changed.
+  const addNewer = async () => {
+    const page = await read({ start_revision: newest + 1 }).catch((error) => {
+      if (error.reason !== "COMPACTED") throw error;
+    });
+    if (!page || page.next_page_token || list.children.length > wanted + 4 * PAGE_SIZE)
+      return false;
+    list.prepend(...rows(page.entries));
+    newest = page.entries[0]?.event.revision ?? newest;
+    return true;
   };
-  const show = coalesced(() => load().catch((error) => fill(about, problem(error))), 500);
+  const addOlder = async () => {
+    const page = await read({ page_token: oldest?.next_page_token ?? "" });
+    if (!oldest) fill(list);
+    oldest = page;
+    list.append(...rows(page.entries));
+    list.hidden = !list.firstChild;
+    if (newest !== 0 || list.hidden) return;
+    newest = page.entries[0].event.revision;
+    list.firstChild.open = true;
+  };
+  const load = async () => {
+    if (newest === 0 || !(await addNewer())) {
+      [newest, oldest] = [0, undefined];
+      await addOlder();
+    }
+    while (oldest.next_page_token && list.children.length < wanted && element.isConnected)
+      await addOlder();
+    more.hidden = !oldest.next_page_token;
+    const shown = count(list.children.length, "change");
+    const since = oldest.oldest_revision > 1 ? ` since revision ${oldest.oldest_revision}` : "";
+    // The page does not watch the nodes below.
+    const part = recursive ? ` that you may see, as of ${clock(Date.now())}` : "";
+    fill(about, muted(more.hidden ? shown + since : `The newest ${shown}`, part, "."));
+  };
+  const update = coalesced(() => load().catch((error) => fill(about, problem(error))), 500);
+  return { element, update };
+}
+
+export function historyTab(path, refresh) {
+  const show = () => changes.update();
+  const onDone = () => {
+    refresh();
+    show();
+  };
+  let changes = changeList(path, false, onDone);
+  const below = checkbox("Include the nodes below");
+  below.input.addEventListener("change", () => {
+    changes.element.remove();
+    changes = changeList(path, below.input.checked, onDone);
+    element.append(changes.element);
+    show();
+  });
+  const restore =
+    !caller.read_only && button("Restore to a time", () => askToRestoreSubtree(path, onDone));
+  const element = h(
+    "div.stack",
+    {},
+    h("div.bar", {}, below.element, h("span.spacer"), restore),
+    changes.element,
+  );
   return { element, show };
 }

@@ -56,6 +56,7 @@ export class Monitor extends EventTarget {
   samples = []; // { at, status } or { at, error }, the oldest first
   events = []; // { at, level, text }, the newest first
   isWatched = false; // it then asks more often
+  isAlarmed = false; // a read was stale, so it also does
   last; // the newest status, however old
 
   async run() {
@@ -67,7 +68,10 @@ export class Monitor extends EventTarget {
       this.#add(sample);
       if (sample.error && isFinal(sample.error)) return;
       do await sleep(250);
-      while (document.hidden || Date.now() - sample.at < (this.isWatched ? 750 : 5000));
+      while (
+        document.hidden ||
+        Date.now() - sample.at < (this.isWatched || this.isAlarmed ? 750 : 5000)
+      );
     }
   }
 

@@ -18,6 +18,8 @@ import {
   visible,
 } from "./format.js";
 import { historyTab } from "./history.js";
+import { askToExport, askToImport, askToMove } from "./transfer.js";
+import { askToRestoreDeleted } from "./undo.js";
 
 function statTab() {
   const element = h("div.card.padded");
@@ -76,7 +78,11 @@ function askToDelete(path, { children_count, create_revision, version }, refresh
     refresh();
   };
   const body = [
-    h("p", {}, "This cannot be undone."),
+    h(
+      "p",
+      {},
+      "The parent's history can undo this while the change log has it, except for ephemeral nodes.",
+    ),
     children_count > 0 && [
       recursive.element,
       muted("More than 10,000 nodes are deleted in batches, which is not atomic."),
@@ -120,15 +126,20 @@ export function nodePanel(path, wanted, refresh) {
   const said = h("div");
   const add = button("New child", () => askToCreate(path, "", refresh), { key: "n" });
   const remove = button("Delete", () => askToDelete(path, node.stat, refresh), { key: "d" });
-  add.hidden = remove.hidden = tab.element.hidden = true;
-  const head = h("div.heading", {}, h("div", {}, crumbs(path), about), add, remove);
+  const move = button("Move", () => askToMove(path, refresh), { key: "m" });
+  const save = button("Export", () => askToExport(path));
+  const bring = button("Import", () => askToImport(path, refresh));
+  const tools = [add, move, save, bring, remove];
+  for (const part of [...tools, tab.element]) part.hidden = true;
+  const head = h("div.heading", {}, h("div", {}, crumbs(path), about), tools);
   const tabs = h("nav.tabs", { "aria-label": "Parts of the node" }, links);
   const element = h("div.stack", {}, head, tabs, said, tab.element);
 
   const missing = () => {
     const create = button("Create it", () => askToCreate(parentOf(path), nameOf(path), refresh));
+    const restore = button("Restore it", () => askToRestoreDeleted(path, 0, refresh));
     const text = "There is no node at this path.";
-    return h("div.notice.bar", {}, text, h("span.spacer"), !caller.read_only && create);
+    return h("div.notice.bar", {}, text, h("span.spacer"), !caller.read_only && [restore, create]);
   };
   const show = (error) => {
     const isMissing = error?.reason === "NO_NODE";
@@ -137,6 +148,9 @@ export function nodePanel(path, wanted, refresh) {
     fill(said, isMissing ? missing() : error && problem(error));
     add.hidden = !node?.access.may_create || node.stat.ephemeral_owner !== 0;
     remove.hidden = !node?.access.may_delete;
+    move.hidden = remove.hidden || node.stat.ephemeral_owner !== 0;
+    save.hidden = !node;
+    bring.hidden = isMissing ? caller.read_only : add.hidden;
     const outlivesNode = current === "history" || (current === "data" && hasDraft(path));
     tab.element.hidden = !node && !(isMissing && outlivesNode);
     if (!tab.element.hidden) tab.show(node);

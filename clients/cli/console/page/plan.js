@@ -1,0 +1,93 @@
+// The dialog of a change to a subtree: it shows the plan first, and writes when that is confirmed.
+import { call, url } from "./api.js";
+import { ask, badge, fill, h, muted } from "./dom.js";
+import { count, number, visible } from "./format.js";
+
+const ACTIONS = { create: "good", delete: "bad", fail: "bad", replace: "warn" };
+
+const warning = (text) => h("p.notice.warn", {}, visible(text));
+const writesOf = (plan) =>
+  plan.created + plan.updated + plan.deleted + (plan.namespaces?.length ?? 0);
+
+function step({ action, path, changes = [], reason, detail }) {
+  const about = muted(visible(reason ?? detail ?? changes.join(", ")));
+  return h(
+    "li",
+    {},
+    badge(action, ACTIONS[action]),
+    " ",
+    h("span.path", {}, visible(path)),
+    " ",
+    about,
+  );
+}
+
+function preview(plan) {
+  const { steps, steps_count, failed, ephemeral, namespaces = [] } = plan;
+  const counts = ["create", "update", "delete"].map(
+    (verb) => `${number(plan[`${verb}d`])} to ${verb}`,
+  );
+  const rest = steps_count - steps.length;
+  return [
+    h("strong", {}, writesOf(plan) === 0 ? "Nothing would change." : `${counts.join(", ")}.`),
+    steps.length > 0 &&
+      h(
+        "ul.card.steps",
+        {},
+        steps.map(step),
+        rest > 0 && h("li.muted", {}, `and ${number(rest)} more`),
+      ),
+    ephemeral > 0 && muted(`This leaves ${count(ephemeral, "ephemeral node")} alone.`),
+    namespaces.map((path) =>
+      warning(`${path} becomes a namespace, with the members and limits of its source.`),
+    ),
+    plan.warnings.map(warning),
+    failed > 0 && warning(`${count(failed, "node")} would fail, such as ${plan.failures[0]}.`),
+    !plan.atomic &&
+      writesOf(plan) > 0 &&
+      warning("This is not atomic: other clients can see a part of it."),
+  ];
+}
+
+// `request()` returns the { query, body } for `route` that the `fields` now ask for. `isComplete`:
+// they need no input, so the plan is shown at once.
+export function askWithPlan({ title, verb, fields, route, path, request, isComplete, onDone }) {
+  const shown = h("div.stack.tight.plan");
+  let confirmable; // the request whose plan is shown
+  let edits = 0;
+  const forget = () => {
+    edits += 1;
+    confirmable = undefined;
+    confirm.textContent = "Preview";
+    fill(shown);
+  };
+  const post = ({ query, body }, more) =>
+    call("POST", url(route, path, { ...query, ...more }), { body });
+  const showPlan = async () => {
+    const before = edits;
+    const { query, body } = await request();
+    const plan = await post({ query, body }, { dry_run: "" });
+    if (edits !== before) return;
+    fill(shown, preview(plan));
+    if (writesOf(plan) === 0 || (plan.failed > 0 && !query.partial)) return;
+    // A time such as "10m" would mean a later revision by then.
+    const pinned = plan.to_revision && { to: plan.to_revision };
+    confirmable = {
+      query: { ...query, ...pinned, unchanged_since: plan.revision },
+      body,
+      failed: plan.failed,
+    };
+    confirm.textContent = verb;
+  };
+  const submit = async () => {
+    const confirmed = confirmable;
+    if (!confirmed) return showPlan().then(() => false);
+    const { failed, failures } = await post(confirmed).finally(forget);
+    onDone();
+    fill(shown, failures.map(warning));
+    return failed <= confirmed.failed;
+  };
+  const body = [h("div.stack.tight", { oninput: forget }, fields), shown];
+  const confirm = ask({ title, body, verb: "Preview", submit });
+  if (isComplete) confirm.click();
+}

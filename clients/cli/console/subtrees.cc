@@ -1,0 +1,147 @@
+// The routes that undo, move, dump and load subtrees, with the copier of the command line.
+#include <functional>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "base/quantity.h"
+#include "base/status.h"
+#include "cli/console/exchange.h"
+#include "cli/console/http_connection.h"
+#include "cli/copy/copy.h"
+#include "cli/copy/report.h"
+#include "cli/subtree/dump.h"
+
+namespace pando::cli::console {
+namespace {
+
+constexpr size_t kStepsListedMax = 200;
+
+using MakePlan = std::function<absl::Status(Connection*, const CopyOptions&, CopyPlan*)>;
+
+absl::Status ListSteps(CopyPlan* plan, Json* report) {
+  Json steps = Json::array();
+  int64_t count = 0;
+  PANDO_RETURN_IF_ERROR(ForEachStep(plan, [&](const CopyStep& step) {
+    ++count;
+    if (steps.size() < kStepsListedMax) steps.push_back(StepJson(step));
+  }));
+  report->update(Json{{"steps", std::move(steps)}, {"steps_count", count}});
+  return absl::OkStatus();
+}
+
+ServerError PartlyApplied(const CopyPlan& plan) {
+  return {.reason = "CONFLICT",
+          .message = absl::StrCat(
+              "only a part was written: ", subtree::NodesText(plan.counts.failed), " failed",
+              plan.failures.empty() ? "" : ", such as " + plan.failures.front()),
+          .metadata = {{"partly_applied", "true"}}};
+}
+
+// A preview and its confirmation are two requests, and each makes the plan anew.
+Response RunPlan(const Exchange& exchange, const MakePlan& make) {
+  const bool dry_run = exchange.Flag("dry_run");
+  const CopyOptions options{.no_namespaces = exchange.Flag("no_namespaces"),
+                            .delete_extras = exchange.Flag("delete"),
+                            .only_top = exchange.Flag("only_node"),
+                            .partial = exchange.Flag("partial"),
+                            .list_steps = dry_run};
+  CopyPlan plan;
+  Json report = Json::object();
+  bool has_begun = false;
+  Failure failure =
+      exchange.shared.backend.Run(exchange.caller, [&](Connection* connection) -> absl::Status {
+        PANDO_RETURN_IF_ERROR(make(connection, options, &plan));
+        if (exchange.Has("unchanged_since")) {
+          PANDO_RETURN_IF_ERROR(
+              CheckUnchanged(connection, plan, exchange.Number("unchanged_since")));
+        }
+        if (dry_run) return ListSteps(&plan, &report);
+        if (!plan.failures.empty() && !options.partial) {
+          return absl::FailedPreconditionError("nothing was written, because of " +
+                                               plan.failures.front());
+        }
+        has_begun = true;
+        return ApplyPlan(connection, &plan);
+      });
+  if (failure) {
+    if (!has_begun) failure->metadata.erase("maybe_applied");
+    // The copier expects to find nodes missing, so that is rarely why it has failed.
+    if (failure->reason == "NO_NODE") failure = {.reason = "CONFLICT", .message = failure->message};
+    return ErrorResponse(*failure);
+  }
+  if (!dry_run && !options.partial && plan.counts.failed > 0)
+    return ErrorResponse(PartlyApplied(plan));
+  report.update(SummaryJson(plan, dry_run));
+  report.update(Json{{"deleted", plan.counts.deleted},
+                     {"atomic", plan.atomic()},
+                     {"revision", plan.revision},
+                     {"warnings", plan.warnings},
+                     {"failures", plan.failures}});
+  return JsonResponse(report);
+}
+
+}  // namespace
+
+Response PostUndo(const Exchange& exchange) {
+  const absl::StatusOr<subtree::Moment> moment = subtree::ParseMoment(exchange.Text("to"));
+  if (!moment.ok()) {
+    return ErrorResponse("INVALID_ARGUMENT", absl::StrCat("to: ", moment.status().message()));
+  }
+  return RunPlan(exchange, [&](Connection* connection, const CopyOptions& options, CopyPlan* plan) {
+    return PlanUndo(connection, exchange.path, *moment, options, plan);
+  });
+}
+
+Response PostMove(const Exchange& exchange) {
+  if (!exchange.Has("to")) return ErrorResponse("INVALID_ARGUMENT", "name the new path: to=PATH");
+  return RunPlan(exchange, [&](Connection* connection, const CopyOptions& options, CopyPlan* plan) {
+    return PlanMove(connection, exchange.path, exchange.Text("to"), options, plan);
+  });
+}
+
+Response PostDump(const Exchange& exchange) {
+  return RunPlan(
+      exchange,
+      [&](Connection* connection, const CopyOptions& options, CopyPlan* plan) -> absl::Status {
+        subtree::SortedTree dump;
+        PANDO_RETURN_IF_ERROR(subtree::ReadDumpText(exchange.request.body, &dump));
+        if (dump.unreadable > 0) {
+          plan->warnings.push_back(absl::StrCat("the dump lacks ",
+                                                subtree::NodesText(dump.unreadable),
+                                                " that its writer could not read"));
+        }
+        return PlanCopy(connection, std::move(dump), exchange.path, options, plan);
+      });
+}
+
+// The dump is not streamed, because only its end shows whether it is complete. It has the limit of
+// a request's body, so that the console can load whatever it has dumped.
+Response GetDump(const Exchange& exchange) {
+  std::string text;
+  subtree::DumpOptions options{.path = exchange.path,
+                               .no_acls = exchange.Flag("no_acls"),
+                               .partial = exchange.Flag("partial")};
+  options.sink = [&text](std::string_view part) {
+    text += part;
+    return text.size() > kBodyBytesMax ? absl::CancelledError() : absl::OkStatus();
+  };
+  Failure failure = exchange.shared.backend.Run(exchange.caller, [&](Connection* connection) {
+    return subtree::Dump(connection, options).status();
+  });
+  if (text.size() > kBodyBytesMax) {
+    return ErrorResponse(
+        "TOO_LARGE", absl::StrCat("the console makes dumps of at most ",
+                                  base::FormatBytes(kBodyBytesMax), "; `pando dump` has no limit"));
+  }
+  if (failure) {
+    failure->metadata.erase("maybe_applied");
+    return ErrorResponse(*failure);
+  }
+  return {200,
+          {{"Content-Type", "application/jsonl"}, {"Content-Disposition", "attachment"}},
+          std::move(text)};
+}
+
+}  // namespace pando::cli::console

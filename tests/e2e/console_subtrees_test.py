@@ -1,0 +1,97 @@
+"""Tests undo, move, export and import through the console's HTTP API."""
+
+import tempfile
+import unittest
+
+import harness
+from harness.console import Console, basic
+
+NODES = "/v1/nodes"
+ANN = basic("ann", "a")
+
+
+class Subtrees(harness.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.pandod = harness.Server(cls.enterClassContext(tempfile.TemporaryDirectory()))
+        cls.addClassCleanup(cls.pandod.close)
+        cls.console = Console(cls.pandod.start().environment())
+        cls.addClassCleanup(cls.console.close)
+        cls.call, cls.ok, cls.get = cls.console.call, cls.console.ok, cls.console.get
+
+    def put(self, path, data=""):
+        return self.ok("PUT", f"{NODES}{path}?parents", data).json["revision"]
+
+    def test_history_newest_first(self):
+        revisions = [self.put("/busy", data) for data in "abcd"]
+        page = self.get(f"{NODES}/busy?history&newest_first&page_size=2"
+                        f"&end_revision={revisions[2]}")
+        self.assertEqual([entry["event"]["data"] for entry in page["entries"]], ["c", "b"])
+
+    def test_an_undo_is_confirmed_only_for_the_plan_that_was_seen(self):
+        undo = f"/v1/undo/app?to={self.put('/app/a', 'good')}"
+        self.ok("DELETE", NODES + "/app/a")
+        plan = self.ok("POST", undo + "&dry_run").json
+        self.assertEqual([(step["action"], step["path"]) for step in plan["steps"]],
+                         [("create", "/app/a")])
+        later = self.put("/app/b")
+        self.assertEqual(self.call("POST", f"{undo}&unchanged_since={plan['revision']}").refusal,
+                         (409, "CONFLICT"))
+        self.ok("POST", undo + "&only_node")
+        self.assertEqual(self.get(NODES + "/app?children")["entries"], [{"name": "b"}])
+        self.assertTrue(self.ok("POST", f"{undo}&unchanged_since={later}").json["atomic"])
+        self.assertEqual(self.get(NODES + "/app?children&with_data")["entries"],
+                         [{"name": "a", "data": "good"}])
+
+    def test_they_have_only_the_callers_rights(self):
+        self.put("/own/open")
+        self.ok("PUT", NODES + "/own/key?grant=auth::cdrwa&grant=ip:127.0.0.1:cdrwa", "secret", ANN)
+        self.assertEqual(self.call("GET", "/v1/dumps/own").refusal, (409, "CONFLICT"))
+        self.assertNotIn(b"secret", self.get("/v1/dumps/own?partial"))
+        self.assertEqual(self.call("POST", "/v1/move/own?to=/moved").refusal, (409, "CONFLICT"))
+        self.ok("POST", "/v1/move/own?to=/moved", "", ANN)
+        self.assertEqual(self.get(NODES + "/moved/key", ANN), b"secret")
+        self.assertEqual([self.call("GET", NODES + path).status for path in ("/own", "/moved/key")],
+                         [404, 403])
+
+    def test_an_import_keeps_the_protection_of_a_namespace(self):
+        self.put("/team/key", "secret")
+        digest = self.get("/v1/whoami", ANN)["identities"][-1]["id"]
+        self.pandod.pando("namespace", "create", "/team")
+        self.pandod.pando("namespace", "grant", "/team", "digest:" + digest, "admin")
+        self.ok("POST", "/v1/dumps/team2", self.get("/v1/dumps/team", ANN), ANN)
+        self.assertEqual(self.get(NODES + "/team2/key", ANN), b"secret")
+        self.assertEqual(self.call("GET", NODES + "/team2/key").status, 403)
+        shown = self.pandod.pando("--auth", "digest:ann:a", "acl", "get", "/team2/key")
+        self.assertIn("only members of the namespace /team2", shown.stderr)
+
+    def test_a_root_confines_them(self):
+        self.put("/rooted/a/b", "x")
+        console = Console({**self.pandod.environment(),
+                           "PANDO_ENDPOINTS": self.pandod.endpoint + "/rooted"})
+        self.addCleanup(console.close)
+        saved = b"\xef\xbb\xbf" + console.get("/v1/dumps/a").replace(b"\n", b"\r\n")
+        console.ok("POST", "/v1/dumps/c", saved)
+        self.assertEqual(self.get(NODES + "/rooted/c/b"), b"x")
+
+    def test_bad_requests_write_nothing(self):
+        self.put("/source/a")
+        truncated = b"".join(self.get("/v1/dumps/source").splitlines(keepends=True)[:-1])
+        for target, body in [("dumps/new", truncated), ("dumps/new", ""), ("move/source", ""),
+                             ("move/source?to=new", ""), ("move/source?to=/source/a/b", ""),
+                             ("undo/source", ""), ("undo/source?to=0", ""),
+                             ("undo/source?to=99999999", "")]:
+            self.assertIn(self.call("POST", "/v1/" + target, body).status, (400, 409), target)
+        self.assertEqual(self.call("GET", "/v1/dumps/new").refusal, (404, "NO_NODE"))
+        self.assertEqual(self.get(NODES + "/source?children")["entries"], [{"name": "a"}])
+
+    def test_an_export_has_a_limit(self):
+        for i in range(8):
+            self.put(f"/large/{i}", "x" * 1_040_000)
+        self.assertGreater(len(self.get("/v1/dumps/large")), 8_320_000)
+        self.put("/large/more", "x" * 70_000)
+        self.assertEqual(self.call("GET", "/v1/dumps/large").refusal, (413, "TOO_LARGE"))
+
+
+if __name__ == "__main__":
+    unittest.main()
