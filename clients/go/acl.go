@@ -58,13 +58,13 @@ func parseEntry(text string) (entry *pandov1.AclEntry, why string) {
 
 // withDefaultACL returns the request, or a copy whose creates without an ACL have the default one.
 func (s *Session) withDefaultACL(request *pandov1.TransactRequest) *pandov1.TransactRequest {
-	if len(s.defaultACL) == 0 {
+	if len(s.lineage.defaultACL) == 0 {
 		return request
 	}
 	request = proto.CloneOf(request)
 	for _, operation := range slices.Concat(request.ThenOperations, request.ElseOperations) {
 		if create := operation.GetCreate(); create != nil && len(create.Acl) == 0 {
-			create.Acl = s.defaultACL
+			create.Acl = s.lineage.defaultACL
 		}
 	}
 	return request

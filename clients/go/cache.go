@@ -21,6 +21,7 @@ type TreeCache struct {
 	cancel  context.CancelCauseFunc
 
 	mutex     sync.Mutex
+	session   *core // that of the watch
 	watch     *Watch
 	tree      *Snapshot
 	shared    bool // a caller has the tree, so it is copied before the next change
@@ -83,6 +84,15 @@ func (c *TreeCache) Listen(call func(Change)) (stop func()) { return c.listen(ca
 // Follow is like Listen, but first reports each node that exists as Created.
 func (c *TreeCache) Follow(call func(Change)) (stop func()) { return c.listen(call, true) }
 
+// Stale reports whether the copy may be out of date: while the session is suspended or lost, until
+// the cache has caught up after that, and once the cache has ended. It can still be read.
+func (c *TreeCache) Stale() bool {
+	c.mutex.Lock()
+	defer c.mutex.Unlock()
+	return c.ctx.Err() != nil || !c.session.upToDate.Load() || !c.session.guaranteed() ||
+		c.watch.events.finished()
+}
+
 // Done returns a channel that is closed when the cache no longer follows the subtree: it or the
 // session was closed, or it has failed. It keeps its last state.
 func (c *TreeCache) Done() <-chan struct{} { return c.ctx.Done() }
@@ -99,7 +109,7 @@ func (c *TreeCache) Err() error {
 func (c *TreeCache) Close() { c.cancel(nil) }
 
 func (c *TreeCache) listen(call func(Change), fromNothing bool) func() {
-	l := &listener{call: call, wake: make(chan struct{}, 1)}
+	l := &listener{call: call, log: &c.lineage.log, wake: make(chan struct{}, 1)}
 	c.mutex.Lock()
 	defer c.mutex.Unlock()
 	if tree := c.update(); fromNothing {
@@ -135,6 +145,7 @@ func (c *TreeCache) follow(watch *Watch) error {
 			return nil
 		}
 		if err != nil {
+			c.lineage.log.ended("a cache", c.root, err)
 			return err
 		}
 	}
@@ -142,7 +153,11 @@ func (c *TreeCache) follow(watch *Watch) error {
 
 // load reads the subtree, reports the differences, and returns the watch that continues from there.
 func (c *TreeCache) load(ctx context.Context) (*Watch, error) {
-	watch, err := c.read(ctx)
+	session, err := c.lineage.session()
+	if err != nil {
+		return nil, err
+	}
+	watch, err := c.read(ctx, session)
 	if err != nil {
 		return nil, err
 	}
@@ -156,15 +171,11 @@ func (c *TreeCache) load(ctx context.Context) (*Watch, error) {
 	if len(c.listeners) > 0 {
 		c.tell(differences(c.tree.nodes, tree.nodes))
 	}
-	c.watch, c.tree, c.shared = watch, tree, false
+	c.session, c.watch, c.tree, c.shared = session, watch, tree, false
 	return watch, nil
 }
 
-func (c *TreeCache) read(ctx context.Context) (*Watch, error) {
-	session, err := c.lineage.session(ctx)
-	if err != nil {
-		return nil, err
-	}
+func (c *TreeCache) read(ctx context.Context, session *core) (*Watch, error) {
 	watch, err := session.watch(ctx, &pandov1.WatchRequest{
 		Targets: []*pandov1.WatchTarget{WatchSubtree(c.root)}, SendInitial: true})
 	if err != nil || len(watch.Initial) > 0 && watch.Initial[0].Path == c.root {

@@ -25,9 +25,9 @@ func Linearizable() *pandov1.RequestHeader {
 func (s *Session) Create(ctx context.Context, request *pandov1.CreateRequest) (
 	*pandov1.CreateResponse, error) {
 	request, _ = bare(request)
-	if len(request.GetAcl()) == 0 && len(s.defaultACL) > 0 {
+	if len(request.GetAcl()) == 0 && len(s.lineage.defaultACL) > 0 {
 		request = proto.CloneOf(request)
-		request.Acl = s.defaultACL
+		request.Acl = s.lineage.defaultACL
 	}
 	result, err := s.write(ctx, createField, request)
 	return result.GetCreate(), err
@@ -126,7 +126,8 @@ func (s *Session) Walk(ctx context.Context, request *pandov1.WalkRequest) (
 		return nil, 0, err
 	}
 	request = proto.CloneOf(request)
-	err = s.repeat(ctx, func(ctx context.Context, on grpc.ClientConnInterface,
+	session := s.current()
+	err = session.repeat(ctx, func(ctx context.Context, on grpc.ClientConnInterface,
 		header *pandov1.RequestHeader) error {
 		header.Consistency = request.GetHeader().GetConsistency()
 		request.Header = header
@@ -143,7 +144,7 @@ func (s *Session) Walk(ctx context.Context, request *pandov1.WalkRequest) (
 			if err != nil {
 				return err
 			}
-			if err := s.received(ctx, part.Header); err != nil {
+			if err := session.received(ctx, part.Header); err != nil {
 				return err
 			}
 			entries, revision = append(entries, part.Entries...), part.Revision
@@ -165,10 +166,10 @@ func (s *Session) Walk(ctx context.Context, request *pandov1.WalkRequest) (
 // be granted the lock later.
 func (s *Session) Call(ctx context.Context, body func(ctx context.Context,
 	on grpc.ClientConnInterface, header *pandov1.RequestHeader) error) error {
-	waits := false
+	session, waits := s.current(), false
 	defer func() {
 		if waits {
-			<-s.waiting
+			<-s.lineage.waiting
 		}
 	}()
 	// Counts the call once, until it ends, however often it is repeated.
@@ -177,16 +178,16 @@ func (s *Session) Call(ctx context.Context, body func(ctx context.Context,
 		waits = err == nil
 		return err
 	})
-	return s.repeat(ctx, func(ctx context.Context, on grpc.ClientConnInterface,
+	return session.repeat(ctx, func(ctx context.Context, on grpc.ClientConnInterface,
 		header *pandov1.RequestHeader) error {
-		return body(ctx, callConnection{on, admit}, header)
+		return body(ctx, callConnection{on, session, admit}, header)
 	})
 }
 
-// admit counts a call that waits for a lock or an election, until it takes its item from s.waiting.
+// admit counts a call that waits for a lock or an election, until it takes its item from `waiting`.
 func (s *Session) admit() error {
 	select {
-	case s.waiting <- struct{}{}:
+	case s.lineage.waiting <- struct{}{}:
 		return nil
 	default:
 		return errTooManyWaiting
@@ -196,7 +197,8 @@ func (s *Session) admit() error {
 // callConnection is the connection that a Call uses.
 type callConnection struct {
 	grpc.ClientConnInterface
-	admit func() error // called before each rpc that waits for a lock or an election
+	session *core
+	admit   func() error // called before each rpc that waits for a lock or an election
 }
 
 func (c callConnection) Invoke(ctx context.Context, method string, request, response any,
@@ -206,6 +208,8 @@ func (c callConnection) Invoke(ctx context.Context, method string, request, resp
 		if err := c.admit(); err != nil {
 			return err
 		}
+		c.session.queued.Add(1)
+		defer c.session.queued.Add(-1)
 	}
 	return c.ClientConnInterface.Invoke(ctx, method, request, response, options...)
 }
@@ -215,10 +219,10 @@ func (s *Session) bound(ctx context.Context) (context.Context, context.CancelFun
 	if _, bounded := ctx.Deadline(); bounded {
 		return ctx, func() {}
 	}
-	return context.WithTimeout(ctx, s.options.OperationTimeout)
+	return context.WithTimeout(ctx, s.lineage.options.OperationTimeout)
 }
 
-func (s *Session) repeat(ctx context.Context, body func(ctx context.Context,
+func (s *core) repeat(ctx context.Context, body func(ctx context.Context,
 	on grpc.ClientConnInterface, header *pandov1.RequestHeader) error) error {
 	ctx, cancel := s.bound(ctx)
 	defer cancel()
@@ -226,7 +230,7 @@ func (s *Session) repeat(ctx context.Context, body func(ctx context.Context,
 }
 
 // retry runs `body` until a server has answered it, or the context or the session has ended.
-func (s *Session) retry(ctx context.Context, body func(ctx context.Context,
+func (s *core) retry(ctx context.Context, body func(ctx context.Context,
 	on grpc.ClientConnInterface, header *pandov1.RequestHeader) error) error {
 	_, bounded := ctx.Deadline()
 	var last error
@@ -239,10 +243,12 @@ func (s *Session) retry(ctx context.Context, body func(ctx context.Context,
 		}
 		if link == nil {
 			select {
+			case <-s.ended:
+				continue
 			case <-linked:
 				continue
 			case <-ctx.Done():
-				return notAnswered(last)
+				return notAnswered(ctx, last)
 			}
 		}
 		err := body(s.sign(ctx), link.connection, s.header())
@@ -259,7 +265,7 @@ func (s *Session) retry(ctx context.Context, body func(ctx context.Context,
 		}
 		last = failed
 		if sleep(ctx, callPause) != nil {
-			return notAnswered(last)
+			return notAnswered(ctx, last)
 		}
 	}
 }
@@ -276,7 +282,11 @@ func (s *Session) read(ctx context.Context, linearizable bool, field protowire.N
 
 func (s *Session) ask(ctx context.Context, field protowire.Number, request proto.Message,
 	isWrite, linearizable bool) (*pandov1.PipelineResult, error) {
-	o, err := newOperation(s.backlog, field, request)
+	if ctx.Err() != nil {
+		return nil, notAnswered(ctx, nil)
+	}
+	session := s.current()
+	o, err := newOperation(session.backlog, field, request)
 	if err != nil {
 		return nil, err
 	}
@@ -284,16 +294,17 @@ func (s *Session) ask(ctx context.Context, field protowire.Number, request proto
 	// A context with a deadline would take a third of a call's processor time.
 	_, bounded := ctx.Deadline()
 	if !bounded {
-		o.late.Reset(s.options.OperationTimeout)
+		o.late.Reset(s.lineage.options.OperationTimeout)
 	}
-	s.backlog.add(o)
+	session.backlog.add(o)
 	select {
 	case <-o.done:
 	case <-ctx.Done():
-		o.abandon()
+		session.backlog.abandon(o, notAnswered(ctx, nil))
 		<-o.done // it may have been answered in the meantime
 	}
 	result, err := o.result, o.err
+	session.noticeExpiry(err)
 	// After an error the backlog may still have the operation, and so may a timer that has fired.
 	if (bounded || o.late.Stop()) && err == nil {
 		o.recycle()
@@ -301,7 +312,11 @@ func (s *Session) ask(ctx context.Context, field protowire.Number, request proto
 	return result, err
 }
 
-func notAnswered(last error) *Error {
+// notAnswered returns the error of a call that was cancelled or has run out of time.
+func notAnswered(ctx context.Context, last error) *Error {
+	if ctx.Err() == context.Canceled {
+		return failure(Canceled, codes.Canceled, "the call was cancelled")
+	}
 	if last != nil {
 		return failure(Timeout, codes.DeadlineExceeded, "not answered in time: %v", last)
 	}

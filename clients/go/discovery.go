@@ -33,6 +33,9 @@ func (d *Discovery) Listen(call func(Change)) (stop func()) { return d.cache.Lis
 // Follow is like Listen, but first reports each child that exists as Created.
 func (d *Discovery) Follow(call func(Change)) (stop func()) { return d.cache.Follow(d.only(call)) }
 
+// Stale reports whether the members may be out of date. See TreeCache.Stale.
+func (d *Discovery) Stale() bool { return d.cache.Stale() }
+
 // Done returns a channel that is closed when the discovery has ended. See TreeCache.Done.
 func (d *Discovery) Done() <-chan struct{} { return d.cache.Done() }
 

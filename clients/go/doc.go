@@ -2,6 +2,7 @@
 // another, applies each write exactly once, and delivers every watch event. docs/clients.md
 // describes the guarantees.
 //
-// Requests and responses are the messages of pando.test/client/gen/pando/v1. All methods are safe
-// for concurrent use.
+// CreateNode, GetNode, SetData, DeleteNode and WatchChan take and return plain values. Create, Get
+// and the like take the messages of pando.test/client/gen/pando/v1, which have all options. All
+// methods are safe for concurrent use.
 package pando

@@ -32,7 +32,7 @@ func (s *Session) campaign(ctx context.Context, request *pandov1.CampaignRequest
 	if _, err := encode(request); err != nil {
 		return nil, err
 	}
-	lock, err := s.acquire(ctx, claim{session: s, name: request.Name, election: true},
+	lock, err := s.current().acquire(ctx, claim{name: request.Name, election: true},
 		func(ctx context.Context, on grpc.ClientConnInterface, header *pandov1.RequestHeader,
 			id int64) (grant, error) {
 			request.Header, request.ClaimId = header, id
@@ -42,6 +42,40 @@ func (s *Session) campaign(ctx context.Context, request *pandov1.CampaignRequest
 		return nil, err
 	}
 	return &Leadership{lock}, nil
+}
+
+// Leaderships campaigns again and again, also after a lost session, and yields each leadership that
+// it wins. The body of the loop works until the leadership's Context ends, which it also does when
+// `ctx` ends. The leader resigns when the body returns. The loop ends when the session is closed,
+// and with an error when `ctx` ends or a campaign cannot succeed.
+func (s *Session) Leaderships(ctx context.Context, path string, data []byte) iter.Seq2[
+	*Leadership, error] {
+	return func(yield func(*Leadership, error) bool) {
+		for {
+			leadership, err := s.lineage.current().Campaign(ctx, path, data)
+			switch {
+			case s.lineage.ctx.Err() != nil:
+				return
+			case err == nil:
+				if !leadership.lead(ctx, yield) {
+					return
+				}
+			case !backOff(ctx, err):
+				yield(nil, cmp.Or(ctx.Err(), err))
+				return
+			}
+		}
+	}
+}
+
+// lead runs the body of a loop over Leaderships.
+func (l *Leadership) lead(ctx context.Context, body func(*Leadership, error) bool) bool {
+	defer l.Resign(context.WithoutCancel(ctx))
+	work, cancel := context.WithCancelCause(l.ctx)
+	defer cancel(nil)
+	defer context.AfterFunc(ctx, func() { cancel(context.Cause(ctx)) })()
+	l.work = work
+	return body(l, nil)
 }
 
 // Proclaim replaces the data that others see. It fails with NoNode if the leadership has ended.
@@ -63,13 +97,14 @@ func (s *Session) Leader(ctx context.Context, path string) (*pandov1.ElectionLea
 		return nil, err
 	}
 	var response *pandov1.LeaderResponse
-	err := s.repeat(ctx, func(ctx context.Context, on grpc.ClientConnInterface,
+	session := s.current()
+	err := session.repeat(ctx, func(ctx context.Context, on grpc.ClientConnInterface,
 		header *pandov1.RequestHeader) (err error) {
 		request.Header = header
 		if response, err = pandov1.NewElectionServiceClient(on).Leader(ctx, request); err != nil {
 			return err
 		}
-		return s.received(ctx, response.Header)
+		return session.received(ctx, response.Header)
 	})
 	if err != nil {
 		return nil, err
@@ -105,9 +140,9 @@ func (o *observer) run(ctx context.Context, origin *Session) error {
 	if err := origin.admit(); err != nil {
 		return err
 	}
-	defer func() { <-origin.waiting }()
+	defer func() { <-origin.lineage.waiting }()
 	for {
-		session, err := origin.lineage.session(ctx)
+		session, err := origin.lineage.session()
 		if err == nil {
 			err = o.follow(ctx, session)
 		}
@@ -117,12 +152,15 @@ func (o *observer) run(ctx context.Context, origin *Session) error {
 		if err != nil && ctx.Err() != nil {
 			return ctx.Err()
 		}
+		if fatal(err) && o.last != nil {
+			origin.lineage.log.ended("an observer", o.request.Name, err)
+		}
 		return err
 	}
 }
 
 // follow reads from one server after another, until the session ends or a server has no room.
-func (o *observer) follow(ctx context.Context, session *Session) error {
+func (o *observer) follow(ctx context.Context, session *core) error {
 	var refusal error
 	err := session.retry(ctx, func(ctx context.Context, on grpc.ClientConnInterface,
 		header *pandov1.RequestHeader) error {
@@ -136,7 +174,7 @@ func (o *observer) follow(ctx context.Context, session *Session) error {
 	return cmp.Or(refusal, err)
 }
 
-func (o *observer) read(ctx context.Context, session *Session, on grpc.ClientConnInterface) error {
+func (o *observer) read(ctx context.Context, session *core, on grpc.ClientConnInterface) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	stream, err := pandov1.NewElectionServiceClient(on).Observe(ctx, o.request)

@@ -31,6 +31,7 @@ type answer struct {
 	Endpoints        []string
 	Endpoint         string
 	ID               int
+	Counts           []int
 	Direct           string
 	Streams, Targets int
 	// PEM texts for a server with TLS.
@@ -46,6 +47,13 @@ func TestMain(m *testing.M) {
 	if os.Getenv(idleVariable) != "" {
 		idle()
 		return
+	}
+	if endpoint := os.Getenv(holderVariable); endpoint != "" {
+		holdAndReturn(endpoint)
+		return
+	}
+	if os.Getenv("PANDO_BIN") == "" { // for pandotest
+		os.Setenv("PANDO_BIN", filepath.Join("..", "..", "build", "release", "bin"))
 	}
 	os.Exit(func() int {
 		var err error
@@ -155,6 +163,7 @@ func (w *world) connect(options pando.Options) *pando.Session {
 	if options.Endpoints == nil {
 		options.Endpoints = w.endpoints
 	}
+	options.OrderedEndpoints = true
 	session := must(pando.Connect(w.Context(), options))(w.T)
 	w.Cleanup(session.Close)
 	return session

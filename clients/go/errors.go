@@ -19,7 +19,7 @@ import (
 // which explains them.
 type Reason string
 
-// The most common reasons. The last four are not in common.proto.
+// The most common reasons. The last five are not in common.proto.
 const (
 	NoNode           Reason = "NO_NODE"
 	NodeExists       Reason = "NODE_EXISTS"
@@ -42,10 +42,11 @@ const (
 	Overloaded       Reason = "OVERLOADED"
 	Timeout          Reason = "TIMEOUT" // a write may have been applied: see MaybeApplied
 	WrongCluster     Reason = "WRONG_CLUSTER"
-	NoServer         Reason = "NO_SERVER"     // no server answers
-	Closed           Reason = "CLOSED"        // by Session.Close, or the context of Connect
-	Canceled         Reason = "CANCELED"      // by the context of Lock or Campaign
-	Unimplemented    Reason = "UNIMPLEMENTED" // the server is older than the client
+	NoServer         Reason = "NO_SERVER"      // no server answers
+	Closed           Reason = "CLOSED"         // by Session.Close, or the context of Connect
+	Canceled         Reason = "CANCELED"       // by the call's context; see MaybeApplied
+	Unimplemented    Reason = "UNIMPLEMENTED"  // the server is older than the client
+	CompareFailed    Reason = "COMPARE_FAILED" // see Txn.CommitOrFail
 )
 
 // Error makes Reason an error, so that errors.Is accepts it as a target.
@@ -57,7 +58,12 @@ type Error struct {
 	Code     codes.Code
 	Message  string
 	Metadata map[string]string
+
+	cause error
 }
+
+// Unwrap returns the error of the context that has ended Connect, or nil.
+func (e *Error) Unwrap() error { return e.cause }
 
 func (e *Error) Error() string { return fmt.Sprintf("%s (%s)", e.Message, e.Reason) }
 
@@ -92,7 +98,7 @@ func (e *Error) FailedOperation() (branch string, index int) {
 
 var errTooManyWaiting = &Error{Overloaded, codes.ResourceExhausted,
 	fmt.Sprintf("%d calls of this session wait for locks or elections", waitingCallsMax),
-	map[string]string{"retriable": "true"}}
+	map[string]string{"retriable": "true"}, nil}
 
 func failure(reason Reason, code codes.Code, format string, arguments ...any) *Error {
 	return &Error{Reason: reason, Code: code, Message: fmt.Sprintf(format, arguments...)}
@@ -112,7 +118,7 @@ func serverTooOld(feature string) *Error {
 // operationFailure converts the error of one operation of a Pipeline, or of one watch.
 func operationFailure(e *pandov1.OperationError) *Error {
 	reason := strings.TrimPrefix(e.GetReason().String(), "REASON_")
-	return &Error{Reason(reason), codes.Code(e.GetCode()), e.GetMessage(), e.GetMetadata()}
+	return &Error{Reason(reason), codes.Code(e.GetCode()), e.GetMessage(), e.GetMetadata(), nil}
 }
 
 // callFailure converts the error of an rpc. Without an ErrorInfo it is usually the connection's,
@@ -125,7 +131,7 @@ func callFailure(err error) *Error {
 	s := status.Convert(err)
 	for _, detail := range s.Details() {
 		if info, ok := detail.(*errdetails.ErrorInfo); ok && info.Domain == "pando" {
-			return &Error{Reason(info.Reason), s.Code(), s.Message(), info.Metadata}
+			return &Error{Reason(info.Reason), s.Code(), s.Message(), info.Metadata, nil}
 		}
 	}
 	switch s.Code() {

@@ -6,13 +6,13 @@ import (
 )
 
 func TestSessionForgetsUnusedFeeds(t *testing.T) {
-	var s Session
-	used := s.Events()
+	var s events
+	used := s.feed()
 	for range 100 {
-		s.Events()
+		s.feed()
 	}
 	runtime.GC()
-	s.Events()
+	s.feed()
 	s.emit(Suspended)
 	if len(s.feeds) > 10 { // the last ones may still be on the stack
 		t.Fatalf("the session keeps %d feeds", len(s.feeds))

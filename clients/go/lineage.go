@@ -5,105 +5,85 @@ import (
 	"errors"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
+
+	pandov1 "pando.test/client/gen/pando/v1"
 )
 
 // Pause before a step is repeated that the servers have refused.
 const refusedPause = 500 * time.Millisecond
 
+// The nodes of so many lost sessions are taken over. Older ones have long expired.
+const lostMax = 64
+
 // lineage is a session and its successors. Registrations, caches and observers share the newest of
-// them, and continue on a new one when that is lost. Closing the first session closes them all.
+// them, and continue on a new one when that is lost.
 type lineage struct {
-	ctx    context.Context // ends when the first session is closed
-	cancel context.CancelFunc
+	options    Options
+	root       string // empty: the whole tree
+	defaultACL []*pandov1.AclEntry
+	ctx        context.Context // ends when the Session is closed
+	cancel     context.CancelFunc
+	waiting    chan struct{} // one item for each call that waits for a lock or an election
+	log        asyncLog
+	events     events
+	shown      atomic.Pointer[core] // the session that the last of the events was about
+	first      *core
 
-	mutex   sync.Mutex
-	first   *Session
-	newest  *Session
-	lostIDs []int64  // of the sessions before the newest
-	opening *opening // nil while no successor is being opened
+	mutex  sync.Mutex
+	newest *core                    // perhaps not open yet
+	lost   []*pandov1.RequestHeader // of the sessions before the newest
 }
 
-// opening is the attempt to open a successor.
-type opening struct {
-	done chan struct{}
-	err  error
-}
-
-func newLineage(first *Session) *lineage {
-	l := &lineage{first: first, newest: first}
+func newLineage(options Options, names []string, root string, acl []*pandov1.AclEntry) *lineage {
+	l := &lineage{options: options, root: root, defaultACL: acl,
+		waiting: make(chan struct{}, waitingCallsMax), log: asyncLog{logger: options.Logger}}
 	l.ctx, l.cancel = context.WithCancel(context.Background())
+	l.mutex.Lock()
+	defer l.mutex.Unlock()
+	l.first = startCore(l, newEndpoints(&l.options, names), options.ClusterID, false)
+	l.newest = l.first
 	return l
 }
 
-// session returns the newest session, and waits for a successor if that is lost.
-func (l *lineage) session(ctx context.Context) (*Session, error) {
-	for {
-		session, attempt := l.current()
-		if l.ctx.Err() != nil {
-			return nil, closed()
-		}
-		if attempt == nil {
-			return session, nil
-		}
-		select {
-		case <-attempt.done:
-			if attempt.err != nil && l.ctx.Err() == nil {
-				return nil, attempt.err
-			}
-		case <-ctx.Done():
-			return nil, notAnswered(session.err())
-		}
-	}
-}
-
-func (l *lineage) current() (*Session, *opening) {
+// current returns the newest session. If that has ended, it starts a successor and returns that.
+func (l *lineage) current() *core {
 	l.mutex.Lock()
 	defer l.mutex.Unlock()
-	if l.opening == nil && l.newest.err() != nil && l.ctx.Err() == nil {
-		l.opening = &opening{done: make(chan struct{})}
-		go l.open(l.newest, l.opening)
+	if l.newest.err() != nil && l.ctx.Err() == nil {
+		seen := l.newest.header()
+		if seen.SessionId != 0 {
+			l.lost = append(l.lost[max(0, len(l.lost)+1-lostMax):], seen)
+		}
+		l.newest = startCore(l, l.newest.endpoints.forSuccessor(), seen.ClusterId, true)
 	}
-	return l.newest, l.opening
+	return l.newest
 }
 
-// hasLost reports whether a session was one of the lineage before the newest.
+// session is like current, but fails once the Session is closed.
+func (l *lineage) session() (*core, error) {
+	if l.ctx.Err() != nil {
+		return nil, closed()
+	}
+	return l.current(), nil
+}
+
+// hasLost reports whether a session was one of the lineage before the newest. A restored ensemble
+// may give the same id to another client.
 func (l *lineage) hasLost(id int64) bool {
 	l.mutex.Lock()
 	defer l.mutex.Unlock()
-	return slices.Contains(l.lostIDs, id)
-}
-
-// open tries until it has a successor, or a server denies it.
-func (l *lineage) open(lost *Session, attempt *opening) {
-	defer close(attempt.done)
-	options, seen := lost.options, lost.header()
-	options.ClusterID = seen.ClusterId
-	successor, err := Connect(l.ctx, options)
-	for err != nil && !denied(err) && sleep(l.ctx, pauseMin) == nil {
-		if !errors.Is(err, NoServer) {
-			_ = sleep(l.ctx, refusedPause)
-		}
-		successor, err = Connect(l.ctx, options)
-	}
-	l.mutex.Lock()
-	defer l.mutex.Unlock()
-	if l.opening, attempt.err = nil, err; err == nil {
-		l.newest, l.lostIDs = successor, append(l.lostIDs, lost.id)
-	}
+	cluster := l.newest.header().ClusterId
+	return slices.ContainsFunc(l.lost, func(lost *pandov1.RequestHeader) bool {
+		return lost.SessionId == id && lost.ClusterId == cluster
+	})
 }
 
 func (l *lineage) close() {
-	l.mutex.Lock()
 	l.cancel()
-	attempt := l.opening
-	l.mutex.Unlock()
-	if attempt != nil {
-		<-attempt.done
-	}
-	if newest, _ := l.current(); newest != l.first {
-		newest.Close()
-	}
+	l.current().close()
+	l.events.finish(nil)
 }
 
 // temporary reports whether a step may succeed if it is repeated, perhaps on a successor.
@@ -120,9 +100,10 @@ func refused(err error) bool {
 	return errors.As(err, &failed) && (failed.Reason == QuotaExceeded || failed.Retriable())
 }
 
-// denied reports whether the caller lacks a right. That ends every object.
-func denied(err error) bool {
-	return errors.Is(err, PermissionDenied) || errors.Is(err, Unauthenticated)
+// fatal reports whether the caller lacks a right, or its ensemble is gone. That ends every object.
+func fatal(err error) bool {
+	return errors.Is(err, PermissionDenied) || errors.Is(err, Unauthenticated) ||
+		errors.Is(err, WrongCluster)
 }
 
 // backOff pauses before a step is repeated. It returns false if the error will not pass, or the

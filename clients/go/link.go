@@ -28,13 +28,14 @@ const (
 // WatchMany stream. It ends when the first of them fails. The session then connects to the next
 // server.
 type link struct {
-	session    *Session
+	session    *core
 	connection *grpc.ClientConn
 	tree       pandov1.TreeServiceClient
 	// Context of the streams. If its cause is an *Error, that is why the link has ended.
 	ctx      context.Context
 	cancel   context.CancelCauseFunc
 	pipeline grpc.BidiStreamingClient[pandov1.PipelineRequest, pandov1.PipelineResponse]
+	attached *pandov1.ResponseHeader
 }
 
 // attach opens the Pipeline, which moves the session to this server: from then on, nothing that the
@@ -50,6 +51,7 @@ func (l *link) attach() (err error) {
 		return err
 	}
 	l.session.heard(attached.Header)
+	l.attached = attached.Header
 	return nil
 }
 
@@ -72,6 +74,9 @@ func (l *link) why(err error) error {
 func (l *link) serve() error {
 	defer l.close()
 	parts := []func() error{l.send, l.receive, l.outlast(l.beat), l.outlast(l.watch)}
+	if !l.session.options.OrderedEndpoints {
+		parts = append(parts, l.rebalance)
+	}
 	ends := make(chan error, len(parts))
 	for _, part := range parts {
 		go func() { ends <- part() }()
@@ -114,6 +119,10 @@ func (l *link) send() error {
 }
 
 func (l *link) receive() error {
+	if err := l.session.watches.precede(l.ctx, l.attached); err != nil {
+		return err
+	}
+	l.session.upToDate.Store(true)
 	for {
 		response, err := l.pipeline.Recv()
 		if err != nil {

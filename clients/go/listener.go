@@ -13,6 +13,7 @@ const changesMax = 10_000
 // listener calls a function for each change, on a goroutine of its own.
 type listener struct {
 	call func(Change)
+	log  *asyncLog
 	wake chan struct{}
 
 	mutex   sync.Mutex
@@ -54,7 +55,7 @@ func (l *listener) run(ctx context.Context) {
 func (l *listener) tell(change Change) {
 	defer func() {
 		if value := recover(); value != nil {
-			slog.Error("pando: a listener of a cache has panicked", "path", change.Path,
+			l.log.write(slog.LevelError, "a listener of a cache has panicked", "path", change.Path,
 				"panic", value, "stack", string(debug.Stack()))
 		}
 	}()

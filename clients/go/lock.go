@@ -36,6 +36,7 @@ type Lock struct {
 	token  int64
 	ctx    context.Context // ends when the lock is released or lost
 	cancel context.CancelCauseFunc
+	work   context.Context // what Context returns; it ends no later than ctx
 	lost   chan struct{}
 
 	once  sync.Once     // ends the lock
@@ -76,7 +77,7 @@ func (s *Session) lock(ctx context.Context, path string, options LockOptions, wa
 	if _, err := encode(request); err != nil {
 		return nil, err
 	}
-	return s.acquire(ctx, claim{session: s, name: path},
+	return s.current().acquire(ctx, claim{name: path},
 		func(ctx context.Context, on grpc.ClientConnInterface, header *pandov1.RequestHeader,
 			id int64) (grant, error) {
 			request.Header, request.ClaimId = header, id
@@ -102,10 +103,10 @@ func (l *Lock) Lost() <-chan struct{} { return l.lost }
 
 // Context returns a context for the work that the lock protects. It ends when the lock is released
 // or lost; after a loss, context.Cause says why.
-func (l *Lock) Context() context.Context { return l.ctx }
+func (l *Lock) Context() context.Context { return l.work }
 
 // Release gives the lock up. It may be called again, and does nothing after a loss. If it fails
-// with Timeout, the release continues in the background.
+// with Timeout or Canceled, the release continues in the background.
 func (l *Lock) Release(ctx context.Context) error {
 	l.end(nil)
 	ctx, cancel := l.claim.session.bound(ctx)
@@ -119,7 +120,7 @@ func (l *Lock) Release(ctx context.Context) error {
 	case <-l.left:
 		return l.leave
 	case <-ctx.Done():
-		return notAnswered(nil)
+		return notAnswered(ctx, nil)
 	}
 }
 
@@ -203,7 +204,7 @@ func (l *Lock) deleted() error {
 
 // claim is one place in the queue of a lock or an election.
 type claim struct {
-	session  *Session
+	session  *core
 	name     string
 	election bool
 	id       int64
@@ -222,11 +223,14 @@ type enter func(ctx context.Context, on grpc.ClientConnInterface, header *pandov
 	claimID int64) (grant, error)
 
 // acquire waits until a claim is granted. If that fails in any way, the claim leaves the queue.
-func (s *Session) acquire(ctx context.Context, c claim, call enter) (*Lock, error) {
+func (s *core) acquire(ctx context.Context, c claim, call enter) (*Lock, error) {
 	if err := s.admit(); err != nil {
 		return nil, err
 	}
-	defer func() { <-s.waiting }()
+	defer func() { <-s.lineage.waiting }()
+	s.queued.Add(1)
+	defer s.queued.Add(-1)
+	c.session = s
 	for {
 		c.id, c.place = s.claims.Add(1), ""
 		var granted grant
@@ -244,6 +248,7 @@ func (s *Session) acquire(ctx context.Context, c claim, call enter) (*Lock, erro
 		if err == nil {
 			return lock, nil
 		}
+		s.noticeExpiry(err)
 		go c.leave()
 		if errors.Is(err, NoNode) {
 			continue // its place was deleted while it waited, or as soon as it was granted
@@ -268,6 +273,7 @@ func hold(ctx context.Context, c claim, token int64) (*Lock, error) {
 		return nil, err
 	}
 	lock.ctx, lock.cancel = context.WithCancelCause(context.Background())
+	lock.work = lock.ctx
 	go func() { lock.end(lock.awaitLoss(watch)) }()
 	return lock, nil
 }

@@ -276,3 +276,19 @@ func TestPlaceThatMayNotBeReadIsAnError(t *testing.T) {
 	}
 	w.awaitPlaces(holder, 0)
 }
+
+func TestLockLeavesNoNode(t *testing.T) {
+	w, ctx := newWorld(t), within(t, patience)
+	session := w.connect(pando.Options{Endpoints: []string{w.ask("stranger").Endpoint}})
+	check(t, must(session.Lock(ctx, "/orders/1", pando.LockOptions{}))(t).Release(ctx))
+	eventually(t, "the node is gone", func() bool { return !w.exists(session, "/orders/1") })
+}
+
+func TestForeignLeader(t *testing.T) {
+	w, ctx := newWorld(t), within(t, patience)
+	w.ask("latch %s", w.root)
+	session := w.connect(pando.Options{})
+	check(t, session.Sync(ctx))
+	failed(t, second(session.Leader(ctx, w.root)), pando.InvalidArgument)
+	failed(t, second(pull(t, session.Observe(ctx, w.root))()), pando.InvalidArgument)
+}

@@ -1,6 +1,7 @@
 package pando
 
 import (
+	"context"
 	"math"
 	"sync"
 	"time"
@@ -72,7 +73,7 @@ func newOperation(b *backlog, field protowire.Number, request proto.Message) (*o
 }
 
 // abandon fails the operation with Timeout, unless it has ended.
-func (o *operation) abandon() { o.backlog.abandon(o, notAnswered(nil)) }
+func (o *operation) abandon() { o.backlog.abandon(o, notAnswered(context.Background(), nil)) }
 
 // recycle makes the operation available to another call. Nothing else may refer to it any more.
 func (o *operation) recycle() {

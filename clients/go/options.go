@@ -1,9 +1,13 @@
 package pando
 
 import (
+	"context"
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"log/slog"
+	"net"
+	"net/url"
 	"strings"
 	"time"
 	"unicode"
@@ -11,6 +15,8 @@ import (
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/credentials/insecure"
+
+	pandov1 "pando.test/client/gen/pando/v1"
 )
 
 // More than any message of the API, which have at most 4 MiB.
@@ -25,7 +31,7 @@ const (
 
 // Options configure a session. Only Endpoints are required.
 type Options struct {
-	// Client addresses of the servers, as HOST:PORT. One is used at a time, the first one first.
+	// Client addresses of the servers, as HOST:PORT. Every address of a name is used.
 	// Each may also be a list with commas. A path after the last, as in "a:7400,b:7400/app", is the
 	// session's root: all its paths are relative to that node.
 	Endpoints []string
@@ -48,6 +54,21 @@ type Options struct {
 	DefaultACL []string
 	// What `pando session ls` shows for the session, such as "billing on host-7".
 	Name string
+	// After Lost, open a new session and use it for all later calls. Calls in flight, locks, plain
+	// watches and ephemeral nodes still end with their session.
+	Reopen bool
+	// Try the endpoints in the given order, and stay with a server while it serves. By default,
+	// clients spread evenly over the servers.
+	OrderedEndpoints bool
+	// Returns the addresses of an endpoint HOST:PORT, as IP:PORT. Default: the system's resolver.
+	Resolver func(ctx context.Context, endpoint string) ([]string, error)
+	// Gets the session's events: Suspended and Lost as warnings, the others at the debug level.
+	// Default: slog.Default().
+	Logger *slog.Logger
+	// Interceptors of all rpcs except the heartbeats, the outermost first. Reads and writes of nodes
+	// are messages of the stream Pipeline.
+	UnaryInterceptors  []grpc.UnaryClientInterceptor
+	StreamInterceptors []grpc.StreamClientInterceptor
 }
 
 func splitEndpoints(lists []string) ([]string, error) {
@@ -93,12 +114,36 @@ func (o Options) complete() (Options, error) {
 	return o, nil
 }
 
-func (o Options) dial(endpoint string) (*grpc.ClientConn, error) {
+// exceptHeartbeats keeps an interceptor, which may block, away from KeepAlive.
+func exceptHeartbeats(intercept grpc.StreamClientInterceptor) grpc.StreamClientInterceptor {
+	return func(ctx context.Context, stream *grpc.StreamDesc, on *grpc.ClientConn, method string,
+		next grpc.Streamer, options ...grpc.CallOption) (grpc.ClientStream, error) {
+		if method == pandov1.SessionService_KeepAlive_FullMethodName {
+			return next(ctx, stream, on, method, options...)
+		}
+		return intercept(ctx, stream, on, method, next, options...)
+	}
+}
+
+// dial connects to an endpoint's address. TLS checks the certificate against its name.
+func (o Options) dial(to endpoint) (*grpc.ClientConn, error) {
+	if to.problem != "" {
+		return nil, errors.New(to.problem)
+	}
+	var streams []grpc.StreamClientInterceptor
+	for _, intercept := range o.StreamInterceptors {
+		streams = append(streams, exceptHeartbeats(intercept))
+	}
 	transport := insecure.NewCredentials()
 	if o.TLS != nil {
 		transport = credentials.NewTLS(o.TLS)
 	}
-	return grpc.NewClient("dns:///"+endpoint,
+	return grpc.NewClient("passthrough:///"+url.PathEscape(to.name),
+		grpc.WithContextDialer(func(ctx context.Context, _ string) (net.Conn, error) {
+			return new(net.Dialer).DialContext(ctx, "tcp", to.address)
+		}),
+		grpc.WithChainUnaryInterceptor(o.UnaryInterceptors...),
+		grpc.WithChainStreamInterceptor(streams...),
 		grpc.WithTransportCredentials(transport),
 		grpc.WithNoProxy(),
 		grpc.WithDisableRetry(),

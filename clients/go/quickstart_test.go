@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	pando "pando.test/client"
-	pandov1 "pando.test/client/gen/pando/v1"
+	"pando.test/client/pandotest"
 )
 
 // The same code as in README.md, which the test checks.
@@ -20,18 +20,21 @@ func quickstart(ctx context.Context, endpoints []string) error {
 		return err
 	}
 	defer session.Close()
-	watch, err := session.Watch(ctx, &pandov1.WatchRequest{
-		Targets: []*pandov1.WatchTarget{pando.WatchSubtree("/color")}})
+	events, err := session.WatchChan(ctx, pando.WatchSubtree("/color"))
 	if err != nil {
 		return err
 	}
-	_, err = session.Create(ctx, &pandov1.CreateRequest{Path: "/color", Data: []byte("green")})
+	// An ephemeral node is deleted when its session ends.
+	_, err = session.CreateNode(ctx, "/color", []byte("green"), pando.Ephemeral())
 	if errors.Is(err, pando.NodeExists) {
-		_, err = session.Set(ctx, &pandov1.SetRequest{Path: "/color", Data: []byte("green")})
+		err = session.SetData(ctx, "/color", []byte("green"))
 	}
-	event, err := watch.Next(ctx)
-	fmt.Println(event.GetPath(), string(event.GetData()), err)
-	return err
+	if err != nil {
+		return err
+	}
+	event := <-events
+	fmt.Println(event.Path, string(event.Data), event.Err)
+	return event.Err
 }
 
 func objects(ctx context.Context, session *pando.Session) error {
@@ -41,8 +44,8 @@ func objects(ctx context.Context, session *pando.Session) error {
 		return err
 	}
 	defer lock.Release(ctx)
-	// A transaction that is applied only while the lock is held.
-	_, err = session.Txn().If(lock.Guard()).Then(pando.OpCreate("/report", nil)).Commit(lock.Context())
+	// A transaction that fails with CompareFailed unless the lock is still held.
+	_, err = session.Txn().If(lock.Guard()).Then(pando.OpCreate("/report", nil)).CommitOrFail(ctx)
 	if err != nil {
 		return err
 	}
@@ -69,12 +72,29 @@ func objects(ctx context.Context, session *pando.Session) error {
 	return nil
 }
 
+func TestTheLeaderComesBack(t *testing.T) {
+	server := pandotest.NewServer(t)
+	session := server.Connect(pando.Options{Reopen: true})
+	terms := 0
+	for term, err := range session.Leaderships(t.Context(), "/scheduler", nil) {
+		if err != nil {
+			t.Fatal(err)
+		}
+		if terms++; terms == 2 {
+			return
+		}
+		server.Expire(session) // or BreakConnections, Stop and Start
+		<-term.Context().Done()
+	}
+	t.Fatal("it did not lead again")
+}
+
 func TestQuickstart(t *testing.T) {
 	w := newWorld(t)
 	readme := string(must(os.ReadFile("README.md"))(t))
 	blocks := regexp.MustCompile("(?s)```go\n(.*?)```").FindAllStringSubmatch(readme, -1)
 	own := string(must(os.ReadFile("quickstart_test.go"))(t))
-	if len(blocks) != 2 || !strings.Contains(own, blocks[0][1]+"\n"+blocks[1][1]) {
+	if len(blocks) != 3 || !strings.Contains(own, blocks[0][1]+"\n"+blocks[1][1]+"\n"+blocks[2][1]) {
 		t.Fatal("this is not what README.md prints")
 	}
 	out := must(os.CreateTemp(t.TempDir(), "out"))(t)

@@ -18,6 +18,7 @@ type Registration struct {
 	lineage *lineage
 	path    string
 	acl     []*pandov1.AclEntry
+	waits   bool            // NodeExists does not fail the first attempt
 	ctx     context.Context // ends when the registration or the session is closed, or it is denied
 	cancel  context.CancelFunc
 	first   chan error    // gets the outcome of the first attempt
@@ -32,8 +33,8 @@ type Registration struct {
 	watch   *Watch         // nil while the server has no room for it
 
 	mutex   sync.Mutex
-	session *Session // in which the node exists, or nil
-	problem error    // why it does not
+	session *core // in which the node exists, or nil
+	problem error // why it does not
 }
 
 // Register creates an ephemeral node, with its parents, and keeps it in existence until the
@@ -41,21 +42,36 @@ type Registration struct {
 // The entries of `acl` are those of ParseACL; without any, the node gets the DefaultACL.
 func (s *Session) Register(ctx context.Context, path string, data []byte, acl ...string) (
 	*Registration, error) {
+	ctx, cancel := s.bound(ctx)
+	defer cancel()
+	return s.register(ctx, path, data, acl, false)
+}
+
+// RegisterWhenFree is like Register, but waits while another client has the path, such as an
+// earlier run of this program that has crashed. Only the context limits the wait.
+func (s *Session) RegisterWhenFree(ctx context.Context, path string, data []byte, acl ...string) (
+	*Registration, error) {
+	return s.register(ctx, path, data, acl, true)
+}
+
+func (s *Session) register(ctx context.Context, path string, data []byte, acl []string,
+	waits bool) (*Registration, error) {
+	if ctx.Err() != nil {
+		return nil, notAnswered(ctx, nil)
+	}
 	entries, err := ParseACL(acl...)
 	if err != nil {
 		return nil, err
 	}
 	r := &Registration{lineage: s.lineage, path: path, acl: entries, data: bytes.Clone(data),
 		first: make(chan error, 1), done: make(chan struct{}), turn: make(chan struct{}, 1),
-		unsure: map[int64]bool{}}
+		unsure: map[int64]bool{}, waits: waits}
 	r.ctx, r.cancel = context.WithCancel(s.lineage.ctx)
 	go r.run()
-	ctx, cancel := s.bound(ctx)
-	defer cancel()
 	select {
 	case err = <-r.first:
 	case <-ctx.Done():
-		err = notAnswered(r.Err())
+		err = notAnswered(ctx, r.Err())
 	}
 	if err != nil {
 		r.cancel()
@@ -70,13 +86,17 @@ func (r *Registration) Path() string { return r.path }
 // Registered reports whether the node exists, as far as the client knows.
 func (r *Registration) Registered() bool { return r.owner() != nil }
 
-// Err returns what keeps the node from coming back, such as NodeExists, or nil. PermissionDenied
-// and Unauthenticated end the registration; after all others, it keeps trying.
+// Err returns what keeps the node from coming back, such as NodeExists, or nil. PermissionDenied,
+// Unauthenticated and WrongCluster end the registration; after all others, it keeps trying.
 func (r *Registration) Err() error {
 	r.mutex.Lock()
 	defer r.mutex.Unlock()
 	return r.problem
 }
+
+// Done returns a channel that is closed when the registration has ended: it or the session was
+// closed, or it has failed with Err.
+func (r *Registration) Done() <-chan struct{} { return r.ctx.Done() }
 
 // SetData replaces the node's data, and keeps it for the next time that the node is created.
 func (r *Registration) SetData(ctx context.Context, data []byte) error {
@@ -86,9 +106,9 @@ func (r *Registration) SetData(ctx context.Context, data []byte) error {
 	case r.turn <- struct{}{}:
 		defer func() { <-r.turn }()
 	case <-ctx.Done():
-		return notAnswered(nil)
+		return notAnswered(ctx, nil)
 	}
-	if err := r.Err(); denied(err) {
+	if err := r.Err(); fatal(err) {
 		return err
 	}
 	if r.ctx.Err() != nil {
@@ -100,7 +120,7 @@ func (r *Registration) SetData(ctx context.Context, data []byte) error {
 		return nil
 	}
 	err := r.set(ctx, session, data)
-	if err != nil && !temporary(err) {
+	if err != nil && !temporary(err) && !errors.Is(err, Canceled) {
 		return err
 	}
 	if r.data, r.stale = bytes.Clone(data), err != nil; r.stale && r.watch != nil {
@@ -113,7 +133,7 @@ func (r *Registration) SetData(ctx context.Context, data []byte) error {
 }
 
 // Close deletes the node, unless it is another client's. It may be called again. If it fails with
-// Timeout, the deletion continues in the background.
+// Timeout or Canceled, the deletion continues in the background.
 func (r *Registration) Close(ctx context.Context) error {
 	r.cancel()
 	ctx, cancel := r.lineage.first.bound(ctx)
@@ -122,11 +142,11 @@ func (r *Registration) Close(ctx context.Context) error {
 	case <-r.done:
 		return r.removal
 	case <-ctx.Done():
-		return notAnswered(nil)
+		return notAnswered(ctx, nil)
 	}
 }
 
-func (r *Registration) owner() *Session {
+func (r *Registration) owner() *core {
 	r.mutex.Lock()
 	defer r.mutex.Unlock()
 	if r.session == nil || !r.session.guaranteed() || r.ctx.Err() != nil {
@@ -135,7 +155,7 @@ func (r *Registration) owner() *Session {
 	return r.session
 }
 
-func (r *Registration) report(session *Session, problem error) {
+func (r *Registration) report(session *core, problem error) {
 	r.mutex.Lock()
 	defer r.mutex.Unlock()
 	r.session, r.problem = session, problem
@@ -155,10 +175,13 @@ func (r *Registration) run() {
 		if errors.Is(err, io.EOF) || r.ctx.Err() != nil {
 			continue
 		}
-		if denied(err) || r.owner() == nil { // the end of a watch says nothing about the node
+		if fatal(err) || r.owner() == nil { // the end of a watch says nothing about the node
 			r.report(nil, err)
 		}
-		if denied(err) || r.created == 0 && (refused(err) || !temporary(err)) {
+		if fatal(err) || r.created == 0 && (refused(err) || !temporary(err)) {
+			if r.created != 0 {
+				r.lineage.log.ended("a registration", r.path, err)
+			}
 			r.answer(err)
 			r.cancel()
 		} else if !backOff(r.ctx, err) {
@@ -178,7 +201,7 @@ func (r *Registration) run() {
 
 // keep restores the node whenever it changes hands, until the session or the watch fails.
 func (r *Registration) keep() error {
-	session, err := r.lineage.session(r.ctx)
+	session, err := r.lineage.session()
 	if err != nil {
 		return err
 	}
@@ -198,7 +221,9 @@ func (r *Registration) keep() error {
 		if err != nil && !errors.Is(err, NodeExists) {
 			return err
 		}
-		r.answer(err)
+		if err == nil || !r.waits {
+			r.answer(err)
+		}
 		if err := r.awaitDeletion(watch, err != nil); err != nil {
 			return err
 		}
@@ -206,7 +231,7 @@ func (r *Registration) keep() error {
 }
 
 // attempt restores the node, and reports the outcome.
-func (r *Registration) attempt(session *Session, watch *Watch) error {
+func (r *Registration) attempt(session *core, watch *Watch) error {
 	r.turn <- struct{}{}
 	defer func() { <-r.turn }()
 	r.watch = watch
@@ -245,7 +270,7 @@ func (r *Registration) awaitDeletion(watch *Watch, taken bool) error {
 }
 
 // restore makes sure that the node exists in this session, with the data.
-func (r *Registration) restore(session *Session) error {
+func (r *Registration) restore(session *core) error {
 	own, err := r.own(session)
 	if err != nil {
 		return err
@@ -277,7 +302,7 @@ func (r *Registration) restore(session *Session) error {
 
 // own returns the Stat of the node if this registration has made it, or a lost session of its
 // lineage has left it, and otherwise nil.
-func (r *Registration) own(session *Session) (*pandov1.Stat, error) {
+func (r *Registration) own(session *core) (*pandov1.Stat, error) {
 	if r.created == 0 && len(r.unsure) == 0 && session == r.lineage.first {
 		return nil, nil
 	}
@@ -292,17 +317,17 @@ func (r *Registration) own(session *Session) (*pandov1.Stat, error) {
 	return nil, err
 }
 
-func (r *Registration) set(ctx context.Context, session *Session, data []byte) error {
+func (r *Registration) set(ctx context.Context, session *core, data []byte) error {
 	_, err := session.Txn().If(IfCreateRevision(r.path, r.created)).
 		Then(OpSet(r.path, data)).Commit(ctx)
 	return err
 }
 
 func (r *Registration) remove() error {
-	if r.created == 0 && len(r.unsure) == 0 {
+	if r.created == 0 && len(r.unsure) == 0 || errors.Is(r.Err(), WrongCluster) {
 		return nil
 	}
-	session, err := r.lineage.session(r.lineage.ctx)
+	session, err := r.lineage.session()
 	if err != nil {
 		return err
 	}

@@ -48,14 +48,14 @@ func splitRoot(endpoints []string) (addresses []string, root string, err error) 
 }
 
 // checkRoot fails for an older server, which would ignore the root.
-func (s *Session) checkRoot(ctx context.Context, connection *grpc.ClientConn) error {
-	if s.root == "" {
+func (s *core) checkRoot(ctx context.Context, connection *grpc.ClientConn) error {
+	if s.lineage.root == "" {
 		return nil
 	}
 	_, err := pandov1.NewNamespaceServiceClient(connection).GetRoot(s.sign(ctx),
 		&pandov1.GetRootRequest{})
 	if err != nil && callFailure(err).Reason == Unimplemented {
-		s.tooOld[s.endpoint] = true
+		s.endpoints.markTooOld()
 		return serverTooOld("root")
 	}
 	return err

@@ -10,7 +10,7 @@ import (
 	pandov1 "pando.test/client/gen/pando/v1"
 )
 
-// Node is a node of a TreeCache. It is shared: do not change it.
+// Node is a node with its data. One of a TreeCache is shared: do not change it.
 type Node struct {
 	Path string
 	Data []byte // nil: null
@@ -38,6 +38,8 @@ const (
 	Created ChangeKind = "CREATED"
 	Changed ChangeKind = "CHANGED"
 	Deleted ChangeKind = "DELETED"
+	// Only a watch reports this kind; a cache does not.
+	ACLChanged ChangeKind = "ACL_CHANGED"
 )
 
 // Change is the change of one node of a TreeCache.

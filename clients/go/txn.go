@@ -3,6 +3,8 @@ package pando
 import (
 	"context"
 
+	"google.golang.org/grpc/codes"
+
 	pandov1 "pando.test/client/gen/pando/v1"
 )
 
@@ -38,9 +40,19 @@ func (t *Txn) Else(operations ...*pandov1.TransactOperation) *Txn {
 }
 
 // Commit runs the transaction. If an operation fails, none takes effect, and Error.FailedOperation
-// says which it was.
+// says which it was. A false condition is no error: see ComparedTrue, or use CommitOrFail.
 func (t *Txn) Commit(ctx context.Context) (*pandov1.TransactResponse, error) {
 	return t.session.Transact(ctx, &t.request)
+}
+
+// CommitOrFail is like Commit, but fails with CompareFailed if a condition, such as the guard of a
+// lock, is false. The operations of Else have then been applied, and the response is returned, too.
+func (t *Txn) CommitOrFail(ctx context.Context) (*pandov1.TransactResponse, error) {
+	response, err := t.Commit(ctx)
+	if err == nil && !response.ComparedTrue {
+		err = failure(CompareFailed, codes.FailedPrecondition, "a condition of the transaction is false")
+	}
+	return response, err
 }
 
 // IfExists is true if the node exists.

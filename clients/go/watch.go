@@ -49,6 +49,8 @@ type Watch struct {
 	started chan error // gets one item: nil, or why the watch could not start
 	lagging atomic.Bool
 
+	sessionClosed <-chan struct{}
+
 	// Guarded by home's mutex.
 	state  watchState
 	begun  bool  // it has started once
@@ -67,15 +69,16 @@ type Watch struct {
 func (s *Session) Watch(ctx context.Context, request *pandov1.WatchRequest) (*Watch, error) {
 	ctx, cancel := s.bound(ctx)
 	defer cancel()
-	return s.watch(ctx, request)
+	return s.current().watch(ctx, request)
 }
 
 // watch is Watch without the OperationTimeout.
-func (s *Session) watch(ctx context.Context, request *pandov1.WatchRequest) (*Watch, error) {
+func (s *core) watch(ctx context.Context, request *pandov1.WatchRequest) (*Watch, error) {
 	watch, err := newWatch(request, s.header().MinRevision)
 	if err != nil {
 		return nil, err
 	}
+	watch.sessionClosed = s.lineage.ctx.Done()
 	s.watches.add(watch)
 	select {
 	case err := <-watch.started:
@@ -85,7 +88,7 @@ func (s *Session) watch(ctx context.Context, request *pandov1.WatchRequest) (*Wa
 		return watch, nil
 	case <-ctx.Done():
 		watch.Close()
-		return nil, notAnswered(nil)
+		return nil, notAnswered(ctx, nil)
 	}
 }
 

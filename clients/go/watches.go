@@ -160,6 +160,7 @@ func (w *watches) finish(err error, later error) {
 			w.drop(watch, later)
 		}
 	}
+	w.stream = watchStream{byID: map[int64]*Watch{}}
 	w.notify()
 }
 

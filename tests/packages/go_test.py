@@ -17,7 +17,6 @@ import (
 	"os"
 
 	pando "pando.test/client"
-	pandov1 "pando.test/client/gen/pando/v1"
 )
 
 func main() {

@@ -11,22 +11,20 @@ import (
 	"strconv"
 
 	pando "pando.test/client"
-	v1 "pando.test/client/gen/pando/v1"
 	"pando.test/examples/internal/connect"
 )
 
 const path = "/counter"
 
 func add(ctx context.Context, session *pando.Session, amount int) int {
-	_, err := session.Create(ctx, &v1.CreateRequest{Path: path, Data: []byte("0"), IfNotExists: true})
+	_, err := session.CreateNode(ctx, path, []byte("0"), pando.IfNotExists())
 	connect.Check(err)
 	for {
-		node, err := session.Get(ctx, &v1.GetRequest{Path: path})
+		node, err := session.GetNode(ctx, path)
 		connect.Check(err)
 		value, err := strconv.Atoi(string(node.Data))
 		connect.Check(err)
-		_, err = session.Set(ctx, &v1.SetRequest{Path: path,
-			Data: []byte(strconv.Itoa(value + amount)), ExpectedVersion: &node.Stat.Version})
+		err = session.SetDataIfVersion(ctx, path, []byte(strconv.Itoa(value+amount)), node.Version)
 		if !errors.Is(err, pando.BadVersion) { // otherwise another was faster
 			connect.Check(err)
 			return value + amount
