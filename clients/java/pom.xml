@@ -24,6 +24,8 @@
     <junit.version>6.1.3</junit.version>
     <protobuf.version>4.36.2</protobuf.version>
     <test.results>${project.build.directory}/surefire-reports</test.results>
+    <!-- The environment overrides this default. -->
+    <env.PANDO_BIN>${project.basedir}/../../build/release/bin</env.PANDO_BIN>
   </properties>
 
   <dependencyManagement>
@@ -56,6 +58,13 @@
       <groupId>io.grpc</groupId>
       <artifactId>grpc-netty-shaded</artifactId>
       <scope>runtime</scope>
+    </dependency>
+    <!-- For PandoExtension. A program that uses it has its own JUnit. -->
+    <dependency>
+      <groupId>org.junit.jupiter</groupId>
+      <artifactId>junit-jupiter-api</artifactId>
+      <version>${junit.version}</version>
+      <scope>provided</scope>
     </dependency>
     <dependency>
       <groupId>com.google.code.gson</groupId>
@@ -148,6 +157,9 @@
         <version>3.6.1</version>
         <configuration>
           <reportsDirectory>${test.results}</reportsDirectory>
+          <environmentVariables>
+            <PANDO_BIN>${env.PANDO_BIN}</PANDO_BIN>
+          </environmentVariables>
         </configuration>
       </plugin>
       <plugin>

@@ -93,11 +93,11 @@ final class Acquisition<H extends HeldLock> {
     if (Backlog.isTooLarge(request)) {
       return CompletableFuture.failedFuture(PandoException.tooLarge(request));
     }
-    if (!core.waitingCalls.tryAcquire()) {
+    if (!core.lineage.waitingCalls.tryAcquire()) {
       return CompletableFuture.failedFuture(PandoException.tooManyWaiting(Core.WAITING_CALLS_MAX));
     }
     claim = first;
-    result.whenComplete((lock, error) -> core.waitingCalls.release());
+    core.countAsQueued(result);
     Duration patience =
         timeout == null
             ? null
@@ -127,6 +127,9 @@ final class Acquisition<H extends HeldLock> {
           } else if (thrown instanceof PandoException.NoNode) {
             enter(enter, granted); // its place was deleted while it waited
           } else {
+            if (thrown instanceof PandoException.SessionLost) {
+              core.fault(thrown); // sooner than the next heartbeat would
+            }
             result.completeExceptionally(thrown);
           }
         });

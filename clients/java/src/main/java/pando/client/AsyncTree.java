@@ -13,6 +13,8 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
 import pando.v1.CampaignRequest;
 import pando.v1.Consistency;
 import pando.v1.CreateRequest;
@@ -49,34 +51,47 @@ import pando.v1.WatchTarget;
 /**
  * The tree, with calls that return futures. Many requests share a message. Thread-safe.
  *
- * <p>A failed future has a {@link PandoException}. Functions that depend on a future run on the
- * session's thread and must not block. Cancelling a future does not cancel a request that has been
- * sent. In the headers of requests, only {@code consistency} is used.
+ * <p>A failed future has a {@link PandoException}. Functions that depend on a future may block, and
+ * call the session. They run in the order of the responses, unless one of them blocks. Cancelling a
+ * future does not cancel a request that has been sent. In the headers of requests, only {@code
+ * consistency} is used.
  */
 public final class AsyncTree {
   // They are answered once other clients have left a queue.
   private static final Set<String> WAITING_METHODS = Set.of("Lock", "Campaign");
 
-  private final Core core;
-  private final Lineage lineage; // null in the trees that the client uses itself
+  final Lineage lineage;
+
+  private final Supplier<Core> session; // gives the session for a call that begins now
   private final Duration timeout;
   private final boolean linearizable;
+  private final boolean direct;
 
-  AsyncTree(Core core, Lineage lineage, Duration timeout, boolean linearizable) {
-    this.core = core;
+  AsyncTree(Lineage lineage, Supplier<Core> session) {
+    this(lineage, session, lineage.options.operationTimeout, false, false);
+  }
+
+  private AsyncTree(
+      Lineage lineage,
+      Supplier<Core> session,
+      Duration timeout,
+      boolean linearizable,
+      boolean direct) {
     this.lineage = lineage;
+    this.session = session;
     this.timeout = timeout;
     this.linearizable = linearizable;
+    this.direct = direct;
   }
 
   /** Returns the same tree with another timeout for each call. */
   public AsyncTree within(Duration timeout) {
-    return new AsyncTree(core, lineage, Options.Builder.positive(timeout), linearizable);
+    return new AsyncTree(lineage, session, Options.Builder.positive(timeout), linearizable, direct);
   }
 
   /** Returns the same tree with reads that see every write committed before the call. */
   public AsyncTree linearizable() {
-    return new AsyncTree(core, lineage, timeout, true);
+    return new AsyncTree(lineage, session, timeout, true, direct);
   }
 
   /** Creates a node. The response has its actual path, which differs if it is sequential. */
@@ -84,7 +99,7 @@ public final class AsyncTree {
     return write(
         PipelineOperation.newBuilder()
             .setCreate(
-                Acls.withDefault(request.toBuilder().clearHeader(), core.options.defaultAcl)),
+                Acls.withDefault(request.toBuilder().clearHeader(), lineage.options.defaultAcl)),
         (result, header) -> result.getCreate().toBuilder().setHeader(header).build());
   }
 
@@ -141,7 +156,7 @@ public final class AsyncTree {
     return write(
         PipelineOperation.newBuilder()
             .setTransact(
-                Acls.withDefault(request.toBuilder().clearHeader(), core.options.defaultAcl)),
+                Acls.withDefault(request.toBuilder().clearHeader(), lineage.options.defaultAcl)),
         (result, header) -> result.getTransact().toBuilder().setHeader(header).build());
   }
 
@@ -155,15 +170,17 @@ public final class AsyncTree {
 
   /** Returns a subtree as of one revision. */
   public CompletableFuture<Subtree> walk(WalkRequest request) {
-    return RepeatedCall.of(
-            core,
-            timeout,
-            link ->
-                link.parts(
-                    TreeServiceGrpc.getWalkMethod(),
-                    request.toBuilder().setHeader(header(request.getHeader())).build(),
-                    WalkResponse::getHeader))
-        .thenApply(Subtree::of);
+    Core core = session.get();
+    return deliver(
+        RepeatedCall.of(
+                core,
+                timeout,
+                link ->
+                    link.parts(
+                        TreeServiceGrpc.getWalkMethod(),
+                        request.toBuilder().setHeader(header(core, request.getHeader())).build(),
+                        WalkResponse::getHeader))
+            .thenApply(Subtree::of));
   }
 
   /**
@@ -180,7 +197,7 @@ public final class AsyncTree {
               Status.Code.INVALID_ARGUMENT,
               "once is not supported: close the watch instead"));
     }
-    return Watch.start(core, request, timeout);
+    return deliver(Watch.start(session.get(), request, timeout), Watch::close);
   }
 
   /** Returns an empty transaction. */
@@ -195,8 +212,10 @@ public final class AsyncTree {
    * the lock is never held. At most 500 calls of a session can wait.
    */
   public CompletableFuture<HeldLock> lock(String path, LockOptions options) {
-    return Acquisition.lock(
-        core, options.request.toBuilder().setName(path).build(), options.timeout);
+    return deliver(
+        Acquisition.lock(
+            session.get(), options.request.toBuilder().setName(path).build(), options.timeout),
+        HeldLock::releaseAsync);
   }
 
   /**
@@ -210,7 +229,9 @@ public final class AsyncTree {
   /** Campaigns for at most this long. Zero: tries once. */
   public CompletableFuture<Leadership> campaign(String path, byte[] data, Duration wait) {
     var request = CampaignRequest.newBuilder().setName(path).setData(ByteString.copyFrom(data));
-    return Acquisition.campaign(core, request.build(), Acquisition.limit(wait));
+    return deliver(
+        Acquisition.campaign(session.get(), request.build(), Acquisition.limit(wait)),
+        HeldLock::releaseAsync);
   }
 
   /** Returns the leader of the election at {@code path}, if there is one. */
@@ -222,7 +243,7 @@ public final class AsyncTree {
 
   /** Observes the election at {@code path}. Counts as one of the 500 calls that can wait. */
   public CompletableFuture<LeaderWatch> observe(String path) {
-    return LeaderWatch.start(lineage, path, timeout);
+    return deliver(LeaderWatch.start(lineage, path, timeout), LeaderWatch::close);
   }
 
   /**
@@ -230,7 +251,24 @@ public final class AsyncTree {
    * or the session is closed. Fails with {@link PandoException.NodeExists} if the path is taken.
    */
   public CompletableFuture<Registration> register(String path, byte[] data) {
-    return Registration.start(lineage, path, data, timeout);
+    return deliver(
+        Registration.start(lineage, path, data, timeout, false), Registration::closeAsync);
+  }
+
+  /**
+   * Is like {@link #register}, but waits without a limit while another client has the path, such as
+   * an earlier run of this program that has crashed.
+   */
+  public CompletableFuture<Registration> registerWhenFree(String path, byte[] data) {
+    return registerWhenFree(path, data, ChronoUnit.FOREVER.getDuration());
+  }
+
+  /**
+   * Waits for at most this long for the path, and then fails with {@link PandoException.TimedOut}.
+   */
+  public CompletableFuture<Registration> registerWhenFree(String path, byte[] data, Duration wait) {
+    Duration limit = Acquisition.limit(Options.Builder.positive(wait));
+    return deliver(Registration.start(lineage, path, data, limit, true), Registration::closeAsync);
   }
 
   /** Returns the children of a node, once they have been read. The node need not exist. */
@@ -240,7 +278,7 @@ public final class AsyncTree {
 
   /** Returns a copy of a subtree, once it has been read. The node need not exist. */
   public CompletableFuture<TreeCache> cache(String path) {
-    return TreeCache.start(lineage, path, timeout);
+    return deliver(TreeCache.start(lineage, path, timeout), TreeCache::close);
   }
 
   /**
@@ -259,9 +297,10 @@ public final class AsyncTree {
     CallOptions options =
         CallOptions.DEFAULT.withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS);
     boolean waits = WAITING_METHODS.contains(method.getBareMethodName());
-    if (waits && !core.waitingCalls.tryAcquire()) {
+    if (waits && !lineage.waitingCalls.tryAcquire()) {
       return CompletableFuture.failedFuture(PandoException.tooManyWaiting(Core.WAITING_CALLS_MAX));
     }
+    Core core = session.get();
     CompletableFuture<A> answer =
         RepeatedCall.of(
             core,
@@ -269,20 +308,29 @@ public final class AsyncTree {
             link -> {
               RequestHeader asked = (RequestHeader) request.getField(field);
               @SuppressWarnings("unchecked") // the builder is that of Q
-              Q signed = (Q) request.toBuilder().setField(field, header(asked)).build();
+              Q signed = (Q) request.toBuilder().setField(field, header(core, asked)).build();
               return link.unary(method, signed, AsyncTree::headerOf, options);
             });
     if (waits) {
-      answer.whenComplete((response, error) -> core.waitingCalls.release());
+      core.countAsQueued(answer);
     }
-    return answer;
+    return deliver(answer);
   }
 
-  void refuseToBlock() {
-    core.loop.refuseToBlock();
+  /** Returns the same tree with futures that complete on the session's thread: not for programs. */
+  AsyncTree direct() {
+    return new AsyncTree(lineage, session, timeout, linearizable, true);
   }
 
-  private RequestHeader header(RequestHeader asked) {
+  private <A> CompletableFuture<A> deliver(CompletableFuture<A> own) {
+    return deliver(own, unwanted -> {});
+  }
+
+  private <A> CompletableFuture<A> deliver(CompletableFuture<A> own, Consumer<A> dispose) {
+    return direct ? own : lineage.completions.deliver(own, dispose);
+  }
+
+  private RequestHeader header(Core core, RequestHeader asked) {
     return core.header().toBuilder().setConsistency(consistency(asked)).build();
   }
 
@@ -297,7 +345,8 @@ public final class AsyncTree {
 
   private <A> CompletableFuture<A> write(
       PipelineOperation.Builder message, BiFunction<PipelineResult, ResponseHeader, A> answer) {
-    return core.submit(new Operation<>(message.build(), true, false, timeout, answer));
+    return deliver(
+        session.get().submit(new Operation<>(message.build(), true, false, timeout, answer)));
   }
 
   private <A> CompletableFuture<A> read(
@@ -305,6 +354,7 @@ public final class AsyncTree {
       PipelineOperation.Builder message,
       BiFunction<PipelineResult, ResponseHeader, A> answer) {
     boolean all = consistency(asked) == Consistency.CONSISTENCY_LINEARIZABLE;
-    return core.submit(new Operation<>(message.build(), false, all, timeout, answer));
+    return deliver(
+        session.get().submit(new Operation<>(message.build(), false, all, timeout, answer)));
   }
 }

@@ -1,26 +1,20 @@
 package pando.client;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.grpc.CallOptions;
-import io.grpc.Channel;
-import io.grpc.ClientCall;
-import io.grpc.ClientInterceptor;
-import io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
-import io.grpc.Metadata;
-import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import pando.v1.CloseRequest;
-import pando.v1.CloseResponse;
 import pando.v1.GetRootRequest;
 import pando.v1.NamespaceServiceGrpc;
 import pando.v1.OpenRequest;
@@ -37,7 +31,8 @@ import pando.v1.SessionServiceGrpc;
  *                               └─ the lease expired, or a server reported the end ─► LOST
  * </pre>
  *
- * <p>Used by the session's thread only, except methods and fields marked thread-safe.
+ * <p>It accepts calls from the start, which wait until it is open. Used by the session's thread
+ * only, except methods and fields marked thread-safe.
  */
 final class Core implements Lease {
   // Calls that can wait for locks and elections. A server accepts 1,000 streams per connection.
@@ -48,24 +43,14 @@ final class Core implements Lease {
   // A link that lasted this long resets the pause between attempts.
   private static final Duration LINK_GOOD = Duration.ofSeconds(1);
   private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(1);
-  private static final Metadata.Key<String> IDENTITY =
-      Metadata.Key.of("pando-auth", Metadata.ASCII_STRING_MARSHALLER);
-  private static final Metadata.Key<byte[]> BINARY_IDENTITY =
-      Metadata.Key.of("pando-auth-bin", Metadata.BINARY_BYTE_MARSHALLER);
-  private static final Metadata.Key<byte[]> ROOT =
-      Metadata.Key.of("pando-root-bin", Metadata.BINARY_BYTE_MARSHALLER);
-  private static final Metadata.Key<byte[]> NAME =
-      Metadata.Key.of("pando-client-name-bin", Metadata.BINARY_BYTE_MARSHALLER);
-  private static final Metadata.Key<byte[]> TOKEN =
-      Metadata.Key.of("pando-session-token-bin", Metadata.BINARY_BYTE_MARSHALLER);
+  private static final Duration NEVER = Duration.ofDays(100 * 365L);
 
+  final Lineage lineage;
   final Options options;
   final Loop loop;
   final Watches watches = new Watches(this::watchesChanged);
-  // Thread-safe.
-  final SessionEvents events = new SessionEvents();
-  final Semaphore waitingCalls = new Semaphore(WAITING_CALLS_MAX);
 
+  private final AtomicInteger queued = new AtomicInteger(); // calls that wait in a lock's queue
   private final Queue<Operation<?>> submitted = new ConcurrentLinkedQueue<>();
   private final AtomicBoolean woken = new AtomicBoolean();
   private final CompletableFuture<Void> opened = new CompletableFuture<>();
@@ -73,6 +58,11 @@ final class Core implements Lease {
 
   private final Backlog backlog = new Backlog();
   private final Endpoints endpoints;
+  // It replaces a lost session, so it does not give up while no server answers.
+  private final boolean successor;
+  private long reviewedAt = System.nanoTime(); // when a successor last decided to keep trying
+  private boolean suspended;
+  private volatile boolean upToDate; // not suspended, and the watches have caught up
   private final List<Runnable> waiting = new ArrayList<>(); // calls that wait for a link or the end
   private final Set<Runnable> paused = new LinkedHashSet<>();
   private Loop.Timer lease; // ends the session
@@ -91,9 +81,11 @@ final class Core implements Lease {
   private volatile byte[] token;
   private volatile Duration timeout;
 
-  Core(Options options, long clusterId, Loop loop) {
-    this.options = options;
-    this.loop = loop;
+  Core(Lineage lineage, long clusterId, boolean successor) {
+    this.lineage = lineage;
+    this.successor = successor;
+    options = lineage.options;
+    loop = lineage.loop;
     endpoints = new Endpoints(options.endpoints);
     this.clusterId = clusterId;
     timeout = options.sessionTimeout;
@@ -105,8 +97,8 @@ final class Core implements Lease {
   CompletableFuture<Void> open() {
     loop.execute(
         () -> {
-          leaseFor(System.nanoTime(), options.connectTimeout);
-          connect();
+          leaseFor(System.nanoTime(), successor ? NEVER : options.connectTimeout);
+          beginRound();
         });
     return opened;
   }
@@ -122,6 +114,11 @@ final class Core implements Lease {
     return end == null && System.nanoTime() - leaseEnd < 0;
   }
 
+  /** Returns whether the watches follow the tree, as far as the client knows. */
+  boolean isUpToDate() {
+    return upToDate && isAlive();
+  }
+
   long id() {
     return id;
   }
@@ -131,9 +128,21 @@ final class Core implements Lease {
     return timeout;
   }
 
-  /** Returns the tree, for calls on exactly this session. */
+  /** Returns the tree, for calls on exactly this session, whose futures complete on its thread. */
   AsyncTree tree() {
-    return new AsyncTree(this, null, options.operationTimeout, false);
+    return new AsyncTree(lineage, () -> this).direct();
+  }
+
+  /**
+   * Counts a Lock or Campaign until it ends, and then returns its permit of {@code waitingCalls}.
+   */
+  void countAsQueued(CompletableFuture<?> call) {
+    queued.incrementAndGet();
+    call.whenComplete(
+        (response, error) -> {
+          queued.decrementAndGet();
+          lineage.waitingCalls.release();
+        });
   }
 
   <A> CompletableFuture<A> submit(Operation<A> operation) {
@@ -148,12 +157,54 @@ final class Core implements Lease {
 
   // --- Life cycle -------------------------------------------------------------------------------
 
+  /** Returns a link that is not attached. Throws if the endpoint has no usable address. */
+  Link dial(Endpoint endpoint, Watches served) {
+    return new Link(
+        options.channel(endpoint, loop), new Signer(options, () -> token), this, loop, served);
+  }
+
+  /**
+   * Moves to another server without an event, unless that could cost a call its place in a queue.
+   */
+  boolean tryMove(Endpoint to) {
+    if (queued.get() > 0 || closing) {
+      return false;
+    }
+    Link left = link;
+    link = null;
+    attempt = null;
+    left.fail(PandoException.unavailable("the session has moved to another server"));
+    endpoints.wasGood();
+    endpoints.choose(to);
+    log(Level.DEBUG, "moves to the server that it prefers");
+    connect();
+    return true;
+  }
+
+  private void beginRound() {
+    if (end == null) {
+      lineage
+          .names
+          .resolve()
+          .thenAccept(
+              found -> {
+                endpoints.beginRound(found);
+                loop.execute(this::connect);
+              });
+    }
+  }
+
   private void connect() {
     if (end != null) {
       return;
     }
-    Link made =
-        new Link(options.channel(endpoints.current(), loop), new Signer(), this, loop, watches);
+    Link made;
+    try {
+      made = dial(endpoints.current(), watches);
+    } catch (PandoException unusable) {
+      tryNext(unusable, false);
+      return;
+    }
     attempt = made;
     Loop.Timer silent = loop.schedule(options.attemptTimeout, () -> made.fail(silent()));
     made.ended()
@@ -168,10 +219,10 @@ final class Core implements Lease {
             open -> {
               long sentAt = System.nanoTime();
               return made.attach(backlog)
-                  .thenRun(
-                      () -> {
+                  .thenAccept(
+                      header -> {
                         silent.cancel();
-                        attached(made, sentAt);
+                        attached(made, sentAt, header);
                       });
             })
         .exceptionally(
@@ -221,14 +272,23 @@ final class Core implements Lease {
             });
   }
 
-  private void attached(Link made, long sentAt) {
+  private void attached(Link made, long sentAt, ResponseHeader header) {
     renew(sentAt, timeout);
     backlog.rewind();
     link = made;
     linkedAt = System.nanoTime();
-    events.emit(opened.isDone() ? SessionEvent.RECONNECTED : SessionEvent.CONNECTED);
+    if (!opened.isDone()) {
+      emit(SessionEvent.CONNECTED, null);
+    } else if (suspended) {
+      emit(SessionEvent.RECONNECTED, null);
+    }
+    suspended = false;
     opened.complete(null);
-    link.serve();
+    made.serve();
+    made.hold(header, () -> upToDate = true, lost -> {});
+    if (!options.orderedEndpoints) {
+      Rebalancer.start(this, made, endpoints);
+    }
     tellWaiting();
   }
 
@@ -241,14 +301,74 @@ final class Core implements Lease {
     if (served && System.nanoTime() - linkedAt > LINK_GOOD.toNanos()) {
       endpoints.wasGood();
     }
-    if (why.isFinal() || (id == 0 && endpoints.allTooOld())) {
+    tryNext(why, served);
+  }
+
+  private void tryNext(PandoException why, boolean served) {
+    boolean reopening = successor && !opened.isDone();
+    boolean isFinal = why.isFinal() || (id == 0 && endpoints.allTooOld());
+    if (isFinal && (!reopening || why.isFatal())) {
       finish(opened.isDone() ? PandoException.lost(why.getMessage()) : why);
       return;
     }
-    if (served) {
-      events.emit(SessionEvent.SUSPENDED);
+    if (opened.isDone() && !suspended && !closing) {
+      suspended = true;
+      upToDate = false;
+      emit(SessionEvent.SUSPENDED, why);
     }
-    loop.schedule(endpoints.leave(why), this::connect);
+    Duration pause = endpoints.leave(why);
+    if (isFinal) {
+      pause = Lineage.REFUSED_PAUSE;
+      startOver(clusterId);
+    }
+    if (reopening && !pause.isZero()) {
+      review();
+    }
+    // A slow lookup must not delay a failover.
+    loop.schedule(pause, pause.isZero() || served ? this::connect : this::beginRound);
+  }
+
+  /**
+   * Decides how a successor goes on after a round without success. It follows an ensemble that was
+   * restored from its own, and ends if another one has taken its place.
+   */
+  private void review() {
+    Optional<String> restored = endpoints.restoredClusterId();
+    if (restored.isPresent() && options.clusterId == 0) {
+      Log.write(Level.WARNING, "the client follows the restored ensemble " + restored.get());
+      startOver(Long.parseUnsignedLong(restored.get()));
+      endpoints.wasGood();
+    } else if (System.nanoTime() - reviewedAt > options.connectTimeout.toNanos()) {
+      reviewedAt = System.nanoTime();
+      if (endpoints.mostlyForeign()) {
+        finish(
+            PandoException.make(
+                "WRONG_CLUSTER",
+                Status.Code.FAILED_PRECONDITION,
+                "the servers now belong to another ensemble: " + endpoints.failures()));
+      } else {
+        Log.write(Level.WARNING, "no new session could be opened yet: " + endpoints.failures());
+      }
+    }
+  }
+
+  /** Forgets a session that was granted but never attached. */
+  private void startOver(long cluster) {
+    id = 0;
+    token = null;
+    revision = 0;
+    clusterId = cluster;
+  }
+
+  private void emit(SessionEvent event, PandoException cause) {
+    log(
+        cause == null ? Level.DEBUG : Level.WARNING,
+        "is " + event + (cause == null ? "" : ": " + cause.getMessage()));
+    lineage.emit(this, event);
+  }
+
+  private void log(Level level, String what) {
+    Log.write(level, "session " + id + " at " + endpoints.current() + " " + what);
   }
 
   private PandoException silent() {
@@ -277,19 +397,18 @@ final class Core implements Lease {
   }
 
   private void leave() {
-    if (link == null || closing) {
-      finish(PandoException.closed("the session was closed"));
-      return;
+    Runnable finish = () -> finish(PandoException.closed("the session was closed"));
+    if (!opened.isDone() || suspended) {
+      finish.run();
+    } else if (!closing) {
+      closing = true;
+      CloseRequest request = CloseRequest.newBuilder().setHeader(header()).build();
+      RepeatedCall.of(
+              this,
+              CLOSE_TIMEOUT,
+              current -> current.greet(SessionServiceGrpc.getCloseMethod(), request))
+          .whenComplete((response, error) -> finish.run());
     }
-    closing = true;
-    CloseRequest request = CloseRequest.newBuilder().setHeader(header()).build();
-    link.unary(
-            SessionServiceGrpc.getCloseMethod(),
-            request,
-            CloseResponse::getHeader,
-            CallOptions.DEFAULT)
-        .whenComplete((response, error) -> leave());
-    loop.schedule(CLOSE_TIMEOUT, this::leave);
   }
 
   void fault(Throwable thrown) {
@@ -310,9 +429,9 @@ final class Core implements Lease {
       attempt.fail(end);
     }
     if (opened.isDone() && !closed) {
-      events.emit(SessionEvent.LOST);
+      emit(SessionEvent.LOST, end);
     }
-    events.end();
+    lineage.ended(this, opened.isDone());
     backlog.outstanding().forEach(operation -> operation.fail(end.of(operation)));
     watches.end(end);
     List.copyOf(paused).forEach(this::resume);
@@ -365,41 +484,6 @@ final class Core implements Lease {
               link.updateWatches();
             }
           });
-    }
-  }
-
-  /** Returns whether HTTP/2 carries the text unchanged as the value of a header. */
-  private static boolean isHeaderText(String text) {
-    return !text.endsWith(" ") && text.chars().allMatch(c -> c >= ' ' && c <= '~');
-  }
-
-  /** Adds the credentials, the root and the session's token to every call. */
-  private final class Signer implements ClientInterceptor {
-    @Override
-    public <Q, A> ClientCall<Q, A> interceptCall(
-        MethodDescriptor<Q, A> method, CallOptions callOptions, Channel next) {
-      return new SimpleForwardingClientCall<>(next.newCall(method, callOptions)) {
-        @Override
-        public void start(Listener<A> listener, Metadata headers) {
-          for (String identity : options.identities) {
-            if (isHeaderText(identity)) {
-              headers.put(IDENTITY, identity);
-            } else {
-              headers.put(BINARY_IDENTITY, identity.getBytes(UTF_8));
-            }
-          }
-          if (!options.root.isEmpty()) {
-            headers.put(ROOT, options.root.getBytes(UTF_8));
-          }
-          if (!options.name.isEmpty() && method.equals(SessionServiceGrpc.getOpenMethod())) {
-            headers.put(NAME, options.name.getBytes(UTF_8));
-          }
-          if (token != null) {
-            headers.put(TOKEN, token);
-          }
-          super.start(listener, headers);
-        }
-      };
     }
   }
 

@@ -46,6 +46,11 @@ public final class Discovery implements AutoCloseable {
     return cache.follow(onlyChildren(function));
   }
 
+  /** See {@link TreeCache#isStale}. */
+  public boolean isStale() {
+    return cache.isStale();
+  }
+
   /** See {@link TreeCache#done}. */
   public CompletableFuture<Void> done() {
     return cache.done();

@@ -5,6 +5,8 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 
@@ -14,19 +16,39 @@ final class Endpoints {
   private static final Duration PAUSE_MIN = Duration.ofMillis(20);
   private static final Duration PAUSE_MAX = Duration.ofMillis(500);
 
-  private final List<String> all;
-  private final Map<String, PandoException> failures = new HashMap<>();
-  private final Set<Integer> tooOld = new HashSet<>(); // indexes of those that know no roots
-  private int current;
-  private int tried;
+  private final Map<String, PandoException> failures = new HashMap<>(); // by key
+  private final Set<Endpoint> tooOld = new HashSet<>(); // those that know no roots
+  private List<Endpoint> all; // in order of preference
+  private Endpoint current;
+  private int tried; // in this round
   private Duration pause = PAUSE_MIN;
 
-  Endpoints(List<String> all) {
-    this.all = all;
+  Endpoints(List<String> names) {
+    beginRound(names.stream().map(name -> new Endpoint(name, null, "not resolved yet")).toList());
   }
 
-  String current() {
-    return all.get(current);
+  Endpoint current() {
+    return current;
+  }
+
+  void choose(Endpoint next) {
+    current = next;
+  }
+
+  /** Takes the result of a lookup while the session has no server. */
+  void beginRound(List<Endpoint> found) {
+    update(found);
+    current = current != null && all.contains(current) ? current : all.get(0);
+  }
+
+  /**
+   * Takes the result of a lookup, and returns the endpoints that rank before the current one. If
+   * that is no longer listed, they all do.
+   */
+  List<Endpoint> update(List<Endpoint> found) {
+    all = found;
+    failures.keySet().retainAll(all.stream().map(Endpoint::key).toList());
+    return all.stream().takeWhile(endpoint -> !endpoint.equals(current)).toList();
   }
 
   /** Notes that the current server cannot serve a root. */
@@ -35,7 +57,24 @@ final class Endpoints {
   }
 
   boolean allTooOld() {
-    return tooOld.size() == all.size();
+    return tooOld.containsAll(all);
+  }
+
+  /** Returns the id of an ensemble that was restored from the session's, if a server named one. */
+  Optional<String> restoredClusterId() {
+    return failures.values().stream()
+        .map(failure -> failure.metadata().get("restored_cluster_id"))
+        .filter(Objects::nonNull)
+        .findAny();
+  }
+
+  /** Returns whether at least half of the endpoints belong to another ensemble. */
+  boolean mostlyForeign() {
+    return 2
+            * failures.values().stream()
+                .filter(PandoException.WrongCluster.class::isInstance)
+                .count()
+        >= all.size();
   }
 
   /** Resets the pause. */
@@ -47,11 +86,12 @@ final class Endpoints {
 
   /** Moves on to the next endpoint. Returns the pause before it. */
   Duration leave(PandoException why) {
-    failures.put(current(), why);
-    current = (current + 1) % all.size();
-    if (++tried % all.size() != 0) {
+    failures.put(current.key(), why);
+    current = all.get((all.indexOf(current) + 1) % all.size());
+    if (++tried < all.size()) {
       return Duration.ZERO;
     }
+    tried = 0;
     Duration due = pause;
     pause = pause.multipliedBy(2).compareTo(PAUSE_MAX) < 0 ? pause.multipliedBy(2) : PAUSE_MAX;
     return due;
@@ -60,13 +100,13 @@ final class Endpoints {
   /** Returns a message with the problem of each endpoint that was tried. */
   String failures() {
     return all.stream()
-        .filter(endpoint -> failures.containsKey(endpoint) || endpoint.equals(current()))
+        .filter(endpoint -> failures.containsKey(endpoint.key()) || endpoint.equals(current()))
         .map(endpoint -> endpoint + ": " + failure(endpoint))
         .collect(Collectors.joining("; "));
   }
 
-  private String failure(String endpoint) {
-    PandoException failure = failures.get(endpoint);
+  private String failure(Endpoint endpoint) {
+    PandoException failure = failures.get(endpoint.key());
     return failure == null ? "has not answered yet" : failure.getMessage();
   }
 }

@@ -120,7 +120,7 @@ public class Feed<T> implements Iterable<T> {
   private T next(long nanos) throws InterruptedException {
     T item;
     int left;
-    lock.lock();
+    lock.lockInterruptibly();
     try {
       await(nanos);
       item = items.poll();

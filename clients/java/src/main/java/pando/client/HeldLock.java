@@ -61,16 +61,24 @@ public class HeldLock implements AutoCloseable {
   }
 
   /**
-   * Gives the lock up. It may be called again, and does nothing after a loss. If it throws {@link
-   * PandoException.TimedOut}, the release continues in the background.
+   * Gives the lock up. It may be called again, and does nothing after a loss. An interrupt does not
+   * end it. If it throws {@link PandoException.TimedOut}, the release continues in the background.
    */
   public final void release() {
-    claim.core().loop.refuseToBlock();
-    Tree.await(releaseAsync());
+    Tree.awaitUninterruptibly(giveUp());
   }
 
   /** Is the same as {@link #release}, without blocking. */
   public final CompletableFuture<Void> releaseAsync() {
+    return claim.core().lineage.completions.deliver(giveUp());
+  }
+
+  /** Tells the holder to stop, because another thread is about to release the lock. */
+  final void revoke(PandoException why) {
+    lost.complete(why);
+  }
+
+  private CompletableFuture<Void> giveUp() {
     Core core = claim.core();
     if (held.getAndSet(false)) {
       core.loop.execute(() -> Loop.forward(leave(), left));

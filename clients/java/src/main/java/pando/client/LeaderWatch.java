@@ -34,7 +34,7 @@ public final class LeaderWatch extends Feed<Optional<ElectionLeader>> implements
     if (Backlog.isTooLarge(self.request)) {
       return CompletableFuture.failedFuture(PandoException.tooLarge(self.request));
     }
-    if (!lineage.first.waitingCalls.tryAcquire()) {
+    if (!lineage.waitingCalls.tryAcquire()) {
       return CompletableFuture.failedFuture(PandoException.tooManyWaiting(Core.WAITING_CALLS_MAX));
     }
     Runnable begin =
@@ -127,9 +127,12 @@ public final class LeaderWatch extends Feed<Optional<ElectionLeader>> implements
     }
     stopped = true;
     lineage.forget(closer);
-    lineage.first.waitingCalls.release();
+    lineage.waitingCalls.release();
     if (call != null) {
       call.cancel(false);
+    }
+    if (error != null && started.isDone()) {
+      Log.ended("observer", request.getName(), error);
     }
     end(error);
     started.completeExceptionally(

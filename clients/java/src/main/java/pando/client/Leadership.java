@@ -15,7 +15,7 @@ public final class Leadership extends HeldLock {
    * ended.
    */
   public void proclaim(byte[] data) {
-    claim.core().loop.refuseToBlock();
+    Tree.refuseIfInterrupted();
     Tree.await(proclaimAsync(data));
   }
 
@@ -26,7 +26,7 @@ public final class Leadership extends HeldLock {
 
   /** Is the same as {@link #proclaim(byte[])}, without blocking. */
   public CompletableFuture<Void> proclaimAsync(byte[] data) {
-    return new Transaction(claim.core().tree())
+    return new Transaction(new AsyncTree(claim.core().lineage, claim::core))
         .when(guard())
         .set(ownershipPath(), data)
         .commitAsync()

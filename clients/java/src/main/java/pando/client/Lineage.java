@@ -1,5 +1,6 @@
 package pando.client;
 
+import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Collection;
@@ -8,11 +9,13 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
+import pando.v1.RequestHeader;
 
 /**
  * A session and its successors, which share a thread. Registrations, caches and observers use the
  * newest session, and continue on a new one when that is lost. Used by that thread only, except
- * {@link #close}.
+ * what is marked thread-safe.
  */
 final class Lineage {
   static final Duration REFUSED_PAUSE = Duration.ofMillis(500);
@@ -21,17 +24,26 @@ final class Lineage {
   // Lost sessions whose nodes are taken over. Older ones have long expired.
   private static final int LOST_MAX = 64;
 
+  final Names names;
+  // Thread-safe.
+  final Options options;
   final Loop loop = new Loop(this::fault);
+  final Completions completions = new Completions(loop);
+  final SessionEvents events = new SessionEvents();
+  final Semaphore waitingCalls = new Semaphore(Core.WAITING_CALLS_MAX);
   final Core first;
 
   private final Set<Runnable> closers = new LinkedHashSet<>();
-  private final Deque<Long> lost = new ArrayDeque<>();
-  private Core newest; // perhaps not open yet
-  private CompletableFuture<Core> opening; // null while no successor is being opened
-  private boolean closed;
+  private final Deque<RequestHeader> lost = new ArrayDeque<>();
+  private volatile Core shown; // the session that the last of the events was about
+  // Changed only while this is locked.
+  private volatile Core newest; // perhaps not open yet
+  private volatile boolean closed;
 
   Lineage(Options options) {
-    first = new Core(options, options.clusterId, loop);
+    this.options = options;
+    names = new Names(options, loop);
+    first = new Core(this, options.clusterId, false);
     newest = first;
   }
 
@@ -53,27 +65,69 @@ final class Lineage {
 
   /** Returns the ids of the latest sessions that were lost, whose nodes may still exist. */
   Collection<Long> lost() {
-    return lost;
+    // A restored ensemble may give the same ids to other clients.
+    long cluster = newest.header().getClusterId();
+    return lost.stream()
+        .filter(one -> one.getClusterId() == cluster)
+        .map(RequestHeader::getSessionId)
+        .toList();
   }
 
-  /** Repeats a step that has failed, after a pause. */
+  /** Repeats a step that has failed, after a pause. Thread-safe. */
   void repeat(PandoException why, Runnable step) {
     loop.schedule(isTemporary(why) && !why.isRefusal() ? TEMPORARY_PAUSE : REFUSED_PAUSE, step);
   }
 
-  /** Returns the newest session, or its successor if that is lost. */
+  /** Returns the newest session. If that has ended, starts a successor first. Thread-safe. */
+  synchronized Core current() {
+    if (newest.end() != null && !closed) {
+      newest = new Core(this, newest.header().getClusterId(), true);
+      newest.open();
+    }
+    return newest;
+  }
+
+  /** Is like {@link #current}, but fails once the lineage is closed. */
   CompletableFuture<Core> session() {
-    if (closed) {
-      return CompletableFuture.failedFuture(PandoException.closed("the session was closed"));
+    return closed
+        ? CompletableFuture.failedFuture(PandoException.closed("the session was closed"))
+        : CompletableFuture.completedFuture(current());
+  }
+
+  /** Returns the session whose id the program sees. Thread-safe. */
+  Core shown() {
+    return shown;
+  }
+
+  /** Thread-safe. */
+  boolean isClosed() {
+    return closed;
+  }
+
+  void emit(Core core, SessionEvent event) {
+    if (options.reopen || core == first) {
+      shown = core;
+      events.emit(event);
     }
-    if (opening == null && newest.end() == null) {
-      return CompletableFuture.completedFuture(newest);
+  }
+
+  /** Must be called when a session has ended, or could not be opened. */
+  void ended(Core core, boolean wasOpen) {
+    if (wasOpen) {
+      lost.add(core.header());
+    } else if (core != first && !closed) {
+      Log.write(Level.WARNING, "no new session can be opened: " + core.end().getMessage());
     }
-    if (opening == null) {
-      opening = new CompletableFuture<>();
-      open();
+    if (lost.size() > LOST_MAX) {
+      lost.remove();
     }
-    return opening.copy();
+    if (closed || !options.reopen) {
+      events.end(null);
+    } else if (wasOpen) {
+      current();
+    } else {
+      events.end(core.end());
+    }
   }
 
   /** Runs {@code closer} when the first session is closed, unless it is forgotten before. */
@@ -89,50 +143,14 @@ final class Lineage {
   CompletableFuture<Void> close() {
     return CompletableFuture.supplyAsync(
             () -> {
-              closed = true;
+              synchronized (this) {
+                closed = true;
+              }
               List.copyOf(closers).forEach(Runnable::run);
               return newest.close();
             },
             loop)
         .thenCompose(over -> over);
-  }
-
-  /** Tries until it has a successor, or a server rejects the credentials. */
-  private void open() {
-    if (closed) {
-      opened(PandoException.closed("the session was closed"));
-      return;
-    }
-    if (newest.id() != 0) {
-      lost.add(newest.id());
-    }
-    if (lost.size() > LOST_MAX) {
-      lost.remove();
-    }
-    newest = new Core(first.options, first.header().getClusterId(), loop);
-    newest
-        .open()
-        .whenComplete(
-            (open, thrown) -> {
-              PandoException error = thrown == null ? null : PandoException.of(thrown);
-              if (error == null || error instanceof PandoException.Unauthenticated) {
-                opened(error);
-              } else if (closed || error instanceof PandoException.Unavailable) {
-                loop.schedule(TEMPORARY_PAUSE, this::open);
-              } else {
-                repeat(error, this::open);
-              }
-            });
-  }
-
-  private void opened(PandoException error) {
-    var waiting = opening;
-    opening = null;
-    if (error == null) {
-      waiting.complete(newest);
-    } else {
-      waiting.completeExceptionally(error);
-    }
   }
 
   private void fault(Throwable thrown) {

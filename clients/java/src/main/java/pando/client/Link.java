@@ -72,7 +72,7 @@ final class Link {
   }
 
   /** Attaches the session. Requests sent to earlier servers no longer take effect. */
-  CompletableFuture<Void> attach(Backlog backlog) {
+  CompletableFuture<ResponseHeader> attach(Backlog backlog) {
     pipeline = new Pipeline(channel, this, lease, backlog);
     return pipeline.attached();
   }
@@ -159,7 +159,7 @@ final class Link {
     return result;
   }
 
-  /** Makes a call before the session is attached. Its response waits for no watch. */
+  /** Makes a call whose response waits for no watch. */
   <Q, A> CompletableFuture<A> greet(MethodDescriptor<Q, A> method, Q request) {
     var call = channel.newCall(method, CallOptions.DEFAULT);
     var result = new Result<A>(call);

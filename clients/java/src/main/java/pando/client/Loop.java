@@ -106,14 +106,6 @@ final class Loop implements Executor {
         });
   }
 
-  /** Throws IllegalStateException on the session's thread, which would wait for itself. */
-  void refuseToBlock() {
-    if (running.isHeldByCurrentThread()) {
-      throw new IllegalStateException(
-          "a blocking call on the session's own thread: use async(), or another executor");
-    }
-  }
-
   private Thread makeThread(Runnable body) {
     Thread thread = new Thread(body, "pando");
     thread.setDaemon(true);

@@ -1,12 +1,14 @@
 package pando.client;
 
 import io.grpc.ChannelCredentials;
+import io.grpc.ClientInterceptor;
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.ManagedChannelBuilder;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.regex.Pattern;
 import pando.v1.AclEntry;
@@ -28,6 +30,10 @@ public final class Options {
   final long clusterId;
   final List<String> identities;
   final List<AclEntry> defaultAcl;
+  final boolean reopen;
+  final boolean orderedEndpoints;
+  final Resolver resolver;
+  final List<ClientInterceptor> interceptors;
 
   private final Tls tls;
   private final ChannelCredentials credentials;
@@ -43,29 +49,50 @@ public final class Options {
     clusterId = builder.clusterId;
     identities = builder.identities;
     defaultAcl = builder.defaultAcl;
+    reopen = builder.reopen;
+    orderedEndpoints = builder.orderedEndpoints;
+    resolver = builder.resolver;
+    interceptors = builder.interceptors;
     tls = builder.tls;
     credentials = tls == null ? InsecureChannelCredentials.create() : tls.credentials();
   }
 
   /**
-   * Takes endpoints as HOST:PORT, separated by commas. They are tried in this order. A path after
-   * the last, as in {@code a:7400,b:7400/app}, is the root that all paths are relative to.
+   * Takes endpoints as HOST:PORT, separated by commas. Every address of a name is used. A path
+   * after the last, as in {@code a:7400,b:7400/app}, is the root that all paths are relative to.
    */
   public static Builder builder(String endpoints) {
     return builder(List.of(endpoints));
   }
 
-  /** Takes endpoints as HOST:PORT. They are tried in this order. */
+  /** Takes endpoints as HOST:PORT. Every address of a name is used. */
   public static Builder builder(List<String> endpoints) {
     return new Builder(endpoints);
   }
 
-  ManagedChannel channel(String endpoint, Executor executor) {
-    return channelBuilder(endpoint).executor(executor).build();
+  /** Throws {@link PandoException.Unavailable} if the endpoint has no usable address. */
+  ManagedChannel channel(Endpoint endpoint, Executor executor) {
+    if (endpoint.problem() != null) {
+      throw PandoException.unavailable(endpoint.problem());
+    }
+    try {
+      return channelBuilder(endpoint.address())
+          .overrideAuthority(
+              tls != null && tls.serverName() != null ? tls.serverName() : endpoint.name())
+          .intercept(new ProgramInterceptors(interceptors, executor))
+          .executor(executor)
+          .build();
+    } catch (IllegalArgumentException malformed) {
+      throw PandoException.unavailable(malformed.getMessage());
+    }
   }
 
   private ManagedChannelBuilder<?> channelBuilder(String endpoint) {
-    ManagedChannelBuilder<?> builder = Grpc.newChannelBuilder("dns:///" + endpoint, credentials);
+    // The target is a URI, whose path cannot have these characters of an IPv6 address.
+    ManagedChannelBuilder<?> builder =
+        Grpc.newChannelBuilder(
+            "dns:///" + endpoint.replace("%", "%25").replace("[", "%5B").replace("]", "%5D"),
+            credentials);
     if (tls != null && tls.serverName() != null) {
       builder.overrideAuthority(tls.serverName());
     }
@@ -102,6 +129,10 @@ public final class Options {
     private Tls tls;
     private List<String> identities = List.of();
     private List<AclEntry> defaultAcl = List.of();
+    private boolean reopen;
+    private boolean orderedEndpoints;
+    private Resolver resolver = Names::resolveWithSystem;
+    private List<ClientInterceptor> interceptors = List.of();
 
     private Builder(List<String> lists) {
       List<String> items =
@@ -181,6 +212,39 @@ public final class Options {
      */
     public Builder defaultAcl(String... entries) {
       defaultAcl = Acls.parse(entries);
+      return this;
+    }
+
+    /**
+     * After LOST, opens a new session and uses it for all later calls. Calls in flight, locks,
+     * plain watches and ephemeral nodes still end with their session. Default: false.
+     */
+    public Builder reopen(boolean reopen) {
+      this.reopen = reopen;
+      return this;
+    }
+
+    /**
+     * Tries the endpoints in the given order, and stays with a server while it serves. By default,
+     * clients spread evenly over the servers.
+     */
+    public Builder orderedEndpoints(boolean ordered) {
+      orderedEndpoints = ordered;
+      return this;
+    }
+
+    /** Finds the addresses of the endpoints. Default: {@link java.net.InetAddress}. */
+    public Builder resolver(Resolver resolver) {
+      this.resolver = Objects.requireNonNull(resolver);
+      return this;
+    }
+
+    /**
+     * Interceptors of all rpcs except the heartbeats, the outermost first. Reads and writes of
+     * nodes are messages of the stream Pipeline.
+     */
+    public Builder interceptors(ClientInterceptor... interceptors) {
+      this.interceptors = List.of(interceptors);
       return this;
     }
 

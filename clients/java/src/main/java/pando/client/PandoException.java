@@ -47,6 +47,7 @@ public class PandoException extends RuntimeException {
           Map.entry("WRONG_CLUSTER", WrongCluster::new),
           // Reasons of this package, not of the servers.
           Map.entry("NO_SERVER", Unavailable::new),
+          Map.entry("COMPARE_FAILED", CompareFailed::new),
           Map.entry("CLOSED", SessionClosed::new),
           Map.entry("INTERRUPTED", Interrupted::new));
 
@@ -243,6 +244,13 @@ public class PandoException extends RuntimeException {
     };
   }
 
+  /** Returns whether the caller lacks a right, or its ensemble is gone. That ends every object. */
+  final boolean isFatal() {
+    return this instanceof PermissionDenied
+        || this instanceof Unauthenticated
+        || this instanceof WrongCluster;
+  }
+
   /** Returns whether the server has no room for the request now, but may have later. */
   final boolean isRefusal() {
     return reason().equals("QUOTA_EXCEEDED") || retriable();
@@ -298,6 +306,13 @@ public class PandoException extends RuntimeException {
   /** The node does not have the expected version. */
   public static final class BadVersion extends PandoException {
     private BadVersion(Failure failure) {
+      super(failure);
+    }
+  }
+
+  /** A condition of {@link Transaction#commitOrFail} is false. */
+  public static final class CompareFailed extends PandoException {
+    private CompareFailed(Failure failure) {
       super(failure);
     }
   }

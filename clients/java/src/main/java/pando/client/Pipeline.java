@@ -25,7 +25,7 @@ final class Pipeline {
   private final Lease lease;
   private final Backlog backlog;
   private final Stream<PipelineRequest, PipelineResponse> stream;
-  private final CompletableFuture<Void> attached = new CompletableFuture<>();
+  private final CompletableFuture<ResponseHeader> attached = new CompletableFuture<>();
   private boolean serving;
 
   Pipeline(Channel channel, Link link, Lease lease, Backlog backlog) {
@@ -36,7 +36,7 @@ final class Pipeline {
     stream.send(PipelineRequest.newBuilder().setHeader(lease.header()).build());
   }
 
-  CompletableFuture<Void> attached() {
+  CompletableFuture<ResponseHeader> attached() {
     return attached;
   }
 
@@ -77,7 +77,7 @@ final class Pipeline {
       link.hold(response.getHeader(), () -> answer(response), lost -> {});
     } else {
       lease.heard(response.getHeader());
-      attached.complete(null);
+      attached.complete(response.getHeader());
     }
   }
 
@@ -91,6 +91,12 @@ final class Pipeline {
         continue;
       }
       PandoException error = PandoException.of(result.getError());
+      if (error instanceof PandoException.SessionLost) {
+        // The session ends first, so that the caller's next call goes to the successor.
+        link.fail(error);
+        operation.fail(error);
+        return;
+      }
       if (TEMPORARY.contains(error.reason())) {
         backlog.keep(operation);
         temporary = error;

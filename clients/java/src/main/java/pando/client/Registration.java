@@ -14,11 +14,13 @@ import pando.v1.WatchEvent;
 /**
  * An ephemeral node that comes back by itself: after it was deleted, and after its session was
  * lost. If another client has taken the path meanwhile, it waits until that has left. It ends if it
- * may not watch or create its node. Thread-safe.
+ * may not watch or create its node, or if another ensemble has replaced its own. Thread-safe.
  */
 public final class Registration implements AutoCloseable {
   private final Lineage lineage;
   private final OwnNode node;
+  private final boolean waits; // NodeExists does not fail the first attempt
+  private final CompletableFuture<Void> ended = new CompletableFuture<>();
   private final CompletableFuture<Registration> started = new CompletableFuture<>();
   private final CompletableFuture<Void> removed = new CompletableFuture<>();
   private final Runnable closer = this::stop;
@@ -29,14 +31,15 @@ public final class Registration implements AutoCloseable {
   private Keeper keeper;
   private boolean stopped;
 
-  private Registration(Lineage lineage, OwnNode node) {
+  private Registration(Lineage lineage, OwnNode node, boolean waits) {
+    this.waits = waits;
     this.lineage = lineage;
     this.node = node;
   }
 
   static CompletableFuture<Registration> start(
-      Lineage lineage, String path, byte[] data, Duration timeout) {
-    var self = new Registration(lineage, new OwnNode(lineage, path, data.clone()));
+      Lineage lineage, String path, byte[] data, Duration timeout, boolean waits) {
+    var self = new Registration(lineage, new OwnNode(lineage, path, data.clone()), waits);
     Runnable begin =
         () -> {
           lineage.onClose(self.closer);
@@ -58,15 +61,23 @@ public final class Registration implements AutoCloseable {
 
   /**
    * Returns what keeps the node from coming back or from being watched, such as NodeExists. The
-   * registration keeps trying, except after PermissionDenied.
+   * registration keeps trying, except after PermissionDenied, Unauthenticated and WrongCluster.
    */
   public Optional<PandoException> problem() {
     return Optional.ofNullable(problem);
   }
 
+  /**
+   * Returns a future that completes when the registration or the session is closed, and fails when
+   * the registration does.
+   */
+  public CompletableFuture<Void> done() {
+    return lineage.completions.deliver(ended.copy());
+  }
+
   /** Replaces the node's data, and keeps it for the next time that the node is created. */
   public void setData(byte[] data) {
-    lineage.loop.refuseToBlock();
+    Tree.refuseIfInterrupted();
     Tree.await(setDataAsync(data));
   }
 
@@ -78,7 +89,7 @@ public final class Registration implements AutoCloseable {
   /** Is the same as {@link #setData(byte[])}, without blocking. */
   public CompletableFuture<Void> setDataAsync(byte[] data) {
     byte[] copy = data.clone();
-    return lineage.loop.within(timeout(), () -> inTurn(() -> change(copy)));
+    return step(() -> inTurn(() -> change(copy)));
   }
 
   /**
@@ -87,18 +98,17 @@ public final class Registration implements AutoCloseable {
    */
   @Override
   public void close() {
-    lineage.loop.refuseToBlock();
-    Tree.await(closeAsync());
+    Tree.awaitUninterruptibly(closeAsync());
   }
 
   /** Is the same as {@link #close}, without blocking. */
   public CompletableFuture<Void> closeAsync() {
     lineage.loop.execute(closer);
-    return lineage.loop.within(timeout(), () -> removed);
+    return step(() -> removed);
   }
 
-  private Duration timeout() {
-    return lineage.first.options.operationTimeout;
+  private CompletableFuture<Void> step(Supplier<CompletableFuture<Void>> body) {
+    return lineage.completions.deliver(lineage.loop.within(lineage.options.operationTimeout, body));
   }
 
   /** Runs the steps that change the node one after another. */
@@ -155,10 +165,14 @@ public final class Registration implements AutoCloseable {
     if (!Lineage.passes(why, started.isDone())) {
       started.completeExceptionally(why);
     }
-    if (why instanceof PandoException.PermissionDenied) {
+    problem = why;
+    if (why.isFatal()) {
+      if (!started.isCompletedExceptionally()) {
+        Log.ended("registration", node.path, why);
+      }
+      ended.completeExceptionally(why);
       stop();
     }
-    problem = why;
     if (!stopped) {
       lineage.repeat(why, this::keep);
     }
@@ -178,7 +192,12 @@ public final class Registration implements AutoCloseable {
       lineage.forget(closer);
       dismissKeeper();
       started.completeExceptionally(PandoException.closed("the session was closed"));
-      remove();
+      ended.complete(null);
+      if (problem instanceof PandoException.WrongCluster) {
+        removed.complete(null); // the node is gone with its ensemble
+      } else {
+        remove();
+      }
     }
   }
 
@@ -281,7 +300,9 @@ public final class Registration implements AutoCloseable {
       } else if (error instanceof PandoException.NodeExists) {
         owner = null;
         problem = error;
-        started.completeExceptionally(error);
+        if (!waits) {
+          started.completeExceptionally(error);
+        }
         // A watch leaves out the events of a node that the session may not read.
         again = lineage.loop.schedule(Lineage.REFUSED_PAUSE, () -> inTurn(this::restore));
       } else {

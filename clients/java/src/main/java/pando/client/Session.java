@@ -9,16 +9,14 @@ import java.time.Duration;
  * PandoException.TimedOut}, whose {@code maybeApplied} tells whether a write had been sent. Calls
  * that a broken connection leaves unanswered are resent to the next server, and applied exactly
  * once. After {@link PandoException.SessionLost}, all calls fail, but registrations, caches and
- * observers continue on a successor.
+ * observers continue on a successor. With {@link Options.Builder#reopen}, so do all later calls.
  */
 public final class Session extends Tree implements AutoCloseable {
   private final Lineage lineage;
-  private final Core core;
 
   private Session(Lineage lineage) {
-    super(new AsyncTree(lineage.first, lineage, lineage.first.options.operationTimeout, false));
+    super(new AsyncTree(lineage, lineage.options.reopen ? lineage::current : () -> lineage.first));
     this.lineage = lineage;
-    core = lineage.first;
   }
 
   /** Opens a session with the default options. See {@link #connect(Options)}. */
@@ -42,24 +40,29 @@ public final class Session extends Tree implements AutoCloseable {
     return new Session(lineage);
   }
 
-  /** Returns the id of the session. */
+  /**
+   * Returns the id of the session. With {@code reopen}, it is that of the last one that was opened.
+   */
   public long id() {
-    return core.id();
+    return lineage.shown().id();
   }
 
   /** Returns the session timeout, as granted by the ensemble. */
   public Duration timeout() {
-    return core.timeout();
+    return lineage.shown().timeout();
   }
 
   /** Returns the latest event. */
   public SessionEvent state() {
-    return core.events.last();
+    return lineage.events.last();
   }
 
-  /** Returns a feed of events that begins with the latest one and ends with the session. */
+  /**
+   * Returns a feed of events that begins with the latest one and ends with the session. With {@code
+   * reopen}, it ends at {@link #close}, or with the error that denies a new session.
+   */
   public Feed<SessionEvent> events() {
-    return core.events.feed();
+    return lineage.events.feed();
   }
 
   /**

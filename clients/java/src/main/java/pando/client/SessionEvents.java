@@ -11,6 +11,7 @@ final class SessionEvents {
   private final Set<Feed<SessionEvent>> feeds = Collections.newSetFromMap(new WeakHashMap<>());
   private SessionEvent last;
   private boolean ended;
+  private PandoException error;
 
   synchronized SessionEvent last() {
     return last;
@@ -21,7 +22,7 @@ final class SessionEvents {
     Feed<SessionEvent> feed = new Feed<>();
     feed.put(List.of(last));
     if (ended) {
-      feed.end(null);
+      feed.end(error);
     } else {
       feeds.add(feed);
     }
@@ -30,12 +31,15 @@ final class SessionEvents {
 
   synchronized void emit(SessionEvent event) {
     last = event;
+    ended = false;
     feeds.forEach(feed -> feed.put(List.of(event)));
   }
 
-  synchronized void end() {
+  /** Ends the feeds, and those that are made before the next event, with an error or null. */
+  synchronized void end(PandoException why) {
+    error = why;
     ended = true;
-    feeds.forEach(feed -> feed.end(null));
+    feeds.forEach(feed -> feed.end(error));
     feeds.clear();
   }
 }

@@ -3,6 +3,7 @@ package pando.client;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.ByteString;
+import io.grpc.Status;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import pando.v1.CheckOperation;
@@ -146,7 +147,8 @@ public final class Transaction {
 
   /**
    * Runs the transaction. If an operation fails, none takes effect, and {@link
-   * PandoException#failedOperation} says which it was.
+   * PandoException#failedOperation} says which it was. A false condition is no error: see {@code
+   * getComparedTrue}, or use {@link #commitOrFail}.
    */
   public TransactResponse commit() {
     return new Tree(tree).transact(request.build());
@@ -155,6 +157,34 @@ public final class Transaction {
   /** Is the same as {@link #commit}, without blocking. */
   public CompletableFuture<TransactResponse> commitAsync() {
     return tree.transact(request.build());
+  }
+
+  /**
+   * Is like {@link #commit}, but throws {@link PandoException.CompareFailed} if a condition, such
+   * as the guard of a lock, is false. The operations after {@link #otherwise} have then been
+   * applied.
+   */
+  public TransactResponse commitOrFail() {
+    return requireTrue(commit());
+  }
+
+  /** Is the same as {@link #commitOrFail}, without blocking. */
+  public CompletableFuture<TransactResponse> commitOrFailAsync() {
+    CompletableFuture<TransactResponse> committed = commitAsync();
+    var checked = new CompletableFuture<TransactResponse>();
+    Loop.forward(committed.thenApply(Transaction::requireTrue), checked);
+    checked.whenComplete((response, thrown) -> committed.cancel(false));
+    return checked;
+  }
+
+  private static TransactResponse requireTrue(TransactResponse response) {
+    if (!response.getComparedTrue()) {
+      throw PandoException.make(
+          "COMPARE_FAILED",
+          Status.Code.FAILED_PRECONDITION,
+          "a condition of the transaction is false");
+    }
+    return response;
   }
 
   private Transaction add(TransactOperation.Builder operation) {

@@ -5,11 +5,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import io.grpc.MethodDescriptor;
+import io.grpc.Status;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.function.Consumer;
 import pando.v1.CreateRequest;
@@ -37,13 +39,16 @@ import pando.v1.WatchTarget;
 
 /**
  * The tree, with blocking calls. They throw {@link PandoException}. Sequential calls of one thread
- * are applied in order. Thread-safe.
+ * are applied in order. An interrupt ends a call with {@link PandoException.Interrupted}, and a
+ * thread that is already interrupted sends nothing. Thread-safe.
  */
 public class Tree {
   private final AsyncTree async;
+  private final AsyncTree direct;
 
   Tree(AsyncTree async) {
     this.async = async;
+    direct = async.direct();
   }
 
   /** Returns the same tree with calls that return futures. */
@@ -200,6 +205,16 @@ public class Tree {
     return campaign(path, data.getBytes(UTF_8), wait);
   }
 
+  /** Campaigns again and again, also after a lost session. See {@link Leaderships}. */
+  public final Leaderships leaderships(String path, byte[] data) {
+    return new Leaderships(async.lineage, path, data.clone());
+  }
+
+  /** Campaigns again and again with text, as UTF-8. */
+  public final Leaderships leaderships(String path, String data) {
+    return leaderships(path, data.getBytes(UTF_8));
+  }
+
   /** See {@link AsyncTree#leader}. */
   public final Optional<ElectionLeader> leader(String path) {
     return await(blocking().leader(path));
@@ -218,6 +233,26 @@ public class Tree {
   /** Registers with text, as UTF-8. */
   public final Registration register(String path, String data) {
     return register(path, data.getBytes(UTF_8));
+  }
+
+  /** See {@link AsyncTree#registerWhenFree(String, byte[])}. */
+  public final Registration registerWhenFree(String path, byte[] data) {
+    return await(blocking().registerWhenFree(path, data), Registration::closeAsync);
+  }
+
+  /** Waits for the path, and registers with text, as UTF-8. */
+  public final Registration registerWhenFree(String path, String data) {
+    return registerWhenFree(path, data.getBytes(UTF_8));
+  }
+
+  /** See {@link AsyncTree#registerWhenFree(String, byte[], Duration)}. */
+  public final Registration registerWhenFree(String path, byte[] data, Duration wait) {
+    return await(blocking().registerWhenFree(path, data, wait), Registration::closeAsync);
+  }
+
+  /** Waits for the path for at most this long, and registers with text, as UTF-8. */
+  public final Registration registerWhenFree(String path, String data, Duration wait) {
+    return registerWhenFree(path, data.getBytes(UTF_8), wait);
   }
 
   /** See {@link AsyncTree#discover}. */
@@ -293,10 +328,25 @@ public class Tree {
     return await(blocking().call(method, request));
   }
 
-  /** Throws IllegalStateException on the session's thread, which would wait for itself. */
   private AsyncTree blocking() {
-    async.refuseToBlock();
-    return async;
+    refuseIfInterrupted();
+    return direct;
+  }
+
+  static void refuseIfInterrupted() {
+    if (Thread.currentThread().isInterrupted()) {
+      throw PandoException.make(
+          "INTERRUPTED", Status.Code.CANCELLED, "interrupted before the call");
+    }
+  }
+
+  /** Waits for a step that cleans up, which an interrupted thread must be able to do. */
+  static void awaitUninterruptibly(CompletableFuture<?> step) {
+    try {
+      step.join();
+    } catch (CompletionException failed) {
+      throw PandoException.of(failed).rethrown();
+    }
   }
 
   static <A> A await(CompletableFuture<A> answer) {
@@ -304,7 +354,7 @@ public class Tree {
   }
 
   /** Gives {@code dispose} an answer that arrives just as the thread is interrupted. */
-  private static <A> A await(CompletableFuture<A> answer, Consumer<A> dispose) {
+  static <A> A await(CompletableFuture<A> answer, Consumer<A> dispose) {
     try {
       return answer.get();
     } catch (ExecutionException failed) {

@@ -27,6 +27,7 @@ public final class TreeCache implements AutoCloseable {
   private final List<TreeListener> listeners = new CopyOnWriteArrayList<>();
   private final Runnable closer = this::finish;
   private Follower follower; // used by the session's thread only
+  private volatile Core source; // the session whose watch feeds the copy, or null
   // Guarded by the lock.
   private final Object lock = new Object();
   private TreeSnapshot tree = new TreeSnapshot(List.of(), 0);
@@ -66,6 +67,15 @@ public final class TreeCache implements AutoCloseable {
     synchronized (lock) {
       return tree.revision();
     }
+  }
+
+  /**
+   * Returns whether the copy may be out of date: while the session is suspended or lost, until the
+   * cache has caught up after that, and once the cache has ended. It can still be read.
+   */
+  public boolean isStale() {
+    Core core = source;
+    return core == null || !core.isUpToDate();
   }
 
   /** Returns the present state, for several reads at one revision. */
@@ -109,6 +119,7 @@ public final class TreeCache implements AutoCloseable {
   @Override
   public void close() {
     listeners.forEach(TreeListener::close);
+    source = null;
     lineage.loop.execute(closer);
   }
 
@@ -131,6 +142,7 @@ public final class TreeCache implements AutoCloseable {
       follower.core.watches.remove(follower.subscription);
     }
     follower = null;
+    source = null;
   }
 
   private void finish() {
@@ -145,6 +157,9 @@ public final class TreeCache implements AutoCloseable {
       done.complete(null);
       started.completeExceptionally(PandoException.closed("the session was closed"));
     } else {
+      if (started.isDone() && !done.isDone()) {
+        Log.ended("cache", root, error);
+      }
       done.completeExceptionally(error);
       started.completeExceptionally(error);
     }
@@ -214,6 +229,7 @@ public final class TreeCache implements AutoCloseable {
         listeners.forEach(listener -> listener.put(changes));
       }
       loaded = null;
+      source = core;
       started.complete(TreeCache.this);
     }
   }

@@ -57,7 +57,7 @@ class CallsTest {
   void anInternalErrorEndsTheSession() throws InterruptedException {
     Core core = new Lineage(options(world.ensemble.endpoints()).build()).first;
     core.open().join();
-    var events = core.events.feed();
+    var events = core.lineage.events.feed();
     core.loop.execute(
         () -> {
           throw new ArithmeticException("broken");

@@ -14,7 +14,8 @@ import java.util.Set;
 
 /** Starts tests/conformance/ensemble.py, and sends it commands. */
 final class Ensemble implements AutoCloseable {
-  private record Answer(String error, List<String> endpoints, String endpoint, int id) {}
+  private record Answer(
+      String error, List<String> endpoints, String endpoint, int id, List<Integer> counts) {}
 
   /** A server that requires client certificates, and PEM texts to connect with. */
   record TlsServer(String endpoint, String ca, String certificate, String key, String other_ca) {}
@@ -110,6 +111,19 @@ final class Ensemble implements AutoCloseable {
    */
   String other(String kind) {
     return ask(kind).endpoint();
+  }
+
+  void roll() {
+    ask("roll");
+  }
+
+  void expire(Session session) {
+    ask("expire " + session.id());
+  }
+
+  /** Returns how many sessions of this name each server has. */
+  List<Integer> attached(String name) {
+    return ask("attached " + name).counts();
   }
 
   TlsServer tls(String name) {

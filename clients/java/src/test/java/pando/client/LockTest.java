@@ -280,4 +280,20 @@ class LockTest {
     leader.proclaim("ann again");
     assertEquals("ann again", next(leaders));
   }
+
+  @Test
+  void lockLeavesNoNode() {
+    Session session = world.connect(world.ensemble.other("stranger"));
+    session.lock("/orders/1").release();
+    eventually(() -> !session.exists("/orders/1"));
+  }
+
+  @Test
+  void foreignLeader() {
+    world.ensemble.fault("latch", world.root);
+    Session session = world.connect();
+    session.sync();
+    assertThrows(PandoException.Invalid.class, () -> session.leader(world.root));
+    assertThrows(PandoException.Invalid.class, () -> session.observe(world.root));
+  }
 }

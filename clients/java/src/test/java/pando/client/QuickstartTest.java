@@ -36,9 +36,12 @@ class QuickstartTest {
             .results()
             .map((MatchResult block) -> block.group(1))
             .toList();
-    assertEquals(2, blocks.size());
+    assertEquals(3, blocks.size());
     assertTrue(blocks.get(0).lines().count() <= LINES_MAX);
-    String own = Files.readString(Path.of("src/test/java/pando/client/quickstart/Quickstart.java"));
+    String own =
+        Files.readString(Path.of("src/test/java/pando/client/quickstart/Quickstart.java"))
+            + Files.readString(
+                Path.of("src/test/java/pando/client/quickstart/ApplicationTest.java"));
     for (String block : blocks) {
       assertTrue(plain(own).contains(plain(block)), "this is not what README.md prints");
     }

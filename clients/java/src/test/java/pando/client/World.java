@@ -131,7 +131,7 @@ final class World implements BeforeEachCallback, AfterEachCallback {
   }
 
   static Options.Builder options(List<String> endpoints) {
-    return Options.builder(endpoints);
+    return Options.builder(endpoints).orderedEndpoints(true);
   }
 
   /** Creates a node below the root, and returns its path. */

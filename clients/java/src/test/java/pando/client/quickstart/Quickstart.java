@@ -11,6 +11,7 @@ import pando.client.TreeCache;
 import pando.client.Watch;
 import pando.v1.GetResponse;
 import pando.v1.ListEntry;
+import pando.v1.NodeKind;
 
 /** The quickstart in README.md. QuickstartTest checks that the two are the same. */
 public final class Quickstart {
@@ -36,10 +37,12 @@ public final class Quickstart {
   }
 
   public static void objects(Session session) {
-    // A lock, and a transaction that is applied only while it is held.
+    // An ephemeral node, which is deleted when its session ends.
+    session.create("/worker", "busy", NodeKind.NODE_KIND_EPHEMERAL);
+    // A lock, and a transaction that throws CompareFailed unless the lock is still held.
     try (HeldLock lock = session.lock("/locks/report")) {
       lock.lost().thenAccept(why -> System.out.println("stop working: " + why));
-      session.transaction().when(lock.guard()).create("/report", "done").commit();
+      session.transaction().when(lock.guard()).create("/report", "done").commitOrFail();
     }
     // An election. Others call session.leader or session.observe.
     try (Leadership leadership = session.campaign("/scheduler", "10.0.0.7")) {

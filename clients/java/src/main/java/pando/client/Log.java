@@ -1,0 +1,26 @@
+package pando.client;
+
+import java.lang.System.Logger.Level;
+import java.util.concurrent.Executor;
+
+/** Writes to the logger "pando", on a thread of its own, because a handler may block. */
+final class Log {
+  // With so many messages waiting for a handler, further ones are dropped.
+  private static final int MESSAGES_MAX = 1000;
+  private static final Executor WRITER = Callbacks.serial(MESSAGES_MAX);
+
+  private Log() {}
+
+  static void write(Level level, String message) {
+    WRITER.execute(() -> print(level, message));
+  }
+
+  /** Reports the error that has ended a registration, a cache or an observer. */
+  static void ended(String object, String path, PandoException why) {
+    write(Level.ERROR, "the " + object + " of " + path + " has ended: " + why.getMessage());
+  }
+
+  private static void print(Level level, String message) {
+    System.getLogger("pando").log(level, message.replaceAll("\\p{Cntrl}", " "));
+  }
+}
