@@ -12,9 +12,12 @@ foreach(source ${sources})
   string(REGEX REPLACE "_fuzz$" "" name ${target})
   add_executable(${target} ${source})
   target_include_directories(${target} PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
-  target_link_libraries(${target} PRIVATE
-    pando_codec pando_jute pando_machine pando_protocol pando_rpc pando_wal pando_store pando_sim
-    pando_warnings)
+  target_link_libraries(${target} PRIVATE pando_codec pando_warnings)
+  # The parsers of the move from ZooKeeper can be fuzzed without building the core.
+  if(NOT name MATCHES "^(pem|takeover|zoo_config)$")
+    target_link_libraries(${target} PRIVATE
+      pando_jute pando_machine pando_protocol pando_rpc pando_wal pando_store pando_sim)
+  endif()
   if(PANDO_FUZZ)
     target_link_options(${target} PRIVATE -fsanitize=fuzzer)
   else()

@@ -13,6 +13,7 @@ endforeach()
 list(FILTER sources EXCLUDE REGEX "_(test|bench)\\.cc$")
 
 add_executable(sim_mutants main.cc ${sources})
+set_target_properties(sim_mutants PROPERTIES UNITY_BUILD_BATCH_SIZE 0)
 target_compile_definitions(sim_mutants PRIVATE PANDO_MUTANTS)
 target_link_libraries(sim_mutants PRIVATE pando_sim pando_warnings)
 
