@@ -6,7 +6,7 @@ file(GLOB sources CONFIGURE_DEPENDS *.cc)
 file(GLOB tests CONFIGURE_DEPENDS *_test.cc)
 list(REMOVE_ITEM sources ${tests})
 # The ZooKeeper client is part of this unit, which compiles Asio's inline code anyway.
-list(APPEND sources ../zookeeper/client.cc ../zookeeper/session.cc)
+list(APPEND sources ../tcp/buffered_socket.cc ../zookeeper/client.cc ../zookeeper/session.cc)
 
 # The include root is a folder with one link, as for every module (cmake/PandoModule.cmake).
 set(include_root ${CMAKE_BINARY_DIR}/include/bench)

@@ -15,7 +15,7 @@ Connection::Connection(Loop* loop, tcp::endpoint endpoint, std::string server,
       server_(std::move(server)),
       wire_(make_wire(this)),
       dialer_(&loop->context()),
-      socket_(&loop->context()) {}
+      socket_(&loop->context(), loop->buffer(), this) {}
 
 void Connection::Fail(std::string_view what) {
   loop_->Fail(absl::UnavailableError(absl::StrCat(server_, ": ", base::View(what))));
@@ -28,16 +28,12 @@ void Connection::OnBroken(const absl::Status& why) {
 
 void Connection::Connect() {
   socket_.Close();
-  connected_ = false;
-  blocked_ = false;
-  out_.clear();
   dialer_.Dial(endpoint_, [this](const net::DialError& error, tcp::socket socket) {
     if (error) return Fail(absl::StrCat("cannot connect: ", error.text));
-    connected_ = true;
     socket_.Open(std::move(socket));
     wire_->Open();
     Flush();
-    AwaitBytes();
+    socket_.Read();
   });
 }
 
@@ -48,37 +44,19 @@ void Connection::Beat() {
 
 void Connection::Flush() {
   if (wire_->state() == Wire::State::kNeedsReconnect) {
-    if (connected_) Connect();
+    if (socket_.is_open()) Connect();
     return;
   }
-  if (!connected_) return;
-  wire_->Write(&out_);
-  if (blocked_ || out_.empty()) return;
-  const absl::StatusOr<size_t> count = socket_.WriteSome(out_);
-  if (!count.ok()) return OnBroken(count.status());
-  out_.erase(0, *count);
-  if (out_.empty()) return;
-  blocked_ = true;
-  socket_.AwaitRoom([this](const asio::error_code& failed) {
-    if (failed) return;
-    blocked_ = false;
-    Flush();
-  });
+  if (!socket_.is_open()) return;
+  wire_->Write(socket_.output());
+  socket_.Flush();
 }
 
-void Connection::AwaitBytes() {
-  socket_.AwaitInput([this](const asio::error_code& error) {
-    if (!error) ReadBytes();
-  });
-}
-
-void Connection::ReadBytes() {
-  const absl::StatusOr<size_t> count = socket_.ReadSome(loop_->buffer());
-  if (!count.ok()) return OnBroken(count.status());
-  const absl::Status read = wire_->Read({loop_->buffer().data(), *count});
+void Connection::OnInput(std::string_view bytes) {
+  const absl::Status read = wire_->Read(bytes);
   if (!read.ok()) return Fail(std::string(read.message()));
   Flush();
-  if (connected_) AwaitBytes();
+  socket_.Read();
 }
 
 }  // namespace pando::load

@@ -13,12 +13,12 @@
 
 #include "bench/loop.h"
 #include "bench/wire.h"
-#include "net/client_socket.h"
+#include "cli/tcp/buffered_socket.h"
 #include "net/dialer.h"
 
 namespace pando::load {
 
-class Connection : private Wire::Listener {
+class Connection : private Wire::Listener, private cli::BufferedSocket::Reader {
  public:
   using MakeWire = std::function<std::unique_ptr<Wire>(Wire::Listener*)>;
 
@@ -45,9 +45,8 @@ class Connection : private Wire::Listener {
   void OnEvents(Tag tag, size_t count) override { listener_->OnEvents(tag, count); }
   void OnMissed(Tag tag, size_t count) override { listener_->OnMissed(tag, count); }
 
-  void AwaitBytes();
-  void ReadBytes();
-  void OnBroken(const absl::Status& why);
+  void OnInput(std::string_view bytes) override;
+  void OnBroken(const absl::Status& why) override;
   void Fail(std::string_view what);
 
   Loop* const loop_;
@@ -56,10 +55,7 @@ class Connection : private Wire::Listener {
   const std::unique_ptr<Wire> wire_;
   Wire::Listener* listener_ = nullptr;
   net::Dialer dialer_;
-  net::ClientSocket socket_;
-  bool connected_ = false;
-  std::string out_;
-  bool blocked_ = false;  // the socket's send buffer is full
+  cli::BufferedSocket socket_;
 };
 
 }  // namespace pando::load

@@ -51,12 +51,8 @@ ZooKeeperClient::~ZooKeeperClient() {
   }
   Ask(session, jute::CloseSession{});
   asio::post(context_, [this] {
-    Error ignored;
     // Sends what it can without blocking. A session that is not closed expires later.
-    const std::lock_guard lock(mutex_);
-    std::string last;
-    protocol_.Write(&last);
-    if (!is_writing_) socket_.write_some(asio::buffer(last), ignored);
+    Write();
     context_.stop();
   });
   thread_.join();
@@ -71,11 +67,7 @@ std::vector<ZooKeeperClient::Event> ZooKeeperClient::Take() {
     was_full = waiting_bytes_ >= kWaitingBytesMax;
     waiting_bytes_ = 0;
   }
-  if (was_full) {
-    asio::post(context_, [this] {
-      if (greeted_ && !reading_ && !failed_) Read();
-    });
-  }
+  if (was_full) asio::post(context_, [this] { socket_.Read(); });
   return taken;
 }
 
@@ -100,7 +92,7 @@ void ZooKeeperClient::Dial() {
   }));
   dialer_.Dial({.address = server()}, [this](const net::DialError& error, tcp::socket socket) {
     if (error) return Reconnect(error.code.message());
-    socket_ = std::move(socket);
+    socket_.Open(std::move(socket));
     SendConnectRequest();
   });
 }
@@ -111,27 +103,18 @@ void ZooKeeperClient::SendConnectRequest() {
     protocol_.Open(Millis(kSessionTimeoutMs), protocol_.last_zxid(), options_.credentials);
   }
   Write();
-  Read();
+  socket_.Read();
 }
 
-void ZooKeeperClient::Read() {
-  CHECK(!reading_);
-  reading_ = true;
-  socket_.async_read_some(
-      asio::buffer(chunk_), ForThisConnection([this](const Error& error, size_t count) {
-        reading_ = false;
-        if (error == asio::error::eof) {
-          return Reconnect(greeted_ ? "it closed the connection"
-                                    : "it closed the connection unanswered: it does "
-                                      "not serve, or is not a ZooKeeper port");
-        }
-        if (error) return Reconnect(error.message());
-        heard_ = Clock::now();
-        TakeInput({chunk_.data(), count});
-      }));
+void ZooKeeperClient::OnBroken(const absl::Status& why) {
+  Reconnect(
+      greeted_
+          ? std::string(why.message())
+          : "it closed the connection unanswered: it does not serve, or is not a ZooKeeper port");
 }
 
-void ZooKeeperClient::TakeInput(std::string_view bytes) {
+void ZooKeeperClient::OnInput(std::string_view bytes) {
+  heard_ = Clock::now();
   std::unique_lock lock(mutex_);
   const absl::Status read =
       protocol_.Read(bytes, [this](const auto& message) { return TakeMessage(message); });
@@ -148,7 +131,7 @@ void ZooKeeperClient::TakeInput(std::string_view bytes) {
   if (!read.ok()) return Reconnect(std::string(read.message()));
   if (granted && !std::exchange(greeted_, true)) Beat();
   // Otherwise Take resumes reading.
-  if (!is_full) Read();
+  if (!is_full) socket_.Read();
 }
 
 absl::Status ZooKeeperClient::TakeMessage(const ZooKeeperSession::Message& message) {
@@ -169,25 +152,17 @@ absl::Status ZooKeeperClient::TakeMessage(const ZooKeeperSession::Message& messa
 }
 
 void ZooKeeperClient::Write() {
-  if (is_writing_ || !socket_.is_open()) return;
-  writing_.clear();
   {
     const std::lock_guard lock(mutex_);
-    protocol_.Write(&writing_);
+    protocol_.Write(socket_.output());
   }
-  if (writing_.empty()) return;
-  is_writing_ = true;
-  asio::async_write(socket_, asio::buffer(writing_),
-                    ForThisConnection([this](const Error& error, size_t) {
-                      is_writing_ = false;
-                      if (error) return Reconnect(error.message());
-                      Write();
-                    }));
+  socket_.Flush();
 }
 
 void ZooKeeperClient::Beat() {
   // While reading is paused, silence does not mean that the server has failed.
-  if (reading_ && Clock::now() - heard_ > session_timeout_ * kSilentBeats / kBeatsPerTimeout) {
+  if (socket_.is_reading() &&
+      Clock::now() - heard_ > session_timeout_ * kSilentBeats / kBeatsPerTimeout) {
     return Reconnect("it stopped answering");
   }
   {
@@ -203,12 +178,11 @@ void ZooKeeperClient::Beat() {
 
 void ZooKeeperClient::Reconnect(const std::string& reason) {
   ++connection_;
-  Error ignored;
-  socket_.close(ignored);
+  socket_.Close();
   dialer_.Cancel();
   const std::string at = server();
   bool was_open = false;
-  greeted_ = reading_ = is_writing_ = false;
+  greeted_ = false;
   {
     const std::lock_guard lock(mutex_);
     was_open = std::exchange(session_, 0) != 0;
@@ -233,8 +207,7 @@ void ZooKeeperClient::Reconnect(const std::string& reason) {
 
 void ZooKeeperClient::Fail(absl::Status why) {
   failed_ = true;
-  Error ignored;
-  socket_.close(ignored);
+  socket_.Close();
   timer_.cancel();
   Emit(Failed{std::move(why)});
 }

@@ -23,6 +23,7 @@
 
 #include "absl/status/status.h"
 #include "cli/process/doorbell.h"
+#include "cli/tcp/buffered_socket.h"
 #include "cli/zookeeper/session.h"
 #include "jute/decode_reply.h"
 #include "jute/records.h"
@@ -30,7 +31,7 @@
 
 namespace pando::cli {
 
-class ZooKeeperClient {
+class ZooKeeperClient : private BufferedSocket::Reader {
  public:
   struct Options {
     std::vector<std::string> servers;  // HOST:PORT each; at least one
@@ -60,7 +61,7 @@ class ZooKeeperClient {
   // `bell` rings when Take would return something. It must outlive the client.
   ZooKeeperClient(Options options, Doorbell* bell);
   // Closes the session.
-  ~ZooKeeperClient();
+  ~ZooKeeperClient() override;
   ZooKeeperClient(const ZooKeeperClient&) = delete;
   ZooKeeperClient& operator=(const ZooKeeperClient&) = delete;
 
@@ -77,11 +78,10 @@ class ZooKeeperClient {
 
   void Dial();
   void SendConnectRequest();
-  void Read();
-  void TakeInput(std::string_view bytes);
+  void OnInput(std::string_view bytes) override;
+  void OnBroken(const absl::Status& why) override;
   // REQUIRES: mutex_ is held.
   absl::Status TakeMessage(const ZooKeeperSession::Message& message);
-  // Sends pending bytes, unless a write is in progress.
   void Write();
   // Sends a ping, and checks that the server still responds.
   void Beat();
@@ -100,7 +100,8 @@ class ZooKeeperClient {
   // --- Used by thread_ only ---
   asio::io_context context_;
   net::Dialer dialer_{&context_};
-  asio::ip::tcp::socket socket_{context_};
+  std::array<char, 64 << 10> chunk_{};
+  BufferedSocket socket_{&context_, chunk_, this};
   // Limits the time to connect, then triggers pings, then ends the pause before the next server.
   asio::steady_timer timer_{context_};
   size_t dials_ = 0;
@@ -110,10 +111,6 @@ class ZooKeeperClient {
   Millis session_timeout_{0};
   Clock::time_point search_began_;
   Clock::time_point heard_;
-  bool reading_ = false;
-  std::array<char, 64 << 10> chunk_{};
-  std::string writing_;
-  bool is_writing_ = false;
 
   // --- Guarded by mutex_ ---
   std::mutex mutex_;
