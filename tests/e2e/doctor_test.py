@@ -13,19 +13,21 @@ from harness.doctor import DoctorCase
 # What depends on the machine that runs the test.
 MACHINE = "disk-speed,disk-space"
 HTTP_CHECKS = ["serving", "disk-speed", "disk-space", "damage", "memory", "files", "clocks",
-               "settings", "certificates", "access", "move"]
+               "settings", "certificates", "access", "backups", "move"]
 SOON = "--timeout=1s"
 
 
 class Ensembles(DoctorCase):
     def test_from_healthy_to_leaderless(self):
         ensemble = self.ensemble().start()
+        ensemble.pando("set", "-p", "/zookeeper/backup", "1h")
+        self.expect({}, ensemble, "backups")
         report = self.examine_until(lambda report: report["status"] == "ok", ensemble,
                                     "--skip", f"{MACHINE},sessions")
         self.assertEqual((report["findings"], report["unchecked"]), ([], []))
         self.assertEqual(report["passed"], [
             "members", "lag", "versions", "serving", "damage", "memory", "files", "clocks",
-            "settings", "certificates", "access", "move", "sequences", "namespaces"])
+            "settings", "certificates", "access", "backups", "move", "sequences", "namespaces"])
 
         first, second = ensemble.followers()
         first.kill()
@@ -144,6 +146,14 @@ class OneServer(DoctorCase):
                r"accept-differences|zookeeper-release")
         self.assertEqual({flag for flag in flags - compared.keys() if not re.fullmatch(own, flag)},
                          set(), "add them to services/server/shared_settings.cc")
+
+    def test_backups_that_are_missing_or_overdue(self):
+        server = self.server().start()
+        self.expect({"no-backup": []}, server, "backups")
+        server.pando("set", "-p", "/zookeeper/backup", "1ms")
+        self.expect({"backup-overdue": []}, server, "backups")
+        server.pando("set", "-p", "/zookeeper/backup", "1h")
+        self.expect({}, server, "backups")
 
     def test_sequence_numbers_near_their_end(self):
         server = self.server().start()

@@ -30,6 +30,7 @@ constexpr NamedCheck kChecks[] = {
     {"settings", Needs::kEachHttpPort, CheckSettings},
     {"certificates", Needs::kEachHttpPort, CheckCertificates},
     {"access", Needs::kEachHttpPort, CheckAccess},
+    {"backups", Needs::kEachHttpPort, CheckBackups},
     {"move", Needs::kEachHttpPort, CheckMove},
     {"sequences", Needs::kMemberList, CheckSequences},
 };

@@ -32,6 +32,7 @@ Findings CheckClocks(const Examination& examination);
 Findings CheckSettings(const Examination& examination);
 Findings CheckCertificates(const Examination& examination);
 Findings CheckAccess(const Examination& examination);
+Findings CheckBackups(const Examination& examination);
 
 // zookeeper_checks.cc
 Findings CheckMove(const Examination& examination);

@@ -34,6 +34,7 @@ Examination Healthy(int voters = 3) {
     says.tree_bytes_max = 1'000;
     says.memory_bytes = 2'000;
     says.open_files_max = 100;
+    says.backup = {.last_ms = all.time_ms, .max_age_ms = kWeekMs};
   }
   return all;
 }
@@ -55,6 +56,16 @@ std::string Codes(const Examination& examination) {
 void Stop(Examination* examination, size_t id) {
   examination->members[id - 1].heard = false;
   examination->members[id - 1].silence = "silent";
+}
+
+TEST(DoctorChecks, TheNewestBackupThatAnyServerKnowsOfCounts) {
+  Examination all = Healthy();
+  all.servers[0].says.backup.last_ms = 0;
+  all.servers[2].says.backup.last_ms = 1;
+  all.time_ms += kWeekMs;
+  EXPECT_EQ(Codes(all), "");
+  ++all.time_ms;
+  EXPECT_EQ(Codes(all), "backup-overdue@");
 }
 
 TEST(DoctorChecks, EachBoundPassesAndOneBeyondDoesNot) {

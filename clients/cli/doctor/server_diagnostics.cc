@@ -84,6 +84,11 @@ absl::StatusOr<ServerDiagnostics> FromJson(const nlohmann::json& all) {
     server.lost_write_refusals = read.Number(all, "lost_write_refusals");
   if (all.contains("disk_wait_ms")) server.disk_wait_ms = read.Number(all, "disk_wait_ms");
   if (all.contains("damage")) ReadRepairState(all, &read, &server);
+  if (all.contains("backup")) {
+    const nlohmann::json& backup = read.Object(all, "backup");
+    server.backup = ServerDiagnostics::Backup{read.Number(backup, "last_ms"),
+                                              read.Number(backup, "max_age_ms")};
+  }
   const nlohmann::json& memory = read.Object(all, "memory");
   server.tree_bytes = read.Number(memory, "tree_bytes");
   server.tree_bytes_max = read.Number(memory, "tree_bytes_max");

@@ -28,6 +28,10 @@ struct ServerDiagnostics {
     std::string reach;  // "loopback", "private" or "public"
     bool authenticates = false;
   };
+  struct Backup {
+    int64_t last_ms = 0;  // 0: the server knows of none
+    int64_t max_age_ms = 0;
+  };
 
   int64_t id = 0;
   std::string cluster_id;
@@ -60,6 +64,7 @@ struct ServerDiagnostics {
   int64_t open_files = 0;
   int64_t open_files_max = 0;
 
+  Backup backup;
   std::vector<Certificate> certificates;
   bool everyone_administers = false;
   std::vector<Port> ports;

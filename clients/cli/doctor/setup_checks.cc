@@ -206,4 +206,29 @@ Findings CheckAccess(const Examination& examination) {
   return findings;
 }
 
+Findings CheckBackups(const Examination& examination) {
+  if (examination.servers.empty()) return {};
+  // A server that is cut off knows only of older backups.
+  ServerDiagnostics::Backup newest;
+  for (const ServerState& server : examination.servers) {
+    if (server.says.backup.last_ms > newest.last_ms) newest = server.says.backup;
+  }
+  if (newest.last_ms == 0) {
+    return {{Severity::kNote,
+             "no-backup",
+             {},
+             "no server knows of a backup",
+             "Schedule backups, and record each one (docs/backups.md). In the Helm chart, set "
+             "backup.enabled, or read the log of its job."}};
+  }
+  const int64_t age_ms = examination.time_ms - newest.last_ms;
+  if (age_ms <= newest.max_age_ms) return {};
+  return {{Severity::kWarning,
+           "backup-overdue",
+           {},
+           absl::StrCat("the last good backup is ", SpanText(age_ms), " old; the next was due by ",
+                        TimeText(newest.last_ms + newest.max_age_ms)),
+           "Read the log of the job that saves the backups, and run it again."}};
+}
+
 }  // namespace pando::cli::doctor
