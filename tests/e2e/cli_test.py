@@ -610,7 +610,8 @@ class General(CliTest):
             self.assertIn(status, usage)
         commands = set(re.findall(r"^  (\w+) +\S", usage[usage.index("Subcommands:"):],
                                   re.MULTILINE))
-        self.assertEqual(commands, {"ls", "tree", "get", "stat", "set", "create", "rm", "watch",
+        self.assertEqual(commands, {"help", "ls", "tree", "get", "stat", "set", "create", "rm",
+                                    "watch",
                                     "txn", "acl", "whoami", "lock", "elect", "import", "export",
                                     "session", "member", "leader", "snapshot", "status", "health",
                                     "dev", "bench", "completion", "certs", "config", "watchers",

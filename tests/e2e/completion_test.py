@@ -93,6 +93,8 @@ class Completion(SubtreeCase):
                 ("get /wide/it\t", ["get", "/wide/it"]),
                 ("get /wide/item-1\t", ["get", "/wide/item-1000"]),
                 ("cp --recurs\t/wi\t /nam\t", ["cp", "--recursive", "/wide", "/names"]),
+                ("rm /wi\t /nam\t", ["rm", "/wide", "/names"]),
+                ("help snap\tsa\t", ["help", "snapshot", "save"]),
                 ("load my\t/wi\t", ["load", "my dump.jsonl", "/wide"]),
                 ("diff /wi\t my\t", ["diff", "/wide", "my dump.jsonl"]),
                 ("ls -o js\t", ["ls", "-o", "json"]),

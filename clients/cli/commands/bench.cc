@@ -11,6 +11,7 @@
 #include "base/status.h"
 #include "bench/workload.h"
 #include "cli/commands/command.h"
+#include "cli/output/path_text.h"
 
 namespace pando::cli {
 namespace {
@@ -288,6 +289,7 @@ void AddBench(CommandLine* line) {
   command
       ->add_option("--root", options.root,
                    "Parent of all nodes (default /bench; for create a new node below it)")
+      ->transform(WithoutTrailingSlash)
       ->check(CheckRoot, "PATH");
   command->add_flag("--prepared", options.prepared,
                     "The nodes exist already, from a run with the same --root and --nodes");

@@ -147,6 +147,7 @@ CommandLine::CommandLine() {
   AddBench(this);
   AddCerts(this);
   AddCompletion(this);
+  AddHelp(this);
 }
 
 absl::Status CommandLine::Execute() {

@@ -102,6 +102,7 @@ void AddDev(CommandLine* line);
 void AddBench(CommandLine* line);
 void AddCerts(CommandLine* line);
 void AddCompletion(CommandLine* line);
+void AddHelp(CommandLine* line);
 
 }  // namespace pando::cli
 

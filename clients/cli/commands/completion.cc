@@ -37,8 +37,8 @@ void AddCompletion(CommandLine* line) {
                  [line, arguments] { return PrintCompletion(*line, *arguments); });
   CLI::Option* shell = command->add_option("SHELL", arguments->shell, "The shell: bash or zsh")
                            ->check(CLI::IsMember({"bash", "zsh"}));
-  AddPath(command, &arguments->typed, "For the scripts: print the paths that begin with TEXT",
-          "--paths")
+  AddPathPrefix(command, &arguments->typed, "For the scripts: print the paths that begin with TEXT",
+                "--paths")
       ->excludes(shell);
 }
 

@@ -35,6 +35,8 @@ _pando_offers() {
       connect+=(--tls)
     elif [[ $given == -?* ]]; then
       _pando_takes_value "$given" && option=$given
+    elif [[ -z $command && $given == help ]]; then
+      continue
     elif ((place == 0)) && [[ " $(_pando_commands "$command") " == *" $given "* ]]; then
       command="${command:+$command }$given"
     else
@@ -247,7 +249,9 @@ struct Cases {
       if (!option->get_positional()) continue;
       const std::string kind = KindOfArgument(name, option->get_name());
       if (!kind.empty()) {
-        absl::StrAppend(&arguments, "    \"", name, " ", place, "\") echo ", kind, " ;;\n");
+        const bool repeats = option->get_expected_max() > 1;
+        absl::StrAppend(&arguments, "    \"", name, " ",
+                        repeats ? "\"*" : absl::StrCat(place, "\""), ") echo ", kind, " ;;\n");
       }
       ++place;
     }

@@ -5,6 +5,7 @@
 #include "cli/commands/command.h"
 #include "cli/commands/data_argument.h"
 #include "cli/output/acl_text.h"
+#include "cli/output/path_text.h"
 #include "cli/process/signals.h"
 
 namespace pando::cli {
@@ -27,7 +28,7 @@ absl::StatusOr<v1::CreateRequest> RequestOf(const CreateOptions& options) {
   const absl::StatusOr<Data> data = options.data.Read();
   if (!data.ok()) return data.status();
   v1::CreateRequest request;
-  request.set_path(options.path);
+  request.set_path(options.sequential ? options.path : WithoutTrailingSlash(options.path));
   if (*data) request.set_data(**data);
   model::Acl acl;
   for (const std::string& text : options.acl) {
@@ -98,7 +99,7 @@ void AddCreate(CommandLine* line) {
   const auto options = std::make_shared<CreateOptions>();
   CLI::App* command = AddCommand(line, &line->app, "create", "Create a node, and print its path",
                                  [line, options] { return Create(line->globals, *options); });
-  AddPath(command, &options->path, "The node")->required();
+  AddPathPrefix(command, &options->path, "The node")->required();
   options->data.AddTo(line, command,
                       "Data of the node (default: null); - reads the standard input");
   command

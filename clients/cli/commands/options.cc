@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "base/utf8.h"
 #include "cli/connection/credentials.h"
+#include "cli/output/path_text.h"
 #include "model/path.h"
 #include "pando/client/internal/root.h"
 
@@ -16,6 +17,10 @@ namespace pando::cli {
 namespace {
 
 using Strings = std::vector<std::string>;
+
+std::string CheckPathEncoding(const std::string& text) {
+  return base::IsUtf8(text) ? "" : "a path must be UTF-8";
+}
 
 std::string CheckDuration(const std::string& text) {
   // Longer than any TTL should be, and short enough to be added to the current time.
@@ -93,9 +98,19 @@ std::string TrimLineEnds(const std::string& text) {
 
 CLI::Option* AddPath(CLI::App* command, std::string* path, const std::string& description,
                      const std::string& name) {
-  return command->add_option(name, *path, description)->check([](const std::string& text) {
-    return base::IsUtf8(text) ? "" : "a path must be UTF-8";
-  });
+  return AddPathPrefix(command, path, description, name)->transform(WithoutTrailingSlash);
+}
+
+CLI::Option* AddPathPrefix(CLI::App* command, std::string* prefix, const std::string& description,
+                           const std::string& name) {
+  return command->add_option(name, *prefix, description)->check(CheckPathEncoding);
+}
+
+CLI::Option* AddPaths(CLI::App* command, std::vector<std::string>* paths,
+                      const std::string& description) {
+  return AddWords(command, "PATH", paths, description)
+      ->check(CheckPathEncoding)
+      ->transform(WithoutTrailingSlash);
 }
 
 CLI::Option* AddEndpoints(CLI::App* command, const std::string& name,

@@ -12,8 +12,15 @@
 namespace pando::cli {
 
 // Adds the argument `name`, the path of a node. It must be UTF-8, or the request could not be sent.
+// A trailing slash is removed.
 CLI::Option* AddPath(CLI::App* command, std::string* path, const std::string& description,
                      const std::string& name = "PATH");
+// The same for the beginning of a path, in which a trailing slash has a meaning.
+CLI::Option* AddPathPrefix(CLI::App* command, std::string* prefix, const std::string& description,
+                           const std::string& name = "PATH");
+// Like AddPath, for all remaining words.
+CLI::Option* AddPaths(CLI::App* command, std::vector<std::string>* paths,
+                      const std::string& description);
 // Adds an option or argument with the addresses of servers, separated by commas.
 CLI::Option* AddEndpoints(CLI::App* command, const std::string& name,
                           std::vector<std::string>* endpoints, const std::string& description);

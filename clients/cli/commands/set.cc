@@ -6,12 +6,40 @@
 namespace pando::cli {
 namespace {
 
+// Others may create and delete the node between two requests.
+constexpr int kSetOrCreateAttemptsMax = 10;
+
 struct SetOptions {
   std::string path;
   DataArgument data;
   bool null = false;
+  bool create = false;
+  bool parents = false;
   std::optional<int64_t> if_version;
 };
+
+// A transaction would need the permissions of both operations, whichever it applies.
+absl::StatusOr<v1::Stat> SetOrCreate(Connection* connection, const v1::SetRequest& set,
+                                     const SetOptions& options) {
+  absl::Status status;
+  for (int attempt = 0; attempt < kSetOrCreateAttemptsMax; ++attempt) {
+    v1::SetResponse changed;
+    status = connection->Call(CallKind::kWrite, &v1::TreeService::Stub::Set, set, &changed);
+    if (status.ok()) return changed.stat();
+    if (!(options.create || options.parents) || connection->refusal().reason != "NO_NODE") break;
+
+    v1::CreateRequest create;
+    create.set_path(set.path());
+    if (set.has_data()) create.set_data(set.data());
+    create.set_kind(v1::NODE_KIND_PERSISTENT);
+    create.set_create_parents(options.parents);
+    v1::CreateResponse created;
+    status = connection->Call(CallKind::kWrite, &v1::TreeService::Stub::Create, create, &created);
+    if (status.ok()) return created.stat();
+    if (connection->refusal().reason != "NODE_EXISTS") break;
+  }
+  return status;
+}
 
 absl::Status Set(const Globals& globals, const SetOptions& options) {
   // Null data requires --null, because a missing argument is more likely a mistake.
@@ -26,13 +54,11 @@ absl::Status Set(const Globals& globals, const SetOptions& options) {
   if (options.if_version) request.set_expected_version(*options.if_version);
 
   Connection connection = globals.Connect();
-  v1::SetResponse response;
-  const absl::Status status =
-      connection.Call(CallKind::kWrite, &v1::TreeService::Stub::Set, request, &response);
-  if (status.ok() && globals.format == Format::kJson) {
-    Print(Line({{"path", options.path}, {"stat", StatJson(response.stat())}}) + "\n");
+  const absl::StatusOr<v1::Stat> stat = SetOrCreate(&connection, request, options);
+  if (stat.ok() && globals.format == Format::kJson) {
+    Print(Line({{"path", options.path}, {"stat", StatJson(*stat)}}) + "\n");
   }
-  return status;
+  return stat.status();
 }
 
 }  // namespace
@@ -44,9 +70,16 @@ void AddSet(CommandLine* line) {
   AddPath(command, &options->path, "The node")->required();
   options->data.AddTo(line, command, "New data; - reads the standard input");
   command->add_flag("--null", options->null, "Set null data, which is different from empty data");
+  CLI::Option* create = command->add_flag("--create", options->create,
+                                          "Create a missing node, with the ACL world:anyone:cdrwa");
+  CLI::Option* parents =
+      command->add_flag("-p,--parents", options->parents,
+                        "Like --create, and create missing parents, with null data");
   command->add_option("--if-version", options->if_version, "Fail unless the node has this version")
       ->transform(Decimal())
-      ->type_name("N");
+      ->type_name("N")
+      ->excludes(create)
+      ->excludes(parents);
 }
 
 }  // namespace pando::cli

@@ -25,7 +25,6 @@ constexpr std::pair<std::string_view, std::string_view> kSynonyms[] = {
     {"delete", "rm"},
     {"deleteall", "rm -r"},
     {"getacl", "acl get"},
-    {"help", "--help"},
     {"list", "ls"},
     {"mkdir", "create"},
     {"multi", "txn"},
@@ -73,6 +72,14 @@ std::optional<std::string> NearestOption(const std::string& typed, const CLI::Ap
 
 }  // namespace
 
+std::string NoSuchCommand(const std::string& typed, const CLI::App& parent,
+                          const std::string& name) {
+  const std::optional<std::string> nearest = NearestCommand(typed, parent);
+  return absl::StrCat("there is no command ", typed, "; ",
+                      nearest ? absl::StrCat("did you mean `", name, " ", *nearest, "`?")
+                              : absl::StrCat("see ", name, " --help"));
+}
+
 std::string WhatIsWrong(const CLI::App& app, const CLI::ParseError& error) {
   const CLI::App* command = &app;
   std::string name = "pando";
@@ -93,9 +100,7 @@ std::string WhatIsWrong(const CLI::App& app, const CLI::ParseError& error) {
   }
   // For these, CLI11's message is only that a subcommand is required.
   if (command->get_require_subcommand_min() > 0 && !unknown.empty()) {
-    const std::optional<std::string> nearest = NearestCommand(unknown.front(), *command);
-    return absl::StrCat("there is no command ", unknown.front(), "; ",
-                        nearest ? absl::StrCat("did you mean `", name, " ", *nearest, "`?") : see);
+    return NoSuchCommand(unknown.front(), *command, name);
   }
   if (command->get_require_subcommand_min() > 0 && error.get_name() == "RequiredError") {
     if (command == &app) return "a command is missing; " + see;

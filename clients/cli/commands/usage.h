@@ -8,6 +8,10 @@
 
 namespace pando::cli {
 
+// Says that `parent`, whose whole name is `name`, has no command `typed`, and suggests one.
+std::string NoSuchCommand(const std::string& typed, const CLI::App& parent,
+                          const std::string& name);
+
 // Returns one line for a command line that `app` has failed to parse with `error`.
 std::string WhatIsWrong(const CLI::App& app, const CLI::ParseError& error);
 

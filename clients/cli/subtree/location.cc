@@ -6,6 +6,7 @@
 #include "base/quantity.h"
 #include "base/status.h"
 #include "base/text.h"
+#include "cli/output/path_text.h"
 #include "model/path.h"
 
 namespace pando::cli::subtree {
@@ -28,7 +29,7 @@ absl::StatusOr<Location> ParseLocation(const std::string& text) {
     PANDO_RETURN_IF_ERROR(base::ParseAddress(endpoint).status());
     location.endpoints.emplace_back(endpoint);
   }
-  location.path = text.substr(slash);
+  location.path = WithoutTrailingSlash(text.substr(slash));
   PANDO_RETURN_IF_ERROR(base::Annotate(model::ValidatePath(location.path), base::Quoted(text)));
   return location;
 }

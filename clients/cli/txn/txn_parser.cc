@@ -14,6 +14,7 @@
 #include "base/status.h"
 #include "base/text.h"
 #include "base/utf8.h"
+#include "cli/output/path_text.h"
 #include "cli/txn/txn_words.h"
 
 namespace pando::cli {
@@ -118,7 +119,7 @@ absl::Status ParseCompare(Words words, model::Compare* compare) {
   if (!relation.ok()) return relation.status();
   PANDO_RETURN_IF_ERROR(CheckPath(words[2]));
   compare->subject = *subject;
-  compare->path = words[2].text;
+  compare->path = WithoutTrailingSlash(words[2].text);
   compare->relation = *relation;
   return ParseOperand(words[4], compare);
 }
@@ -235,6 +236,7 @@ absl::StatusOr<Arguments> ParseArguments(Words words, const Syntax& syntax) {
     return Wrong("data is missing; write \"\" for empty data, or null");
   }
   if (arguments.container && arguments.ttl_ms) return Wrong("-c and --ttl exclude each other");
+  if (!arguments.sequential) arguments.path = WithoutTrailingSlash(arguments.path);
   return arguments;
 }
 

@@ -1,0 +1,20 @@
+// The paths of nodes as people type them.
+#ifndef PANDO_CLIENTS_CLI_OUTPUT_PATH_TEXT_H_
+#define PANDO_CLIENTS_CLI_OUTPUT_PATH_TEXT_H_
+
+#include <string>
+
+namespace pando::cli {
+
+// Removes the slash that completion puts after the name of a node. Two slashes stay invalid, so
+// that "/$unset/" never names the root. An address may precede the path.
+inline std::string WithoutTrailingSlash(std::string path) {
+  if (path.ends_with('/') && !path.ends_with("//") && path.find('/') != path.size() - 1) {
+    path.pop_back();
+  }
+  return path;
+}
+
+}  // namespace pando::cli
+
+#endif  // PANDO_CLIENTS_CLI_OUTPUT_PATH_TEXT_H_

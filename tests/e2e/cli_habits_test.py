@@ -1,0 +1,74 @@
+"""Tests what people type out of habit: `help`, `rm -f`, `set --create`, and a trailing slash."""
+
+import concurrent.futures
+import json
+import unittest
+
+from subtree_case import REFUSED, USAGE, SubtreeCase
+
+
+class Habits(SubtreeCase):
+    def test_help_prints_what_the_option_prints(self):
+        for words in ((), ("rm",), ("snapshot",), ("snapshot", "save"), ("help",)):
+            self.assertEqual(self.out("help", *words), self.out(*words, "--help"))
+        self.fails(USAGE, "did you mean `pando snapshot save`", "help", "snapshot", "sav")
+
+    def test_rm_goes_on_after_a_refusal_and_reports_each(self):
+        self.create("/a", "/b", "/b/child", "/c")
+        a, b, c, missing = (f"{self.top}/{name}" for name in ("a", "b", "c", "missing"))
+        self.fails(REFUSED, r"\A.*NO_NODE.*\n.*NOT_EMPTY.*\n\Z", "rm", a, missing, b, c)
+        self.assertEqual(list(self.nodes(self.top)), ["", "/b", "/b/child"])
+        self.fails(REFUSED, r"\A.*NOT_EMPTY.*\n\Z", "rm", "-f", missing, b)
+        lines = self.out("rm", f"{missing}/below", "-rf", b, "-o", "json").splitlines()
+        self.assertEqual([json.loads(line)["removed_count"] for line in lines], [0, 2])
+
+    def test_rm_deletes_nothing_after_a_slip(self):
+        self.create()
+        self.fails(USAGE, "'3'", "rm", self.top, "3")
+        self.fails(USAGE, "PATH is required", "rm", "-f")
+        for flag in ("--if-version=0", "--atomic"):
+            self.fails(USAGE, "one PATH", "rm", flag, self.top, "/other")
+        self.fails(REFUSED, "INVALID_PATH", "rm", "-rf", "//")
+        self.out("stat", self.top)
+
+    def test_set_creates_only_when_asked(self):
+        node = f"{self.top}/a"
+        self.fails(REFUSED, "NO_NODE", "set", self.top, "x")
+        self.fails(REFUSED, "NO_PARENT", "set", "--create", node, "x")
+        self.fails(USAGE, "excludes", "set", "-p", "--if-version=0", node, "x")
+        self.out("set", "-p", node, "first")
+        self.out("set", "--create", f"{self.top}/null", "--null")
+        self.out("set", "--create", f"{self.top}/empty", "")
+        self.assertEqual({path: one["data"] for path, one in self.nodes(self.top).items()},
+                         {"": None, "/a": "first", "/null": None, "/empty": ""})
+        self.out("acl", "set", self.top, "world:anyone:r")
+        self.assertEqual(self.json("set", "--create", node, "second")["stat"]["version"], 1)
+
+    def test_concurrent_sets_create_once(self):
+        with concurrent.futures.ThreadPoolExecutor(8) as pool:
+            answers = pool.map(lambda data: self.json("set", "-p", self.top, data), "abcdefgh")
+        self.assertEqual(sorted(answer["stat"]["version"] for answer in answers), list(range(8)))
+
+    def test_a_trailing_slash_names_the_same_node(self):
+        a, b = f"{self.top}/a/", f"{self.top}/b/"
+        self.assertEqual(self.out("create", "-p", a), f"{self.top}/a\n")
+        self.out("set", a, "1")
+        self.out("txn", "-", input=f"compare version {a} = 1\ncreate {a}child/\n")
+        for command in ("ls", "tree", "get", "stat", "find", "du", "acl get", "history",
+                        "watchers", "quota show"):
+            with self.subTest(command):
+                self.assertEqual(self.out(*command.split(), a), self.out(*command.split(), a[:-1]))
+        self.out("cp", "-r", a, f"127.0.0.1:{self.pandod.ports[0]}{b}")
+        self.out("diff", a, b)
+        self.out("rm", "-r", a, b)
+        self.assertEqual(list(self.nodes(self.top)), [""])
+
+    def test_a_sequential_node_is_still_created_below_the_slash(self):
+        self.create()
+        self.out("create", "-s", f"{self.top}/")
+        self.out("txn", "-", input=f"create {self.top}/ -s\n")
+        self.assertEqual([int(path[1:]) for path in self.nodes(self.top) if path], [0, 1])
+
+
+if __name__ == "__main__":
+    unittest.main()
