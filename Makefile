@@ -10,7 +10,7 @@
 #   make bench     the benchmarks of Pando alone (ARGS=… go to scripts/bench)
 #   make compare   Pando beside ZooKeeper and etcd, into docs/benchmarks.md; over an hour
 SUITES := check sanitize sim fuzz cluster upgrade-test test-clients client-packages-test compat convert-test kerberos-test \
-  apps mashup-test console-test doctor-test alerts-test package-test image-test kubernetes-test
+  apps mashup-test console-test doctor-test alerts-test backup-test package-test image-test kubernetes-test
 .PHONY: run test test-all examples-test deploy-test package bench compare programs release clients mashup format lint clean \
   $(SUITES)
 
@@ -42,6 +42,9 @@ sanitize:
 
 deploy-test: release
 	@scripts/deploy-test
+
+backup-test: programs
+	@scripts/deploy-test backups
 
 alerts-test: release
 	@scripts/deploy-tools

@@ -869,3 +869,28 @@ tests:
             exp_annotations:
               summary: "a of e has refused clients that have seen writes which the move from ZooKeeper lacks"
               description: "The move was made from a server that lagged, or while ZooKeeper still ran."
+  - name: PandoBackupOverdue
+    interval: 1m
+    input_series:
+      - series: 'pando_backup_last_success_timestamp_seconds{ensemble="e",instance="a"}'
+        values: '60x20'
+      - series: 'pando_backup_max_age_seconds{ensemble="e",instance="a"}'
+        values: '600x20'
+      # One server of `good` is cut off, and has missed the second backup.
+      - series: 'pando_backup_last_success_timestamp_seconds{ensemble="good",instance="b"}'
+        values: '60x20'
+      - series: 'pando_backup_last_success_timestamp_seconds{ensemble="good",instance="c"}'
+        values: '60x9 600x10'
+      - series: 'pando_backup_max_age_seconds{ensemble="good",instance="c"}'
+        values: '600x20'
+    alert_rule_test:
+      - {eval_time: 15m, alertname: PandoBackupOverdue}
+      - eval_time: 18m
+        alertname: PandoBackupOverdue
+        exp_alerts:
+          - exp_labels:
+              ensemble: "e"
+              severity: "warning"
+            exp_annotations:
+              summary: "e: the last good backup is 17m 0s old"
+              description: "The job that saves the backups fails, or does not run."

@@ -1,3 +1,12 @@
+# With false, the chart renders nothing. A parent chart can name it in `condition`.
+enabled: true
+
+# Replace "pando" in the names and labels of the objects, or their whole name. They cannot change after the installation.
+nameOverride: ""
+fullnameOverride: ""
+# Labels of all objects and pods.
+commonLabels: {}
+
 # Number of servers: 1, 3, 5, 7 or 9. Change it only with `helm upgrade`, not with `kubectl scale`: the
 # chart's hooks remove servers from the ensemble before their pods are deleted, and make new servers voters.
 replicas: 3
@@ -10,6 +19,8 @@ image:
   repository: pando
   # Default: the chart's appVersion.
   tag: ""
+  # sha256:…, which wins over the tag.
+  digest: ""
   pullPolicy: IfNotPresent
   pullSecrets: []
 
@@ -27,6 +38,9 @@ extraEnv: []
 extraEnvFrom: []
 extraVolumes: []
 extraVolumeMounts: []
+# Further containers in the pod of each server. Its volume is named `data`. The init containers run before a restore.
+sidecars: []
+initContainers: []
 
 # Of all pods. null removes a field: on OpenShift, which assigns the ids, remove runAsUser, runAsGroup and fsGroup.
 podSecurityContext:
@@ -61,6 +75,8 @@ tls:
   # Secret with tls.crt, tls.key and ca.crt. If empty, cert-manager creates it, or, without cert-manager,
   # the chart itself at installation, together with a certificate for clients.
   existingSecret: ""
+  # Further DNS names and IP addresses in the certificate, such as those of a load balancer.
+  extraNames: []
   certManager:
     enabled: false
     # The issuer must include ca.crt in its Secrets.
@@ -131,6 +147,10 @@ podLabels: {}
 # Service for clients. It includes only ready pods.
 service:
   type: ClusterIP
+  ports:
+    client: 7400
+    # Such as 2181. With 0, it is the port of the pods: 7403, or 7404 with TLS.
+    zookeeper: 0
   annotations: {}
 
 # The servers can always reach each other, and the chart's jobs can always reach the servers.
@@ -155,6 +175,13 @@ console:
   tlsSecret: ""
   # With tls.clientCertificates: its callers need no certificate, although the servers' other clients do.
   admitAnyone: false
+  # An Ingress for `hosts`. `clients` must admit its controller.
+  ingress:
+    enabled: false
+    className: ""
+    annotations: {}
+    # Secret with the certificate that the controller presents.
+    tlsSecret: ""
 
 # The hooks that adapt the members of the ensemble to `replicas`.
 resize:
@@ -175,11 +202,20 @@ dashboards:
   labels:
     grafana_dashboard: "1"
 
-# A CronJob that saves a backup, verifies it, and deletes all but the newest `keep`.
+# A CronJob that saves a backup, verifies it, and deletes those that are no longer needed.
 backup:
   enabled: false
   schedule: "17 3 * * *"
+  # s3://BUCKET/FOLDER in `objectStorage`, with a folder for each release. If empty, backups go to the volume of `persistence`.
+  url: ""
+  # Keep this many of the newest backups, and also the last one of this many days, weeks and months (in UTC).
   keep: 7
+  keepDaily: 0
+  keepWeekly: 0
+  keepMonthly: 0
+  # Age of the last good backup, such as 3h, above which PandoBackupOverdue fires. Default: two hours more than a day, a
+  # week or a month, whichever covers the schedule.
+  maxAge: ""
   persistence:
     # An existing claim. If empty, the chart creates one, which outlives the release.
     existingClaim: ""
@@ -188,3 +224,26 @@ backup:
     # Create the claim in a Helm hook, so that `helm --wait` does not wait for its volume. Set this to false for
     # Argo CD, which does wait for hooks.
     hook: true
+
+# Starts a new release with the data of a backup. It never replaces existing data.
+restore:
+  # s3://BUCKET/FILE in `objectStorage`, https://…, http://…, pvc://CLAIM/FILE, or a path in `extraVolumeMounts`.
+  from: ""
+  # Last revision of an earlier release that was restored from the same backup (docs/backups.md).
+  above: 0
+
+# A server with the protocol of S3, for backup.url and restore.from.
+objectStorage:
+  # Its URL, without the bucket.
+  endpoint: ""
+  region: ""
+  # Secret with the keys AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.
+  existingSecret: ""
+  # Instead of a Secret, use the credentials that the cloud gives to `serviceAccount`.
+  workloadIdentity: false
+  # Secret with ca.crt, if the server's certificate is not from a public CA.
+  caSecret: ""
+  # Flags of rclone by name, such as `s3-provider: AWS` or `s3-server-side-encryption: AES256`.
+  options: {}
+  # An image with rclone and a shell.
+  image: rclone/rclone:1.73.3

@@ -53,6 +53,7 @@ class Raised(harness.TestCase):
         self.ensemble = harness.Ensemble(self.folder)
         self.addCleanup(self.ensemble.close)
         self.ensemble.start()
+        self.record_backup("1h")
         disk = self.folder / "disk"
         disk.mkdir()
         self.certs = Certs(self.folder / "certs")
@@ -60,6 +61,7 @@ class Raised(harness.TestCase):
                                server_id=9, data_dir=disk / "data")
         self.addCleanup(self.small.close)
         self.small.start()
+        self.small.pando("set", "-p", "/zookeeper/backup", "1h")
         self.prometheus = prometheus.Prometheus(
             self.folder, self.ensemble.servers.values(), [self.small])
         self.addCleanup(self.prometheus.close)
@@ -94,7 +96,7 @@ class Raised(harness.TestCase):
         for cause in (self.member_stops, self.leaders_change, self.stranger_calls,
                       self.disk_is_slow, self.disk_hangs, self.namespace_fills,
                       self.namespace_writes_fast, self.sequence_ends, self.majority_dies,
-                      self.repair_waits):
+                      self.repair_waits, self.backups_fail):
             with self.subTest(cause.__name__):
                 cause()
                 self.wait_for_peace()
@@ -128,6 +130,16 @@ class Raised(harness.TestCase):
         self.ensemble.pando("load", dump)
         self.wait_for("PandoSequenceEnding")
         self.ensemble.pando("rm", "/queue")
+
+    def record_backup(self, max_age):
+        self.ensemble.pando("set", "-p", "/zookeeper/backup", max_age)
+
+    def backups_fail(self):
+        self.ensemble.pando("rm", "/zookeeper/backup")
+        self.wait_for("PandoNoBackup")
+        self.record_backup("1s")
+        self.wait_for("PandoBackupOverdue")
+        self.record_backup("1h")
 
     def leaders_change(self):
         for _ in range(6):

@@ -67,6 +67,22 @@ EVERYTHING = {
 # Apart from EVERYTHING, all of whose pods administer the ensemble.
 CONSOLE = {"console": {"enabled": True, "readOnly": False, "hosts": ["pando.example"],
                        "clients": [{"podSelector": {}}], "tlsSecret": "web", "admitAnyone": True}}
+# With the values that need others, or that change what the tests of EVERYTHING look for.
+EMBEDDED = {
+    "nameOverride": "locks", "fullnameOverride": "keeper", "commonLabels": {"team": "1"},
+    "image": {"digest": "sha256:" + "1" * 64},
+    "sidecars": [{"name": "shipper", "image": "shipper"}],
+    "initContainers": [{"name": "prepare", "image": "prepare"}],
+    "tls": {"enabled": True, "extraNames": ["pando.example", "192.0.2.1", "2001:db8::1"]},
+    "zookeeper": {"enabled": True}, "service": {"ports": {"client": 443, "zookeeper": 2181}},
+    "console": CONSOLE["console"] | {"ingress": {
+        "enabled": True, "className": "internal", "annotations": {"a": "b"}, "tlsSecret": "site"}},
+    "backup": {"enabled": True, "url": "s3://bucket/pando", "keepDaily": 7, "keepWeekly": 4,
+               "keepMonthly": 6, "maxAge": "3h"},
+    "restore": {"from": "s3://bucket/old/file", "above": 2000000000001},
+    "objectStorage": {"endpoint": "https://s3.example", "region": "north", "existingSecret": "s3",
+                      "caSecret": "ca", "options": {"s3-provider": "Ceph"}, "image": "rclone:1"},
+}
 MATRIX = {
     "default": {},
     "one": {"replicas": 1, "initialReplicas": 1},
@@ -81,7 +97,7 @@ MATRIX = {
     "administrators": {"admin": {"existingSecret": "operators"}, "backup": {"enabled": True}},
     "backup on a claim": {"backup": {"enabled": True, "persistence": {"existingClaim": "mine"}}},
     "zookeeper": {"zookeeper": {"enabled": True}},
-    "console": CONSOLE,
+    "console": {"console": CONSOLE["console"] | {"tlsSecret": ""}},
     "console with tls": {"console": {"enabled": True}, "tls": {"enabled": True}},
     "image by digest": {"image": {"tag": "1.2.3@sha256:" + "0" * 64}},
 }
@@ -170,6 +186,7 @@ class Schemas(unittest.TestCase):
     def test_manifests_match_the_schemas_of_kubernetes(self):
         self.assertEqual(len(KUBERNETES), 3)
         manifests = {name: render(values) for name, values in MATRIX.items()}
+        manifests["embedded"] = render(merged(EVERYTHING, EMBEDDED))
         for version in KUBERNETES:
             with self.subTest(version=version):
                 done = self.kubeconform(manifests, version)
@@ -192,7 +209,7 @@ class Schemas(unittest.TestCase):
 
         manifests = render(EVERYTHING)
         self.assertEqual(verify(manifests).stdout, "2 verified\n")
-        wrong = manifests.replace("jobLabel:", "jobLable:")
+        wrong = manifests.replace("targetLabel:", "targetLable:")
         self.assertNotEqual(verify(wrong).returncode, 0)
 
 
@@ -200,7 +217,7 @@ class Schemas(unittest.TestCase):
 def cluster_with(*objects):
     """An API server that has only these objects. Yields the flags with which helm reads them."""
     groups = {"apps/v1": ("/apis/apps/v1", ["StatefulSet"]),
-              "v1": ("/api/v1", ["Secret", "ServiceAccount"])}
+              "v1": ("/api/v1", ["Secret", "ServiceAccount", "PersistentVolumeClaim"])}
     responses = {path: {"kind": "APIResourceList", "apiVersion": "v1", "groupVersion": group,
                         "resources": [{"name": f"{kind.lower()}s", "kind": kind,
                                        "namespaced": True, "verbs": ["get"]} for kind in kinds]}
@@ -208,6 +225,9 @@ def cluster_with(*objects):
     for one_object in objects:
         responses[f"{groups[one_object['apiVersion']][0]}/namespaces/default/"
                   f"{one_object['kind'].lower()}s/{one_object['metadata']['name']}"] = one_object
+    responses["/apis/apps/v1/namespaces/default/statefulsets"] = {
+        "kind": "StatefulSetList", "apiVersion": "apps/v1",
+        "items": [one_object for one_object in objects if one_object["kind"] == "StatefulSet"]}
 
     class Handler(http.server.BaseHTTPRequestHandler):
         def do_GET(self):
@@ -284,7 +304,8 @@ class Values(unittest.TestCase):
 
     def test_the_values_in_the_documentation_are_valid(self):
         page = (ROOT / "docs/kubernetes.md").read_text()
-        settings = re.findall(r"--set (\S+)", page)
+        commands = page.replace("\\\n", "").splitlines()
+        settings = [",".join(re.findall(r"--set (\S+)", line)) for line in commands if "--set " in line]
         self.assertGreater(len(settings), 2)
         for setting in settings:
             with self.subTest(setting):
@@ -294,7 +315,8 @@ class Values(unittest.TestCase):
         defaults = yaml.safe_load((CHART / "values.yaml").read_text())
         other = merged(defaults, merged(EVERYTHING, {"replicas": 5, "initialReplicas": 1,
                                                      "topologySpread": []}))
-        other.update(CONSOLE)
+        other = merged(other, EMBEDDED)
+        other["objectStorage"]["workloadIdentity"] = True
         other["networkPolicy"]["enabled"] = False
         other["backup"]["persistence"]["existingClaim"] = "mine"
         other["tls"]["existingSecret"] = "mine"
@@ -313,6 +335,16 @@ class Values(unittest.TestCase):
         base["admin"]["existingSecret"] = "mine"
         base["sasl"]["usersSecret"] = "mine"
         base["serviceAccount"]["create"] = True
+        base = merged(base, {
+            "console": {"hosts": ["mine"], "clients": [{"namespaceSelector": {}}],
+                        "ingress": {"enabled": True}},
+            "restore": {"from": "s3://mine/file"},
+            "objectStorage": {"endpoint": "https://mine", "existingSecret": "mine"}})
+        # What must change together with a value.
+        together = {"tls.existingSecret": {"tls": {"certManager": {"enabled": False}}},
+                    "tls.enabled": {"tls": {"certManager": {"enabled": False}}},
+                    "console.enabled": {"console": {"ingress": {"enabled": False}}},
+                    "objectStorage.workloadIdentity": {"objectStorage": {"existingSecret": ""}}}
         before = render(base)
         paths = list(leaves(defaults))
         self.assertGreater(len(paths), 35)
@@ -327,8 +359,7 @@ class Values(unittest.TestCase):
                 value = False
             self.assertNotEqual(at[path[-1]], value, f"{path}: give it another value above")
             at[path[-1]] = value
-            if path == ("tls", "existingSecret"):
-                values["tls"]["certManager"]["enabled"] = False
+            values = merged(values, together.get(".".join(path), {}))
             with self.subTest(".".join(path)):
                 self.assertNotEqual(render(values), before)
 

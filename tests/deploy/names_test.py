@@ -92,7 +92,7 @@ class Runbook(unittest.TestCase):
 
     def test_each_alert_has_its_unit_test(self):
         alerts = re.findall(r"- alert: (\w+)", ALERTS.read_text())
-        tests = (ROOT / "deploy/prometheus/alerts_test.yaml").read_text()
+        tests = "".join(file.read_text() for file in ROOT.glob("deploy/prometheus/*_test.yaml"))
         self.assertEqual(sorted(alerts), sorted(re.findall(r"- name: (\w+)", tests)))
 
 

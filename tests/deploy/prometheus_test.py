@@ -85,6 +85,7 @@ class Scraped(harness.TestCase):
                 if math.isfinite(float(series["value"][1]))]
 
     def test_all_alerts_and_panels_have_data(self):
+        self.ensemble.pando("set", "-p", "/zookeeper/backup", "1h")
         use = self.use_a_namespace()
         # By query, the labels that its legend or its variable takes from the result.
         wanted = {f'{name}{{ensemble="pando"}}': [] for name in

@@ -241,20 +241,20 @@ class ResizeUp(Script):
 
 
 class Backup(Script):
-    name = "backup.sh"
-    environment = {"KEEP": "2"}
+    names = ("backup.sh", "backup-retention.sh", "backup-prune.sh", "backup-record.sh")
+    environment = {"KEEP": "2", "KEEP_DAILY": "0", "KEEP_WEEKLY": "0", "KEEP_MONTHLY": "0",
+                   "MAX_AGE": "26h"}
 
     def run_script(self, *arguments, **environment):
-        # The volume is at /backup in the pod.
         here = self.folder / "backup"
         here.mkdir(exist_ok=True)
         for day in ("01", "02", "03"):
             (here / f"pando-202601{day}T031700Z.snapshot").touch()
-        script = (FILES / self.name).read_text().replace("/backup/", f"{here}/")
-        (self.folder / "script.sh").write_text(script)
+        script = "".join((FILES / name).read_text() for name in self.names)
         done = subprocess.run(["sh", self.options, script],
                               env={"PATH": f"{self.bin}:{os.environ['PATH']}",
-                                   "STATE": str(self.folder), **self.environment},
+                                   "STATE": str(self.folder), "BACKUP_DIR": str(here),
+                                   **self.environment, **environment},
                               capture_output=True, text=True, timeout=30)
         return done.returncode, sorted(file.name for file in here.iterdir())
 
@@ -274,6 +274,25 @@ class Backup(Script):
             (self.folder / "backup" / name).mkdir(parents=True)
         self.assertEqual(self.run_script(), (0, sorted(
             [*others, "pando-20260102T031700Z.snapshot", "pando-20260103T031700Z.snapshot"])))
+
+    def test_the_last_of_each_day_week_and_month_is_kept(self):
+        """One week runs from 29 December to 4 January."""
+        self.answer("snapshot")
+        kept = ["20251130T000000", "20251228T235959", "20251231T000000", "20260102T031700",
+                "20260103T031700"]
+        (self.folder / "backup").mkdir()
+        for time in (*kept, "20251031T000000", "20251129T000000", "20251221T000000",
+                     "20251229T000000", "20260103T000000"):
+            (self.folder / f"backup/pando-{time}Z.snapshot").touch()
+        self.assertEqual(self.run_script(KEEP="1", KEEP_DAILY="2", KEEP_WEEKLY="2", KEEP_MONTHLY="3"),
+                         (0, [f"pando-{time}Z.snapshot" for time in kept]))
+
+    def test_a_name_from_a_wrong_clock_does_not_displace_the_new_backup(self):
+        (self.bin / "pando").write_text('#!/bin/sh\nif [ "$2" = save ]; then touch "$3"; fi')
+        (self.folder / "backup").mkdir()
+        (self.folder / "backup/pando-29990101T000000Z.snapshot").touch()
+        code, left = self.run_script(KEEP="1")
+        self.assertEqual((code, len(left)), (0, 2))
 
     def test_nothing_is_deleted_if_the_new_backup_fails(self):
         code, left = self.run_script()

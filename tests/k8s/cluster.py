@@ -46,7 +46,7 @@ def files_of(spec, container, secrets):
     mounts = {mount["name"]: mount["mountPath"] for mount in container.get("volumeMounts", [])}
     files = {}
     for volume in spec.get("volumes", []):
-        if "secret" not in volume:
+        if "secret" not in volume or volume["name"] not in mounts:
             continue
         data = secrets[volume["secret"]["secretName"]]
         items = volume["secret"].get("items", [{"key": key, "path": key} for key in data])
@@ -70,6 +70,7 @@ class Pod:
         self.log_path = cluster.sandbox.folder / f"{name}-{self.address}.log"
         self.log_path.touch()
         self.ready = False
+        self.init_status = None
         self.restarts = -1
         self.process = None
         self.stopping = threading.Event()
@@ -84,6 +85,12 @@ class Pod:
 
     def _look_after(self):
         self.cluster.sandbox.enter_node()
+        # Unlike a kubelet, it does not repeat an init container that fails.
+        self.init_status, output = self.cluster.run_in_turn(
+            self.name, self.spec, self.spec.get("initContainers", []), self.namespace, self.volume)
+        self.log_path.write_text(output)
+        if self.init_status != 0:
+            return
         while not self.stopping.is_set():
             if not self.may_run.wait(0.05):
                 continue
@@ -193,6 +200,8 @@ class Cluster:
         self.pods = {}
         self.volumes = {}
         self.secrets = {}  # {name: {key: bytes}}
+        self.claims = {}  # {name: directory}, besides those of the StatefulSet
+        self.images = {}  # {name: (namespace, words before the command)}, besides that of Pando
         self.documents = []
         self.services = []
         self.lock = threading.RLock()
@@ -313,20 +322,39 @@ class Cluster:
         return 0, output
 
     def run_job(self, name, spec, deadline_s):
-        (container,) = spec["containers"]
         namespace, _ = self.sandbox.add_host()
         volume = self.sandbox.volume(f"{name}-{time.monotonic_ns()}")
-        process = self.sandbox.start(namespace, volume, [*container["command"], *container["args"]],
-                                     environment_of(container, name, self.secrets),
-                                     files_of(spec, container, self.secrets),
-                                     stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
-        try:
-            output, _ = process.communicate(timeout=min(deadline_s, ANSWER_S))
-        except subprocess.TimeoutExpired:
-            process.kill()
-            output = process.communicate()[0] + "\n(past its deadline)"
+        result = self.run_in_turn(name, spec, spec.get("initContainers", []) + spec["containers"],
+                                  namespace, volume, min(deadline_s, ANSWER_S))
         self.sandbox.remove_host(namespace)
-        return process.returncode, output
+        return result
+
+    def run_in_turn(self, name, spec, containers, namespace, volume, timeout_s=ANSWER_S):
+        """Runs containers of a pod until one fails. Returns the exit status and the output."""
+        folders = {}
+        for one in spec.get("volumes", []):
+            if "emptyDir" in one:
+                folders[one["name"]] = self.sandbox.volume(f"{name}-{time.monotonic_ns()}")
+            elif "persistentVolumeClaim" in one:
+                folders[one["name"]] = self.claims[one["persistentVolumeClaim"]["claimName"]]
+        output = ""
+        for container in containers:
+            mounts = [f"{folders[m['name']]}:{m['mountPath']}:{'ro' if m.get('readOnly') else 'rw'}"
+                      for m in container.get("volumeMounts", []) if m["name"] in folders]
+            network, prefix = self.images.get(container["image"], (namespace, []))
+            process = self.sandbox.start(
+                network, volume, [*prefix, *container["command"], *container["args"]],
+                environment_of(container, name, self.secrets),
+                files_of(spec, container, self.secrets), mounts,
+                stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+            try:
+                output += process.communicate(timeout=timeout_s)[0]
+            except subprocess.TimeoutExpired:
+                process.kill()
+                output += process.communicate()[0] + "\n(past its deadline)"
+            if process.returncode != 0:
+                return process.returncode, output
+        return 0, output
 
     def _take(self, values):
         self.documents = self.render(values)

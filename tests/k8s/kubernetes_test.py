@@ -277,7 +277,7 @@ class ChartLifecycle(unittest.TestCase):
         self.install()
 
     def restore_a_backup(self):
-        """Follows docs/kubernetes.md: uninstalls the release, and restores onto its volumes."""
+        """Uninstalls the release, and restores onto its volumes."""
         self.upgrade(**{"backup.enabled": "true"})
         self.kubectl("create", "job", "backup", "--from=cronjob/pando-backup")
         self.kubectl("wait", "--for=condition=complete", "--timeout=120s", "job/backup")

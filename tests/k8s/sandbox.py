@@ -20,15 +20,20 @@ CLONE_NEWNET = 0x40000000
 LIBC = ctypes.CDLL(None, use_errno=True)
 
 # Prepares the mounts and the user of a process, as a container runtime does. Arguments: the hosts
-# file, the directory for /var/lib/pando, the directory to add to /etc, the program.
+# file, the directory for /var/lib/pando, the directory to add to /etc, further volumes as
+# DIRECTORY:PATH:MODE, the program.
 ENTER = """
-hosts=$1 volume=$2 etc=$3
-shift 3
+hosts=$1 volume=$2 etc=$3 mounts=$4
+shift 4
 mount -t overlay -o "lowerdir=$etc:/etc" overlay /etc
 mount --bind "$hosts" /etc/hosts
 mount -t tmpfs -o mode=755 tmpfs /var/lib
 mkdir /var/lib/pando
 mount --bind "$volume" /var/lib/pando
+for one in $mounts; do
+  rest=${one#*:}
+  mount --bind -o "X-mount.mkdir,${rest#*:}" "${one%%:*}" "${rest%:*}"
+done
 mount -o remount,bind,ro /
 exec setpriv --reuid=65532 --regid=65532 --clear-groups --no-new-privs --bounding-set=-all \\
   --inh-caps=-all "$@"
@@ -64,7 +69,7 @@ class Sandbox:
         shutil.rmtree(self.folder, ignore_errors=True)
 
     def _namespace(self, name):
-        full = f"pando-k8s-{os.getpid()}-{name}"
+        full = f"{self.folder.name}-{name}"
         run("ip", "netns", "add", full)
         self.namespaces.append(full)
         run("ip", "-n", full, "link", "set", "lo", "up")
@@ -105,9 +110,10 @@ class Sandbox:
         os.chown(folder, 65532, 65532)
         return folder
 
-    def start(self, namespace, volume, words, environment, files, **popen):
+    def start(self, namespace, volume, words, environment, files, mounts=(), **popen):
         """Starts the program. The pid of the returned process is the program's own. `files` is
-        {path below /etc: content}; only the program's user can read them."""
+        {path below /etc: content}; only the program's user can read them. `mounts` is
+        [DIRECTORY:PATH:MODE], with paths below /var/lib."""
         etc = pathlib.Path(tempfile.mkdtemp(prefix="etc-", dir=self.folder))
         etc.chmod(0o755)
         for path, content in files.items():
@@ -117,7 +123,7 @@ class Sandbox:
             os.chown(file, 0, 65532)
             file.chmod(0o440)
         enter = ["ip", "netns", "exec", namespace, "unshare", "--mount", "sh", "-euc", ENTER,
-                 "enter", self.hosts, volume, etc]
+                 "enter", self.hosts, volume, etc, " ".join(mounts)]
         path = f"{self.binaries}:/usr/local/bin:/usr/bin:/bin:/usr/sbin:/sbin"
         return subprocess.Popen([*map(str, enter), *words], env={"PATH": path, **environment},
                                 stdin=subprocess.DEVNULL, **popen)

@@ -267,6 +267,26 @@ groups:
           summary: "{{ $labels.instance }} of {{ $labels.ensemble }} has refused clients that have seen writes which the move from ZooKeeper lacks"
           description: The move was made from a server that lagged, or while ZooKeeper still ran.
 
+      # --- Backups -----------------------------------------------------------------------------
+      - alert: PandoBackupOverdue
+        expr: >-
+          time() - max by (namespace, ensemble) (pando_backup_last_success_timestamp_seconds > 0)
+          > max by (namespace, ensemble) (pando_backup_max_age_seconds)
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.ensemble }}: the last good backup is {{ $value | humanizeDuration }} old"
+          description: The job that saves the backups fails, or does not run.
+      - alert: PandoNoBackup
+        expr: max by (namespace, ensemble) (pando_backup_last_success_timestamp_seconds) == 0
+        for: 26h
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.ensemble }}: no backup has been recorded"
+          description: Backups are not set up, or none has succeeded yet.
+
       # --- Certificates ------------------------------------------------------------------------
       - alert: PandoCertificateExpiresSoon
         expr: pando_certificate_expiry_timestamp_seconds - time() < 7 * 86400

@@ -33,7 +33,7 @@
   value: {{ include "pando.initialCluster" . }}
 {{- include "pando.dnsEnv" . | nindent 0 }}
 - name: CLIENT_SERVICE
-  value: {{ include "pando.clientHost" . }}:7400
+  value: {{ include "pando.clientHost" . }}:{{ include "pando.clientServicePort" . }}
 - name: JOIN_SERVICE
   value: {{ include "pando.joinHost" . }}:7401
 - name: PANDO_DATA_DIR

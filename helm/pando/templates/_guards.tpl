@@ -36,7 +36,25 @@
 {{- fail (printf "config.%s cannot be set, because the chart manages this flag: %s" $flag $instead) -}}
 {{- end -}}
 {{- end -}}
+{{- range $label, $_ := .Values.commonLabels -}}
+{{- if regexMatch "^(app.kubernetes.io/(name|instance|component|version|managed-by)|helm.sh/chart)$" $label -}}
+{{- fail (printf "commonLabels cannot set %s, which the chart sets: use another label" $label) -}}
+{{- end -}}
+{{- end -}}
+{{- if and .Values.image.digest (contains "@" (.Values.image.tag | default "")) -}}
+{{- fail "image.digest and image.tag both have a digest: remove that of the tag" -}}
+{{- end -}}
+{{- include "pando.requirements" . -}}
+{{- include "pando.restoreGuards" . -}}
 {{- $running := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "pando.fullname" .) -}}
+{{- if and .Release.IsUpgrade (not $running) -}}
+{{- range (lookup "apps/v1" "StatefulSet" .Release.Namespace "").items -}}
+{{- $labels := .metadata.labels | default dict -}}
+{{- if and (eq (get $labels "app.kubernetes.io/instance") $.Release.Name) (regexMatch (printf "^%s-[0-9]+\\." $.Chart.Name) (get $labels "helm.sh/chart")) -}}
+{{- fail (printf "the StatefulSet %s cannot become %s, which would start on empty volumes: keep nameOverride and fullnameOverride as they were" .metadata.name (include "pando.fullname" $)) -}}
+{{- end -}}
+{{- end -}}
+{{- end -}}
 {{- if $running -}}
 {{- $formed := get ($running.metadata.annotations | default dict) "pando/initial-replicas" -}}
 {{- if and $formed (gt (int .Values.initialReplicas) (int $formed)) -}}

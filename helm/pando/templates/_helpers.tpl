@@ -1,13 +1,21 @@
+{{/* Empty if the chart renders nothing. An upgrade with --reuse-values may lack the value. */}}
+{{- define "pando.enabled" -}}
+{{- if ne (toString .Values.enabled) "false" }}true{{ end -}}
+{{- end -}}
+
 {{/* Name of all objects: the name of the release, with "pando" in it. Short enough for the labels made of pod names (63).
 The name of a Service has no dot and begins with a letter. */}}
 {{- define "pando.fullname" -}}
 {{- $release := .Release.Name | replace "." "-" -}}
-{{- if regexMatch "^[0-9]" $release -}}
-{{- printf "pando-%s" $release | trunc 40 | trimAll "-" -}}
-{{- else if contains "pando" $release -}}
+{{- $name := .Values.nameOverride | default "pando" -}}
+{{- if .Values.fullnameOverride -}}
+{{- .Values.fullnameOverride -}}
+{{- else if regexMatch "^[0-9]" $release -}}
+{{- printf "%s-%s" $name $release | trunc 40 | trimAll "-" -}}
+{{- else if contains $name $release -}}
 {{- $release | trunc 40 | trimSuffix "-" -}}
 {{- else -}}
-{{- printf "%s-pando" ($release | trunc 34 | trimSuffix "-") -}}
+{{- printf "%s-%s" ($release | trunc (int (sub 39 (len $name))) | trimSuffix "-") $name -}}
 {{- end -}}
 {{- end -}}
 
@@ -22,7 +30,7 @@ The name of a Service has no dot and begins with a letter. */}}
 {{- end -}}
 
 {{- define "pando.selectorLabels" -}}
-app.kubernetes.io/name: pando
+app.kubernetes.io/name: {{ .Values.nameOverride | default "pando" | toYaml }}
 app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- end -}}
 
@@ -37,11 +45,30 @@ app.kubernetes.io/component: server
 app.kubernetes.io/version: {{ include "pando.labelValue" (.Values.image.tag | default .Chart.AppVersion | splitList "@" | first) }}
 app.kubernetes.io/managed-by: {{ .Release.Service }}
 helm.sh/chart: {{ include "pando.labelValue" (printf "%s-%s" .Chart.Name .Chart.Version) }}
+{{- with .Values.commonLabels }}
+{{ toYaml . }}
+{{- end }}
+{{- end -}}
+
+{{/* The same with the labels of one object, which win: (list . LABELS). */}}
+{{- define "pando.labelsWith" -}}
+{{ merge dict (index . 1 | default dict) (include "pando.labels" (first .) | fromYaml) | toYaml }}
+{{- end -}}
+
+{{/* Labels of a pod: (list . COMPONENT). */}}
+{{- define "pando.podLabels" -}}
+{{- $values := (first .).Values -}}
+{{ include "pando.selectorLabels" (first .) }}
+app.kubernetes.io/component: {{ last . }}
+{{- with merge dict (eq (last .) "server" | ternary $values.podLabels dict | default dict) ($values.commonLabels | default dict) }}
+{{ toYaml . }}
+{{- end }}
 {{- end -}}
 
 {{/* A tag has no "+" either. */}}
 {{- define "pando.image" -}}
-{{ printf "%s:%s" .Values.image.repository (.Values.image.tag | default .Chart.AppVersion | replace "+" "_") | quote }}
+{{- $tagged := printf "%s:%s" .Values.image.repository (.Values.image.tag | default .Chart.AppVersion | replace "+" "_") -}}
+{{ list $tagged .Values.image.digest | compact | join "@" | quote }}
 {{- end -}}
 
 {{/* Full DNS names of the Services. */}}
@@ -87,6 +114,16 @@ helm.sh/chart: {{ include "pando.labelValue" (printf "%s-%s" .Chart.Name .Chart.
 {{- define "pando.script" -}}
 {{- $text := (index . 0).Files.Get (index . 1) | trim | nindent (index . 2) -}}
 {{- regexReplaceAll "(?m) +$" $text "" -}}
+{{- end -}}
+
+{{/* The command of a container that runs scripts of files/ in one shell: (list . NAME...). */}}
+{{- define "pando.shell" -}}
+command: [/bin/sh, -euc]
+args:
+  - |
+    {{- range rest . }}
+    {{- include "pando.script" (list (first $) (printf "files/%s.sh" .) 4) }}
+    {{- end }}
 {{- end -}}
 
 {{/* `helm upgrade --reuse-values` does not read values.yaml, so a release that was installed without the two security contexts
@@ -136,6 +173,10 @@ securityContext: {{- include "pando.podSecurityContext" . | nindent 2 }}
 
 {{- define "pando.jobContainer" -}}
 image: {{ include "pando.image" . }}
+{{ include "pando.smallContainer" . }}
+{{- end -}}
+
+{{- define "pando.smallContainer" -}}
 imagePullPolicy: {{ .Values.image.pullPolicy }}
 securityContext: {{- include "pando.containerSecurityContext" . | nindent 2 }}
 resources:
@@ -157,14 +198,36 @@ resources:
 - {{ include "pando.clientHost" . }}
 - {{ include "pando.fullname" . }}.{{ .Release.Namespace }}.svc
 - {{ include "pando.fullname" . }}.{{ .Release.Namespace }}
-- {{ include "pando.fullname" . }}
+- {{ include "pando.fullname" . | quote }}
 - {{ include "pando.joinHost" . }}
 - localhost
+{{- $addresses := include "pando.tlsAddresses" . | fromYamlArray }}
+{{- range .Values.tls.extraNames }}
+{{- if not (has . $addresses) }}
+- {{ . | quote }}
+{{- end }}
+{{- end }}
+{{- end -}}
+{{- define "pando.tlsAddresses" -}}
+- 127.0.0.1
+{{- range .Values.tls.extraNames }}
+{{- if regexMatch "^[0-9.]+$|:" . }}
+- {{ . | quote }}
+{{- end }}
+{{- end }}
 {{- end -}}
 
 {{/* Port for ZooKeeper clients: only with TLS if the other ports have it. */}}
 {{- define "pando.zookeeperPort" -}}
 {{ .Values.tls.enabled | ternary 7404 7403 }}
+{{- end -}}
+
+{{/* Ports of the Service for clients. */}}
+{{- define "pando.clientServicePort" -}}
+{{ (.Values.service.ports).client | default 7400 }}
+{{- end -}}
+{{- define "pando.zookeeperServicePort" -}}
+{{ (.Values.service.ports).zookeeper | default (include "pando.zookeeperPort" .) }}
 {{- end -}}
 
 {{/* Variables, mounts and volumes with which `pando` in a pod can connect and administer. It presents the servers' certificate, and

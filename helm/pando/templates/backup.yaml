@@ -1,4 +1,4 @@
-{{- if .Values.backup.enabled -}}
+{{- if and (include "pando.enabled" .) .Values.backup.enabled -}}
 {{- $claim := .Values.backup.persistence.existingClaim | default (printf "%s-backup" (include "pando.fullname" .)) -}}
 apiVersion: batch/v1
 kind: CronJob
@@ -18,42 +18,54 @@ spec:
       activeDeadlineSeconds: 1800
       template:
         metadata:
-          labels:
-            {{- include "pando.selectorLabels" . | nindent 12 }}
-            app.kubernetes.io/component: backup
+          labels: {{- include "pando.podLabels" (list . "backup") | nindent 12 }}
         spec:
           {{- include "pando.jobPod" . | nindent 10 }}
-          containers:
-            - name: backup
-              {{- include "pando.jobContainer" . | nindent 14 }}
-              command: [/bin/sh, -euc]
-              args:
-                - |
-                  {{- include "pando.script" (list . "files/backup.sh" 18) }}
+          {{- if .Values.backup.url }}
+          initContainers:
+            - name: save
+              {{- include "pando.shell" (list . "backup") | nindent 14 }}
+              {{- include "pando.backupContainer" . | nindent 14 }}
+            - name: upload
+              {{- include "pando.shell" (list . "backup-retention" "backup-upload") | nindent 14 }}
+              {{- include "pando.rcloneContainer" . | nindent 14 }}
               env:
-                - name: KEEP
-                  value: {{ .Values.backup.keep | int64 | quote }}
-                - name: PANDO_ENDPOINTS
-                  value: {{ include "pando.clientHost" . }}:7400
-                {{- with include "pando.cliEnv" . | trim }}
-                {{- . | nindent 16 }}
-                {{- end }}
+                - name: BACKUP_URL
+                  value: {{ include "pando.literal" (trimSuffix "/" .Values.backup.url) }}
+                {{- include "pando.backupEnv" . | nindent 16 }}
+                {{- include "pando.rcloneEnv" . | trim | nindent 16 }}
               volumeMounts:
                 - name: backup
-                  mountPath: /backup
-                {{- with include "pando.cliMounts" . | trim }}
+                  mountPath: /var/lib/backup
+                {{- with include "pando.rcloneMounts" . }}
                 {{- . | nindent 16 }}
                 {{- end }}
+          containers:
+            - name: record
+              {{- include "pando.shell" (list . "backup-record") | nindent 14 }}
+              {{- include "pando.backupContainer" . | nindent 14 }}
+          volumes:
+            - name: backup
+              emptyDir: {}
+            {{- with include "pando.rcloneVolumes" . }}
+            {{- . | nindent 12 }}
+            {{- end }}
+          {{- else }}
+          containers:
+            - name: backup
+              {{- include "pando.shell" (list . "backup" "backup-retention" "backup-prune" "backup-record") | nindent 14 }}
+              {{- include "pando.backupContainer" . | nindent 14 }}
           volumes:
             - name: backup
               persistentVolumeClaim:
                 claimName: {{ $claim | quote }}
+          {{- end }}
             {{- with include "pando.cliVolumes" . | trim }}
             {{- . | nindent 12 }}
             {{- end }}
 {{- /* By default created once, as a hook: Helm's --wait would wait for its volume, which may only be bound to the first pod. */}}
 {{- $hook := .Values.backup.persistence.hook }}
-{{- if not (or .Values.backup.persistence.existingClaim (and $hook (lookup "v1" "PersistentVolumeClaim" .Release.Namespace $claim))) }}
+{{- if not (or .Values.backup.url .Values.backup.persistence.existingClaim (and $hook (lookup "v1" "PersistentVolumeClaim" .Release.Namespace $claim))) }}
 ---
 apiVersion: v1
 kind: PersistentVolumeClaim

@@ -3,7 +3,7 @@
 app.kubernetes.io/component: console
 {{- end -}}
 
-{{- if (.Values.console).enabled -}}
+{{- if and (include "pando.enabled" .) (.Values.console).enabled -}}
 {{- $console := .Values.console -}}
 {{- $name := printf "%s-console" (include "pando.fullname" .) -}}
 {{- $service := printf "%s.%s" $name .Release.Namespace -}}
@@ -20,7 +20,7 @@ spec:
     matchLabels: {{- include "pando.consoleLabels" . | nindent 6 }}
   template:
     metadata:
-      labels: {{- include "pando.consoleLabels" . | nindent 8 }}
+      labels: {{- include "pando.podLabels" (list . "console") | nindent 8 }}
     spec:
       {{- include "pando.clientPod" . | trim | nindent 6 }}
       containers:
@@ -79,6 +79,40 @@ spec:
       port: 7409
       targetPort: console
       appProtocol: {{ .Values.tls.enabled | ternary "https" "http" }}
+{{- if ($console.ingress).enabled }}
+---
+apiVersion: networking.k8s.io/v1
+kind: Ingress
+metadata:
+  name: {{ $name }}
+  namespace: {{ .Release.Namespace | quote }}
+  labels: {{- include "pando.labels" . | nindent 4 }}
+  {{- with $console.ingress.annotations }}
+  annotations: {{- toYaml . | nindent 4 }}
+  {{- end }}
+spec:
+  {{- with $console.ingress.className }}
+  ingressClassName: {{ . | quote }}
+  {{- end }}
+  {{- with $console.ingress.tlsSecret }}
+  tls:
+    - secretName: {{ . | quote }}
+      hosts: {{- toYaml $console.hosts | nindent 8 }}
+  {{- end }}
+  rules:
+    {{- range $console.hosts }}
+    - host: {{ . | quote }}
+      http:
+        paths:
+          - path: /
+            pathType: Prefix
+            backend:
+              service:
+                name: {{ $name }}
+                port:
+                  name: console
+    {{- end }}
+{{- end }}
 {{- if .Values.networkPolicy.enabled }}
 ---
 apiVersion: networking.k8s.io/v1

@@ -1,3 +1,4 @@
+{{- if include "pando.enabled" . -}}
 {{- if .Values.serviceMonitor.enabled }}
 ---
 apiVersion: monitoring.coreos.com/v1
@@ -5,18 +6,12 @@ kind: ServiceMonitor
 metadata:
   name: {{ include "pando.fullname" . }}
   namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "pando.labels" . | nindent 4 }}
-    {{- with .Values.serviceMonitor.labels }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
+  labels: {{- include "pando.labelsWith" (list . .Values.serviceMonitor.labels) | nindent 4 }}
 spec:
   selector:
     matchLabels:
       {{- include "pando.selectorLabels" . | nindent 6 }}
       app.kubernetes.io/component: peers
-  # The alerts expect job="pando", and distinguish ensembles by `namespace` and `ensemble`.
-  jobLabel: app.kubernetes.io/name
   endpoints:
     - port: http
       interval: {{ .Values.serviceMonitor.interval }}
@@ -29,7 +24,10 @@ spec:
             key: ca.crt
         serverName: {{ include "pando.clientHost" . }}
       {{- end }}
+      # The alerts expect job="pando", and distinguish ensembles by `namespace` and `ensemble`.
       relabelings:
+        - targetLabel: job
+          replacement: pando
         - targetLabel: ensemble
           replacement: {{ include "pando.fullname" . }}
 {{- end }}
@@ -40,11 +38,7 @@ kind: PrometheusRule
 metadata:
   name: {{ include "pando.fullname" . }}
   namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "pando.labels" . | nindent 4 }}
-    {{- with .Values.prometheusRule.labels }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
+  labels: {{- include "pando.labelsWith" (list . .Values.prometheusRule.labels) | nindent 4 }}
 spec:
   {{- .Files.Get "files/alerts.yaml" | nindent 2 }}
 {{- end }}
@@ -55,11 +49,8 @@ kind: ConfigMap
 metadata:
   name: {{ include "pando.fullname" . }}-dashboards
   namespace: {{ $.Release.Namespace | quote }}
-  labels:
-    {{- include "pando.labels" . | nindent 4 }}
-    {{- with .Values.dashboards.labels }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
+  labels: {{- include "pando.labelsWith" (list . .Values.dashboards.labels) | nindent 4 }}
 data:
   {{- (.Files.Glob "files/dashboards/*.json").AsConfig | nindent 2 }}
+{{- end }}
 {{- end }}

@@ -1,3 +1,4 @@
+{{- if include "pando.enabled" . -}}
 {{- /* At installation, there is something to do only if some servers join those that form the ensemble. */ -}}
 {{- $after := gt (int .Values.replicas) (int .Values.initialReplicas) | ternary "post-install," "" -}}
 {{- range $when, $hooks := dict
@@ -21,9 +22,7 @@ spec:
   activeDeadlineSeconds: {{ $.Values.resize.timeoutSeconds | int64 }}
   template:
     metadata:
-      labels:
-        {{- include "pando.selectorLabels" $ | nindent 8 }}
-        app.kubernetes.io/component: resize
+      labels: {{- include "pando.podLabels" (list $ "resize") | nindent 8 }}
     spec:
       {{- include "pando.jobPod" $context | nindent 6 }}
       containers:
@@ -53,4 +52,5 @@ spec:
       {{- with include "pando.cliVolumes" $context | trim }}
       volumes: {{- . | nindent 8 }}
       {{- end }}
+{{- end }}
 {{- end }}

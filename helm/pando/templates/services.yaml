@@ -1,3 +1,4 @@
+{{- if include "pando.enabled" . -}}
 # For clients. Includes only ready servers. The protocol is declared as TCP, because a mesh or gateway that balances each
 # call would send a client's read to a server that has not applied its last write yet.
 apiVersion: v1
@@ -14,12 +15,12 @@ spec:
   selector: {{- include "pando.serverLabels" . | nindent 4 }}
   ports:
     - name: client
-      port: 7400
+      port: {{ include "pando.clientServicePort" . }}
       targetPort: client
       appProtocol: tcp
     {{- if .Values.zookeeper.enabled }}
     - name: zookeeper
-      port: {{ include "pando.zookeeperPort" . }}
+      port: {{ include "pando.zookeeperServicePort" . }}
       targetPort: zookeeper
       appProtocol: tcp
     {{- end }}
@@ -66,3 +67,4 @@ spec:
     - name: http
       port: 7402
       targetPort: http
+{{- end }}

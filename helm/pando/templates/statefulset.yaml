@@ -1,3 +1,4 @@
+{{- if include "pando.enabled" . -}}
 {{- include "pando.guards" . -}}
 apiVersion: apps/v1
 kind: StatefulSet
@@ -8,6 +9,9 @@ metadata:
   annotations:
     pando/initial-replicas: {{ .Values.initialReplicas | quote }}
     pando/volume: {{ include "pando.volume" . | quote }}
+    {{- with (.Values.restore).from }}
+    pando/restored-from: {{ sha256sum . | quote }}
+    {{- end }}
 spec:
   replicas: {{ .Values.replicas }}
   serviceName: {{ include "pando.fullname" . }}-peers
@@ -37,11 +41,7 @@ spec:
   # Nothing in the template may depend on `replicas`: otherwise, scaling would restart all pods.
   template:
     metadata:
-      labels:
-        {{- include "pando.serverLabels" . | nindent 8 }}
-        {{- with .Values.podLabels }}
-        {{- toYaml . | nindent 8 }}
-        {{- end }}
+      labels: {{- include "pando.podLabels" (list . "server") | nindent 8 }}
       {{- with .Values.podAnnotations }}
       annotations: {{- toYaml . | nindent 8 }}
       {{- end }}
@@ -85,6 +85,9 @@ spec:
       # preStop takes up to 20 s, and pandod up to 10 s to stop.
       terminationGracePeriodSeconds: 45
       securityContext: {{- include "pando.podSecurityContext" . | nindent 8 }}
+      {{- with concat (.Values.initContainers | default list) (include "pando.restoreContainers" . | fromYamlArray) }}
+      initContainers: {{- toYaml . | nindent 8 }}
+      {{- end }}
       containers:
         - name: pandod
           image: {{ include "pando.image" . }}
@@ -169,6 +172,10 @@ spec:
             {{- with .Values.extraVolumeMounts }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
-      {{- with concat (include "pando.cliVolumes" . | fromYamlArray) (include "pando.saslVolumes" . | fromYamlArray) (.Values.extraVolumes | default list) }}
+        {{- with .Values.sidecars }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
+      {{- with concat (include "pando.cliVolumes" . | fromYamlArray) (include "pando.saslVolumes" . | fromYamlArray) (include "pando.restoreVolumes" . | fromYamlArray) (.Values.extraVolumes | default list) }}
       volumes: {{- toYaml . | nindent 8 }}
       {{- end }}
+{{- end }}

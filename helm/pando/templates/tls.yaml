@@ -1,4 +1,4 @@
-{{- if and .Values.tls.enabled (not .Values.tls.existingSecret) }}
+{{- if and (include "pando.enabled" .) .Values.tls.enabled (not .Values.tls.existingSecret) }}
 {{- if .Values.tls.certManager.enabled }}
 apiVersion: cert-manager.io/v1
 kind: Certificate
@@ -14,7 +14,7 @@ spec:
     group: cert-manager.io
   commonName: pando
   dnsNames: {{- include "pando.tlsNames" . | nindent 4 }}
-  ipAddresses: [127.0.0.1]
+  ipAddresses: {{- include "pando.tlsAddresses" . | nindent 4 }}
   # Servers also present it as clients of each other.
   usages: [digital signature, server auth, client auth]
   privateKey:
@@ -29,9 +29,13 @@ spec:
 {{- $days := 3650 }}
 {{- $ca := genCA (printf "%s CA" (include "pando.fullname" .)) $days }}
 {{- range $name, $made := dict
-      (include "pando.tlsSecret" .) (genSignedCert "pando" (list "127.0.0.1") (include "pando.tlsNames" . | fromYamlArray) $days $ca)
+      (include "pando.tlsSecret" .) (genSignedCert "pando" (include "pando.tlsAddresses" . | fromYamlArray) (include "pando.tlsNames" . | fromYamlArray) $days $ca)
       (printf "%s-client" (include "pando.tlsSecret" .)) (genSignedCert "client" nil nil $days $ca) }}
 {{- $there := lookup "v1" "Secret" $.Release.Namespace $name }}
+{{- $extraNames := $.Values.tls.extraNames | default list | sortAlpha | join "," }}
+{{- if and $there (ne $extraNames (dig "metadata" "annotations" "pando/extra-names" "" $there)) }}
+{{- fail (printf "tls.extraNames cannot change, because the Secret %s exists and the key of its CA was not kept: use cert-manager or tls.existingSecret" $name) }}
+{{- end }}
 ---
 apiVersion: v1
 kind: Secret
@@ -42,6 +46,9 @@ metadata:
   annotations:
     # The volumes outlive the release, and their servers need the same CA again.
     helm.sh/resource-policy: keep
+    {{- with $extraNames }}
+    pando/extra-names: {{ . | quote }}
+    {{- end }}
 type: kubernetes.io/tls
 data:
   {{- $data := $there.data | default (dict "ca.crt" ($ca.Cert | b64enc) "tls.crt" ($made.Cert | b64enc) "tls.key" ($made.Key | b64enc)) }}

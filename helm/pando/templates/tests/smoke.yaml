@@ -1,3 +1,4 @@
+{{- if include "pando.enabled" . -}}
 apiVersion: v1
 kind: Pod
 metadata:
@@ -22,7 +23,7 @@ spec:
         - name: REPLICAS
           value: {{ .Values.replicas | quote }}
         - name: PANDO_ENDPOINTS
-          value: {{ include "pando.clientHost" . }}:7400
+          value: {{ include "pando.clientHost" . }}:{{ include "pando.clientServicePort" . }}
         {{- with include "pando.cliEnv" . | trim }}
         {{- . | nindent 8 }}
         {{- end }}
@@ -32,3 +33,4 @@ spec:
   {{- with include "pando.cliVolumes" . | trim }}
   volumes: {{- . | nindent 4 }}
   {{- end }}
+{{- end }}

@@ -1,0 +1,16 @@
+# shellcheck shell=sh
+# Downloads $RESTORE_URL to $RESTORE_FILE if restore-plan.sh has asked for it.
+[ -e "$RESTORE_DIR/wanted" ] || exit 0
+case $RESTORE_URL in
+  s3://*)
+    object=:s3:${RESTORE_URL#s3://}
+    # rclone takes a name that is no object for a folder, and copies it without an error.
+    found=$(rclone lsf --files-only "$object")
+    if [ "$found" != "${object##*/}" ]; then
+      printf 'restore.from must name a backup, but there is no object %s\n%s\n' "$RESTORE_URL" "$found"
+      exit 1
+    fi
+    rclone copyto "$object" "$RESTORE_FILE"
+    ;;
+  *) rclone copyurl "$RESTORE_URL" "$RESTORE_FILE" ;;
+esac

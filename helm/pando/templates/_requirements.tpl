@@ -1,0 +1,42 @@
+{{/* Refuses half of a setting. Each row has a value, its name, what it needs, and the name of that. */}}
+{{- define "pando.requirements" -}}
+{{- $tls := .Values.tls -}}
+{{- $backup := .Values.backup -}}
+{{- $service := .Values.service -}}
+{{- $console := .Values.console | default dict -}}
+{{- $ingress := $console.ingress | default dict -}}
+{{- $storage := .Values.objectStorage | default dict -}}
+{{- $from := (.Values.restore).from | default "" -}}
+{{- $s3 := or $backup.url (hasPrefix "s3://" $from) -}}
+{{- $ownIssuer := or (ne $tls.certManager.issuer.name "pando-ca") (ne $tls.certManager.issuer.kind "Issuer") -}}
+{{- $missing := list -}}
+{{- range list
+  (list $tls.existingSecret "tls.existingSecret" $tls.enabled "tls.enabled=true")
+  (list $tls.certManager.enabled "tls.certManager.enabled" $tls.enabled "tls.enabled=true")
+  (list $ownIssuer "tls.certManager.issuer" (or $tls.certManager.enabled $tls.existingSecret) "tls.certManager.enabled=true")
+  (list $tls.extraNames "tls.extraNames" $tls.enabled "tls.enabled=true")
+  (list $tls.extraNames "tls.extraNames" (not $tls.existingSecret) "a certificate of the chart or of cert-manager, not tls.existingSecret")
+  (list (.Values.serviceAccount).annotations "serviceAccount.annotations" (.Values.serviceAccount).create "serviceAccount.create=true")
+  (list ($service.ports).zookeeper "service.ports.zookeeper" .Values.zookeeper.enabled "zookeeper.enabled=true")
+  (list .Values.zookeeper.enabled "service.ports.zookeeper" (ne (include "pando.clientServicePort" .) (include "pando.zookeeperServicePort" .)) "another number than service.ports.client")
+  (list $console.tlsSecret "console.tlsSecret" $tls.enabled "tls.enabled=true")
+  (list (or $ingress.className $ingress.tlsSecret $ingress.annotations) "console.ingress" $ingress.enabled "console.ingress.enabled=true")
+  (list $ingress.enabled "console.ingress" $console.enabled "console.enabled=true")
+  (list $ingress.enabled "console.ingress" $console.hosts "console.hosts")
+  (list (and $ingress.enabled .Values.networkPolicy.enabled) "console.ingress" $console.clients "console.clients to admit its controller")
+  (list $backup.url "backup.url" $backup.enabled "backup.enabled=true")
+  (list (or $backup.keepDaily $backup.keepWeekly $backup.keepMonthly $backup.maxAge) "backup.keepDaily, keepWeekly, keepMonthly or maxAge" $backup.enabled "backup.enabled=true")
+  (list $backup.persistence.existingClaim "backup.persistence.existingClaim" $backup.enabled "backup.enabled=true")
+  (list $backup.persistence.existingClaim "backup.persistence.existingClaim" (not $backup.url) "an empty backup.url, because backups go to one place")
+  (list $s3 "a URL with s3://" $storage.endpoint "objectStorage.endpoint")
+  (list $s3 "a URL with s3://" (ne (empty $storage.existingSecret) (empty $storage.workloadIdentity)) "either objectStorage.existingSecret or objectStorage.workloadIdentity=true")
+  (list (or $storage.endpoint $storage.region $storage.existingSecret $storage.workloadIdentity) "objectStorage" $s3 "backup.url, or restore.from with s3://")
+  (list (or $storage.caSecret $storage.options) "objectStorage.caSecret or options" (or $s3 (hasPrefix "http" $from)) "backup.url, or a URL in restore.from")
+  (list $storage.caSecret "objectStorage.caSecret" (not (hasPrefix "http://" ($storage.endpoint | default $from))) "an address with https://")
+  (list (.Values.restore).above "restore.above" $from "restore.from") -}}
+{{- if and (index . 0) (not (index . 2)) -}}
+{{- $missing = append $missing (printf "%s needs %s" (index . 1) (index . 3)) -}}
+{{- end -}}
+{{- end -}}
+{{- with $missing }}{{ fail (join "; " .) }}{{ end -}}
+{{- end -}}

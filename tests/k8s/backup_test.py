@@ -1,0 +1,164 @@
+"""Runs the chart's backups and restores on the simulated Kubernetes, with real object storage."""
+
+import base64
+import hashlib
+import json
+import unittest
+
+import object_storage
+import yaml
+from cluster import Cluster, wait_until
+from sandbox import Sandbox
+from statefulset_test import BIN, ROOT, render
+
+IMAGE = yaml.safe_load((ROOT / "helm/pando/values.yaml").read_text())["objectStorage"]["image"]
+ONE = {"replicas": 1, "initialReplicas": 1}
+SECURE = {"tls.enabled": "true", "admin.existingSecret": "operators"}
+S3 = {"objectStorage.endpoint": object_storage.HTTPS, "objectStorage.existingSecret": "s3",
+      "objectStorage.caSecret": "s3-ca"}
+OLD = [f"pando-2020{day}T031700Z.snapshot" for day in ("0131", "0201", "0229", "0301", "0302")]
+
+
+class Backups(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.storage = object_storage.ObjectStorage()
+        cls.addClassCleanup(cls.storage.close)
+        cls.storage.create_bucket("bucket")
+
+    def setUp(self):
+        self.sandbox = Sandbox(BIN)
+        self.addCleanup(self.sandbox.close)
+        self.claim = self.sandbox.volume("backups")
+        self.folder = f"bucket/{self.id().rsplit('.', 1)[1]}/it's $(KEEP)"
+        self.to_s3 = S3 | {"backup.url": f"s3://{self.folder}/"}
+        self.cluster = None
+
+    def install(self, values, wait=True):
+        """Replaces the whole cluster. Only the backups are left of the old one."""
+        if self.cluster:
+            self.cluster.close()
+        self.values = values
+        self.cluster = Cluster(self.sandbox, render)
+        self.addCleanup(self.cluster.close)
+        self.cluster.claims["pando-backup"] = self.claim
+        self.cluster.images[IMAGE] = self.storage.image()
+        digest = base64.b64encode(hashlib.sha1(b"root:password").digest())
+        self.cluster.secrets |= {
+            "operators": {"super-digest": b"root:" + digest, "credentials": b"digest:root:password"},
+            "s3": {"AWS_ACCESS_KEY_ID": object_storage.KEY.encode(),
+                   "AWS_SECRET_ACCESS_KEY": object_storage.SECRET.encode()},
+            "s3-ca": {"ca.crt": self.storage.ca}}
+        self.cluster.install(values)
+        if wait:
+            self.cluster.wait_ready()
+
+    def pando(self, *words, pod="pando-1"):
+        status, output, errors = self.cluster.pods[pod].execute("pando", "--linearizable", *words)
+        self.assertEqual(status, 0, errors)
+        return output
+
+    def back_up(self, values, error=None):
+        (job,) = [d for d in render(self.values | values | {"backup.enabled": "true"})
+                  if d["kind"] == "CronJob"]
+        status, output = self.cluster.run_job(
+            "backup", job["spec"]["jobTemplate"]["spec"]["template"]["spec"], 90)
+        self.assertEqual(status == 0, error is None, output)
+        self.assertIn(error or "", output)
+
+    def store(self, name, content=b"old"):
+        self.storage.rclone("rcat", f":s3:{self.folder}/{name}", given=content)
+
+    def stored(self):
+        return sorted(self.storage.rclone("lsf", f":s3:{self.folder}").stdout.decode().splitlines())
+
+    def findings(self):
+        report = json.loads(self.pando("doctor", "--only=backups", "-o", "json"))
+        return [finding["code"] for finding in report["findings"]]
+
+    def test_only_a_verified_backup_is_recorded_and_displaces_others(self):
+        self.install(ONE | SECURE)
+        before = ["by hand.snapshot", *OLD]
+        for name in before:
+            self.store(name)
+        values = self.to_s3 | {"backup.keep": 1, "backup.keepMonthly": 3}
+        self.cluster.secrets["wrong"] = self.cluster.secrets["s3"] | {"AWS_SECRET_ACCESS_KEY": b"x"}
+        self.back_up(values | {"objectStorage.existingSecret": "wrong"}, error="403")
+        self.back_up(values | {"objectStorage.caSecret": "",
+                               "objectStorage.options.low-level-retries": 1}, error="certificate")
+        truncating = self.sandbox.volume("truncating") / "rclone"
+        truncating.write_text('#!/bin/sh\nif [ "$1" = cat ]; then set -- "$@" --head=50; fi\n'
+                              f'exec {object_storage.PROGRAMS}/rclone "$@"')
+        truncating.chmod(0o755)
+        self.cluster.images["truncating"] = self.storage.image(truncating.parent)
+        self.back_up(values | {"objectStorage.image": "truncating"}, error="not be read back")
+        self.assertEqual((self.stored(), self.findings()), (before, ["no-backup"]))
+
+        self.back_up(values)
+        self.assertEqual((self.stored()[:-1], self.findings()), ([before[0], OLD[2], OLD[4]], []))
+        self.assertEqual(self.pando("-o", "raw", "acl", "get", "/zookeeper/backup").split()[-1],
+                         "world:anyone:r")
+
+    def test_a_new_release_is_restored_once(self):
+        self.install(ONE)
+        self.pando("create", "/state", "saved")
+        self.back_up(self.to_s3)
+        (name,) = self.stored()
+        self.install(S3 | SECURE | {"restore.from": f"s3://{self.folder}/{name}"})
+        self.assertEqual([self.pando("get", "/state", pod=pod) for pod in self.cluster.pods],
+                         ["saved"] * 3)
+
+        self.pando("set", "/state", "newer")
+        self.storage.rclone("deletefile", f":s3:{self.folder}/{name}")
+        self.cluster.replace_pod("pando-2")
+        self.cluster.wait_ready()
+        self.cluster.pods["pando-2"].hold_back()
+        self.cluster.delete_pod("pando-3")
+        wait_until(lambda: not self.cluster.pods["pando-1"].ready, 30, "there is no leader")
+        del self.cluster.volumes["pando-3"]
+        empty = self.cluster.create_pod("pando-3")
+        wait_until(empty.log, 60, "its init containers end")
+        self.assertIn("server 1 is a member of an ensemble", empty.log(10**6))
+        self.cluster.pods["pando-2"].let_run()
+        self.cluster.wait_ready()
+        self.assertEqual(self.pando("get", "/state", pod="pando-3"), "newer")
+
+    def test_a_file_or_a_url_is_restored_and_a_bad_one_starts_no_server(self):
+        self.install(ONE)
+        self.pando("create", "/state", "saved")
+        (self.claim / OLD[0]).touch()
+        self.back_up({"backup.keep": 1})
+        self.assertEqual(self.findings(), [])
+        (file,) = self.claim.iterdir()
+        self.store("whole", file.read_bytes())
+        self.store("cut", file.read_bytes()[:-1])
+        url = self.storage.rclone("link", f":s3:{self.folder}/whole").stdout.decode().strip()
+
+        for source, error in ((f"s3://{self.folder}/cut", "backup.snapshot"),
+                              (f"s3://{self.folder}/missing", "there is no object"),
+                              (f"s3://{self.folder}", "there is no object"),
+                              (url.split("?")[0], "403"), ("pvc://pando-backup/none", "none")):
+            with self.subTest(source):
+                self.install(ONE | (S3 if source.startswith("s3") else {}) |
+                             {"restore.from": source}, wait=False)
+                pod = self.cluster.pods["pando-1"]
+                wait_until(pod.log, 60, "its init containers end")
+                self.assertNotEqual(pod.init_status, 0)
+                self.assertIn(error, pod.log())
+                self.assertEqual(list(pod.volume.iterdir()), [])
+
+        mounted = {"extraVolumes[0].name": "mine", "extraVolumeMounts[0].name": "mine",
+                   "extraVolumes[0].persistentVolumeClaim.claimName": "pando-backup",
+                   "extraVolumeMounts[0].mountPath": "/var/lib/mine"}
+        for source, more in ((url, {}), (f"/var/lib/mine/{file.name}", mounted),
+                             (f"pvc://pando-backup/{file.name}", {"restore.above": 5 * 10**12})):
+            self.install(ONE | more | {"restore.from": source})
+            self.assertEqual(self.pando("get", "/state"), "saved")
+        status, output = self.cluster.upgrade(ONE | {"replicas": 3})
+        self.assertEqual(status, 0, output)
+        stat = json.loads(self.pando("create", "/state/new", "-o", "json", pod="pando-3"))["stat"]
+        self.assertGreater(stat["create_revision"], 5 * 10**12)
+
+
+if __name__ == "__main__":
+    unittest.main()
