@@ -280,6 +280,8 @@ spec:
               value: pando-join.pando.svc.cluster.local:7401
             - name: PANDO_DATA_DIR
               value: /var/lib/pando/data
+            - name: TMPDIR
+              value: /var/lib/pando
             - name: PANDO_LISTEN_CLIENT
               value: 0.0.0.0:7400
             - name: PANDO_LISTEN_PEER

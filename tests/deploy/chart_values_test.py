@@ -59,6 +59,13 @@ class Embedded(unittest.TestCase):
                          [(443, "client"), (2181, "zookeeper")])
         self.assertEqual(set(re.findall(r"keeper.default.svc.k8s.example:(\d+)", self.text)), {"443"})
 
+    def test_the_console_and_the_servers_can_write_temporary_files(self):
+        for kind in ("Deployment", "StatefulSet"):
+            container = pod_of(one(self.docs, kind))[0]["containers"][0]
+            env = {entry["name"]: entry.get("value") for entry in container.get("env", [])}
+            writable = [m["mountPath"] for m in container["volumeMounts"] if not m.get("readOnly")]
+            self.assertIn(env.get("TMPDIR", "/tmp"), writable)
+
     def test_the_order_of_the_containers(self):
         pod, _ = pod_of(one(self.docs, "StatefulSet"))
         self.assertEqual([one["name"] for one in pod["initContainers"] + pod["containers"]],

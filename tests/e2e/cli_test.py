@@ -611,13 +611,12 @@ class General(CliTest):
         commands = set(re.findall(r"^  (\w+) +\S", usage[usage.index("Subcommands:"):],
                                   re.MULTILINE))
         self.assertEqual(commands, {"help", "ls", "tree", "get", "stat", "set", "create", "rm",
-                                    "watch",
-                                    "txn", "acl", "whoami", "lock", "elect", "import", "export",
-                                    "session", "member", "leader", "snapshot", "status", "health",
-                                    "dev", "bench", "completion", "certs", "config", "watchers",
-                                    "mv", "undo",
-                                    "namespace", "console", "edit", "find", "du", "cp", "diff",
-                                    "dump", "load", "quota", "history", "doctor"})
+                                    "watch", "txn", "acl", "whoami", "lock", "elect", "import",
+                                    "export", "session", "member", "leader", "snapshot", "status",
+                                    "health", "dev", "bench", "completion", "certs", "config",
+                                    "watchers", "mv", "undo", "namespace", "console", "edit",
+                                    "find", "du", "cp", "diff", "dump", "load", "quota", "history",
+                                    "doctor"})
         for command in commands:
             self.assertIn(command, self.out(command, "--help"))
         self.assertRegex(self.out("--version"), r"\Apando \d+\.\d+\.\d+\n\Z")

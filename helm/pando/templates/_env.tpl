@@ -38,6 +38,9 @@
   value: {{ include "pando.joinHost" . }}:7401
 - name: PANDO_DATA_DIR
   value: /var/lib/pando/data
+# `pando` in the pod sorts large subtrees in temporary files. An emptyDir would stop `kubectl drain`.
+- name: TMPDIR
+  value: /var/lib/pando
 - name: PANDO_LISTEN_CLIENT
   value: 0.0.0.0:7400
 - name: PANDO_LISTEN_PEER

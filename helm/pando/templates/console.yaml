@@ -53,17 +53,24 @@ spec:
           readinessProbe:
             tcpSocket:
               port: console
-          {{- if .Values.tls.enabled }}
           volumeMounts:
+            # Large subtrees are sorted in temporary files.
+            - name: temporary
+              mountPath: /tmp
+            {{- if .Values.tls.enabled }}
             - name: tls
               mountPath: /etc/pando/tls
               readOnly: true
+            {{- end }}
       volumes:
+        - name: temporary
+          emptyDir: {}
+        {{- if .Values.tls.enabled }}
         - name: tls
           secret:
             secretName: {{ $console.tlsSecret | default (include "pando.tlsSecret" .) | quote }}
             defaultMode: 0440
-      {{- end }}
+        {{- end }}
 ---
 apiVersion: v1
 kind: Service
