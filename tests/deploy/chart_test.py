@@ -305,7 +305,8 @@ class Values(unittest.TestCase):
     def test_the_values_in_the_documentation_are_valid(self):
         page = (ROOT / "docs/kubernetes.md").read_text()
         commands = page.replace("\\\n", "").splitlines()
-        settings = [",".join(re.findall(r"--set (\S+)", line)) for line in commands if "--set " in line]
+        settings = [",".join(re.findall(r"--set (\S+)", line)) for line in commands
+                    if "--set " in line]
         self.assertGreater(len(settings), 2)
         for setting in settings:
             with self.subTest(setting):

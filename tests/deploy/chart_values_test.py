@@ -1,4 +1,4 @@
-"""Tests the values that fit the chart into a cluster, and that it refuses those without an effect."""
+"""Tests the values that fit the chart into a cluster, and that it refuses half a setting."""
 
 import base64
 import pathlib
@@ -57,7 +57,8 @@ class Embedded(unittest.TestCase):
         ports = one(self.docs, "Service", "keeper")["spec"]["ports"]
         self.assertEqual([(port["port"], port["targetPort"]) for port in ports],
                          [(443, "client"), (2181, "zookeeper")])
-        self.assertEqual(set(re.findall(r"keeper.default.svc.k8s.example:(\d+)", self.text)), {"443"})
+        self.assertEqual(set(re.findall(r"keeper.default.svc.k8s.example:(\d+)", self.text)),
+                         {"443"})
 
     def test_the_console_and_the_servers_can_write_temporary_files(self):
         for kind in ("Deployment", "StatefulSet"):
@@ -69,7 +70,8 @@ class Embedded(unittest.TestCase):
     def test_the_order_of_the_containers(self):
         pod, _ = pod_of(one(self.docs, "StatefulSet"))
         self.assertEqual([one["name"] for one in pod["initContainers"] + pod["containers"]],
-                         ["prepare", "restore-plan", "restore-download", "restore", "pandod", "shipper"])
+                         ["prepare", "restore-plan", "restore-download", "restore", "pandod",
+                          "shipper"])
 
     def test_the_certificate_has_the_further_names(self):
         secret = one(documents(render({"tls": EMBEDDED["tls"]})), "Secret", "pando-tls")
@@ -139,7 +141,8 @@ class Refusals(unittest.TestCase):
             self.check({"restore.from=pvc://one/file": "only one node",
                         "restore.from=pvc://one/file,replicas=1,initialReplicas=1": None,
                         "restore.from=pvc://many/file": None}, *flags)
-        restored = one(documents(helm("template", "pando", CHART, "--set", URL).stdout), "StatefulSet")
+        restored = one(documents(helm("template", "pando", CHART, "--set", URL).stdout),
+                       "StatefulSet")
         for ready, error in ((0, None), (3, "never replaces")):
             with cluster_with(restored | {"status": {"readyReplicas": ready}}) as flags:
                 self.check({URL: None, "restore.from=": None, URL + "2": error}, *flags)

@@ -284,7 +284,8 @@ class Backup(Script):
         for time in (*kept, "20251031T000000", "20251129T000000", "20251221T000000",
                      "20251229T000000", "20260103T000000"):
             (self.folder / f"backup/pando-{time}Z.snapshot").touch()
-        self.assertEqual(self.run_script(KEEP="1", KEEP_DAILY="2", KEEP_WEEKLY="2", KEEP_MONTHLY="3"),
+        self.assertEqual(self.run_script(KEEP="1", KEEP_DAILY="2", KEEP_WEEKLY="2",
+                                         KEEP_MONTHLY="3"),
                          (0, [f"pando-{time}Z.snapshot" for time in kept]))
 
     def test_a_name_from_a_wrong_clock_does_not_displace_the_new_backup(self):

@@ -45,7 +45,8 @@ class Backups(unittest.TestCase):
         self.cluster.images[IMAGE] = self.storage.image()
         digest = base64.b64encode(hashlib.sha1(b"root:password").digest())
         self.cluster.secrets |= {
-            "operators": {"super-digest": b"root:" + digest, "credentials": b"digest:root:password"},
+            "operators": {"super-digest": b"root:" + digest,
+                          "credentials": b"digest:root:password"},
             "s3": {"AWS_ACCESS_KEY_ID": object_storage.KEY.encode(),
                    "AWS_SECRET_ACCESS_KEY": object_storage.SECRET.encode()},
             "s3-ca": {"ca.crt": self.storage.ca}}
