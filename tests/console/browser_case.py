@@ -38,10 +38,10 @@ class BrowserCase(harness.TestCase):
         cls.browser = playwright.chromium.launch(executable_path=shutil.which("chromium"))
         cls.addClassCleanup(cls.browser.close)
 
-    def open(self, place, console=None):
+    def open(self, place, console=None, **options):
         """Any exception, dialog, breach of the policy or request to another host fails the test."""
         url = (console or self.console).url
-        context = self.browser.new_context(viewport={"width": 1200, "height": 700})
+        context = self.browser.new_context(viewport={"width": 1200, "height": 700}, **options)
         if os.environ.get("CONSOLE_FROM_SOURCE"):
             context.route(re.compile(re.escape(url) + "[^/]*$"), from_source)
         self.page = page = context.new_page()

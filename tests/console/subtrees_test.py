@@ -1,5 +1,7 @@
 """Tests undo, move, export and import in the page."""
 
+import time
+
 from browser_case import NODES, BrowserCase
 from playwright.sync_api import expect
 
@@ -39,9 +41,22 @@ class Subtrees(BrowserCase):
         self.shows("version 3", ".change:first-child")
         self.assertEqual(self.console.get(NODES + "/config"), b"good")
 
+    def test_a_time_means_what_the_page_shows(self):
+        self.put("/timed", "good")
+        time.sleep(1.1)  # the page shows whole seconds
+        self.put("/timed", "bad")
+        page = self.open("/tree/timed?tab=history", timezone_id="Asia/Tokyo")
+        shown = page.locator("summary strong + span").first.text_content()
+        self.click("Restore to a time")
+        page.get_by_label("Back to").fill(shown)
+        self.click("Preview")
+        self.confirm("Restore")
+        self.assertEqual(self.console.get(NODES + "/timed"), b"good")
+
     def test_a_subtree_that_was_deleted_in_steps_comes_back_whole(self):
         self.put("/shop/gone/a/b", "deep")
         for path in ("/a/b", "/a", ""):
+            self.put("/shop/gone", "still in use")
             self.console.ok("DELETE", f"{NODES}/shop/gone{path}")
         page = self.open("/tree/shop?tab=history")
         page.get_by_label("Include the nodes below").check()

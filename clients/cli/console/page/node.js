@@ -131,7 +131,7 @@ export function nodePanel(path, wanted, refresh) {
   const bring = button("Import", () => askToImport(path, refresh));
   const tools = [add, move, save, bring, remove];
   for (const part of [...tools, tab.element]) part.hidden = true;
-  const head = h("div.heading", {}, h("div", {}, crumbs(path), about), tools);
+  const head = h("div", {}, h("div.heading", {}, crumbs(path), tools), about);
   const tabs = h("nav.tabs", { "aria-label": "Parts of the node" }, links);
   const element = h("div.stack", {}, head, tabs, said, tab.element);
 

@@ -89,5 +89,7 @@ export function askWithPlan({ title, verb, fields, route, path, request, isCompl
   };
   const body = [h("div.stack.tight", { oninput: forget }, fields), shown];
   const confirm = ask({ title, body, verb: "Preview", submit });
+  // A double click on Preview must not confirm the plan.
+  confirm.addEventListener("click", (event) => event.detail > 1 && event.preventDefault());
   if (isComplete) confirm.click();
 }

@@ -32,10 +32,16 @@ async function revisionBeforeDeletion(path, revision) {
     if (entry.event.stat.ephemeral_owner) continue;
     if (first?.time_ms - entry.time_ms > DELETION_PAUSE_MS_MAX) break;
     if (entry.event.kind === "DELETED") first = entry;
-    else if (first) break;
+    else if (entry.event.kind === "CREATED" && entry.event.path === path && first) break;
   }
   if (!first) throw apiError("NO_NODE", "the change log has no deletion here that you can undo");
   return first.event.revision - 1;
+}
+
+// The page shows times in the browser's zone, which the console does not know.
+function withTimeZone(text) {
+  const isLocalTime = /^\d{4}-\d\d-\d\d[ T]\d\d:\d\d(:\d\d)?$/.test(text);
+  return (isLocalTime && new Date(text.replace(" ", "T")).toJSON()) || text;
 }
 
 // `findRevision` gives the revision to offer first. Without it, the user has to name one.
@@ -47,7 +53,7 @@ function askToUndo(path, { findRevision, isRecursive }, onDone) {
     to.value ||= await findRevision();
     return {
       query: {
-        to: to.value.trim(),
+        to: withTimeZone(to.value.trim()),
         only_node: !recursive.input.checked,
         partial: partial.input.checked,
       },
@@ -57,7 +63,7 @@ function askToUndo(path, { findRevision, isRecursive }, onDone) {
     title: `Restore ${visible(path)}`,
     verb: "Restore",
     fields: [
-      field("As it was at this revision or time, or so long ago (10m)", to),
+      field("Back to a revision, a time (2025-03-01 14:30) or an age (10m)", to),
       recursive.element,
       partial.element,
     ],
