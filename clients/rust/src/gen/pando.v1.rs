@@ -3491,7 +3491,7 @@ pub struct HoldRequest {
     /// What to hold.
     #[prost(enumeration = "HoldKind", tag = "3")]
     pub kind: i32,
-    /// Data that others see. For a lock or a leadership, at most 64 KiB.
+    /// Data that others see. At most 64 KiB.
     #[prost(bytes = "vec", tag = "4")]
     pub data: ::prost::alloc::vec::Vec<u8>,
     /// How long the hold lasts without a call. The server limits it to between 1 s and 10 min.
@@ -3689,8 +3689,9 @@ pub mod hold_service_client {
         /// the timeout. Within that time, repeat the request with resume_token on any server, or call
         /// Release. Give each call a deadline of a third of the timeout: the client then leaves a silent
         /// server in time. Without one, the server needs up to 40 s to notice a silent client.
-        /// Errors: UNAVAILABLE and DEADLINE_EXCEEDED (resume), SESSION_EXPIRED and NO_NODE (the hold is
-        /// lost), NODE_EXISTS (the node exists and is not ephemeral), and those of Lock and Create.
+        /// Errors: UNAVAILABLE, DEADLINE_EXCEEDED and all retriable ones (resume), SESSION_EXPIRED and
+        /// NO_NODE (the hold is lost), NODE_EXISTS (the node exists and is not ephemeral), and those of
+        /// Lock and Create.
         /// Ordering: linearizable.
         /// Retries: safe; a hold whose first response was lost ends after its timeout.
         pub async fn hold(

@@ -5,13 +5,11 @@
 #include <vector>
 
 #include "api/errors.h"
-#include "base/check.h"
 
 namespace pando::api {
 
 void CoreCall::Deliver(std::vector<io::Completion> completions) {
-  CHECK(completions.size() == 1);
-  OnReply(completions.front());
+  for (io::Completion& completion : completions) OnReply(completion);
 }
 
 io::RequestBatch CoreCall::BatchOf(io::Request&& request) {

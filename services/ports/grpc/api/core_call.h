@@ -1,4 +1,4 @@
-// CoreCall is the base of the calls that ask the core one thing at a time. The loop owns such a
+// CoreCall is the base of the calls that ask the core without a lane. The loop owns such a
 // call until its OnDone, and the core owns it until it has answered.
 #ifndef PANDO_API_CORE_CALL_H_
 #define PANDO_API_CORE_CALL_H_

@@ -74,9 +74,10 @@ model::Error HoldCall::ReadRequest() {
   PANDO_RETURN_IF_INVALID(recipe::CheckClaim(claim_));
   const bool is_lock = kind == v1::HOLD_KIND_UNSPECIFIED || kind == v1::HOLD_KIND_LOCK;
   if (!is_lock && claim_.mode != recipe::Mode()) return InvalidArgument("only a lock has a mode");
+  PANDO_RETURN_IF_INVALID(CheckPlaceData(*server_, request_.path(), request_.data()));
   if (kind != v1::HOLD_KIND_NODE) {
     if (!request_.acl().empty()) return InvalidArgument("only the kind NODE takes an ACL");
-    return CheckPlaceData(*server_, request_.path(), request_.data());
+    return {};
   }
   v1::CreateRequest create;
   create.set_path(request_.path());
@@ -98,7 +99,7 @@ void HoldCall::TakeReply(io::Completion& completion) {
   Renew();
 }
 
-// The limit on streams bounds these requests, so a burst of others does not end the hold.
+// The limit on streams bounds these requests, so a full inbox does not refuse them.
 void HoldCall::Ask(Purpose purpose, recipe::Waiter::Step step) {
   io::Request request = RequestOf(*server_, caller_, std::move(step));
   request.tag = purpose;

@@ -99,8 +99,8 @@ void FitBuffers(uint64_t tree_bytes_max, Options* options) {
 
 std::vector<std::string> MethodNames() {
   std::vector<std::string> names;
-  for (const char* file :
-       {"tree", "session", "lock", "election", "history", "namespace", "inspection", "cluster"}) {
+  for (const char* file : {"tree", "session", "lock", "election", "hold", "history", "namespace",
+                           "inspection", "cluster"}) {
     const google::protobuf::FileDescriptor* descriptor =
         google::protobuf::DescriptorPool::generated_pool()->FindFileByName(
             absl::StrCat("pando/v1/", file, ".proto"));

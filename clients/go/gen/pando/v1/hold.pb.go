@@ -92,7 +92,7 @@ type HoldRequest struct {
 	Path string `protobuf:"bytes,2,opt,name=path,proto3" json:"path,omitempty"`
 	// What to hold.
 	Kind HoldKind `protobuf:"varint,3,opt,name=kind,proto3,enum=pando.v1.HoldKind" json:"kind,omitempty"`
-	// Data that others see. For a lock or a leadership, at most 64 KiB.
+	// Data that others see. At most 64 KiB.
 	Data []byte `protobuf:"bytes,4,opt,name=data,proto3" json:"data,omitempty"`
 	// How long the hold lasts without a call. The server limits it to between 1 s and 10 min.
 	// 0: 10 s.

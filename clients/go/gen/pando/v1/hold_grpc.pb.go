@@ -40,8 +40,9 @@ type HoldServiceClient interface {
 	// the timeout. Within that time, repeat the request with resume_token on any server, or call
 	// Release. Give each call a deadline of a third of the timeout: the client then leaves a silent
 	// server in time. Without one, the server needs up to 40 s to notice a silent client.
-	// Errors: UNAVAILABLE and DEADLINE_EXCEEDED (resume), SESSION_EXPIRED and NO_NODE (the hold is
-	// lost), NODE_EXISTS (the node exists and is not ephemeral), and those of Lock and Create.
+	// Errors: UNAVAILABLE, DEADLINE_EXCEEDED and all retriable ones (resume), SESSION_EXPIRED and
+	// NO_NODE (the hold is lost), NODE_EXISTS (the node exists and is not ephemeral), and those of
+	// Lock and Create.
 	// Ordering: linearizable.
 	// Retries: safe; a hold whose first response was lost ends after its timeout.
 	Hold(ctx context.Context, in *HoldRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[HoldResponse], error)
@@ -102,8 +103,9 @@ type HoldServiceServer interface {
 	// the timeout. Within that time, repeat the request with resume_token on any server, or call
 	// Release. Give each call a deadline of a third of the timeout: the client then leaves a silent
 	// server in time. Without one, the server needs up to 40 s to notice a silent client.
-	// Errors: UNAVAILABLE and DEADLINE_EXCEEDED (resume), SESSION_EXPIRED and NO_NODE (the hold is
-	// lost), NODE_EXISTS (the node exists and is not ephemeral), and those of Lock and Create.
+	// Errors: UNAVAILABLE, DEADLINE_EXCEEDED and all retriable ones (resume), SESSION_EXPIRED and
+	// NO_NODE (the hold is lost), NODE_EXISTS (the node exists and is not ephemeral), and those of
+	// Lock and Create.
 	// Ordering: linearizable.
 	// Retries: safe; a hold whose first response was lost ends after its timeout.
 	Hold(*HoldRequest, grpc.ServerStreamingServer[HoldResponse]) error
