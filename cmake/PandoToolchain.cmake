@@ -16,6 +16,12 @@ endif()
 # The functions of Asio that are no templates are compiled once, in services/network/net/asio.cc.
 add_compile_definitions(ASIO_SEPARATE_COMPILATION)
 
+# GCC clears and copies structs of a few hundred bytes with `rep` instructions, which take longer to
+# start than a call of the C library takes in all.
+if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
+  add_compile_options(-mstringop-strategy=libcall)
+endif()
+
 if(PANDO_SANITIZE)
   add_compile_options(-fsanitize=${PANDO_SANITIZE} -fno-sanitize-recover=all)
   add_link_options(-fsanitize=${PANDO_SANITIZE})

@@ -7,8 +7,9 @@
 #include <vector>
 
 #include "acl/scheme.h"
+#include "api/arena_message.h"
 #include "api/from_proto.h"
-#include "api/to_proto.h"
+#include "api/tree_response.h"
 #include "base/check.h"
 #include "base/rng.h"
 #include "io/client.h"
@@ -26,25 +27,26 @@ class Pipeline : public io::Egress,
   Pipeline() : server_(this) {}
 
   void Exchange(const std::string& request) {
-    CHECK(request_.ParseFromString(request));
+    const auto message = std::make_unique<api::ArenaMessage<v1::PipelineRequest>>();
+    CHECK((*message)->ParseFromString(request));
     io::RequestBatch batch;
     batch.sink = shared_from_this();
     batch.lane = kLane;
-    batch.bytes = request_.ByteSizeLong();
-    for (const v1::PipelineOperation& operation : request_.operations()) {
-      std::variant<model::CommandBody, model::QueryBody> body;
-      CHECK(api::FromProto(operation, model::kMiB, &body).ok());
+    batch.bytes = (*message)->ByteSizeLong();
+    batch.requests.reserve(kRequestsInTurn);
+    for (v1::PipelineOperation& operation : *(*message)->mutable_operations()) {
       shapes_.push_back(api::ShapeOf(operation));
-      batch.requests.push_back(RequestOf(std::move(body)));
+      io::Request& one = batch.requests.emplace_back();
+      CHECK(api::FromProto(std::move(operation), model::kMiB, &one).ok());
+      if (auto* query = std::get_if<model::Query>(&one.body)) query->identities = identities_;
+      if (auto* command = std::get_if<model::Command>(&one.body)) command->identities = identities_;
     }
     CHECK(server_.inbox()->TryPost(std::move(batch)));
-    v1::PipelineResponse response;
-    response_ = &response;
+    results_.reserve(api::UsualResultBytes(shapes_.size()));
     server_.Run();
-    CHECK(shapes_.size() == static_cast<size_t>(response.results_size()));
+    CHECK(shapes_.size() == std::exchange(answered_, 0));
     shapes_.clear();
-    std::string bytes;
-    CHECK(response.SerializeToString(&bytes));
+    CHECK(!std::exchange(results_, {}).empty());
   }
 
   // io::Egress
@@ -56,28 +58,17 @@ class Pipeline : public io::Egress,
     for (const io::Completion& completion : completions) {
       CHECK(completion.reply.ok());
       if (completion.lane_full) server_.inbox()->Post(io::LaneDrained{kLane});
-      const auto place = static_cast<size_t>(response_->results_size());
-      api::ToProto(completion.reply, shapes_.at(place), response_->add_results());
+      api::AppendResult(completion.reply, shapes_.at(answered_++), nullptr, &results_);
     }
   }
 
  private:
   static constexpr model::LaneId kLane{1};
 
-  io::Request RequestOf(std::variant<model::CommandBody, model::QueryBody> body) const {
-    if (auto* query = std::get_if<model::QueryBody>(&body)) {
-      return {.body = model::Query{identities_, {}, std::move(*query)}};
-    }
-    model::Command command;
-    command.identities = identities_;
-    command.body = std::move(std::get<model::CommandBody>(body));
-    return {.body = std::move(command)};
-  }
-
-  const std::vector<model::Identity> identities_ = {acl::kAnyone, {acl::kIpScheme, "10.0.0.1"}};
-  v1::PipelineRequest request_;
-  std::vector<api::PipelineShape> shapes_;
-  v1::PipelineResponse* response_ = nullptr;
+  const model::Identities identities_ = {acl::kAnyone, {acl::kIpScheme, "10.0.0.1"}};
+  std::vector<api::Shape> shapes_;
+  size_t answered_ = 0;
+  std::string results_;
   Server server_;
 };
 

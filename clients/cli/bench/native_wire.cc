@@ -312,8 +312,11 @@ void NativeWire::OnEnd(uint64_t cookie, const absl::Status& status) {
 }
 
 void NativeWire::OnResults(std::string_view message) {
-  (void)results_.ParseFromArray(message.data(), static_cast<int>(message.size()));
-  for (const v1::PipelineResult& result : results_.results()) {
+  alignas(std::max_align_t) char block[16'384];
+  google::protobuf::Arena arena(block, sizeof block);
+  auto* const response = google::protobuf::Arena::CreateMessage<v1::PipelineResponse>(&arena);
+  (void)response->ParseFromArray(message.data(), static_cast<int>(message.size()));
+  for (const v1::PipelineResult& result : response->results()) {
     const Tag tag{static_cast<uint32_t>(result.request_id())};
     if (result.has_error()) {
       listener().OnAnswer(tag, OutcomeOf(static_cast<absl::StatusCode>(result.error().code())),

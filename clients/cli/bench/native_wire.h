@@ -72,7 +72,6 @@ class NativeWire : public Wire, private rpc::Client::Receiver {
   rpc::Client::Call* pipeline_ = nullptr;
   v1::PipelineRequest pending_;
   int pending_count_ = 0;  // number of operations in pending_; the rest of its messages are reused
-  v1::PipelineResponse results_;
   v1::PipelineOperation unary_;
   std::string bytes_;
   Session own_;

@@ -216,7 +216,7 @@ ChangePage::Entry ChangePage::EntryOf(const model::ChangeBatch& batch,
   entry.namespace_removed = IsOfRemovedNamespace(change);
   if (!request_.with_previous || change.kind == model::ChangeKind::kCreated) return entry;
   entry.unreadable =
-      change.previous_acl && !acl::Allows(*change.previous_acl, model::kRead, identities());
+      change.previous_acl() && !acl::Allows(*change.previous_acl(), model::kRead, identities());
   if (entry.unreadable) return entry;
   PreviousNode& previous = entry.previous.emplace(NodeBefore(change));
   previous.node.acl = acl::RedactAcl(identities(), std::move(previous.node.acl));

@@ -10,12 +10,14 @@ namespace pando::history {
 
 PreviousNode NodeBefore(const model::Change& change) {
   CHECK(change.kind != model::ChangeKind::kCreated);
-  model::WalkResult::Node node{
-      .path = change.path, .stat = change.stat, .kind = change.node_kind, .ttl_ms = change.ttl_ms};
+  model::WalkResult::Node node{.path = change.path,
+                               .stat = change.stat,
+                               .kind = change.node_kind,
+                               .ttl_ms = change.ttl_ms()};
   if (change.kind == model::ChangeKind::kAclChanged) {
     --node.stat.acl_version;
     node.data = change.data;
-    if (change.previous_acl) node.acl = *change.previous_acl;
+    if (change.previous_acl()) node.acl = *change.previous_acl();
     // Of several such changes at one revision, only the last has the data.
     return {std::move(node), !change.data && change.stat.data_length > 0};
   }

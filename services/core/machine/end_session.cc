@@ -59,13 +59,13 @@ void Execution::EndSession(model::SessionId id) {
     const NodeKeeper keeper = KeeperFor(leaf.record);
     changes_->push_back({.revision = revision_,
                          .kind = model::ChangeKind::kDeleted,
+                         .node_kind = model::NodeKind::kEphemeral,
                          .path = std::move(leaf.path),
                          .stat = leaf.node->stat(leaf.record),
                          .acl = state_->AclOf(leaf.record.acl),
                          .parent_acl = state_->AclOf(leaf.parent_acl),
                          .space = space == nullptr ? model::NamespaceId() : space->id,
-                         .previous = KeepPrevious(leaf.record, keeper),
-                         .node_kind = model::NodeKind::kEphemeral});
+                         .previous = KeepPrevious(leaf.record, keeper)});
     if (keeper) *keeper = std::move(leaf.node);
   };
   const auto count_in_parent = [&](std::string_view parent, int64_t erased) {

@@ -186,7 +186,11 @@ class Execution {
   std::optional<model::Error> RunOperations(const std::vector<model::Operation>& operations,
                                             model::TransactionResult* result);
 
-  void RecordChange(model::ChangeKind kind, std::string path, const tree::Node& node);
+  void RecordChange(model::ChangeKind kind, std::string path, const tree::Node& node) {
+    RecordChange(kind, std::move(path), node, node.record());
+  }
+  void RecordChange(model::ChangeKind kind, std::string&& path, const tree::Node& node,
+                    const codec::NodeRecord& record);
   // Returns what a change keeps of a node that it overwrites or deletes, within kPreviousBytesMax.
   // The data is copied, unless the caller passes the node on to `keeper`.
   std::optional<model::Change::Previous> KeepPrevious(const codec::NodeRecord& record,
@@ -216,11 +220,13 @@ class Execution {
 // Returns INVALID_PATH or OK.
 model::Error CheckPath(std::string_view path);
 model::Error NoNode(std::string_view path);
+// Only a path that was not found has to be validated.
+model::Error NoNodeOrInvalidPath(std::string_view path);
 model::Error NoNamespace(const std::string& top);
 
 // Reads a node. Shared by queries and by reads inside transactions.
-model::OperationResult ReadNode(const State& state, const Permissions& permissions,
-                                const model::Get& get);
+model::Error ReadNode(const State& state, const Permissions& permissions, const model::Get& get,
+                      model::OperationResult* result);
 
 }  // namespace pando::machine
 

@@ -44,8 +44,7 @@ TEST_F(ImplicitParents, StayOnceTheyHaveAnotherUse) {
   Do(model::SetAcl{.path = "/acl/x", .acl = model::OpenAcl()});
   Create("/child/x/other");
   Delete("/child/x/other");
-  Create("/ensured/x", "", {.if_not_exists = true});
-  identities_ = {{"super", ""}};
+  EXPECT_EQ(Create("/ensured/x"), model::Reason::kNodeExists);
   EXPECT_TRUE(Do(model::CreateNamespace{.top = "/tenant/x"}).ok());
   ReapAll();
   for (const std::string& top : tops) {

@@ -35,16 +35,13 @@ void Machine::Begin(model::Revision revision) {
   changes_->revision = revision;
 }
 
-Applied Machine::End(model::Reply&& reply) {
-  Applied applied;
-  if (!reply.revision) reply.revision = applied_;
-  if (!reply.ok()) Reword(&reply);
-  applied.reply = std::move(reply);
+void Machine::End(Applied* applied) {
+  if (!applied->reply.revision) applied->reply.revision = applied_;
+  if (!applied->reply.ok()) Reword(&applied->reply);
   changes_->time = state_.time();
-  if (!changes_->changes.empty()) applied.changes = std::move(changes_);
+  if (!changes_->changes.empty()) applied->changes = std::move(changes_);
   changes_ = nullptr;
-  applied.delta = state_.TakeDelta();
-  return applied;
+  applied->delta = state_.TakeDelta();
 }
 
 // True if the command has the next number of its source, or the first number of a later start.
@@ -58,18 +55,20 @@ bool Machine::InOrder(const model::Command& command) const {
 
 Applied Machine::Apply(model::Revision revision, const model::Command& command) {
   Begin(revision);
-  if (!InOrder(command)) {
-    Applied applied = End({});
-    applied.effective = false;
-    return applied;
-  }
+  const bool in_order = InOrder(command);
+  Applied applied{.effective = in_order, .reply = in_order ? Execute(command) : model::Reply()};
+  End(&applied);
+  return applied;
+}
+
+model::Reply Machine::Execute(const model::Command& command) {
   if (command.source.storage) {
     state_.PutSource(command.source.storage, {command.source.start, command.number});
   }
   // The stamp never goes back, whatever the clocks of successive leaders say.
   if (command.stamp > state_.stamp()) state_.PutStamp(command.stamp);
   NameAuthor(command);  // first, because the command may end its session
-  return End(Execution(&state_, revision, command, &changes_->changes).Run());
+  return Execution(&state_, applied_, command, &changes_->changes).Run();
 }
 
 Applied Machine::ApplyWithKeyReferences(model::Revision revision, const model::Command& command) {
@@ -92,12 +91,16 @@ Applied Machine::ApplyMembership(model::Revision revision, const model::Membersh
   Begin(revision);
   const model::Command nobody;
   Execution(&state_, revision, nobody, &changes_->changes).ApplyMembership(membership);
-  return End({});
+  Applied applied;
+  End(&applied);
+  return applied;
 }
 
 Applied Machine::ApplyNoop(model::Revision revision) {
   Begin(revision);
-  return End({});
+  Applied applied;
+  End(&applied);
+  return applied;
 }
 
 Applied Machine::ResetForNewEnsemble(model::Revision revision, uint64_t origin,
@@ -119,7 +122,9 @@ Applied Machine::ResetForNewEnsemble(model::Revision revision, uint64_t origin,
     move->first_revision = revision;
     state_.PutMove(*move);
   }
-  return End(std::move(reply));
+  Applied applied{.reply = std::move(reply)};
+  End(&applied);
+  return applied;
 }
 
 // --- Reading ----------------------------------------------------------------------------------

@@ -155,7 +155,8 @@ class Machine {
 
  private:
   void Begin(model::Revision revision);
-  Applied End(model::Reply&& reply);
+  model::Reply Execute(const model::Command& command);
+  void End(Applied* applied);
   model::Reply AnswerQuery(const model::Query& query) const;
   model::Reply AnswerEach(const model::Query& query, const model::ReadMany& many) const;
   void NameAuthor(const model::Command& command);

@@ -81,7 +81,7 @@ void State::PutNamespace(const model::Namespace& space) {
 
 void State::EraseNamespace(const std::string& top) {
   const std::string key = codec::NamespaceKey(top);
-  Record(key, codec::EncodeNamespace(*namespaces_->At(top)), std::nullopt);
+  Record(std::string(key), codec::EncodeNamespace(*namespaces_->At(top)), std::nullopt);
   CHECK(ApplyNamespace(key, std::nullopt));
 }
 

@@ -115,18 +115,21 @@ Error CheckPath(std::string_view path) {
           .detail = std::string(status.message())};
 }
 
-OperationResult ReadNode(const State& state, const Permissions& permissions,
-                         const model::Get& get) {
-  if (Error error = CheckPath(get.path); !error.ok()) return Failure(std::move(error));
+Error NoNodeOrInvalidPath(std::string_view path) {
+  Error error = CheckPath(path);
+  return error.ok() ? NoNode(path) : error;
+}
+
+Error ReadNode(const State& state, const Permissions& permissions, const model::Get& get,
+               OperationResult* result) {
   const tree::Node* node = state.tree().Find(get.path);
-  if (node == nullptr) return Failure(NoNode(get.path));
-  Error denied = permissions.Check(acl::Needs(get), get.path, *node);
-  if (!denied.ok()) return Failure(std::move(denied));
-  OperationResult result;
+  if (node == nullptr) return NoNodeOrInvalidPath(get.path);
+  if (!permissions.Allow(acl::Needs(get).permissions, *node))
+    return permissions.Check(acl::Needs(get), get.path, *node);
   const codec::NodeRecord record = node->record();
-  result.stat = node->stat(record);
-  if (!get.without_data && record.data) result.data.emplace(*record.data);
-  return result;
+  result->stat = node->stat(record);
+  if (!get.without_data && record.data) result->data.emplace(*record.data);
+  return {};
 }
 
 Error Execution::Permit(const acl::Need& need, std::string_view path,
@@ -204,8 +207,8 @@ Error Execution::CountRewritten(const std::string& path, int64_t bytes) {
                                  model::kRewrittenBytesMax, " bytes of data: do it in parts")};
 }
 
-void Execution::RecordChange(ChangeKind kind, std::string path, const tree::Node& node) {
-  const codec::NodeRecord record = node.record();
+void Execution::RecordChange(ChangeKind kind, std::string&& path, const tree::Node& node,
+                             const codec::NodeRecord& record) {
   const codec::AclId parent_acl =
       path == "/" ? record.acl : state_->tree().Find(model::ParentPath(path))->acl();
   model::Change& change = changes_->emplace_back();
@@ -218,7 +221,7 @@ void Execution::RecordChange(ChangeKind kind, std::string path, const tree::Node
   change.parent_acl = state_->AclOf(parent_acl);
   change.space = NamespaceIdOf(change.path);
   change.node_kind = record.kind;
-  change.ttl_ms = record.ttl_ms;
+  change.SetRare({.ttl_ms = record.ttl_ms});
 }
 
 std::optional<model::Change::Previous> Execution::KeepPrevious(const codec::NodeRecord& record,
@@ -247,7 +250,7 @@ void Execution::RecordAclChange(const std::string& path,
     told->second = changes_->size();
   }
   RecordChange(ChangeKind::kAclChanged, path, *state_->tree().Find(path));
-  changes_->back().previous_acl = std::move(previous);
+  changes_->back().SetRare({std::move(previous), changes_->back().ttl_ms()});
 }
 
 codec::AclId Execution::InternAcl(const model::Acl& acl) {
@@ -354,6 +357,11 @@ OperationResult Execution::Apply(const model::Create& create) {
   }
   if (Error error = CheckPath(path); !error.ok()) return Failure(std::move(error));
   if (const tree::Node* existing = state_->tree().Find(path)) {
+    // A client that makes sure of a path relies on it after NODE_EXISTS, too.
+    if (create.kind == NodeKind::kPersistent) {
+      MakeExplicit(path);
+      existing = state_->tree().Find(path);
+    }
     if (!create.if_not_exists) {
       return Failure(
           {.reason = Reason::kNodeExists, .path = path, .detail = "the node exists already"});
@@ -363,7 +371,6 @@ OperationResult Execution::Apply(const model::Create& create) {
     // A Stat needs the same permission as in a Get.
     if (Permit(acl::Needs(model::Get()), path, *existing).ok()) result.stat = existing->stat();
     result.existed = true;
-    if (create.kind == NodeKind::kPersistent) MakeExplicit(path);
     return result;
   }
   const codec::NodeRecord parent_record = parent->record();
@@ -447,11 +454,13 @@ Error Execution::CheckSystemSet(const std::string& path) const {
 }
 
 OperationResult Execution::Apply(const model::Set& set) {
-  if (Error error = CheckPath(set.path); !error.ok()) return Failure(std::move(error));
+  const tree::Node* node = state_->tree().Find(set.path);
+  if (node == nullptr) {
+    if (Error error = CheckPath(set.path); !error.ok()) return Failure(std::move(error));
+  }
   if (Error error = CheckExpected(set.expected_version); !error.ok())
     return Failure(std::move(error));
   if (Error error = CheckData(set.data); !error.ok()) return Failure(std::move(error));
-  const tree::Node* node = state_->tree().Find(set.path);
   if (node == nullptr) return Failure(NoNode(set.path));
   Error denied = Permit(acl::Needs(set), set.path, *node);
   if (denied.ok() && set.path.starts_with(model::kZooKeeperPath)) denied = CheckSystemSet(set.path);
@@ -470,12 +479,13 @@ OperationResult Execution::Apply(const model::Set& set) {
   ++record.version;
   state_->PutNode(set.path, record);
   if (record.implicit) MakeExplicit(set.path);
-  RecordChange(ChangeKind::kDataChanged, set.path, *state_->tree().Find(set.path));
+  node = state_->tree().Find(set.path);
+  // Such a node may have got another kind, or the data that the machine maintains.
+  if (record.implicit || set.path.starts_with(model::kZooKeeperPath)) record = node->record();
+  RecordChange(ChangeKind::kDataChanged, std::string(set.path), *node, record);
   changes_->back().previous = std::move(previous);
-  OperationResult result;
-  result.path = set.path;
-  result.stat = changes_->back().stat;
-  return result;
+  // No client gets the path, but it is a part of a kept reply, and so of the digest.
+  return {.path = command_.request ? set.path : std::string(), .stat = changes_->back().stat};
 }
 
 // --- Delete -----------------------------------------------------------------------------------
@@ -545,8 +555,8 @@ OperationResult Execution::DeleteOrFail(const model::Delete& del) {
 
 std::string_view Execution::EraseNode(std::string path) {
   const tree::Node& node = *state_->tree().Find(path);
-  RecordChange(ChangeKind::kDeleted, std::move(path), node);
   const codec::NodeRecord record = node.record();
+  RecordChange(ChangeKind::kDeleted, std::move(path), node, record);
   NodeKeeper keeper = KeeperFor(record);
   changes_->back().previous = KeepPrevious(record, keeper);
   state_->EraseNode(changes_->back().path, std::move(keeper));
@@ -649,7 +659,9 @@ OperationResult Execution::Apply(const model::CheckAbsent& check) const {
 }
 
 OperationResult Execution::Apply(const model::Get& get) const {
-  return ReadNode(*state_, permissions_, get);
+  OperationResult result;
+  result.error = ReadNode(*state_, permissions_, get, &result);
+  return result;
 }
 
 }  // namespace pando::machine

@@ -38,11 +38,9 @@ struct Found {
 template <class Body>
 Found Find(const State& state, const Permissions& permissions, const Body& body) {
   Found found;
-  found.error = CheckPath(body.path);
-  if (!found.error.ok()) return found;
   found.node = state.tree().Find(body.path);
   if (found.node == nullptr) {
-    found.error = {.reason = Reason::kNoNode, .path = body.path, .detail = "there is no such node"};
+    found.error = NoNodeOrInvalidPath(body.path);
   } else {
     found.error = permissions.Check(acl::Needs(body), body.path, *found.node);
   }
@@ -56,10 +54,9 @@ bool MayRead(const Permissions& permissions, const tree::Node& node) {
 Reply Answer(const State&, const Permissions&, const model::GetRevision&) { return {}; }
 
 Reply Answer(const State& state, const Permissions& permissions, const model::Get& get) {
-  model::OperationResult result = ReadNode(state, permissions, get);
-  if (!result.error.ok()) return Reply::Failure(std::move(result.error));
   Reply reply;
-  reply.result = std::move(result);
+  Error error = ReadNode(state, permissions, get, &reply.result.emplace<model::OperationResult>());
+  if (!error.ok()) reply = Reply::Failure(std::move(error));
   return reply;
 }
 

@@ -15,6 +15,7 @@
 #include "model/limits.h"
 #include "model/path.h"
 #include "model/sequence.h"
+#include "model/zookeeper.h"
 
 namespace pando::machine {
 namespace {
@@ -96,23 +97,23 @@ codec::SourceRecord State::SourceOf(model::StorageId storage) const {
 
 // --- Writing ----------------------------------------------------------------------------------
 
-const std::optional<std::string>& State::AddToDelta(std::string key,
+const std::optional<std::string>& State::AddToDelta(std::string&& key,
                                                     std::optional<std::string_view> before,
-                                                    std::optional<std::string> after) {
+                                                    std::optional<std::string>&& after) {
   CHECK(before || after);
-  if (before) digest_ -= codec::RecordDigest(key, *before);
-  if (after) digest_ += codec::RecordDigest(key, *after);
+  digest_ += codec::DigestOfWrite(key, before, after);
   if (in_transaction_) {
     const auto [written, first] = written_.try_emplace(key, delta_.writes.size());
     if (!first) return delta_.writes[written->second].value = std::move(after);
   }
   delta_.writes.reserve(2);  // a command writes its source's number, and usually a node
-  delta_.writes.push_back({std::move(key), std::move(after)});
-  return delta_.writes.back().value;
+  model::RecordWrite& write = delta_.writes.emplace_back();
+  write.key = std::move(key);
+  return write.value = std::move(after);
 }
 
 void State::AddToDelta(codec::KeyReference key, std::string_view path,
-                       std::optional<std::string_view> before, std::optional<std::string> after) {
+                       std::optional<std::string_view> before, std::optional<std::string>&& after) {
   CHECK(!in_transaction_);
   // A shorter key is built faster than its parts are hashed.
   constexpr size_t kCopiedPathBytesMax = 256;
@@ -125,15 +126,15 @@ void State::AddToDelta(codec::KeyReference key, std::string_view path,
   AddToDelta(of_node ? codec::NodeKey(path) : codec::DirectoryKey(path), before, std::move(after));
 }
 
-void State::Record(std::string key, std::optional<std::string_view> before,
-                   std::optional<std::string> after) {
+void State::Record(std::string&& key, std::optional<std::string_view> before,
+                   std::optional<std::string>&& after) {
   if (in_transaction_)
     journal_.push_back({.key = key, .before = std::optional<std::string>(before)});
   AddToDelta(std::move(key), before, std::move(after));
 }
 
 void State::RecordNode(std::string_view path, const tree::Node* old,
-                       std::optional<std::string> after, NodeKeeper keeper) {
+                       std::optional<std::string>&& after, NodeKeeper keeper) {
   std::string key = codec::NodeKey(path);
   tree::DetachedNode* replaced = keeper.get();
   if (in_transaction_) {
@@ -148,7 +149,7 @@ void State::RecordNode(std::string_view path, const tree::Node* old,
   const auto before = old != nullptr ? std::optional(old->value()) : std::nullopt;
   // Updates memory last, because `before` points into it. The new value is in the delta by then and
   // stays there.
-  SetNode(path, AddToDelta(std::move(key), before, std::move(after)), replaced);
+  SetNode(path, old, AddToDelta(std::move(key), before, std::move(after)), replaced);
 }
 
 void State::PutNode(std::string_view path, const codec::NodeRecord& node) {
@@ -258,12 +259,10 @@ void State::EraseKeptReply(model::SessionId id, model::RequestId request) {
 }
 
 void State::PutSource(model::StorageId storage, const codec::SourceRecord& source) {
-  std::optional<std::string> before;
-  if (const auto found = sources_.find(storage); found != sources_.end()) {
-    before = codec::EncodeSource(found->second);
-  }
-  Record(codec::SourceKey(storage), before, codec::EncodeSource(source));
-  sources_[storage] = source;
+  const auto [found, added] = sources_.try_emplace(storage);
+  const std::string before = codec::EncodeSource(std::exchange(found->second, source));
+  Record(codec::SourceKey(storage), added ? std::nullopt : std::optional<std::string_view>(before),
+         codec::EncodeSource(source));
 }
 
 void State::PutCluster(model::ClusterId cluster) {
@@ -348,7 +347,8 @@ void State::Rollback() {
       continue;
     }
     const std::string_view value = undo.node->value();
-    SetNode(codec::ParseNodeKey(undo.key)->path(), value, nullptr, std::move(undo.node));
+    const std::string path = codec::ParseNodeKey(undo.key)->path();
+    SetNode(path, tree_.Find(path), value, nullptr, std::move(undo.node));
   }
   written_.clear();
   delta_.writes.resize(delta_before_);
@@ -403,7 +403,7 @@ bool State::ApplyNode(std::string_view key, std::optional<std::string_view> valu
       if (node.acl != 0 && !acls_.contains(node.acl)) return false;
       if (path != "/" && tree_.Find(model::ParentPath(path)) == nullptr) return false;
     }
-    SetNode(path, value);
+    SetNode(path, tree_.Find(path), value);
     return true;
   }
   if (tree_.Find(path) == nullptr) return false;
@@ -413,44 +413,45 @@ bool State::ApplyNode(std::string_view key, std::optional<std::string_view> valu
   return true;
 }
 
-void State::SetNode(std::string_view path, std::optional<std::string_view> value,
-                    tree::DetachedNode* replaced, tree::DetachedNode restored) {
-  codec::NodeRecord after;
-  if (value) {
-    const bool decoded = codec::DecodeNode(*value, &after);
-    CHECK(decoded);
-    if (after.acl != 0) ++acls_.at(after.acl).users;
-  }
-  bool reapable = value && IsReapable(after.kind);
-  if (const tree::Node* old = tree_.Find(path)) {
-    const codec::NodeRecord before = old->record();
-    if (before.acl != 0) --acls_.at(before.acl).users;
-    if (before.kind == NodeKind::kEphemeral) {
-      IndexEphemeral(path, before.owner, old->value().size(), false);
-    }
-    if (IsReapable(before.kind)) IndexForReap(path, false);
-    if (before.kind == NodeKind::kTtl) clock_.CountTtlNode(before, false);
-  }
-  if (value) {
-    if (restored != nullptr) {
-      tree_.Restore(path, std::move(restored));
-    } else {
-      tree_.PutNode(path, *value, replaced);
-    }
-    if (after.kind == NodeKind::kEphemeral) IndexEphemeral(path, after.owner, value->size(), true);
-    if (after.kind == NodeKind::kTtl) clock_.CountTtlNode(after, true);
-    if (reapable) IndexForReap(path, true);
-  } else {
+void State::SetNode(std::string_view path, const tree::Node* old,
+                    std::optional<std::string_view> value, tree::DetachedNode* replaced,
+                    tree::DetachedNode restored) {
+  if (old != nullptr) IndexNode(path, old->value(), false);
+  if (!value) {
     tree::DetachedNode erased = tree_.EraseNode(path);
     if (replaced != nullptr) *replaced = std::move(erased);
+  } else if (restored != nullptr) {
+    tree_.Restore(path, std::move(restored));
+  } else {
+    tree_.PutNode(path, *value, replaced);
   }
-  if (path == model::kBackupPath) last_backup_ = LastBackupOf(after);
-  IndexQuota(path, value ? std::optional(after.data.value_or("")) : std::nullopt);
+  if (value) IndexNode(path, *value, true);
+  if (!path.starts_with(model::kZooKeeperPath)) return;
+  if (path == model::kBackupPath) {
+    last_backup_ = value ? LastBackupOf(tree_.Find(path)->record()) : model::LastBackup();
+  }
+  IndexQuota(path, value ? std::optional(codec::DataOfNode(*value)) : std::nullopt);
+}
+
+void State::IndexNode(std::string_view path, std::string_view value, bool present) {
+  if (const codec::AclId acl = codec::AclOfNode(value); acl != 0) {
+    uint64_t& users = acls_.at(acl).users;
+    users = present ? users + 1 : users - 1;
+  }
+  if (codec::KindOfNode(value) == NodeKind::kPersistent) return;
+  codec::NodeRecord node;
+  CHECK(codec::DecodeNode(value, &node));
+  if (node.kind == NodeKind::kEphemeral)
+    return IndexEphemeral(path, node.owner, value.size(), present);
+  // The clock must know a TTL node whenever its time in the index is computed.
+  if (!present) IndexForReap(path, false);
+  if (node.kind == NodeKind::kTtl) clock_.CountTtlNode(node, present);
+  if (present) IndexForReap(path, true);
 }
 
 void State::SetDirectory(std::string_view path, const codec::DirectoryRecord* directory) {
   const tree::Node* node = tree_.Find(path);
-  const bool reapable = IsReapable(node->record().kind);
+  const bool reapable = IsReapable(codec::KindOfNode(node->value()));
   if (reapable) IndexForReap(path, false);
   if (!high_sequences_.empty() && node->directory() != nullptr) {
     IndexSequence(path, node->directory()->record().creates, false);

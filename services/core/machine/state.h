@@ -178,18 +178,18 @@ class State {
 
   // The part of a write that is the same for every record: updates digest and delta. Returns the
   // place where `after` is stored; valid until the next write.
-  const std::optional<std::string>& AddToDelta(std::string key,
+  const std::optional<std::string>& AddToDelta(std::string&& key,
                                                std::optional<std::string_view> before,
-                                               std::optional<std::string> after);
+                                               std::optional<std::string>&& after);
   // The same for a record of the node at `path`, whose key follows from a change. REQUIRES: no
   // transaction.
   void AddToDelta(codec::KeyReference key, std::string_view path,
-                  std::optional<std::string_view> before, std::optional<std::string> after);
+                  std::optional<std::string_view> before, std::optional<std::string>&& after);
   // Updates digest, delta and journal for a record that is not a node.
-  void Record(std::string key, std::optional<std::string_view> before,
-              std::optional<std::string> after);
+  void Record(std::string&& key, std::optional<std::string_view> before,
+              std::optional<std::string>&& after);
   // Updates them for a node, and the tree too. `old` is the node at `path`, or null.
-  void RecordNode(std::string_view path, const tree::Node* old, std::optional<std::string> after,
+  void RecordNode(std::string_view path, const tree::Node* old, std::optional<std::string>&& after,
                   NodeKeeper keeper = nullptr);
   // The in-memory part of a write: sets the value for `key`. Returns false if it is malformed.
   bool ApplyRecord(std::string_view key, std::optional<std::string_view> value);
@@ -213,10 +213,12 @@ class State {
   // their version nor their time and triggers no watch.
   void UpdateQuotaStats();
 
-  // The node that was at `path` is moved to `*replaced`, unless that is null. `restored`, if set,
-  // is a node that has `value` already.
-  void SetNode(std::string_view path, std::optional<std::string_view> value,
+  // `old`, the node that was at `path`, is moved to `*replaced`, unless that is null. `restored`,
+  // if set, is a node that has `value` already.
+  void SetNode(std::string_view path, const tree::Node* old, std::optional<std::string_view> value,
                tree::DetachedNode* replaced = nullptr, tree::DetachedNode restored = nullptr);
+  // Adds the node at `path`, whose record is `value`, to all indexes, or removes it from them.
+  void IndexNode(std::string_view path, std::string_view value, bool present);
   void IndexQuota(std::string_view node, std::optional<std::string_view> data);
   void SetDirectory(std::string_view path, const codec::DirectoryRecord* directory);
   void IndexEphemeral(std::string_view path, model::SessionId owner, size_t record_bytes,

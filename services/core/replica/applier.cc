@@ -21,6 +21,8 @@ namespace {
 // Matching a change with a stream costs this much less than making the change.
 constexpr uint64_t kMatchesPerCost = 256;
 
+constexpr size_t kReusedCommandBytesMax = 16 * model::kKiB;
+
 }  // namespace
 
 void Applier::Add(raft::EntryRef committed) {
@@ -74,7 +76,7 @@ bool Applier::ApplyNext() {
   const model::Entry& entry = *committed_.front();
   switch (entry.kind) {
     case model::EntryKind::kCommand: {
-      model::Command command{.identities = std::move(spare_identities_)};
+      model::Command& command = command_;
       if (!codec::DecodeCommand(entry.payload, &command)) break;
       if (Is(model::Mutant::kLocalClockApplied)) command.stamp = ctx_.wall;
       if (const auto* set = std::get_if<model::SetMachineVersion>(&command.body)) {
@@ -88,7 +90,7 @@ bool Applier::ApplyNext() {
       }
       const raft::EntryRef taken = TakeNextEntry();
       Finish(*taken, ctx_.state.machine().Apply(taken->index, command), &command);
-      spare_identities_ = std::move(command.identities);
+      if (taken->payload.size() > kReusedCommandBytesMax) command_.body = model::Noop();
       ctx_.budget.Spend(cost + taken->payload.size() / model::kKiB +
                         ctx_.state.streams().fan_out() / TurnBudget::kCostBetweenReadings);
       return true;

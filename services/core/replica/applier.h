@@ -77,8 +77,8 @@ class Applier {
   const Parts parts_;
   std::deque<raft::EntryRef> committed_;  // and not applied yet
   size_t committed_bytes_ = 0;
-  std::vector<model::Identity> spare_identities_;  // saves each command their allocations
-  std::unique_ptr<model::Command> long_command_;   // of committed_.front(); waits for the worker
+  model::Command command_;  // Each entry is decoded into the memory of the one before.
+  std::unique_ptr<model::Command> long_command_;  // of committed_.front(); waits for the worker
 };
 
 }  // namespace pando::replica

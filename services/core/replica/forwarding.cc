@@ -70,20 +70,25 @@ void Forwarding::OnApplied(const model::Command& command, model::Reply&& reply) 
         "another process has written to the ensemble in this server's name: it runs on a "
         "copy of this data directory. Stop one of the two for good");
   }
-  const PendingCommand pending = pending_.TakeApplied(command.number);
+  const PendingCommand& pending = *pending_.oldest();
+  if (pending.answered) {
+    ctx_.joins.OnEnded(pending.command);
+  } else {
+    if (ctx_.observer.on_commit) ctx_.observer.on_commit(ctx_.now - pending.arrived);
+    ctx_.Answer(pending.responder, command.session, std::move(reply));
+  }
+  pending_.RemoveApplied(command.number);
   send_again_after_ = kSendAgainMin;
   send_again_ = pending_.oldest() == nullptr ? base::kNever : ctx_.now + send_again_after_;
-  if (pending.answered) return ctx_.joins.OnEnded(pending.command);
-  if (ctx_.observer.on_commit) ctx_.observer.on_commit(ctx_.now - pending.arrived);
-  ctx_.Answer(pending.responder, command.session, std::move(reply));
 }
 
 // Answers the commands of this server that the snapshot includes. Their replies are known only if
 // the session has kept them.
 void Forwarding::AnswerCovered() {
   const model::SourceNumber last = ctx_.state.machine().LastNumberOf(pending_.source());
-  while (pending_.oldest() != nullptr && pending_.oldest()->command.number <= last) {
-    const PendingCommand pending = pending_.TakeApplied(pending_.oldest()->command.number);
+  for (; pending_.size() > 0 && pending_.first_number() <= last;
+       pending_.RemoveApplied(pending_.first_number())) {
+    const PendingCommand& pending = *pending_.oldest();
     if (pending.answered) {
       ctx_.joins.OnEnded(pending.command);
       continue;

@@ -5,15 +5,26 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/in_place.h"
 
 namespace pando::replica {
 
-Responder Lanes::Expect(std::shared_ptr<io::ReplySink> sink, uint64_t tag, model::LaneId id) {
+namespace {
+
+auto CompletionOf(uint64_t tag, model::Revision stream_revision, model::Reply* reply) {
+  return base::InPlace([=] { return io::Completion{tag, stream_revision, std::move(*reply)}; });
+}
+
+}  // namespace
+
+Responder Lanes::Expect(const std::shared_ptr<io::ReplySink>& sink, uint64_t tag, model::LaneId id,
+                        size_t batch_size) {
   ++outstanding_;
-  if (!id) return {std::move(sink), tag, id, 0};
+  if (!id) return {sink, tag, id, 0};
   Lane& lane = lanes_[id];
-  if (lane.sink == nullptr) lane.sink = std::move(sink);
-  lane.slots.emplace_back().completion.tag = tag;
+  if (lane.sink == nullptr) lane.sink = sink;
+  lane.batch_size = batch_size;
+  lane.slots.emplace_back();
   return {nullptr, tag, id, lane.first_slot + lane.slots.size() - 1};
 }
 
@@ -29,42 +40,47 @@ void Lanes::Answer(const Responder& responder, model::Reply&& reply,
   CHECK(outstanding_ > 0);
   --outstanding_;
   if (!responder.lane) {
-    Emit(responder.sink, {responder.tag, stream_revision, std::move(reply)});
+    CompletionsOf(responder.sink, 1)
+        .emplace_back(CompletionOf(responder.tag, stream_revision, &reply));
     return;
   }
   const auto found = lanes_.find(responder.lane);
   CHECK(found != lanes_.end());
   Lane& lane = found->second;
   CHECK(responder.slot >= lane.first_slot);
-  Slot& slot = lane.slots[static_cast<size_t>(responder.slot - lane.first_slot)];
-  CHECK(!slot.answered);
-  slot.answered = true;
-  slot.completion.stream_revision = stream_revision;
-  slot.completion.reply = std::move(reply);
-  if (lane.holding.erase(responder.slot) > 0) {
+  if (!lane.holding.empty() && lane.holding.erase(responder.slot) > 0) {
     --obstacles_;
     released_.push_back(responder.lane);
   }
-  if (responder.slot != lane.first_slot) return;
-  Advance(&lane);
+  if (responder.slot != lane.first_slot) {
+    Slot& slot = lane.slots[static_cast<size_t>(responder.slot - lane.first_slot)];
+    CHECK(slot.early == nullptr);
+    slot.early =
+        std::make_unique<io::Completion>(CompletionOf(responder.tag, stream_revision, &reply));
+    return;
+  }
+  AnswerFront(&lane, responder.tag, stream_revision, std::move(reply));
+  while (!lane.slots.empty() && lane.slots.front().early != nullptr) {
+    io::Completion& early = *lane.slots.front().early;
+    AnswerFront(&lane, early.tag, early.stream_revision, std::move(early.reply));
+  }
+  CallFront(&lane);
   if (lane.closed && lane.slots.empty()) lanes_.erase(found);
 }
 
-void Lanes::Advance(Lane* lane) {
-  while (!lane->slots.empty() && lane->slots.front().answered) {
-    if (!lane->closed) {
-      io::Completion& completion = lane->slots.front().completion;
-      lane->unread_bytes += model::BytesOf(completion.reply);
-      if (!lane->full && lane->unread_bytes > unread_bytes_max_) {
-        lane->full = completion.lane_full = true;
-        ++obstacles_;
-      }
-      Emit(lane->sink, std::move(completion));
+void Lanes::AnswerFront(Lane* lane, uint64_t tag, model::Revision stream_revision,
+                        model::Reply&& reply) {
+  if (!lane->closed) {
+    lane->unread_bytes += model::BytesOf(reply);
+    io::Completion& completion = CompletionsOf(lane->sink, lane->batch_size)
+                                     .emplace_back(CompletionOf(tag, stream_revision, &reply));
+    if (!lane->full && lane->unread_bytes > unread_bytes_max_) {
+      lane->full = completion.lane_full = true;
+      ++obstacles_;
     }
-    lane->slots.pop_front();
-    ++lane->first_slot;
   }
-  CallFront(lane);
+  lane->slots.pop_front();
+  ++lane->first_slot;
 }
 
 // A read that holds back the requests behind it can wait until the lane is drained.
@@ -181,10 +197,16 @@ size_t Lanes::outstanding(model::LaneId id) const {
   return found == lanes_.end() ? 0 : found->second.slots.size();
 }
 
-void Lanes::Emit(const std::shared_ptr<io::ReplySink>& sink, io::Completion&& completion) {
+std::vector<io::Completion>& Lanes::CompletionsOf(const std::shared_ptr<io::ReplySink>& sink,
+                                                  size_t expected) {
+  constexpr size_t kReservedMax = 32;
+  if (!batches_.empty() && batches_.back().sink == sink) return batches_.back().completions;
   const auto [place, fresh] = batch_of_.try_emplace(sink.get(), batches_.size());
-  if (fresh) batches_.push_back({sink, {}});
-  batches_[place->second].completions.push_back(std::move(completion));
+  if (fresh) {
+    batches_.push_back({sink, {}});
+    batches_.back().completions.reserve(std::min(expected, kReservedMax));
+  }
+  return batches_[place->second].completions;
 }
 
 std::vector<io::Egress::Batch> Lanes::TakeBatches() {

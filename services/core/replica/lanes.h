@@ -51,7 +51,9 @@ class Lanes {
       : unread_bytes_max_(unread_bytes_max) {}
 
   // Reserves the next slot of the lane, even if it is closed or has kLaneOutstandingMax slots.
-  Responder Expect(std::shared_ptr<io::ReplySink> sink, uint64_t tag, model::LaneId lane);
+  // `batch_size` requests have arrived together, and their replies are likely to leave together.
+  Responder Expect(const std::shared_ptr<io::ReplySink>& sink, uint64_t tag, model::LaneId lane,
+                   size_t batch_size = 1);
 
   // Returns true if a read may run now: if it is unary, or at the front of a lane that is not full.
   bool MayRead(const Responder& responder) const;
@@ -110,14 +112,14 @@ class Lanes {
 
  private:
   struct Slot {
-    io::Completion completion;
-    bool answered = false;
-    uint64_t read = 0;  // 0: none
+    std::unique_ptr<io::Completion> early;  // This reply waits for those before it.
+    uint64_t read = 0;                      // 0: none
   };
   struct Lane {
     std::shared_ptr<io::ReplySink> sink;
     std::deque<Slot> slots;
     uint64_t first_slot = 1;  // the number of slots.front()
+    size_t batch_size = 1;
     bool closed = false;
     bool full = false;
     bool overloaded = false;               // The lane is in overloaded_.
@@ -126,8 +128,10 @@ class Lanes {
     absl::btree_map<uint64_t, Held> held;  // by slot
   };
 
-  void Emit(const std::shared_ptr<io::ReplySink>& sink, io::Completion&& completion);
-  void Advance(Lane* lane);
+  // Returns the completions of this turn for `sink`. A new list has room for `expected`.
+  std::vector<io::Completion>& CompletionsOf(const std::shared_ptr<io::ReplySink>& sink,
+                                             size_t expected);
+  void AnswerFront(Lane* lane, uint64_t tag, model::Revision stream_revision, model::Reply&& reply);
   void CallFront(Lane* lane);
 
   size_t unread_bytes_max_;

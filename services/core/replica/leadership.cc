@@ -123,10 +123,10 @@ void Leadership::ProposeForwarded(const model::Source& from, const io::Forward& 
     next = forward.first;
   }
   model::SourceNumber number = forward.first;
+  model::Command command;
   for (const std::string& bytes : forward.commands) {
     if (number > next) return;  // a gap: the sender will repeat them
     if (number == next) {
-      model::Command command;
       if (!codec::DecodeCommand(bytes, &command)) return;
       if (command.source != from || command.number != number) return;
       // If the command is refused, its number must still be used up.

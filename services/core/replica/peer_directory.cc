@@ -120,10 +120,11 @@ std::optional<PeerDirectory::Rejection> PeerDirectory::CheckHello(const io::Peer
   // they started with. Servers of the old ensemble or from other backups are refused.
   const bool unnamed = ctx_.state.summary().origin != 0 && !ctx_.state.cluster();
   if (unnamed && hello.origin != ctx_.state.summary().origin) {
-    return Rejection{io::Refusal::kWrongCluster,
-                     absl::StrCat("server ", hello.id.value(),
-                                  " was not restored from the same backup as this server: "
-                                  "restore the same one to all servers of a new ensemble")};
+    return Rejection{
+        io::Refusal::kWrongCluster,
+        absl::StrCat("server ", hello.id.value(),
+                     " was not restored from the same backup as this server: "
+                     "restore the same one to all servers of a new ensemble, with one release")};
   }
   const model::Member* member = ctx_.raft.membership().Find(hello.id);
   if (ctx_.IsLeader() && member == nullptr && !AsksToJoin(hello)) {

@@ -6,7 +6,7 @@
 
 namespace pando::replica {
 
-PendingCommand* Pending::Add(PendingCommand pending) {
+PendingCommand* Pending::Add(PendingCommand&& pending) {
   const model::SourceNumber number = first_ + commands_.size();
   pending.command.source = source_;
   pending.command.number = number;
@@ -17,18 +17,17 @@ PendingCommand* Pending::Add(PendingCommand pending) {
   return &commands_.back();
 }
 
-PendingCommand Pending::TakeApplied(model::SourceNumber number) {
+void Pending::RemoveApplied(model::SourceNumber number) {
   CHECK(!commands_.empty());
   CHECK(number == first_);
-  PendingCommand pending = std::move(commands_.front());
-  commands_.pop_front();
+  const PendingCommand& pending = commands_.front();
   bytes_ -= pending.bytes;
   growth_ -= pending.growth;
   if (next_ > first_) sent_bytes_ -= pending.bytes;
   deadlines_.erase({pending.deadline, number});
   ++first_;
   next_ = std::max(next_, first_);
-  return pending;
+  commands_.pop_front();
 }
 
 void Pending::CapDeadlines(base::Instant deadline) {

@@ -38,10 +38,10 @@ class Pending {
   explicit Pending(model::Source source) : source_(source) {}
 
   // Gives the command its source and the next number, and stores it.
-  PendingCommand* Add(PendingCommand pending);
+  PendingCommand* Add(PendingCommand&& pending);
 
-  // Removes and returns the command `number`, which was applied. REQUIRES: it is the oldest one.
-  PendingCommand TakeApplied(model::SourceNumber number);
+  // Removes the command `number`, which was applied. REQUIRES: it is the oldest one.
+  void RemoveApplied(model::SourceNumber number);
 
   // Moves all later deadlines to `deadline`.
   void CapDeadlines(base::Instant deadline);

@@ -27,8 +27,8 @@ TEST_F(PendingTest, AssignsConsecutiveNumbers) {
   const PendingCommand* second = pending_.Add({});
   EXPECT_EQ(second->command.number, model::SourceNumber(2));
   EXPECT_EQ(second->command.source, pending_.source());
-  pending_.TakeApplied(model::SourceNumber(1));
-  pending_.TakeApplied(model::SourceNumber(2));
+  pending_.RemoveApplied(model::SourceNumber(1));
+  pending_.RemoveApplied(model::SourceNumber(2));
   EXPECT_EQ(pending_.Add({})->command.number, model::SourceNumber(3));
 }
 
@@ -37,11 +37,11 @@ TEST_F(PendingTest, CountsSentBytes) {
   pending_.Sent();
   pending_.Sent();
   EXPECT_EQ(pending_.sent_bytes(), 11u);
-  pending_.TakeApplied(model::SourceNumber(1));
+  pending_.RemoveApplied(model::SourceNumber(1));
   EXPECT_EQ(pending_.sent_bytes(), 10u);
   pending_.SendAgain();
   EXPECT_EQ(pending_.sent_bytes(), 0u);
-  pending_.TakeApplied(model::SourceNumber(2));  // an earlier copy has arrived
+  pending_.RemoveApplied(model::SourceNumber(2));  // an earlier copy has arrived
   EXPECT_EQ(pending_.sent_bytes(), 0u);
   EXPECT_EQ(pending_.bytes(), 100u);
 }
@@ -54,8 +54,10 @@ TEST_F(PendingTest, ExpiredCommandKeepsItsPlace) {
   ASSERT_EQ(pending_.TakeExpired(At(2)).size(), 1u);
   EXPECT_EQ(pending_.next_deadline(), At(5));
   EXPECT_EQ(pending_.size(), 2u);
-  EXPECT_FALSE(pending_.TakeApplied(model::SourceNumber(1)).answered);
-  EXPECT_TRUE(pending_.TakeApplied(model::SourceNumber(2)).answered);
+  EXPECT_FALSE(pending_.oldest()->answered);
+  pending_.RemoveApplied(model::SourceNumber(1));
+  EXPECT_TRUE(pending_.oldest()->answered);
+  pending_.RemoveApplied(model::SourceNumber(2));
   EXPECT_EQ(pending_.next_deadline(), base::kNever);
 }
 
@@ -76,7 +78,7 @@ using PendingDeathTest = PendingTest;
 TEST_F(PendingDeathTest, OutOfOrderNumberIsFatal) {
   pending_.Add({});
   pending_.Add({});
-  EXPECT_DEATH(pending_.TakeApplied(model::SourceNumber(2)), "number == first_");
+  EXPECT_DEATH(pending_.RemoveApplied(model::SourceNumber(2)), "number == first_");
 }
 
 }  // namespace

@@ -42,9 +42,18 @@ bool IsUrgent(const io::Request& request, const Responder& responder) {
          (std::holds_alternative<io::KeepAlive>(request.body) || AsksForStatus(request));
 }
 
-void ReadPath::OnRead(io::Request&& request, Responder responder) {
-  Read read;
-  read.at_front = ctx_.lanes.MayRead(responder);
+void ReadPath::OnRead(io::Request&& arrived, Responder responder) {
+  // The most common request has nothing to wait for, and is answered where it is.
+  const auto* query = std::get_if<model::Query>(&arrived.body);
+  if (query != nullptr && std::holds_alternative<model::Get>(query->body) &&
+      arrived.consistency == io::Consistency::kLocal && ctx_.serving.readable() && ctx_.MayWork() &&
+      arrived.min_revision <= ctx_.state.applied() && ctx_.lanes.MayRead(responder)) {
+    AnswerQuery(responder, *query, ctx_.state.machine().Query(*query));
+    return ctx_.budget.Spend(1);
+  }
+  Read read{.request = std::move(arrived), .responder = std::move(responder)};
+  const io::Request& request = read.request;
+  read.at_front = ctx_.lanes.MayRead(read.responder);
   // A leader without such a revision must be confirmed before it says that there is none.
   const bool doubtful = ctx_.IsLeader() && request.min_revision > ctx_.LastKnown();
   read.granted = request.consistency != io::Consistency::kLinearizable && !doubtful;
@@ -56,8 +65,6 @@ void ReadPath::OnRead(io::Request&& request, Responder responder) {
       read.deadline = std::min(read.deadline, ctx_.now + Serving::kStartWaitMax);
     read.needs = std::max(read.needs, model::Revision(1));
   }
-  read.responder = std::move(responder);
-  read.request = std::move(request);
   if (Reads::Ready(read, Readable())) {
     StartRead(std::move(read));
     return;

@@ -32,7 +32,7 @@ class ReadPath {
   ReadPath(Context& ctx, Jobs& jobs, Sessions& sessions, const Reports& reports)
       : ctx_(ctx), jobs_(jobs), sessions_(sessions), reports_(reports) {}
 
-  void OnRead(io::Request&& request, Responder responder);
+  void OnRead(io::Request&& arrived, Responder responder);
   // Asks the leader to confirm the linearizable reads that have arrived.
   void StartRound();
   void OnGrant(const raft::ReadGrant& grant);

@@ -117,6 +117,7 @@ model::Reply Reports::Status() const {
     } else {
       const bool learner = member.role == model::Member::Role::kLearner;
       row.role = learner ? raft::Role::kLearner : raft::Role::kFollower;
+      row.lag = ctx_.raft.committed().value();
       row.reachable = channels_.Of(member.id) != nullptr;
       if (const auto found = reports_.find(member.id); found != reports_.end()) {
         const io::Report& report = found->second.report;

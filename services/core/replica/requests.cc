@@ -32,7 +32,8 @@ void Requests::OnRequests(io::RequestBatch batch, bool must_wait) {
   const bool has_tenants = !ctx_.state.namespaces().empty();
   if (has_tenants) UpdateLimiter();
   for (io::Request& request : batch.requests) {
-    Responder responder = ctx_.lanes.Expect(batch.sink, request.tag, batch.lane);
+    Responder responder =
+        ctx_.lanes.Expect(batch.sink, request.tag, batch.lane, batch.requests.size());
     const bool busy = backlog().requests > 0 || must_wait || !ctx_.MayWork() ||
                       (has_waiters() && queue_.Holds(batch.lane));
     if (busy ? IsUrgent(request, responder) : !has_tenants) {

@@ -5,6 +5,7 @@
 #include <new>
 
 #include "base/check.h"
+#include "base/prefetch.h"
 #include "model/path.h"
 
 namespace pando::tree {
@@ -12,18 +13,7 @@ namespace {
 
 // Usage of one node, without its children.
 model::Usage OwnUsage(std::string_view value) {
-  codec::NodeRecord record;
-  const bool decoded = codec::DecodeNode(value, &record);
-  CHECK(decoded);
-  return {.nodes = 1, .bytes = static_cast<int64_t>(model::DataBytes(record.data))};
-}
-
-// Starts to load memory into the cache. It need not belong to the process.
-void Prefetch(const void* begin, size_t bytes) {
-  constexpr size_t kCacheLineBytes = 64;
-  for (size_t at = 0; at < bytes; at += kCacheLineBytes) {
-    __builtin_prefetch(static_cast<const char*>(begin) + at);
-  }
+  return {.nodes = 1, .bytes = static_cast<int64_t>(codec::DataOfNode(value).size())};
 }
 
 }  // namespace
@@ -70,10 +60,8 @@ namespace {
 // these numbers sort as the names do.
 uint64_t AbbreviatedKey(std::string_view name, size_t skipped) {
   uint64_t key = 0;
-  for (size_t at = skipped; at < skipped + sizeof key; ++at) {
-    key = key << 8 | (at < name.size() ? static_cast<unsigned char>(name[at]) : 0);
-  }
-  return key;
+  if (skipped < name.size()) name.copy(reinterpret_cast<char*>(&key), sizeof key, skipped);
+  return __builtin_bswap64(key);
 }
 
 }  // namespace
@@ -248,7 +236,7 @@ void Tree::PutNode(std::string_view path, std::string_view value, DetachedNode* 
     Node* node = trail.last();
     model::Usage change = OwnUsage(value);
     change -= OwnUsage(node->value());
-    Count(trail.above_last(), change);
+    if (change.bytes != 0) Count(trail.above_last(), change);
     std::memcpy(node->bytes() + node->name_bytes_, value.data(), value.size());
     return;
   }
@@ -371,7 +359,7 @@ model::Usage Tree::EraseSiblings(Node* parent, std::string_view parent_path,
   do {
     std::string& path = paths->front();
     *paths = paths->subspan(1);
-    if (!paths->empty()) Prefetch(paths->front().data(), paths->front().size());
+    if (!paths->empty()) base::Prefetch(paths->front().data(), paths->front().size());
     const std::string_view name = std::string_view(path).substr(name_at);
     // If the next child has the same owner, it is this one. So its name, which may be long, is not
     // read.

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/prefetch.h"
 
 namespace pando::watch {
 
@@ -33,6 +34,11 @@ void ChangeWindow::Trim(model::Revision stored) {
     run_.from = oldest->revision + 1;
     bytes_ -= oldest->bytes();
     run_.batches.pop_front();
+    // The next ones have long left the processor's cache.
+    if (run_.batches.size() > 2) {
+      base::Prefetch(run_.batches[2].get(), sizeof(model::ChangeBatch));
+      base::Prefetch(run_.batches[1]->changes.data(), sizeof(model::Change));
+    }
   }
   CHECK(run_.from <= run_.through + 1);
 }

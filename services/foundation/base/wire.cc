@@ -6,17 +6,9 @@
 
 namespace pando::base {
 
-// 64 bits in groups of seven; the last byte holds one bit.
-constexpr size_t kVarintBytesMax = 10;
 static_assert(std::endian::native == std::endian::little, "Fixed32 and Fixed64 copy memory");
 
-void Writer::LongVarint(uint64_t value) {
-  char bytes[kVarintBytesMax];
-  size_t size = 0;
-  for (; value >= 0x80; value >>= 7) bytes[size++] = static_cast<char>(value | 0x80);
-  bytes[size++] = static_cast<char>(value);
-  out_->append(bytes, size);
-}
+void Writer::LongVarint(uint64_t value) { Varints(value); }
 
 void Writer::Fixed32(uint32_t value) {
   char bytes[sizeof value];

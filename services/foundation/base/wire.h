@@ -15,6 +15,20 @@
 
 namespace pando::base {
 
+// A varint has 64 bits in groups of seven, so its last byte holds one bit.
+inline constexpr size_t kVarintBytesMax = 10;
+
+// Writes a varint at `out`, and returns its end.
+inline char* PutVarint(char* out, uint64_t value) {
+  for (; value >= 0x80; value >>= 7) *out++ = static_cast<char>(value | 0x80);
+  *out = static_cast<char>(value);
+  return out + 1;
+}
+
+constexpr uint64_t ZigZag(int64_t value) {
+  return (static_cast<uint64_t>(value) << 1) ^ static_cast<uint64_t>(value >> 63);
+}
+
 class Writer {
  public:
   // Appends to `*out`, which must outlive the writer.
@@ -27,8 +41,13 @@ class Writer {
     Byte(static_cast<uint8_t>(value));
   }
   // A zigzag varint: short for small numbers of either sign.
-  void Signed(int64_t value) {
-    Varint((static_cast<uint64_t>(value) << 1) ^ static_cast<uint64_t>(value >> 63));
+  void Signed(int64_t value) { Varint(ZigZag(value)); }
+  // Appends several varints at the cost of one.
+  void Varints(auto... values) {
+    char bytes[sizeof...(values) * kVarintBytesMax];
+    char* end = bytes;
+    ((end = PutVarint(end, values)), ...);
+    Raw({bytes, end});
   }
   void Fixed32(uint32_t value);
   void Fixed64(uint64_t value);

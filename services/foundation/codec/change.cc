@@ -1,7 +1,6 @@
 #include "codec/change.h"
 
 #include <algorithm>
-#include <array>
 #include <map>
 #include <optional>
 #include <utility>
@@ -62,33 +61,17 @@ void AddTime(base::WallTime time, ChangeTally* tally) {
   tally->newest.ms = std::max(tally->newest.ms, time.ms == 0 ? INT64_MAX : time.ms);
 }
 
-uint64_t ZigZag(int64_t value) {
-  return (static_cast<uint64_t>(value) << 1) ^ static_cast<uint64_t>(value >> 63);
-}
-
-// As Writer::Varint for each number. Appending them one by one would be half the cost of a change.
-template <size_t kCount>
-void WriteVarints(base::Writer* writer, const std::array<uint64_t, kCount>& numbers) {
-  constexpr size_t kBytesEachMax = 10;
-  std::array<char, kCount * kBytesEachMax> bytes;
-  size_t size = 0;
-  for (uint64_t number : numbers) {
-    for (; number >= 0x80; number >>= 7) bytes[size++] = static_cast<char>(number | 0x80);
-    bytes[size++] = static_cast<char>(number);
-  }
-  writer->Raw({bytes.data(), size});
-}
+using base::ZigZag;
 
 void WriteStatOfChange(base::Writer* writer, const model::ChangeBatch& batch,
                        const model::Stat& stat) {
-  WriteVarints<11>(
-      writer,
-      {batch.revision.value() - stat.create_revision.value(),
-       batch.revision.value() - stat.modify_revision.value(),
-       stat.children_revision.value() - stat.create_revision.value(),
-       ZigZag(TimeDistance(batch.time, stat.ctime)), ZigZag(TimeDistance(batch.time, stat.mtime)),
-       ZigZag(stat.version), ZigZag(stat.children_version), ZigZag(stat.acl_version),
-       stat.ephemeral_owner.value(), ZigZag(stat.data_length), ZigZag(stat.children_count)});
+  writer->Varints(
+      batch.revision.value() - stat.create_revision.value(),
+      batch.revision.value() - stat.modify_revision.value(),
+      stat.children_revision.value() - stat.create_revision.value(),
+      ZigZag(TimeDistance(batch.time, stat.ctime)), ZigZag(TimeDistance(batch.time, stat.mtime)),
+      ZigZag(stat.version), ZigZag(stat.children_version), ZigZag(stat.acl_version),
+      stat.ephemeral_owner.value(), ZigZag(stat.data_length), ZigZag(stat.children_count));
 }
 
 model::Stat ReadStatOfChange(base::Reader* reader, model::Revision revision, base::WallTime time) {
@@ -125,23 +108,23 @@ void WriteLoggedChange(base::Writer* writer, const model::ChangeBatch& batch,
   const bool with_previous = change.previous && change.previous->modify_revision <= in_share_after;
   const int node_kind = change.node_kind ? static_cast<int>(*change.node_kind) + 1 : 0;
   writer->Byte(static_cast<uint8_t>(
-      static_cast<int>(change.kind) | (change.previous_acl ? kHasPreviousAcl : 0) |
+      static_cast<int>(change.kind) | (change.previous_acl() ? kHasPreviousAcl : 0) |
       (node_kind << kNodeKindShift) | (with_previous ? kHasPrevious : 0)));
   Write(writer, change.space);
   writer->Bytes(change.path);
   WriteStatOfChange(writer, batch, change.stat);
   Write(writer, change.data);
   if (with_previous) {
-    WriteVarints<2>(writer, {batch.revision.value() - change.previous->modify_revision.value(),
-                             ZigZag(TimeDistance(batch.time, change.previous->mtime))});
+    writer->Varints(batch.revision.value() - change.previous->modify_revision.value(),
+                    ZigZag(TimeDistance(batch.time, change.previous->mtime)));
     const std::optional<std::string_view> data = change.previous->data.view();
     writer->Varint(data ? data->size() + 1 : 0);
     if (data) writer->Raw(*data);
   }
   WriteNumberedAcl(writer, change.acl, acls);
   WriteNumberedAcl(writer, change.parent_acl, acls);
-  if (change.previous_acl) WriteNumberedAcl(writer, change.previous_acl, acls);
-  if (change.node_kind == model::NodeKind::kTtl) writer->Signed(change.ttl_ms);
+  if (change.previous_acl()) WriteNumberedAcl(writer, change.previous_acl(), acls);
+  if (change.node_kind == model::NodeKind::kTtl) writer->Signed(change.ttl_ms());
 }
 
 // Decodes formats 2 and 3. Allocates nothing for a change that is not wanted.
@@ -218,10 +201,9 @@ class ChangeDecoder {
                                .acl = acls_[acl],
                                .parent_acl = acls_[parent_acl],
                                .space = space,
-                               .previous = std::move(previous),
-                               .previous_acl = has_previous_acl ? acls_[previous_acl] : nullptr,
-                               .node_kind = node_kind,
-                               .ttl_ms = ttl_ms});
+                               .previous = std::move(previous)});
+    batch_->changes.back().node_kind = node_kind;
+    batch_->changes.back().SetRare({has_previous_acl ? acls_[previous_acl] : nullptr, ttl_ms});
   }
 
   std::optional<model::NodeKind> NodeKindIn(uint8_t first) {

@@ -48,9 +48,9 @@ model::Change AnyChange(model::Revision revision, base::Rng* rng) {
                        acl(),
                        model::NamespaceId(rng->Below(3))};
   if (rng->Chance(500)) change.previous = {model::SharedBytes(AnyData(rng)), earlier(), {number()}};
-  if (rng->Chance(300)) change.previous_acl = acl();
+  if (rng->Chance(300)) change.SetRare({.previous_acl = acl()});
   if (rng->Chance(800)) change.node_kind = static_cast<model::NodeKind>(rng->Below(4));
-  if (change.node_kind == model::NodeKind::kTtl) change.ttl_ms = number();
+  if (change.node_kind == model::NodeKind::kTtl) change.SetRare({change.previous_acl(), number()});
   return change;
 }
 
@@ -79,9 +79,9 @@ void ExpectSameChange(const model::Change& got, const model::Change& want) {
   EXPECT_EQ(*got.parent_acl, *want.parent_acl);
   EXPECT_EQ(got.space, want.space);
   EXPECT_EQ(got.node_kind, want.node_kind);
-  EXPECT_EQ(got.ttl_ms, want.ttl_ms);
-  ASSERT_EQ(got.previous_acl == nullptr, want.previous_acl == nullptr);
-  EXPECT_TRUE(want.previous_acl == nullptr || *got.previous_acl == *want.previous_acl);
+  EXPECT_EQ(got.ttl_ms(), want.ttl_ms());
+  ASSERT_EQ(got.previous_acl() == nullptr, want.previous_acl() == nullptr);
+  EXPECT_TRUE(want.previous_acl() == nullptr || *got.previous_acl() == *want.previous_acl());
   ASSERT_EQ(got.previous.has_value(), want.previous.has_value());
   if (!want.previous) return;
   EXPECT_EQ(got.previous->data.view(), want.previous->data.view());

@@ -75,7 +75,7 @@ void Write(Writer* w, const model::Set& set) {
   codec::Write(w, set.expected_version);
 }
 void Read(Reader* r, model::Set* set) {
-  set->path = ReadString(r);
+  set->path = r->Bytes();
   codec::Read(r, &set->data);
   codec::Read(r, &set->expected_version);
 }
@@ -312,7 +312,9 @@ template <size_t I = 0, class... Ts>
 void ReadAlternative(Reader* r, size_t index, std::variant<Ts...>* out) {
   if constexpr (I < sizeof...(Ts)) {
     if (index != I) return ReadAlternative<I + 1>(r, index, out);
-    Read(r, &out->template emplace<I>());
+    // A Set is overwritten in full, so it can keep the memory of the one before.
+    if (out->index() != I || !std::holds_alternative<model::Set>(*out)) out->template emplace<I>();
+    Read(r, &std::get<I>(*out));
   } else {
     r->Fail();
   }
@@ -367,16 +369,11 @@ std::string EncodeCommand(const model::Command& command) {
   Writer w(&bytes);
   const model::OpenSession* open = OpenWithClient(command);
   w.Byte(open == nullptr ? kFormat : kFormatWithClient);
-  codec::Write(&w, command.source.storage);
-  codec::Write(&w, command.source.start);
-  codec::Write(&w, command.number);
-  w.Signed(command.stamp.ms);
-  w.Varint(command.identities.size());
+  w.Varints(command.source.storage.value(), command.source.start.value(), command.number.value(),
+            base::ZigZag(command.stamp.ms), command.identities.size());
   for (const model::Identity& identity : command.identities) codec::Write(&w, identity);
-  codec::Write(&w, command.session);
-  codec::Write(&w, command.attachment);
-  codec::Write(&w, command.request);
-  codec::Write(&w, command.first_outstanding);
+  w.Varints(command.session.value(), command.attachment.value(), command.request.value(),
+            command.first_outstanding.value());
   w.Fixed64(command.request_hash);
   WriteVariant(&w, command.body);
   if (open != nullptr) {
@@ -395,8 +392,9 @@ bool DecodeCommand(std::string_view bytes, model::Command* command) {
   codec::Read(&r, &command->source.start);
   codec::Read(&r, &command->number);
   command->stamp.ms = r.Signed();
-  command->identities.resize(r.Count(2));
-  for (model::Identity& identity : command->identities) codec::Read(&r, &identity);
+  model::Identities::List& identities = *command->identities.Overwrite();
+  identities.resize(r.Count(2));
+  for (model::Identity& identity : identities) codec::Read(&r, &identity);
   codec::Read(&r, &command->session);
   codec::Read(&r, &command->attachment);
   codec::Read(&r, &command->request);
@@ -414,6 +412,7 @@ bool DecodeCommand(std::string_view bytes, model::Command* command) {
 
 uint64_t HashBody(const model::CommandBody& body) {
   std::string bytes;
+  bytes.reserve(kUsualBytes);
   Writer w(&bytes);
   WriteVariant(&w, body);
   return base::Hash64(bytes);

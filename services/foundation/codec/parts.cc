@@ -12,8 +12,8 @@ void Write(Writer* writer, const model::NodeBytes& data) {
 
 void Read(Reader* reader, model::NodeBytes* data) {
   const uint64_t size = reader->Varint();
-  data->reset();
-  if (size > 0) *data = std::string(reader->Raw(static_cast<size_t>(size - 1)));
+  if (size == 0) return data->reset();
+  *data = reader->Raw(static_cast<size_t>(size - 1));
 }
 
 void Write(Writer* writer, const std::optional<int64_t>& number) {
@@ -32,8 +32,8 @@ void Write(Writer* writer, const model::Identity& identity) {
 }
 
 void Read(Reader* reader, model::Identity* identity) {
-  identity->scheme = ReadString(reader);
-  identity->id = ReadString(reader);
+  identity->scheme = reader->Bytes();
+  identity->id = reader->Bytes();
 }
 
 void Write(Writer* writer, const model::Acl& acl) {

@@ -58,6 +58,15 @@ bool IsModified(const NodeRecord& node) {
          node.version != 0;
 }
 
+// Returns a node's value from the position of its ACL on, without the next `skipped` numbers.
+std::string_view FromAclOn(std::string_view bytes, int skipped) {
+  const char flags = bytes.front();
+  skipped += 2 + ((flags & kModified) != 0 ? 3 : 0) + ((flags & kAclChanged) != 0 ? 1 : 0);
+  size_t at = 1;
+  while (skipped > 0) skipped -= static_cast<uint8_t>(bytes[at++]) < 0x80 ? 1 : 0;
+  return bytes.substr(at);
+}
+
 }  // namespace
 
 // --- Keys -------------------------------------------------------------------------------------
@@ -173,27 +182,31 @@ std::optional<model::StorageId> ParseSourceKey(std::string_view key) {
 
 std::string EncodeNode(const NodeRecord& node) {
   const bool modified = IsModified(node);
-  std::string bytes;
-  bytes.reserve(24 + model::DataBytes(node.data));
-  Writer writer(&bytes);
-  writer.Byte(
-      static_cast<uint8_t>(static_cast<uint8_t>(node.kind) | (node.data ? kHasData : 0) |
-                           (modified ? kModified : 0) | (node.acl_version != 0 ? kAclChanged : 0) |
-                           (node.acl != 0 ? kHasAcl : 0) | (node.implicit ? kImplicit : 0)));
-  Write(&writer, node.create_revision);
-  writer.Signed(node.ctime.ms);
+  char head[1 + 8 * base::kVarintBytesMax];
+  char* end = head;
+  const auto put = [&end](uint64_t number) { end = base::PutVarint(end, number); };
+  *end++ =
+      static_cast<char>(static_cast<uint8_t>(node.kind) | (node.data ? kHasData : 0) |
+                        (modified ? kModified : 0) | (node.acl_version != 0 ? kAclChanged : 0) |
+                        (node.acl != 0 ? kHasAcl : 0) | (node.implicit ? kImplicit : 0));
+  put(node.create_revision.value());
+  put(base::ZigZag(node.ctime.ms));
   if (modified) {
-    writer.Varint(node.modify_revision - node.create_revision);
+    put(node.modify_revision - node.create_revision);
     // Modulo 2^64 when encoding and decoding: the difference of any two times is representable.
-    writer.Signed(static_cast<int64_t>(static_cast<uint64_t>(node.mtime.ms) -
-                                       static_cast<uint64_t>(node.ctime.ms)));
-    writer.Signed(node.version);
+    put(base::ZigZag(static_cast<int64_t>(static_cast<uint64_t>(node.mtime.ms) -
+                                          static_cast<uint64_t>(node.ctime.ms))));
+    put(base::ZigZag(node.version));
   }
-  if (node.acl_version != 0) writer.Signed(node.acl_version);
-  if (node.acl != 0) writer.Varint(node.acl);
-  if (node.kind == model::NodeKind::kEphemeral) Write(&writer, node.owner);
-  if (node.kind == model::NodeKind::kTtl) writer.Signed(node.ttl_ms);
-  if (node.data) writer.Raw(*node.data);
+  if (node.acl_version != 0) put(base::ZigZag(node.acl_version));
+  if (node.acl != 0) put(node.acl);
+  if (node.kind == model::NodeKind::kEphemeral) put(node.owner.value());
+  if (node.kind == model::NodeKind::kTtl) put(base::ZigZag(node.ttl_ms));
+  const auto head_bytes = static_cast<size_t>(end - head);
+  std::string bytes;
+  bytes.reserve(head_bytes + model::DataBytes(node.data));
+  bytes.append(head, head_bytes);
+  if (node.data) bytes.append(*node.data);
   return bytes;
 }
 
@@ -231,12 +244,19 @@ bool DecodeNode(std::string_view bytes, NodeRecord* node) {
   return reader.done();
 }
 
+model::NodeKind KindOfNode(std::string_view bytes) {
+  return static_cast<model::NodeKind>(bytes.front() & kKindBits);
+}
+
 AclId AclOfNode(std::string_view bytes) {
-  if ((static_cast<uint8_t>(bytes.front()) & kHasAcl) == 0) return 0;
-  NodeRecord node;
-  const bool decoded = DecodeNode(bytes, &node);
-  CHECK(decoded);
-  return node.acl;
+  if ((bytes.front() & kHasAcl) == 0) return 0;
+  return static_cast<AclId>(Reader(FromAclOn(bytes, 0)).Varint());
+}
+
+std::string_view DataOfNode(std::string_view bytes) {
+  const model::NodeKind kind = KindOfNode(bytes);
+  const bool has_last_number = kind == model::NodeKind::kEphemeral || kind == model::NodeKind::kTtl;
+  return FromAclOn(bytes, ((bytes.front() & kHasAcl) != 0 ? 1 : 0) + (has_last_number ? 1 : 0));
 }
 
 std::string EncodeDirectory(const DirectoryRecord& directory) {
@@ -322,9 +342,7 @@ bool DecodeKeptReply(std::string_view bytes, KeptReplyRecord* kept) {
 
 std::string EncodeSource(const SourceRecord& source) {
   std::string bytes;
-  Writer writer(&bytes);
-  Write(&writer, source.start);
-  Write(&writer, source.number);
+  Writer(&bytes).Varints(source.start.value(), source.number.value());
   return bytes;
 }
 
@@ -348,6 +366,12 @@ bool DecodeNumber(std::string_view bytes, uint64_t* number) {
 }
 
 // --- The digest -------------------------------------------------------------------------------
+
+uint64_t DigestOfWrite(std::string_view key, std::optional<std::string_view> before,
+                       std::optional<std::string_view> after) {
+  const uint64_t seed = base::Hash64(key);
+  return (after ? base::Hash64(*after, seed) : 0) - (before ? base::Hash64(*before, seed) : 0);
+}
 
 uint64_t RecordDigest(std::string_view key, std::string_view value) {
   return base::Hash64(value, base::Hash64(key));

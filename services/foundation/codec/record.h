@@ -121,8 +121,10 @@ struct NodeRecord {
 };
 std::string EncodeNode(const NodeRecord& node);
 bool DecodeNode(std::string_view bytes, NodeRecord* node);
-// Returns one field, without decoding a node that has the open ACL. REQUIRES: `bytes` can be
+// These return one field without decoding the others; null data is empty. REQUIRES: `bytes` can be
 // decoded.
+model::NodeKind KindOfNode(std::string_view bytes);
+std::string_view DataOfNode(std::string_view bytes);
 AclId AclOfNode(std::string_view bytes);
 
 struct DirectoryRecord {
@@ -181,6 +183,9 @@ bool DecodeNumber(std::string_view bytes, uint64_t* number);
 // The digest of one record. The state's digest is the sum of those of all records. The value is
 // part of the disk format and must never change.
 uint64_t RecordDigest(std::string_view key, std::string_view value);
+// Returns what a write adds to the digest.
+uint64_t DigestOfWrite(std::string_view key, std::optional<std::string_view> before,
+                       std::optional<std::string_view> after);
 
 }  // namespace pando::codec
 

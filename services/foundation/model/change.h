@@ -7,6 +7,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "base/time.h"
@@ -23,6 +24,8 @@ enum class ChangeKind : uint8_t { kCreated = 1, kDeleted = 2, kDataChanged = 3, 
 struct Change {
   Revision revision;
   ChangeKind kind = ChangeKind::kCreated;
+  // This and `rare` are absent in a change that was logged before format 3.
+  std::optional<NodeKind> node_kind = std::nullopt;
   std::string path;
   Stat stat;       // after the change; for kDeleted, the node's last state
   NodeBytes data;  // after the change; null for kDeleted
@@ -42,10 +45,20 @@ struct Change {
     base::WallTime mtime;
   };
   std::optional<Previous> previous;
-  // An undo needs these three. They are absent in a change that was logged before format 3.
-  std::shared_ptr<const Acl> previous_acl = nullptr;  // only for kAclChanged
-  std::optional<NodeKind> node_kind = std::nullopt;
-  int64_t ttl_ms = 0;
+
+  // What an undo needs, and few changes have. The others save its memory.
+  struct Rare {
+    std::shared_ptr<const Acl> previous_acl;  // only for kAclChanged
+    int64_t ttl_ms = 0;
+  };
+  std::shared_ptr<const Rare> rare = nullptr;
+
+  std::shared_ptr<const Acl> previous_acl() const { return rare ? rare->previous_acl : nullptr; }
+  int64_t ttl_ms() const { return rare ? rare->ttl_ms : 0; }
+  void SetRare(Rare fields) {
+    const bool any = fields.previous_acl != nullptr || fields.ttl_ms != 0;
+    rare = any ? std::make_shared<const Rare>(std::move(fields)) : nullptr;
+  }
 
   // The memory charged to a window or an Outbox.
   size_t bytes() const {

@@ -11,6 +11,7 @@
 
 #include "base/time.h"
 #include "model/acl.h"
+#include "model/identities.h"
 #include "model/ids.h"
 #include "model/inspection.h"
 #include "model/namespace.h"
@@ -250,7 +251,7 @@ struct Command {
   Source source;
   SourceNumber number;
   base::WallTime stamp;  // set by the leader (replica/ensemble_time.h)
-  std::vector<Identity> identities;
+  Identities identities;
 
   SessionId session;      // none: a write without a session
   Attachment attachment;  // none: a unary call

@@ -54,6 +54,19 @@ size_t LastSlash(std::string_view path) {
   return static_cast<size_t>(static_cast<const char*>(slash) - path.data());
 }
 
+// Returns true for the usual path: a short one in printable ASCII, whose names begin with no dot.
+bool IsPlainPath(std::string_view path) {
+  if (path.size() > 2 * kPathDepthMax || !path.starts_with('/') || path.ends_with('/'))
+    return false;
+  for (size_t i = 1; i < path.size(); ++i) {
+    const char c = path[i];
+    if (c > '/' && c < 0x7f) [[likely]]
+      continue;
+    if (c < ' ' || c >= 0x7f || (c >= '.' && path[i - 1] == '/')) return false;
+  }
+  return true;
+}
+
 }  // namespace
 
 absl::Status ValidateName(std::string_view name) {
@@ -79,6 +92,7 @@ absl::Status ValidateName(std::string_view name) {
 }
 
 absl::Status ValidatePath(std::string_view path) {
+  if (IsPlainPath(path)) return absl::OkStatus();
   if (path.empty() || path[0] != '/') {
     return absl::InvalidArgumentError("a path must start with '/'");
   }

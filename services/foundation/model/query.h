@@ -9,6 +9,7 @@
 
 #include "model/acl.h"
 #include "model/command.h"
+#include "model/identities.h"
 #include "model/ids.h"
 
 namespace pando::model {
@@ -91,7 +92,7 @@ using QueryBody =
                  ListEphemerals, GetStats, InspectSessions, ListNamespaces, ReadMany>;
 
 struct Query {
-  std::vector<Identity> identities;
+  Identities identities;
   SessionId session;  // none: a read without a session
   QueryBody body;
   // If set, the query fails with SESSION_MOVED if the session has a newer attachment.

@@ -16,6 +16,7 @@
 #include "acl/names.h"
 #include "frontend/access_policy.h"
 #include "frontend/request_window.h"
+#include "model/identities.h"
 #include "model/limits.h"
 #include "zookeeper/connection_stats.h"
 #include "zookeeper/lane.h"
@@ -83,7 +84,7 @@ struct ConnectionContext {
   Lane lane;
   frontend::RequestWindow window{&port->in_flight};
   ConnectionStats stats{&port->traffic};
-  frontend::Identities identities = options.identities;
+  model::Identities identities = options.identities;
   std::string output;
   size_t large_output_bytes = 0;  // This much of the output is replies larger than any request.
   model::Revision zxid;

@@ -164,11 +164,14 @@ void RequestQueue::Submit(CoreRequest&& core_request) {
     if (core_request.linearizable) request.consistency = io::Consistency::kLinearizable;
     const model::SessionId session =
         session_.grant().read_only ? model::SessionId() : session_.grant().id;
-    request.body = model::Query{core_request.as_super ? std::vector{acl::kSuper} : ctx_.identities,
-                                session, std::move(*query), session_.grant().attachment};
+    auto& read = request.body.emplace<model::Query>();
+    read.identities = core_request.as_super ? model::Identities{acl::kSuper} : ctx_.identities;
+    read.session = session;
+    read.body = std::move(*query);
+    read.attachment = session_.grant().attachment;
     return;
   }
-  model::Command command;
+  auto& command = std::get<model::Command>(request.body);
   command.identities = ctx_.identities;
   command.session = session_.grant().id;
   command.attachment = session_.grant().attachment;
@@ -176,7 +179,6 @@ void RequestQueue::Submit(CoreRequest&& core_request) {
   const model::Namespaces& namespaces = ctx_.port->namespaces.namespaces();
   if (!namespaces.empty() || ctx_.window.rate_limited())
     ctx_.window.OnWrite(RatedNamespaceOf(namespaces, command));
-  request.body = std::move(command);
   request.short_versions = true;
 }
 

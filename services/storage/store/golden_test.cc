@@ -52,6 +52,7 @@ ChangeBatches SomeBatches() {
       model::Revision(4), batch->revision, model::Revision(4), {990}, {1'000}, 2};
   batch->changes.push_back({batch->revision,
                             model::ChangeKind::kDataChanged,
+                            std::nullopt,
                             "/a",
                             stat,
                             "data",
@@ -120,9 +121,10 @@ TEST(Golden, ChangeOfFormat3) {
   model::Change& change = batch->changes.front();
   change.kind = model::ChangeKind::kAclChanged;
   change.previous.reset();
-  change.previous_acl = std::make_shared<const model::Acl>(model::Acl{{1, {"sasl", "a"}}});
+  change.SetRare(
+      {.previous_acl = std::make_shared<const model::Acl>(model::Acl{{1, {"sasl", "a"}}})});
   change.node_kind = model::NodeKind::kTtl;
-  change.ttl_ms = 5;
+  change.SetRare({change.previous_acl(), 5});
   std::string body;
   codec::EncodeChanges({batch}, model::Revision(8), &body);
   EXPECT_EQ(absl::BytesToHexString(body),

@@ -141,14 +141,14 @@ inline std::vector<std::shared_ptr<const model::ChangeBatch>> SampleChanges() {
   const auto closed = std::make_shared<const model::Acl>(kAcl);
   auto batch = std::make_shared<model::ChangeBatch>();
   batch->revision = model::Revision(9);
-  batch->changes.push_back({batch->revision, model::ChangeKind::kCreated, "/a", SampleStat(),
-                            std::string("data"), open, closed});
-  batch->changes.push_back({batch->revision, model::ChangeKind::kDeleted, "/b", SampleStat(),
-                            std::nullopt, closed, open});
+  batch->changes.push_back({batch->revision, model::ChangeKind::kCreated, std::nullopt, "/a",
+                            SampleStat(), std::string("data"), open, closed});
+  batch->changes.push_back({batch->revision, model::ChangeKind::kDeleted, std::nullopt, "/b",
+                            SampleStat(), std::nullopt, closed, open});
   auto next = std::make_shared<model::ChangeBatch>();
   next->revision = model::Revision(11);
-  next->changes.push_back(
-      {next->revision, model::ChangeKind::kDataChanged, "/a", SampleStat(), "", open, open});
+  next->changes.push_back({next->revision, model::ChangeKind::kDataChanged, std::nullopt, "/a",
+                           SampleStat(), "", open, open});
   return {batch, next};
 }
 

@@ -57,7 +57,9 @@ Call::Call(ServerState* server, const Method& method, const CallContext& context
 Error Call::Authorize(const v1::RequestHeader& header, Caller* out) const {
   const Options& options = server_->options();
   Error error = FromProto(header, options.cluster(), &out->header);
-  if (error.ok()) error = IdentitiesOf(*context_, server_, &out->identities);
+  std::vector<model::Identity> identities;
+  if (error.ok()) error = IdentitiesOf(*context_, server_, &identities);
+  out->identities = std::move(identities);
   if (error.ok()) error = CheckRequiredSchemes(options, out->identities);
   if (error.ok() && server_->connections()->checks_calls())
     error = CheckConnection(out->identities);

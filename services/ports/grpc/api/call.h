@@ -17,6 +17,7 @@
 #include "api/server_state.h"
 #include "base/time.h"
 #include "model/acl.h"
+#include "model/identities.h"
 #include "model/reply.h"
 #include "pando/v1/common.pb.h"
 
@@ -25,7 +26,7 @@ namespace pando::api {
 // What a call's header and metadata say about the caller.
 struct Caller {
   Header header;
-  std::vector<model::Identity> identities;
+  model::Identities identities;
   std::string token_hash;  // set if the header names a session
 };
 

@@ -207,10 +207,10 @@ void CallContext::SendStatus() {
   if (!headers_sent_) batch.Add(GRPC_OP_SEND_INITIAL_METADATA);
   if (response_ != nullptr && status.ok()) {
     if (root_ != nullptr) root_->Strip(response_.get());
-    output_ = MakeBuffer(*response_);
+    encoded_response_ = MakeBuffer(*response_);
     response_.reset();
-    batch.AddMessage(&output_);
   }
+  if (encoded_response_ != nullptr && status.ok()) batch.AddMessage(&encoded_response_);
   auto& sent = batch.Add(GRPC_OP_SEND_STATUS_FROM_SERVER)->data.send_status_from_server;
   sent.status = static_cast<grpc_status_code>(status.error_code());
   if (!status.ok()) {

@@ -73,6 +73,9 @@ class CallContext {
     return static_cast<Message*>((response_ = std::make_unique<Message>()).get());
   }
 
+  // Takes the place of NewResponse for a response that is encoded, and has no root in its paths.
+  void SetResponse(Buffer response) { encoded_response_ = std::move(response); }
+
   // Starts what the reactor has asked for.
   void StartRequested();
 
@@ -118,6 +121,7 @@ class CallContext {
   std::unique_ptr<const Root> root_;
   std::unique_ptr<google::protobuf::Message> request_;
   std::unique_ptr<google::protobuf::Message> response_;
+  Buffer encoded_response_;
   std::shared_ptr<Reactor> reactor_;
 
   Step arrival_{this, &CallContext::OnArrival};

@@ -29,9 +29,14 @@ Error CheckData(const std::string& path, const model::NodeBytes& data, size_t va
                                  value_bytes_max, " (the server's --max-value-bytes)")};
 }
 
-template <class In>
-model::NodeBytes DataOf(const In& in) {
+// These copy from a message that is const, and take from one that is not.
+std::string PathOf(const auto& in) { return in.path(); }
+std::string&& PathOf(auto& in) { return std::move(*in.mutable_path()); }
+model::NodeBytes DataOf(const auto& in) {
   return in.has_data() ? model::NodeBytes(in.data()) : std::nullopt;
+}
+model::NodeBytes DataOf(auto& in) {
+  return in.has_data() ? model::NodeBytes(std::move(*in.mutable_data())) : std::nullopt;
 }
 
 void Parse(const google::protobuf::RepeatedPtrField<v1::AclEntry>& in, model::Acl* out) {
@@ -139,32 +144,49 @@ Error CheckResponseBytes(const google::protobuf::RepeatedPtrField<v1::TransactOp
                                  " bytes, and the limit is ", kResponseBytesMax, ": split it")};
 }
 
-// Converts a request inside another one to `Body`, and stores that in `*out` as a `Kind`.
-template <class Body, class Kind, class In, class Out>
-Error ParseInner(const In& in, size_t value_bytes_max, Out* out) {
+Error ParseFrequent(auto& in, size_t value_bytes_max, model::Set* out) {
+  PANDO_RETURN_IF_INVALID(CheckPath(in.path()));
+  out->path = PathOf(in);
+  out->data = DataOf(in);
+  if (in.has_expected_version()) {
+    PANDO_RETURN_IF_INVALID(CheckNotNegative("expected_version", in.expected_version()));
+    out->expected_version = in.expected_version();
+  }
+  return CheckData(out->path, out->data, value_bytes_max);
+}
+
+Error ParseFrequent(auto& in, size_t, model::Get* out) {
+  out->path = PathOf(in);
+  out->without_data = in.without_data();
+  return CheckPath(out->path);
+}
+
+// Converts a request inside another one.
+Error ParseInner(auto& in, size_t value_bytes_max, auto* out) {
   if (in.has_header())
     return InvalidArgument(
         "an operation must not have a header: set the header of the enclosing request");
-  Body body;
-  PANDO_RETURN_IF_INVALID(FromProtoWithin(value_bytes_max, in, &body));
-  *out = Kind(std::move(body));
-  return {};
+  if constexpr (requires { ParseFrequent(in, value_bytes_max, out); }) {
+    return ParseFrequent(in, value_bytes_max, out);
+  } else {
+    return FromProtoWithin(value_bytes_max, in, out);
+  }
 }
 
 Error Parse(const v1::TransactOperation& in, size_t value_bytes_max, model::Operation* out) {
   switch (in.operation_case()) {
     case v1::TransactOperation::kCreate:
-      return ParseInner<model::Create, model::Operation>(in.create(), value_bytes_max, out);
+      return ParseInner(in.create(), value_bytes_max, &out->emplace<model::Create>());
     case v1::TransactOperation::kSet:
-      return ParseInner<model::Set, model::Operation>(in.set(), value_bytes_max, out);
+      return ParseInner(in.set(), value_bytes_max, &out->emplace<model::Set>());
     case v1::TransactOperation::kDelete:
-      return ParseInner<model::Delete, model::Operation>(in.delete_(), value_bytes_max, out);
+      return ParseInner(in.delete_(), value_bytes_max, &out->emplace<model::Delete>());
     case v1::TransactOperation::kSetAcl:
-      return ParseInner<model::SetAcl, model::Operation>(in.set_acl(), value_bytes_max, out);
+      return ParseInner(in.set_acl(), value_bytes_max, &out->emplace<model::SetAcl>());
     case v1::TransactOperation::kCheck:
       return Parse(in.check(), out);
     case v1::TransactOperation::kGet:
-      return ParseInner<model::Get, model::Operation>(in.get(), value_bytes_max, out);
+      return ParseInner(in.get(), value_bytes_max, &out->emplace<model::Get>());
     case v1::TransactOperation::kImportStat:
       return Parse(in.import_stat(), out);
     case v1::TransactOperation::OPERATION_NOT_SET:
@@ -254,14 +276,7 @@ Error FromProto(const v1::CreateRequest& in, size_t value_bytes_max, model::Crea
 }
 
 Error FromProto(const v1::SetRequest& in, size_t value_bytes_max, model::Set* out) {
-  PANDO_RETURN_IF_INVALID(CheckPath(in.path()));
-  out->path = in.path();
-  out->data = DataOf(in);
-  if (in.has_expected_version()) {
-    PANDO_RETURN_IF_INVALID(CheckNotNegative("expected_version", in.expected_version()));
-    out->expected_version = in.expected_version();
-  }
-  return CheckData(out->path, out->data, value_bytes_max);
+  return ParseFrequent(in, value_bytes_max, out);
 }
 
 Error FromProto(const v1::DeleteRequest& in, model::Delete* out) {
@@ -304,12 +319,7 @@ Error FromProto(const v1::TransactRequest& in, size_t value_bytes_max, model::Tr
   return Parse(in.else_operations(), value_bytes_max, &out->else_operations);
 }
 
-Error FromProto(const v1::GetRequest& in, model::Get* out) {
-  PANDO_RETURN_IF_INVALID(CheckPath(in.path()));
-  out->path = in.path();
-  out->without_data = in.without_data();
-  return {};
-}
+Error FromProto(const v1::GetRequest& in, model::Get* out) { return ParseFrequent(in, 0, out); }
 
 Error FromProto(const v1::ListRequest& in, model::List* out) {
   PANDO_RETURN_IF_INVALID(CheckPath(in.path()));
@@ -384,29 +394,28 @@ Error FromProto(const v1::AddWatch& in, io::WatchUpdate::Add* out) {
   return WatchFromProto(in, out);
 }
 
-Error FromProto(const v1::PipelineOperation& in, size_t value_bytes_max,
-                std::variant<model::CommandBody, model::QueryBody>* out) {
-  PANDO_RETURN_IF_INVALID(CheckNotNegative("request_id", in.request_id()));
+Error FromProto(v1::PipelineOperation&& in, size_t value_bytes_max, io::Request* out) {
+  if (in.request_id() < 0) return InvalidArgument("request_id is negative");
   switch (in.operation_case()) {
     case v1::PipelineOperation::kCreate:
-      return ParseInner<model::Create, model::CommandBody>(in.create(), value_bytes_max, out);
+      return ParseInner(*in.mutable_create(), value_bytes_max, EmplaceBody<model::Create>(out));
     case v1::PipelineOperation::kGet:
-      return ParseInner<model::Get, model::QueryBody>(in.get(), value_bytes_max, out);
+      return ParseInner(*in.mutable_get(), value_bytes_max, EmplaceBody<model::Get>(out));
     case v1::PipelineOperation::kSet:
-      return ParseInner<model::Set, model::CommandBody>(in.set(), value_bytes_max, out);
+      return ParseInner(*in.mutable_set(), value_bytes_max, EmplaceBody<model::Set>(out));
     case v1::PipelineOperation::kDelete:
-      return ParseInner<model::Delete, model::CommandBody>(in.delete_(), value_bytes_max, out);
+      return ParseInner(*in.mutable_delete_(), value_bytes_max, EmplaceBody<model::Delete>(out));
     case v1::PipelineOperation::kList:
-      return ParseInner<model::List, model::QueryBody>(in.list(), value_bytes_max, out);
+      return ParseInner(*in.mutable_list(), value_bytes_max, EmplaceBody<model::List>(out));
     case v1::PipelineOperation::kGetAcl:
-      return ParseInner<model::GetAcl, model::QueryBody>(in.get_acl(), value_bytes_max, out);
+      return ParseInner(*in.mutable_get_acl(), value_bytes_max, EmplaceBody<model::GetAcl>(out));
     case v1::PipelineOperation::kSetAcl:
-      return ParseInner<model::SetAcl, model::CommandBody>(in.set_acl(), value_bytes_max, out);
+      return ParseInner(*in.mutable_set_acl(), value_bytes_max, EmplaceBody<model::SetAcl>(out));
     case v1::PipelineOperation::kTransact:
-      return ParseInner<model::Transaction, model::CommandBody>(in.transact(), value_bytes_max,
-                                                                out);
+      return ParseInner(*in.mutable_transact(), value_bytes_max,
+                        EmplaceBody<model::Transaction>(out));
     case v1::PipelineOperation::kSync:
-      return ParseInner<model::GetRevision, model::QueryBody>(in.sync(), value_bytes_max, out);
+      return ParseInner(*in.mutable_sync(), value_bytes_max, EmplaceBody<model::GetRevision>(out));
     case v1::PipelineOperation::OPERATION_NOT_SET:
       break;
   }

@@ -8,6 +8,7 @@
 
 #include <cstddef>
 #include <string>
+#include <type_traits>
 #include <variant>
 
 #include "io/client.h"
@@ -68,9 +69,19 @@ template <class In, class Out>
   }
 }
 
-// Converts one operation of a Pipeline to the body of a command or a query.
-[[nodiscard]] model::Error FromProto(const v1::PipelineOperation& in, size_t value_bytes_max,
-                                     std::variant<model::CommandBody, model::QueryBody>* out);
+// Makes a new request a command or a query with an empty `Body`, and returns that.
+template <class Body>
+Body* EmplaceBody(io::Request* request) {
+  if constexpr (std::is_convertible_v<Body, model::QueryBody>) {
+    return &request->body.emplace<model::Query>().body.emplace<Body>();
+  } else {
+    return &std::get<model::Command>(request->body).body.emplace<Body>();
+  }
+}
+
+// Sets the body of a new request from one operation of a Pipeline, whose strings it may take.
+[[nodiscard]] model::Error FromProto(v1::PipelineOperation&& in, size_t value_bytes_max,
+                                     io::Request* out);
 
 }  // namespace pando::api
 

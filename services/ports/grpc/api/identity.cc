@@ -124,6 +124,7 @@ std::string AddressOfPeer(std::string_view peer) {
 
 Error IdentitiesOf(const CallContext& context, ServerState* server,
                    std::vector<model::Identity>* out) {
+  out->reserve(2);
   out->push_back(acl::kAnyone);
   if (!IsFromProxy(context)) {
     if (std::string address = AddressOfPeer(context.peer()); !address.empty()) {

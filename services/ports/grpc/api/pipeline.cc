@@ -7,6 +7,7 @@
 #include "api/errors.h"
 #include "api/raw.h"
 #include "base/check.h"
+#include "base/in_place.h"
 #include "model/limits.h"
 
 namespace pando::api {
@@ -15,15 +16,11 @@ namespace {
 using model::Error;
 using model::Reason;
 
-// Space in a message for its header, and for the encoding of a result in addition to its own size.
+// Space in a message for its header.
 constexpr size_t kResponseHeaderBytesMax = 256;
-constexpr size_t kResultFramingBytesMax = 8;
 
 // Limit of unread responses. Above it, no more requests are read.
 constexpr size_t kUnreadBytesMax = model::kWatchMessageBytesMax;
-
-// A parsed message keeps its memory for the next one, up to this size.
-constexpr size_t kSpareMessageBytesMax = 256 * model::kKiB;
 
 size_t IdentityBytes(const std::vector<model::Identity>& identities) {
   size_t bytes = 0;
@@ -49,14 +46,16 @@ PipelineCall::PipelineCall(const Call& call)
 void PipelineCall::OnReadDone(bool ok) {
   CHECK(reading_);
   reading_ = false;
+  message_ = std::make_unique<ArenaMessage<v1::PipelineRequest>>();
   if (!ok) {
     input_end_ = grpc::Status::OK;
-  } else if (const Error error = ParseMessage(&input_, &message_); !error.ok()) {
+  } else if (const Error error = ParseMessage(&input_, message_->get()); !error.ok()) {
     input_end_ = ToStatus(error);
   }
-  message_bytes_ = input_end_ ? 0 : message_.ByteSizeLong();
+  message_bytes_ = input_end_ ? 0 : (*message_)->ByteSizeLong();
   if (!input_end_ && call_.root() != nullptr) {
-    if (const Error error = call_.ResolveRoot(&message_); !error.ok()) input_end_ = ToStatus(error);
+    if (const Error error = call_.ResolveRoot(message_->get()); !error.ok())
+      input_end_ = ToStatus(error);
   }
   held_ = !input_end_;
   Proceed();
@@ -65,7 +64,7 @@ void PipelineCall::OnReadDone(bool ok) {
 void PipelineCall::OnWriteDone(bool ok) {
   CHECK(writing_);
   writing_ = false;
-  response_bytes_ -= responses_.front().bytes;
+  response_bytes_ -= kResponseHeaderBytesMax + responses_.front().results.size();
   responses_.pop_front();
   if (!ok) broken_ = true;
   Proceed();
@@ -111,11 +110,7 @@ void PipelineCall::Proceed() {
     if (input_end_) EndWith(*input_end_);
     if (going_away_) EndWith(GoingAway());
   }
-  if (!writing_ && !broken_ && !responses_.empty()) {
-    writing_ = true;
-    call_.StripRoot(&responses_.front().message);
-    StartWrite(&responses_.front().message);
-  }
+  if (!writing_ && !broken_ && !responses_.empty()) WriteFirstResponse();
   if (broken_) EndWith(grpc::Status::CANCELLED);
   if (final_status_ && !writing_ && (responses_.empty() || broken_)) {
     Finish(*final_status_);
@@ -142,13 +137,13 @@ void PipelineCall::PostHeldMessage() {
       if (caller_.header.session) return Attach();
       phase_ = Phase::kOpen;
     }
-    const auto count = static_cast<size_t>(message_.operations_size());
+    const auto count = static_cast<size_t>((*message_)->operations_size());
     if (operations_.size() + count > model::kLaneOutstandingMax) return;
     translated_ = Translate();
     if (!std::exchange(has_operations_, true)) {
       translated_->batch.from_new_connection = call_.IsFirstOfItsConnection();
     }
-    if (translated_->batch.bytes > kSpareMessageBytesMax) v1::PipelineRequest().Swap(&message_);
+    message_.reset();
   } else {
     // The time for a write begins when the inbox takes it.
     const base::Instant deadline = server_->options().now() + kWriteDeadline;
@@ -165,34 +160,41 @@ void PipelineCall::PostHeldMessage() {
 }
 
 PipelineCall::Translated PipelineCall::Translate() {
-  const auto count = static_cast<size_t>(message_.operations_size());
+  const auto count = static_cast<size_t>((*message_)->operations_size());
   Translated out;
   // Each request has a copy of the caller's identities.
-  out.batch.bytes = (call_.root() == nullptr ? message_bytes_ : message_.ByteSizeLong()) +
+  out.batch.bytes = (call_.root() == nullptr ? message_bytes_ : (*message_)->ByteSizeLong()) +
                     count * IdentityBytes(caller_.identities);
   out.batch.requests.reserve(count);
-  out.operations.resize(count);
+  out.operations.reserve(count);
   const base::Instant now = server_->options().now();
-  for (size_t i = 0; i < count; ++i) {
-    const v1::PipelineOperation& in = message_.operations(static_cast<int>(i));
-    std::variant<model::CommandBody, model::QueryBody> body;
-    Error error = FromProto(in, server_->options().value_bytes_max, &body);
-    out.operations[i].shape = ShapeOf(in);
-    out.operations[i].began = now;
-    if (!error.ok()) {
-      out.operations[i].refused = std::move(error);
+  for (v1::PipelineOperation& in : *(*message_)->mutable_operations()) {
+    Operation& operation = out.operations.emplace_back(base::InPlace([&] {
+      return Operation{ShapeOf(in), now};
+    }));
+    caller_.header.request = model::RequestId(static_cast<uint64_t>(in.request_id()));
+    io::Request& request = out.batch.requests.emplace_back();
+    if (Error error = FromProto(std::move(in), server_->options().value_bytes_max, &request);
+        !error.ok()) {
+      operation.refused = std::make_unique<Error>(std::move(error));
+      out.batch.requests.pop_back();
       continue;
     }
-    caller_.header.request = model::RequestId(static_cast<uint64_t>(in.request_id()));
-    out.batch.requests.push_back(MakeRequest(std::move(body), in.has_sync()));
+    auto* const command = std::get_if<model::Command>(&request.body);
+    FillIn(*server_, caller_, command != nullptr ? now + kWriteDeadline : base::kNever, &request);
+    if (command != nullptr) command->attachment = attachment_;
+    if (operation.shape.operation == v1::PipelineOperation::kSync) {
+      request.consistency = io::Consistency::kLinearizable;
+    }
   }
   return out;
 }
 
 // Checks the header of the held message, and stores it in caller_ if it is valid.
 Error PipelineCall::CheckHeader() {
-  const v1::RequestHeader& in = message_.header();
-  if (static_cast<size_t>(message_.operations_size()) > model::kPipelineOperationsPerMessageMax ||
+  const v1::RequestHeader& in = (*message_)->header();
+  if (static_cast<size_t>((*message_)->operations_size()) >
+          model::kPipelineOperationsPerMessageMax ||
       message_bytes_ > model::kCommandBytesMax) {
     return {.reason = Reason::kTooLarge,
             .detail = absl::StrCat("a message of a Pipeline may have at most ",
@@ -218,19 +220,6 @@ void PipelineCall::Attach() {
   if (Post(&batch)) phase_ = Phase::kAttaching;
 }
 
-io::Request PipelineCall::MakeRequest(std::variant<model::CommandBody, model::QueryBody> body,
-                                      bool sync) {
-  if (auto* query = std::get_if<model::QueryBody>(&body)) {
-    io::Request request = MakeQuery(caller_, base::kNever, std::move(*query));
-    if (sync) request.consistency = io::Consistency::kLinearizable;
-    return request;
-  }
-  io::Request request =
-      MakeCommand(*server_, caller_, base::kNever, std::move(std::get<model::CommandBody>(body)));
-  std::get<model::Command>(request.body).attachment = attachment_;
-  return request;
-}
-
 bool PipelineCall::Post(io::RequestBatch* batch) {
   batch->sink = shared_from_this();
   batch->lane = lane_;
@@ -253,10 +242,9 @@ void PipelineCall::Deliver(std::vector<io::Completion> completions) {
       continue;
     }
     CHECK(!operations_.empty());
-    const Operation operation = std::move(operations_.front());
+    CHECK(!operations_.front().refused);
+    Answer(operations_.front(), completion);
     operations_.pop_front();
-    CHECK(!operation.refused);
-    Answer(operation, completion);
     AnswerRefused();
   }
   Proceed();
@@ -269,8 +257,7 @@ void PipelineCall::OnAttached(const io::Completion& completion) {
   phase_ = Phase::kOpen;
   attachment_ = result->attachment;
   last_revision_ = completion.reply.revision;
-  server_->WriteHeader(completion.reply.revision, completion.stream_revision,
-                       ResponseFor(0)->mutable_header());
+  AddResponse({last_revision_, completion.stream_revision});
 }
 
 // Answers the operations at the front that were refused here. They keep their place in the order,
@@ -293,29 +280,38 @@ void PipelineCall::Answer(const Operation& operation, const io::Completion& comp
   if (caller_.header.session && session_over) return EndWith(ToStatus(completion.reply));
 
   last_revision_ = std::max(last_revision_, completion.reply.revision);
-  v1::PipelineResult result;
-  ToProto(completion.reply, operation.shape, &result);
-  v1::PipelineResponse* response = ResponseFor(result.ByteSizeLong() + kResultFramingBytesMax);
-  const model::Revision stream_revision(
-      static_cast<uint64_t>(response->header().stream_revision()));
-  server_->WriteHeader(last_revision_, std::max(stream_revision, completion.stream_revision),
-                       response->mutable_header());
-  *response->add_results() = std::move(result);
+  // The first message of a Pipeline with a session has no results.
+  if (responses_.size() == (writing_ ? 1u : 0u) || responses_.back().results.empty()) {
+    AddResponse({});
+    responses_.back().results.reserve(UsualResultBytes(operations_.size()));
+  }
+  std::string& results = responses_.back().results;
+  const size_t before = results.size();
+  AppendResult(completion.reply, operation.shape, call_.root(), &results);
+  response_bytes_ += results.size() - before;
+  if (before > 0 && kResponseHeaderBytesMax + results.size() > model::kWatchMessageBytesMax) {
+    AddResponse({.results = results.substr(before)});
+    results.resize(before);
+    results.shrink_to_fit();
+  }
+  Response& last = responses_.back();
+  last.revision = last_revision_;
+  last.stream_revision = std::max(last.stream_revision, completion.stream_revision);
 }
 
-// Returns the last response if it has room for `bytes` and is not being written, else a new one.
-v1::PipelineResponse* PipelineCall::ResponseFor(size_t bytes) {
-  const bool none = responses_.size() == (writing_ ? 1u : 0u);
-  // The first message of a Pipeline with a session has no results.
-  const bool closed = !none && responses_.back().message.results().empty();
-  const bool full = !none && responses_.back().bytes + bytes > model::kWatchMessageBytesMax;
-  if (none || closed || full) {
-    responses_.emplace_back().bytes = kResponseHeaderBytesMax;
-    response_bytes_ += kResponseHeaderBytesMax;
-  }
-  responses_.back().bytes += bytes;
-  response_bytes_ += bytes;
-  return &responses_.back().message;
+void PipelineCall::AddResponse(Response response) {
+  responses_.push_back(std::move(response));
+  response_bytes_ += kResponseHeaderBytesMax;
+}
+
+void PipelineCall::WriteFirstResponse() {
+  const Response& response = responses_.front();
+  v1::ResponseHeader header;
+  server_->WriteHeader(response.revision, response.stream_revision, &header);
+  std::string head;
+  AppendHeader(header, &head);
+  writing_ = true;
+  StartWrite(CopyToBuffer(head, response.results));
 }
 
 }  // namespace pando::api

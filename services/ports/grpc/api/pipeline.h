@@ -14,9 +14,11 @@
 #include <optional>
 #include <vector>
 
+#include "api/arena_message.h"
 #include "api/call.h"
 #include "api/server_state.h"
 #include "api/to_proto.h"
+#include "api/tree_response.h"
 #include "io/inbox.h"
 #include "pando/v1/tree.pb.h"
 
@@ -45,18 +47,19 @@ class PipelineCall : public Reactor,
  private:
   enum class Phase : uint8_t { kFirst, kAttaching, kOpen };
   struct Operation {
-    PipelineShape shape;
+    Shape shape;
     base::Instant began;
     // Set if the operation was refused without asking the core.
-    std::optional<model::Error> refused;
+    std::unique_ptr<model::Error> refused;
   };
   struct Translated {
     io::RequestBatch batch;
     std::vector<Operation> operations;
   };
   struct Response {
-    v1::PipelineResponse message;
-    size_t bytes = 0;
+    model::Revision revision;
+    model::Revision stream_revision;
+    std::string results;  // They are encoded.
   };
 
   // Starts everything that can be started.
@@ -68,19 +71,19 @@ class PipelineCall : public Reactor,
   model::Error CheckHeader();
   void Attach();
   void OnAttached(const io::Completion& completion);
-  io::Request MakeRequest(std::variant<model::CommandBody, model::QueryBody> body, bool sync);
   // Returns false, and leaves the requests in `*batch`, if the inbox is full.
   bool Post(io::RequestBatch* batch);
   void AnswerRefused();
   void Answer(const Operation& operation, const io::Completion& completion);
-  v1::PipelineResponse* ResponseFor(size_t bytes);
+  void AddResponse(Response response);
+  void WriteFirstResponse();
 
   ServerState* const server_;
   const Call call_;
   const model::LaneId lane_;
 
-  Buffer input_;                          // owned by gRPC while reading_
-  v1::PipelineRequest message_;           // valid while held_, until it is translated
+  Buffer input_;                                                // owned by gRPC while reading_
+  std::unique_ptr<ArenaMessage<v1::PipelineRequest>> message_;  // until it is translated
   size_t message_bytes_ = 0;              // as the client sent it, without a root
   std::optional<Translated> translated_;  // waits for room in the inbox
   Phase phase_ = Phase::kFirst;

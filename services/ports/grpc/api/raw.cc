@@ -51,4 +51,12 @@ Buffer MakeBuffer(const google::protobuf::Message& message) {
   return MakeBuffer({&bytes, 1});
 }
 
+Buffer CopyToBuffer(std::string_view head, std::string_view tail) {
+  grpc_slice slice = grpc_slice_malloc(head.size() + tail.size());
+  char* const bytes = reinterpret_cast<char*>(GRPC_SLICE_START_PTR(slice));
+  tail.copy(bytes + head.copy(bytes, head.size()), tail.size());
+  const grpc::Slice owned(slice, grpc::Slice::STEAL_REF);
+  return MakeBuffer({&owned, 1});
+}
+
 }  // namespace pando::api

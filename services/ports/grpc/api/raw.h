@@ -30,6 +30,8 @@ Buffer MakeBuffer(std::span<const grpc::Slice> slices);
 
 grpc::Slice SerializeMessage(const google::protobuf::Message& message);
 Buffer MakeBuffer(const google::protobuf::Message& message);
+// Copies a message that has been encoded in one or two parts.
+Buffer CopyToBuffer(std::string_view head, std::string_view tail = {});
 
 // Valid as long as `slice` is, and stays where it is.
 inline std::string_view TextOf(const grpc_slice& slice) {

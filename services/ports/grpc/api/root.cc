@@ -169,6 +169,8 @@ void Root::Strip(pb::Message* response) const {
   });
 }
 
+std::string Root::Strip(const std::string& path) const { return WithoutRoot(path_, path); }
+
 grpc::Status Root::Strip(const grpc::Status& status) const {
   internal::v1::Status details;
   internal::v1::ErrorInfo info;

@@ -41,6 +41,7 @@ class Root {
   [[nodiscard]] model::Error Resolve(google::protobuf::Message* request) const;
   // Take the root off each path. One outside the root, such as its missing parent, is removed.
   void Strip(google::protobuf::Message* response) const;
+  std::string Strip(const std::string& path) const;
   grpc::Status Strip(const grpc::Status& status) const;
 
  private:

@@ -107,25 +107,46 @@ void ServerState::RunOnLoop(std::function<void()> task) {
   loop_.Schedule(std::make_shared<Task>(std::move(task)));
 }
 
-io::Request MakeCommand(const ServerState& server, const Caller& caller, base::Instant deadline,
-                        model::CommandBody body) {
-  if (deadline == base::kNever) deadline = server.options().now() + kWriteDeadline;
-  model::Command command;
+namespace {
+
+void FillIn(const Caller& caller, base::Instant deadline, io::Request* request) {
+  request->token_hash = caller.token_hash;
+  request->deadline = deadline;
+  if (auto* query = std::get_if<model::Query>(&request->body)) {
+    request->min_revision = caller.header.min_revision;
+    request->consistency = caller.header.consistency;
+    query->identities = caller.identities;
+    query->session = caller.header.session;
+    return;
+  }
+  auto& command = std::get<model::Command>(request->body);
   command.identities = caller.identities;
   command.session = caller.header.session;
   command.request = caller.header.request;
   command.first_outstanding = caller.header.first_outstanding;
-  if (command.session && command.request) command.request_hash = codec::HashBody(body);
-  command.body = std::move(body);
-  return {.token_hash = caller.token_hash, .deadline = deadline, .body = std::move(command)};
+  if (command.session && command.request) command.request_hash = codec::HashBody(command.body);
+}
+
+}  // namespace
+
+void FillIn(const ServerState& server, const Caller& caller, base::Instant deadline,
+            io::Request* request) {
+  const bool needs_deadline =
+      deadline == base::kNever && std::holds_alternative<model::Command>(request->body);
+  FillIn(caller, needs_deadline ? server.options().now() + kWriteDeadline : deadline, request);
+}
+
+io::Request MakeCommand(const ServerState& server, const Caller& caller, base::Instant deadline,
+                        model::CommandBody body) {
+  io::Request request{.body = model::Command{.body = std::move(body)}};
+  FillIn(server, caller, deadline, &request);
+  return request;
 }
 
 io::Request MakeQuery(const Caller& caller, base::Instant deadline, model::QueryBody body) {
-  return {.token_hash = caller.token_hash,
-          .min_revision = caller.header.min_revision,
-          .consistency = caller.header.consistency,
-          .deadline = deadline,
-          .body = model::Query{caller.identities, caller.header.session, std::move(body)}};
+  io::Request request{.body = model::Query{.body = std::move(body)}};
+  FillIn(caller, deadline, &request);
+  return request;
 }
 
 }  // namespace pando::api

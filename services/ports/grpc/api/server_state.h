@@ -136,6 +136,9 @@ inline constexpr base::Duration kWriteDeadline = std::chrono::seconds(10);
 io::Request MakeCommand(const ServerState& server, const Caller& caller, base::Instant deadline,
                         model::CommandBody body);
 io::Request MakeQuery(const Caller& caller, base::Instant deadline, model::QueryBody body);
+// Does the same for a request that has the body of its command or query already.
+void FillIn(const ServerState& server, const Caller& caller, base::Instant deadline,
+            io::Request* request);
 
 }  // namespace pando::api
 

@@ -54,9 +54,6 @@ class Service {
                       }});
   }
 
-  ServerState* const server_;
-
- private:
   template <class In, class Start>
   void AddParsed(const Method& method, Route::Kind kind, Start start) {
     AddRoute(method, {kind, [this, &method, start](CallContext* context, Buffer* bytes) {
@@ -70,6 +67,9 @@ class Service {
                       }});
   }
 
+  ServerState* const server_;
+
+ private:
   void AddRoute(const Method& method, Route route) {
     route.has_root = HasRoot(method.access);
     server_->routes()->emplace(std::string("/pando.v1.").append(method.name), std::move(route));

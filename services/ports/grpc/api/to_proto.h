@@ -36,42 +36,6 @@ void ToProto(const model::Identity& in, v1::Identity* out);
 void ToProto(const model::WalkResult::Node& in, v1::WalkEntry* out);
 void ToProto(const model::Change& in, bool with_data, v1::WatchEvent* out);
 
-void ToProto(const model::OperationResult& in, v1::CreateResponse* out);
-void ToProto(const model::OperationResult& in, v1::GetResponse* out);
-void ToProto(const model::OperationResult& in, v1::SetResponse* out);
-void ToProto(const model::OperationResult& in, v1::DeleteResponse* out);
-void ToProto(const model::OperationResult& in, v1::SetAclResponse* out);
-// The same for a reply with such a result.
-template <class Out>
-void ToProto(const model::Reply& in, Out* out) {
-  ToProto(ResultOf<model::OperationResult>(in), out);
-}
-
-void ToProto(const model::Reply& in, v1::GetAclResponse* out);
-// `list` is codec::ListOf the request, for the next page's token.
-void ToProto(const model::Reply& in, std::string_view list, v1::ListResponse* out);
-
-// The types of a transaction's operations. They are kept until the reply arrives, because results
-// do not include their type.
-struct TransactShape {
-  using Case = v1::TransactOperation::OperationCase;
-  std::vector<Case> then_operations;
-  std::vector<Case> else_operations;
-};
-TransactShape ShapeOf(const v1::TransactRequest& request);
-void ToProto(const model::Reply& in, const TransactShape& shape, v1::TransactResponse* out);
-
-// The same for one operation of a Pipeline.
-struct PipelineShape {
-  int64_t request_id = 0;
-  v1::PipelineOperation::OperationCase operation = v1::PipelineOperation::OPERATION_NOT_SET;
-  std::string list;        // for List
-  TransactShape transact;  // for Transact
-};
-PipelineShape ShapeOf(const v1::PipelineOperation& operation);
-// Also converts errors.
-void ToProto(const model::Reply& in, const PipelineShape& shape, v1::PipelineResult* out);
-
 }  // namespace pando::api
 
 #endif  // PANDO_API_TO_PROTO_H_

@@ -7,6 +7,7 @@
 #include "api/from_proto.h"
 #include "api/testing/proto_text.h"
 #include "api/to_proto.h"
+#include "api/tree_response.h"
 #include "codec/page_token.h"
 #include "model/limits.h"
 
@@ -30,6 +31,27 @@ Body Parsed(const std::string& text) {
   Body body;
   EXPECT_TRUE(FromProtoWithin(kValueBytesMax, Proto<Message>(text), &body).ok()) << text;
   return body;
+}
+
+void Decode(const model::Reply& reply, const Shape& shape, google::protobuf::Message* out) {
+  std::string bytes;
+  AppendResponse(reply, shape, nullptr, &bytes);
+  EXPECT_TRUE(out->ParseFromString(bytes));
+}
+
+void Decode(const model::Reply& reply, const Shape& shape, v1::PipelineResult* out) {
+  std::string bytes;
+  AppendResult(reply, shape, nullptr, &bytes);
+  v1::PipelineResponse response;
+  ASSERT_TRUE(response.ParseFromString(bytes));
+  *out = response.results().at(0);
+}
+
+template <class Response>
+std::string Decoded(v1::PipelineOperation::OperationCase operation, const model::Reply& reply) {
+  Response response;
+  Decode(reply, {.operation = operation}, &response);
+  return Text(response);
 }
 
 // --- Headers ----------------------------------------------------------------------------------
@@ -312,7 +334,8 @@ TEST(Translate, PageTokenIsValidOnlyForItsList) {
   result.next_after = "x";
   reply.result = result;
   v1::ListResponse response;
-  ToProto(reply, codec::ListOf("/a", "p"), &response);
+  Decode(reply, {.operation = v1::PipelineOperation::kList, .list = codec::ListOf("/a", "p")},
+         &response);
   ASSERT_FALSE(response.next_page_token().empty());
 
   v1::ListRequest request = Proto<v1::ListRequest>("path: '/a' prefix: 'p'");
@@ -342,7 +365,8 @@ TEST(Translate, LastPageHasNoToken) {
   model::Reply reply;
   reply.result = model::ListResult();
   v1::ListResponse response;
-  ToProto(reply, codec::ListOf("/a", ""), &response);
+  Decode(reply, {.operation = v1::PipelineOperation::kList, .list = codec::ListOf("/a", "")},
+         &response);
   EXPECT_EQ(response.next_page_token(), "");
 }
 
@@ -395,12 +419,13 @@ TEST(Translate, TranslatesEveryPipelineOperation) {
   for (const char* text : {"create { path: '/a' }", "get { path: '/a' }", "set { path: '/a' }",
                            "delete { path: '/a' }", "list { path: '/a' }", "get_acl { path: '/a' }",
                            "set_acl { path: '/a' }", "transact { }", "sync { }"}) {
-    std::variant<model::CommandBody, model::QueryBody> body;
-    ASSERT_TRUE(FromProto(Proto<v1::PipelineOperation>(text), kValueBytesMax, &body).ok()) << text;
-    if (const auto* command = std::get_if<model::CommandBody>(&body)) {
-      commands.push_back(command->index());
+    io::Request request;
+    ASSERT_TRUE(FromProto(Proto<v1::PipelineOperation>(text), kValueBytesMax, &request).ok())
+        << text;
+    if (const auto* command = std::get_if<model::Command>(&request.body)) {
+      commands.push_back(command->body.index());
     } else {
-      queries.push_back(std::get<model::QueryBody>(body).index());
+      queries.push_back(std::get<model::Query>(request.body).body.index());
     }
   }
   const auto index = [](model::CommandBody body) { return body.index(); };
@@ -413,10 +438,10 @@ TEST(Translate, TranslatesEveryPipelineOperation) {
 }
 
 TEST(Translate, PipelineOperationIsValidated) {
-  std::variant<model::CommandBody, model::QueryBody> body;
   for (const char* text : {"", "request_id: -1 sync { }", "get { header { } path: '/a' }",
                            "create { header { } path: '/a' }", "sync { header { } }"}) {
-    EXPECT_EQ(FromProto(Proto<v1::PipelineOperation>(text), kValueBytesMax, &body).reason,
+    io::Request request;
+    EXPECT_EQ(FromProto(Proto<v1::PipelineOperation>(text), kValueBytesMax, &request).reason,
               Reason::kInvalidArgument)
         << text;
   }
@@ -446,14 +471,18 @@ TEST(Translate, RepliesKeepEveryField) {
   const std::string stat = kSomeStat;
   const model::Reply reply = ReplyOf(model::OperationResult{
       .path = "/p", .stat = SomeStat(), .data = "d", .touched = 12, .existed = true});
-  EXPECT_EQ(Shown<v1::CreateResponse>(reply),
+  EXPECT_EQ(Decoded<v1::CreateResponse>(v1::PipelineOperation::kCreate, reply),
             Expected<v1::CreateResponse>("path: '/p' existed: true " + stat));
-  EXPECT_EQ(Shown<v1::GetResponse>(reply), Expected<v1::GetResponse>("data: 'd' " + stat));
-  EXPECT_EQ(Shown<v1::SetResponse>(reply), Expected<v1::SetResponse>(stat));
-  EXPECT_EQ(Shown<v1::DeleteResponse>(reply), Expected<v1::DeleteResponse>("removed_count: 12"));
-  EXPECT_EQ(Shown<v1::SetAclResponse>(reply),
+  EXPECT_EQ(Decoded<v1::GetResponse>(v1::PipelineOperation::kGet, reply),
+            Expected<v1::GetResponse>("data: 'd' " + stat));
+  EXPECT_EQ(Decoded<v1::SetResponse>(v1::PipelineOperation::kSet, reply),
+            Expected<v1::SetResponse>(stat));
+  EXPECT_EQ(Decoded<v1::DeleteResponse>(v1::PipelineOperation::kDelete, reply),
+            Expected<v1::DeleteResponse>("removed_count: 12"));
+  EXPECT_EQ(Decoded<v1::SetAclResponse>(v1::PipelineOperation::kSetAcl, reply),
             Expected<v1::SetAclResponse>("changed_count: 12 " + stat));
-  EXPECT_EQ(Shown<v1::GetAclResponse>(ReplyOf(model::AclResult{model::OpenAcl(), SomeStat()})),
+  EXPECT_EQ(Decoded<v1::GetAclResponse>(v1::PipelineOperation::kGetAcl,
+                                        ReplyOf(model::AclResult{model::OpenAcl(), SomeStat()})),
             Expected<v1::GetAclResponse>(
                 "acl { permissions: 31 identity { scheme: 'world' id: 'anyone' } } " + stat));
 }
@@ -467,10 +496,11 @@ TEST(Translate, ReplacesInvalidUtf8InIdentity) {
 
 TEST(Translate, ResponsesDistinguishAbsentAndEmptyData) {
   v1::GetResponse response;
-  ToProto(ReplyOf(model::OperationResult{.data = ""}), &response);
+  Decode(ReplyOf(model::OperationResult{.data = ""}), {.operation = v1::PipelineOperation::kGet},
+         &response);
   EXPECT_TRUE(response.has_data());
   response.Clear();
-  ToProto(ReplyOf(model::OperationResult{}), &response);
+  Decode(ReplyOf(model::OperationResult{}), {.operation = v1::PipelineOperation::kGet}, &response);
   EXPECT_FALSE(response.has_data());
 }
 
@@ -480,7 +510,7 @@ TEST(Translate, ListKeepsEveryField) {
   result.children.push_back({.name = "b"});
   result.parent = SomeStat();
   v1::ListResponse response;
-  ToProto(ReplyOf(result), "", &response);
+  Decode(ReplyOf(result), {.operation = v1::PipelineOperation::kList, .list = ""}, &response);
   EXPECT_EQ(Text(response),
             Expected<v1::ListResponse>(std::string("entries { name: 'a' data: 'd' ") + kSomeStat +
                                        " } entries { name: 'b' } " + kSomeStat));
@@ -500,7 +530,7 @@ TEST(Translate, TransactionReturnsResultsOfExecutedBranch) {
   result.results[3].touched = 4;
   result.results[5].data = "d";
   v1::TransactResponse response;
-  ToProto(ReplyOf(result), ShapeOf(request), &response);
+  Decode(ReplyOf(result), ShapeOf(request), &response);
   EXPECT_EQ(Text(response),
             Expected<v1::TransactResponse>(
                 "compared_true: true data_omitted: true results { create { path: '/p' stat { } } } "
@@ -511,8 +541,34 @@ TEST(Translate, TransactionReturnsResultsOfExecutedBranch) {
   response.Clear();
   result = {};
   result.results.resize(1);
-  ToProto(ReplyOf(result), ShapeOf(request), &response);
+  Decode(ReplyOf(result), ShapeOf(request), &response);
   EXPECT_EQ(Text(response), Expected<v1::TransactResponse>("results { get { stat { } } }"));
+}
+
+TEST(Translate, TransactResultHasTheFieldOfItsOperation) {
+  const auto* operations = v1::TransactOperation::descriptor();
+  for (int i = 0; i < operations->field_count(); ++i) {
+    const auto* field = operations->field(i);
+    EXPECT_EQ(v1::TransactResult::descriptor()->FindFieldByNumber(field->number())->name(),
+              field->name());
+  }
+}
+
+TEST(Translate, ResultsAreEncodedAsProtobufEncodesThem) {
+  model::Stat stat = SomeStat();
+  stat.children_version = -1;
+  for (size_t size = 0; size < 3'000'000; size += size < 200 ? 1 : size / 2) {
+    const std::string data(size, 'x');
+    v1::PipelineResponse expected;
+    v1::PipelineResult* result = expected.add_results();
+    result->set_revision(42);
+    result->mutable_get()->set_data(data);
+    ToProto(stat, result->mutable_get()->mutable_stat());
+    std::string bytes;
+    AppendResult(ReplyOf(model::OperationResult{.stat = stat, .data = data}),
+                 {.operation = v1::PipelineOperation::kGet}, nullptr, &bytes);
+    ASSERT_TRUE(bytes == expected.SerializeAsString()) << size;
+  }
 }
 
 TEST(Translate, PipelineResultMatchesOperation) {
@@ -520,7 +576,7 @@ TEST(Translate, PipelineResultMatchesOperation) {
   for (const auto operation : {Case::kCreate, Case::kGet, Case::kSet, Case::kDelete, Case::kList,
                                Case::kGetAcl, Case::kSetAcl, Case::kTransact, Case::kSync}) {
     v1::PipelineResult result;
-    ToProto(ReplyOf(std::monostate()), {.request_id = 5, .operation = operation}, &result);
+    Decode(ReplyOf(std::monostate()), {.request_id = 5, .operation = operation}, &result);
     EXPECT_EQ(result.request_id(), 5);
     EXPECT_EQ(result.revision(), 42);
     // The fields of the two oneofs have the same names.
@@ -530,7 +586,7 @@ TEST(Translate, PipelineResultMatchesOperation) {
   v1::PipelineResult result;
   model::Reply failure = model::Reply::Failure({.reason = Reason::kNoNode, .path = "/a"});
   failure.revision = Revision(7);
-  ToProto(failure, {.request_id = 5, .operation = Case::kGet}, &result);
+  Decode(failure, {.request_id = 5, .operation = Case::kGet}, &result);
   EXPECT_EQ(result.error().reason(), v1::REASON_NO_NODE);
   EXPECT_EQ(result.revision(), 7);
 }

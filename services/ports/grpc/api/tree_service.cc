@@ -6,96 +6,74 @@
 #include "api/identity.h"
 #include "api/pipeline.h"
 #include "api/to_proto.h"
+#include "api/tree_response.h"
 #include "api/unary.h"
 #include "api/walk.h"
 #include "api/watch.h"
 #include "api/watch_many.h"
-#include "codec/page_token.h"
 
 namespace pando::api {
 namespace {
 
-// For responses that depend on the reply only.
-constexpr auto kPlain = [](const model::Reply& reply, auto* out) { ToProto(reply, out); };
+std::shared_ptr<Reactor> StartOperation(const Call& call, CallContext* context,
+                                        io::Request&& request, Shape&& shape) {
+  auto write = [server = call.server(), context,
+                shape = std::move(shape)](const io::Completion& done) {
+    constexpr size_t kUsualBytes = 256;
+    v1::ResponseHeader header;
+    server->WriteHeader(done.reply.revision, done.stream_revision, &header);
+    std::string bytes;
+    bytes.reserve(kUsualBytes + model::BytesOf(done.reply));
+    AppendHeader(header, &bytes);
+    AppendResponse(done.reply, shape, context->root(), &bytes);
+    context->SetResponse(CopyToBuffer(bytes));
+    return bytes.size();
+  };
+  return UnaryCall::Post(call, std::move(request), std::move(write));
+}
 
 }  // namespace
 
-TreeService::TreeService(ServerState* server) : Service(server) {
-  Add(MethodOf("TreeService/Create"), &TreeService::Create);
-  Add(MethodOf("TreeService/Get"), &TreeService::Get);
-  Add(MethodOf("TreeService/Set"), &TreeService::Set);
-  Add(MethodOf("TreeService/Delete"), &TreeService::Delete);
-  Add(MethodOf("TreeService/List"), &TreeService::List);
-  Add(MethodOf("TreeService/Walk"), &TreeService::Walk);
-  Add(MethodOf("TreeService/GetAcl"), &TreeService::GetAcl);
-  Add(MethodOf("TreeService/SetAcl"), &TreeService::SetAcl);
-  Add(MethodOf("TreeService/Transact"), &TreeService::Transact);
-  Add(MethodOf("TreeService/Watch"), &TreeService::Watch);
-  Add(MethodOf("TreeService/WatchMany"), &TreeService::WatchMany);
-  Add(MethodOf("TreeService/Sync"), &TreeService::Sync);
-  Add(MethodOf("TreeService/WhoAmI"), &TreeService::WhoAmI);
-  Add(MethodOf("TreeService/Pipeline"), &TreeService::Pipeline);
-}
-
-std::shared_ptr<Reactor> TreeService::Create(CallContext* context, const v1::CreateRequest* request,
-                                             v1::CreateResponse* response) {
-  return StartCommand<model::Create>(
-      Call(server_, MethodOf("TreeService/Create"), *context, request), *request, response, kPlain);
-}
-
-std::shared_ptr<Reactor> TreeService::Get(CallContext* context, const v1::GetRequest* request,
-                                          v1::GetResponse* response) {
-  return StartQuery<model::Get>(Call(server_, MethodOf("TreeService/Get"), *context, request),
-                                *request, response, kPlain);
-}
-
-std::shared_ptr<Reactor> TreeService::Set(CallContext* context, const v1::SetRequest* request,
-                                          v1::SetResponse* response) {
-  return StartCommand<model::Set>(Call(server_, MethodOf("TreeService/Set"), *context, request),
-                                  *request, response, kPlain);
-}
-
-std::shared_ptr<Reactor> TreeService::Delete(CallContext* context, const v1::DeleteRequest* request,
-                                             v1::DeleteResponse* response) {
-  return StartCommand<model::Delete>(
-      Call(server_, MethodOf("TreeService/Delete"), *context, request), *request, response, kPlain);
-}
-
-std::shared_ptr<Reactor> TreeService::List(CallContext* context, const v1::ListRequest* request,
-                                           v1::ListResponse* response) {
-  return StartQuery<model::List>(
-      Call(server_, MethodOf("TreeService/List"), *context, request), *request, response,
-      [list = codec::ListOf(request->path(), request->prefix())](
-          const model::Reply& reply, v1::ListResponse* out) { ToProto(reply, list, out); });
-}
-
-std::shared_ptr<Reactor> TreeService::GetAcl(CallContext* context, const v1::GetAclRequest* request,
-                                             v1::GetAclResponse* response) {
-  return StartQuery<model::GetAcl>(Call(server_, MethodOf("TreeService/GetAcl"), *context, request),
-                                   *request, response, kPlain);
-}
-
-std::shared_ptr<Reactor> TreeService::SetAcl(CallContext* context, const v1::SetAclRequest* request,
-                                             v1::SetAclResponse* response) {
-  return StartCommand<model::SetAcl>(
-      Call(server_, MethodOf("TreeService/SetAcl"), *context, request), *request, response, kPlain);
-}
-
-std::shared_ptr<Reactor> TreeService::Transact(CallContext* context,
-                                               const v1::TransactRequest* request,
-                                               v1::TransactResponse* response) {
-  return StartCommand<model::Transaction>(
-      Call(server_, MethodOf("TreeService/Transact"), *context, request), *request, response,
-      [shape = ShapeOf(*request)](const model::Reply& reply, v1::TransactResponse* out) {
-        ToProto(reply, shape, out);
+template <class In, class Body>
+void TreeService::AddOperation(const Method& method, Operation::OperationCase operation) {
+  AddParsed<In>(
+      method, Route::Kind::kUnary, [this, &method, operation](CallContext* context, const In* in) {
+        const Call call(server_, method, *context, in);
+        Caller caller;
+        io::Request request;
+        model::Error error = call.Authorize(in->header(), &caller);
+        if (!error.ok()) return UnaryCall::Fail(call, error);
+        error =
+            FromProtoWithin(server_->options().value_bytes_max, *in, EmplaceBody<Body>(&request));
+        if (!error.ok()) return UnaryCall::Fail(call, error);
+        FillIn(*server_, caller, call.Deadline(), &request);
+        if (operation == Operation::kSync) request.consistency = io::Consistency::kLinearizable;
+        Shape shape{.operation = operation};
+        if constexpr (requires { ShapeOf(*in); }) shape = ShapeOf(*in);
+        return StartOperation(call, context, std::move(request), std::move(shape));
       });
 }
 
-std::shared_ptr<Reactor> TreeService::Sync(CallContext* context, const v1::SyncRequest* request,
-                                           v1::SyncResponse* response) {
-  return StartQuery<model::GetRevision>(
-      Call(server_, MethodOf("TreeService/Sync"), *context, request), *request, response,
-      [](const model::Reply&, v1::SyncResponse*) {});
+TreeService::TreeService(ServerState* server) : Service(server) {
+  AddOperation<v1::CreateRequest, model::Create>(MethodOf("TreeService/Create"),
+                                                 Operation::kCreate);
+  AddOperation<v1::GetRequest, model::Get>(MethodOf("TreeService/Get"), Operation::kGet);
+  AddOperation<v1::SetRequest, model::Set>(MethodOf("TreeService/Set"), Operation::kSet);
+  AddOperation<v1::DeleteRequest, model::Delete>(MethodOf("TreeService/Delete"),
+                                                 Operation::kDelete);
+  AddOperation<v1::ListRequest, model::List>(MethodOf("TreeService/List"), Operation::kList);
+  Add(MethodOf("TreeService/Walk"), &TreeService::Walk);
+  AddOperation<v1::GetAclRequest, model::GetAcl>(MethodOf("TreeService/GetAcl"),
+                                                 Operation::kGetAcl);
+  AddOperation<v1::SetAclRequest, model::SetAcl>(MethodOf("TreeService/SetAcl"),
+                                                 Operation::kSetAcl);
+  AddOperation<v1::TransactRequest, model::Transaction>(MethodOf("TreeService/Transact"),
+                                                        Operation::kTransact);
+  Add(MethodOf("TreeService/Watch"), &TreeService::Watch);
+  Add(MethodOf("TreeService/WatchMany"), &TreeService::WatchMany);
+  AddOperation<v1::SyncRequest, model::GetRevision>(MethodOf("TreeService/Sync"), Operation::kSync);
+  Add(MethodOf("TreeService/WhoAmI"), &TreeService::WhoAmI);
+  Add(MethodOf("TreeService/Pipeline"), &TreeService::Pipeline);
 }
 
 std::shared_ptr<Reactor> TreeService::WhoAmI(CallContext* context, const v1::WhoAmIRequest* request,

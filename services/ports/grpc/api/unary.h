@@ -44,34 +44,6 @@ UnaryCall::WriteResponse MakeResponseWriter(ServerState* server, Out* out, Write
   };
 }
 
-// Starts a write that translates `in` to a Body.
-template <class Body, class In, class Out, class Write>
-std::shared_ptr<Reactor> StartCommand(const Call& call, const In& in, Out* out, Write write) {
-  ServerState* server = call.server();
-  Caller caller;
-  Body body;
-  model::Error error = call.Authorize(in.header(), &caller);
-  if (error.ok()) error = FromProtoWithin(server->options().value_bytes_max, in, &body);
-  if (!error.ok()) return UnaryCall::Fail(call, error);
-  return UnaryCall::Post(call, MakeCommand(*server, caller, call.Deadline(), std::move(body)),
-                         MakeResponseWriter(server, out, std::move(write)));
-}
-
-// Starts a read that translates `in` to a Body.
-template <class Body, class In, class Out, class Write>
-std::shared_ptr<Reactor> StartQuery(const Call& call, const In& in, Out* out, Write write) {
-  Caller caller;
-  Body body;
-  model::Error error = call.Authorize(in.header(), &caller);
-  if (error.ok()) error = FromProto(in, &body);
-  if (!error.ok()) return UnaryCall::Fail(call, error);
-  if constexpr (std::is_same_v<Body, model::GetRevision>) {
-    caller.header.consistency = io::Consistency::kLinearizable;  // by definition of Sync
-  }
-  return UnaryCall::Post(call, MakeQuery(caller, call.Deadline(), std::move(body)),
-                         MakeResponseWriter(call.server(), out, std::move(write)));
-}
-
 }  // namespace pando::api
 
 #endif  // PANDO_API_UNARY_H_
