@@ -184,6 +184,11 @@ impl Backlog {
                     queues.waiting.push_back(asked);
                     again = Err(error);
                 }
+                // The caller is told by `finish`, so that its next call finds the session lost.
+                Err(error) if error.reason == Reason::SessionExpired => {
+                    queues.waiting.push_back(asked);
+                    return Err(error);
+                }
                 answer => drop(asked.caller.send(answer)),
             }
         }

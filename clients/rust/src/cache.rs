@@ -6,17 +6,19 @@ use tokio::sync::{mpsc, oneshot};
 use tokio::task::JoinHandle;
 use tokio::time::timeout;
 
+use crate::life::Life;
 use crate::succession::Succession;
 use crate::v1::GetRequest;
-use crate::{watch_subtree, CachedNode, Change, Error, Reason, Result, Session, Snapshot};
+use crate::{runtime, watch_subtree, CachedNode, Change, Error, Reason, Result, Session, Snapshot};
 
 impl Session {
     /// Returns a copy of a subtree that is kept up to date. The node need not exist.
     pub async fn cache(&self, path: impl Into<String>) -> Result<TreeCache> {
         let shared = Arc::new(Shared { path: path.into(), state: Mutex::default() });
         let (first, loaded) = oneshot::channel();
-        let task = tokio::spawn(shared.clone().run(Succession::new(self), first));
-        let cache = TreeCache { shared, task };
+        let sessions = Succession::new(self, format!("the cache of {}", shared.path));
+        let task = runtime::spawn(shared.clone().run(sessions, first));
+        let cache = TreeCache { shared, task, _session: self.clone() };
         match timeout(self.timeout, loaded).await {
             Ok(Ok(())) => Ok(cache),
             Ok(Err(_)) => Err(cache.error().unwrap_or_else(Error::closed)),
@@ -32,6 +34,7 @@ impl Session {
 pub struct TreeCache {
     shared: Arc<Shared>,
     task: JoinHandle<()>,
+    _session: Session,
 }
 
 impl TreeCache {
@@ -72,6 +75,13 @@ impl TreeCache {
         changes
     }
 
+    /// Reports whether changes do not reach the copy at present: its session is suspended or lost, it
+    /// has yet to read the subtree again, or it has ended.
+    pub fn is_stale(&self) -> bool {
+        let source = self.shared.state.lock().unwrap().source.clone();
+        !source.is_some_and(|life| life.is_connected() && life.is_alive())
+    }
+
     /// Returns why the cache has stopped, if it has: CLOSED with its session, or an error that no
     /// new attempt can mend, such as PERMISSION_DENIED.
     pub fn error(&self) -> Option<Error> {
@@ -92,6 +102,8 @@ impl Drop for TreeCache {
 #[derive(Default)]
 struct State {
     tree: Arc<Snapshot>,
+    /// The session whose watch keeps `tree` up to date.
+    source: Option<Arc<Life>>,
     feeds: Vec<mpsc::UnboundedSender<Change>>,
     end: Option<Error>,
 }
@@ -117,6 +129,7 @@ impl Shared {
     ) -> Result<Infallible> {
         loop {
             let Err(error) = self.follow(&sessions.session().await?, first).await;
+            self.state.lock().unwrap().source = None;
             sessions.recover(error, first.is_none()).await?;
         }
     }
@@ -138,6 +151,7 @@ impl Shared {
         let end = watch.forward(move |events| {
             shared.update(|tree| events.into_iter().filter_map(|one| tree.apply(one)).collect());
         });
+        self.state.lock().unwrap().source = Some(session.life());
         first.take().map(|first| first.send(()));
         Err(end.await)
     }

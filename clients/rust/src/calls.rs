@@ -9,17 +9,14 @@ use tokio::time::{sleep, timeout, Instant};
 use crate::acl::apply_default;
 use crate::backlog::Answer;
 use crate::connection::tree;
+use crate::session::ENDLESS;
 use crate::v1::pipeline_operation::Operation;
 use crate::v1::pipeline_result::Result as Answered;
 use crate::v1::{self, Consistency, RequestHeader};
 use crate::{Connection, Error, Reason, Result, Session, Watch};
 
 /// Pause before a failed call is retried. Its link is usually about to be found broken.
-const CALL_PAUSE: Duration = Duration::from_millis(20);
-/// Pause before a lock or an object that outlives its session repeats what a server has refused.
-pub(crate) const REFUSED_PAUSE: Duration = Duration::from_millis(500);
-/// A timeout of at least ten years counts as none.
-pub(crate) const ENDLESS: Duration = Duration::from_secs(10 * 365 * 24 * 3600);
+pub(crate) const CALL_PAUSE: Duration = Duration::from_millis(20);
 
 /// Defines calls of TreeService that use the Pipeline. They ignore the caller's header except for
 /// the consistency.
@@ -109,9 +106,10 @@ impl Session {
         if request.targets.iter().any(|target| target.once) {
             return Err(Error::invalid("once is not supported: drop the watch instead"));
         }
-        let started =
-            Watch::start(&self.life().watches, request, self.life().header().min_revision);
-        timeout(self.timeout, started).await.unwrap_or_else(|_| Err(Error::timeout(None)))
+        let session = self.pin().await?;
+        let life = session.life();
+        let started = Watch::start(&life.watches, request, life.header().min_revision);
+        timeout(session.timeout, started).await.unwrap_or_else(|_| Err(Error::timeout(None)))
     }
 
     /// Watches one target, starting with its state.
@@ -135,7 +133,7 @@ impl Session {
     where
         F: Future<Output = Result<R>>,
     {
-        self.repeat(false, body).await
+        self.pin().await?.repeat(false, body).await
     }
 
     /// As `call`, but repeats `body` as soon as the session has left its server. Without a timeout,
@@ -147,7 +145,7 @@ impl Session {
     where
         F: Future<Output = Result<R>>,
     {
-        self.repeat(true, body).await
+        self.pin().await?.repeat(true, body).await
     }
 
     /// Returns once the events that precede a response are delivered. Later reads are not older.
@@ -184,7 +182,10 @@ impl Session {
                     Err(error) if signer.has_refused() => return Err(error),
                     // The server knows the call's deadline, so there is no time left for a retry.
                     Err(error) if error.reason == Reason::Timeout => return Err(error),
-                    Err(error) if error.reason == Reason::NoServer || error.retriable() => {
+                    Err(error)
+                        if matches!(error.reason, Reason::NoServer | Reason::SessionMoved)
+                            || error.retriable() =>
+                    {
                         last = Some(error);
                         sleep(CALL_PAUSE).await;
                     }
@@ -203,8 +204,9 @@ impl Session {
         linearizable: bool,
     ) -> Result<Answer> {
         apply_default(&mut operation, &self.default_acl);
-        let mut asked = self.life().backlog.add(operation, is_write, linearizable)?;
-        match timeout(self.timeout, &mut asked.answer).await {
+        let session = self.pin().await?;
+        let mut asked = session.life().backlog.add(operation, is_write, linearizable)?;
+        match timeout(session.timeout, &mut asked.answer).await {
             Ok(answer) => answer.unwrap_or_else(|_| Err(Error::closed())),
             Err(_) => asked.give_up(),
         }

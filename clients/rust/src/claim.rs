@@ -2,15 +2,16 @@
 
 use std::time::Duration;
 
-use tokio::runtime::Handle;
 use tokio::time::{timeout, Instant};
 
-use crate::calls::{ENDLESS, REFUSED_PAUSE};
+use crate::exit::ExitGuard;
+use crate::session::ENDLESS;
+use crate::successors::REFUSED_PAUSE;
 use crate::v1::latest::election_service_client::ElectionServiceClient;
 use crate::v1::latest::lock_service_client::LockServiceClient;
 use crate::v1::latest::{CampaignRequest, LockRequest, ResignRequest, UnlockRequest};
 use crate::v1::{CampaignResponse, EventKind, GetRequest, LockResponse, Stat, WatchTarget};
-use crate::{watch_node, Connection, Error, Reason, Result, Session, Watch};
+use crate::{runtime, watch_node, Connection, Error, Reason, Result, Session, Watch};
 
 /// Time for the server's answer to arrive after the timeout of a wait.
 const ANSWER_GRACE: Duration = Duration::from_secs(1);
@@ -67,9 +68,8 @@ impl Service {
 /// One claim. Dropping it leaves the queue in the background.
 pub(crate) struct Claim {
     /// Has no timeout.
-    session: Session,
+    pub session: Session,
     service: Service,
-    runtime: Handle,
     /// None once it has left.
     leaving: Option<UnlockRequest>,
     /// Empty until it is granted.
@@ -88,13 +88,14 @@ impl Claim {
         let until = (timeout < ENDLESS).then(|| Instant::now() + timeout);
         let left = || until.map(|until| until.saturating_duration_since(Instant::now()));
         let grace = if timeout.is_zero() { session.timeout.min(ENDLESS) } else { ANSWER_GRACE };
+        let opening = session.with_timeout(if timeout.is_zero() { grace } else { timeout });
+        let session = &opening.pin().await?;
         loop {
             let claim_id = session.life().next_claim();
             let name = request.name.clone();
             let mut claim = Self {
-                session: session.with_timeout(ENDLESS),
+                session: session.for_background().with_timeout(ENDLESS),
                 service,
-                runtime: Handle::current(),
                 leaving: Some(UnlockRequest { name, claim_id, ..Default::default() }),
                 place: LockResponse::default(),
             };
@@ -188,7 +189,9 @@ async fn deletion(mut watch: Watch) -> Error {
 impl Drop for Claim {
     fn drop(&mut self) {
         if let Some(request) = self.leaving.take() {
-            self.runtime.spawn(self.service.leave(self.session.clone(), request));
+            let (leave, guard) =
+                (self.service.leave(self.session.clone(), request), ExitGuard::new());
+            runtime::spawn(async move { drop((leave.await, guard)) });
         }
     }
 }

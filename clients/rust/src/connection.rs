@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 use std::sync::{Arc, OnceLock};
 
-use tokio::sync::{OwnedSemaphorePermit, Semaphore, TryAcquireError};
+use tokio::sync::{watch, OwnedSemaphorePermit, Semaphore};
 use tokio::time::Instant;
 use tonic::metadata::{Ascii, Binary, MetadataValue};
 use tonic::service::interceptor::InterceptedService;
@@ -12,6 +12,7 @@ use tonic::transport::Channel;
 use tonic::{Code, GrpcMethod, Request, Status, Streaming};
 use tonic_types::{ErrorDetails, StatusExt};
 
+use crate::config::{Config, Intercept};
 use crate::v1::tree_service_client::TreeServiceClient;
 use crate::{Error, Reason, Result};
 
@@ -26,6 +27,9 @@ const WAITING_CALLS_MAX: usize = 500;
 /// credentials to each request.
 pub type Connection = InterceptedService<Channel, Signer>;
 
+/// Counts a call both in `permits` and in `queued` of its [`Signer`].
+type QueuePermit = (OwnedSemaphorePermit, watch::Receiver<()>);
+
 /// Adds the session's credentials and root, and the deadline of the call, to each request. Refuses
 /// a Lock or Campaign if too many calls of the session wait already.
 #[derive(Clone)]
@@ -38,11 +42,15 @@ pub struct Signer {
     /// Shared by all calls of the session.
     permits: Arc<Semaphore>,
     /// Set by the first Lock or Campaign of a call, and kept until the call has ended.
-    permit: Arc<OnceLock<std::result::Result<OwnedSemaphorePermit, TryAcquireError>>>,
+    permit: Arc<OnceLock<Option<QueuePermit>>>,
+    /// Has a receiver for each Lock or Campaign of the session. Observers only have a permit.
+    queued: watch::Sender<()>,
+    interceptors: Vec<Intercept>,
 }
 
 impl Signer {
-    pub(crate) fn new(identities: &[String], root: Option<&str>) -> Result<Self> {
+    pub(crate) fn new(config: &Config) -> Result<Self> {
+        let (identities, root) = (&config.options.identities, config.options.root());
         // gRPC's text metadata is ASCII, and does not end with a blank.
         let (text, binary): (Vec<_>, Vec<_>) =
             identities.iter().partition(|one| one.is_ascii() && !one.ends_with(' '));
@@ -60,6 +68,8 @@ impl Signer {
             deadline: None,
             permits: Arc::new(Semaphore::new(WAITING_CALLS_MAX)),
             permit: Arc::default(),
+            queued: watch::Sender::new(()),
+            interceptors: config.interceptors.clone(),
         })
     }
 
@@ -79,7 +89,12 @@ impl Signer {
 
     /// Reports whether the call was refused because too many others wait.
     pub(crate) fn has_refused(&self) -> bool {
-        matches!(self.permit.get(), Some(Err(_)))
+        matches!(self.permit.get(), Some(None))
+    }
+
+    /// Reports whether any call of the session waits in the queue of a lock or an election.
+    pub(crate) fn is_queued(&self) -> bool {
+        self.queued.receiver_count() > 0
     }
 }
 
@@ -87,10 +102,13 @@ impl Interceptor for Signer {
     fn call(&mut self, mut request: Request<()>) -> std::result::Result<Request<()>, Status> {
         let method = request.extensions().get::<GrpcMethod>().map(GrpcMethod::method);
         if matches!(method, Some("Lock" | "Campaign")) {
-            let permit = self.permit.get_or_init(|| self.permits.clone().try_acquire_owned());
-            if permit.is_err() {
+            let acquire = || Some((self.waiting_permit().ok()?, self.queued.subscribe()));
+            if self.permit.get_or_init(acquire).is_none() {
                 return Err(too_many_waiting());
             }
+        }
+        for intercept in &self.interceptors {
+            request = intercept(request)?;
         }
         let metadata = request.metadata_mut();
         for identity in &self.identities {
@@ -143,7 +161,8 @@ mod tests {
     #[test]
     fn requests_include_the_deadline() {
         let deadline = Instant::now() + Duration::from_secs(3600);
-        let mut signer = Signer::new(&[], None).unwrap().for_call(Some(deadline));
+        let config = super::Config::new(crate::Options::new(["127.0.0.1:1"]));
+        let mut signer = Signer::new(&config).unwrap().for_call(Some(deadline));
         let request = signer.call(Request::new(())).unwrap();
         assert!(request.metadata().contains_key("grpc-timeout"));
     }

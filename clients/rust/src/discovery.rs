@@ -1,6 +1,9 @@
 use std::collections::BTreeMap;
+use std::pin::Pin;
+use std::task::{ready, Context, Poll};
 
 use tokio::sync::mpsc;
+use tokio_stream::{Stream, StreamExt};
 
 use crate::subtree::split;
 use crate::{Change, Error, Result, Session, TreeCache};
@@ -33,6 +36,11 @@ impl Discovery {
         MemberChanges { parent: self.0.path().into(), changes: self.0.changes() }
     }
 
+    /// See [`TreeCache::is_stale`].
+    pub fn is_stale(&self) -> bool {
+        self.0.is_stale()
+    }
+
     /// See [`TreeCache::error`].
     pub fn error(&self) -> Option<Error> {
         self.0.error()
@@ -56,19 +64,27 @@ pub struct MemberChanges {
 impl MemberChanges {
     /// Returns None after the discovery has ended. Cancel safe.
     pub async fn next(&mut self) -> Option<MemberChange> {
+        StreamExt::next(self).await
+    }
+}
+
+impl Stream for MemberChanges {
+    type Item = MemberChange;
+
+    fn poll_next(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Option<Self::Item>> {
         use Change::{Changed, Created, Deleted};
-        loop {
-            let change = self.changes.recv().await?;
+        while let Some(change) = ready!(self.changes.poll_recv(context)) {
             let (Created { node, .. } | Changed { node, .. } | Deleted { old: node, .. }) = &change;
             if let Some((_, name)) = split(&node.path).filter(|(parent, _)| *parent == self.parent)
             {
                 let (name, data) = (name.into(), node.data.clone().unwrap_or_default());
-                return Some(match change {
+                return Poll::Ready(Some(match change {
                     Created { .. } => MemberChange::Created { name, data },
                     Changed { .. } => MemberChange::Changed { name, data },
                     Deleted { .. } => MemberChange::Deleted { name },
-                });
+                }));
             }
         }
+        Poll::Ready(None)
     }
 }

@@ -3,17 +3,22 @@ use std::future::{Future, IntoFuture};
 use std::ops::Deref;
 use std::pin::Pin;
 use std::sync::Mutex;
+use std::task::{ready, Context, Poll};
 use std::time::Duration;
 
 use tokio::select;
-use tokio::sync::broadcast::{self, error::RecvError};
+use tokio::sync::broadcast;
+use tokio_stream::wrappers::BroadcastStream;
+use tokio_stream::{Stream, StreamExt};
 
 use crate::claim::Service;
 use crate::connection::next;
 use crate::succession::Succession;
 use crate::v1::election_service_client::ElectionServiceClient;
-use crate::v1::{ElectionLeader, LeaderRequest, ObserveRequest, ObserveResponse, RequestHeader};
-use crate::{Acquire, Error, Lock, Reason, Result, Session};
+use crate::v1::{
+    ElectionLeader, LeaderRequest, ObserveRequest, ObserveResponse, RequestHeader, ResponseHeader,
+};
+use crate::{runtime, Acquire, Error, Lock, Reason, Result, Session};
 
 const UNREAD_LEADERS_MAX: usize = 256;
 
@@ -42,8 +47,9 @@ impl Session {
     /// Observes an election, also after the session is lost, until either is closed.
     pub fn observe(&self, path: impl Into<String>) -> Observer {
         let (sender, leaders) = broadcast::channel(UNREAD_LEADERS_MAX);
-        let (sessions, name) = (Succession::new(self), path.into());
-        tokio::spawn(async move {
+        let name = path.into();
+        let sessions = Succession::new(self, format!("the observer of {name}"));
+        runtime::spawn(async move {
             select! {
                 Err(error) = follow(sessions, &name, &sender) => if error.reason != Reason::Closed {
                     let _ = sender.send(Err(error));
@@ -51,7 +57,7 @@ impl Session {
                 () = sender.closed() => {}
             }
         });
-        Observer { leaders }
+        Observer { leaders: leaders.into(), _session: self.clone() }
     }
 }
 
@@ -107,16 +113,25 @@ impl Deref for Leadership {
 /// Delivers the leader of an election, and then each change: another leader, new data, or none.
 /// Keeps the latest 256 unread changes.
 pub struct Observer {
-    leaders: broadcast::Receiver<Observed>,
+    leaders: BroadcastStream<Observed>,
+    _session: Session,
 }
 
 impl Observer {
     /// Returns None after the session was closed. An error is the last item. Cancel safe.
     pub async fn next(&mut self) -> Option<Result<Option<ElectionLeader>>> {
+        StreamExt::next(self).await
+    }
+}
+
+impl Stream for Observer {
+    type Item = Result<Option<ElectionLeader>>;
+
+    fn poll_next(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Option<Self::Item>> {
         loop {
-            match self.leaders.recv().await {
-                Err(RecvError::Lagged(_)) => {}
-                received => return received.ok(),
+            // An error of the channel only says that unread changes were dropped.
+            if let Ok(next) = ready!(Pin::new(&mut self.leaders).poll_next(context)).transpose() {
+                return Poll::Ready(next);
             }
         }
     }
@@ -129,9 +144,12 @@ async fn follow(
 ) -> Result<Infallible> {
     let last = Mutex::new(None::<ObserveResponse>);
     let tell = &|response: ObserveResponse| {
-        let revision = |one: &ObserveResponse| one.header.unwrap_or_default().revision;
+        let now = response.header.unwrap_or_default();
+        let precedes = |last: ResponseHeader| {
+            last.cluster_id != now.cluster_id || last.revision <= now.revision
+        };
         let mut last = last.lock().unwrap();
-        if last.as_ref().is_none_or(|last| revision(last) <= revision(&response)) {
+        if last.as_ref().and_then(|last| last.header).is_none_or(precedes) {
             if last.as_ref().is_none_or(|last| last.leader != response.leader) {
                 let _ = leaders.send(Ok(response.leader.clone())); // or the observer was dropped
             }

@@ -10,7 +10,7 @@ pub type Result<T> = std::result::Result<T, Error>;
 
 macro_rules! reasons {
     ($($(#[$doc:meta])* $variant:ident = $name:literal,)*) => {
-        /// Why a call failed. common.proto explains the reasons, except for the last four, which
+        /// Why a call failed. common.proto explains the reasons, except for the last five, which
         /// only this crate uses.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
         #[non_exhaustive]
@@ -61,6 +61,8 @@ reasons! {
     Unimplemented = "UNIMPLEMENTED",
     /// A reason that only newer servers know.
     Unknown = "UNKNOWN",
+    /// A condition of [`crate::Transaction::commit_or_fail`] did not hold.
+    CompareFailed = "COMPARE_FAILED",
 }
 
 /// The error of all calls. Match on the reason, never on the message.

@@ -2,8 +2,7 @@
 
 use std::collections::VecDeque;
 use std::sync::Mutex;
-
-use tokio::sync::Notify;
+use std::task::Waker;
 
 use crate::v1::WatchEvent;
 use crate::Error;
@@ -22,13 +21,22 @@ pub(crate) struct Unread {
     pub lagging: bool,
     /// CLOSED stands for an end without an error.
     pub end: Option<Box<Error>>,
+    /// The task that waits for an event or for the end.
+    pub reader: Option<Waker>,
+}
+
+impl Unread {
+    fn wake_reader(&mut self) {
+        if let Some(reader) = self.reader.take() {
+            reader.wake();
+        }
+    }
 }
 
 /// The events of a watch that the stream has delivered and the program has not read.
 #[derive(Default)]
 pub(crate) struct Inbox {
     pub unread: Mutex<Unread>,
-    pub ready: Notify,
 }
 
 impl Inbox {
@@ -41,12 +49,13 @@ impl Inbox {
         }
         unread.events.extend(events);
         unread.lagging = unread.events.len() > WATCH_EVENTS_MAX;
-        self.ready.notify_one();
+        unread.wake_reader();
         unread.lagging
     }
 
     pub fn end(&self, why: Error) {
-        self.unread.lock().unwrap().end = Some(Box::new(why));
-        self.ready.notify_one();
+        let mut unread = self.unread.lock().unwrap();
+        unread.end = Some(Box::new(why));
+        unread.wake_reader();
     }
 }

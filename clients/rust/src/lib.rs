@@ -5,27 +5,38 @@
 
 mod acl;
 mod backlog;
+mod builder;
 mod cache;
 mod calls;
 mod claim;
+mod config;
 mod connection;
 mod discovery;
 mod election;
 mod error;
+mod events;
+mod exit;
 mod failover;
 mod inbox;
+mod leaderships;
 mod life;
 mod link;
 mod lock;
+mod logging;
+mod node;
 mod options;
 mod pem;
 mod progress;
 mod registration;
+mod resolver;
+mod runtime;
+mod search;
 mod session;
 mod subtree;
 mod succession;
 mod successors;
 mod target;
+pub mod testing;
 mod transaction;
 mod watch;
 mod watches;
@@ -44,13 +55,16 @@ pub mod v1 {
 }
 
 pub use acl::parse_acl;
+pub use builder::Builder;
 pub use cache::TreeCache;
 pub use connection::{Connection, Signer};
 pub use discovery::{Discovery, MemberChange, MemberChanges};
 pub use election::{Campaign, Leadership, Observer};
 pub use error::{Error, Reason, Result};
-pub use life::Event;
+pub use events::Event;
+pub use leaderships::Leaderships;
 pub use lock::{Acquire, Lock};
+pub use node::{Create, Node};
 pub use options::Options;
 pub use pem::tls_from_pem;
 pub use registration::Registration;

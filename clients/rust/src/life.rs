@@ -3,32 +3,24 @@
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use log::Level;
 use tokio::select;
-use tokio::sync::{mpsc, watch, Notify};
+use tokio::sync::{watch, Notify};
 use tokio::time::{sleep_until, Instant};
 use tonic::metadata::MetadataValue;
 use tonic::transport::Channel;
 use tonic::Request;
 
 use crate::backlog::Backlog;
+use crate::config::Config;
 use crate::connection::{Connection, Signer};
+use crate::events::{Event, Events};
+use crate::exit::ExitGuard;
+use crate::logging::log;
 use crate::v1;
 use crate::v1::session_service_client::SessionServiceClient;
 use crate::watches::Watches;
-use crate::{Error, Options, Reason, Result};
-
-/// A change of a session's state.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Event {
-    /// The session has been opened. Happens once, before all other events.
-    Connected,
-    /// The connection is broken, and calls wait for a new one. Pause work that a lock protects.
-    Suspended,
-    /// The session continues, on the same server or another one.
-    Reconnected,
-    /// The session has ended, and with it its ephemeral nodes. No event follows.
-    Lost,
-}
+use crate::{Error, Reason, Result};
 
 /// What the session's links and its callers share.
 struct Standing {
@@ -40,13 +32,14 @@ struct Standing {
     signer: Signer,
     channel: Option<Channel>,
     event: Option<Event>,
-    feeds: Vec<mpsc::UnboundedSender<Event>>,
+    /// Exists from `close` until the end.
+    closing: Option<ExitGuard>,
     end: Option<Error>,
 }
 
 pub(crate) struct Life {
-    pub options: Options,
-    pub name: String,
+    pub config: Arc<Config>,
+    events: Arc<Events>,
     pub backlog: Backlog,
     pub watches: Arc<Watches>,
     /// Notified when the session has to be closed.
@@ -59,18 +52,19 @@ pub(crate) struct Life {
 }
 
 impl Life {
-    pub fn new(options: Options, name: String) -> Result<Self> {
-        let options = options.checked()?;
+    /// The connect timeout begins after `pause`.
+    pub fn new(config: Arc<Config>, events: Arc<Events>, pause: Duration) -> Result<Self> {
+        let options = &config.options;
         let standing = Standing {
             cluster_id: options.cluster_id,
             revision: 0,
             id: 0,
             last_claim: 0,
             timeout: options.session_timeout,
-            signer: Signer::new(&options.identities, options.root())?,
+            signer: Signer::new(&config)?,
             channel: None,
             event: None,
-            feeds: Vec::new(),
+            closing: None,
             end: None,
         };
         Ok(Self {
@@ -78,19 +72,19 @@ impl Life {
             watches: Arc::default(),
             closing: Notify::new(),
             turned: watch::Sender::new(()),
-            lease: watch::Sender::new(Instant::now() + options.connect_timeout),
+            lease: watch::Sender::new(Instant::now() + pause + options.connect_timeout),
             standing: Mutex::new(standing),
-            options,
-            name,
+            config,
+            events,
         })
     }
 
     pub async fn open(&self, connection: Connection) -> Result<()> {
-        let timeout_ms = i64::try_from(self.options.session_timeout.as_millis())
+        let timeout_ms = i64::try_from(self.config.options.session_timeout.as_millis())
             .map_err(|_| Error::invalid("session_timeout"))?;
         let mut request = Request::new(v1::OpenRequest { header: Some(self.header()), timeout_ms });
-        if !self.name.is_empty() {
-            let name = MetadataValue::from_bytes(self.name.as_bytes());
+        if !self.config.name.is_empty() {
+            let name = MetadataValue::from_bytes(self.config.name.as_bytes());
             request.metadata_mut().insert_bin("pando-client-name-bin", name);
         }
         let opened = SessionServiceClient::new(connection).open(request).await?.into_inner();
@@ -114,12 +108,16 @@ impl Life {
         }
     }
 
-    pub fn turn(&self, channel: Option<Channel>) {
-        let found = channel.is_some();
+    /// Returns at the first heartbeat after `pause`. A timer would wake an idle process more often.
+    pub async fn renewed_after(&self, pause: Duration) {
+        let began = Instant::now();
+        let _ = self.lease.subscribe().wait_for(|_| began.elapsed() >= pause).await;
+    }
+
+    pub fn turn(&self, channel: Option<Channel>, event: Option<Event>) {
         self.standing.lock().unwrap().channel = channel;
-        if found {
-            let first = self.event().is_none();
-            self.emit(if first { Event::Connected } else { Event::Reconnected });
+        if let Some(event) = event {
+            self.emit(event);
         }
         self.turned.send_replace(());
     }
@@ -127,16 +125,39 @@ impl Life {
     pub fn emit(&self, event: Event) {
         let mut standing = self.standing.lock().unwrap();
         standing.event = Some(event);
-        standing.feeds.retain(|feed| feed.send(event).is_ok());
+        self.events.emit(event);
+    }
+
+    pub fn log(&self, level: Level, text: String) {
+        log(level, format!("session {}: {text}", self.id()));
+    }
+
+    /// Begins to close the session. `ended` returns when that is done.
+    pub fn close(&self) {
+        let mut standing = self.standing.lock().unwrap();
+        if standing.end.is_none() {
+            standing.closing = Some(ExitGuard::new());
+            self.closing.notify_one();
+        }
+    }
+
+    pub fn is_closing(&self) -> bool {
+        self.standing.lock().unwrap().closing.is_some()
     }
 
     pub fn finish(&self, end: Error) {
-        if self.event().is_some() && end.reason != Reason::Closed {
-            self.emit(Event::Lost);
-        }
+        // This is one step under the lock, so that a call made after LOST goes to the successor.
         let mut standing = self.standing.lock().unwrap();
+        let end = if standing.closing.take().is_some() { Error::closed() } else { end };
+        if standing.event.is_some() && end.reason != Reason::Closed {
+            log(Level::Warn, format!("session {}: LOST: {}", standing.id, end.message));
+            standing.event = Some(Event::Lost);
+            self.events.emit(Event::Lost);
+        }
+        if !self.config.reopen {
+            self.events.end();
+        }
         standing.channel = None;
-        standing.feeds.clear();
         standing.end = Some(end.clone());
         drop(standing);
         self.backlog.finish(&end);
@@ -165,6 +186,12 @@ impl Life {
         standing.revision = standing.revision.max(header.revision);
     }
 
+    /// Turns to another ensemble, in which the revisions seen so far mean nothing.
+    pub fn adopt_cluster(&self, id: u64) {
+        let mut standing = self.standing.lock().unwrap();
+        (standing.cluster_id, standing.revision) = (id, 0);
+    }
+
     /// Does nothing once the lease has run out, so that `is_alive` never becomes true again.
     pub fn renew(&self, until: Instant) {
         self.lease.send_if_modified(|lease| {
@@ -189,6 +216,11 @@ impl Life {
         self.standing.lock().unwrap().event
     }
 
+    /// Stays true while the session moves to a server that it prefers.
+    pub fn is_connected(&self) -> bool {
+        matches!(self.event(), Some(Event::Connected | Event::Reconnected))
+    }
+
     /// Returns the connection, None while there is none, or an error if the session has ended.
     pub fn channel(&self) -> Result<Option<Channel>> {
         let standing = self.standing.lock().unwrap();
@@ -202,6 +234,15 @@ impl Life {
     /// Reads the clock, because after a pause of the process the lease's timer may not have run.
     pub fn is_alive(&self) -> bool {
         !self.has_ended() && self.lease.borrow().checked_duration_since(Instant::now()).is_some()
+    }
+
+    /// Returns when the session has been opened, or fails with the reason for its end.
+    pub async fn opened(&self) -> Result<()> {
+        let mut turned = self.turned.subscribe();
+        while self.channel().map(|_| self.event().is_none())? {
+            let _ = turned.changed().await; // `self` has the sender
+        }
+        Ok(())
     }
 
     /// Returns when the session has ended, with the reason.
@@ -222,19 +263,6 @@ impl Life {
         standing.last_claim
     }
 
-    pub fn events(&self) -> mpsc::UnboundedReceiver<Event> {
-        let (feed, events) = mpsc::unbounded_channel();
-        let mut standing = self.standing.lock().unwrap();
-        if let Some(event) = standing.event {
-            let _ = feed.send(event);
-        }
-        if standing.end.is_none() {
-            standing.feeds.retain(|feed| !feed.is_closed());
-            standing.feeds.push(feed);
-        }
-        events
-    }
-
     pub fn signer(&self) -> Signer {
         self.standing.lock().unwrap().signer.clone()
     }
@@ -242,16 +270,22 @@ impl Life {
 
 #[cfg(test)]
 mod tests {
-    use super::Life;
+    use std::sync::Arc;
+    use std::time::Duration;
+
+    use tokio::time::Instant;
+
+    use super::{Config, Life};
     use crate::Options;
 
+    /// No task runs here, as in a process that has just been continued after a pause.
     #[test]
-    fn dropped_event_receivers_are_removed() {
-        let life = Life::new(Options::new(["127.0.0.1:1"]), String::new()).unwrap();
-        let _used = life.events();
-        for _ in 0..100 {
-            drop(life.events());
-        }
-        assert_eq!(life.standing.lock().unwrap().feeds.len(), 2);
+    fn a_session_is_not_alive_beyond_its_lease() {
+        let config = Arc::new(Config::new(Options::new(["127.0.0.1:1"])));
+        let life = Life::new(config, Arc::default(), Duration::ZERO).unwrap();
+        assert!(life.is_alive());
+        life.renew(Instant::now() - Duration::from_millis(1));
+        life.renew(Instant::now() + Duration::from_secs(60));
+        assert!(!life.is_alive());
     }
 }

@@ -52,14 +52,12 @@ impl<'a> Link<'a> {
     /// Runs the streams until the first of them fails, and returns its error.
     pub async fn serve(self) -> Error {
         let Self { life, connection, requests, mut responses, .. } = self;
-        let end = select! {
+        select! {
             () = send(life, requests) => unreachable!("it never ends by itself"),
             Err(error) = receive(life, &mut responses) => error,
             Err(error) = keep_alive(life, &connection) => error,
             Err(error) = watch(life, &connection) => error,
-        };
-        life.watches.disconnected();
-        end
+        }
     }
 }
 

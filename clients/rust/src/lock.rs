@@ -6,12 +6,13 @@ use tokio::select;
 use tokio::sync::watch;
 use tokio::time::timeout;
 
-use crate::calls::ENDLESS;
 use crate::claim::{Claim, Service};
+use crate::exit::ExitGuard;
+use crate::session::ENDLESS;
 use crate::transaction::equals;
 use crate::v1::latest::LockRequest;
 use crate::v1::{Compare, CompareSubject, LockMode};
-use crate::{Error, Result, Session};
+use crate::{runtime, Error, Result, Session};
 
 impl Session {
     /// Acquires a lock: `session.lock("/a").await?`, or with options, as in
@@ -68,12 +69,12 @@ impl IntoFuture for Acquire {
         Box::pin(async move {
             let (claim, watch) = Claim::granted(&session, service, request, timeout).await?;
             let lock = Lock {
-                session,
+                session: session.pinned_to(claim.session.life()),
                 fencing_token: claim.place.fencing_token,
                 ownership_path: claim.place.ownership_path.clone(),
                 state: watch::Sender::new(State::Held),
             };
-            tokio::spawn(hold(claim, watch, lock.state.clone()));
+            runtime::spawn(hold(claim, watch, lock.state.clone()));
             Ok(lock)
         })
     }
@@ -81,7 +82,7 @@ impl IntoFuture for Acquire {
 
 enum State {
     Held,
-    Releasing,
+    Releasing { _guard: ExitGuard },
     Released(Result<()>),
     Lost(Error),
 }
@@ -110,7 +111,8 @@ async fn hold(claim: Claim, watch: Option<crate::Watch>, state: watch::Sender<St
     }
 }
 
-/// A lock that has been acquired. Dropping it releases it in the background.
+/// A lock that has been acquired. Dropping it releases it in the background, and the exit of the
+/// process waits up to a second for that.
 #[must_use = "dropping a lock releases it"]
 pub struct Lock {
     pub(crate) session: Session,
@@ -159,9 +161,9 @@ impl Lock {
     /// Gives the place up. May be repeated, and does nothing after a loss. After TIMEOUT, the
     /// release continues in the background.
     pub async fn release(&self) -> Result<()> {
-        stop_holding(&self.state, State::Releasing);
+        stop_holding(&self.state, State::Releasing { _guard: ExitGuard::new() });
         let mut changes = self.state.subscribe();
-        let over = changes.wait_for(|state| !matches!(state, State::Releasing));
+        let over = changes.wait_for(|state| !matches!(state, State::Releasing { .. }));
         let state = timeout(self.session.timeout, over).await.map_err(|_| Error::timeout(None))?;
         match state.as_deref() {
             Ok(State::Released(result)) => result.clone(),
@@ -172,6 +174,6 @@ impl Lock {
 
 impl Drop for Lock {
     fn drop(&mut self) {
-        stop_holding(&self.state, State::Releasing);
+        stop_holding(&self.state, State::Releasing { _guard: ExitGuard::new() });
     }
 }

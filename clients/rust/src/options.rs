@@ -8,10 +8,10 @@ use crate::{Error, Result};
 /// Of any path. Servers would close a connection with much more metadata, and not say why.
 const ROOT_BYTES_MAX: usize = 4096;
 
-/// Configures a session.
+/// Configures a session. [`crate::Session::builder`] has further choices.
 #[derive(Clone, Debug)]
 pub struct Options {
-    /// Client addresses of the servers, as HOST:PORT. One is used at a time, the first one first.
+    /// Client addresses of the servers, as HOST:PORT. Each address of a name counts as a server.
     /// Each may also be a list with commas. A path after the last, as in `a:7400,b:7400/app`, is
     /// the session's root: all its paths are relative to that node.
     pub endpoints: Vec<String>,
@@ -23,7 +23,8 @@ pub struct Options {
     pub operation_timeout: Duration,
     /// Time for a server to answer a connection attempt before the next one is tried. Default: 1 s.
     pub attempt_timeout: Duration,
-    /// Id of the ensemble to connect to. 0: that of the first server that answers.
+    /// Id of the ensemble to connect to. 0: that of the first server that answers, and later that
+    /// of an ensemble restored from its backup.
     pub cluster_id: u64,
     /// See [`crate::tls_from_pem`].
     pub tls: Option<ClientTlsConfig>,

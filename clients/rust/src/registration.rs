@@ -5,14 +5,16 @@ use tokio::select;
 use tokio::sync::{oneshot, watch, Mutex};
 use tokio::time::{sleep, timeout};
 
-use crate::calls::{ENDLESS, REFUSED_PAUSE};
+use crate::exit::ExitGuard;
+use crate::session::ENDLESS;
 use crate::succession::Succession;
+use crate::successors::REFUSED_PAUSE;
 use crate::transaction::equals;
 use crate::v1::transact_operation::Operation;
 use crate::v1::{
     CompareSubject, CreateRequest, EventKind, GetRequest, NodeKind, Stat, WatchTarget,
 };
-use crate::{watch_node, Error, Reason, Result, Session, Transaction};
+use crate::{runtime, watch_node, Error, Reason, Result, Session, Transaction};
 
 impl Session {
     /// Creates an ephemeral node, with its parents, that comes back after it is deleted or the
@@ -23,11 +25,31 @@ impl Session {
         path: impl Into<String>,
         data: impl Into<Vec<u8>>,
     ) -> Result<Registration> {
-        let data = Mutex::new(data.into());
-        let keeper = Arc::new(Keeper { path: path.into(), data, status: Default::default() });
-        let registration = Registration(keeper.clone());
+        self.start_registration(path.into(), data.into(), false).await
+    }
+
+    /// Is the same as `register`, but waits without a time limit while the path is taken, as it is
+    /// after a crash until the old session has expired. Dropping the future leaves nothing behind.
+    pub async fn register_when_free(
+        &self,
+        path: impl Into<String>,
+        data: impl Into<Vec<u8>>,
+    ) -> Result<Registration> {
+        self.with_timeout(ENDLESS).start_registration(path.into(), data.into(), true).await
+    }
+
+    async fn start_registration(
+        &self,
+        path: String,
+        data: Vec<u8>,
+        waits: bool,
+    ) -> Result<Registration> {
+        let sessions = Succession::new(self, format!("the registration of {path}"));
+        let keeper =
+            Arc::new(Keeper { path, waits, data: data.into(), status: Default::default() });
+        let registration = Registration { keeper: keeper.clone(), _session: self.clone() };
         let (first, created) = oneshot::channel();
-        tokio::spawn(keeper.run(Succession::new(self), first));
+        runtime::spawn(keeper.run(sessions, first));
         match timeout(self.timeout, created).await {
             Ok(Ok(())) => Ok(registration),
             Ok(Err(_)) => Err(registration.error().unwrap_or_else(Error::closed)),
@@ -41,40 +63,43 @@ impl Session {
 /// PERMISSION_DENIED if it may not watch or create its node. Dropping it closes it in the
 /// background.
 #[must_use = "dropping a registration deletes its node"]
-pub struct Registration(Arc<Keeper>);
+pub struct Registration {
+    keeper: Arc<Keeper>,
+    _session: Session,
+}
 
 impl Registration {
     pub fn path(&self) -> &str {
-        &self.0.path
+        &self.keeper.path
     }
 
     /// Reports whether the node exists in a session that is alive, as far as this client knows.
     pub fn is_registered(&self) -> bool {
-        let status = self.0.status.borrow();
+        let status = self.keeper.status.borrow();
         !status.closing && status.own.as_ref().is_some_and(|(by, _)| by.life().is_alive())
     }
 
     /// Returns why the last attempt to watch the node or bring it back has failed, if it has.
     pub fn error(&self) -> Option<Error> {
-        self.0.status.borrow().error.clone()
+        self.keeper.status.borrow().error.clone()
     }
 
     /// Replaces the data: of the node if it is registered, and of each later one.
     pub async fn set_data(&self, data: impl Into<Vec<u8>>) -> Result<()> {
         let data = data.into();
-        let mut wanted = self.0.data.lock().await;
-        if self.0.status.borrow().closing {
+        let mut wanted = self.keeper.data.lock().await;
+        if self.keeper.status.borrow().closing {
             return Err(Error { message: "the registration was closed".into(), ..Error::closed() });
         }
-        self.0.if_own(|transaction| transaction.set(self.path(), data.clone())).await?;
+        self.keeper.if_own(|transaction| transaction.set(self.path(), data.clone())).await?;
         *wanted = data;
         Ok(())
     }
 
     /// Deletes the node if it is this registration's own. That of a lost session is left to expire.
     pub async fn close(&self) -> Result<()> {
-        self.0.status.send_modify(|status| status.closing = true);
-        let mut changes = self.0.status.subscribe();
+        self.keeper.status.send_modify(|status| status.closing = true);
+        let mut changes = self.keeper.status.subscribe();
         let status = changes.wait_for(|status| status.closed.is_some()).await;
         status.ok().and_then(|status| status.closed.clone()).unwrap_or(Ok(()))
     }
@@ -82,7 +107,10 @@ impl Registration {
 
 impl Drop for Registration {
     fn drop(&mut self) {
-        self.0.status.send_modify(|status| status.closing = true);
+        self.keeper.status.send_modify(|status| {
+            status.closing = true;
+            status.exit_guard = status.closed.is_none().then(ExitGuard::new);
+        });
     }
 }
 
@@ -93,10 +121,13 @@ struct Status {
     error: Option<Error>,
     closing: bool,
     closed: Option<Result<()>>,
+    exit_guard: Option<ExitGuard>,
 }
 
 struct Keeper {
     path: String,
+    /// The first create waits until the path is free, as the later ones do.
+    waits: bool,
     /// Locked during each write, so that none is in doubt when the next begins.
     data: Mutex<Vec<u8>>,
     status: watch::Sender<Status>,
@@ -117,7 +148,9 @@ impl Keeper {
             }),
         }
         let deleted = self.if_own(|transaction| transaction.delete(&self.path)).await;
-        self.status.send_modify(|status| (status.own, status.closed) = (None, Some(deleted)));
+        self.status.send_modify(|status| {
+            (status.own, status.closed, status.exit_guard) = (None, Some(deleted), None);
+        });
     }
 
     async fn live(
@@ -162,7 +195,13 @@ impl Keeper {
         };
         let stat = watch.initial.first().and_then(|node| node.stat);
         if first.is_some() {
-            self.create(session, left_by(stat)).await?;
+            while let Err(error) = self.create(session, left_by(stat)).await {
+                if !self.waits || error.reason != Reason::NodeExists {
+                    return Err(error);
+                }
+                // A node that the session may not read sends no events, so this also polls.
+                timeout(REFUSED_PAUSE, watch.next_revisions()).await.ok().transpose()?;
+            }
             first.take().map(|first| first.send(()));
         } else {
             settle(stat).await?;

@@ -1,15 +1,26 @@
+use std::borrow::Cow;
 use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::sync::mpsc;
-use tokio::time::timeout;
+use tokio::time::{timeout, Instant};
 
-use crate::life::{Event, Life};
-use crate::successors::Held;
-use crate::v1::session_service_client::SessionServiceClient;
-use crate::{v1, Connection, Options, Result};
+use crate::config::Config;
+use crate::life::Life;
+use crate::successors::Successors;
+use crate::{runtime, v1, Error, Event, Options, Result};
 
-const CLOSE_TIMEOUT: Duration = Duration::from_secs(1);
+/// A timeout of at least ten years counts as none.
+pub(crate) const ENDLESS: Duration = Duration::from_secs(10 * 365 * 24 * 3600);
+
+/// Closes the session when the program has dropped its last clone.
+struct Owner(Arc<Successors>);
+
+impl Drop for Owner {
+    fn drop(&mut self) {
+        self.0.close();
+    }
+}
 
 /// A session with an ensemble. It uses one server at a time. Clones refer to the same session.
 ///
@@ -17,10 +28,14 @@ const CLOSE_TIMEOUT: Duration = Duration::from_secs(1);
 /// [`crate::Reason::Timeout`], and `maybe_applied` reports whether a write had been sent. Calls
 /// that a broken connection leaves unanswered are sent again to the next server, and applied once.
 /// Sequential calls of one task are applied in order. When the last clone is dropped, the session
-/// is no longer kept alive, and expires. Locks, registrations, caches and observers have a clone.
+/// is closed in the background. Locks, registrations, caches and observers have a clone.
 #[derive(Clone)]
 pub struct Session {
-    pub(crate) held: Arc<Held>,
+    pub(crate) successors: Arc<Successors>,
+    /// The session that all calls use. None: each call uses the newest one.
+    pinned: Option<Arc<Life>>,
+    /// None in the crate's own tasks, which do not keep the session open.
+    _owner: Option<Arc<Owner>>,
     pub(crate) timeout: Duration,
     pub(crate) default_acl: Arc<[v1::AclEntry]>,
 }
@@ -36,9 +51,7 @@ impl Session {
     /// Is the same as [`Self::connect`], with a name that `pando session ls` shows for the session,
     /// such as "billing on host-7".
     pub async fn connect_named(options: Options, name: impl Into<String>) -> Result<Self> {
-        let session = Self::start(options, name.into())?;
-        session.opened().await?;
-        Ok(session)
+        Self::open(Config { name: name.into(), ..Config::new(options) }).await
     }
 
     /// Returns the same session with another timeout for calls.
@@ -61,49 +74,57 @@ impl Session {
         self.life().timeout()
     }
 
-    /// Returns the session's events, starting with the current state. They end with the session.
+    /// Returns the session's events, starting with the current state. They end with the session
+    /// or, with [`crate::Builder::reopen`], when it is closed or no new one can be opened.
     pub fn events(&self) -> mpsc::UnboundedReceiver<Event> {
-        self.life().events()
+        self.successors.events.subscribe()
     }
 
     /// Ends the session and deletes its ephemeral nodes. If no server can be reached, they remain
     /// until the session times out. Also closes its registrations, caches and observers, which
     /// otherwise outlive a lost session.
     pub async fn close(&self) {
-        if let Some(held) = self.held.successors.close() {
-            Self { held, ..self.clone() }.end().await;
+        self.successors.close().ended().await;
+    }
+
+    pub(crate) async fn open(config: Config) -> Result<Self> {
+        let (timeout, reopen) = (config.options.operation_timeout, config.reopen);
+        let successors = Successors::start(config)?;
+        let _owner = Some(Arc::new(Owner(successors.clone())));
+        let first = successors.latest();
+        first.opened().await?;
+        if reopen {
+            runtime::spawn(successors.clone().keep_open());
         }
-        self.end().await;
+        let pinned = (!reopen).then_some(first);
+        Ok(Self { successors, pinned, _owner, timeout, default_acl: Arc::default() })
     }
 
-    /// Returns a session that is still looking for a server.
-    fn start(options: Options, name: String) -> Result<Self> {
-        let timeout = options.operation_timeout;
-        let held = Held::start(options, name)?;
-        Ok(Self { held, timeout, default_acl: Arc::default() })
-    }
-
-    pub(crate) async fn opened(&self) -> Result<()> {
-        let life = self.life();
-        let mut turned = life.turned.subscribe();
-        while life.channel()?.is_none() && life.event().is_none() {
-            let _ = turned.changed().await; // `life` has the sender
+    /// Returns the session that one call uses from its start to its end, with the time it has left.
+    pub(crate) async fn pin(&self) -> Result<Cow<'_, Self>> {
+        if self.pinned.is_some() {
+            return Ok(Cow::Borrowed(self));
         }
-        Ok(())
-    }
-
-    async fn end(&self) {
-        let life = self.life();
-        if let Ok(Some(channel)) = life.channel() {
-            let request = v1::CloseRequest { header: Some(life.header()) };
-            let mut client = SessionServiceClient::new(Connection::new(channel, life.signer()));
-            let _ = timeout(CLOSE_TIMEOUT, client.close(request)).await; // otherwise it expires
+        let began = Instant::now();
+        let late = |_| Error::timeout(Some(Error::lost("a new session is not open yet")));
+        let mut session =
+            self.pinned_to(timeout(self.timeout, self.successors.open()).await.map_err(late)??);
+        if self.timeout < ENDLESS {
+            session.timeout = self.timeout.saturating_sub(began.elapsed());
         }
-        life.closing.notify_one();
-        life.ended().await;
+        Ok(Cow::Owned(session))
     }
 
-    pub(crate) fn life(&self) -> &Life {
-        &self.held.life
+    pub(crate) fn pinned_to(&self, life: Arc<Life>) -> Self {
+        Self { pinned: Some(life), ..self.clone() }
+    }
+
+    /// Returns a clone that does not keep the session open.
+    pub(crate) fn for_background(&self) -> Self {
+        Self { _owner: None, ..self.clone() }
+    }
+
+    pub(crate) fn life(&self) -> Arc<Life> {
+        self.pinned.clone().unwrap_or_else(|| self.successors.latest())
     }
 }

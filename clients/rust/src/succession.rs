@@ -1,58 +1,61 @@
 //! Gives an object that outlives a lost session the session to use next.
 
-use std::time::Duration;
-
+use log::Level;
 use tokio::time::sleep;
 
-use crate::calls::{ENDLESS, REFUSED_PAUSE};
-use crate::{Error, Result, Session};
-
-const RETRY_PAUSE: Duration = Duration::from_millis(200);
+use crate::calls::CALL_PAUSE;
+use crate::session::ENDLESS;
+use crate::successors::REFUSED_PAUSE;
+use crate::{Error, Reason, Result, Session};
 
 /// One object's way through the sessions. Their calls have no timeout: each is answered unless its
 /// session ends.
 pub(crate) struct Succession {
-    first: Session,
     current: Session,
+    /// What the log calls the object.
+    name: String,
 }
 
 impl Succession {
-    pub fn new(first: &Session) -> Self {
-        Self { first: first.clone(), current: first.with_timeout(ENDLESS) }
+    pub fn new(first: &Session, name: String) -> Self {
+        Self { current: first.for_background().with_timeout(ENDLESS), name }
     }
 
-    /// Returns the session to use now, or CLOSED.
+    /// Returns the session to use now. An error ends the object.
     pub async fn session(&mut self) -> Result<Session> {
-        while self.current.life().has_ended() {
-            self.current.held = self.first.held.successors.after(self.current.life())?;
-            if let Err(error) = self.current.opened().await {
-                sleep(if error.is_refusal() { REFUSED_PAUSE } else { RETRY_PAUSE }).await;
-            }
-        }
+        let life = self.current.successors.open().await.inspect_err(|why| self.log_end(why))?;
+        self.current = self.current.pinned_to(life);
         Ok(self.current.clone())
     }
 
     /// Notes that the current session may own nodes of registrations.
     pub fn record_owner(&self) {
-        self.first.held.successors.record_owner(self.current.id());
+        let own = self.current.life().header();
+        self.current.successors.record_owner(own.cluster_id, own.session_id);
     }
 
     /// Reports whether a session is a predecessor of the current one, and may have left such nodes.
     pub fn is_earlier_owner(&self, id: i64) -> bool {
-        id != self.current.id() && self.first.held.successors.is_owner(id)
+        let own = self.current.life().header();
+        id != own.session_id && self.current.successors.is_owner(own.cluster_id, id)
     }
 
     /// Returns when it is time for a new attempt, or the error if none can mend it. Only an object
     /// that has opened waits for the end of a refusal: until then, its caller gets the error.
     pub async fn recover(&self, error: Error, has_opened: bool) -> Result<()> {
         if !error.is_recoverable() || error.is_refusal() && !has_opened {
+            if has_opened {
+                self.log_end(&error);
+            }
             return Err(error);
         }
-        if error.is_refusal() {
-            sleep(REFUSED_PAUSE).await;
-        } else if !self.current.life().has_ended() {
-            sleep(RETRY_PAUSE).await;
-        }
+        sleep(if error.is_refusal() { REFUSED_PAUSE } else { CALL_PAUSE }).await;
         Ok(())
+    }
+
+    fn log_end(&self, why: &Error) {
+        if why.reason != Reason::Closed {
+            self.current.life().log(Level::Error, format!("{} has ended: {why}", self.name));
+        }
     }
 }

@@ -1,85 +1,130 @@
-//! The sessions of the objects that outlive a lost session: first the program's own, then one after
-//! another with the same options. A successor is opened on demand, and shared by these objects.
+//! The sessions behind one `Session`: the first, and then one after another with the same options. A
+//! successor is opened on demand, and shared by everything that outlives a lost session.
 
 use std::collections::VecDeque;
-use std::sync::{Arc, Mutex, Weak};
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
 
+use crate::config::Config;
+use crate::events::Events;
+use crate::failover::Failover;
 use crate::life::Life;
+use crate::resolver::Resolver;
 use crate::v1::ResponseHeader;
-use crate::{failover, Error, Options, Result};
+use crate::{runtime, Error, Reason, Result};
 
+/// Pause before a request that a server has refused, or a session that did not open, is tried again.
+pub(crate) const REFUSED_PAUSE: Duration = Duration::from_millis(500);
 /// Sessions whose nodes are taken over. Older ones have long expired.
 const OWNERS_MAX: usize = 64;
 
-/// Disconnects the session when the last clone is dropped.
-pub(crate) struct Held {
-    pub life: Arc<Life>,
-    pub successors: Successors,
-}
-
-impl Drop for Held {
-    fn drop(&mut self) {
-        self.life.closing.notify_one();
-    }
-}
-
-impl Held {
-    /// Returns a session that is still looking for a server.
-    pub fn start(options: Options, name: String) -> Result<Arc<Self>> {
-        let life = Arc::new(Life::new(options, name)?);
-        tokio::spawn(failover::run(life.clone()));
-        Ok(Arc::new(Self { life, successors: Successors::default() }))
-    }
-}
-
-#[derive(Default)]
-struct Latest {
-    /// Weak, so that it ends with the last object that uses it.
-    held: Weak<Held>,
+struct State {
+    /// May still be looking for a server, or have found none.
+    newest: Arc<Life>,
+    /// The last session before `newest` that was open.
+    previous: Arc<Life>,
     closed: bool,
-    /// The sessions that registrations have used, of which at most one is alive.
-    owners: VecDeque<i64>,
+    /// The cluster and the id of the sessions that registrations have used.
+    owners: VecDeque<(u64, i64)>,
 }
 
-/// Belongs to the program's own session.
-#[derive(Default)]
-pub(crate) struct Successors(Mutex<Latest>);
+impl State {
+    fn latest(&self) -> Arc<Life> {
+        if self.newest.event().is_some() { &self.newest } else { &self.previous }.clone()
+    }
+}
+
+pub(crate) struct Successors {
+    pub events: Arc<Events>,
+    /// Each session takes it over from its predecessor, with the addresses that it knows.
+    resolver: Arc<tokio::sync::Mutex<Resolver>>,
+    state: Mutex<State>,
+}
 
 impl Successors {
-    /// Refuses further successors. Returns the latest one, for the caller to close.
-    pub fn close(&self) -> Option<Arc<Held>> {
-        let mut latest = self.0.lock().unwrap();
-        latest.closed = true;
-        latest.held.upgrade()
+    /// Starts to open the first session.
+    pub fn start(config: Config) -> Result<Arc<Self>> {
+        let config = Arc::new(Config { options: config.options.checked()?, ..config });
+        let events = Arc::new(Events::default());
+        let first = Arc::new(Life::new(config.clone(), events.clone(), Duration::ZERO)?);
+        let (newest, previous) = (first.clone(), first.clone());
+        let successors = Self {
+            events,
+            resolver: Arc::new(Resolver::new(config).into()),
+            state: Mutex::new(State { newest, previous, closed: false, owners: VecDeque::new() }),
+        };
+        successors.spawn(first, false, Duration::ZERO);
+        Ok(Arc::new(successors))
     }
 
-    /// Returns a successor that is open or about to be, and sees nothing older than `lost` has.
-    pub fn after(&self, lost: &Life) -> Result<Arc<Held>> {
-        let mut latest = self.0.lock().unwrap();
-        if latest.closed {
-            return Err(Error::closed());
+    /// Returns the last session that was opened, which may have ended.
+    pub fn latest(&self) -> Arc<Life> {
+        self.state.lock().unwrap().latest()
+    }
+
+    /// Waits for an open session. Fails with CLOSED, or with an error that waiting cannot mend.
+    pub async fn open(&self) -> Result<Arc<Life>> {
+        loop {
+            let life = self.attempt()?;
+            match life.opened().await {
+                Err(error) if error.is_recoverable() || error.reason == Reason::NoSpace => {}
+                opened => return opened.map(|()| life),
+            }
         }
-        let seen = lost.header();
-        let options = || Options { cluster_id: seen.cluster_id, ..lost.options.clone() };
-        let held = match latest.held.upgrade().filter(|held| !held.life.has_ended()) {
-            Some(held) => held,
-            None => Held::start(options(), lost.name.clone())?,
-        };
-        held.life.heard(Some(ResponseHeader { revision: seen.min_revision, ..Default::default() }));
-        latest.held = Arc::downgrade(&held);
-        Ok(held)
+    }
+
+    /// Replaces each lost session at once, until `open` fails.
+    pub async fn keep_open(self: Arc<Self>) {
+        while let Ok(life) = self.open().await {
+            life.ended().await;
+        }
+        self.events.end();
+    }
+
+    /// Refuses further successors. Begins to close the newest session, and returns it.
+    pub fn close(&self) -> Arc<Life> {
+        let mut state = self.state.lock().unwrap();
+        state.closed = true;
+        state.newest.close();
+        state.newest.clone()
     }
 
     /// Notes that the session `id` may own nodes of registrations.
-    pub fn record_owner(&self, id: i64) {
-        let owners = &mut self.0.lock().unwrap().owners;
-        if !owners.contains(&id) {
-            owners.push_front(id);
+    pub fn record_owner(&self, cluster_id: u64, id: i64) {
+        let owners = &mut self.state.lock().unwrap().owners;
+        if !owners.contains(&(cluster_id, id)) {
+            owners.push_front((cluster_id, id));
             owners.truncate(OWNERS_MAX);
         }
     }
 
-    pub fn is_owner(&self, id: i64) -> bool {
-        self.0.lock().unwrap().owners.contains(&id)
+    pub fn is_owner(&self, cluster_id: u64, id: i64) -> bool {
+        self.state.lock().unwrap().owners.contains(&(cluster_id, id))
+    }
+
+    /// Returns a session that has not ended, and sees nothing older than its predecessors have.
+    fn attempt(&self) -> Result<Arc<Life>> {
+        let mut state = self.state.lock().unwrap();
+        if state.closed {
+            return Err(Error::closed());
+        }
+        let last = state.newest.clone();
+        if !last.has_ended() {
+            return Ok(last);
+        }
+        let pause = if last.event().is_some() { Duration::ZERO } else { REFUSED_PAUSE };
+        let next = Arc::new(Life::new(last.config.clone(), self.events.clone(), pause)?);
+        let (cluster_id, revision) = (last.header().cluster_id, last.header().min_revision);
+        next.heard(Some(ResponseHeader { cluster_id, revision, ..Default::default() }));
+        (state.previous, state.newest) = (state.latest(), next.clone());
+        self.spawn(next.clone(), true, pause);
+        Ok(next)
+    }
+
+    fn spawn(&self, life: Arc<Life>, is_successor: bool, pause: Duration) {
+        let resolver = self.resolver.clone();
+        runtime::spawn(async move {
+            Failover::new(&life, &mut *resolver.lock().await, is_successor).run(pause).await;
+        });
     }
 }

@@ -1,6 +1,6 @@
 use crate::v1::transact_operation::Operation;
 use crate::v1::{self, Compare, CompareRelation, CompareSubject};
-use crate::{Result, Session};
+use crate::{Error, Reason, Result, Session};
 
 /// Returns the condition that a number of a node has a value.
 pub(crate) fn equals(path: impl Into<String>, subject: CompareSubject, number: i64) -> Compare {
@@ -88,5 +88,16 @@ impl Transaction {
     /// Runs the transaction. `compared_true` of the response tells which operations ran.
     pub async fn commit(self) -> Result<v1::TransactResponse> {
         self.session.transact(self.request).await
+    }
+
+    /// Is the same as `commit`, but fails with COMPARE_FAILED if a condition does not hold. The
+    /// operations after `otherwise` have then been applied.
+    pub async fn commit_or_fail(self) -> Result<v1::TransactResponse> {
+        let response = self.commit().await?;
+        if response.compared_true {
+            return Ok(response);
+        }
+        let message = "a condition of the transaction does not hold";
+        Err(Error::new(Reason::CompareFailed, tonic::Code::FailedPrecondition, message))
     }
 }

@@ -1,15 +1,19 @@
 //! The program's side of a watch.
 
 use std::collections::VecDeque;
-use std::future::Future;
+use std::future::{poll_fn, Future};
+use std::pin::Pin;
 use std::sync::Arc;
+use std::task::{Context, Poll};
+
+use tokio_stream::{Stream, StreamExt};
 
 use crate::inbox::{Inbox, WATCH_EVENTS_MAX};
 use crate::v1::{WalkEntry, WatchEvent, WatchRequest};
 use crate::watches::{Key, Watches};
 use crate::{Error, Reason, Result};
 
-/// Delivers the events of its targets: each one once, in order and without gaps.
+/// Delivers the events of its targets: each one once, in order and without gaps. It is a `Stream`.
 pub struct Watch {
     /// With `send_initial`, the state before the first event, as of `start_revision` - 1.
     pub initial: Vec<WalkEntry>,
@@ -41,10 +45,7 @@ impl Watch {
     /// discarded, or the reason why the session has ended. Cancel safe: if the future is dropped,
     /// no event is lost.
     pub async fn next(&mut self) -> Option<Result<WatchEvent>> {
-        match self.take(VecDeque::pop_front).await {
-            Err(end) if end.reason == Reason::Closed => None,
-            taken => taken.transpose(),
-        }
+        StreamExt::next(self).await
     }
 
     /// Returns the number of events that `next` returns without waiting.
@@ -58,7 +59,7 @@ impl Watch {
 
     /// Returns all unread events, which are at least one whole revision.
     pub(crate) async fn next_revisions(&mut self) -> Result<Vec<WatchEvent>> {
-        self.take(|events| std::mem::take(events).into()).await
+        poll_fn(|context| self.poll_take(context, |events| std::mem::take(events).into())).await
     }
 
     /// Passes the unread events to `sink` at once, and later ones as they arrive, so before any
@@ -78,25 +79,37 @@ impl Watch {
         async move { self.next_revisions().await.expect_err("the sink takes all events") }
     }
 
-    async fn take<T>(&self, some: impl FnOnce(&mut VecDeque<WatchEvent>) -> T) -> Result<T> {
-        loop {
-            {
-                let mut unread = self.inbox.unread.lock().unwrap();
-                if !unread.events.is_empty() {
-                    let taken = some(&mut unread.events);
-                    if unread.lagging && unread.events.len() <= WATCH_EVENTS_MAX / 2 {
-                        unread.lagging = false;
-                        drop(unread);
-                        self.home.resume(self.key);
-                    }
-                    return Ok(taken);
-                }
-                if let Some(end) = &mut unread.end {
-                    return Err(std::mem::replace(end, Error::closed()));
-                }
+    fn poll_take<T>(
+        &self,
+        context: &Context<'_>,
+        some: impl FnOnce(&mut VecDeque<WatchEvent>) -> T,
+    ) -> Poll<Result<T>> {
+        let mut unread = self.inbox.unread.lock().unwrap();
+        if !unread.events.is_empty() {
+            let taken = some(&mut unread.events);
+            if unread.lagging && unread.events.len() <= WATCH_EVENTS_MAX / 2 {
+                unread.lagging = false;
+                drop(unread);
+                self.home.resume(self.key);
             }
-            self.inbox.ready.notified().await;
+            return Poll::Ready(Ok(taken));
         }
+        if let Some(end) = &mut unread.end {
+            return Poll::Ready(Err(std::mem::replace(end, Error::closed())));
+        }
+        unread.reader = Some(context.waker().clone());
+        Poll::Pending
+    }
+}
+
+impl Stream for Watch {
+    type Item = Result<WatchEvent>;
+
+    fn poll_next(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Option<Self::Item>> {
+        self.poll_take(context, VecDeque::pop_front).map(|taken| match taken {
+            Err(end) if end.reason == Reason::Closed => None,
+            taken => taken.transpose(),
+        })
     }
 }
 

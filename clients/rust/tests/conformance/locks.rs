@@ -194,7 +194,6 @@ async fn place_deleted_right_after_its_grant_queues_again() {
     world.end().await;
 }
 
-/// The runtime has one thread, so no task or timer runs while that sleeps, as after SIGSTOP.
 #[tokio::test]
 async fn nothing_is_held_after_a_pause() {
     let mut world = World::new().await;
@@ -203,7 +202,8 @@ async fn nothing_is_held_after_a_pause() {
     let lock = session.lock(format!("{}/lock", world.root)).await.unwrap();
     let registration = session.register(format!("{}/a", world.root), "").await.unwrap();
     assert!(lock.is_held() && registration.is_registered());
-    std::thread::sleep(session.session_timeout());
+    let pause = format!("kill -STOP {0}; sleep 4; kill -CONT {0}", std::process::id());
+    assert!(std::process::Command::new("sh").args(["-c", &pause]).status().unwrap().success());
     assert_eq!((lock.is_held(), registration.is_registered()), (false, false));
     assert_eq!(soon(lock.lost()).await.reason, Reason::SessionExpired);
     world.end().await;

@@ -1,18 +1,14 @@
 // The same code as in README.md, which the test checks.
 async fn quickstart(endpoints: &[String]) -> pando::Result<String> {
     let session = pando::Session::connect(pando::Options::new(endpoints)).await?;
-    let targets = vec![pando::watch_subtree("/color")];
-    let request = pando::v1::WatchRequest { targets, ..Default::default() };
-    let mut watch = session.watch(request).await?;
-    let (path, data) = (String::from("/color"), Some(b"green".to_vec()));
-    let create = pando::v1::CreateRequest { path, data, ..Default::default() };
-    match session.create(create.clone()).await {
-        Err(error) if error.reason == pando::Reason::NodeExists => {
-            let (path, data) = (create.path, create.data);
-            session.set(pando::v1::SetRequest { path, data, ..Default::default() }).await?;
-        }
-        created => drop(created?),
+    let color = session.node("/color");
+    let mut watch = color.watch().await?;
+    match color.create("green").await {
+        Err(error) if error.reason == pando::Reason::NodeExists => _ = color.set("green").await?,
+        created => _ = created?,
     }
+    // An ephemeral node is deleted when its session ends.
+    session.node("/painters/ann").create("at work").ephemeral().with_parents().await?;
     let event = watch.next().await.expect("the session is open")?;
     session.close().await;
     Ok(format!("{} {}", event.path, String::from_utf8_lossy(event.data())))

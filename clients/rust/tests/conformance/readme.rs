@@ -1,10 +1,10 @@
-//! The second example of README.md.
+//! The examples of README.md after the quick start.
 
 async fn objects(session: &pando::Session) -> pando::Result<()> {
     let lock = session.lock("/locks/report").await?; // or .shared(), .permits(3), .timeout(limit)
     let write = session.transaction().when(lock.guard()).create("/report", "done");
     tokio::select! {
-        written = write.commit() => assert!(written?.compared_true),
+        written = write.commit_or_fail() => drop(written?), // CompareFailed without the lock
         why = lock.lost() => return Err(why),
     }
     lock.release().await?; // or drop it
@@ -24,12 +24,38 @@ async fn objects(session: &pando::Session) -> pando::Result<()> {
     Ok(())
 }
 
+async fn lead(options: pando::Options, work: impl AsyncFn()) -> pando::Result<()> {
+    let session = pando::Session::builder(options).name("scheduler").reopen(true).connect().await?;
+    let mut terms = session.leaderships("/scheduler", "10.0.0.1:80");
+    while let Some(term) = terms.next().await {
+        tokio::select! {
+            () = work() => break,
+            why = term?.lost() => eprintln!("no longer the leader: {why}"),
+        }
+    }
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_lost_lock_is_noticed() -> Result<(), Box<dyn std::error::Error>> {
+    let mut server = pando::testing::TestServer::new()?;
+    let session = server.connect().await?;
+    let lock = session.lock("/locks/report").await?;
+    server.break_connections()?;
+    assert!(lock.is_held());
+    server.expire(&session).await?;
+    assert!(!lock.is_held());
+    Ok(())
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn objects_of_the_readme() {
-    let printed = include_str!("../../README.md").split("```rust\n").nth(2).unwrap();
-    let printed = printed.split("```").next().unwrap();
-    assert!(include_str!("readme.rs").contains(printed), "not what README.md prints");
+    for printed in include_str!("../../README.md").split("```rust\n").skip(2) {
+        let printed = printed.split("```").next().unwrap();
+        assert!(include_str!("readme.rs").contains(printed), "not what README.md prints");
+    }
     let mut world = crate::world::World::new().await;
     objects(&world.connect(world.options()).await).await.unwrap();
+    lead(world.options(), async || ()).await.unwrap();
     world.end().await;
 }

@@ -80,18 +80,27 @@ async fn no_endpoint_up() {
     world.end().await;
 }
 
-/// Returns the number of this process's sockets and of this test's tasks.
-fn footprint() -> (usize, usize) {
+/// Returns the number of this process's sockets and of a runtime's tasks.
+fn footprint(runtime: &tokio::runtime::Handle) -> (usize, usize) {
     let descriptors = std::fs::read_dir("/proc/self/fd").unwrap();
     let targets = descriptors.flatten().filter_map(|one| std::fs::read_link(one.path()).ok());
     let sockets = targets.filter(|target| target.to_string_lossy().starts_with("socket:")).count();
-    (sockets, tokio::runtime::Handle::current().metrics().num_alive_tasks())
+    (sockets, runtime.metrics().num_alive_tasks())
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn leaves_nothing() {
     let mut world = World::new().await;
     let (nobody, silent) = (world.endpoint("nobody"), world.endpoint("silent"));
+    // An interceptor runs on the crate's own runtime.
+    let (found, runtimes) = std::sync::mpsc::channel();
+    let builder = Session::builder(world.options()).interceptor(move |request| {
+        let _ = found.send(tokio::runtime::Handle::current());
+        Ok(request)
+    });
+    builder.connect().await.unwrap().close().await;
+    let runtime = runtimes.recv().unwrap();
+    let footprint = || footprint(&runtime);
     let before = footprint();
     for _ in 0..10 {
         let endpoints = [nobody.clone(), world.endpoints()[0].clone()];

@@ -42,6 +42,11 @@ async fn tls() {
     };
     let me = session.call(who).await.unwrap();
     assert!(me.identities.iter().any(|identity| identity.scheme == "x509"), "{me:?}");
+    // The certificate is for the address, but it must be for the name.
+    let address = server["endpoint"].as_str().unwrap().parse().unwrap();
+    let named = Options { tls: Some(mutual(&server)), ..crate::world::hasty(["other.test:1"]) };
+    let named = Session::builder(named).resolver(move |_| Ok(vec![address])).connect().await;
+    assert!(failed(named, Reason::NoServer).message.contains("not valid for name"));
     // The server closes the connection. Only its log says why.
     refused(&server, Some(trusting(&server, "ca")), "no session within 1s").await;
     refused(&server, None, "no session within 1s").await;

@@ -132,7 +132,7 @@ impl World {
     }
 
     pub async fn connect(&mut self, options: Options) -> Session {
-        let session = Session::connect(options).await.unwrap();
+        let session = Session::builder(options).ordered_endpoints(true).connect().await.unwrap();
         self.sessions.push(session.clone());
         session
     }
@@ -156,6 +156,12 @@ impl World {
             session.close().await;
         }
     }
+}
+
+/// Returns options with which a session is soon lost, and its successor soon gives up.
+pub fn hasty(endpoints: [&str; 1]) -> Options {
+    let (session_timeout, connect_timeout) = (Duration::from_secs(3), Duration::from_secs(2));
+    Options { session_timeout, connect_timeout, ..Options::new(endpoints) }
 }
 
 pub fn linearizable() -> Option<RequestHeader> {
