@@ -42,7 +42,7 @@ target_include_directories(pando_client
          $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>
   PRIVATE src)
 target_link_libraries(pando_client PUBLIC gRPC::grpc++ protobuf::libprotobuf absl::any_invocable
-  absl::status absl::statusor absl::strings Threads::Threads)
+  absl::log_severity absl::status absl::statusor absl::strings Threads::Threads)
 # gRPC's package defines this target if gRPC uses the system's OpenSSL. It then checks keys early.
 if(TARGET OpenSSL::Crypto)
   target_compile_definitions(pando_client PRIVATE PANDO_CLIENT_OPENSSL)

@@ -3,6 +3,7 @@
 import contextlib
 import socket
 import ssl
+import subprocess
 import unittest
 
 import harness
@@ -72,6 +73,28 @@ class Connect(harness.TestCase):
         serving.pando("create", "/a", "x", *both)
         self.assertEqual(serving.pando("get", "/a", *both).stdout, "x")
         self.assertEqual(serving.pando("health", *both, check=False).returncode, REFUSED)
+
+    def test_each_address_of_a_name_is_an_endpoint(self):
+        hosts = self.folder / "hosts"
+        hosts.write_text("127.0.0.1 ensemble.test\n127.0.0.2 ensemble.test\n")
+        with_hosts = ["unshare", "--mount", "sh", "-c", 'mount --bind "$0" /etc/hosts && exec "$@"',
+                      hosts]
+        if subprocess.run([*with_hosts, "true"], capture_output=True, check=False).returncode:
+            self.skipTest("a private /etc/hosts needs root")
+        certs = Certs(self.folder / "certs", "ensemble.test")
+        ports = harness.free_ports(4)
+        waiting = self.server(
+            f"--initial-cluster=2=127.0.0.1:{ports[1]},3=127.0.0.1:{harness.hold_port()}",
+            *certs.server_flags(), server_id=2, ports=ports, data_dir=self.folder / "waiting")
+        serving = self.server(*certs.server_flags(), f"--listen-client=127.0.0.2:{ports[0]}")
+        waiting.https = serving.https = ssl._create_unverified_context()
+        waiting.spawn()
+        serving.start()
+        harness.wait_until(lambda: waiting.http("/readyz")[0] == 503, 30, "listening")
+        for words in (["create", "/a"], ["lock", "/a", "--", "true"]):
+            subprocess.run([*with_hosts, harness.PANDO, f"--endpoints=ensemble.test:{ports[0]}",
+                            *certs.client_flags(), *words],
+                           stdout=subprocess.DEVNULL, check=True, timeout=40)
 
 
 if __name__ == "__main__":

@@ -16,11 +16,12 @@
 #include "cli/output/output.h"
 #include "pando/client/internal/channel.h"
 #include "pando/client/internal/root.h"
-#include "pando/v1/namespace.grpc.pb.h"
 
 namespace pando::cli {
 namespace {
 
+using client::internal::Address;
+using client::internal::WallDeadline;
 using std::chrono::milliseconds;
 
 // Time limit for connecting to a server if there are others.
@@ -28,15 +29,6 @@ constexpr milliseconds kConnectMax{1'000};
 // Time beyond the timeout, for each endpoint, to find out why it did not answer.
 constexpr milliseconds kDiagnosisMax{300};
 constexpr milliseconds kHealthCheckEvery{1'000};
-constexpr milliseconds kPauseMin{20};
-constexpr milliseconds kPauseMax{500};
-
-// gRPC's deadlines use the wall clock.
-std::chrono::system_clock::time_point WallDeadline(Connection::Clock::time_point deadline) {
-  return std::chrono::system_clock::now() +
-         std::chrono::duration_cast<std::chrono::system_clock::duration>(deadline -
-                                                                         Connection::Clock::now());
-}
 
 // From worst to best.
 enum class Fitness {
@@ -53,6 +45,10 @@ Fitness FitnessOf(grpc::Channel* connected, Connection::Clock::time_point until)
   const grpc::Status status = AskHealth(connected, &context, &serving);
   if (status.error_code() == grpc::StatusCode::UNIMPLEMENTED) return Fitness::kOtherService;
   return serving ? Fitness::kServing : Fitness::kNotServing;
+}
+
+void BeginWith(const std::string& first, std::vector<std::string>* cycle) {
+  std::rotate(cycle->begin(), std::find(cycle->begin(), cycle->end(), first), cycle->end());
 }
 
 }  // namespace
@@ -92,19 +88,23 @@ void Connection::ResetTimeout() { alive_ = Clock::now(); }
 absl::Status Connection::Call(CallKind kind, const Body& body) {
   PANDO_RETURN_IF_ERROR(invalid_);
   ResetTimeout();
+  endpoints_.ResetBackoff();
   pause_ = milliseconds(0);
   refusal_ = {};
   // The last error from a server, which is more helpful than a later failure to connect.
   std::optional<absl::Status> said;
-  std::set<size_t> too_old;  // indexes of the endpoints that know no roots
+  std::set<std::string> too_old;  // the addresses that know no roots
   for (;;) {
     if (const absl::Status connected = Connect(); !connected.ok()) return said.value_or(connected);
     const Clock::time_point started = Clock::now();
-    grpc::Status status = CheckRoot();
+    grpc::Status status;
+    if (!server_->knows_roots) status = dialer_->CheckRoot(server_->channel, AttemptDeadline());
+    server_->knows_roots = status.ok();
     const bool was_sent = status.ok();
     if (was_sent) {
       grpc::ClientContext context;
-      PrepareCall(kind, &context);
+      dialer_->Sign(&context);
+      if (kind != CallKind::kStream) context.set_deadline(WallDeadline(AttemptDeadline()));
       status = body(*server_, &context);
     }
     if (status.ok() || status.error_code() == grpc::StatusCode::NOT_FOUND) WarnIfReadIsStale(kind);
@@ -120,7 +120,7 @@ absl::Status Connection::Call(CallKind kind, const Body& body) {
           absl::StrCat("the server at ", server_->endpoint,
                        " is too old for a root: upgrade the servers first"));
       // An endpoint that comes again is the best of those that answer.
-      if (!too_old.insert(current_).second) return *said;
+      if (!too_old.insert(endpoints_.current().Text()).second) return *said;
       AbandonServer();
       continue;
     }
@@ -135,13 +135,14 @@ absl::Status Connection::Call(CallKind kind, const Body& body) {
                            error.reason == "TIMEOUT";
     const bool ends = error_class == ErrorClass::kRefused || timed_out ||
                       (error_class == ErrorClass::kLost && kind == CallKind::kWrite && was_sent) ||
-                      (error_class == ErrorClass::kElsewhere && options_.endpoints.size() == 1);
-    if (!ends) AbandonServer();
+                      (error_class == ErrorClass::kElsewhere && endpoints_.CountServers() == 1);
     if (alive_.load() > started) {
       // A stream that has answered was alive until it broke, even if it was idle.
       ResetTimeout();
+      endpoints_.ResetBackoff();
       pause_ = milliseconds(0);
     }
+    if (!ends) AbandonServer();
     if (ends || !Pause()) return FinalStatus(error, is_write);
     if (!error.reason.empty()) said = FinalStatus(error, is_write);
   }
@@ -162,7 +163,7 @@ bool Connection::IsServerStale() {
 void Connection::LeaveStaleServer() {
   // If no server serves, the search is repeated only as often as the health check.
   const bool is_due = server_ != nullptr && Clock::now() >= server_->next_health_check;
-  if (is_due && options_.endpoints.size() > 1 && IsServerStale()) server_ = nullptr;
+  if (is_due && endpoints_.CountServers() > 1 && IsServerStale()) server_ = nullptr;
 }
 
 void Connection::WarnIfReadIsStale(CallKind kind) {
@@ -174,24 +175,9 @@ void Connection::WarnIfReadIsStale(CallKind kind) {
   AcceptStaleReads();
 }
 
-void Connection::PrepareCall(CallKind kind, grpc::ClientContext* context) const {
-  client::internal::AddIdentities(options_.credentials, context);
-  if (!options_.root.empty()) context->AddMetadata(client::internal::kRootKey, options_.root);
-  if (kind == CallKind::kStream) return;
-  // Leaves time for the other endpoints if this server does not respond.
-  const auto share = options_.timeout / static_cast<milliseconds::rep>(options_.endpoints.size());
-  context->set_deadline(WallDeadline(std::min(deadline(), Clock::now() + share)));
-}
-
-grpc::Status Connection::CheckRoot() {
-  if (options_.root.empty() || server_->knows_roots) return grpc::Status::OK;
-  grpc::ClientContext context;
-  PrepareCall(CallKind::kRead, &context);
-  v1::GetRootResponse response;
-  grpc::Status status = v1::NamespaceService::Stub(server_->channel)
-                            .GetRoot(&context, v1::GetRootRequest(), &response);
-  server_->knows_roots = status.ok();
-  return status;
+Connection::Clock::time_point Connection::AttemptDeadline() const {
+  const auto servers = static_cast<milliseconds::rep>(endpoints_.CountServers());
+  return std::min(deadline(), Clock::now() + options_.timeout / servers);
 }
 
 absl::StatusOr<std::unique_ptr<client::Session>> Connection::OpenSession(milliseconds timeout) {
@@ -256,22 +242,37 @@ absl::StatusOr<client::Options> Connection::ClientOptions() {
       }));
   OnResponseHeader(identities.header());
   server_ = nullptr;
-  const milliseconds timeout = std::clamp(options_.timeout, milliseconds(1), client::kTimeoutMax);
-  client::Options options{.endpoints = options_.endpoints,
-                          .connect_timeout = timeout,
-                          .operation_timeout = timeout,
-                          .attempt_timeout = options_.endpoints.size() == 1 ? timeout : kConnectMax,
-                          .cluster_id = options_.cluster,
-                          .tls = ToClientTls(options_.tls, *material_),
-                          .identities = options_.credentials};
-  std::rotate(options.endpoints.begin(),
-              options.endpoints.begin() + static_cast<ptrdiff_t>(current_),
-              options.endpoints.end());
-  options.endpoints.back() += options_.root;
+  client::Options options = BaseOptions();
+  if (endpoints_.CountServers() > 1) options.attempt_timeout = kConnectMax;
+  const Address& found = endpoints_.current();
+  BeginWith(found.endpoint + options_.root, &options.endpoints);
+  if (endpoints_.all().size() > options_.endpoints.size()) {
+    options.resolver = [first = found.ip](const std::string& endpoint) {
+      auto ips = client::internal::LookUp(endpoint);
+      if (ips.ok()) BeginWith(first, &*ips);
+      return ips;
+    };
+  }
   options.reload_tls = [files = options_.tls]() -> std::optional<client::Tls> {
     const absl::StatusOr<tls::Material> material = LoadTlsFiles(files);
     return material.ok() ? ToClientTls(files, *material) : std::nullopt;
   };
+  return options;
+}
+
+client::Options Connection::BaseOptions() const {
+  const milliseconds timeout = std::clamp(options_.timeout, milliseconds(1), client::kTimeoutMax);
+  client::Options options{.connect_timeout = timeout,
+                          .operation_timeout = timeout,
+                          .attempt_timeout = options_.endpoints.size() == 1
+                                                 ? std::max(timeout, kConnectMax)
+                                                 : kConnectMax,
+                          .cluster_id = options_.cluster,
+                          .tls = ToClientTls(options_.tls, *material_),
+                          .identities = options_.credentials,
+                          .ordered_endpoints = true};
+  for (const std::string& one : options_.endpoints)
+    options.endpoints.push_back(one + options_.root);
   return options;
 }
 
@@ -281,11 +282,16 @@ absl::Status Connection::Connect() {
     absl::StatusOr<tls::Material> material = LoadTlsFiles(options_.tls);
     if (material.ok()) material_ = *std::move(material);
     if (!material_) return material.status();
-
+    if (!dialer_) {
+      client::Options options = BaseOptions();
+      PANDO_RETURN_IF_ERROR(client::internal::SplitRoot(options.endpoints).status());
+      options.reload_tls = [this] { return ToClientTls(options_.tls, *material_); };
+      dialer_.emplace(options, /*has_session=*/false);
+    }
+    endpoints_.Update(dialer_->resolver().Resolve());
     TryEndpoints();
     if (server_ != nullptr) break;
     if (first) PANDO_RETURN_IF_ERROR(CheckWaitingMayHelp());
-    // Pauses only after a whole round, so that a single dead endpoint causes no delay.
     if (!Pause()) return NoServerError();
   }
   was_connected_ = true;
@@ -293,27 +299,30 @@ absl::Status Connection::Connect() {
 }
 
 void Connection::TryEndpoints() {
-  const size_t count = options_.endpoints.size();
-  const size_t start = current_;
+  const size_t count = endpoints_.all().size();
+  const bool has_choice = endpoints_.CountServers() > 1 && options_.prefer_serving;
   Fitness best = Fitness::kUnreachable;
+  Address chosen;
+  std::shared_ptr<grpc::Channel> channel;
   for (size_t i = 0; i < count && best != Fitness::kServing; ++i) {
-    const size_t index = (start + i) % count;
     const Clock::time_point now = Clock::now();
     // The search for a better server leaves time for the call to the one at hand.
-    const Clock::duration left = (deadline() - now) / (server_ == nullptr ? 1 : 2);
+    const Clock::duration left = (deadline() - now) / (channel == nullptr ? 1 : 2);
     const Clock::time_point until =
         now + (count == 1 ? left : std::min<Clock::duration>(left, kConnectMax));
-    const std::shared_ptr<grpc::Channel> channel = client::internal::OpenChannel(
-        options_.endpoints[index], ToClientTls(options_.tls, *material_),
-        std::max(options_.timeout, kConnectMax), /*has_session=*/false);
-    if (!WaitForConnected(channel.get(), until)) continue;
-    const Fitness fitness =
-        count > 1 && options_.prefer_serving ? FitnessOf(channel.get(), until) : Fitness::kServing;
-    if (fitness <= best) continue;
-    best = fitness;
-    server_ = std::make_unique<Server>(options_.endpoints[index], channel);
-    current_ = index;
+    if (const auto connected = dialer_->Connect(endpoints_.current(), until); connected.ok()) {
+      const Fitness fitness = has_choice ? FitnessOf(connected->get(), until) : Fitness::kServing;
+      if (fitness > best) {
+        best = fitness;
+        chosen = endpoints_.current();
+        channel = *connected;
+      }
+    }
+    if (best != Fitness::kServing) AbandonServer();
   }
+  if (channel == nullptr) return;
+  endpoints_.MoveTo(chosen);
+  server_ = std::make_unique<Server>(chosen.endpoint, channel);
 }
 
 absl::Status Connection::CheckWaitingMayHelp() const {
@@ -352,25 +361,15 @@ absl::Status Connection::NoServerError(const std::string& cause) const {
   return absl::UnavailableError(absl::StrCat(text, "; see --endpoints and --timeout"));
 }
 
-bool Connection::WaitForConnected(grpc::Channel* channel, Clock::time_point until) {
-  for (;;) {
-    const grpc_connectivity_state state = channel->GetState(/*try_to_connect=*/true);
-    if (state == GRPC_CHANNEL_READY) return true;
-    if (state == GRPC_CHANNEL_TRANSIENT_FAILURE || state == GRPC_CHANNEL_SHUTDOWN) return false;
-    if (!channel->WaitForStateChange(state, WallDeadline(until))) return false;
-  }
-}
-
 void Connection::AbandonServer() {
   server_ = nullptr;
-  current_ = (current_ + 1) % options_.endpoints.size();
+  pause_ = std::max(pause_, endpoints_.MoveToNext(absl::UnavailableError("abandoned")));
 }
 
 bool Connection::Pause() {
   const Clock::time_point now = Clock::now();
   if (now >= deadline()) return false;
-  pause_ = std::clamp(pause_ * 2, kPauseMin, kPauseMax);
-  std::this_thread::sleep_until(std::min(now + pause_, deadline()));
+  std::this_thread::sleep_until(std::min(now + std::exchange(pause_, {}), deadline()));
   return true;
 }
 

@@ -1,6 +1,6 @@
-// Connection: finds a server of an ensemble, says why if there is none, and makes single calls
-// without a session. Sessions, watches and Pipelines are those of the C++ client, which it starts
-// on the server that it has found.
+// Connection: makes single calls without a session, and says why if no server answers. Addresses,
+// their order, pauses and channels are those of the C++ client, as are sessions, watches and
+// Pipelines. Each address of a name counts as an endpoint, and they are tried in the given order.
 //
 // If a server cannot be reached, does not respond, cannot serve or belongs to another cluster, the
 // call is tried on the next endpoint, in a cycle. It fails once the timeout has passed since it
@@ -37,6 +37,8 @@
 #include "absl/status/statusor.h"
 #include "cli/connection/server_error.h"
 #include "cli/connection/tls_options.h"
+#include "pando/client/internal/dialer.h"
+#include "pando/client/internal/endpoints.h"
 #include "pando/client/internal/sessionless.h"
 #include "pando/client/session.h"
 #include "pando/v1/cluster.grpc.pb.h"
@@ -148,11 +150,11 @@ class Connection {
  private:
   // Finds a server, and returns options for the C++ client that begin with it.
   absl::StatusOr<client::Options> ClientOptions();
-  // Gives a call the credentials, the root and, unless it is a stream, its deadline.
-  void PrepareCall(CallKind kind, grpc::ClientContext* context) const;
+  // Returns those that do not depend on the server. REQUIRES: material_.
+  client::Options BaseOptions() const;
+  // Returns a deadline that leaves time for the other servers if this one does not respond.
+  Clock::time_point AttemptDeadline() const;
   void WarnIfReadIsStale(CallKind kind);
-  // Asks `server_` about the root, if there is one and it has not been asked.
-  grpc::Status CheckRoot();
   // Sets `server_` to a connected server. UNAVAILABLE: none was found within the timeout.
   absl::Status Connect();
   // Tries each endpoint once, and sets `server_` if one answers.
@@ -162,18 +164,17 @@ class Connection {
   absl::Status CheckWaitingMayHelp() const;
   // Returns the error for a search that has timed out.
   absl::Status NoServerError(const std::string& cause = "") const;
-  // Waits until the channel is connected or has failed, but not after `until`.
-  static bool WaitForConnected(grpc::Channel* channel, Clock::time_point until);
   // Abandons the current server. The next attempt uses the next endpoint.
   void AbandonServer();
-  // Waits with exponential backoff. Returns false if the timeout has passed.
+  // Waits if a whole round has failed. Returns false if the timeout has passed.
   bool Pause();
   Clock::time_point deadline() const { return alive_.load() + options_.timeout; }
 
-  ConnectionOptions options_;       // cluster and min_revision are updated by OnResponseHeader
-  size_t current_ = 0;              // index of endpoints
-  std::unique_ptr<Server> server_;  // null: not connected
-  absl::Status invalid_;            // what is wrong with the root; every call fails with it
+  ConnectionOptions options_;  // cluster and min_revision are updated by OnResponseHeader
+  client::internal::Endpoints endpoints_;
+  std::optional<client::internal::Dialer> dialer_;  // from the first call on
+  std::unique_ptr<Server> server_;                  // null: not connected
+  absl::Status invalid_;  // what is wrong with the root; every call fails with it
   bool was_connected_ = false;
   std::optional<tls::Material> material_;  // as last read without an error
   ServerError refusal_;

@@ -66,6 +66,24 @@ void AddDefaultAcl(const Core& core, v1::CreateRequest* request) {
   if (request->acl().empty()) *request->mutable_acl() = core.default_acl();
 }
 
+void AddDefaultAcl(const Core& core, v1::TransactRequest* request) {
+  for (auto* branch : {request->mutable_then_operations(), request->mutable_else_operations()}) {
+    for (v1::TransactOperation& operation : *branch) {
+      if (operation.has_create()) AddDefaultAcl(core, operation.mutable_create());
+    }
+  }
+}
+
+template <class Request, class Response>
+void AskForProgram(Core* original, const Method<Request, Response>& method, Request request,
+                   Callback<Response> done, const CallOptions& options) {
+  StartForProgram(original, std::move(done), options,
+                  [method, request = std::move(request)](Core* core, Callback<Response> deliver,
+                                                         const CallOptions& left) mutable {
+                    Ask(core, method, std::move(request), std::move(deliver), left);
+                  });
+}
+
 }  // namespace
 
 void SubmitStat(Core* core, const std::string& path, Callback<v1::GetResponse> done,
@@ -76,31 +94,21 @@ void SubmitStat(Core* core, const std::string& path, Callback<v1::GetResponse> d
   Ask(core, kGet, std::move(request), std::move(done), options);
 }
 
-void SubmitCreate(Core* core, v1::CreateRequest request, Callback<v1::CreateResponse> done,
-                  const CallOptions& options) {
-  AddDefaultAcl(*core, &request);
-  Ask(core, kCreate, std::move(request), std::move(done), options);
-}
-
 void SubmitTransact(Core* core, v1::TransactRequest request, Callback<v1::TransactResponse> done,
                     const CallOptions& options) {
-  for (auto* branch : {request.mutable_then_operations(), request.mutable_else_operations()}) {
-    for (v1::TransactOperation& operation : *branch) {
-      if (operation.has_create()) AddDefaultAcl(*core, operation.mutable_create());
-    }
-  }
+  AddDefaultAcl(*core, &request);
   Ask(core, kTransact, std::move(request), std::move(done), options);
 }
 
 void RunUnary(Core* core, std::shared_ptr<internal::UnaryCall> call, RepeatedCall::Done done,
               const CallOptions& options) {
-  const bool waits = call->waits();
+  const auto kind = call->waits() ? RepeatedCall::Kind::kQueued : RepeatedCall::Kind::kPlain;
   const auto try_once = [call = std::move(call), linearizable = options.linearizable](
                             Link* link, Loop::Clock::time_point deadline, Tried tried) {
     return TryUnary(call, linearizable, link, deadline, std::move(tried));
   };
   core->Run(std::make_shared<RepeatedCall>(core->TimeoutOf(options.timeout), try_once,
-                                           std::move(done), waits));
+                                           std::move(done), kind));
 }
 
 namespace {
@@ -132,46 +140,48 @@ void StartObjectWatch(Core* core, std::shared_ptr<Subscription> watch, RepeatedC
 
 void Session::AsyncCreate(v1::CreateRequest request, Callback<v1::CreateResponse> done,
                           CallOptions options) {
-  SubmitCreate(core_.get(), std::move(request), std::move(done), options);
+  AddDefaultAcl(*core_, &request);
+  AskForProgram(core_.get(), kCreate, std::move(request), std::move(done), options);
 }
 
 void Session::AsyncGet(v1::GetRequest request, Callback<v1::GetResponse> done,
                        CallOptions options) {
-  Ask(core_.get(), kGet, std::move(request), std::move(done), options);
+  AskForProgram(core_.get(), kGet, std::move(request), std::move(done), options);
 }
 
 void Session::AsyncSet(v1::SetRequest request, Callback<v1::SetResponse> done,
                        CallOptions options) {
-  Ask(core_.get(), kSet, std::move(request), std::move(done), options);
+  AskForProgram(core_.get(), kSet, std::move(request), std::move(done), options);
 }
 
 void Session::AsyncDelete(v1::DeleteRequest request, Callback<v1::DeleteResponse> done,
                           CallOptions options) {
-  Ask(core_.get(), kDelete, std::move(request), std::move(done), options);
+  AskForProgram(core_.get(), kDelete, std::move(request), std::move(done), options);
 }
 
 void Session::AsyncList(v1::ListRequest request, Callback<v1::ListResponse> done,
                         CallOptions options) {
-  Ask(core_.get(), kList, std::move(request), std::move(done), options);
+  AskForProgram(core_.get(), kList, std::move(request), std::move(done), options);
 }
 
 void Session::AsyncGetAcl(v1::GetAclRequest request, Callback<v1::GetAclResponse> done,
                           CallOptions options) {
-  Ask(core_.get(), kGetAcl, std::move(request), std::move(done), options);
+  AskForProgram(core_.get(), kGetAcl, std::move(request), std::move(done), options);
 }
 
 void Session::AsyncSetAcl(v1::SetAclRequest request, Callback<v1::SetAclResponse> done,
                           CallOptions options) {
-  Ask(core_.get(), kSetAcl, std::move(request), std::move(done), options);
+  AskForProgram(core_.get(), kSetAcl, std::move(request), std::move(done), options);
 }
 
 void Session::AsyncTransact(v1::TransactRequest request, Callback<v1::TransactResponse> done,
                             CallOptions options) {
-  SubmitTransact(core_.get(), std::move(request), std::move(done), options);
+  AddDefaultAcl(*core_, &request);
+  AskForProgram(core_.get(), kTransact, std::move(request), std::move(done), options);
 }
 
 void Session::AsyncSync(Callback<v1::SyncResponse> done, CallOptions options) {
-  Ask(core_.get(), kSync, v1::SyncRequest(), std::move(done), options);
+  AskForProgram(core_.get(), kSync, v1::SyncRequest(), std::move(done), options);
 }
 
 // --- Blocking calls ------------------------------------------------------------------------------
@@ -228,6 +238,14 @@ absl::StatusOr<v1::TransactResponse> Session::Transact(v1::TransactRequest reque
                                                        CallOptions options) {
   return Await<v1::TransactResponse>(
       [&](auto done) { AsyncTransact(std::move(request), std::move(done), options); });
+}
+
+absl::StatusOr<v1::TransactResponse> Session::TransactOrFail(v1::TransactRequest request,
+                                                             CallOptions options) {
+  absl::StatusOr<v1::TransactResponse> response = Transact(std::move(request), options);
+  if (!response.ok() || response->compared_true()) return response;
+  return MakeError(Reason::kCompareFailed, absl::StatusCode::kFailedPrecondition,
+                   "a compare of the transaction is false");
 }
 
 absl::StatusOr<v1::SyncResponse> Session::Sync(CallOptions options) {

@@ -6,6 +6,7 @@
 #include <chrono>
 #include <memory>
 #include <string>
+#include <utility>
 
 #include "core.h"
 #include "pando/client/internal/unary.h"
@@ -16,12 +17,32 @@
 
 namespace pando::client {
 
+// Starts a call of the program: runs `start(core, done, options)` with the session that new calls
+// use, and moves `done` to the callback thread.
+template <class Result, class Start>
+void StartForProgram(Core* original, absl::AnyInvocable<void(Result)> done, CallOptions options,
+                     Start start) {
+  absl::AnyInvocable<void(Result)> deliver = [original,
+                                              done = std::move(done)](Result result) mutable {
+    original->callbacks().Post([done = std::move(done), result = std::move(result)]() mutable {
+      done(std::move(result));
+    });
+  };
+  if (!original->options().reopen) return start(original, std::move(deliver), options);
+  original->succession().WhenOpen(
+      original->TimeoutOf(options.timeout),
+      [options, deliver = std::move(deliver), start = std::move(start)](
+          const absl::StatusOr<Core*>& core, std::chrono::milliseconds left) mutable {
+        if (!core.ok()) return deliver(core.status());
+        options.timeout = left;
+        start(*core, std::move(deliver), options);
+      });
+}
+
 // Reads only the Stat.
 void SubmitStat(Core* core, const std::string& path, Callback<v1::GetResponse> done,
                 const CallOptions& options);
-// These give the session's default ACL to new nodes that have none.
-void SubmitCreate(Core* core, v1::CreateRequest request, Callback<v1::CreateResponse> done,
-                  const CallOptions& options);
+// Gives the session's default ACL to new nodes that have none.
 void SubmitTransact(Core* core, v1::TransactRequest request, Callback<v1::TransactResponse> done,
                     const CallOptions& options);
 

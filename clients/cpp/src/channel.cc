@@ -2,9 +2,11 @@
 
 #include <grpcpp/create_channel.h>
 #include <grpcpp/security/credentials.h>
+#include <grpcpp/support/client_interceptor.h>
 
 #include <algorithm>
 #include <chrono>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 
@@ -25,12 +27,33 @@ std::shared_ptr<grpc::ChannelCredentials> Credentials(const std::optional<Tls>& 
       {.pem_root_certs = tls->ca, .pem_private_key = tls->key, .pem_cert_chain = tls->certificate});
 }
 
+// A channel owns its factories, but a session has many channels.
+class SharedFactory final : public grpc::experimental::ClientInterceptorFactoryInterface {
+ public:
+  explicit SharedFactory(Interceptors::value_type factory) : factory_(std::move(factory)) {}
+
+  grpc::experimental::Interceptor* CreateClientInterceptor(
+      grpc::experimental::ClientRpcInfo* rpc) override {
+    return factory_->CreateClientInterceptor(rpc);
+  }
+
+ private:
+  const Interceptors::value_type factory_;
+};
+
 }  // namespace
 
 std::shared_ptr<grpc::Channel> OpenChannel(const std::string& endpoint,
                                            const std::optional<Tls>& tls,
                                            std::chrono::milliseconds connect_timeout,
                                            bool has_session) {
+  return OpenChannel(Address{endpoint}, tls, connect_timeout, has_session, {});
+}
+
+std::shared_ptr<grpc::Channel> OpenChannel(const Address& address, const std::optional<Tls>& tls,
+                                           std::chrono::milliseconds connect_timeout,
+                                           bool has_session, const Interceptors& interceptors) {
+  const std::string& endpoint = address.endpoint;
   grpc::ChannelArguments arguments;
   // Each attempt uses a new channel, which must not inherit the backoff of the previous one.
   arguments.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
@@ -50,9 +73,23 @@ std::shared_ptr<grpc::Channel> OpenChannel(const std::string& endpoint,
   arguments.SetMaxReceiveMessageSize(kMessageBytesMax);
   if (tls && !tls->server_name.empty()) {
     arguments.SetSslTargetNameOverride(tls->server_name);
+  } else if (!address.ip.empty()) {
+    arguments.SetString(GRPC_ARG_DEFAULT_AUTHORITY, endpoint);
+    if (tls) arguments.SetSslTargetNameOverride(endpoint.substr(0, endpoint.rfind(':')));
   }
+  std::vector<std::unique_ptr<grpc::experimental::ClientInterceptorFactoryInterface>> factories;
+  factories.reserve(interceptors.size());
+  for (const auto& one : interceptors) factories.push_back(std::make_unique<SharedFactory>(one));
   // Without the scheme, gRPC takes a host named "unix" or "dns" for one.
-  return grpc::CreateCustomChannel(absl::StrCat("dns:///", endpoint), Credentials(tls), arguments);
+  return grpc::experimental::CreateCustomChannelWithInterceptors(
+      absl::StrCat("dns:///", address.ip.empty() ? endpoint : address.ip), Credentials(tls),
+      arguments, std::move(factories));
+}
+
+std::chrono::system_clock::time_point WallDeadline(std::chrono::steady_clock::time_point deadline) {
+  return std::chrono::system_clock::now() +
+         std::chrono::duration_cast<std::chrono::system_clock::duration>(
+             deadline - std::chrono::steady_clock::now());
 }
 
 void AddIdentities(const std::vector<std::string>& identities, grpc::ClientContext* context) {

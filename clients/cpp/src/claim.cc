@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <thread>
 #include <utility>
 #include <vector>
 
@@ -37,7 +38,7 @@ Claim::Claim(std::shared_ptr<Core> core, std::string name, std::optional<LockMod
 
 // --- Thread-safe ---------------------------------------------------------------------------------
 
-absl::Status Claim::Acquire() {
+absl::Status Claim::Acquire(bool on_successor) {
   if (absl::Status status = core_->MayBlock(); !status.ok()) return status;
   if (options_.timeout && options_.timeout->count() < 0) return Invalid("the timeout is negative");
   if (mode_ && mode_->shared && mode_->permits) return Invalid("a shared lock has no permits");
@@ -45,12 +46,21 @@ absl::Status Claim::Acquire() {
     return Invalid("per_session is for exclusive locks only");
   }
   if (!IsUtf8(name_)) return Invalid("the path is not UTF-8");
-  auto cancelled =
-      MakeError(Reason::kClosed, absl::StatusCode::kCancelled, "the wait was cancelled");
-  if (options_.stop.stop_requested()) return cancelled;
+  if (options_.stop.stop_requested()) return Cancelled();
   if (options_.timeout) deadline_ = Loop::Clock::now() + std::min(*options_.timeout, kTimeoutMax);
-  core_->Post([self = shared_from_this()] { self->Wait(); });
-  const std::stop_callback cancel(options_.stop, [&] { acquired_.Set(cancelled); });
+  if (on_successor) {
+    const auto timeout = std::min(options_.timeout.value_or(kTimeoutMax), kTimeoutMax);
+    auto open = core_->succession().AwaitOpen(
+        timeout.count() > 0 ? timeout : core_->TimeoutOf(std::nullopt), options_.stop);
+    if (!open.ok()) return open.status();
+    core_ = *std::move(open);
+  }
+  const auto begin = [self = shared_from_this()](const Core::Done& done) {
+    self->Wait();
+    done(absl::OkStatus());
+  };
+  if (absl::Status begun = core_->Await(kTimeoutMax, begin); !begun.ok()) return begun;
+  const std::stop_callback cancel(options_.stop, [this] { acquired_.Set(Cancelled()); });
   absl::Status status = acquired_.Wait();
   if (!status.ok()) ReleaseAsync();
   return status;
@@ -71,9 +81,16 @@ void Claim::ReleaseAsync() {
   core_->Post([self = shared_from_this()] { self->Leave([](const absl::Status&) {}); });
 }
 
+std::stop_token Claim::lost() {
+  const std::lock_guard lock(mutex_);
+  has_token_ = true;
+  return lost_.get_token();
+}
+
 // --- Waiting -------------------------------------------------------------------------------------
 
 void Claim::Wait() {
+  if (core_->has_ended()) return Fail(core_->end());
   if (!options_.per_session) id_ = core_->NewClaimId();
   ownership_path_.clear();
   if (!mode_) return Wait(&v1::ElectionService::Stub::PrepareAsyncCampaign, v1::CampaignRequest());
@@ -116,8 +133,7 @@ void Claim::Wait(internal::UnaryMethod<Stub, Request, Response> method, Request 
   };
   const auto call = std::make_shared<RepeatedCall>(
       deadline_ ? time_left() + core_->TimeoutOf(std::nullopt) : RepeatedCall::kEndless,
-      std::move(try_once), done,
-      /*waits=*/true);
+      std::move(try_once), done, RepeatedCall::Kind::kQueued);
   wait_ = call;
   core_->Run(call);
 }
@@ -208,7 +224,19 @@ void Claim::Fail(const absl::Status& why) {
   if (!was_held_) return acquired_.Set(why);
   if (released_) return;
   loss_ = why;
-  lost_.request_stop();
+  SignalLoss();
+}
+
+void Claim::SignalLoss() {
+  const std::lock_guard lock(mutex_);
+  if (!has_token_) {
+    lost_.request_stop();
+    return;
+  }
+  // request_stop runs the program's callbacks, which must delay neither the session nor the report
+  // of another loss. It sets the flag before them, so the wait for that is short.
+  std::thread([lost = lost_]() mutable { lost.request_stop(); }).detach();
+  while (!lost_.stop_requested()) std::this_thread::sleep_for(std::chrono::microseconds(20));
 }
 
 // --- Leaving -------------------------------------------------------------------------------------

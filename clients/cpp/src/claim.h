@@ -11,6 +11,7 @@
 #include <atomic>
 #include <cstdint>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <stop_token>
 #include <string>
@@ -35,7 +36,8 @@ class Claim final : public std::enable_shared_from_this<Claim> {
   // --- Thread-safe ------------------------------------------------------------------------------
 
   // Waits until it is held. After an error, the place is given up in the background. Call once.
-  absl::Status Acquire();
+  // `on_successor`: if the session is lost, waits for the next one and uses that.
+  absl::Status Acquire(bool on_successor);
   // Gives up the place, and waits for the answer.
   absl::Status Release();
   void ReleaseAsync();
@@ -48,7 +50,7 @@ class Claim final : public std::enable_shared_from_this<Claim> {
   bool is_held() const {
     return !released_ && !lost_.stop_requested() && core_->time_left().count() > 0;
   }
-  std::stop_token lost() const { return lost_.get_token(); }
+  std::stop_token lost();
   absl::Status loss() const { return lost_.stop_requested() ? loss_ : absl::OkStatus(); }
   Core* core() const { return core_.get(); }
 
@@ -65,13 +67,14 @@ class Claim final : public std::enable_shared_from_this<Claim> {
   void Gone();
   // Ends the wait, or reports the loss.
   void Fail(const absl::Status& why);
+  void SignalLoss();
   // Stops to wait and to watch.
   void Stop();
   void Leave(Core::Done done);
   template <class Stub, class Request, class Response>
   void Leave(internal::UnaryMethod<Stub, Request, Response> method, Core::Done done);
 
-  const std::shared_ptr<Core> core_;
+  std::shared_ptr<Core> core_;  // constant once the wait has begun
   const std::string name_;
   const std::optional<LockMode> mode_;
   const WaitOptions options_;
@@ -88,6 +91,8 @@ class Claim final : public std::enable_shared_from_this<Claim> {
   std::atomic<bool> released_{false};
   absl::Status loss_;  // set before lost_
   std::stop_source lost_;
+  std::mutex mutex_;
+  bool has_token_ = false;  // lost() was called; guarded by mutex_
 };
 
 }  // namespace pando::client

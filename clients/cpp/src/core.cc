@@ -5,14 +5,11 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "errors.h"
 #include "outcome.h"
-#include "pando/client/internal/channel.h"
-#include "pando/client/internal/root.h"
-#include "pando/v1/namespace.grpc.pb.h"
 #include "pando/v1/session.grpc.pb.h"
-#include "pem.h"
 #include "tries.h"
 #include "utf8.h"
 
@@ -30,23 +27,24 @@ constexpr int kWaitingCallsMax = 500;
 
 }  // namespace
 
-Core::Core(Options options, Kind kind) : Core(std::move(options), kind, std::make_shared<Loop>()) {}
+Core::Core(Options options, Kind kind) : Core(std::move(options), kind, nullptr) {}
 
-Core::Core(Options options, Kind kind, std::shared_ptr<Loop> loop)
+Core::Core(Options options, Kind kind, Core* original)
     : options_(std::move(options)),
       kind_(kind),
       default_acl_(ParseAcl(options_.default_acl).value_or(Acl())),
-      tls_(options_.tls),
-      loop_(std::move(loop)),
+      original_(original != nullptr ? original : this),
+      threads_(original != nullptr ? original->threads_
+                                   : std::make_shared<Threads>(options_, kind == Kind::kSession)),
+      loop_(&threads_->loop),
       backlog_(kind == Kind::kSession ? Backlog::kUnansweredMax
                                       : Backlog::kSessionlessUnansweredMax),
       watches_([this] {
         if (link_ != nullptr) link_->Release();
       }),
-      endpoints_(internal::SplitRoot(options_.endpoints)->addresses),
-      lease_(loop_.get(), options_, [this] { OnLeaseExpired(); }),
-      succession_(this, loop_.get()),
-      on_lost_([this] { succession_.Replace(); }) {}
+      search_(threads_.get(), options_.ordered_endpoints),
+      lease_(loop_, options_, [this] { OnLeaseExpired(); }),
+      succession_(this, loop_) {}
 
 // --- Thread-safe ---------------------------------------------------------------------------------
 
@@ -56,7 +54,7 @@ std::thread Core::Start(absl::AnyInvocable<void(absl::Status)> opened) {
   // The thread keeps the core alive, even if it is detached.
   return std::thread([self = shared_from_this()] {
     pthread_setname_np(pthread_self(), "pando-session");
-    self->loop_->Run();
+    self->threads_->Run();
   });
 }
 
@@ -73,10 +71,11 @@ void Core::Close(Loop::Task over) {
 absl::Status Core::MayBlock() const {
   if (!IsCurrent()) return absl::OkStatus();
   return absl::FailedPreconditionError(
-      "a blocking call on the session's own thread would never end; use its asynchronous form");
+      "a blocking call in a callback of its session would never end; use its asynchronous form");
 }
 
-absl::Status Core::Await(milliseconds timeout, absl::AnyInvocable<void(Done)> begin) {
+absl::Status Core::Await(milliseconds timeout, absl::AnyInvocable<void(Done)> begin,
+                         const std::stop_token& stop) {
   if (absl::Status status = MayBlock(); !status.ok()) return status;
   const auto result = std::make_shared<Outcome>();
   // Runs its deleter when the last callback is dropped, as a stopped loop does with its tasks.
@@ -84,7 +83,7 @@ absl::Status Core::Await(milliseconds timeout, absl::AnyInvocable<void(Done)> be
   Post([result, dropped = std::move(dropped), begin = std::move(begin)]() mutable {
     begin([result, dropped](const absl::Status& status) { result->Set(status); });
   });
-  return result->Wait(timeout);
+  return result->Wait(timeout, stop);
 }
 
 milliseconds Core::time_left() const { return has_ended() ? milliseconds(0) : lease_.time_left(); }
@@ -99,7 +98,7 @@ void Core::Submit(std::shared_ptr<Operation> operation) {
 
 void Core::Run(std::shared_ptr<RepeatedCall> call) {
   Post([this, call = std::move(call)] {
-    call->Begin(loop_.get(), [this, call = call.get()] {
+    call->Begin(loop_, [this, call = call.get()] {
       if (call->waits()) --waiting_calls_count_;
       calls_.erase(call->shared_from_this());
     });
@@ -136,17 +135,10 @@ void Core::Resume(std::shared_ptr<Subscription> watch) {
 
 // --- Connecting and closing ----------------------------------------------------------------------
 
-std::shared_ptr<Core> Core::OpenSuccessor(int64_t revision,
-                                          absl::AnyInvocable<void(absl::Status)> opened,
-                                          Loop::Task on_lost) {
-  Options options = options_;
-  options.cluster_id = lease_.cluster_id();
-  options.tls = tls_;
-  options.on_event = nullptr;  // LOST was the last event
-  std::shared_ptr<Core> successor(new Core(std::move(options), kind_, loop_));
+std::shared_ptr<Core> Core::OpenSuccessor(absl::AnyInvocable<void(absl::Status)> opened) {
+  std::shared_ptr<Core> successor(new Core(options_, kind_, original_));
   successor->opened_ = std::move(opened);
-  successor->on_lost_ = std::move(on_lost);
-  successor->lease_.Advance(revision);
+  successor->lease_.Adopt(lease_.cluster_id(), lease_.revision());
   successor->Open();
   return successor;
 }
@@ -157,51 +149,35 @@ void Core::Open() {
   Connect();
 }
 
-void Core::Connect() {
-  if (tls_ && options_.reload_tls) {
-    std::optional<Tls> renewed = options_.reload_tls();
-    if (renewed && PrepareTls(&*renewed).empty()) tls_ = std::move(renewed);
-  }
-  attempt_ = std::make_shared<Link>(
-      internal::OpenChannel(endpoints_.current(), tls_, options_.attempt_timeout,
-                            kind_ == Kind::kSession),
-      loop_.get(), &lease_, &backlog_, &watches_,
-      Link::Handlers{.attached = [this] { Attached(); },
-                     .ended = [this](const absl::Status& why) { Ended(why); }});
-  silence_ = loop_->After(options_.attempt_timeout, [this] {
-    attempt_->Fail(NoServer(absl::StrCat("took the connection, and did not answer within ",
-                                         Text(options_.attempt_timeout))));
+void Core::Connect(milliseconds pause) {
+  search_.Dial(pause, [this](const internal::Dialer::Dialed& channel) {
+    if (!channel.ok()) return Ended(channel.status());
+    attempt_ = std::make_shared<Link>(
+        *channel, loop_, &lease_, &backlog_, &watches_,
+        Link::Handlers{.attached = [this] { Attached(); },
+                       .ended = [this](const absl::Status& why) { Ended(why); }});
+    silence_ = loop_->After(options_.attempt_timeout,
+                            [this] { attempt_->Fail(Silent(options_.attempt_timeout)); });
+    Enter();
   });
-  if (lease_.root().empty()) return Enter();
-  CheckRoot();
 }
 
-void Core::CheckRoot() {
-  using GetRootCall =
-      internal::UnaryCallOf<v1::NamespaceService::Stub, v1::GetRootRequest, v1::GetRootResponse>;
-  const auto call = std::make_shared<GetRootCall>(&v1::NamespaceService::Stub::PrepareAsyncGetRoot,
-                                                  v1::GetRootRequest());
-  const std::shared_ptr<internal::UnaryTry> one = call->NewTry();
-  const auto cancelled = std::make_shared<bool>(false);
-  lease_.Sign(&one->context);
-  // Not TryUnary, whose response would wait for watches that only an attached link resumes.
-  one->Start(attempt_->channel(), v1::RequestHeader(), loop_->queue(),
-             Loop::Expect([this, call, one, cancelled](bool) {
-               if (*cancelled) return;
-               cancel_call_ = nullptr;
-               if (one->status.ok()) return Enter();
-               const absl::Status error = CallFailure(one->status);
-               if (ReasonOf(error) != Reason::kUnimplemented) return attempt_->Fail(error);
-               const absl::Status too_old =
-                   MakeError(Reason::kUnimplemented, error.code(),
-                             "this server is too old for a root: upgrade the servers first");
-               if (endpoints_.MarkTooOld() && !is_open()) return Finish(too_old);
-               attempt_->Fail(too_old);
-             }));
-  cancel_call_ = [one, cancelled] {
-    *cancelled = true;
-    one->context.TryCancel();
-  };
+bool Core::Move(const internal::Address& address) {
+  const auto is_queued = [](const auto& call) { return call->is_queued(); };
+  if (closing_ || std::any_of(calls_.begin(), calls_.end(), is_queued)) return false;
+  search_.endpoints().MoveTo(address);
+  link_->Fail(absl::OkStatus());
+  return true;
+}
+
+void Core::FollowRestore() {
+  const uint64_t restored = search_.endpoints().RestoredClusterId();
+  if (restored == 0 || original_ == this || lease_.id() != 0 || options_.cluster_id != 0) return;
+  Log(absl::LogSeverity::kWarning,
+      absl::StrCat("the ensemble was restored from a backup: following cluster ",
+                   absl::Hex(restored, absl::kZeroPad16)));
+  lease_.Adopt(restored, /*revision=*/0);
+  search_.endpoints().ResetBackoff();
 }
 
 void Core::Enter() {
@@ -279,8 +255,19 @@ void Core::Attached() {
   backlog_.Rewind();
   attached_ = Loop::Clock::now();
   link_ = attempt_.get();
-  Emit(is_open() ? SessionEvent::kReconnected : SessionEvent::kConnected);
+  const std::string where = " to " + search_.endpoints().current().Text();
+  if (is_connected_.exchange(true)) {
+    Log(absl::LogSeverity::kInfo, "moved" + where);
+  } else {
+    if (original_ != this && options_.reopen) original_->succession_.Publish(shared_from_this());
+    Emit(is_open() ? SessionEvent::kReconnected : SessionEvent::kConnected, where);
+  }
   if (opened_) std::exchange(opened_, nullptr)(absl::OkStatus());
+  if (kind_ == Kind::kSession && !options_.ordered_endpoints) {
+    search_.SeekPreferred(lease_.timeout(), lease_.cluster_id(),
+                          [this](const internal::Address& address) { return Move(address); });
+  }
+  if (closing_) SendClose();
   link_->Serve();
   for (const auto& call : std::set(calls_)) call->Linked(link_);
 }
@@ -288,63 +275,87 @@ void Core::Attached() {
 void Core::Ended(const absl::Status& why) {
   if (!end_.ok()) return;
   CancelCall();
+  internal::Endpoints& endpoints = search_.endpoints();
   const bool served = std::exchange(link_, nullptr) != nullptr;
-  if (served && Loop::Clock::now() - attached_ > kLinkGood) endpoints_.ResetBackoff();
+  if (served && Loop::Clock::now() - attached_ > kLinkGood) endpoints.ResetBackoff();
+  if (served) {
+    for (const auto& call : std::set(calls_)) call->Unlinked();
+  }
+  if (why.ok()) return Connect();
   if (closing_ || IsFinal(why)) {
     return Finish(is_open() && kind_ == Kind::kSession ? Lost(std::string(why.message())) : why);
   }
-  if (kind_ == Kind::kSessionless) Stall(why, attempt_->was_useful());
-  if (served) {
-    Emit(SessionEvent::kSuspended);
-    for (const auto& call : std::set(calls_)) call->Unlinked();
+  if (kind_ == Kind::kSessionless) Stall(why, served && attempt_->was_useful());
+  if (is_connected_.exchange(false)) {
+    Emit(SessionEvent::kSuspended,
+         absl::StrCat(": ", endpoints.current().Text(), ": ", why.message()));
   }
-  // Not at once, because this is called by the link that has ended.
-  next_ = loop_->After(endpoints_.MoveToNext(why), [this] { Connect(); });
+  const milliseconds pause = endpoints.MoveToNext(why);
+  const bool all_are_old =
+      endpoints.CountFailures(Reason::kUnimplemented) == endpoints.all().size();
+  if (all_are_old && !is_open() && !lease_.root().empty()) return Finish(why);
+  if (pause.count() > 0) FollowRestore();
+  Connect(pause);
 }
 
 void Core::OnLeaseExpired() {
+  const internal::Endpoints& endpoints = search_.endpoints();
   if (kind_ == Kind::kSessionless) {
-    Finish(refusal_.ok() ? NoServer(endpoints_.Failures()) : refusal_);
+    Finish(refusal_.ok() ? NoServer(endpoints.Failures()) : refusal_);
   } else if (is_open()) {
     Finish(MakeError(Reason::kSessionExpired, absl::StatusCode::kFailedPrecondition,
                      absl::StrCat("no server confirmed the session within ", Text(lease_.timeout()),
-                                  ": ", endpoints_.Failures()),
+                                  ": ", endpoints.Failures()),
                      {{"unconfirmed", "true"}}));
   } else {
-    Finish(NoServer(absl::StrCat("no session within ", Text(options_.connect_timeout), ": ",
-                                 endpoints_.Failures())));
+    const std::string message = absl::StrCat("no session within ", Text(options_.connect_timeout),
+                                             ": ", endpoints.Failures());
+    // A round may take longer than the timeout. The next successor inherits the cluster.
+    FollowRestore();
+    const size_t strangers = endpoints.CountFailures(Reason::kWrongCluster);
+    const bool is_replaced =
+        original_ != this && strangers > 0 && 2 * strangers >= endpoints.all().size();
+    Finish(is_replaced
+               ? MakeError(Reason::kWrongCluster, absl::StatusCode::kFailedPrecondition, message)
+               : NoServer(message));
   }
 }
 
 void Core::BeginClose() {
   if (std::exchange(closing_, true)) return;
-  if (link_ == nullptr || kind_ == Kind::kSessionless) return Finish(Closed());
+  if (!is_connected_ || kind_ == Kind::kSessionless) return Finish(Closed());
+  // During a move, the new server gets the request.
+  if (link_ != nullptr) SendClose();
+  After(kCloseTimeout, [this] { Finish(Closed()); });
+}
+
+void Core::SendClose() {
   using CloseCall =
       internal::UnaryCallOf<v1::SessionService::Stub, v1::CloseRequest, v1::CloseResponse>;
   cancel_call_ = TryUnary(
       std::make_shared<CloseCall>(&v1::SessionService::Stub::PrepareAsyncClose, v1::CloseRequest()),
       /*linearizable=*/false, link_, std::nullopt,
       [this](const absl::Status&) { Finish(Closed()); });
-  silence_ = loop_->After(kCloseTimeout, [this] { Finish(Closed()); });
 }
 
 void Core::Finish(const absl::Status& why) {
   if (!end_.ok()) return;
   end_ = closing_ ? Closed() : why;
   has_ended_ = true;
+  is_connected_ = false;
   const bool lost = is_open() && ReasonOf(end_) != Reason::kClosed;
   lease_.End();
-  next_.Cancel();
+  search_.Cancel();
   CancelCall();
   link_ = nullptr;
   if (attempt_ != nullptr) attempt_->Fail(end_);
-  if (lost) Emit(SessionEvent::kLost);
-  events_.End();
+  if (lost) Emit(SessionEvent::kLost, absl::StrCat(": ", end_.message()));
+  if (!options_.reopen) events_.End();
   for (const auto& operation : backlog_.Outstanding()) operation->Abandon(end_);
   watches_.End(end_);
   for (const auto& call : std::set(calls_)) call->End(end_);
   if (opened_) std::exchange(opened_, nullptr)(end_);
-  if (lost) on_lost_();
+  if (lost) original_->succession_.Replace();
   for (Loop::Task& over : std::exchange(over_, {})) over();
 }
 
@@ -353,9 +364,20 @@ void Core::CancelCall() {
   if (cancel_call_) std::exchange(cancel_call_, nullptr)();
 }
 
-void Core::Emit(SessionEvent event) {
-  events_.Emit(event);
-  if (options_.on_event) options_.on_event(event);
+void Core::Emit(SessionEvent event, const std::string& detail) {
+  Log(is_connected_ ? absl::LogSeverity::kInfo : absl::LogSeverity::kWarning, Name(event) + detail);
+  if (original_->events_.Emit(event) && options_.on_event) {
+    callbacks().Post([original = original_, event] { original->options_.on_event(event); });
+  }
+}
+
+void Core::Log(absl::LogSeverity severity, const std::string& text) {
+  if (!options_.log) return;
+  std::string line = id() == 0 ? text : absl::StrCat("session ", id(), ": ", text);
+  const auto is_control = [](char c) { return absl::ascii_iscntrl(static_cast<unsigned char>(c)); };
+  std::replace_if(line.begin(), line.end(), is_control, ' ');
+  threads_->logging.Post(
+      [original = original_, severity, line] { original->options_.log(severity, line); });
 }
 
 // --- Calls ---------------------------------------------------------------------------------------

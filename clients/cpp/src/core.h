@@ -16,6 +16,7 @@
 #include <memory>
 #include <optional>
 #include <set>
+#include <stop_token>
 #include <string>
 #include <thread>
 #include <vector>
@@ -23,7 +24,6 @@
 #include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
 #include "backlog.h"
-#include "endpoints.h"
 #include "lease.h"
 #include "link.h"
 #include "loop.h"
@@ -31,9 +31,11 @@
 #include "pando/client/acl.h"
 #include "pando/client/options.h"
 #include "repeated_call.h"
+#include "search.h"
 #include "session_events.h"
 #include "subscription.h"
 #include "succession.h"
+#include "threads.h"
 #include "watches.h"
 
 namespace pando::client {
@@ -57,18 +59,22 @@ class Core final : public std::enable_shared_from_this<Core> {
   void Close(Loop::Task over);
   // REQUIRES: the session has ended.
   void Stop() { loop_->Stop(); }
-  bool IsCurrent() const { return loop_->IsCurrent(); }
-  // Returns an error on the session's thread.
+  bool IsCurrent() const { return threads_->IsCurrent(); }
+  Worker& callbacks() { return threads_->callbacks; }
+  // Returns an error on any of the session's threads.
   absl::Status MayBlock() const;
   // Runs `begin` on the session's thread, and waits for the result that it is to report. kClosed:
   // the thread has ended.
-  absl::Status Await(std::chrono::milliseconds timeout, absl::AnyInvocable<void(Done)> begin);
+  absl::Status Await(std::chrono::milliseconds timeout, absl::AnyInvocable<void(Done)> begin,
+                     const std::stop_token& stop = {});
 
   const Options& options() const { return options_; }
   int64_t id() const { return lease_.id(); }
   std::chrono::milliseconds timeout() const { return lease_.timeout(); }
   std::chrono::milliseconds time_left() const;
   bool has_ended() const { return has_ended_; }
+  // Stays true while the session moves to a server that it prefers.
+  bool is_connected() const { return is_connected_; }
   // The result of all calls after the end. REQUIRES: has_ended().
   const absl::Status& end() const { return end_; }
   const Acl& default_acl() const { return default_acl_; }
@@ -89,19 +95,21 @@ class Core final : public std::enable_shared_from_this<Core> {
   Lease& lease() { return lease_; }
   Succession& succession() { return succession_; }
   int64_t NewClaimId() { return ++last_claim_id_; }
-  // Opens another session on this thread, in the same ensemble. It reads nothing older than
-  // `revision`. `opened` is as for Start.
-  std::shared_ptr<Core> OpenSuccessor(int64_t revision,
-                                      absl::AnyInvocable<void(absl::Status)> opened,
-                                      Loop::Task on_lost);
+  void Log(absl::LogSeverity severity, const std::string& text);
+  // Opens another session on this thread, in the same ensemble or one restored from it. `opened` is
+  // as for Start.
+  std::shared_ptr<Core> OpenSuccessor(absl::AnyInvocable<void(absl::Status)> opened);
 
  private:
-  Core(Options options, Kind kind, std::shared_ptr<Loop> loop);
+  // `original`: null for the first session.
+  Core(Options options, Kind kind, Core* original);
 
   void Open();
-  void Connect();
-  // Asks each new server about the root, which an older one would ignore.
-  void CheckRoot();
+  void Connect(std::chrono::milliseconds pause = {});
+  // Leaves the server for `address`, without events. Returns false if that would do harm now.
+  bool Move(const internal::Address& address);
+  // Turns to an ensemble that was restored from the predecessor's, unless the program named one.
+  void FollowRestore();
   // Opens the session on the new server, or moves it there.
   void Enter();
   // Without a session: checks the server's cluster, and the credentials.
@@ -112,14 +120,16 @@ class Core final : public std::enable_shared_from_this<Core> {
   void OpenSession();
   void Attach();
   void Attached();
+  // `why` is OK for a Move.
   void Ended(const absl::Status& why);
   void OnLeaseExpired();
   void BeginClose();
+  void SendClose();
   void Finish(const absl::Status& why);
   // Cancels Open or Close.
   void CancelCall();
 
-  void Emit(SessionEvent event);
+  void Emit(SessionEvent event, const std::string& detail);
   void Take(const std::shared_ptr<Operation>& operation);
   bool is_idle() const { return backlog_.empty() && calls_.empty(); }
   bool is_open() const { return opened_ == nullptr; }
@@ -127,15 +137,15 @@ class Core final : public std::enable_shared_from_this<Core> {
   const Options options_;
   const Kind kind_;
   const Acl default_acl_;
-  std::optional<Tls> tls_;            // as last loaded
-  const std::shared_ptr<Loop> loop_;  // must outlive the members with timers
+  Core* const original_;                    // the first session; it exists while the loop runs
+  const std::shared_ptr<Threads> threads_;  // must outlive the members with timers
+  Loop* const loop_;
   SessionEvents events_;
   Backlog backlog_;
   Watches watches_;
-  Endpoints endpoints_;
+  Search search_;
   Lease lease_;
   Succession succession_;
-  Loop::Task on_lost_;
   int64_t last_claim_id_ = 0;
   std::set<std::shared_ptr<RepeatedCall>> calls_;
   int waiting_calls_count_ = 0;
@@ -146,11 +156,11 @@ class Core final : public std::enable_shared_from_this<Core> {
   Loop::Clock::time_point attached_;
   RepeatedCall::Cancel cancel_call_;  // cancels a call to connect or to close; null: there is none
   Loop::Timer silence_;               // limits the time to attach, or to close
-  Loop::Timer next_;                  // the next attempt to connect
   // Without a session: since when no server has been useful, and the last error of one.
   Loop::Clock::time_point stalled_since_;
   absl::Status refusal_;
   bool closing_ = false;
+  std::atomic<bool> is_connected_{false};
   std::atomic<bool> has_ended_{false};
   absl::Status end_;  // result of all later calls; OK: the session has not ended
 };

@@ -21,6 +21,7 @@ struct OwnReason {
 
 constexpr OwnReason kOwnReasons[] = {{Reason::kNoServer, "NO_SERVER"},
                                      {Reason::kClosed, "CLOSED"},
+                                     {Reason::kCompareFailed, "COMPARE_FAILED"},
                                      {Reason::kUnimplemented, "UNIMPLEMENTED"}};
 
 std::string NameOf(Reason reason) {
@@ -105,12 +106,20 @@ absl::Status NoServer(const std::string& message) {
   return MakeError(Reason::kNoServer, absl::StatusCode::kUnavailable, message);
 }
 
+absl::Status Silent(std::chrono::milliseconds timeout) {
+  return NoServer("took the connection, and did not answer within " + Text(timeout));
+}
+
 absl::Status Lost(const std::string& message) {
   return MakeError(Reason::kSessionExpired, absl::StatusCode::kFailedPrecondition, message);
 }
 
 absl::Status Closed() {
   return MakeError(Reason::kClosed, absl::StatusCode::kCancelled, "it was closed");
+}
+
+absl::Status Cancelled() {
+  return MakeError(Reason::kClosed, absl::StatusCode::kCancelled, "the wait was cancelled");
 }
 
 absl::Status Invalid(const std::string& message) {
@@ -181,6 +190,19 @@ bool IsFinal(const absl::Status& error) {
       return false;
     default:
       return !IsRetriable(error);
+  }
+}
+
+bool MayPass(const absl::Status& error) {
+  switch (ReasonOf(error)) {
+    case Reason::kNoServer:
+    case Reason::kTimeout:
+    case Reason::kSessionExpired:
+    case Reason::kQuotaExceeded:
+    case Reason::kNoSpace:
+      return true;
+    default:
+      return IsRetriable(error);
   }
 }
 

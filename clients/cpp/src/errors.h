@@ -20,8 +20,11 @@ absl::Status MakeError(Reason reason, absl::StatusCode code, const std::string& 
                        const Metadata& metadata = {});
 
 absl::Status NoServer(const std::string& message);
+// The error of an attempt to connect that has taken `timeout`.
+absl::Status Silent(std::chrono::milliseconds timeout);
 absl::Status Lost(const std::string& message);
 absl::Status Closed();
+absl::Status Cancelled();
 absl::Status Invalid(const std::string& message);
 absl::Status TooLarge(const std::string& message);
 // `last`: error of the last attempt; OK if there was none.
@@ -41,6 +44,9 @@ absl::Status WithMaybeApplied(const absl::Status& error);
 
 // Returns true if every server would return this error.
 bool IsFinal(const absl::Status& error);
+
+// Returns true if a later attempt, perhaps in a new session, may succeed.
+bool MayPass(const absl::Status& error);
 
 // "1500 ms".
 std::string Text(std::chrono::milliseconds duration);

@@ -38,6 +38,11 @@ class Lease final {
 
   void Opened(const v1::OpenResponse& response);
   void OnResponseHeader(const v1::ResponseHeader& header);
+  // Turns to an ensemble, of which later reads see at least `revision`.
+  void Adopt(uint64_t cluster_id, int64_t revision) {
+    cluster_id_ = cluster_id;
+    revision_ = revision;
+  }
   // Later reads see at least this revision.
   void Advance(int64_t revision);
   // A server has confirmed the session for `left` from the time `sent`.

@@ -13,14 +13,18 @@ namespace pando::client {
 absl::StatusOr<std::unique_ptr<Lock>> Session::Lock(std::string path, LockMode mode,
                                                     WaitOptions options) {
   auto claim = std::make_shared<Claim>(core_, std::move(path), mode, std::move(options));
-  if (absl::Status status = claim->Acquire(); !status.ok()) return status;
+  if (absl::Status status = claim->Acquire(core_->options().reopen); !status.ok()) {
+    return status;
+  }
   return std::unique_ptr<client::Lock>(new client::Lock(std::move(claim)));
 }
 
 absl::StatusOr<std::unique_ptr<Leadership>> Session::Campaign(std::string path,
                                                               WaitOptions options) {
   auto claim = std::make_shared<Claim>(core_, std::move(path), std::nullopt, std::move(options));
-  if (absl::Status status = claim->Acquire(); !status.ok()) return status;
+  if (absl::Status status = claim->Acquire(core_->options().reopen); !status.ok()) {
+    return status;
+  }
   return std::unique_ptr<Leadership>(new Leadership(std::move(claim)));
 }
 
@@ -82,5 +86,25 @@ absl::Status Leadership::Proclaim(std::string data) {
 }
 
 absl::Status Leadership::Resign() { return claim_->Release(); }
+
+Leaderships Session::Leaderships(std::string path, std::string data) {
+  return {core_, std::move(path), std::move(data)};
+}
+
+absl::StatusOr<Leadership*> Leaderships::Next(const std::stop_token& stop) {
+  term_ = nullptr;
+  for (;;) {
+    auto claim = std::make_shared<Claim>(core_, path_, std::nullopt,
+                                         WaitOptions{.data = data_, .stop = stop});
+    absl::Status status = claim->Acquire(/*on_successor=*/true);
+    if (status.ok()) {
+      term_.reset(new Leadership(std::move(claim)));
+      return term_.get();
+    }
+    if (!MayPass(status)) return status;
+    // Nothing sets this outcome: it is a pause that a stop cuts short.
+    Outcome().Wait(Survivor::kRetryPause, stop).IgnoreError();
+  }
+}
 
 }  // namespace pando::client

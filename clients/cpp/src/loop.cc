@@ -39,11 +39,12 @@ void Loop::Run() {
     void* tag = nullptr;
     bool ok = false;
     const auto status = queue_.AsyncNext(&tag, &ok, deadline);
-    if (status == grpc::CompletionQueue::SHUTDOWN) return;
+    if (status == grpc::CompletionQueue::SHUTDOWN) break;
     if (status == grpc::CompletionQueue::TIMEOUT) continue;
     const std::unique_ptr<Completion> completion(static_cast<Completion*>(tag));
     (*completion)(ok);
   }
+  thread_ = std::thread::id();  // a later thread may get the same id
 }
 
 void Loop::Post(Task task) {

@@ -15,7 +15,8 @@ namespace pando::client {
 class Observer::State final : public Survivor {
  public:
   State(std::shared_ptr<Core> core, v1::ObserveRequest request)
-      : Survivor(std::move(core)), request_(std::move(request)) {}
+      : Survivor(std::move(core), "the observer of " + request.name()),
+        request_(std::move(request)) {}
 
   Feed<std::optional<v1::ElectionLeader>>& leaders() { return leaders_; }
 
@@ -29,7 +30,7 @@ class Observer::State final : public Survivor {
         ObserveTries(request_, last_,
                      [self = Share(this)](const v1::ObserveResponse& now) { self->Take(now); }),
         [self = Share(this)](const absl::Status& why) { self->OnError(why); },
-        /*waits=*/true);
+        RepeatedCall::Kind::kObserver);
     call->EndIfOverloaded();
     call_ = call;
     session()->Run(call);
@@ -81,6 +82,10 @@ absl::StatusOr<std::optional<v1::ElectionLeader>> Observer::Next() {
 absl::StatusOr<std::optional<v1::ElectionLeader>> Observer::Next(
     std::chrono::milliseconds timeout) {
   return state_->leaders().Next(timeout);
+}
+
+absl::StatusOr<std::optional<v1::ElectionLeader>> Observer::Next(const std::stop_token& stop) {
+  return state_->leaders().Next(stop);
 }
 
 void Observer::Close() {

@@ -3,6 +3,7 @@
 #define PANDO_CLIENTS_CPP_SRC_OUTCOME_H_
 
 #include <chrono>
+#include <stop_token>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -21,8 +22,9 @@ class Outcome final {
 
   // Call one of these, once.
   absl::Status Wait() { return feed_.Next()->status; }
-  absl::Status Wait(std::chrono::milliseconds timeout) {
-    const absl::StatusOr<Item> item = feed_.Next(timeout);
+  absl::Status Wait(std::chrono::milliseconds timeout, const std::stop_token& stop = {}) {
+    const absl::StatusOr<Item> item = feed_.Next(stop, timeout);
+    if (absl::IsCancelled(item.status())) return Cancelled();
     return item.ok() ? item->status : TimedOut(timeout);
   }
 

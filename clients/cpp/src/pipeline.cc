@@ -100,10 +100,12 @@ absl::Status Pipeline::Answer(v1::PipelineResponse response) {
         continue;
       }
     }
+    const bool has_expired = result.error().reason() == v1::REASON_SESSION_EXPIRED;
     has_answered_ = true;
     v1::ResponseHeader header = response.header();
     header.set_revision(result.revision());
     operation->Finish(&result, header);
+    if (has_expired && lease_->id() != 0) return Lost("the session is over");
   }
   return again;
 }

@@ -18,9 +18,11 @@ namespace pando::client {
 // event of the node, new data or a new session causes another round.
 class Registration::State final : public Survivor {
  public:
-  State(std::shared_ptr<Core> core, std::string path, std::string data)
-      : Survivor(std::move(core)),
+  // `waits`: the first create waits until the path is free, as the later ones do.
+  State(std::shared_ptr<Core> core, std::string path, std::string data, bool waits = false)
+      : Survivor(std::move(core), "the registration of " + path),
         path_(std::move(path)),
+        waits_(waits),
         data_(data),
         accepted_data_(std::move(data)) {}
 
@@ -64,7 +66,12 @@ class Registration::State final : public Survivor {
   }
 
  private:
-  void OnBegin() override { Watch(); }
+  void OnBegin() override {
+    // In a restored ensemble, these ids may belong to other clients.
+    const uint64_t cluster_id = session()->lease().cluster_id();
+    if (std::exchange(cluster_id_, cluster_id) != cluster_id) owners_.clear();
+    Watch();
+  }
 
   void OnEnd(const absl::Status& why) override {
     {
@@ -133,7 +140,7 @@ class Registration::State final : public Survivor {
     const int64_t owner = node.ok() ? node->stat().ephemeral_owner() : id;
     if (!owners_.contains(owner)) {
       SetRegistered(false);
-      if (is_open()) return EndRound(node.status());
+      if (is_open() || (waits_ && node.ok())) return EndRound(node.status());
       return EndRound(MakeError(Reason::kNodeExists, absl::StatusCode::kAlreadyExists,
                                 path_ + " exists already (NODE_EXISTS)", {{"path", path_}}));
     }
@@ -196,7 +203,10 @@ class Registration::State final : public Survivor {
       return;
     }
     for (const Core::Done& done : std::exchange(callers_, {})) done(status);
-    if (!is_open() && !status.ok() && ReasonOf(status) != Reason::kTimeout) return End(status);
+    const Reason reason = ReasonOf(status);
+    const bool goes_on = reason == Reason::kTimeout || reason == Reason::kSessionExpired ||
+                         (waits_ && reason == Reason::kNodeExists);
+    if (!is_open() && !status.ok() && !goes_on) return End(status);
     if (is_registered()) Opened();
     if (needs_round_) return Check();
     // One retry at a time: a watch that keeps failing begins rounds, too.
@@ -226,6 +236,8 @@ class Registration::State final : public Survivor {
   }
 
   const std::string path_;
+  const bool waits_;
+  uint64_t cluster_id_ = 0;  // of owners_
   std::string data_;
   std::string accepted_data_;  // what a server has taken last
   bool data_is_new_ = false;   // the node may lack data_
@@ -249,6 +261,15 @@ absl::StatusOr<std::unique_ptr<Registration>> Session::Register(std::string path
       std::make_shared<Registration::State>(core_, std::move(path), std::move(data))));
   if (absl::Status status = registration->state_->Open(options.timeout); !status.ok())
     return status;
+  return registration;
+}
+
+absl::StatusOr<std::unique_ptr<Registration>> Session::RegisterWhenFree(
+    std::string path, std::string data, const RegisterOptions& options) {
+  std::unique_ptr<Registration> registration(new Registration(std::make_shared<Registration::State>(
+      core_, std::move(path), std::move(data), /*waits=*/true)));
+  absl::Status status = registration->state_->Open(options.timeout, options.stop);
+  if (!status.ok()) return status;
   return registration;
 }
 

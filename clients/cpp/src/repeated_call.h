@@ -28,11 +28,17 @@ class RepeatedCall final : public std::enable_shared_from_this<RepeatedCall> {
   using Try = absl::AnyInvocable<Cancel(Link* link, Loop::Clock::time_point deadline,
                                         std::function<void(absl::Status)> tried)>;
 
-  // `waits`: the server may answer as late as the timeout, because the call waits for other
-  // clients.
-  RepeatedCall(std::chrono::milliseconds timeout, Try try_once, Done done, bool waits = false)
-      : timeout_(timeout), waits_(waits), try_once_(std::move(try_once)), done_(std::move(done)) {}
-  bool waits() const { return waits_; }
+  enum class Kind {
+    kPlain,
+    kQueued,    // waits for a lock or an election, and loses its place if its attempt is cancelled
+    kObserver,  // keeps a stream open
+  };
+
+  RepeatedCall(std::chrono::milliseconds timeout, Try try_once, Done done, Kind kind = Kind::kPlain)
+      : timeout_(timeout), kind_(kind), try_once_(std::move(try_once)), done_(std::move(done)) {}
+  // The server may answer as late as the timeout, because the call waits for other clients.
+  bool waits() const { return kind_ != Kind::kPlain; }
+  bool is_queued() const { return kind_ == Kind::kQueued; }
   // Makes kOverloaded end the call, for callers that have something better to do than to insist.
   void EndIfOverloaded() { ends_if_overloaded_ = true; }
 
@@ -50,7 +56,7 @@ class RepeatedCall final : public std::enable_shared_from_this<RepeatedCall> {
   void Stop();
 
   const std::chrono::milliseconds timeout_;
-  const bool waits_;
+  const Kind kind_;
   bool ends_if_overloaded_ = false;
   Try try_once_;
   Done done_;

@@ -52,6 +52,9 @@ absl::Status Check(const Options& options) {
       return Invalid("an identity has a control character, such as a line end");
     }
   }
+  for (const auto& interceptor : options.interceptors) {
+    if (interceptor == nullptr) return Invalid("an interceptor is null");
+  }
   return ParseAcl(options.default_acl).status();
 }
 
@@ -66,8 +69,10 @@ absl::StatusOr<std::unique_ptr<Session>> Session::Connect(Options options) {
   const auto core = std::make_shared<Core>(std::move(options));
   std::promise<absl::Status> opened;
   std::future<absl::Status> future = opened.get_future();
-  std::thread thread = core->Start(
-      [opened = std::move(opened)](absl::Status status) mutable { opened.set_value(status); });
+  std::thread thread = core->Start([callbacks = &core->callbacks(), opened = std::move(opened)](
+                                       const absl::Status& status) mutable {
+    callbacks->Post([status, opened = std::move(opened)]() mutable { opened.set_value(status); });
+  });
   auto session = std::unique_ptr<Session>(new Session(core, std::move(thread)));
   if (absl::Status status = future.get(); !status.ok()) return status;
   return session;
@@ -85,11 +90,15 @@ Session::~Session() {
   }
 }
 
-int64_t Session::id() const { return core_->id(); }
+int64_t Session::id() const { return core_->succession().published()->id(); }
 
-std::chrono::milliseconds Session::timeout() const { return core_->timeout(); }
+std::chrono::milliseconds Session::timeout() const {
+  return core_->succession().published()->timeout();
+}
 
-std::chrono::milliseconds Session::time_left() const { return core_->time_left(); }
+std::chrono::milliseconds Session::time_left() const {
+  return core_->succession().published()->time_left();
+}
 
 const Options& Session::options() const { return core_->options(); }
 
@@ -98,7 +107,9 @@ std::shared_ptr<Feed<SessionEvent>> Session::Events() { return core_->events().N
 void Session::Close() {
   std::promise<void> closed;
   std::future<void> future = closed.get_future();
-  core_->Close([closed = std::move(closed)]() mutable { closed.set_value(); });
+  core_->Close([callbacks = &core_->callbacks(), closed = std::move(closed)]() mutable {
+    callbacks->Post([closed = std::move(closed)]() mutable { closed.set_value(); });
+  });
   if (!core_->IsCurrent()) future.wait();
 }
 
@@ -106,7 +117,11 @@ absl::Status Session::MayBlock() const { return core_->MayBlock(); }
 
 void Session::Run(std::shared_ptr<internal::UnaryCall> call,
                   absl::AnyInvocable<void(absl::Status)> done, CallOptions options) {
-  RunUnary(core_.get(), std::move(call), std::move(done), options);
+  StartForProgram(
+      core_.get(), std::move(done), options,
+      [call = std::move(call)](Core* core, RepeatedCall::Done deliver, const CallOptions& left) {
+        RunUnary(core, call, std::move(deliver), left);
+      });
 }
 
 void Session::AsyncWalk(v1::WalkRequest request, Callback<Subtree> done, CallOptions options) {
@@ -118,19 +133,23 @@ void Session::AsyncWalk(v1::WalkRequest request, Callback<Subtree> done, CallOpt
                                                                 Tried tried) {
     return TryWalk(subtree, request, link, std::move(tried));
   };
-  core_->Run(std::make_shared<RepeatedCall>(
-      core_->TimeoutOf(options.timeout), try_once,
-      [subtree, done = std::move(done)](const absl::Status& status) mutable {
-        if (!status.ok()) return done(status);
-        done(std::move(*subtree));
-      }));
+  const auto start = [subtree, try_once](Core* core, Callback<Subtree> deliver,
+                                         const CallOptions& left) {
+    core->Run(std::make_shared<RepeatedCall>(
+        core->TimeoutOf(left.timeout), try_once,
+        [subtree, deliver = std::move(deliver)](const absl::Status& status) mutable {
+          if (!status.ok()) return deliver(status);
+          deliver(std::move(*subtree));
+        }));
+  };
+  StartForProgram(core_.get(), std::move(done), options, start);
 }
 
 void Session::AsyncWatch(std::vector<v1::WatchTarget> targets,
                          Callback<std::unique_ptr<client::Watch>> done, WatchOptions options) {
   const auto once = [](const v1::WatchTarget& target) { return target.once(); };
   if (std::any_of(targets.begin(), targets.end(), once)) {
-    return core_->Post([done = std::move(done)]() mutable {
+    return core_->callbacks().Post([done = std::move(done)]() mutable {
       done(Invalid("once is not supported: close the watch instead"));
     });
   }
@@ -139,13 +158,20 @@ void Session::AsyncWatch(std::vector<v1::WatchTarget> targets,
   request.set_start_revision(options.start_revision);
   request.set_send_initial(options.send_initial);
   const auto subscription = std::make_shared<Subscription>(std::move(request));
-  subscription->on_ready.Set(std::move(options.on_ready));
-  StartWatch(
-      core_.get(), subscription, core_->TimeoutOf(options.timeout),
-      [core = core_, subscription, done = std::move(done)](const absl::Status& status) mutable {
-        if (!status.ok()) return done(status);
-        done(std::make_unique<client::Watch>(std::move(core), subscription));
-      });
+  if (options.on_ready) {
+    subscription->on_ready =
+        std::make_shared<ReadyCallback>(&core_->callbacks(), std::move(options.on_ready));
+  }
+  const auto start = [subscription](Core* core, Callback<std::unique_ptr<client::Watch>> deliver,
+                                    const CallOptions& left) {
+    StartWatch(core, subscription, core->TimeoutOf(left.timeout),
+               [core = core->shared_from_this(), subscription,
+                deliver = std::move(deliver)](const absl::Status& status) mutable {
+                 if (!status.ok()) return deliver(status);
+                 deliver(std::make_unique<client::Watch>(std::move(core), subscription));
+               });
+  };
+  StartForProgram(core_.get(), std::move(done), {.timeout = options.timeout}, start);
 }
 
 }  // namespace pando::client

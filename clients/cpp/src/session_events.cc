@@ -33,12 +33,14 @@ std::shared_ptr<Feed<SessionEvent>> SessionEvents::NewFeed() {
   return feed;
 }
 
-void SessionEvents::Emit(SessionEvent event) {
+bool SessionEvents::Emit(SessionEvent event) {
   std::lock_guard lock(mutex_);
+  if (ended_) return false;
   last_ = event;
   for (const auto& weak : feeds_) {
     if (const auto feed = weak.lock()) feed->Put({event});
   }
+  return true;
 }
 
 void SessionEvents::End() {

@@ -16,7 +16,8 @@ class SessionEvents final {
  public:
   // Returns a feed that starts with the latest event. Dropping the feed ends the subscription.
   std::shared_ptr<Feed<SessionEvent>> NewFeed();
-  void Emit(SessionEvent event);
+  // Does nothing and returns false after End.
+  bool Emit(SessionEvent event);
   // Ends all feeds with kClosed.
   void End();
 

@@ -32,10 +32,14 @@ bool Subscription::WantsData(const v1::WatchEvent& event) const {
   return true;
 }
 
-void ReadyCallback::Run() {
-  const std::lock_guard lock(mutex_);
-  const std::function<void()> callback = callback_;  // a copy, because it may call Drop
-  if (callback) callback();
+void ReadyCallback::Post() {
+  if (is_posted_.exchange(true)) return;
+  worker_->Post([self = shared_from_this()] {
+    self->is_posted_ = false;
+    const std::lock_guard lock(self->mutex_);
+    const std::function<void()> callback = self->callback_;  // a copy, because it may call Drop
+    if (callback) callback();
+  });
 }
 
 void ReadyCallback::Drop() {

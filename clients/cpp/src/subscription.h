@@ -16,20 +16,24 @@
 #include "absl/status/status.h"
 #include "pando/client/feed.h"
 #include "pando/v1/tree.pb.h"
+#include "worker.h"
 
 namespace pando::client {
 
 // The on_ready callback of a Watch, until the Watch is closed.
-class ReadyCallback final {
+class ReadyCallback final : public std::enable_shared_from_this<ReadyCallback> {
  public:
-  // REQUIRES: called before the object is shared with other threads.
-  void Set(std::function<void()> callback) { callback_ = std::move(callback); }
-  // Called by the session's thread.
-  void Run();
+  ReadyCallback(Worker* worker, std::function<void()> callback)
+      : worker_(worker), callback_(std::move(callback)) {}
+
+  // Lets the worker run the callback, unless it is about to. Called by the session's thread.
+  void Post();
   // Waits for a running callback, unless called from it. The callback does not run again.
   void Drop();
 
  private:
+  Worker* const worker_;
+  std::atomic<bool> is_posted_{false};
   std::recursive_mutex mutex_;
   std::function<void()> callback_;
 };
@@ -58,7 +62,7 @@ struct Subscription {
   int64_t start_revision = 0;
   // Thread-safe.
   Feed<v1::WatchEvent> events;
-  ReadyCallback on_ready;
+  std::shared_ptr<ReadyCallback> on_ready;  // null: none
   // Set by the session's thread, read by threads that read events.
   std::atomic<bool> lagging{false};
 

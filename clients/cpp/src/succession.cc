@@ -1,14 +1,16 @@
 #include "succession.h"
 
+#include "absl/strings/str_cat.h"
 #include "core.h"
 #include "errors.h"
 
 namespace pando::client {
 
-absl::Status Survivor::Open(std::optional<std::chrono::milliseconds> timeout) {
+absl::Status Survivor::Open(std::optional<std::chrono::milliseconds> timeout,
+                            const std::stop_token& stop) {
   if (absl::Status status = original_->MayBlock(); !status.ok()) return status;
   original_->Post([self = shared_from_this()] { self->original_->succession().Add(self); });
-  return opened_.Wait(original_->TimeoutOf(timeout));
+  return opened_.Wait(original_->TimeoutOf(timeout), stop);
 }
 
 void Survivor::Close() {
@@ -24,6 +26,9 @@ void Survivor::End(const absl::Status& why) {
   if (std::exchange(has_ended_, true)) return;
   const std::shared_ptr<Survivor> self = shared_from_this();
   original_->succession().Remove(self);
+  if (is_open_ && ReasonOf(why) != Reason::kClosed) {
+    session_->Log(absl::LogSeverity::kError, absl::StrCat(name_, " has ended: ", why.message()));
+  }
   OnEnd(why);
   opened_.Set(why);
 }
@@ -35,6 +40,8 @@ void Survivor::Opened() {
 bool Survivor::ShouldWatchAgain(const absl::Status& why) const {
   switch (ReasonOf(why)) {
     case Reason::kCompacted:
+    // A server may say this before the session knows of its loss.
+    case Reason::kSessionExpired:
       return true;
     // These pass, or the next server is different. The caller of Open can still be told.
     case Reason::kQuotaExceeded:
@@ -54,9 +61,48 @@ void Succession::Add(const std::shared_ptr<Survivor>& survivor) {
   if (closed_) return survivor->End(Closed());
   survivors_.insert(survivor);
   if (replacing_) return;
-  const std::shared_ptr<Core> current = successor_ ? successor_ : original_->shared_from_this();
-  if (current->has_ended()) return Replace();
-  survivor->Begin(current);
+  if (current()->has_ended()) return Replace();
+  survivor->Begin(current()->shared_from_this());
+}
+
+void Succession::WhenOpen(std::chrono::milliseconds timeout, OnOpen then) {
+  original_->Post(
+      [this, timeout, then = std::move(then)]() mutable { AddWaiter(timeout, std::move(then)); });
+}
+
+void Succession::AddWaiter(std::chrono::milliseconds timeout, OnOpen then) {
+  if (closed_) return then(Closed(), {});
+  if (!replacing_ && !current()->has_ended()) return then(current(), timeout);
+  const auto waiter =
+      waiters_.insert(waiters_.end(), Waiter{Loop::Clock::now() + timeout, std::move(then)});
+  waiter->expiry = loop_->At(waiter->deadline, [this, waiter, timeout] {
+    waiter->then(TimedOut(timeout, Lost("a new session is not open yet")), {});
+    waiters_.erase(waiter);
+  });
+  if (!replacing_) Replace();
+}
+
+absl::StatusOr<std::shared_ptr<Core>> Succession::AwaitOpen(std::chrono::milliseconds timeout,
+                                                            const std::stop_token& stop) {
+  const auto found = std::make_shared<std::shared_ptr<Core>>();
+  const auto begin = [this, timeout, found](const Core::Done& done) {
+    AddWaiter(timeout, [found, done](const absl::StatusOr<Core*>& core, std::chrono::milliseconds) {
+      if (core.ok()) *found = (*core)->shared_from_this();
+      done(core.status());
+    });
+  };
+  if (absl::Status status = original_->Await(kTimeoutMax, begin, stop); !status.ok()) return status;
+  return *found;
+}
+
+std::shared_ptr<Core> Succession::published() const {
+  const std::lock_guard lock(mutex_);
+  return published_ ? published_ : original_->shared_from_this();
+}
+
+void Succession::Publish(std::shared_ptr<Core> successor) {
+  const std::lock_guard lock(mutex_);
+  published_.swap(successor);
 }
 
 void Succession::Replace() {
@@ -66,27 +112,40 @@ void Succession::Replace() {
 }
 
 void Succession::Open() {
-  if (survivors_.empty()) {
+  if (survivors_.empty() && waiters_.empty() && !original_->options().reopen) {
     replacing_ = false;
     return;
   }
-  const int64_t seen = (successor_ ? *successor_ : *original_).lease().revision();
-  const auto opened = [this](const absl::Status& status) {
-    if (closed_) return;
-    if (!status.ok()) {
-      next_ = loop_->After(Survivor::kRetryPause, [this] { Open(); });
-      return;
-    }
-    replacing_ = false;
-    for (const auto& survivor : std::set(survivors_)) survivor->Begin(successor_);
-  };
-  successor_ = original_->OpenSuccessor(seen, opened, [this] { Replace(); });
+  successor_ = current()->OpenSuccessor([this](const absl::Status& status) { Opened(status); });
+}
+
+void Succession::Opened(const absl::Status& status) {
+  if (closed_) return;
+  replacing_ = MayPass(status);
+  if (!status.ok()) {
+    successor_->Log(absl::LogSeverity::kWarning,
+                    absl::StrCat("cannot open a new session: ", status.message()));
+    if (!replacing_) return EndAll(status);
+    next_ = loop_->After(Survivor::kRetryPause, [this] { Open(); });
+    return;
+  }
+  for (const auto& survivor : std::set(survivors_)) survivor->Begin(successor_);
+  for (Waiter& waiter : std::exchange(waiters_, {})) {
+    waiter.then(current(),
+                std::chrono::ceil<std::chrono::milliseconds>(waiter.deadline - Loop::Clock::now()));
+  }
+}
+
+void Succession::EndAll(const absl::Status& why) {
+  for (const auto& survivor : std::set(survivors_)) survivor->End(why);
+  for (Waiter& waiter : std::exchange(waiters_, {})) waiter.then(why, {});
+  if (original_->options().reopen) original_->events().End();
 }
 
 void Succession::Close(Loop::Task over) {
   closed_ = true;
   next_.Cancel();
-  for (const auto& survivor : std::set(survivors_)) survivor->End(Closed());
+  EndAll(Closed());
   if (successor_ == nullptr) return over();
   successor_->Close(std::move(over));
 }

@@ -7,12 +7,17 @@
 
 #include <chrono>
 #include <cstdint>
+#include <list>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <set>
+#include <stop_token>
+#include <string>
 #include <utility>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "loop.h"
 #include "outcome.h"
 
@@ -26,11 +31,14 @@ class Survivor : public std::enable_shared_from_this<Survivor> {
   // Pause before an attempt that has failed is repeated.
   static constexpr std::chrono::milliseconds kRetryPause{500};
 
-  explicit Survivor(std::shared_ptr<Core> original) : original_(std::move(original)) {}
+  // `name`: what the log calls the object.
+  Survivor(std::shared_ptr<Core> original, std::string name)
+      : original_(std::move(original)), name_(std::move(name)) {}
   virtual ~Survivor() = default;
 
   // Thread-safe. Starts the object, and waits for Opened or End.
-  absl::Status Open(std::optional<std::chrono::milliseconds> timeout);
+  absl::Status Open(std::optional<std::chrono::milliseconds> timeout,
+                    const std::stop_token& stop = {});
   // Thread-safe. Ends the object soon.
   void Close();
 
@@ -60,6 +68,7 @@ class Survivor : public std::enable_shared_from_this<Survivor> {
 
  private:
   const std::shared_ptr<Core> original_;
+  const std::string name_;
   std::shared_ptr<Core> session_;
   Outcome opened_;
   bool is_open_ = false;
@@ -68,26 +77,53 @@ class Survivor : public std::enable_shared_from_this<Survivor> {
 
 class Succession final {
  public:
+  // Gets an open session, and what is left of the timeout.
+  using OnOpen = absl::AnyInvocable<void(const absl::StatusOr<Core*>&, std::chrono::milliseconds)>;
+
   Succession(Core* original, Loop* loop) : original_(original), loop_(loop) {}
 
   // Begins `survivor` on the current session or, if that is lost, on its successor.
   void Add(const std::shared_ptr<Survivor>& survivor);
   void Remove(const std::shared_ptr<Survivor>& survivor) { survivors_.erase(survivor); }
+  // Thread-safe. Calls `then` once there is an open session, in the order of these calls.
+  void WhenOpen(std::chrono::milliseconds timeout, OnOpen then);
+  // Thread-safe. Waits for an open session.
+  absl::StatusOr<std::shared_ptr<Core>> AwaitOpen(std::chrono::milliseconds timeout,
+                                                  const std::stop_token& stop);
+  // Thread-safe. Returns the session that the program sees: the original, or the last one
+  // published.
+  std::shared_ptr<Core> published() const;
+  void Publish(std::shared_ptr<Core> successor);
   // The current session is lost: opens the next, if anything needs it.
   void Replace();
   // Ends the survivors and closes the successor, then calls `over`.
   void Close(Loop::Task over);
 
  private:
+  struct Waiter {
+    Loop::Clock::time_point deadline;
+    OnOpen then;
+    Loop::Timer expiry = {};
+  };
+
+  Core* current() const { return successor_ ? successor_.get() : original_; }
+  void AddWaiter(std::chrono::milliseconds timeout, OnOpen then);
   void Open();
+  void Opened(const absl::Status& status);
+  // Ends the survivors, the waiters and the events.
+  void EndAll(const absl::Status& why);
 
   Core* const original_;
   Loop* const loop_;
   std::set<std::shared_ptr<Survivor>> survivors_;
+  std::list<Waiter> waiters_;
   std::shared_ptr<Core> successor_;  // null: there was none yet
   Loop::Timer next_;                 // the next attempt to open one
   bool replacing_ = false;           // all survivors wait for the next one
   bool closed_ = false;
+
+  mutable std::mutex mutex_;
+  std::shared_ptr<Core> published_;  // guarded by mutex_
 };
 
 }  // namespace pando::client

@@ -35,7 +35,7 @@ std::shared_ptr<const CachedNode> TakeNode(Source* source) {
 class TreeCache::State final : public Survivor {
  public:
   State(std::shared_ptr<Core> core, std::string path)
-      : Survivor(std::move(core)), path_(std::move(path)) {}
+      : Survivor(std::move(core), "the cache of " + path), path_(std::move(path)) {}
 
  private:
   friend class TreeCache;
@@ -72,6 +72,7 @@ class TreeCache::State final : public Survivor {
   }
 
   void OnError(const absl::Status& why) {
+    SetSource(nullptr);
     if (is_idle()) return;
     if (ReasonOf(why) == Reason::kCompacted) return OnBegin();
     if (!ShouldWatchAgain(why)) return End(why);
@@ -112,6 +113,7 @@ class TreeCache::State final : public Survivor {
     }
     is_loaded_ = true;
     if (!early_events_.empty()) Apply(std::exchange(early_events_, {}));
+    SetSource(session());
     Opened();
   }
 
@@ -140,6 +142,11 @@ class TreeCache::State final : public Survivor {
     Tell(changes);
   }
 
+  void SetSource(std::shared_ptr<Core> source) {
+    const std::lock_guard lock(mutex_);
+    source_.swap(source);
+  }
+
   // REQUIRES: mutex_ is held.
   void Tell(const std::vector<TreeChange>& changes) {
     for (const auto& listener : listeners_) listener->Put(changes);
@@ -152,6 +159,7 @@ class TreeCache::State final : public Survivor {
 
   std::mutex mutex_;  // guards the rest
   TreeSnapshot tree_;
+  std::shared_ptr<Core> source_;  // the session whose watch keeps tree_ up to date; null: none
   absl::Status status_;
   std::vector<std::shared_ptr<TreeListener>> listeners_;
 };
@@ -205,6 +213,13 @@ int64_t TreeCache::revision() const {
 absl::Status TreeCache::status() const {
   const std::lock_guard lock(state_->mutex_);
   return state_->status_;
+}
+
+bool TreeCache::is_stale() const {
+  const std::lock_guard lock(state_->mutex_);
+  const Core* const source = state_->source_.get();
+  return !state_->status_.ok() || source == nullptr || !source->is_connected() ||
+         source->time_left().count() == 0;
 }
 
 void TreeCache::Listen(OnChange on_change, OnError on_error) {

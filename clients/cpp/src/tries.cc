@@ -8,19 +8,13 @@
 #include <utility>
 
 #include "errors.h"
+#include "pando/client/internal/channel.h"
 #include "pando/v1/election.grpc.pb.h"
 #include "pando/v1/tree.grpc.pb.h"
 #include "stream.h"
 
 namespace pando::client {
 namespace {
-
-// gRPC's deadlines use the wall clock.
-std::chrono::system_clock::time_point WallDeadline(Loop::Clock::time_point deadline) {
-  return std::chrono::system_clock::now() +
-         std::chrono::duration_cast<std::chrono::system_clock::duration>(deadline -
-                                                                         Loop::Clock::now());
-}
 
 class WalkTry final : public std::enable_shared_from_this<WalkTry> {
  public:
@@ -87,7 +81,7 @@ RepeatedCall::Cancel TryUnary(const std::shared_ptr<internal::UnaryCall>& call, 
   v1::RequestHeader header = link->lease()->Header();
   if (linearizable) header.set_consistency(v1::CONSISTENCY_LINEARIZABLE);
   link->lease()->Sign(&one->context);
-  if (deadline) one->context.set_deadline(WallDeadline(*deadline));
+  if (deadline) one->context.set_deadline(internal::WallDeadline(*deadline));
   const auto answered = [call, one, cancelled, link, tried] {
     if (*cancelled) return;
     link->lease()->OnResponseHeader(one->header());
@@ -130,8 +124,9 @@ RepeatedCall::Try ObserveTries(v1::ObserveRequest request,
       const v1::ElectionLeader& known = (*last)->leader();
       const bool is_same = now.leader().fencing_token() == known.fencing_token() &&
                            now.leader().data() == known.data();
-      if (is_same || now.header().revision() < (*last)->header().revision())
-        return absl::OkStatus();
+      const bool is_older = now.header().cluster_id() == (*last)->header().cluster_id() &&
+                            now.header().revision() < (*last)->header().revision();
+      if (is_same || is_older) return absl::OkStatus();
     }
     on_change(last->emplace(std::move(now)));
     return absl::OkStatus();

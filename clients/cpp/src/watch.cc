@@ -40,6 +40,10 @@ absl::StatusOr<v1::WatchEvent> Watch::Next(std::chrono::milliseconds timeout) {
   return Taken(subscription_->events.Next(timeout));
 }
 
+absl::StatusOr<v1::WatchEvent> Watch::Next(const std::stop_token& stop) {
+  return Taken(subscription_->events.Next(stop));
+}
+
 size_t Watch::size() const { return subscription_->events.size(); }
 
 const std::vector<v1::WalkEntry>& Watch::initial() const { return subscription_->initial; }
@@ -48,7 +52,7 @@ int64_t Watch::start_revision() const { return subscription_->start_revision; }
 
 void Watch::Close() {
   core_->Unwatch(subscription_);
-  subscription_->on_ready.Drop();
+  if (subscription_->on_ready) subscription_->on_ready->Drop();
   subscription_->events.End(Closed());
 }
 

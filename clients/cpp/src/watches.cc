@@ -229,7 +229,7 @@ void Watches::Deliver(size_t count, int64_t progress) {
       watch->lagging = true;
     }
     watch->events.Put(std::move(events));
-    watch->on_ready.Run();
+    if (watch->on_ready) watch->on_ready->Post();
   }
 }
 
@@ -237,7 +237,7 @@ void Watches::EndOne(const std::shared_ptr<Subscription>& watch, const absl::Sta
   Detach(watch);
   if (watch->on_start) return std::exchange(watch->on_start, nullptr)(end);
   watch->events.End(end);
-  watch->on_ready.Run();
+  if (watch->on_ready) watch->on_ready->Post();
   if (watch->on_end) watch->on_end(end);
 }
 

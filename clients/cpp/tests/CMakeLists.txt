@@ -16,6 +16,8 @@ add_executable(pando_client_test
   lock_test.cc
   main.cc
   packages_test.cc
+  programs_test.cc
+  recovery_test.cc
   sessions_test.cc
   sharing_test.cc
   tls_test.cc

@@ -1,4 +1,4 @@
-#include "endpoints.h"
+#include "pando/client/internal/endpoints.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -8,14 +8,16 @@
 namespace pando::client {
 namespace {
 
+using internal::Endpoints;
 using std::chrono::milliseconds;
 
 TEST(Endpoints, PausesOnlyAfterAllEndpointsFailed) {
-  Endpoints endpoints({"a", "b"});
+  Endpoints endpoints;
+  endpoints.Update({{"a"}, {"b"}});
   EXPECT_EQ(endpoints.MoveToNext(NoServer("away")), milliseconds(0));
-  EXPECT_EQ(endpoints.current(), "b");
+  EXPECT_EQ(endpoints.current().endpoint, "b");
   EXPECT_EQ(endpoints.MoveToNext(NoServer("away")), milliseconds(20));
-  EXPECT_EQ(endpoints.current(), "a");
+  EXPECT_EQ(endpoints.current().endpoint, "a");
   endpoints.MoveToNext(NoServer("away"));
   EXPECT_EQ(endpoints.MoveToNext(NoServer("away")), milliseconds(40));
   for (int i = 0; i < 20; ++i) endpoints.MoveToNext(NoServer("away"));
@@ -27,11 +29,19 @@ TEST(Endpoints, PausesOnlyAfterAllEndpointsFailed) {
 }
 
 TEST(Endpoints, ReportsTheFailureOfEachEndpoint) {
-  Endpoints endpoints({"a:1", "b:2"});
+  Endpoints endpoints;
+  endpoints.Update({{"a:1"}, {"b:2"}});
   endpoints.MoveToNext(NoServer("away"));
   EXPECT_EQ(endpoints.Failures(), "a:1: away; b:2: has not answered yet");
   endpoints.MoveToNext(NoServer("asleep"));
   EXPECT_EQ(endpoints.Failures(), "a:1: away; b:2: asleep");
+}
+
+TEST(Endpoints, BothFamiliesOfANameAreTheSameServers) {
+  Endpoints endpoints;
+  endpoints.Update({{"a:1", "[::1]:1"}, {"a:1", "127.0.0.1:1"}, {"a:1", "127.0.0.2:1"}, {"b:1"}});
+  EXPECT_EQ(endpoints.CountServers(), 3U);
+  EXPECT_EQ(endpoints.Failures(), "a:1 ([::1]:1): has not answered yet");
 }
 
 }  // namespace

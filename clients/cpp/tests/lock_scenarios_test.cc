@@ -1,6 +1,7 @@
 // The scenarios of locks and elections.
 #include <atomic>
 #include <future>
+#include <mutex>
 #include <stop_token>
 #include <thread>
 
@@ -9,6 +10,7 @@
 #include "pando/client/registration.h"
 #include "pando/client/transaction.h"
 #include "pando/v1/lock.grpc.pb.h"
+#include "pando/v1/tree.grpc.pb.h"
 #include "world.h"
 
 namespace pando::client {
@@ -40,18 +42,25 @@ class Queues : public World {
 // Keeps a session's thread from running, as a pause of the process does, until it is destroyed.
 class Stall {
  public:
-  explicit Stall(Session* session) {
-    const auto stalled = std::make_shared<std::promise<void>>();
-    session->AsyncGet(GetOf("/"), [stalled, end = end_.get_future().share()](const auto&) {
-      stalled->set_value();
-      end.wait();
+  // The session needs this interceptor, which is the only foreign code on its thread.
+  static Interceptors Hook() {
+    return OnEachRpc([](const std::string& method) {
+      if (!method.ends_with("/WhoAmI")) return;
+      stalled_.Put({true});
+      const std::lock_guard wait(mutex_);
     });
-    stalled->get_future().wait();
   }
-  ~Stall() { end_.set_value(); }
+
+  explicit Stall(Session* session) {
+    session->AsyncCall(&v1::TreeService::Stub::PrepareAsyncWhoAmI, v1::WhoAmIRequest(),
+                       Callback<v1::WhoAmIResponse>([](const auto&) {}));
+    Must(stalled_.Next(kPatience));
+  }
 
  private:
-  std::promise<void> end_;
+  static inline Feed<bool> stalled_;
+  static inline std::mutex mutex_;
+  const std::lock_guard<std::mutex> lock_{mutex_};
 };
 
 constexpr LockMode kAlone;
@@ -158,7 +167,8 @@ TEST_F(Queues, WaiterWhosePlaceIsDeletedWaitsAgain) {
 }
 
 TEST_F(Queues, PlaceDeletedBetweenGrantAndWatchWaitsAgain) {
-  const auto holder = Connect({.endpoints = First(1)}), waiter = Connect({.endpoints = First(1)});
+  const auto holder = Connect({.endpoints = First(1)});
+  const auto waiter = Connect({.endpoints = First(1), .interceptors = Stall::Hook()});
   const auto held = Must(holder->Lock(name()));
   auto waiting = Begin(waiter.get());
   ASSERT_TRUE(Waiting(holder.get(), 1));
@@ -176,7 +186,7 @@ TEST_F(Queues, PlaceDeletedBetweenGrantAndWatchWaitsAgain) {
 }
 
 TEST_F(Queues, LockIsNotHeldBeyondTheLease) {
-  const auto session = Connect({.session_timeout = seconds(2)});
+  const auto session = Connect({.session_timeout = seconds(2), .interceptors = Stall::Hook()});
   const auto lock = Must(session->Lock(name()));
   const Stall stall(session.get());
   EXPECT_TRUE(Eventually([&] { return session->time_left() == milliseconds(0); }));
@@ -184,7 +194,7 @@ TEST_F(Queues, LockIsNotHeldBeyondTheLease) {
 }
 
 TEST_F(Queues, NodeIsNotRegisteredBeyondTheLease) {
-  const auto session = Connect({.session_timeout = seconds(2)});
+  const auto session = Connect({.session_timeout = seconds(2), .interceptors = Stall::Hook()});
   const auto registration = Must(session->Register(name(), "address"));
   ASSERT_TRUE(registration->is_registered());
   const Stall stall(session.get());

@@ -118,7 +118,7 @@ size_t Footprint() {
   for (const auto& task : std::filesystem::directory_iterator("/proc/self/task")) {
     std::string name;
     std::getline(std::ifstream(task.path() / "comm"), name);
-    count += name == "pando-session";
+    count += name.starts_with("pando-");
   }
   return count;
 }

@@ -41,6 +41,15 @@ TEST_F(TlsTest, Tls) {
   const v1::WhoAmIResponse me =
       Must(session->Call(&v1::TreeService::Stub::PrepareAsyncWhoAmI, v1::WhoAmIRequest()));
   EXPECT_THAT(me.ShortDebugString(), HasSubstr("x509"));
+  // The certificate is for the address, but it must be for the name.
+  const auto resolver = [&](const std::string&) {
+    return std::vector{server.at("endpoint").get<std::string>()};
+  };
+  EXPECT_THAT(Session::Connect({.endpoints = {"other.test:1"},
+                                .connect_timeout = milliseconds(500),
+                                .tls = Mutual(server),
+                                .resolver = resolver}),
+              FailedWith(Reason::kNoServer));
   // The server closes the connection, and reports the reason only in its log.
   IsRefused(server, Trusting(server, "ca"), "no session within 1000 ms");
   IsRefused(server, std::nullopt, "no session within 1000 ms");

@@ -224,35 +224,41 @@ TEST_F(WatchesTest, WatchLagsBeforeItsEventsAreThere) {
 
 // The caller may destroy what the callback uses after Drop.
 TEST(ReadyCallback, DropWaitsForARunningCallback) {
-  ReadyCallback ready;
+  Worker worker("test");
+  std::shared_ptr<ReadyCallback> ready;
   std::promise<void> begun, go_on;
   std::atomic<bool> over{false};
-  ready.Set([&] {
+  ready = std::make_shared<ReadyCallback>(&worker, [&] {
     begun.set_value();
     go_on.get_future().get();
     over = true;
   });
-  std::thread session([&] { ready.Run(); });
+  ready->Post();
   begun.get_future().get();
   auto dropped = std::async(std::launch::async, [&] {
-    ready.Drop();
+    ready->Drop();
     return over.load();
   });
   go_on.set_value();
   EXPECT_TRUE(dropped.get());
-  session.join();
-  ready.Run();  // the callback would throw, because its promises are already set
+  ready->Post();  // the callback would throw, because its promises are already set
+  worker.Finish();
 }
 
 TEST(ReadyCallback, MayDropItself) {
-  ReadyCallback ready;
+  Worker worker("test");
+  std::shared_ptr<ReadyCallback> ready;
   int runs = 0;
-  ready.Set([&] {
+  Feed<bool> ran;
+  ready = std::make_shared<ReadyCallback>(&worker, [&] {
     ++runs;
-    ready.Drop();
+    ready->Post();
+    ready->Drop();
+    ran.Put({true});
   });
-  ready.Run();
-  ready.Run();
+  ready->Post();
+  ran.Next().IgnoreError();
+  worker.Finish();
   EXPECT_EQ(runs, 1);
 }
 

@@ -1,5 +1,7 @@
 #include "world.h"
 
+#include <grpcpp/support/client_interceptor.h>
+
 #include <algorithm>
 #include <thread>
 #include <utility>
@@ -40,6 +42,7 @@ std::vector<std::string> World::First(int server) const {
 
 std::unique_ptr<Session> World::Connect(Options options) {
   if (options.endpoints.empty()) options.endpoints = endpoints();
+  options.ordered_endpoints = true;
   return Must(Session::Connect(std::move(options)));
 }
 
@@ -92,6 +95,24 @@ void Takes(milliseconds least, milliseconds most, const std::function<void()>& b
   const auto took = std::chrono::duration_cast<milliseconds>(Clock::now() - began);
   EXPECT_GE(took.count(), least.count());
   EXPECT_LE(took.count(), most.count());
+}
+
+Options Hasty(const std::string& endpoint) {
+  return {.endpoints = {endpoint}, .session_timeout = seconds(3), .connect_timeout = seconds(2)};
+}
+
+Interceptors OnEachRpc(std::function<void(const std::string&)> see) {
+  struct Factory : grpc::experimental::ClientInterceptorFactoryInterface {
+    grpc::experimental::Interceptor* CreateClientInterceptor(
+        grpc::experimental::ClientRpcInfo* rpc) override {
+      see(rpc->method());
+      return nullptr;
+    }
+    std::function<void(const std::string&)> see;
+  };
+  const auto factory = std::make_shared<Factory>();
+  factory->see = std::move(see);
+  return {factory};
 }
 
 v1::DeleteRequest DeleteOf(const std::string& path) {

@@ -24,6 +24,9 @@ using std::chrono::milliseconds;
 using std::chrono::seconds;
 using Clock = std::chrono::steady_clock;
 
+// Time for something that must happen.
+inline constexpr seconds kPatience{20};
+
 class World : public testing::Test {
  public:
   // Shared by all tests. Set by main.
@@ -38,6 +41,7 @@ class World : public testing::Test {
   const std::vector<std::string>& endpoints() const { return ensemble->endpoints(); }
   void Kill(int server);
   void Heal();
+  void Expire(int64_t session) { Ask("expire " + std::to_string(session)); }
   int Leader() { return Ask("leader").at("id"); }
   int Follower() { return Leader() % 3 + 1; }
   std::string Front(int server);
@@ -46,7 +50,7 @@ class World : public testing::Test {
   // Returns all endpoints, starting with that of `server`.
   std::vector<std::string> First(int server) const;
 
-  // Connects to all endpoints unless `options` has some.
+  // Connects to all endpoints unless `options` has some, in their order.
   std::unique_ptr<Session> Connect(Options options = {});
 
   std::string Create(Session* session, const std::string& name,
@@ -81,6 +85,12 @@ bool Eventually(const std::function<bool()>& condition);
 
 // Runs `body`, and checks how long it takes.
 void Takes(milliseconds least, milliseconds most, const std::function<void()>& body);
+
+// Returns options with which a session is soon lost, and its successor soon gives up.
+Options Hasty(const std::string& endpoint);
+
+// Returns an interceptor that passes the method of each rpc to `see`.
+Interceptors OnEachRpc(std::function<void(const std::string&)> see);
 
 v1::DeleteRequest DeleteOf(const std::string& path);
 v1::SetAclRequest SetAclOf(const std::string& path, const std::string& entry);

@@ -30,6 +30,7 @@ class Discovery final {
   // As Listen, but first reports the present members.
   void Follow(OnChange on_change, TreeCache::OnError on_error = nullptr);
   absl::Status status() const { return cache_->status(); }
+  bool is_stale() const { return cache_->is_stale(); }
   void Close() { cache_->Close(); }
 
  private:

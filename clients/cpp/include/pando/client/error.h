@@ -42,6 +42,7 @@ enum class Reason {
   kClosed,           // the program has closed the session or the watch
   kUnimplemented,    // the server does not support the call
   kUnknown,          // a reason of a newer server: see MetadataOf
+  kCompareFailed,    // a compare of Session::TransactOrFail was false
 };
 
 Reason ReasonOf(const absl::Status& status);

@@ -10,6 +10,7 @@
 #include <iterator>
 #include <mutex>
 #include <optional>
+#include <stop_token>
 #include <utility>
 #include <vector>
 
@@ -32,10 +33,21 @@ class Feed {
 
   // The same with a timeout, after which it returns DEADLINE_EXCEEDED without a reason.
   absl::StatusOr<T> Next(std::chrono::milliseconds timeout) {
+    return Next(std::stop_token(), timeout);
+  }
+
+  // The same, but returns CANCELLED without a reason once a stop is requested.
+  absl::StatusOr<T> Next(const std::stop_token& stop,
+                         std::chrono::milliseconds timeout = kTimeoutMax) {
+    const std::stop_callback wake(stop, [this] {
+      const std::lock_guard lock(mutex_);
+      changed_.notify_all();
+    });
     std::unique_lock lock(mutex_);
-    if (!changed_.wait_for(lock, std::min(timeout, kTimeoutMax), [this] { return Ready(); })) {
-      return absl::DeadlineExceededError("nothing has come yet");
-    }
+    changed_.wait_for(lock, std::min(timeout, kTimeoutMax),
+                      [&] { return Ready() || stop.stop_requested(); });
+    if (stop.stop_requested()) return absl::CancelledError("the wait was cancelled");
+    if (!Ready()) return absl::DeadlineExceededError("nothing has come yet");
     return TakeFirst();
   }
 

@@ -43,7 +43,7 @@ class Held {
   // does not say so yet.
   bool is_held() const;
   // A stop is requested when the session is lost or closed, or the node is deleted. A release is
-  // not a loss. A std::stop_callback runs on the session's thread, and must not block.
+  // not a loss. A std::stop_callback runs on a thread of this lock, and may block.
   std::stop_token lost() const;
   // Why it was lost: kSessionExpired, kClosed, kNoNode or kPermissionDenied. OK if it was not.
   absl::Status loss() const;
@@ -86,7 +86,27 @@ class Leadership final : public Held {
 
  private:
   friend class Session;
+  friend class Leaderships;
   explicit Leadership(std::shared_ptr<Claim> claim) : Held(std::move(claim)) {}
+};
+
+// The terms in which one candidate leads an election, over lost sessions. Its destructor resigns.
+// Not thread-safe. May outlive its session.
+class Leaderships final {
+ public:
+  // Resigns the last term, and waits for the next one, which is valid until the next call. kClosed:
+  // the session was closed, or a stop was requested. Errors that may pass are not returned.
+  absl::StatusOr<Leadership*> Next(const std::stop_token& stop = {});
+
+ private:
+  friend class Session;
+  Leaderships(std::shared_ptr<Core> core, std::string path, std::string data)
+      : core_(std::move(core)), path_(std::move(path)), data_(std::move(data)) {}
+
+  std::shared_ptr<Core> core_;
+  std::string path_;
+  std::string data_;
+  std::unique_ptr<Leadership> term_;
 };
 
 }  // namespace pando::client

@@ -6,6 +6,7 @@
 #include <chrono>
 #include <memory>
 #include <optional>
+#include <stop_token>
 #include <utility>
 
 #include "absl/status/statusor.h"
@@ -26,6 +27,8 @@ class Observer final {
   absl::StatusOr<std::optional<v1::ElectionLeader>> Next();
   // The same with a timeout, after which it returns DEADLINE_EXCEEDED without a reason.
   absl::StatusOr<std::optional<v1::ElectionLeader>> Next(std::chrono::milliseconds timeout);
+  // The same, but returns CANCELLED without a reason once a stop is requested.
+  absl::StatusOr<std::optional<v1::ElectionLeader>> Next(const std::stop_token& stop);
   void Close();
 
  private:

@@ -5,19 +5,27 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <stop_token>
 #include <string>
 #include <vector>
 
+#include "absl/base/log_severity.h"
+#include "absl/status/statusor.h"
+
+namespace grpc::experimental {
+class ClientInterceptorFactoryInterface;
+}  // namespace grpc::experimental
+
 namespace pando::client {
 
 // Events of a session.
 enum class SessionEvent {
-  kConnected,    // open; always the first event, and sent once
+  kConnected,    // open; the first event of a session
   kSuspended,    // has no server; calls wait, and holders of locks should pause
   kReconnected,  // continues, on the same server or another
-  kLost,         // ended, with its ephemeral nodes; always the last event
+  kLost,         // ended, with its ephemeral nodes; the last event, except with Options::reopen
 };
 
 // "CONNECTED".
@@ -34,9 +42,12 @@ struct Tls {
 // The longest timeout. Longer timeouts of calls are reduced to it.
 inline constexpr std::chrono::milliseconds kTimeoutMax = std::chrono::hours(24 * 365);
 
+using Interceptors =
+    std::vector<std::shared_ptr<grpc::experimental::ClientInterceptorFactoryInterface>>;
+
 // Timeouts are from 1 ms to kTimeoutMax.
 struct Options {
-  // HOST:PORT each; used one at a time, starting with the first. A path after the last, as in
+  // HOST:PORT each; each address of a name counts as a server. A path after the last, as in
   // "a:7400,b:7400/app", is the session's root: all its paths are relative to that node.
   std::vector<std::string> endpoints;
   // The session expires after this long without a heartbeat.
@@ -50,17 +61,30 @@ struct Options {
   uint64_t cluster_id = 0;              // id of the ensemble; 0: the ensemble that answers first
   std::optional<Tls> tls;               // nullopt: no TLS
   std::vector<std::string> identities;  // "digest:user:password"
-  // Called on the session's thread for each event. Must not block. To wait for events on another
+  // Called on the callback thread for each event. To wait for events on another
   // thread, use Session::Events.
   std::function<void(SessionEvent)> on_event;
   // ACL of the nodes that are created without one, as in acl.h: {"auth::cdrwa", "world:anyone:r"}.
   // Empty: all permissions for everyone.
   std::vector<std::string> default_acl = {};
-  // With `tls`: called on the session's thread before each connection, for certificates that are
+  // With `tls`: called on a background thread before each connection, for certificates that are
   // renewed. If it returns nullopt, or texts that cannot be used, the last good ones are used.
   std::function<std::optional<Tls>()> reload_tls = {};
   // What `pando session ls` shows for the session, such as "billing on host-7".
   std::string name = {};
+  // The Session opens a new session whenever it has lost one. New calls wait for that, within their
+  // timeout. The calls, locks and watches of the lost session still fail.
+  bool reopen = false;
+  // Tries the endpoints in the given order. By default each session has a random order, and returns
+  // to its first server when that is back, so that sessions spread over the servers.
+  bool ordered_endpoints = false;
+  // Replaces the system's resolver: returns IP:PORT for each server at HOST:PORT. It may block, and
+  // is called for several names at once.
+  std::function<absl::StatusOr<std::vector<std::string>>(const std::string&)> resolver = {};
+  // Added to every channel. As with any asynchronous use of gRPC, they must not block.
+  Interceptors interceptors = {};
+  // Gets a line for each event of the session, with its cause, on a thread of its own.
+  std::function<void(absl::LogSeverity, const std::string&)> log = {};
 };
 
 // Options of one call.
@@ -82,6 +106,12 @@ struct WaitOptions {
   // Accepts a place whose ACL does not let the session read it, and asks twice a second whether it
   // still exists. Otherwise such a place is given up, and the result is kPermissionDenied.
   bool allow_unreadable = false;
+};
+
+// Options of Session::RegisterWhenFree.
+struct RegisterOptions {
+  std::chrono::milliseconds timeout = kTimeoutMax;
+  std::stop_token stop = {};  // cancels the wait
 };
 
 // Who else may hold a lock at the same time.

@@ -1,9 +1,9 @@
 // Session: a session with its calls and watches, on one server at a time. docs/clients.md describes
 // the guarantees.
 //
-// Threads. Each session has one thread, which polls gRPC and runs all callbacks, one at a time.
-// Callbacks must not block. All methods are thread-safe. Blocking methods fail with
-// FAILED_PRECONDITION on the session's thread.
+// Threads. All methods are thread-safe. Callbacks run one at a time on the session's callback
+// thread. One that blocks delays the later results, but no heartbeat and no report of a lost lock.
+// Blocking methods fail with FAILED_PRECONDITION in a callback.
 //
 // Requests and responses are the messages of pando/v1. The session fills in the header of a
 // request, and uses only `consistency` of the caller's.
@@ -35,12 +35,13 @@ namespace pando::client {
 
 class Discovery;
 class Leadership;
+class Leaderships;
 class Lock;
 class Observer;
 class Registration;
 class TreeCache;
 
-// Called once, on the session's thread.
+// Called once, on the callback thread.
 template <class Response>
 using Callback = absl::AnyInvocable<void(absl::StatusOr<Response>)>;
 
@@ -70,10 +71,11 @@ class Session final {
   std::chrono::milliseconds timeout() const;
   // How long the session is certain to last if no server confirms it again; 0 once it has ended.
   std::chrono::milliseconds time_left() const;
-  // Returns a feed of the session's events, starting with the latest. It ends with the session.
+  // Returns a feed of the session's events, starting with the latest. It ends with the session or,
+  // with Options::reopen, when that is closed or no new one can be opened.
   std::shared_ptr<Feed<SessionEvent>> Events();
   // Ends the session and deletes its ephemeral nodes. Waits at most a second for the answer, and
-  // not at all on the session's thread. Without a server, the session expires later. Also
+  // not at all in a callback. Without a server, the session expires later. Also
   // closes the session's observers, registrations and caches, even after LOST.
   void Close();
 
@@ -98,6 +100,10 @@ class Session final {
   // operation fails, none is applied.
   absl::StatusOr<v1::TransactResponse> Transact(v1::TransactRequest request,
                                                 CallOptions options = {});
+  // The same, but fails with kCompareFailed if a compare is false. The else_operations have then
+  // been applied.
+  absl::StatusOr<v1::TransactResponse> TransactOrFail(v1::TransactRequest request,
+                                                      CallOptions options = {});
   // Later reads see every write committed before this call, on any server.
   absl::StatusOr<v1::SyncResponse> Sync(CallOptions options = {});
   // Reads a subtree.
@@ -142,6 +148,8 @@ class Session final {
                                                      WaitOptions options = {});
   // Joins the election at the node `path`, and returns once elected. Errors are those of Lock.
   absl::StatusOr<std::unique_ptr<Leadership>> Campaign(std::string path, WaitOptions options = {});
+  // Returns a candidate that joins the election again and again, also after a lost session.
+  client::Leaderships Leaderships(std::string path, std::string data = "");
   // Returns the leader of an election; nullopt if it has none.
   absl::StatusOr<std::optional<v1::ElectionLeader>> Leader(std::string path,
                                                            CallOptions options = {});
@@ -155,6 +163,10 @@ class Session final {
   // Creates an ephemeral node, with its parents, and keeps it there. kNodeExists: it is taken.
   absl::StatusOr<std::unique_ptr<Registration>> Register(std::string path, std::string data = "",
                                                          CallOptions options = {});
+  // The same, but waits while the path is taken, as it is after a crash until the old session has
+  // expired. kTimeout, kClosed: `options` have ended the wait, which leaves nothing behind.
+  absl::StatusOr<std::unique_ptr<Registration>> RegisterWhenFree(
+      std::string path, std::string data = "", const RegisterOptions& options = {});
   // Follows the children of `path`, which need not exist.
   absl::StatusOr<std::unique_ptr<Discovery>> Discover(std::string path, CallOptions options = {});
   // Returns a copy of the subtree at `path`, which need not exist.
@@ -198,7 +210,7 @@ class Session final {
 
   void Run(std::shared_ptr<internal::UnaryCall> call, absl::AnyInvocable<void(absl::Status)> done,
            CallOptions options);
-  // Returns an error on the session's thread.
+  // Returns an error in a callback.
   absl::Status MayBlock() const;
 
   // Calls `begin` with a callback, and waits for its result.

@@ -69,6 +69,9 @@ class TreeCache final {
   // OK until the cache is closed, or an error such as kPermissionDenied has stopped it. It then
   // keeps its last contents.
   absl::Status status() const;
+  // True while changes do not reach the copy: its session is suspended or lost, it has yet to read
+  // the subtree again, or it has ended.
+  bool is_stale() const;
 
   // Reports each later change, after its whole revision is applied.
   // Each listener has a thread of its own: it may block, throw, and call the session. If it falls
@@ -78,7 +81,7 @@ class TreeCache final {
   // As Listen, but first reports the present nodes as created.
   void Follow(OnChange on_change, OnError on_error = nullptr);
 
-  // Waits for listeners that are running, unless called from one or on the session's thread.
+  // Waits for listeners that are running, unless called from one or from a callback of the session.
   void Close();
 
  private:

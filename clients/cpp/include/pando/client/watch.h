@@ -8,6 +8,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <stop_token>
 #include <string>
 #include <vector>
 
@@ -31,7 +32,7 @@ struct WatchOptions {
   int64_t start_revision = 0;  // first revision to report; 0: from now on
   bool send_initial = false;   // read the current state into Watch::initial, then watch from there
   std::optional<std::chrono::milliseconds> timeout;  // to start; nullopt: operation_timeout
-  // Called on the session's thread when events have arrived or the watch has ended, so that Next
+  // Called on the callback thread when events have arrived or the watch has ended, so that Next
   // does not wait. Watch::Close waits for a running callback, unless called from it, and prevents
   // more.
   std::function<void()> on_ready;
@@ -55,6 +56,8 @@ class Watch final {
   absl::StatusOr<v1::WatchEvent> Next();
   // The same with a timeout, after which it returns DEADLINE_EXCEEDED without a reason.
   absl::StatusOr<v1::WatchEvent> Next(std::chrono::milliseconds timeout);
+  // The same, but returns CANCELLED without a reason once a stop is requested.
+  absl::StatusOr<v1::WatchEvent> Next(const std::stop_token& stop);
   // Returns the number of unread events.
   size_t size() const;
 

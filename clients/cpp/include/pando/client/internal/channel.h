@@ -15,12 +15,30 @@
 
 namespace pando::client::internal {
 
+// One address of an endpoint.
+struct Address {
+  // Returns "name:7400 (10.0.0.1:7400)", or only the endpoint.
+  std::string Text() const { return ip.empty() ? endpoint : endpoint + " (" + ip + ")"; }
+  friend bool operator==(const Address&, const Address&) = default;
+
+  std::string endpoint;      // HOST:PORT
+  std::string ip = {};       // IP:PORT; empty if the endpoint needs no lookup, or that has failed
+  std::string problem = {};  // why the lookup has failed
+};
+
 // `has_session`: heartbeats find a dead connection, and the session decides what to retry. Without
 // one, the channel sends pings, and repeats requests that no server has received.
 std::shared_ptr<grpc::Channel> OpenChannel(const std::string& endpoint,
                                            const std::optional<Tls>& tls,
                                            std::chrono::milliseconds connect_timeout,
                                            bool has_session);
+// The same for one address. The endpoint stays the authority, and the name in the certificate.
+std::shared_ptr<grpc::Channel> OpenChannel(const Address& address, const std::optional<Tls>& tls,
+                                           std::chrono::milliseconds connect_timeout,
+                                           bool has_session, const Interceptors& interceptors);
+
+// Converts a deadline to the wall clock, which gRPC uses.
+std::chrono::system_clock::time_point WallDeadline(std::chrono::steady_clock::time_point deadline);
 
 // `identities`: SCHEME:CREDENTIAL each.
 void AddIdentities(const std::vector<std::string>& identities, grpc::ClientContext* context);

@@ -1,0 +1,57 @@
+// Dialer: the steps from endpoints to a usable channel, which may block. Not thread-safe. Internal:
+// shared with the command line.
+#ifndef PANDO_CLIENTS_CPP_INCLUDE_PANDO_CLIENT_INTERNAL_DIALER_H_
+#define PANDO_CLIENTS_CPP_INCLUDE_PANDO_CLIENT_INTERNAL_DIALER_H_
+
+#include <grpcpp/channel.h>
+#include <grpcpp/client_context.h>
+
+#include <chrono>
+#include <memory>
+#include <stop_token>
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "pando/client/internal/channel.h"
+#include "pando/client/internal/resolver.h"
+#include "pando/client/options.h"
+#include "pando/v1/common.pb.h"
+
+namespace pando::client::internal {
+
+class Dialer final {
+ public:
+  using Deadline = std::chrono::steady_clock::time_point;
+  using Dialed = absl::StatusOr<std::shared_ptr<grpc::Channel>>;
+
+  // `has_session`: see OpenChannel. REQUIRES: `options` are valid.
+  Dialer(const Options& options, bool has_session);
+
+  Resolver& resolver() { return resolver_; }
+  // Adds the credentials and the root to a call.
+  void Sign(grpc::ClientContext* context) const;
+
+  // Returns a channel whose server has accepted the connection. kNoServer: it has not in time.
+  Dialed Connect(const Address& address, Deadline deadline);
+  // Asks the server about the root, if there is one. UNIMPLEMENTED: it would ignore the root.
+  grpc::Status CheckRoot(const std::shared_ptr<grpc::Channel>& channel, Deadline deadline,
+                         const std::stop_token& stop = {}) const;
+  // Returns a channel that has passed CheckRoot within the attempt timeout. Without a root, its
+  // first call connects it.
+  Dialed Dial(const Address& address, const std::stop_token& stop);
+  // Returns true if the server accepts `header`, and has caught up with its leader.
+  bool Probe(const Address& address, const v1::RequestHeader& header, const std::stop_token& stop);
+
+ private:
+  Dialed Open(const Address& address);
+  Deadline AttemptDeadline() const { return Deadline::clock::now() + options_.attempt_timeout; }
+
+  Options options_;  // `tls` is as last loaded
+  const std::string root_;
+  const bool has_session_;
+  Resolver resolver_;
+};
+
+}  // namespace pando::client::internal
+
+#endif  // PANDO_CLIENTS_CPP_INCLUDE_PANDO_CLIENT_INTERNAL_DIALER_H_
