@@ -4,6 +4,7 @@
 #   make check     what CI runs
 #   make test-all  every suite, for hours. CONTRIBUTING.md has a table of them
 #   make format    lay out C++ and Go
+#   make docs      serve the manual as a site
 #   make package   a .deb and a tarball
 #   make clients   the CLI, and the stubs and packages of other languages
 #   make mashup    the example application of examples/mashup
@@ -11,7 +12,7 @@
 #   make compare   Pando beside ZooKeeper and etcd, into docs/benchmarks.md; over an hour
 SUITES := check sanitize sim fuzz cluster upgrade-test test-clients client-packages-test compat convert-test kerberos-test \
   apps mashup-test console-test doctor-test alerts-test backup-test package-test image-test kubernetes-test
-.PHONY: run test test-all examples-test deploy-test package bench compare programs release clients mashup format lint clean \
+.PHONY: run test test-all examples-test deploy-test package bench compare programs release clients mashup format lint docs clean \
   $(SUITES)
 
 JOBS ?= $(shell nproc)
@@ -152,6 +153,10 @@ lint:
 	@scripts/lint
 	@scripts/lint-new
 	@scripts/lint-protos
+
+docs:
+	@scripts/install-deps tests
+	@scripts/docs serve $(ARGS)
 
 clean:
 	@rm -rf build

@@ -16,7 +16,7 @@ DASHBOARDS = sorted((CHART / "files/dashboards").glob("*.json"))
 # The pages that operators read when something is wrong.
 RUNBOOKS = [ROOT / "SECURITY.md", *(ROOT / f"docs/{name}.md" for name in
             ("operations", "kubernetes", "security", "disaster-recovery", "backups", "acls",
-             "debian"))]
+             "debian", "repair", "production"))]
 
 METRIC = re.compile(r"\b(?:pando|process)_[a-z0-9_]+\b")
 HISTOGRAM_SERIES = re.compile(r"_(bucket|sum|count)$")
@@ -180,7 +180,10 @@ class Systemd(unittest.TestCase):
         return set(re.findall(r"^\| (\d+) \| ", (ROOT / f"docs/{page}.md").read_text(), re.M))
 
     def test_the_runbook_says_what_to_do_for_each_exit_status(self):
-        self.assertEqual(self.statuses_in("operations"), self.statuses_in("configuration") - {"0"})
+        self.assertIn("configuration.md#exit-status", (ROOT / "docs/operations.md").read_text())
+        page = (ROOT / "docs/configuration.md").read_text()
+        remedies = dict(re.findall(r"^\| (\d+) \| [^|]+ \|([^|]+)\|", page, re.M))
+        self.assertEqual([status for status, text in remedies.items() if not text.strip()], ["0"])
 
 
 if __name__ == "__main__":

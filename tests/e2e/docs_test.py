@@ -83,6 +83,17 @@ class Docs(harness.TestCase):
         made = subprocess.check_output([harness.ROOT / "scripts/cli-reference", "--print"])
         self.assertEqual(REFERENCE.read_text(), made.decode(), "run scripts/cli-reference")
 
+    def test_flags_and_metrics_are_current(self):
+        subprocess.run(["scripts/python", "scripts/server-reference", "--check"], cwd=harness.ROOT,
+                       check=True)
+
+    def test_errors_are_those_of_the_protos(self):
+        proto = (harness.ROOT / "protos/pando/v1/common.proto").read_text()
+        page = (harness.ROOT / "docs/errors.md").read_text()
+        reasons = re.findall(r"\[(\w+)\]\n  REASON_(\w+) =", proto)
+        self.assertEqual(re.findall(r"(?m)^\| `(\w+)` \|[^|]+\| (\w+) \|", page),
+                         [(reason, code) for code, reason in reasons])
+
     def test_every_block_is_parsed(self):
         for page in PAGES:
             text = page.read_text()

@@ -1,4 +1,4 @@
-"""Runs the commands in README.md in order, and checks the links."""
+"""Runs the commands in README.md and in the tutorial in order, and checks the links."""
 
 import os
 import re
@@ -10,6 +10,7 @@ import harness
 import pages
 
 README = (harness.ROOT / "README.md").read_text()
+TUTORIAL = (harness.ROOT / "docs/tutorial.md").read_text()
 # Blocks without a language show commands for the prompt of `make run`.
 PROMPT = "pando> "
 
@@ -64,7 +65,13 @@ class Readme(harness.TestCase):
         return out.read_text
 
     def test_commands_have_the_described_effects(self):
-        first, *others = pages.blocks(README)
+        self.follow(README, {"kill"})
+
+    def test_tutorial_has_the_described_effects(self):
+        self.follow(TUTORIAL, {"kill", "start", "partition", "heal", "status", "wipe"})
+
+    def follow(self, page, faults):
+        first, *others = pages.blocks(page)
         self.assertEqual((first.language, first.text), ("sh", "make run\n"))
         dev = self.make_run()
         lines = harness.Lines(dev.stdout)
@@ -91,7 +98,7 @@ class Readme(harness.TestCase):
                               "wipe": "votes again"}
                     self.wait_for(lines, answer[command.split()[0]])
                     typed.append(command.split()[0])
-        self.assertEqual(set(typed), {"kill", "start", "partition", "heal", "status", "wipe"})
+        self.assertEqual(set(typed), faults)
         for change in ("CREATED      /still-here", "DELETED      /still-here"):
             harness.wait_until(lambda: change in watched(), 20, change)
             self.assertEqual(watched().count(change), 1)
