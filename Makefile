@@ -5,7 +5,7 @@
 #   make test-all  every suite, for hours. CONTRIBUTING.md has a table of them
 #   make format    lay out C++ and Go
 #   make docs      serve the manual as a site
-#   make package   a .deb and a tarball
+#   make package   a .deb, a tarball and a wheel
 #   make clients   the CLI, and the stubs and packages of other languages
 #   make mashup    the example application of examples/mashup
 #   make bench     the benchmarks of Pando alone (ARGS=… go to scripts/bench)
