@@ -136,10 +136,12 @@ class RecoveryTest {
   @Test
   void cacheStale() throws Exception {
     String front = world.ensemble.front(1);
-    Discovery members = world.connect(front).discover(world.root);
+    Session session = world.connect(front);
+    Discovery members = session.discover(world.root);
     assertFalse(members.isStale());
     world.ensemble.fault("silence", front);
-    eventually(members::isStale);
+    until(SessionEvent.SUSPENDED, session.events(), PATIENCE);
+    assertTrue(members.isStale());
     world.connect().create(world.root + "/a", "");
     world.ensemble.fault("cut", front);
     eventually(() -> !members.isStale());
