@@ -2,6 +2,8 @@
 
 #include <cstdint>
 
+#include "absl/strings/str_cat.h"
+
 namespace pando::cli {
 
 void AddMoment(CommandLine* line, CLI::App* command, subtree::Moment* moment,
@@ -9,7 +11,7 @@ void AddMoment(CommandLine* line, CLI::App* command, subtree::Moment* moment,
   const auto parse = [moment](const std::string& text) {
     const absl::StatusOr<subtree::Moment> parsed = subtree::ParseMoment(text);
     if (parsed.ok()) *moment = *parsed;
-    return std::string(parsed.status().message());
+    return absl::StrCat(parsed.status().message());
   };
   CLI::Option* past = command->add_option(name)
                           ->description(verb +

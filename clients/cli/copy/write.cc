@@ -101,7 +101,7 @@ void AppendOperations(const Write& write, bool with_stat, v1::TransactRequest* t
 std::string ObjectionTo(const Write& write) {
   if (write.kind == Write::Kind::kRemove) return "";
   const absl::Status valid = model::ValidatePath(write.path);
-  if (!valid.ok()) return std::string(valid.message());
+  if (!valid.ok()) return absl::StrCat(valid.message());
   if (write.bytes() > model::kValueBytesHardMax) {
     return absl::StrCat("more than the ", BytesText(model::kValueBytesHardMax),
                         " that a node can hold");
