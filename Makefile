@@ -92,7 +92,7 @@ check:
 	@.ci/run
 
 programs:
-	@test -d $(RELEASE) || echo "The first build takes about $$((2 + 14 / $(JOBS))) minutes on $(JOBS) processors, once its packages are installed."
+	@test -d $(RELEASE) || echo "The first build takes about $$((1 + 10 / $(JOBS))) minutes on $(JOBS) processors, once its packages are installed."
 	@scripts/install-deps programs
 	@scripts/build release pandod pando
 
