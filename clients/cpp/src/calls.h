@@ -17,17 +17,25 @@
 
 namespace pando::client {
 
+// While this thread is in Session::Block: where to put the deadline of its call.
+inline thread_local Loop::Clock::time_point* blocking_deadline = nullptr;
+
 // Starts a call of the program: runs `start(core, done, options)` with the session that new calls
 // use, and moves `done` to the callback thread.
 template <class Result, class Start>
 void StartForProgram(Core* original, absl::AnyInvocable<void(Result)> done, CallOptions options,
                      Start start) {
-  absl::AnyInvocable<void(Result)> deliver = [original,
-                                              done = std::move(done)](Result result) mutable {
-    original->callbacks().Post([done = std::move(done), result = std::move(result)]() mutable {
-      done(std::move(result));
-    });
-  };
+  absl::AnyInvocable<void(Result)> deliver;
+  if (blocking_deadline != nullptr) {
+    *blocking_deadline = Loop::Clock::now() + original->TimeoutOf(options.timeout);
+    deliver = std::move(done);
+  } else {
+    deliver = [original, done = std::move(done)](Result result) mutable {
+      original->callbacks().Post([done = std::move(done), result = std::move(result)]() mutable {
+        done(std::move(result));
+      });
+    };
+  }
   if (!original->options().reopen) return start(original, std::move(deliver), options);
   original->succession().WhenOpen(
       original->TimeoutOf(options.timeout),

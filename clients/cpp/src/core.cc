@@ -256,7 +256,7 @@ void Core::Attached() {
   attached_ = Loop::Clock::now();
   link_ = attempt_.get();
   const std::string where = " to " + search_.endpoints().current().Text();
-  if (is_connected_.exchange(true)) {
+  if (std::exchange(is_connected_, true)) {
     Log(absl::LogSeverity::kInfo, "moved" + where);
   } else {
     if (original_ != this && options_.reopen) original_->succession_.Publish(shared_from_this());
@@ -269,6 +269,11 @@ void Core::Attached() {
   }
   if (closing_) SendClose();
   link_->Serve();
+  if (is_behind_) {
+    v1::ResponseHeader attached;
+    attached.set_revision(lease_.revision());
+    link_->Hold(attached, [this] { is_behind_ = false; });
+  }
   for (const auto& call : std::set(calls_)) call->Linked(link_);
 }
 
@@ -286,7 +291,8 @@ void Core::Ended(const absl::Status& why) {
     return Finish(is_open() && kind_ == Kind::kSession ? Lost(std::string(why.message())) : why);
   }
   if (kind_ == Kind::kSessionless) Stall(why, served && attempt_->was_useful());
-  if (is_connected_.exchange(false)) {
+  if (std::exchange(is_connected_, false)) {
+    is_behind_ = true;
     Emit(SessionEvent::kSuspended,
          absl::StrCat(": ", endpoints.current().Text(), ": ", why.message()));
   }

@@ -73,8 +73,8 @@ class Core final : public std::enable_shared_from_this<Core> {
   std::chrono::milliseconds timeout() const { return lease_.timeout(); }
   std::chrono::milliseconds time_left() const;
   bool has_ended() const { return has_ended_; }
-  // Stays true while the session moves to a server that it prefers.
-  bool is_connected() const { return is_connected_; }
+  // True from a suspension until the watches have the events that they missed.
+  bool is_behind() const { return is_behind_; }
   // The result of all calls after the end. REQUIRES: has_ended().
   const absl::Status& end() const { return end_; }
   const Acl& default_acl() const { return default_acl_; }
@@ -160,7 +160,8 @@ class Core final : public std::enable_shared_from_this<Core> {
   Loop::Clock::time_point stalled_since_;
   absl::Status refusal_;
   bool closing_ = false;
-  std::atomic<bool> is_connected_{false};
+  bool is_connected_ = false;  // stays true during a Move
+  std::atomic<bool> is_behind_{false};
   std::atomic<bool> has_ended_{false};
   absl::Status end_;  // result of all later calls; OK: the session has not ended
 };

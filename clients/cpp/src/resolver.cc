@@ -66,8 +66,9 @@ std::vector<Address> Resolver::Resolve(const std::stop_token& stop) {
       if (is_done) name.lookup = nullptr;
       if (ips.ok()) name.ips = *std::move(ips);
     }
+    // Two names with one address stay apart, because a proxy may route by the name.
     for (const std::string& ip : name.ips) {
-      if (seen.insert(ip).second) addresses.push_back({name.endpoint, ip});
+      if (seen.insert(name.endpoint + " " + ip).second) addresses.push_back({name.endpoint, ip});
     }
     if (name.ips.empty() && seen.insert(name.endpoint).second) {
       addresses.push_back({.endpoint = name.endpoint, .problem = problem});

@@ -115,6 +115,15 @@ void Session::Close() {
 
 absl::Status Session::MayBlock() const { return core_->MayBlock(); }
 
+void Session::Block(absl::AnyInvocable<void()> call) {
+  const std::shared_ptr<Core> core = core_;  // a callback may destroy the session meanwhile
+  Loop::Clock::time_point deadline;
+  blocking_deadline = &deadline;
+  call();
+  blocking_deadline = nullptr;
+  core->callbacks().Flush(deadline);
+}
+
 void Session::Run(std::shared_ptr<internal::UnaryCall> call,
                   absl::AnyInvocable<void(absl::Status)> done, CallOptions options) {
   StartForProgram(
@@ -149,9 +158,10 @@ void Session::AsyncWatch(std::vector<v1::WatchTarget> targets,
                          Callback<std::unique_ptr<client::Watch>> done, WatchOptions options) {
   const auto once = [](const v1::WatchTarget& target) { return target.once(); };
   if (std::any_of(targets.begin(), targets.end(), once)) {
-    return core_->callbacks().Post([done = std::move(done)]() mutable {
-      done(Invalid("once is not supported: close the watch instead"));
-    });
+    return StartForProgram(core_.get(), std::move(done), {.timeout = options.timeout},
+                           [](Core*, auto deliver, const CallOptions&) {
+                             deliver(Invalid("once is not supported: close the watch instead"));
+                           });
   }
   v1::AddWatch request;
   for (v1::WatchTarget& target : targets) *request.add_targets() = std::move(target);

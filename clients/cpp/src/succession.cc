@@ -58,7 +58,7 @@ bool Survivor::is_idle() const {
 }
 
 void Succession::Add(const std::shared_ptr<Survivor>& survivor) {
-  if (closed_) return survivor->End(Closed());
+  if (!end_.ok()) return survivor->End(end_);
   survivors_.insert(survivor);
   if (replacing_) return;
   if (current()->has_ended()) return Replace();
@@ -71,7 +71,7 @@ void Succession::WhenOpen(std::chrono::milliseconds timeout, OnOpen then) {
 }
 
 void Succession::AddWaiter(std::chrono::milliseconds timeout, OnOpen then) {
-  if (closed_) return then(Closed(), {});
+  if (!end_.ok()) return then(end_, {});
   if (!replacing_ && !current()->has_ended()) return then(current(), timeout);
   const auto waiter =
       waiters_.insert(waiters_.end(), Waiter{Loop::Clock::now() + timeout, std::move(then)});
@@ -108,7 +108,7 @@ void Succession::Publish(std::shared_ptr<Core> successor) {
 void Succession::Replace() {
   replacing_ = true;
   // Not at once, because this is called by the session that is replaced.
-  if (!closed_) next_ = loop_->After({}, [this] { Open(); });
+  if (end_.ok()) next_ = loop_->After({}, [this] { Open(); });
 }
 
 void Succession::Open() {
@@ -120,7 +120,7 @@ void Succession::Open() {
 }
 
 void Succession::Opened(const absl::Status& status) {
-  if (closed_) return;
+  if (!end_.ok()) return;
   replacing_ = MayPass(status);
   if (!status.ok()) {
     successor_->Log(absl::LogSeverity::kWarning,
@@ -139,11 +139,14 @@ void Succession::Opened(const absl::Status& status) {
 void Succession::EndAll(const absl::Status& why) {
   for (const auto& survivor : std::set(survivors_)) survivor->End(why);
   for (Waiter& waiter : std::exchange(waiters_, {})) waiter.then(why, {});
-  if (original_->options().reopen) original_->events().End();
+  if (!original_->options().reopen) return;
+  // Without events, nobody would hear of the loss of another session.
+  original_->events().End();
+  end_ = why;
 }
 
 void Succession::Close(Loop::Task over) {
-  closed_ = true;
+  end_ = Closed();
   next_.Cancel();
   EndAll(Closed());
   if (successor_ == nullptr) return over();

@@ -120,7 +120,7 @@ class Succession final {
   std::shared_ptr<Core> successor_;  // null: there was none yet
   Loop::Timer next_;                 // the next attempt to open one
   bool replacing_ = false;           // all survivors wait for the next one
-  bool closed_ = false;
+  absl::Status end_;                 // why no successor is opened any more; OK: one may be
 
   mutable std::mutex mutex_;
   std::shared_ptr<Core> published_;  // guarded by mutex_

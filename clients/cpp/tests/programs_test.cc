@@ -46,10 +46,23 @@ TEST_F(Programs, SlowCallback) {
   Ask("cut " + front);
   std::this_thread::sleep_for(session->timeout() * 3 / 2);
   EXPECT_TRUE(kept->is_held());
+  auto write = std::async(std::launch::async, [&] { Must(session->Set(SetOf(root_))); });
+  EXPECT_EQ(write.wait_for(kPatience), std::future_status::ready);
   const std::stop_token lost = kept->lost();
   Must(other->Delete(DeleteOf(kept->ownership_path())));
   EXPECT_TRUE(Eventually([&] { return lost.stop_requested(); }));
   end.set_value();
+}
+
+TEST_F(Programs, BlockingCallReturnsAfterEarlierCallbacks) {
+  std::atomic<bool> has_run = false;
+  const auto session = Connect();
+  session->AsyncSync([&](const auto&) {
+    std::this_thread::sleep_for(milliseconds(50));
+    has_run = true;
+  });
+  Must(session->Sync());
+  EXPECT_TRUE(has_run);
 }
 
 TEST_F(Programs, CallEndsOnce) {

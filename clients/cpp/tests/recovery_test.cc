@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_replace.h"
 #include "pando/client/discovery.h"
+#include "pando/client/internal/resolver.h"
 #include "pando/client/lock.h"
 #include "pando/client/observer.h"
 #include "pando/client/registration.h"
@@ -64,7 +65,7 @@ TEST_F(Recovery, RestoreRefused) {
     EXPECT_TRUE(Until(events.get(), SessionEvent::kLost, kPatience));
     EXPECT_THAT(events->Next(kPatience), FailedWith(Reason::kClosed));
     EXPECT_THAT(session->Sync({.timeout = milliseconds(50)}),
-                FailedWith(names_cluster ? Reason::kTimeout : Reason::kSessionExpired));
+                FailedWith(names_cluster ? Reason::kWrongCluster : Reason::kSessionExpired));
   }
 }
 
@@ -90,6 +91,12 @@ TEST_F(Recovery, NameWithAddresses) {
                                          .resolver = resolver});
   EXPECT_THAT(unknown.status().ToString(),
               testing::HasSubstr("unknown.test:1: the name does not resolve"));
+}
+
+TEST(Resolver, NamesWithOneAddressStayApart) {
+  const auto same = [](const std::string&) { return Ips{"127.0.0.1:1", "127.0.0.1:1"}; };
+  internal::Resolver resolver({.endpoints = {"a.test:1", "b.test:1"}, .resolver = same});
+  EXPECT_EQ(resolver.Resolve().size(), 2U);
 }
 
 TEST_F(Recovery, Spreading) {
@@ -185,14 +192,18 @@ TEST_F(Recovery, ElectionRequeues) {
 
 TEST_F(Recovery, CacheStale) {
   const std::string front = Front(1);
-  const auto session = Connect(Hasty(front));
+  const auto session = Connect({.endpoints = {front}, .session_timeout = seconds(6)});
   const auto members = Must(session->Discover(root_));
   EXPECT_FALSE(members->is_stale());
   Ask("silence " + front);
   EXPECT_TRUE(Eventually([&] { return members->is_stale(); }));
   Create(Connect().get(), "a");
   Ask("cut " + front);
-  EXPECT_TRUE(Eventually([&] { return !members->is_stale() && members->Members().size() == 1; }));
+  // This does not sleep, so that it sees the first moment at which the cache is fresh.
+  const Clock::time_point end = Clock::now() + kPatience;
+  while (members->is_stale() && Clock::now() < end) std::this_thread::yield();
+  EXPECT_EQ(members->Members().size(), 1U);
+  EXPECT_FALSE(members->is_stale());
 }
 
 TEST_F(Recovery, RegisterWaits) {

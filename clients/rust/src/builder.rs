@@ -29,7 +29,8 @@ impl Builder {
     }
 
     /// Makes the [`Session`] open a new session whenever it has lost one. New calls wait for that,
-    /// within their timeout. The calls, locks and watches of the lost session still fail.
+    /// within their timeout. The calls, locks and watches of the lost session still fail. An error
+    /// that waiting cannot mend, such as WRONG_CLUSTER, ends the `Session` for good.
     pub fn reopen(mut self, reopen: bool) -> Self {
         self.0.reopen = reopen;
         self

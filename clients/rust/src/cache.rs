@@ -76,10 +76,10 @@ impl TreeCache {
     }
 
     /// Reports whether changes do not reach the copy at present: its session is suspended or lost, it
-    /// has yet to read the subtree again, or it has ended.
+    /// has yet to catch up, or it has ended.
     pub fn is_stale(&self) -> bool {
         let source = self.shared.state.lock().unwrap().source.clone();
-        !source.is_some_and(|life| life.is_connected() && life.is_alive())
+        !source.is_some_and(|life| !life.is_behind() && life.is_alive())
     }
 
     /// Returns why the cache has stopped, if it has: CLOSED with its session, or an error that no

@@ -32,6 +32,8 @@ struct Standing {
     signer: Signer,
     channel: Option<Channel>,
     event: Option<Event>,
+    /// Set from a suspension until the watches have the events that they missed.
+    is_behind: bool,
     /// Exists from `close` until the end.
     closing: Option<ExitGuard>,
     end: Option<Error>,
@@ -64,6 +66,7 @@ impl Life {
             signer: Signer::new(&config)?,
             channel: None,
             event: None,
+            is_behind: false,
             closing: None,
             end: None,
         };
@@ -125,6 +128,7 @@ impl Life {
     pub fn emit(&self, event: Event) {
         let mut standing = self.standing.lock().unwrap();
         standing.event = Some(event);
+        standing.is_behind |= event == Event::Suspended;
         self.events.emit(event);
     }
 
@@ -219,6 +223,19 @@ impl Life {
     /// Stays true while the session moves to a server that it prefers.
     pub fn is_connected(&self) -> bool {
         matches!(self.event(), Some(Event::Connected | Event::Reconnected))
+    }
+
+    pub fn is_behind(&self) -> bool {
+        self.standing.lock().unwrap().is_behind
+    }
+
+    /// Returns once the watches have all events up to the session's attachment.
+    pub async fn catch_up(&self) {
+        if self.is_behind() {
+            let revision = self.header().min_revision;
+            self.watches.precede(&v1::ResponseHeader { revision, ..Default::default() }).await;
+            self.standing.lock().unwrap().is_behind = false;
+        }
     }
 
     /// Returns the connection, None while there is none, or an error if the session has ended.

@@ -4,9 +4,9 @@
 use std::future::pending;
 use std::time::Duration;
 
-use tokio::select;
 use tokio::sync::mpsc;
 use tokio::time::{sleep, timeout, Instant};
+use tokio::{join, select};
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::transport::Channel;
 use tonic::Streaming;
@@ -53,7 +53,7 @@ impl<'a> Link<'a> {
     pub async fn serve(self) -> Error {
         let Self { life, connection, requests, mut responses, .. } = self;
         select! {
-            () = send(life, requests) => unreachable!("it never ends by itself"),
+            _ = async { join!(send(life, requests), life.catch_up()) } => unreachable!("it never ends by itself"),
             Err(error) = receive(life, &mut responses) => error,
             Err(error) = keep_alive(life, &connection) => error,
             Err(error) = watch(life, &connection) => error,

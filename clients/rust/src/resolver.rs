@@ -1,6 +1,5 @@
 //! Turns endpoints into the addresses of single servers.
 
-use std::collections::HashSet;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::{fmt, io};
@@ -99,15 +98,17 @@ impl Resolver {
         let options = &self.config.options;
         let deadline = Instant::now() + options.attempt_timeout.min(options.connect_timeout / 2);
         self.names.iter_mut().for_each(|name| name.start_lookup(&self.config));
-        let (mut addresses, mut seen) = (Vec::new(), HashSet::new());
+        let mut addresses = Vec::new();
         for name in &mut self.names {
             let sockets = match name.finish_lookup(deadline).await {
                 Err(why) if name.sockets.is_empty() => vec![Err(why.to_string())],
                 _ => name.sockets.iter().copied().map(Ok).collect(),
             };
             for socket in sockets {
-                if seen.insert(socket.clone().map_err(|_| name.endpoint.clone())) {
-                    addresses.push(Address { endpoint: name.endpoint.clone(), socket });
+                // Two names with one address stay apart, because a proxy may route by the name.
+                let address = Address { endpoint: name.endpoint.clone(), socket };
+                if !addresses.contains(&address) {
+                    addresses.push(address);
                 }
             }
         }

@@ -18,6 +18,10 @@ pub(crate) const REFUSED_PAUSE: Duration = Duration::from_millis(500);
 /// Sessions whose nodes are taken over. Older ones have long expired.
 const OWNERS_MAX: usize = 64;
 
+fn may_pass(error: &Error) -> bool {
+    error.is_recoverable() || error.reason == Reason::NoSpace
+}
+
 struct State {
     /// May still be looking for a server, or have found none.
     newest: Arc<Life>,
@@ -67,7 +71,7 @@ impl Successors {
         loop {
             let life = self.attempt()?;
             match life.opened().await {
-                Err(error) if error.is_recoverable() || error.reason == Reason::NoSpace => {}
+                Err(error) if may_pass(&error) => {}
                 opened => return opened.map(|()| life),
             }
         }
@@ -109,8 +113,11 @@ impl Successors {
             return Err(Error::closed());
         }
         let last = state.newest.clone();
-        if !last.has_ended() {
-            return Ok(last);
+        match last.channel() {
+            Ok(_) => return Ok(last),
+            // The events end with this error, so nobody would hear of the loss of another session.
+            Err(end) if last.config.reopen && !may_pass(&end) => return Err(end),
+            Err(_) => {}
         }
         let pause = if last.event().is_some() { Duration::ZERO } else { REFUSED_PAUSE };
         let next = Arc::new(Life::new(last.config.clone(), self.events.clone(), pause)?);

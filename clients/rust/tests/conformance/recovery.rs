@@ -56,6 +56,8 @@ async fn restore_refused() {
         assert!(cache.is_stale());
         until(&mut events, Event::Lost, PATIENCE).await;
         assert_eq!(soon(events.recv()).await, None);
+        let reason = if names_cluster { Reason::WrongCluster } else { Reason::SessionExpired };
+        failed(session.with_timeout(Duration::from_millis(50)).node("/").get().await, reason);
     }
     world.end().await;
 }
@@ -80,6 +82,9 @@ async fn name_with_addresses() {
     }
     world.connect(Options::new([world.endpoints()[0].replace("127.0.0.1", "localhost")])).await;
 
+    let nobody = world.endpoint("nobody").parse().unwrap();
+    let twins = Session::builder(hasty(["a.test:1,b.test:1"])).resolver(move |_| Ok(vec![nobody]));
+    assert!(failed(twins.connect().await, Reason::NoServer).message.contains("b.test:1 ("));
     let unknown = Session::builder(hasty(["unknown.test:1"])).resolver(|_| Ok(Vec::new()));
     let error = failed(unknown.connect().await, Reason::NoServer);
     assert!(error.message.contains("unknown.test:1: the name does not resolve"), "{error}");
@@ -199,14 +204,21 @@ async fn election_requeues() {
 async fn cache_stale() {
     let mut world = World::new().await;
     let front = world.front(1);
-    let members = world.connect(hasty([&front])).await.discover(&world.root).await.unwrap();
+    let members = world.connect(Options::new([&front])).await.discover(&world.root).await.unwrap();
     let other = world.connect(world.options()).await;
     assert!(!members.is_stale());
     world.ask(&format!("silence {front}"));
     eventually("it is stale", async || members.is_stale()).await;
     other.node(format!("{}/a", world.root)).create("").await.unwrap();
     world.ask(&format!("cut {front}"));
-    eventually("it is current", async || !members.is_stale() && members.members().len() == 1).await;
+    // This does not sleep, so that it sees the first moment at which the cache is fresh.
+    soon(async {
+        while members.is_stale() {
+            tokio::task::yield_now().await;
+        }
+    })
+    .await;
+    assert_eq!(members.members().len(), 1);
     world.end().await;
 }
 

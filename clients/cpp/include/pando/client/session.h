@@ -2,8 +2,10 @@
 // the guarantees.
 //
 // Threads. All methods are thread-safe. Callbacks run one at a time on the session's callback
-// thread. One that blocks delays the later results, but no heartbeat and no report of a lost lock.
-// Blocking methods fail with FAILED_PRECONDITION in a callback.
+// thread. One that blocks delays the later callbacks and Close, but no heartbeat and no report of a
+// lost lock. A blocking call returns after the callbacks that precede its response, unless its
+// timeout passes or one of them has run for a second. It fails with FAILED_PRECONDITION in a
+// callback.
 //
 // Requests and responses are the messages of pando/v1. The session fills in the header of a
 // request, and uses only `consistency` of the caller's.
@@ -212,6 +214,8 @@ class Session final {
            CallOptions options);
   // Returns an error in a callback.
   absl::Status MayBlock() const;
+  // Runs `call`, which begins a call and waits for it. Its result bypasses the callback thread.
+  void Block(absl::AnyInvocable<void()> call);
 
   // Calls `begin` with a callback, and waits for its result.
   template <class Response, class Begin>
@@ -219,8 +223,11 @@ class Session final {
     if (absl::Status status = MayBlock(); !status.ok()) return status;
     std::promise<absl::StatusOr<Response>> promise;
     std::future<absl::StatusOr<Response>> future = promise.get_future();
-    begin([promise = std::move(promise)](absl::StatusOr<Response> response) mutable {
-      promise.set_value(std::move(response));
+    Block([&] {
+      begin([promise = std::move(promise)](absl::StatusOr<Response> response) mutable {
+        promise.set_value(std::move(response));
+      });
+      future.wait();
     });
     return future.get();
   }
