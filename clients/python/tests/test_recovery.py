@@ -7,7 +7,9 @@ import socket
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
+from typing import Any
 
+import grpc.aio
 import pytest
 from conftest import PATIENCE, Connect, describe, eventually, lose
 from ensemble import Ensemble
@@ -15,6 +17,7 @@ from test_scenarios import until
 
 import pando
 from pando import SessionEvent
+from pando._loop import shared_loop
 from pando.v1 import tree_pb2 as tree
 
 BRIEF = {"session_timeout": 3, "connect_timeout": 3}
@@ -98,6 +101,30 @@ def test_the_certificate_must_have_the_name(ensemble: Ensemble, connect: Connect
     assert connect("localhost:1", **options).exists("/")
     with pytest.raises(pando.UnavailableError, match=r"(?i)hostname|peer name"):
         connect("a.test:1", connect_timeout=2, **options)
+    assert connect("a.test:1,localhost:1", **options).exists("/")
+
+
+def test_a_successor_keeps_the_addresses(ensemble: Ensemble, connect: Connect) -> None:
+    addresses = [ensemble.endpoint(1)]
+    session = connect("a.test:1", resolver=lambda _: addresses, reopen=True)
+    events = session.events()
+    addresses.clear()
+    ensemble.expire(session.id)
+    until(SessionEvent.LOST, events, PATIENCE)
+    assert session.exists("/")
+
+
+def test_a_stray_server_among_unresolved_names(
+    ensemble: Ensemble, connect: Connect, caplog: pytest.LogCaptureFixture
+) -> None:
+    known = {"a.test:1": [ensemble.endpoint(1)]}
+    session = connect("a.test:1,b.test:1,c.test:1", resolver=known.get, reopen=True, **BRIEF)
+    known["a.test:1"] = [ensemble.other("stranger")]
+    ensemble.expire(session.id)
+    eventually(lambda: "cannot replace" in caplog.text)
+    assert "will try again" in caplog.text
+    known["b.test:1"] = [ensemble.endpoint(1)]
+    assert session.exists("/")
 
 
 def test_spreading(ensemble: Ensemble, connect: Connect) -> None:
@@ -132,6 +159,26 @@ def test_a_move_has_no_events_and_costs_no_place(
     await_counts(ensemble, "mover", [0, 1, 0])
     assert waiting.result().held
     assert session.state is SessionEvent.CONNECTED
+
+
+def test_closing_during_a_move(ensemble: Ensemble, connect: Connect, root: str) -> None:
+    addresses, attaching = [ensemble.endpoint(1)], threading.Event()
+
+    class Delay(grpc.aio.StreamStreamClientInterceptor):
+        async def intercept_stream_stream(self, proceed: Any, details: Any, requests: Any) -> Any:
+            if details.method.endswith(b"/Pipeline"):
+                attaching.set()
+                await asyncio.sleep(0.1)
+            return await proceed(details, requests)
+
+    options = {"resolver": lambda _: addresses, "interceptors": [Delay()], **BRIEF}
+    other, session = connect(), connect("a.test:1", ordered_endpoints=False, **options)
+    session.lock(root)
+    attaching.clear()
+    addresses[0] = ensemble.endpoint(2)
+    assert attaching.wait(PATIENCE)
+    session.close()
+    assert other.lock(root, timeout=0).held
 
 
 def test_reopen(ensemble: Ensemble, connect: Connect, root: str) -> None:
@@ -185,6 +232,19 @@ def test_election_requeues(ensemble: Ensemble, connect: Connect, root: str) -> N
     assert rival.leader(root, linearizable=True) is None
 
 
+def test_the_term_of_a_dropped_generator_is_lost(connect: Connect, root: str) -> None:
+    term = next(connect().leaderships(root))
+    assert term.lost.is_set()
+
+
+def test_a_generator_finalized_on_the_loop_resigns(connect: Connect, root: str) -> None:
+    terms = connect().leaderships(root)
+    term = next(terms)
+    shared_loop().call_soon_threadsafe(terms.close)
+    assert connect().campaign(root, timeout=5).held
+    assert term.lost.is_set()
+
+
 def test_an_asyncio_candidate_resigns_when_cancelled(ensemble: Ensemble, root: str) -> None:
     async def main() -> None:
         terms: asyncio.Queue[pando.aio.Leadership] = asyncio.Queue()
@@ -203,6 +263,7 @@ def test_an_asyncio_candidate_resigns_when_cancelled(ensemble: Ensemble, root: s
             second = asyncio.create_task(lead())
             first.cancel()
             assert (await terms.get()).fencing_token > term.fencing_token
+            assert term.lost.is_set()
         await second
 
     asyncio.run(asyncio.wait_for(main(), PATIENCE))

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import logging
 import os
 import pathlib
@@ -10,7 +11,9 @@ import subprocess
 import sys
 import time
 from concurrent.futures import Future
+from typing import Any
 
+import grpc.aio
 import pytest
 from conftest import PATIENCE, Connect, eventually
 from ensemble import Ensemble
@@ -80,6 +83,41 @@ def test_program_ends(ensemble: Ensemble, connect: Connect, root: str) -> None:
     assert connect().lock(f"{root}-lock", timeout=0).held
 
 
+_HAS_CALLBACKS = """
+import os, sys, time, pando
+from pando.v1.tree_pb2 import GetRequest
+session = pando.connect(sys.argv[1])
+def callback(_):
+    time.sleep(0.001)
+    os.write(1, b".")
+for _ in range(100):
+    future = session.submit(GetRequest(path="/"))
+    future.add_done_callback(callback)
+future.result()
+"""
+
+
+@pytest.mark.parametrize("end", ["", "session.close(); os._exit(0)"])
+def test_the_end_waits_for_callbacks(ensemble: Ensemble, end: str) -> None:
+    command = [sys.executable, "-c", _HAS_CALLBACKS + end, ensemble.endpoint(1)]
+    assert len(subprocess.check_output(command, timeout=PATIENCE)) == 100
+
+
+def test_a_callback_may_close(connect: Connect) -> None:
+    session = connect()
+    closed: Future[None] = Future()
+    future = session.submit(tree.GetRequest(path="/"))
+
+    def close(_: object) -> None:
+        session.close()
+        closed.set_result(None)
+
+    future.add_done_callback(close)
+    closed.result(PATIENCE)
+    with pytest.raises(pando.SessionClosedError):
+        session.get("/")
+
+
 def test_lock_leaves_no_node(ensemble: Ensemble, connect: Connect) -> None:
     session = connect(ensemble.other("stranger"))
     session.lock("/locks/order-1").release()
@@ -126,6 +164,18 @@ def test_interceptors(ensemble: Ensemble, connect: Connect, root: str) -> None:
     assert {"/pando.v1.SessionService/Open", "/pando.v1.TreeService/Pipeline"} <= names
     with pytest.raises(TypeError, match="interceptors"):
         connect(interceptors=[print])
+
+
+def test_a_waiting_interceptor_swallows_no_timeout(connect: Connect) -> None:
+    delays = [PATIENCE]
+
+    class Delay(grpc.aio.StreamStreamClientInterceptor):
+        async def intercept_stream_stream(self, proceed: Any, details: Any, requests: Any) -> Any:
+            await asyncio.sleep(delays.pop() if delays else 0)
+            return await proceed(details, requests)
+
+    with pytest.raises(pando.UnavailableError, match="no session within"):
+        connect(interceptors=[Delay()], connect_timeout=0.5)
 
 
 def test_the_tracing_example_nests_its_spans(ensemble: Ensemble) -> None:

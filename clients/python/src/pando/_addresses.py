@@ -9,7 +9,7 @@ import os
 import re
 import socket
 from concurrent.futures import Future
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 
 from pando._bridge import running_inbox
 from pando._worker import Worker
@@ -22,7 +22,7 @@ _NAMED = re.compile(r"(?![0-9.]+:|unix:)[^:/]+:[0-9]+")
 @dataclass(frozen=True)
 class Address:
     target: str  # What the channel connects to.
-    endpoint: str = field(compare=False)  # What the program has named, and TLS verifies.
+    endpoint: str  # What the program has named, and TLS verifies.
 
     def __str__(self) -> str:
         return self.target if self.target == self.endpoint else f"{self.endpoint} ({self.target})"
@@ -85,7 +85,7 @@ class Addresses:
             self.unresolved[name] = f"cannot resolve the name: {lookup.exception()}"
 
     def _rank(self, address: Address) -> bytes:
-        return hashlib.sha256(self._seed + address.target.encode()).digest()
+        return hashlib.sha256(self._seed + str(address).encode()).digest()
 
 
 def _checked(targets: object) -> list[str]:

@@ -282,9 +282,9 @@ class Calls:
         # A generator can be finalized at the end of the program, when the loop no longer answers.
         if claim.held:
             with contextlib.suppress(TimedOutError):  # The release goes on in the background.
-                await self._wait(self._client.clean_up(claim.release(self._client.seconds(None))))
+                await self._wait(self._client.clean_up(claim.end_term(self._client.seconds(None))))
         else:
-            claim._abandon()
+            self._client.post(claim.revoke)
 
     async def _observe(self, path: str, timeout: float | None) -> Observer:
         return await self._run(Observer(self._client, path).open(self._client.seconds(timeout)))

@@ -114,6 +114,15 @@ class Claim(Resource):
         if not self.lost.done():
             await finish_within(releasing, seconds, f"the release of {self._request.name}")
 
+    def revoke(self) -> asyncio.Task[PandoError | None]:
+        """Tells the holder, who may still be working, and then begins the release."""
+        if not self.lost.done():
+            self.lost.set_result(None)
+        return self._start_release()
+
+    async def end_term(self, seconds: float) -> None:
+        await finish_within(self.revoke(), seconds, f"the release of {self._request.name}")
+
     async def proclaim(self, data: bytes | None, seconds: float) -> None:
         write = tree.TransactOperation(set=tree.SetRequest(path=self.ownership_path, data=data))
         request = tree.TransactRequest(compares=[self.guard], then_operations=[write])
@@ -180,9 +189,8 @@ class Claim(Resource):
         if not self._is_acquired:
             return
         if self._node.error or not self._is_own(self._node.stat):
-            self.lost.set_result(None)
             # If only the watch has failed, the place is still there and keeps the others waiting.
-            self._start_release()
+            self.revoke()
 
     def _start_release(self) -> asyncio.Task[PandoError | None]:
         if self._releasing is None:

@@ -19,13 +19,14 @@ from pando._lineage import Lineage
 from pando._loop import is_inherited, shared_loop
 from pando._operation import Operation, Request
 from pando._values import to_acl
+from pando._worker import Worker
 from pando.errors import PandoError, SessionClosedError
 from pando.options import Options
 
 Result = TypeVar("Result")
 Seconds = TypeVar("Seconds", float, float | None)
 
-# Seconds for which the end of the program waits for its sessions to close.
+# Seconds for which the end of the program waits for its sessions to close, and then for callbacks.
 _EXIT_PATIENCE = 2.0
 
 # The sessions that the program has opened. Unlike a WeakSet, this can be copied while it changes.
@@ -45,6 +46,7 @@ class Client:
         self.core: Core = Core(
             options, self._emit, self.lineage.log, predecessor.core if predecessor else None
         )
+        self.callbacks: Worker = predecessor.callbacks if predecessor else Worker("pando callbacks")
         self.opened: Future[None] = Future()
         self._default_acl = to_acl(options.default_acl)
         self._inbox = Inbox(shared_loop())
@@ -113,6 +115,11 @@ class Client:
     def close(self) -> Future[None]:
         return self.clean_up(self.lineage.close() if self.lineage.first is self else self.end())
 
+    def drain_callbacks(self, seconds: float | None = None) -> None:
+        """Blocks, unlike the other methods, until the callbacks that are due have run."""
+        if not is_inherited(self._inbox.loop):
+            self.callbacks.drain(seconds)
+
     def successor(self) -> Client:
         return Client(self.options, self)
 
@@ -146,8 +153,11 @@ class Client:
 @atexit.register
 def _close_all() -> None:
     """Frees the locks and ephemeral nodes of a program that ends without closing its sessions."""
-    clients = [reference() for reference in _first_clients.keyrefs()]
-    wait([client.close() for client in clients if client is not None], _EXIT_PATIENCE)
+    clients = [client for reference in _first_clients.keyrefs() if (client := reference())]
+    wait([client.close() for client in clients], _EXIT_PATIENCE)
+    deadline = time.monotonic() + _EXIT_PATIENCE
+    for client in clients:
+        client.drain_callbacks(deadline - time.monotonic())
 
 
 def _inherited() -> PandoError:

@@ -83,7 +83,9 @@ class Core:
         self._options = options
         self._emit = emit
         self._log = log
-        self._endpoints = Endpoints(options)
+        self._endpoints: Endpoints = Endpoints(
+            options, predecessor._endpoints if predecessor else None
+        )
         self._state: SessionEvent | None = None
         self._is_successor = predecessor is not None
         self._cluster_id: int = predecessor._cluster_id if predecessor else options.cluster_id
@@ -167,11 +169,16 @@ class Core:
     async def close(self) -> None:
         """Ends the session. Without a server to tell, the ensemble ends it after its timeout."""
         self._closing = True
-        if self._link is not None:
-            stub = session_pb2_grpc.SessionServiceStub(self._link.channel)
+
+        async def body(channel: grpc.aio.Channel) -> None:
+            stub = session_pb2_grpc.SessionServiceStub(channel)
             request = session_pb2.CloseRequest(header=self.header())
+            await answered(stub.Close(request, metadata=self.metadata))
+
+        # During a move, the call waits for the next link.
+        if self._state in (SessionEvent.CONNECTED, SessionEvent.RECONNECTED):
             with contextlib.suppress(PandoError):
-                await answered(stub.Close(request, metadata=self.metadata, timeout=_CLOSE_TIMEOUT))
+                await self.call(body, _CLOSE_TIMEOUT)
         if self._life is not None:
             self._life.cancel()
 

@@ -19,8 +19,8 @@ _PAUSE_MAX = 0.5
 class Endpoints:
     """Goes through the addresses in rounds. Used by the event loop's thread only."""
 
-    def __init__(self, options: Options) -> None:
-        self._addresses = Addresses(options)
+    def __init__(self, options: Options, predecessor: Endpoints | None) -> None:
+        self._addresses: Addresses = predecessor._addresses if predecessor else Addresses(options)
         self._untried: list[Address] = []
         self._failures: dict[Address, PandoError] = {}
         self._pause = 0.0
@@ -64,16 +64,21 @@ class Endpoints:
         return list(itertools.takewhile(lambda one: one != self.current, self._addresses.ranked))
 
     @property
+    def _count(self) -> int:
+        """A name without an address stands for one server."""
+        return len(self._addresses.ranked) + len(self._addresses.unresolved)
+
+    @property
     def are_all_too_old(self) -> bool:
         """Whether every server lacks an rpc that the session's root needs."""
         codes = [error.code for error in self._failures.values()]
-        return codes.count(grpc.StatusCode.UNIMPLEMENTED) == len(self._addresses.ranked)
+        return codes.count(grpc.StatusCode.UNIMPLEMENTED) == self._count
 
     @property
     def are_of_another_cluster(self) -> bool:
         """Whether at least half say so. One stray server must not end a client in an outage."""
         count = sum(isinstance(error, WrongClusterError) for error in self._failures.values())
-        return count > 0 and 2 * count >= len(self._addresses.ranked)
+        return count > 0 and 2 * count >= self._count
 
     @property
     def restored_cluster_id(self) -> int:

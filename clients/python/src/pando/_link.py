@@ -78,6 +78,8 @@ async def answered(call: Any) -> Any:
     except grpc.aio.AioRpcError as error:
         raise call_error(error) from None
     except asyncio.InvalidStateError:
+        if _is_cancelled():  # gRPC reports it so while a write waits for an interceptor.
+            raise asyncio.CancelledError from None
         raise UnavailableError("the stream is over") from None
     except asyncio.CancelledError:
         if _is_cancelled():

@@ -33,6 +33,18 @@ class Worker:
                     threading.Thread(target=self._run, name=self._name, daemon=self._daemon).start()
                     self._is_running = True
 
+    def drain(self, seconds: float | None) -> None:
+        """Waits for the functions posted so far, except in a worker of the same kind.
+
+        That could be waiting for itself, or for one that waits for it.
+        """
+        reached = threading.Event()
+        with self._condition:
+            if not self._is_running or threading.current_thread().name == self._name:
+                return
+            self.post(reached.set)
+        reached.wait(seconds)
+
     def _run(self) -> None:
         while True:
             with self._condition:

@@ -17,7 +17,6 @@ from pando._core import SessionEvent
 from pando._loop import check_may_block
 from pando._operation import Request
 from pando._values import Acl, Data
-from pando._worker import Worker
 from pando.cache import Discovery, TreeCache
 from pando.feed import ClosableFeed, Feed
 from pando.lock import Leadership, Lock
@@ -123,7 +122,6 @@ class Session(BaseSession):
 
     def _wrap(self, client: Client) -> Session:
         self._client, self._calls = client, _BlockingCalls(client)
-        self._callbacks = Worker("pando callbacks")
         return self
 
     # --- Session ------------------------------------------------------------------------------
@@ -144,10 +142,12 @@ class Session(BaseSession):
         """Ends the session, its objects and its successor, and deletes their ephemeral nodes.
 
         If no server is connected, the ensemble does so after the session timeout. In a forked
-        process, an inherited session is left alone.
+        process, an inherited session is left alone. It waits for the callbacks of submit(), unless
+        it is called from one.
         """
         check_may_block()
         wait(self._client.close())
+        self._client.drain_callbacks()
 
     def __enter__(self) -> Session:
         return self
@@ -219,12 +219,16 @@ class Session(BaseSession):
         """Stays in an election, also after a lost session, and yields each time it is elected.
 
         Each step resigns and queues again. Leaving the loop resigns. Closing the session ends it.
+        However a term ends, even by dropping the generator, its `lost` is set.
         """
         while claim := _run(self._calls._begin_term(path, data)):
             try:
                 yield Leadership(claim)
             finally:
-                _run(self._calls._end_term(claim))
+                try:
+                    _run(self._calls._end_term(claim))
+                except RuntimeError:  # The garbage collector runs this in the event loop's thread.
+                    self._client.post(claim.revoke)
 
     leader = _blocking(Calls.leader)
 
@@ -288,7 +292,7 @@ class Session(BaseSession):
         run one after another in a thread of the session. They may block, and call the session.
         """
         future = self._client.submit(request, timeout, linearizable, on_newest=True)
-        future.worker = self._callbacks
+        future.worker = self._client.callbacks
         return future
 
     call = _blocking(Calls.call)
