@@ -18,6 +18,11 @@ export function describe({ target, endpoint }: Address): string {
   return target === endpoint ? target : `${endpoint} (${target})`;
 }
 
+/** Two names with one IP address differ, because a proxy there may route by name. */
+export function isSame(a: Address, b: Address): boolean {
+  return a.target === b.target && a.endpoint === b.endpoint;
+}
+
 /**
  * The servers behind the endpoints, in the order in which one session prefers them. The order comes
  * from rendezvous hashing. It is random for each session, and an address that appears or vanishes
@@ -53,9 +58,9 @@ export class Addresses {
       void Promise.all(this.#lookups.values()).then(resolve);
     });
     await abortable(answeredOrLate, signal).finally(() => clearTimeout(timer));
-    const found = [...this.#targets]
-      .flatMap(([endpoint, targets]) => targets.map((target) => ({ target, endpoint })))
-      .filter(({ target }, index, all) => all.findIndex((one) => one.target === target) === index);
+    const found = [...this.#targets].flatMap(([endpoint, targets]) =>
+      targets.map((target) => ({ target, endpoint })),
+    );
     this.ranked = this.#settings.orderedEndpoints
       ? found
       : found.sort((a, b) => this.#rank(a).compare(this.#rank(b)));
@@ -73,7 +78,7 @@ export class Addresses {
           `expected a list of IP:PORT from the resolver, but got ${inspect(targets)}`,
         );
       }
-      this.#targets.set(name, [...targets]);
+      this.#targets.set(name, [...new Set(targets)]);
       this.unresolved.delete(name);
     } catch (thrown) {
       if (this.unresolved.has(name)) {
@@ -82,8 +87,8 @@ export class Addresses {
     }
   }
 
-  #rank({ target }: Address): Buffer {
-    return createHash("sha256").update(this.#seed).update(target).digest();
+  #rank(address: Address): Buffer {
+    return createHash("sha256").update(this.#seed).update(describe(address)).digest();
   }
 }
 

@@ -95,7 +95,7 @@ export class Core implements Lease {
     this.#clusterId = predecessor?.header().clusterId ?? settings.clusterId;
     this.#revision = predecessor?.header().minRevision ?? 0n;
     setMaxListeners(0, this.#over.signal); // any number of locks may wait for it
-    this.#endpoints = new Endpoints(settings);
+    this.#endpoints = new Endpoints(settings, predecessor ? predecessor.#endpoints : undefined);
     this.#watches = new Watches(
       () => this.#wake(),
       () => this.#link?.release(),
@@ -141,6 +141,9 @@ export class Core implements Lease {
     this.#closing = true;
     const timeout = AbortSignal.timeout(CLOSE_TIMEOUT_MS);
     try {
+      if (!this.#link && (this.state === "CONNECTED" || this.state === "RECONNECTED")) {
+        await this.#linked(timeout); // The session is moving to another server.
+      }
       await this.#link?.call(SessionServiceService.close, { header: this.header() }, timeout);
     } catch {
       // the ensemble ends it after its timeout

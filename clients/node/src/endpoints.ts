@@ -1,4 +1,4 @@
-import { type Address, Addresses, describe } from "./addresses.js";
+import { type Address, Addresses, describe, isSame } from "./addresses.js";
 import type { PandoError } from "./errors.js";
 import type { Settings } from "./options.js";
 import { pause } from "./timers.js";
@@ -12,13 +12,13 @@ export class Endpoints {
   current: Address = { target: "", endpoint: "" };
 
   readonly #addresses: Addresses;
-  /** By the target of the address. */
+  /** By the description of the address. */
   readonly #failures = new Map<string, PandoError>();
   #untried: Address[] = [];
   #pauseMs = 0;
 
-  constructor(settings: Settings) {
-    this.#addresses = new Addresses(settings);
+  constructor(settings: Settings, predecessor?: Endpoints) {
+    this.#addresses = predecessor ? predecessor.#addresses : new Addresses(settings);
   }
 
   get isRoundOver(): boolean {
@@ -37,19 +37,19 @@ export class Endpoints {
   }
 
   fail(why: PandoError): void {
-    this.#failures.set(this.current.target, why);
+    this.#failures.set(describe(this.current), why);
   }
 
   /** Resets the pause, and begins a round of the addresses other than `current`. */
   wasGood(): void {
     this.#failures.clear();
     this.#pauseMs = PAUSE_MIN_MS;
-    this.#untried = this.#addresses.ranked.filter((one) => one.target !== this.current.target);
+    this.#untried = this.#addresses.ranked.filter((one) => !isSame(one, this.current));
   }
 
   /** Makes an address the next one, and `current` the one to fall back on. */
   goTo(address: Address): void {
-    const others = this.#untried.filter((one) => one.target !== address.target);
+    const others = this.#untried.filter((one) => !isSame(one, address));
     this.#untried = [address, this.current, ...others];
   }
 
@@ -57,7 +57,7 @@ export class Endpoints {
   async preferred(signal: AbortSignal): Promise<readonly Address[]> {
     await this.#addresses.resolve(signal);
     const { ranked } = this.#addresses;
-    const own = ranked.findIndex((one) => one.target === this.current.target);
+    const own = ranked.findIndex((one) => isSame(one, this.current));
     return own < 0 ? ranked : ranked.slice(0, own);
   }
 
@@ -81,14 +81,16 @@ export class Endpoints {
   /** A message with the problem of each endpoint that was tried. */
   get failures(): string {
     const tried = this.#addresses.ranked
-      .filter(({ target }) => this.#failures.has(target) || target === this.current.target)
-      .map((one) => [describe(one), this.#failures.get(one.target)?.message]);
+      .filter((one) => this.#failures.has(describe(one)) || isSame(one, this.current))
+      .map((one) => [describe(one), this.#failures.get(describe(one))?.message]);
     return [...tried, ...this.#addresses.unresolved]
       .map(([where, why]) => `${where}: ${why ?? "has not answered yet"}`)
       .join("; ");
   }
 
+  /** One entry for each server. A name without an address stands for one. */
   get #errors(): (PandoError | undefined)[] {
-    return this.#addresses.ranked.map(({ target }) => this.#failures.get(target));
+    const { ranked, unresolved } = this.#addresses;
+    return [...ranked.map(describe), ...unresolved.keys()].map((one) => this.#failures.get(one));
   }
 }

@@ -61,7 +61,7 @@ const OPTIONS: Record<keyof Options, Schema[string]> = {
   operationTimeoutMs: "number",
   attemptTimeoutMs: "number",
   clusterId: "bigint",
-  tls: "object",
+  tls: "any",
   identities: "object",
   defaultAcl: "any",
   name: "string",
@@ -103,7 +103,10 @@ export class Settings {
 
   constructor(endpoints: string | readonly string[], options: Options) {
     checkOptions(options, OPTIONS);
-    checkOptions(options.tls ?? {}, TLS_OPTIONS);
+    // JavaScript programs also pass `tls: true`, which means the defaults.
+    if (typeof options.tls === "object") {
+      checkOptions(options.tls ?? {}, TLS_OPTIONS);
+    }
     [this.endpoints, this.root] = splitRoot(splitEndpoints(endpoints));
     this.name = options.name ?? "";
     this.sessionTimeoutMs = positive(options.sessionTimeoutMs ?? 10_000);

@@ -6,7 +6,7 @@ import { SyncRequest, TreeServiceService } from "./gen/pando/v1/tree.js";
 import type { Lease } from "./lease.js";
 import type { Settings } from "./options.js";
 import { Connection, Stream } from "./stream.js";
-import { pause } from "./timers.js";
+import { abortable, pause } from "./timers.js";
 
 /** Returns once an address that ranks before the current one serves. */
 export async function findPreferred(
@@ -18,7 +18,7 @@ export async function findPreferred(
   for (;;) {
     await pause(lease.timeoutMs * (1 + Math.random()), signal);
     for (const address of await endpoints.preferred(signal)) {
-      const isServing = await serves(address, settings, lease.header().clusterId);
+      const isServing = await serves(address, settings, lease.header().clusterId, signal);
       signal.throwIfAborted();
       if (isServing) {
         return address;
@@ -28,13 +28,23 @@ export async function findPreferred(
 }
 
 /** Sync succeeds only on a server that has a leader and has caught up with it. */
-function serves(address: Address, settings: Settings, clusterId: bigint): Promise<boolean> {
+function serves(
+  address: Address,
+  settings: Settings,
+  clusterId: bigint,
+  signal: AbortSignal,
+): Promise<boolean> {
   const connection = new Connection(address, settings, () => undefined);
   const deadline = new Date(Date.now() + settings.attemptTimeoutMs);
-  return new Promise<boolean>((resolve) => {
+  let stream: Stream<SyncRequest, unknown> | undefined;
+  const answer = new Promise<boolean>((resolve) => {
     const ended = (error?: Error) => resolve(error === undefined);
-    const stream = new Stream(connection, TreeServiceService.sync, () => {}, ended, deadline);
+    stream = new Stream(connection, TreeServiceService.sync, () => {}, ended, deadline);
     stream.send(SyncRequest.fromPartial({ header: { clusterId } }));
     stream.finish();
-  }).finally(() => connection.close());
+  });
+  return abortable(answer, signal).finally(() => {
+    stream?.cancel();
+    connection.close();
+  });
 }

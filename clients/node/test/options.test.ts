@@ -25,3 +25,7 @@ test("key forms", async () => {
     assert.ok(error.message.includes(tls.says), `${tls.name}: ${error}`);
   }
 });
+
+test("tls: true means TLS with the defaults", () => {
+  assert.ok(new Settings("127.0.0.1:1", { tls: true as never }).credentials._isSecure());
+});

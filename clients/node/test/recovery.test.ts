@@ -217,3 +217,67 @@ test("register_waits", async () => {
   assert.ok((await waiting).registered);
   assert.equal(`${(await session.get(path)).data}`, "new");
 });
+
+test("names that share an address are all tried", async () => {
+  const nobody = await world.ensemble.other("nobody");
+  const options = { resolver: () => [nobody], connectTimeoutMs: 1000 };
+  const error = await failure(UnavailableError, world.connect("a.test:1,b.test:1", options));
+  assert.match(error.message, /a\.test:1 .*b\.test:1 /s);
+});
+
+test("a successor keeps the addresses", async () => {
+  const addresses = [world.ensemble.endpoint(1)];
+  const session = await world.connect("a.test:1", { resolver: () => addresses, reopen: true });
+  const first = session.id;
+  addresses.pop();
+  await world.ensemble.expire(first);
+  await eventually("a successor is open", () => session.id !== first);
+  assert.ok(await session.exists("/"));
+});
+
+test("a stray server among unresolved names is not final", async () => {
+  let address = world.ensemble.endpoint(1);
+  const resolver = (name: string) => (name === "a.test:1" ? [address] : []);
+  const options = { ...BRIEF, resolver, reopen: true };
+  const session = await world.connect("a.test:1,b.test:1,c.test:1", options);
+  address = await world.ensemble.other("stranger");
+  await world.ensemble.expire(session.id);
+  await eventually("it is lost", () => session.state === "LOST");
+  await failure(TimedOutError, session.exists("/", { timeoutMs: 3500 }));
+  address = world.ensemble.endpoint(1);
+  assert.ok(await session.exists("/"));
+});
+
+test("a probe does not delay SUSPENDED", async () => {
+  const [own, silent] = [await world.ensemble.front(1), await world.ensemble.front(2)];
+  await world.ensemble.fault("silence", silent);
+  let lookups = 0;
+  const resolver = () => [lookups++ === 0 ? own : silent];
+  const options = { ...BRIEF, resolver, orderedEndpoints: false, attemptTimeoutMs: PATIENCE_MS };
+  const events = (await world.connect("a.test:1", options)).events();
+  assert.equal(await events.take(PATIENCE_MS), "CONNECTED");
+  await eventually("it probes", () => lookups > 1);
+  await world.ensemble.fault("cut", own);
+  assert.equal(await events.take(PATIENCE_MS), "SUSPENDED");
+});
+
+test("closing during a move frees the locks", async () => {
+  let server = 1;
+  let isClosed = false;
+  const info = async (line: string) => {
+    if (line.includes("moves to")) {
+      await session.close();
+      isClosed = true;
+    }
+  };
+  const session = await world.connect("a.test:1", {
+    ...BRIEF,
+    resolver: () => [world.ensemble.endpoint(server)],
+    orderedEndpoints: false,
+    logger: { ...console, info },
+  });
+  await session.lock("/closed-in-a-move");
+  server = 2;
+  await eventually("it is closed", () => isClosed);
+  assert.ok((await (await world.connect()).lock("/closed-in-a-move", { timeoutMs: 0 })).held);
+});
