@@ -315,7 +315,7 @@ func (s *Session) ask(ctx context.Context, field protowire.Number, request proto
 // notAnswered returns the error of a call that was cancelled or has run out of time.
 func notAnswered(ctx context.Context, last error) *Error {
 	if ctx.Err() == context.Canceled {
-		return failure(Canceled, codes.Canceled, "the call was cancelled")
+		return failure(Timeout, codes.DeadlineExceeded, "the call was cancelled").endedBy(ctx)
 	}
 	if last != nil {
 		return failure(Timeout, codes.DeadlineExceeded, "not answered in time: %v", last)

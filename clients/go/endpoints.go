@@ -33,8 +33,8 @@ func (e endpoint) String() string {
 	return fmt.Sprintf("%s (%s)", e.name, e.address)
 }
 
-// key identifies an endpoint over several lookups.
-func (e endpoint) key() string { return cmp.Or(e.address, e.name) }
+// key identifies an endpoint over several lookups. It has the name, by which a proxy may route.
+func (e endpoint) key() string { return e.String() }
 
 // endpoints says which address a session tries next, and why the others failed. Each client ranks
 // the addresses by a hash with its own seed (rendezvous hashing). So clients spread evenly, and a
@@ -114,7 +114,7 @@ func (e *endpoints) refresh(ctx context.Context) {
 		})
 	}
 	maps.DeleteFunc(e.failures, func(key string, _ *Error) bool {
-		return e.index(endpoint{address: key}) < 0
+		return !slices.ContainsFunc(e.all, func(one endpoint) bool { return one.key() == key })
 	})
 }
 

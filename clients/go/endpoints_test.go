@@ -62,6 +62,9 @@ func TestTheCertificateMustHaveTheName(t *testing.T) {
 	options.TLS, options.ConnectTimeout = mutual(t, server), 2*time.Second
 	_, err := pando.Connect(ctx, options)
 	same(t, strings.Contains(failed(t, err, pando.NoServer).Message, "x509: certificate is"), true)
+	sharing := options
+	sharing.Endpoints = []string{"pando.test:7400", "localhost:7400"}
+	w.connect(sharing)
 	options.TLS.ServerName = "127.0.0.1"
 	w.connect(options)
 }

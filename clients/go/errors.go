@@ -44,7 +44,7 @@ const (
 	WrongCluster     Reason = "WRONG_CLUSTER"
 	NoServer         Reason = "NO_SERVER"      // no server answers
 	Closed           Reason = "CLOSED"         // by Session.Close, or the context of Connect
-	Canceled         Reason = "CANCELED"       // by the call's context; see MaybeApplied
+	Canceled         Reason = "CANCELED"       // by the call's context; see Error.Is
 	Unimplemented    Reason = "UNIMPLEMENTED"  // the server is older than the client
 	CompareFailed    Reason = "COMPARE_FAILED" // see Txn.CommitOrFail
 )
@@ -58,20 +58,26 @@ type Error struct {
 	Code     codes.Code
 	Message  string
 	Metadata map[string]string
-
-	cause error
 }
 
-// Unwrap returns the error of the context that has ended Connect, or nil.
-func (e *Error) Unwrap() error { return e.cause }
+// endedBy notes that the context has ended the call, for Is.
+func (e *Error) endedBy(ctx context.Context) *Error {
+	e.Metadata = map[string]string{"context": ctx.Err().Error()}
+	return e
+}
 
 func (e *Error) Error() string { return fmt.Sprintf("%s (%s)", e.Message, e.Reason) }
 
 // Is reports whether target is the error's Reason. Canceled is also context.Canceled, and Timeout
-// context.DeadlineExceeded.
+// context.DeadlineExceeded. A call whose context was cancelled is Canceled besides its Reason.
 func (e *Error) Is(target error) bool {
-	return target == e.Reason || e.Reason == Canceled && target == context.Canceled ||
-		e.Reason == Timeout && target == context.DeadlineExceeded
+	switch target {
+	case Canceled, context.Canceled:
+		return e.Reason == Canceled || e.Metadata["context"] == context.Canceled.Error()
+	case context.DeadlineExceeded:
+		return e.Reason == Timeout || e.Metadata["context"] == target.Error()
+	}
+	return target == e.Reason
 }
 
 // MaybeApplied reports whether the write may have been applied, or may yet be.
@@ -98,7 +104,7 @@ func (e *Error) FailedOperation() (branch string, index int) {
 
 var errTooManyWaiting = &Error{Overloaded, codes.ResourceExhausted,
 	fmt.Sprintf("%d calls of this session wait for locks or elections", waitingCallsMax),
-	map[string]string{"retriable": "true"}, nil}
+	map[string]string{"retriable": "true"}}
 
 func failure(reason Reason, code codes.Code, format string, arguments ...any) *Error {
 	return &Error{Reason: reason, Code: code, Message: fmt.Sprintf(format, arguments...)}
@@ -118,7 +124,7 @@ func serverTooOld(feature string) *Error {
 // operationFailure converts the error of one operation of a Pipeline, or of one watch.
 func operationFailure(e *pandov1.OperationError) *Error {
 	reason := strings.TrimPrefix(e.GetReason().String(), "REASON_")
-	return &Error{Reason(reason), codes.Code(e.GetCode()), e.GetMessage(), e.GetMetadata(), nil}
+	return &Error{Reason(reason), codes.Code(e.GetCode()), e.GetMessage(), e.GetMetadata()}
 }
 
 // callFailure converts the error of an rpc. Without an ErrorInfo it is usually the connection's,
@@ -131,7 +137,7 @@ func callFailure(err error) *Error {
 	s := status.Convert(err)
 	for _, detail := range s.Details() {
 		if info, ok := detail.(*errdetails.ErrorInfo); ok && info.Domain == "pando" {
-			return &Error{Reason(info.Reason), s.Code(), s.Message(), info.Metadata, nil}
+			return &Error{Reason(info.Reason), s.Code(), s.Message(), info.Metadata}
 		}
 	}
 	switch s.Code() {

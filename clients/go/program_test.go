@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path"
+	"reflect"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -110,10 +111,17 @@ func TestCancelledCalls(t *testing.T) {
 		time.AfterFunc(20*time.Millisecond, cancel)
 		if err := call(ctx); !errors.Is(err, context.Canceled) {
 			t.Errorf("%s: %v", name, err)
+		} else if name != "Connect" {
+			same(t, errors.Is(failed(t, err, pando.Timeout), pando.Canceled), true)
 		}
 	}
 	server.Start()
 	same(t, must(session.Exists(ctx, "/a"))(t), false)
+}
+
+// Programs may write an Error as a literal without field names.
+func TestErrorKeepsItsFields(t *testing.T) {
+	same(t, reflect.TypeFor[pando.Error]().NumField(), 4)
 }
 
 func second[V any](_ V, err error) error { return err }

@@ -120,7 +120,7 @@ func (r *Registration) SetData(ctx context.Context, data []byte) error {
 		return nil
 	}
 	err := r.set(ctx, session, data)
-	if err != nil && !temporary(err) && !errors.Is(err, Canceled) {
+	if err != nil && !temporary(err) {
 		return err
 	}
 	if r.data, r.stale = bytes.Clone(data), err != nil; r.stale && r.watch != nil {

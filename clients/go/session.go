@@ -28,7 +28,7 @@ const (
 // sent. Calls that a broken connection leaves unanswered are sent again to the next server, and
 // applied once. Sequential calls of one goroutine are applied in order.
 //
-// A call whose context is cancelled fails with Canceled. With the option Reopen, a Session
+// A call whose context is cancelled also matches Canceled. With the option Reopen, a Session
 // outlives the loss of its session: each call uses the newest one.
 type Session struct {
 	lineage *lineage
@@ -60,8 +60,7 @@ func Connect(ctx context.Context, options Options) (*Session, error) {
 		return nil, first.err()
 	case <-ctx.Done():
 		l.close()
-		return nil, &Error{Reason: Closed, Code: codes.Canceled, Message: ctx.Err().Error(),
-			cause: ctx.Err()}
+		return nil, failure(Closed, codes.Canceled, "%v", ctx.Err()).endedBy(ctx)
 	}
 	if options.Reopen {
 		return &Session{lineage: l}, nil

@@ -115,4 +115,16 @@ class EndpointsTest {
     assertTrue(lock.isHeld());
     assertEquals(SessionEvent.CONNECTED, session.state());
   }
+
+  @Test
+  void namesThatShareAnAddressAreAllTried() throws Exception {
+    String nobody = world.ensemble.other("nobody");
+    var options =
+        options(List.of("a.test:1", "b.test:1"))
+            .resolver(name -> List.of(nobody))
+            .connectTimeout(ms(3000));
+    String message =
+        assertThrows(PandoException.Unavailable.class, () -> world.connect(options)).getMessage();
+    assertTrue(message.contains("a.test:1 (") && message.contains("b.test:1 ("), message);
+  }
 }
