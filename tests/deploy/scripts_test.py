@@ -244,6 +244,19 @@ class Backup(Script):
     names = ("backup.sh", "backup-retention.sh", "backup-prune.sh", "backup-record.sh")
     environment = {"KEEP": "2", "KEEP_DAILY": "0", "KEEP_WEEKLY": "0", "KEEP_MONTHLY": "0",
                    "MAX_AGE": "26h"}
+    NEW = "pando-20260103T120000Z-aa.snapshot"
+
+    def let_backups_succeed(self):
+        """A backup is of the ensemble aa, unless its content names another."""
+        (self.bin / "pando").write_text("""#!/bin/sh
+            if [ "$2" = save ]; then touch "$3"; fi
+            if [ "$2" = inspect ]; then printf '{"cluster_id":"%s"}' "$(grep . "$3" || echo aa)"; fi
+        """)
+        (self.bin / "date").write_text("""#!/bin/sh
+            if [ "$2" = -d ]; then exec /bin/date "$@"; fi
+            echo 20260103T120000Z
+        """)
+        (self.bin / "date").chmod(0o755)
 
     def run_script(self, *arguments, **environment):
         here = self.folder / "backup"
@@ -259,37 +272,43 @@ class Backup(Script):
         return done.returncode, sorted(file.name for file in here.iterdir())
 
     def test_the_newest_are_kept(self):
-        (self.bin / "pando").write_text("""#!/bin/sh
-            if [ "$2" = save ]; then touch "$3"; fi
-        """)
+        self.let_backups_succeed()
         code, left = self.run_script()
         self.assertEqual(code, 0)
         self.assertEqual(left[0], "pando-20260103T031700Z.snapshot")
         self.assertEqual(len(left), 2)
 
     def test_other_files_are_neither_counted_nor_deleted(self):
-        self.answer("snapshot")
+        self.let_backups_succeed()
         others = ["lost+found", "pando-0 first.snapshot", "pando-before-upgrade.snapshot"]
         for name in others:
             (self.folder / "backup" / name).mkdir(parents=True)
         self.assertEqual(self.run_script(), (0, sorted(
-            [*others, "pando-20260102T031700Z.snapshot", "pando-20260103T031700Z.snapshot"])))
+            [*others, self.NEW, "pando-20260103T031700Z.snapshot"])))
+
+    def test_the_backups_of_another_ensemble_stay(self):
+        self.let_backups_succeed()
+        others = ["pando-20250101T000000Z.snapshot", "pando-20250102T000000Z-bb.snapshot"]
+        (self.folder / "backup").mkdir()
+        for name in others:
+            (self.folder / "backup" / name).write_text("bb")
+        (self.folder / "backup/pando-20250103T000000Z-aa.snapshot").touch()
+        self.assertEqual(self.run_script(KEEP="1"), (0, [*others, self.NEW]))
 
     def test_the_last_of_each_day_week_and_month_is_kept(self):
         """One week runs from 29 December to 4 January."""
-        self.answer("snapshot")
-        kept = ["20251130T000000", "20251228T235959", "20251231T000000", "20260102T031700",
-                "20260103T031700"]
+        self.let_backups_succeed()
+        kept = ["20251130T000000", "20251228T235959", "20251231T000000", "20260102T031700"]
         (self.folder / "backup").mkdir()
         for time in (*kept, "20251031T000000", "20251129T000000", "20251221T000000",
                      "20251229T000000", "20260103T000000"):
             (self.folder / f"backup/pando-{time}Z.snapshot").touch()
         self.assertEqual(self.run_script(KEEP="1", KEEP_DAILY="2", KEEP_WEEKLY="2",
                                          KEEP_MONTHLY="3"),
-                         (0, [f"pando-{time}Z.snapshot" for time in kept]))
+                         (0, [f"pando-{time}Z.snapshot" for time in kept] + [self.NEW]))
 
     def test_a_name_from_a_wrong_clock_does_not_displace_the_new_backup(self):
-        (self.bin / "pando").write_text('#!/bin/sh\nif [ "$2" = save ]; then touch "$3"; fi')
+        self.let_backups_succeed()
         (self.folder / "backup").mkdir()
         (self.folder / "backup/pando-29990101T000000Z.snapshot").touch()
         code, left = self.run_script(KEEP="1")

@@ -79,7 +79,11 @@ class Backups(unittest.TestCase):
 
     def test_only_a_verified_backup_is_recorded_and_displaces_others(self):
         self.install(ONE | SECURE)
-        before = ["by hand.snapshot", *OLD]
+        cluster = json.loads(self.pando("status", "-o", "json"))["cluster_id"]
+        own = [name.replace("Z", f"Z-{cluster}") for name in OLD]
+        others = ["by hand.snapshot", "pando-20190101T031700Z-0123456789abcdef.snapshot",
+                  "pando-20190102T031700Z.snapshot"]
+        before = [*others, *own]
         for name in before:
             self.store(name)
         values = self.to_s3 | {"backup.keep": 1, "backup.keepMonthly": 3}
@@ -96,7 +100,7 @@ class Backups(unittest.TestCase):
         self.assertEqual((self.stored(), self.findings()), (before, ["no-backup"]))
 
         self.back_up(values)
-        self.assertEqual((self.stored()[:-1], self.findings()), ([before[0], OLD[2], OLD[4]], []))
+        self.assertEqual((self.stored()[:-1], self.findings()), ([*others, own[2], own[4]], []))
         self.assertEqual(self.pando("-o", "raw", "acl", "get", "/zookeeper/backup").split()[-1],
                          "world:anyone:r")
 

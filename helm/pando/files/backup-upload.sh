@@ -10,7 +10,7 @@ if ! rclone cat "$folder/$name" | cmp - "$BACKUP_DIR/$name"; then
 fi
 echo "stored and verified $BACKUP_URL/$name"
 
-names=$(rclone lsf --files-only "$folder")
+names=$(rclone lsf --files-only --include "*-${name##*-}" "$folder")
 for old in $(printf '%s\n' "$names" | expired "$name"); do
   rclone deletefile "$folder/$old"
   echo "deleted $old"
