@@ -2,6 +2,8 @@
 
 import concurrent.futures
 import json
+import os
+import pty
 import unittest
 
 from subtree_case import REFUSED, USAGE, SubtreeCase
@@ -60,8 +62,40 @@ class Habits(SubtreeCase):
                 self.assertEqual(self.out(*command.split(), a), self.out(*command.split(), a[:-1]))
         self.out("cp", "-r", a, f"127.0.0.1:{self.pandod.ports[0]}{b}")
         self.out("diff", a, b)
-        self.out("rm", "-r", a, b)
+        self.out("rm", "-rf", a, b)
         self.assertEqual(list(self.nodes(self.top)), [""])
+
+    def test_an_empty_variable_does_not_cost_a_script_the_parent(self):
+        self.create("/a")
+        slash, before, dump = f"{self.top}/", self.nodes(self.top), self.out("dump", self.top)
+        commands = (("load", "-", slash, "--delete"), ("rm", "-r", f"{slash}a", slash),
+                    ("acl", "set", "-R", slash, "world:anyone:r"), ("namespace", "rm", "-r", slash),
+                    *((way, "zookeeper", f"127.0.0.1:{self.pandod.ports[3]}", slash, "--delete",
+                       "--once") for way in ("import", "export")))
+        for words in commands:
+            self.fails(USAGE, "drop the slash", *words, input=dump)
+        self.fails(USAGE, "drop the slash", "txn", "-", input=f"rm -r {slash}\n")
+        self.assertEqual(self.nodes(self.top), before)
+        keyboard, terminal = pty.openpty()
+        self.addCleanup(os.close, keyboard)
+        self.addCleanup(os.close, terminal)
+        self.out("acl", "set", "-R", slash, "world:anyone:rd", stdin=terminal)
+        self.assertEqual(self.out("rm", "-r", slash, stdin=terminal), "removed 2 nodes\n")
+
+    def test_a_target_with_a_slash_is_the_parent(self):
+        self.create("/src", "/src/k", "/apps", "/apps/a")
+        src, apps = f"{self.top}/src", f"{self.top}/apps"
+        self.out("cp", f"{src}/k", f"{apps}/a/")
+        self.out("cp", "-r", "--delete", src, f"{self.pandod.endpoint}{apps}/")
+        self.fails(USAGE, "the same node", "cp", f"{src}/k", f"{src}/")
+        self.fails(USAGE, "root has no name", "cp", "-r", "--delete", "/", f"{apps}/")
+        self.out("mv", f"{src}/k", f"{apps}/")
+        self.out("mv", src, f"{apps}/new/")
+        self.assertEqual({path: node["data"] for path, node in self.nodes(apps).items()},
+                         {"": "/apps", "/a": "/apps/a", "/a/k": "/src/k", "/k": "/src/k",
+                          "/new": "/src", "/src": "/src", "/src/k": "/src/k"})
+        self.out("cp", "/k", "/", "--endpoints", self.pandod.endpoint + apps)
+        self.assertEqual(self.out("get", apps), "/src/k")
 
     def test_a_sequential_node_is_still_created_below_the_slash(self):
         self.create()

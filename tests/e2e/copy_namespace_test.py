@@ -54,6 +54,39 @@ class CopiesOfNamespaces(SubtreeCase):
         self.assertIn('"members":["ip:10.0.0.0/8:read","sasl:ann:admin"],"max_nodes":100',
                       self.out("dump", self.copy, *ROOT))
 
+    def test_a_dump_that_has_lost_its_namespace_is_refused(self):
+        lines = self.out("dump", self.shop, *ROOT).splitlines(keepends=True)
+        dump = "".join(line for line in lines if '"namespace":' not in line)
+        self.fails(REFUSED, "lost its namespace line", "load", "-", self.copy, *ROOT, input=dump)
+        self.assertEqual(self.json("load", "-", self.copy, "--no-namespaces",
+                                   input=dump)["created"], 2)
+
+    def test_a_copy_of_the_past_has_the_present_namespace(self):
+        late, file = f"{self.top}/late", self.folder / "backup"
+        self.out("create", "-p", f"{late}/key", "secret")
+        revision = self.revision()
+        self.out("snapshot", "save", file, *ROOT)
+        self.make_namespace(late, "ann")
+        for moment in (("--backup", file), ("--revision", revision)):
+            copy = self.copy + moment[0]
+            self.fails(REFUSED, WOULD_OPEN, "cp", "-r", late, copy, *moment, *ANN)
+            self.fails(0, "ACLs of that time", "cp", "-r", late, copy, *moment, *ROOT)
+            self.assert_closed(copy)
+
+    def test_export_keeps_protected_nodes_from_other_users(self):
+        for name in ("open", "closed"):
+            self.out("create", f"{self.top}/{name}", "data")
+        self.out("acl", "set", f"{self.top}/closed", "auth::r", *ANN)
+        (self.folder / "closed").write_text("longer data")
+        self.out("export", self.top, self.folder, *ANN, umask=0o022)
+        self.out("export", "/", f"{self.folder}/rooted/", *ANN,
+                 "--endpoints", self.pandod.endpoint + self.shop, umask=0o022)
+        modes = {"open": 0o644, "closed": 0o600, "shop": 0o700, "shop/key": 0o600,
+                 "rooted": 0o700, "rooted/key": 0o600}
+        self.assertEqual({name: (self.folder / name).stat().st_mode & 0o777 for name in modes},
+                         modes)
+        self.assertEqual((self.folder / "closed").read_text(), "data")
+
     def test_nodes_leave_only_on_request(self):
         key, wider = f"{self.shop}/key", f"{self.top}/wider"
         self.make_namespace(wider, "ann", "bob")

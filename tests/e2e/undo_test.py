@@ -7,10 +7,12 @@ import pty
 import random
 import select
 import subprocess
+import threading
 import time
 import unittest
 
 import harness
+from harness import proxies
 from harness import zookeeper_client as zk
 from subtree_case import ANN, BOB, REFUSED, USAGE, SubtreeCase
 
@@ -245,6 +247,30 @@ class Readers(UndoCase):
         self.assertEqual(self.contents(), contents)
         file.write_bytes(file.read_bytes()[:-1])
         self.assertEqual(self.fails(USAGE, "not an intact", "ls", top, "--backup", file).stdout, "")
+
+    def test_writes_that_hide_their_nodes_may_be_sent_twice(self):
+        file = self.folder / "backup"
+        self.create("/a", "/b", "/b/child")
+        self.run_all("acl set @/a auth::cdrwa", "acl set -R @/b auth::cdrwa", user=ANN)
+        before = self.contents(*ANN)
+        self.out("snapshot", "save", file)
+        self.out("rm", "-r", self.top, *ANN)
+        self.create("/extra", *(f"/extra{path}" for path in TOO_MANY))
+        was_cut = threading.Event()
+
+        def passes():
+            """Loses the answer to the creation of /a."""
+            if was_cut.is_set() or "a" not in self.out("ls", self.top).split():
+                return True
+            front.cut()
+            was_cut.set()
+            return False
+
+        front = proxies.Front(self.pandod.ports[0], link=lambda port: passes)
+        self.addCleanup(front.close)
+        self.fails(0, "not atomic", "undo", self.top, "--backup", file, "-y", *BOB,
+                   "--endpoints", front.endpoint, "--timeout=50s")
+        self.assertEqual((was_cut.is_set(), self.contents(*ANN)), (True, before))
 
     def test_a_part_does_not_pass_for_the_whole(self):
         self.create("/closed")

@@ -9,6 +9,7 @@
 #include "base/read_file.h"
 #include "base/status.h"
 #include "cli/commands/command.h"
+#include "cli/commands/subtree_path.h"
 #include "cli/connection/credentials.h"
 #include "cli/connection/unread_nodes.h"
 #include "cli/connection/walk.h"
@@ -230,10 +231,12 @@ void AddAcl(CommandLine* line) {
   get->add_flag("-R,--recursive", get_options->recursive, "Include all descendants");
 
   const auto set_options = std::make_shared<AclOptions>();
-  CLI::App* set = AddCommand(line, acl, "set", "Replace a node's ACL", [line, set_options] {
-    return (set_options->dry_run ? SetDry : Set)(line->globals, *set_options);
-  });
-  AddPath(set, &set_options->path, "The node")->required();
+  CLI::App* set =
+      AddCommand(line, acl, "set", "Replace a node's ACL", [line, set_options]() -> absl::Status {
+        PANDO_RETURN_IF_ERROR(RemoveTrailingSlash(set_options->recursive, &set_options->path));
+        return (set_options->dry_run ? SetDry : Set)(line->globals, *set_options);
+      });
+  AddPathPrefix(set, &set_options->path, "The node")->required();
   set->add_option("ENTRY", set_options->entries,
                   "SCHEME:ID:PERMISSIONS, such as world:anyone:r or digest:ann:HASH:cdrwa")
       ->required();

@@ -10,8 +10,13 @@
 #include "cli/commands/command.h"
 #include "cli/commands/moment.h"
 #include "cli/commands/other_ensemble.h"
+#include "cli/commands/subtree_path.h"
+#include "cli/copy/protection.h"
 #include "cli/copy/report.h"
+#include "cli/output/path_text.h"
+#include "cli/subtree/changes.h"
 #include "cli/subtree/dump.h"
+#include "cli/subtree/reads.h"
 #include "cli/subtree/survey.h"
 #include "model/path.h"
 
@@ -70,8 +75,9 @@ absl::Status RunDump(const Globals& globals, const subtree::DumpOptions& options
   return absl::OkStatus();
 }
 
-absl::Status RunLoad(const Globals& globals, const LoadArguments& arguments) {
+absl::Status RunLoad(const Globals& globals, LoadArguments arguments) {
   if (arguments.has_path) {
+    PANDO_RETURN_IF_ERROR(RemoveTrailingSlash(arguments.copy.delete_extras, &arguments.path));
     PANDO_RETURN_IF_ERROR(base::Annotate(model::ValidatePath(arguments.path), "PATH"));
   }
   subtree::SortedTree dump;
@@ -94,17 +100,40 @@ absl::StatusOr<subtree::Location> ParseCpLocation(const std::string& text) {
       text, " is neither /PATH nor HOST:PORT/PATH; for files, use `pando dump` and `pando load`"));
 }
 
+// Returns the path that `source` gets. If `target` was typed with a trailing slash and exists, that
+// is below it.
+absl::StatusOr<std::string> ResolveTarget(Connection* connection, const std::string& source,
+                                          const std::string& target, bool has_slash) {
+  if (!has_slash || target == "/") return target;
+  PANDO_RETURN_IF_ERROR(base::Annotate(model::ValidatePath(source), "SOURCE"));
+  PANDO_RETURN_IF_ERROR(base::Annotate(model::ValidatePath(target), "TARGET"));
+  // A server that lags may not have the node yet.
+  PANDO_RETURN_IF_ERROR(subtree::SyncedRevision(connection).status());
+  const absl::StatusOr<bool> exists = NodeExists(connection, target);
+  if (!exists.ok()) return exists.status();
+  if (!*exists) return target;
+  if (source == "/") {
+    return absl::InvalidArgumentError(
+        "the root has no name to take below TARGET; name the copy itself, without a trailing "
+        "slash");
+  }
+  return target + source.substr(source.rfind('/'));
+}
+
 absl::Status RunCp(const Globals& globals, const CpArguments& arguments) {
   const absl::StatusOr<subtree::Location> from = ParseCpLocation(arguments.source);
   if (!from.ok()) return from.status();
   const absl::StatusOr<subtree::Location> to = ParseCpLocation(arguments.target);
   if (!to.ok()) return to.status();
   PANDO_RETURN_IF_ERROR(arguments.other.CheckIsUsed(*from, *to));
-  if (arguments.source == arguments.target && arguments.moment.is_present()) {
-    return absl::InvalidArgumentError("SOURCE and TARGET are the same node");
-  }
   // A target that cannot be reached is found out before a large source is read.
   Connection target(arguments.other.OptionsFor(globals, *to));
+  const absl::StatusOr<std::string> top =
+      ResolveTarget(&target, from->path, to->path, arguments.target.ends_with('/'));
+  if (!top.ok()) return top.status();
+  if (from->endpoints == to->endpoints && from->path == *top && arguments.moment.is_present()) {
+    return absl::InvalidArgumentError("SOURCE and TARGET are the same node");
+  }
   PANDO_RETURN_IF_ERROR(base::Annotate(FetchCaller(&target).status(), "TARGET"));
 
   subtree::SortedTree tree;
@@ -119,8 +148,13 @@ absl::Status RunCp(const Globals& globals, const CpArguments& arguments) {
     return absl::FailedPreconditionError("SOURCE: " + from->path +
                                          " has children; `pando cp -r` copies them, too");
   }
+  if (!arguments.moment.backup.empty()) PANDO_RETURN_IF_ERROR(AddPresentNamespaces(&target, &tree));
   CopyPlan plan;
-  PANDO_RETURN_IF_ERROR(PlanCopy(&target, std::move(tree), to->path, arguments.copy, &plan));
+  PANDO_RETURN_IF_ERROR(PlanCopy(&target, std::move(tree), *top, arguments.copy, &plan));
+  if (!arguments.moment.is_present() && !arguments.copy.no_acls) {
+    plan.warnings.emplace_back(
+        "the copy has the ACLs of that time, which may allow more than the present ones");
+  }
   PANDO_RETURN_IF_ERROR(ShowOrApply(globals, &target, &plan));
   // These were deleted or opened before their names could be listed.
   if (plan.source.unreadable == 0) return absl::OkStatus();
@@ -129,9 +163,12 @@ absl::Status RunCp(const Globals& globals, const CpArguments& arguments) {
 
 absl::Status RunMv(const Globals& globals, const MvArguments& arguments) {
   Connection connection = globals.Connect();
+  const absl::StatusOr<std::string> top =
+      ResolveTarget(&connection, arguments.source, WithoutTrailingSlash(arguments.target),
+                    arguments.target.ends_with('/'));
+  if (!top.ok()) return top.status();
   CopyPlan plan;
-  PANDO_RETURN_IF_ERROR(
-      PlanMove(&connection, arguments.source, arguments.target, arguments.copy, &plan));
+  PANDO_RETURN_IF_ERROR(PlanMove(&connection, arguments.source, *top, arguments.copy, &plan));
   if (arguments.atomic) PANDO_RETURN_IF_ERROR(CheckAtomic(plan));
   return ShowOrApply(globals, &connection, &plan);
 }
@@ -184,7 +221,7 @@ void AddLoad(CommandLine* line) {
   line->inputs.AddFile(
       command->add_option("FILE", arguments->file, "The dump; - reads the standard input")
           ->required());
-  AddPath(command, &arguments->path, "Where its topmost node goes (default: where it was)")
+  AddPathPrefix(command, &arguments->path, "Where its topmost node goes (default: where it was)")
       ->each([arguments](const std::string&) { arguments->has_path = true; });
   AddCopyOptions(command, &arguments->copy);
   command->footer(
@@ -198,8 +235,8 @@ void AddCp(CommandLine* line) {
                  [line, arguments] { return RunCp(line->globals, *arguments); });
   AddPath(command, &arguments->source, "/PATH, or HOST:PORT,.../PATH in another ensemble", "SOURCE")
       ->required();
-  AddPath(command, &arguments->target, "The copy itself (not its parent), in the same form",
-          "TARGET")
+  AddPathPrefix(command, &arguments->target,
+                "The copy itself, or an existing PARENT/, in the same form", "TARGET")
       ->required();
   command->add_flag("-r,-R,--recursive", arguments->recursive, "Copy all descendants, too");
   AddCopyOptions(command, &arguments->copy);
@@ -214,8 +251,8 @@ void AddMv(CommandLine* line) {
   CLI::App* command = AddCommand(line, &line->app, "mv", "Move or rename a node with its subtree",
                                  [line, arguments] { return RunMv(line->globals, *arguments); });
   AddPath(command, &arguments->source, "The topmost node", "SOURCE")->required();
-  AddPath(command, &arguments->target, "Its new path (not its parent), which must not exist",
-          "TARGET")
+  AddPathPrefix(command, &arguments->target,
+                "Its new path, which must not exist, or an existing PARENT/", "TARGET")
       ->required();
   AddPlanOptions(command, &arguments->copy);
   command->add_flag("--atomic", arguments->atomic, "Fail if it does not fit one transaction");

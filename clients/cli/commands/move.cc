@@ -10,6 +10,7 @@
 #include "absl/strings/str_format.h"
 #include "base/status.h"
 #include "cli/commands/command.h"
+#include "cli/commands/subtree_path.h"
 #include "cli/mirror/mirror.h"
 #include "cli/mirror/mirror_loop.h"
 #include "cli/mirror/pando_source.h"
@@ -341,7 +342,8 @@ absl::Status ExportZooKeeper(const Globals& globals, const MoveOptions& options)
 
 void AddMoveOptions(CommandLine* line, CLI::App* command, MoveOptions* options) {
   AddEndpoints(command, "SERVERS", &options->servers, "ZooKeeper's servers")->required();
-  AddPath(command, &options->path, "Topmost node, with the same path on both sides")->required();
+  AddPathPrefix(command, &options->path, "Topmost node, with the same path on both sides")
+      ->required();
   command->add_flag("--once", options->once,
                     "Exit once everything is copied, instead of following changes");
   command->add_flag(
@@ -386,9 +388,12 @@ void AddMoveOptions(CommandLine* line, CLI::App* command, MoveOptions* options) 
 
 void AddImportZooKeeper(CommandLine* line, CLI::App* parent) {
   const auto options = std::make_shared<MoveOptions>();
-  CLI::App* command =
-      AddCommand(line, parent, "zookeeper", "Copy a tree from ZooKeeper, and follow its changes",
-                 [line, options] { return ImportZooKeeper(line->globals, *options); });
+  CLI::App* command = AddCommand(
+      line, parent, "zookeeper", "Copy a tree from ZooKeeper, and follow its changes",
+      [line, options]() -> absl::Status {
+        PANDO_RETURN_IF_ERROR(RemoveTrailingSlash(options->delete_extras, &options->path));
+        return ImportZooKeeper(line->globals, *options);
+      });
   AddMoveOptions(line, command, options.get());
   command
       ->add_option("--rate", options->rate,
@@ -409,10 +414,13 @@ void AddImportZooKeeper(CommandLine* line, CLI::App* parent) {
 
 void AddExportZooKeeper(CommandLine* line, CLI::App* parent) {
   const auto options = std::make_shared<MoveOptions>();
-  CLI::App* command =
-      AddCommand(line, parent, "zookeeper",
-                 "Copy a tree to ZooKeeper or another Pando, and follow its changes",
-                 [line, options] { return ExportZooKeeper(line->globals, *options); });
+  CLI::App* command = AddCommand(
+      line, parent, "zookeeper",
+      "Copy a tree to ZooKeeper or another Pando, and follow its changes",
+      [line, options]() -> absl::Status {
+        PANDO_RETURN_IF_ERROR(RemoveTrailingSlash(options->delete_extras, &options->path));
+        return ExportZooKeeper(line->globals, *options);
+      });
   AddMoveOptions(line, command, options.get());
   command->add_flag("--no-namespaces", options->no_namespaces,
                     "Copy the nodes of namespaces, although only their ACLs protect the copies");

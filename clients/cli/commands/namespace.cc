@@ -15,6 +15,7 @@
 #include "base/text.h"
 #include "base/utf8.h"
 #include "cli/commands/command.h"
+#include "cli/commands/subtree_path.h"
 #include "cli/subtree/namespace_nodes.h"
 #include "cli/subtree/survey.h"
 #include "model/path.h"
@@ -317,10 +318,13 @@ void AddNamespace(CommandLine* line) {
   const auto options = std::make_shared<NamespaceOptions>();
   const auto add = [&](const std::string& name, const std::string& description,
                        absl::Status (*run)(const Globals&, const NamespaceOptions&)) {
-    CLI::App* command = AddCommand(line, group, name, description,
-                                   [line, options, run] { return run(line->globals, *options); });
+    CLI::App* command =
+        AddCommand(line, group, name, description, [line, options, run]() -> absl::Status {
+          PANDO_RETURN_IF_ERROR(RemoveTrailingSlash(options->recursive, &options->path));
+          return run(line->globals, *options);
+        });
     if (run == NamespaceLs) return command;
-    AddPath(command, &options->path, "The top node, from the root of the whole tree")
+    AddPathPrefix(command, &options->path, "The top node, from the root of the whole tree")
         ->required()
         ->check([](const std::string& path) { return path.empty() ? "the path is empty" : ""; },
                 "");

@@ -108,9 +108,7 @@ CLI::Option* AddPathPrefix(CLI::App* command, std::string* prefix, const std::st
 
 CLI::Option* AddPaths(CLI::App* command, std::vector<std::string>* paths,
                       const std::string& description) {
-  return AddWords(command, "PATH", paths, description)
-      ->check(CheckPathEncoding)
-      ->transform(WithoutTrailingSlash);
+  return AddWords(command, "PATH", paths, description)->check(CheckPathEncoding);
 }
 
 CLI::Option* AddEndpoints(CLI::App* command, const std::string& name,

@@ -15,10 +15,10 @@ namespace pando::cli {
 // A trailing slash is removed.
 CLI::Option* AddPath(CLI::App* command, std::string* path, const std::string& description,
                      const std::string& name = "PATH");
-// The same for the beginning of a path, in which a trailing slash has a meaning.
+// The same, but it keeps a trailing slash, for a command that gives it a meaning.
 CLI::Option* AddPathPrefix(CLI::App* command, std::string* prefix, const std::string& description,
                            const std::string& name = "PATH");
-// Like AddPath, for all remaining words.
+// Like AddPathPrefix, for all remaining words.
 CLI::Option* AddPaths(CLI::App* command, std::vector<std::string>* paths,
                       const std::string& description);
 // Adds an option or argument with the addresses of servers, separated by commas.

@@ -4,6 +4,7 @@
 #include "base/status.h"
 #include "base/text.h"
 #include "cli/commands/command.h"
+#include "cli/commands/subtree_path.h"
 #include "cli/process/exit_code.h"
 #include "cli/subtree/batches.h"
 #include "model/path.h"
@@ -64,7 +65,9 @@ absl::Status CheckSeveralPaths(const RmOptions& options) {
   return absl::OkStatus();
 }
 
-absl::Status Rm(const Globals& globals, const RmOptions& options) {
+absl::Status Rm(const Globals& globals, RmOptions options) {
+  for (std::string& path : options.paths)
+    PANDO_RETURN_IF_ERROR(RemoveTrailingSlash(options.recursive && !options.force, &path));
   if (options.paths.size() > 1) PANDO_RETURN_IF_ERROR(CheckSeveralPaths(options));
   Connection connection = globals.Connect();
   absl::Status last_failure;
@@ -90,7 +93,8 @@ void AddRm(CommandLine* line) {
                                  [line, options] { return Rm(line->globals, *options); });
   AddPaths(command, &options->paths, "The nodes, in this order. A refusal does not stop the rest")
       ->required();
-  command->add_flag("-f,--force", options->force, "Ignore nodes that do not exist");
+  command->add_flag("-f,--force", options->force,
+                    "Ignore nodes that do not exist. With -r, accept a trailing slash in a script");
   command->add_flag("-r,--recursive", options->recursive, "Delete all descendants, too");
   command->add_flag("--atomic", options->atomic, "With -r: fail instead of deleting in batches");
   command->footer(

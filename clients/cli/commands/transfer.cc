@@ -120,7 +120,8 @@ void AddExport(CommandLine* line) {
       "Nodes with data and without children become files, all others folders. The data of a node"
       "\nthat becomes a folder is skipped. ACLs are not exported: to copy a tree with its ACLs and"
       "\nall data to another server, use `pando export zookeeper`. Exits with status 1 if anything"
-      "\nwas skipped.");
+      "\nwas skipped. Only you can read the files and new folders of nodes that a namespace or an"
+      "\nACL protects.");
   AddExportZooKeeper(line, command);
   command->callback([line, options, command] {
     if (command->get_subcommands().empty()) {

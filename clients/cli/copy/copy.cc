@@ -81,8 +81,10 @@ absl::Status CheckPlace(const CopyPlan& plan, bool exists, const Ancestry& ances
   if (plan.purpose == CopyPurpose::kCopy) return absl::OkStatus();
   const bool moves = plan.purpose == CopyPurpose::kMove;
   if (moves && exists)
-    return absl::FailedPreconditionError(absl::StrCat(
-        plan.top, " exists already; name the new node itself, not its parent (NODE_EXISTS)"));
+    return absl::FailedPreconditionError(
+        absl::StrCat(plan.top,
+                     " exists already; name the new node itself, or its parent with a trailing "
+                     "slash (NODE_EXISTS)"));
   if (!exists && plan.source.nodes.size() == 0) {
     return absl::FailedPreconditionError(absl::StrCat("there is no node ", plan.top,
                                                       ", and there was none at revision ",

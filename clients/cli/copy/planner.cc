@@ -265,6 +265,8 @@ class Planner {
     const auto add = [&](subtree::Spool* phase, std::optional<Write> write) {
       if (!write) return absl::OkStatus();
       write->expects_versions = plan_.purpose != CopyPurpose::kCopy;
+      write->hides_node =
+          write->is_new && !write->acl.empty() && (caller_.Granted(write->acl) & model::kRead) == 0;
       if (write->expects_versions && !is_new)
         write->expected_create_revision = target->create_revision;
       return plan_.AddWrite(phase, step->path, *write, bytes);

@@ -3,10 +3,14 @@
 #include <algorithm>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "acl/membership.h"
 #include "base/status.h"
+#include "cli/output/output.h"
+#include "cli/subtree/changes.h"
+#include "cli/subtree/namespaces.h"
 #include "cli/subtree/reads.h"
 #include "model/path.h"
 
@@ -57,9 +61,30 @@ const char* WhyNotCreated(const subtree::SourceNamespace& from, const Caller& ca
 
 }  // namespace
 
+absl::Status AddPresentNamespaces(Connection* connection, subtree::SortedTree* backup) {
+  PANDO_RETURN_IF_ERROR(subtree::SyncedRevision(connection).status());
+  subtree::Origin& origin = backup->origin;
+  if (origin.cluster != ClusterIdText(connection->cluster())) return absl::OkStatus();
+  const auto present =
+      subtree::ReadNamespaces(connection, origin.WholePath(backup->top), /*with_foreign=*/true);
+  if (!present.ok()) return present.status();
+  for (const subtree::SourceNamespace& now : *present) {
+    std::erase_if(origin.namespaces, [&](const subtree::SourceNamespace& earlier) {
+      return model::IsWithin(earlier.space.path, now.space.path);
+    });
+    origin.namespaces.push_back(now);
+  }
+  return absl::OkStatus();
+}
+
 absl::Status PlanNamespaces(Connection* connection, const Caller& caller,
                             const subtree::Origin& target, CopyPlan* plan) {
   const subtree::Origin& source = plan->source.origin;
+  if (source.expects_namespaces && source.namespaces.empty()) {
+    return absl::FailedPreconditionError(
+        "nothing was written, because the dump has version 2 but has lost its namespace line; "
+        "--no-namespaces writes the nodes without that protection");
+  }
   const std::string source_top = source.WholePath(plan->source.top);
   for (const subtree::SourceNamespace& from : source.namespaces) {
     const bool is_whole = model::IsWithin(from.space.path, source_top);

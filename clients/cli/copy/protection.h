@@ -10,6 +10,10 @@
 
 namespace pando::cli {
 
+// If `backup` is of the ensemble of `connection`, gives it the namespaces that protect its paths
+// now. They replace the earlier ones that they contain.
+absl::Status AddPresentNamespaces(Connection* connection, subtree::SortedTree* backup);
+
 // The nodes of each namespace of the plan's source must go to the same namespace, or to one that
 // gives nobody a higher role. If a whole namespace goes to a new node, and the caller can create it
 // there, it is added to the plan. Anything else is FAILED_PRECONDITION.

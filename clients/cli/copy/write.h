@@ -40,6 +40,7 @@ struct Write {
   bool sets_stat = true;         // false: the versions are not raised, and the times are not set
   bool acl_first = false;        // the ACL is set before the data
   bool expects_versions = true;  // a kPut fails unless the node has the versions of `before`
+  bool hides_node = false;       // it creates a node that this client may not read
   // Unless it is 0, the write fails if the node has another create_revision, and a kRemove also if
   // it has another version.
   int64_t expected_create_revision = 0;

@@ -153,9 +153,7 @@ class NodeWriter {
     }
     const v1::Reason reason = result.error().reason();
     // The ACL that a write has given its new node may keep this client from reading it.
-    if (!traffic_.revise && job.write.is_new && reason == v1::REASON_PERMISSION_DENIED &&
-        !job.write.expects_versions)
-      return Succeed(job);
+    if (job.write.hides_node && reason == v1::REASON_PERMISSION_DENIED) return Succeed(job);
     if (result.has_error() && reason != v1::REASON_NO_NODE) return Fail(job, result.error());
     job.found.exists = result.has_get_acl();
     job.found.acl = ToModel(result.get_acl().acl());

@@ -97,17 +97,22 @@ absl::Status WriteAll(int fd, const std::string& path, std::string_view bytes) {
   return absl::OkStatus();
 }
 
-absl::Status WriteRegularFile(const std::string& path, std::string_view bytes) {
+absl::Status WriteRegularFile(const std::string& path, std::string_view bytes, FileAccess access) {
   constexpr mode_t kMode = 0666;  // less the umask
+  const bool is_private = access == FileAccess::kOwnerOnly;
   // O_NONBLOCK: an existing FIFO must cause an error instead of blocking.
-  constexpr int kFlags = O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC;
-  Descriptor file(::open(path.c_str(), kFlags, kMode));
+  constexpr int kFlags = O_WRONLY | O_CREAT | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC;
+  Descriptor file(::open(path.c_str(), kFlags, is_private ? kMode & S_IRWXU : kMode));
   if (file.get() < 0) return LocalError("cannot write", path, errno);
   struct stat status {};
   if (::fstat(file.get(), &status) != 0) return LocalError("cannot write", path, errno);
   if (!S_ISREG(status.st_mode)) {
     return absl::InternalError(absl::StrCat("cannot write ", path, ": not a regular file"));
   }
+  if (is_private && ::fchmod(file.get(), status.st_mode & S_IRWXU) != 0)
+    return LocalError("cannot keep other users from reading", path, errno);
+  if (status.st_size > 0 && ::ftruncate(file.get(), 0) != 0)
+    return LocalError("cannot write", path, errno);
   PANDO_RETURN_IF_ERROR(WriteAll(file.get(), path, bytes));
   // Some file systems report a full disk only here.
   if (::close(file.Release()) != 0) return LocalError("cannot write", path, errno);

@@ -28,8 +28,12 @@ absl::Status ReadInParts(const std::string& path,
 // Writes all bytes to `fd`. `path`: its name for messages.
 absl::Status WriteAll(int fd, const std::string& path, std::string_view bytes);
 
-// Creates or overwrites a file. Does not follow a symlink.
-absl::Status WriteRegularFile(const std::string& path, std::string_view bytes);
+enum class FileAccess { kByUmask, kOwnerOnly };
+
+// Creates or overwrites a file. Does not follow a symlink. kOwnerOnly also restricts an existing
+// file.
+absl::Status WriteRegularFile(const std::string& path, std::string_view bytes,
+                              FileAccess access = FileAccess::kByUmask);
 
 }  // namespace pando::cli
 

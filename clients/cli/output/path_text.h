@@ -4,6 +4,8 @@
 
 #include <string>
 
+#include "base/text.h"
+
 namespace pando::cli {
 
 // Removes the slash that completion puts after the name of a node. Two slashes stay invalid, so
@@ -13,6 +15,12 @@ inline std::string WithoutTrailingSlash(std::string path) {
     path.pop_back();
   }
   return path;
+}
+
+inline std::string TrailingSlashRefusal(const std::string& path) {
+  return base::Quoted(path) +
+         " ends with a slash, as if a variable were empty; drop the slash if you mean this whole "
+         "subtree";
 }
 
 }  // namespace pando::cli

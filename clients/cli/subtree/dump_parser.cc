@@ -144,6 +144,7 @@ absl::Status DumpParser::TakeHeader(std::string_view line) {
   const std::optional<std::string> top = fields->TakeString("path");
   fields->Ignore("revision");
   if (version > 1) {
+    origin_.expects_namespaces = true;
     origin_.cluster = fields->TakeString("cluster").value_or("");
     origin_.root = fields->TakeString("root").value_or("");
   }

@@ -1,5 +1,7 @@
 #include "cli/subtree/namespaces.h"
 
+#include <utility>
+
 #include "base/status.h"
 #include "cli/output/acl_text.h"
 #include "cli/output/output.h"
@@ -28,9 +30,10 @@ SourceNamespace NamespaceOf(const v1::Namespace& listed) {
 
 }  // namespace
 
-absl::StatusOr<Origin> ReadOrigin(Connection* connection, const std::string& top) {
-  Origin origin;
-  origin.root = connection->options().root;
+absl::StatusOr<std::vector<SourceNamespace>> ReadNamespaces(Connection* connection,
+                                                            const std::string& whole_top,
+                                                            bool with_foreign) {
+  std::vector<SourceNamespace> found;
   v1::ListNamespacesRequest request;
   v1::ListNamespacesResponse page;
   do {
@@ -43,12 +46,21 @@ absl::StatusOr<Origin> ReadOrigin(Connection* connection, const std::string& top
     PANDO_RETURN_IF_ERROR(listed);
     for (const v1::Namespace& space : page.namespaces()) {
       request.set_after(space.path());
-      if (space.role() != v1::NAMESPACE_ROLE_UNSPECIFIED &&
-          Overlap(space.path(), origin.WholePath(top))) {
-        origin.namespaces.push_back(NamespaceOf(space));
+      if ((with_foreign || space.role() != v1::NAMESPACE_ROLE_UNSPECIFIED) &&
+          Overlap(space.path(), whole_top)) {
+        found.push_back(NamespaceOf(space));
       }
     }
   } while (page.has_more());
+  return found;
+}
+
+absl::StatusOr<Origin> ReadOrigin(Connection* connection, const std::string& top) {
+  Origin origin;
+  origin.root = connection->options().root;
+  auto namespaces = ReadNamespaces(connection, origin.WholePath(top), /*with_foreign=*/false);
+  if (!namespaces.ok()) return namespaces.status();
+  origin.namespaces = *std::move(namespaces);
   origin.cluster = ClusterIdText(connection->cluster());
   return origin;
 }

@@ -3,12 +3,19 @@
 #define PANDO_CLIENTS_CLI_SUBTREE_NAMESPACES_H_
 
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "cli/connection/connection.h"
 #include "cli/subtree/origin.h"
 
 namespace pando::cli::subtree {
+
+// Returns the namespaces above, at and below a path of the whole tree. `with_foreign` adds those of
+// which this client is no member, if it is an administrator.
+absl::StatusOr<std::vector<SourceNamespace>> ReadNamespaces(Connection* connection,
+                                                            const std::string& whole_top,
+                                                            bool with_foreign);
 
 // Has only the namespaces of which this client is a member, because it can neither read nor write
 // the nodes of the others.

@@ -21,6 +21,7 @@ struct Origin {
   std::string root;     // the node that the subtree's paths are relative to; empty: none
   // Those above, at and below the subtree's topmost node.
   std::vector<SourceNamespace> namespaces;
+  bool expects_namespaces = false;  // the version of a dump says that it was written with some
 
   std::string WholePath(const std::string& path) const {
     return path == "/" && !root.empty() ? root : root + path;

@@ -10,19 +10,32 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "acl/permission.h"
 #include "base/status.h"
 #include "cli/connection/walk.h"
 #include "cli/files/files.h"
+#include "cli/output/acl_text.h"
 #include "cli/output/output.h"
+#include "cli/subtree/namespaces.h"
 #include "model/path.h"
 
 namespace pando::cli {
 namespace {
 
+FileAccess ExportedAccess(const subtree::Origin& origin, const v1::WalkEntry& entry) {
+  const std::string path = origin.WholePath(entry.path());
+  for (const subtree::SourceNamespace& one : origin.namespaces) {
+    if (model::IsWithin(path, one.space.path)) return FileAccess::kOwnerOnly;
+  }
+  return acl::Allows(ToModel(entry.acl()), model::kRead, {}) ? FileAccess::kByUmask
+                                                             : FileAccess::kOwnerOnly;
+}
+
 // Makes the folder, unless it exists.
-absl::Status MakeFolder(const std::string& path) {
+absl::Status MakeFolder(const std::string& path, FileAccess access) {
   constexpr mode_t kMode = 0777;  // less the umask
-  if (::mkdir(path.c_str(), kMode) == 0) return absl::OkStatus();
+  if (::mkdir(path.c_str(), access == FileAccess::kOwnerOnly ? S_IRWXU : kMode) == 0)
+    return absl::OkStatus();
   const int error = errno;
   struct stat status {};
   const bool is_folder = ::lstat(path.c_str(), &status) == 0 && S_ISDIR(status.st_mode);
@@ -38,7 +51,7 @@ class Exporter {
         progress_(*progress),
         skipped_(*skipped) {}
 
-  absl::Status Take(const v1::WalkEntry& entry) {
+  absl::Status Take(const v1::WalkEntry& entry, FileAccess access) {
     const std::string relative = Relative(entry.path());
     const bool is_top = relative.empty();
     const bool is_folder = is_top || !entry.has_data() || entry.stat().children_count() > 0;
@@ -56,9 +69,9 @@ class Exporter {
       return Skip(relative, absl::InternalError("the folder that it belongs to was skipped"));
     }
     const std::string path = is_top ? folder_ : folder_ + "/" + relative;
-    const absl::Status written = is_top      ? MakeTop()
-                                 : is_folder ? MakeFolder(path)
-                                             : WriteRegularFile(path, entry.data());
+    const absl::Status written = is_top      ? MakeTop(access)
+                                 : is_folder ? MakeFolder(path, access)
+                                             : WriteRegularFile(path, entry.data(), access);
     progress_.Step(is_folder ? 0 : entry.data().size());
     if (!written.ok()) return Skip(relative, written);
     if (is_folder) missing_children_["/" + relative] = entry.stat().children_count();
@@ -93,7 +106,8 @@ class Exporter {
       left_out_.insert(folder);
       return absl::OkStatus();
     }
-    if (const absl::Status made = MakeFolder(folder_ + folder); !made.ok()) {
+    if (const absl::Status made = MakeFolder(folder_ + folder, FileAccess::kOwnerOnly);
+        !made.ok()) {
       return Skip(relative, made);
     }
     skipped_.Add(relative, "not readable");
@@ -104,9 +118,11 @@ class Exporter {
   }
 
   // The folder that the user named may be a symlink, and its parents may be missing.
-  absl::Status MakeTop() {
+  absl::Status MakeTop(FileAccess access) {
     std::error_code error;
-    std::filesystem::create_directories(folder_, error);
+    const bool is_new = std::filesystem::create_directories(folder_, error);
+    if (is_new && access == FileAccess::kOwnerOnly && ::chmod(folder_.c_str(), S_IRWXU) != 0)
+      return LocalError("cannot keep other users from reading", folder_, errno);
     if (std::filesystem::is_directory(folder_)) return absl::OkStatus();
     return LocalError("cannot make the folder", folder_, error ? error.value() : ENOTDIR);
   }
@@ -142,11 +158,15 @@ class Exporter {
 absl::StatusOr<TransferSummary> ExportSubtree(Connection* connection, const std::string& node,
                                               const std::string& folder, Progress* progress,
                                               SkippedPaths* skipped) {
+  const absl::StatusOr<subtree::Origin> origin = subtree::ReadOrigin(connection, node);
+  if (!origin.ok()) return origin.status();
   Exporter exporter(node, folder, progress, skipped);
   v1::WalkRequest request;
   request.set_path(node);
-  PANDO_RETURN_IF_ERROR(
-      Walk(connection, request, [&](const v1::WalkEntry& entry) { return exporter.Take(entry); }));
+  request.set_with_acl(true);
+  PANDO_RETURN_IF_ERROR(Walk(connection, request, [&](const v1::WalkEntry& entry) {
+    return exporter.Take(entry, ExportedAccess(*origin, entry));
+  }));
   exporter.Finish();
   return exporter.summary();
 }

@@ -236,6 +236,8 @@ absl::StatusOr<Arguments> ParseArguments(Words words, const Syntax& syntax) {
     return Wrong("data is missing; write \"\" for empty data, or null");
   }
   if (arguments.container && arguments.ttl_ms) return Wrong("-c and --ttl exclude each other");
+  if (arguments.recursive && arguments.path != WithoutTrailingSlash(arguments.path))
+    return absl::InvalidArgumentError(TrailingSlashRefusal(arguments.path));
   if (!arguments.sequential) arguments.path = WithoutTrailingSlash(arguments.path);
   return arguments;
 }

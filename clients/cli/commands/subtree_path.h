@@ -1,0 +1,27 @@
+// The path of a subtree that a command deletes or rewrites without asking.
+#ifndef PANDO_CLIENTS_CLI_COMMANDS_SUBTREE_PATH_H_
+#define PANDO_CLIENTS_CLI_COMMANDS_SUBTREE_PATH_H_
+
+#include <unistd.h>
+
+#include <string>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "cli/output/path_text.h"
+
+namespace pando::cli {
+
+// At a terminal, a trailing slash comes from completion. Elsewhere it may come from "/apps/$unset",
+// so it is INVALID_ARGUMENT if the command is `destructive`.
+inline absl::Status RemoveTrailingSlash(bool destructive, std::string* path) {
+  std::string node = WithoutTrailingSlash(*path);
+  if (destructive && node != *path && ::isatty(STDIN_FILENO) == 0)
+    return absl::InvalidArgumentError(TrailingSlashRefusal(*path));
+  *path = std::move(node);
+  return absl::OkStatus();
+}
+
+}  // namespace pando::cli
+
+#endif  // PANDO_CLIENTS_CLI_COMMANDS_SUBTREE_PATH_H_
