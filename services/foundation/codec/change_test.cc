@@ -31,6 +31,7 @@ model::Change AnyChange(model::Revision revision, base::Rng* rng) {
   };
   model::Change change{revision,
                        static_cast<model::ChangeKind>(rng->Between(1, 4)),
+                       std::nullopt,
                        "/" + std::to_string(rng->Below(4)),
                        {earlier(),
                         earlier(),
