@@ -24,6 +24,8 @@
 
 // How often once.test was asked for.
 std::atomic<int> once_test_lookups = 0;
+// Lookups of held.test count themselves here, and wait until this is set to 0.
+std::atomic<size_t> held_test_lookups = 0;
 
 // Replaces name resolution for the names slow.test, two.test, partly.test and once.test, which can
 // be resolved only once.
@@ -34,6 +36,11 @@ extern "C" int getaddrinfo(const char* name, const char* port, const addrinfo* h
   const std::string_view asked = name == nullptr ? "" : name;
   if (asked == "slow.test") {
     std::promise<void>().get_future().wait_for(std::chrono::milliseconds(300));
+    return real("127.0.0.1", port, hints, found);
+  }
+  if (asked == "held.test") {
+    for (size_t held = ++held_test_lookups; held > 0; held = held_test_lookups)
+      held_test_lookups.wait(held);
     return real("127.0.0.1", port, hints, found);
   }
   if (asked == "once.test") {
@@ -192,14 +199,23 @@ TEST_F(OutgoingCallTest, PortListensOnTheAddressesOfItsNameThatThisMachineHas) {
 // Callers that say Hello are called back at the name that they give, so lookups are limited.
 TEST_F(OutgoingCallTest, LimitsConcurrentLookups) {
   constexpr size_t kLookups = 64;
-  size_t ended = 0;
-  for (size_t i = 0; i < kLookups; ++i) {
-    Make("slow.test:1")->Start({.on_end = [&](const absl::Status&) { ++ended; }}, "first");
+  size_t running = 0;
+  // A call is refused, and tried again, while a lookup of an earlier test still counts.
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(60);
+  while (held_test_lookups < kLookups && std::chrono::steady_clock::now() < deadline) {
+    if (running < kLookups) {
+      ++running;
+      Make("held.test:1")->Start({.on_end = [&](const absl::Status&) { --running; }}, "first");
+    }
+    context_->restart();
+    context_->run_for(std::chrono::milliseconds(1));
   }
   const absl::Status end = RunCall(Make("slow.test:1"));
   EXPECT_EQ(std::string(end.message()).find("slow.test: "), 0u) << end;
-  EXPECT_EQ(ended, 0u);
-  while (ended < kLookups) context_->run_one();
+  EXPECT_EQ(running, kLookups);
+  EXPECT_EQ(held_test_lookups.exchange(0), kLookups);
+  held_test_lookups.notify_all();
+  while (running > 0) context_->run_one();
   EXPECT_EQ(RunCall(Make("slow.test:1")).message(), "Connection refused");
 }
 
