@@ -124,7 +124,7 @@ TEST(DumpParser, NamesTheLineAndTheCause) {
       {R"({"path":"/a","data":null,"acl":["world:anyone:x"]})", "entry 1 of 'acl'"},
       {R"({"path":"/a","data":null,"kind":"file"})", "'kind' must be"},
       {R"({"path":"/a","data":null,"kind":"ttl"})", "a node of the kind ttl needs"},
-      {R"({"namespace":"/b"})", "neither above nor within"},
+      {R"({"namespace":"/b"})", "the namespace '/b' is neither above nor within"},
       {R"({"namespace":"/a","members":["sasl:ann:rw"]})", "entry 1 of 'members'"},
       {R"({"path":"/a","data":null,"version":-1})", "'version' must be a whole number"},
       {R"({"path":"/a","data":null,"version":1.5})", "'version' must be a whole number"},
