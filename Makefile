@@ -22,7 +22,7 @@ run: programs
 	@$(RELEASE)/bin/pando dev $(ARGS)
 
 test: release
-	@ctest --test-dir $(RELEASE) --output-on-failure --schedule-random -j $$(($(JOBS) + 1))
+	@ctest --test-dir $(RELEASE) --output-on-failure --schedule-random -j $$(($(JOBS) + 2))
 
 # One after the other, because they hold servers to time limits.
 test-all:
