@@ -472,8 +472,12 @@ class Full(DamageTest):
         server.pando("import", source, "/files")
         server.stop()
         server.start()  # with the nodes in a table
-        self.fill(leave=14 * MIB)
-        harness.wait_until(lambda: server.metrics()["pando_disk_no_space"] == 1, 20, "noticed")
+
+        def is_full():
+            self.fill(leave=14 * MIB)  # The server may still delete files after its start.
+            return server.metrics()["pando_disk_no_space"] == 1
+
+        harness.wait_until(is_full, 20, "noticed")
         server.pando("rm", "-r", "/files")
         server.pando("create", "--timeout", "20s", "/after")
 
