@@ -1,5 +1,4 @@
-#include "server/action_flags.h"
-
+// The flags for the log, and those with which pandod does something else than serve.
 #include <algorithm>
 #include <charconv>
 #include <iterator>
@@ -8,6 +7,7 @@
 #include "absl/strings/ascii.h"
 #include "base/log.h"
 #include "model/limits.h"
+#include "server/flags.h"
 
 namespace pando::server {
 namespace {
@@ -30,7 +30,6 @@ absl::Status SetSeverity(std::string_view text, base::Severity* to) {
 }
 
 absl::Status SetRestore(std::string_view file, Config* to) {
-  if (file.empty()) return InvalidValue(file, "must be the file of a backup");
   if (to->action != Config::Action::kServe)
     return InvalidValue(file, "cannot be combined with --check or --recover, nor with --backup");
   to->action = Config::Action::kRestore;
@@ -48,76 +47,61 @@ absl::Status SetRevision(std::string_view text, model::Revision* to) {
   return absl::OkStatus();
 }
 
-absl::Status SetOffline(std::string_view dir, Config::Action action, Config* to) {
-  if (dir.empty()) return InvalidValue(dir, "must be a data directory");
-  if (to->action != Config::Action::kServe)
-    return InvalidValue(
-        dir, "--check-config, --check, --recover, --backup and --restore exclude one another");
-  to->action = action;
-  to->data_dir = dir;
+absl::Status SetCheckConfig(std::string_view, Config::Action* to) {
+  *to = Config::Action::kCheckConfig;
   return absl::OkStatus();
 }
 
-const Flag kActionFlags[] = {
-    {"log-format", "FORMAT", "text",
-     [](std::string_view t, Written* w) { return SetFormat(t, &w->config.log_format); },
-     "text or json. Each event is one line on standard error"},
-    {"log-level", "LEVEL", "info",
-     [](std::string_view t, Written* w) { return SetSeverity(t, &w->config.log_level); },
-     "Lowest severity to log: debug, info, warning or error"},
+absl::Status SetRehearse(std::string_view dir, Config* to) {
+  if (!to->replaced) return InvalidValue(dir, "requires --from-zookeeper");
+  to->action = Config::Action::kRehearse;
+  return SetFile(dir, &to->rehearsal_dir);
+}
 
-    {"check-config", nullptr, nullptr,
-     [](std::string_view, Written* w) {
-       w->config.action = Config::Action::kCheckConfig;
-       return absl::OkStatus();
-     },
-     "Check the configuration and the files that it names as a start would, and exit. Opens no "
-     "port and no data directory",
-     false},
-    {"rehearse", "DIR", nullptr,
-     [](std::string_view t, Written* w) {
-       if (!w->config.replaced) return InvalidValue(t, "requires --from-zookeeper");
-       w->config.action = Config::Action::kRehearse;
-       return SetFile(t, &w->config.rehearsal_dir);
-     },
-     "With --from-zookeeper: check the configuration, convert ZooKeeper's data into this new "
-     "directory, and exit. `pando check-zookeeper` runs this",
-     false},
-    {"check", "DIR", nullptr,
-     [](std::string_view t, Written* w) {
-       return SetOffline(t, Config::Action::kCheck, &w->config);
-     },
-     "Check a data directory that no server is using, list damaged files, and exit", false},
-    {"recover", "DIR", nullptr,
-     [](std::string_view t, Written* w) {
-       return SetOffline(t, Config::Action::kRecover, &w->config);
-     },
-     "Rebuild the tree of a damaged data directory from its newest snapshot, and exit", false},
-    {"backup", "DIR", nullptr,
-     [](std::string_view t, Written* w) {
-       return SetOffline(t, Config::Action::kBackup, &w->config);
-     },
-     "Write a backup of a data directory that no server is using, with its log, to the standard "
-     "output, and exit",
-     false},
-    {"backup-tree", "DIR", nullptr,
-     [](std::string_view t, Written* w) {
-       return SetOffline(t, Config::Action::kBackupTree, &w->config);
-     },
-     "Like --backup, without the log: for a data directory whose log is damaged", false},
-    {"restore", "FILE", nullptr,
-     [](std::string_view t, Written* w) { return SetRestore(t, &w->config); },
-     "Create --data-dir from a backup, for server --id of a new ensemble, and exit", false},
-    {"restore-above", "REVISION", nullptr,
-     [](std::string_view t, Written* w) { return SetRevision(t, &w->config.restore_above); },
-     "With --restore: the last revision of the ensemble being replaced. Required if that ensemble "
-     "was "
-     "itself restored from the same backup",
-     false},
-};
+Binding BindOffline(Config* to, Config::Action action) {
+  return {[=](std::string_view dir) {
+    if (to->action != Config::Action::kServe)
+      return InvalidValue(
+          dir, "--check-config, --check, --recover, --backup and --restore exclude one another");
+    to->action = action;
+    return SetText(dir, &to->data_dir);
+  }};
+}
 
 }  // namespace
 
-std::span<const Flag> ActionFlags() { return kActionFlags; }
+std::vector<Flag> ActionFlags(Config& config) {
+  return {
+      {"log-format", "FORMAT", "text", Bind(&config.log_format, SetFormat),
+       "text or json. Each event is one line on standard error"},
+      {"log-level", "LEVEL", "info", Bind(&config.log_level, SetSeverity),
+       "Lowest severity to log: debug, info, warning or error"},
+
+      {"check-config", nullptr, nullptr, Bind(&config.action, SetCheckConfig),
+       "Check the configuration and the files that it names as a start would, and exit. Opens no "
+       "port and no data directory",
+       false},
+      {"rehearse", "DIR", nullptr, Bind(&config, SetRehearse),
+       "With --from-zookeeper: check the configuration, convert ZooKeeper's data into this new "
+       "directory, and exit. `pando check-zookeeper` runs this",
+       false},
+      {"check", "DIR", nullptr, BindOffline(&config, Config::Action::kCheck),
+       "Check a data directory that no server is using, list damaged files, and exit", false},
+      {"recover", "DIR", nullptr, BindOffline(&config, Config::Action::kRecover),
+       "Rebuild the tree of a damaged data directory from its newest snapshot, and exit", false},
+      {"backup", "DIR", nullptr, BindOffline(&config, Config::Action::kBackup),
+       "Write a backup of a data directory that no server is using, with its log, to the standard "
+       "output, and exit",
+       false},
+      {"backup-tree", "DIR", nullptr, BindOffline(&config, Config::Action::kBackupTree),
+       "Like --backup, without the log: for a data directory whose log is damaged", false},
+      {"restore", "FILE", nullptr, Bind(&config, SetRestore),
+       "Create --data-dir from a backup, for server --id of a new ensemble, and exit", false},
+      {"restore-above", "REVISION", nullptr, Bind(&config.restore_above, SetRevision),
+       "With --restore: the last revision of the ensemble being replaced. Required if that "
+       "ensemble was itself restored from the same backup",
+       false},
+  };
+}
 
 }  // namespace pando::server

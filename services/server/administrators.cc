@@ -36,7 +36,7 @@ absl::Status CheckSingleIdentity(std::string_view identity) {
 
 }  // namespace
 
-absl::StatusOr<model::Acl> ParseAdministrators(std::string_view text) {
+absl::Status SetAdministrators(std::string_view text, model::Acl* to) {
   model::Acl asked;
   for (const std::string_view part : base::SplitList(text, ';')) {
     if (part.empty()) return absl::InvalidArgumentError("has an empty item between two ';'");
@@ -46,18 +46,16 @@ absl::StatusOr<model::Acl> ParseAdministrators(std::string_view text) {
     asked.push_back({model::kAdmin, {words.first, words.second}});
     if (words.first == acl::kDigestScheme) PANDO_RETURN_IF_ERROR(CheckDigest(words.second));
   }
-  model::Acl acl;
-  if (const model::Error error = acl::Resolve(asked, {}, acl::kSaslMachineVersion, &acl);
+  if (const model::Error error = acl::Resolve(asked, {}, acl::kSaslMachineVersion, to);
       !error.ok()) {
     return absl::InvalidArgumentError(absl::StrCat(base::Quoted(text), ": ", error.detail));
   }
-  return acl;
+  return absl::OkStatus();
 }
 
-absl::StatusOr<std::string> ParseSuperDigest(std::string_view text) {
-  std::string digest(text);
-  PANDO_RETURN_IF_ERROR(CheckDigest(digest));
-  return digest;
+absl::Status SetSuperDigest(std::string_view text, std::string* to) {
+  *to = text;
+  return CheckDigest(*to);
 }
 
 bool IsSubjectAsShown(std::string_view subject) {

@@ -12,10 +12,10 @@ namespace pando::server {
 
 // "SCHEME:ID;SCHEME:ID…" (semicolons: a certificate's subject has commas): an ACL that grants ADMIN
 // to each of them.
-absl::StatusOr<model::Acl> ParseAdministrators(std::string_view text);
+absl::Status SetAdministrators(std::string_view text, model::Acl* to);
 
 // "USER:HASH", as an ACL would name the digest.
-absl::StatusOr<std::string> ParseSuperDigest(std::string_view text);
+absl::Status SetSuperDigest(std::string_view text, std::string* to);
 
 // Whether `subject` is written as the server writes the subjects of certificates: "CN=a,O=b", and
 // not "CN=a, O=b", "CN = a" or "/O=b/CN=a".

@@ -1,5 +1,4 @@
-#include "server/authentication_flags.h"
-
+// The flags that say how clients authenticate, and who is an administrator.
 #include <algorithm>
 #include <string>
 #include <utility>
@@ -10,6 +9,7 @@
 #include "acl/scheme.h"
 #include "base/text.h"
 #include "server/administrators.h"
+#include "server/flags.h"
 
 namespace pando::server {
 namespace {
@@ -52,72 +52,21 @@ absl::Status SetRequiredSchemes(std::string_view text, std::vector<std::string>*
   return absl::OkStatus();
 }
 
-template <class Value>
-absl::Status SetParsed(absl::StatusOr<Value> parsed, Value* to) {
-  if (!parsed.ok()) return parsed.status();
-  *to = *std::move(parsed);
+absl::Status SetDigestAlgorithm(std::string_view text, acl::DigestAlgorithm* to) {
+  const std::optional<acl::DigestAlgorithm> algorithm = acl::ParseDigestAlgorithm(text);
+  if (!algorithm) return InvalidValue(text, absl::StrCat("must be ", acl::kDigestAlgorithmNames));
+  *to = *algorithm;
   return absl::OkStatus();
 }
 
-const Flag kAuthenticationFlags[] = {
-    {"super-digest", "USER:HASH", nullptr,
-     [](std::string_view t, Written* w) {
-       return SetParsed(ParseSuperDigest(t), &w->config.access.super_digest);
-     },
-     "The superuser, who bypasses all ACLs, as printed by 'pando acl digest USER'"},
-    {"digest-algorithm", "NAME", "SHA1",
-     [](std::string_view t, Written* w) {
-       const std::optional<acl::DigestAlgorithm> algorithm = acl::ParseDigestAlgorithm(t);
-       if (!algorithm) return InvalidValue(t, absl::StrCat("must be ", acl::kDigestAlgorithmNames));
-       w->config.access.digest_algorithm = *algorithm;
-       return absl::OkStatus();
-     },
-     "Hash of the passwords of the scheme digest, as ZooKeeper's digestAlg. ACLs that were made "
-     "with another one match nobody"},
-    {"admin-identity", "SCHEME:ID;…", nullptr,
-     [](std::string_view t, Written* w) {
-       return SetParsed(ParseAdministrators(t), &w->config.access.administrators);
-     },
-     "Identities of further administrators. Without this, --super-digest and --sasl-super-users, "
-     "everyone is an administrator"},
-    {"require-auth", "SCHEME,…", nullptr,
-     [](std::string_view t, Written* w) {
-       return SetRequiredSchemes(t, &w->config.access.required_schemes);
-     },
-     "Serve only clients that have authenticated with one of these: sasl, x509, digest. Applies to "
-     "the ZooKeeper ports and the client port"},
-    {"sasl-users", "FILE", nullptr,
-     [](std::string_view t, Written* w) { return SetFile(t, &w->config.sasl.users_file); },
-     "Users for SASL's DIGEST-MD5, one USER:PASSWORD on each line; or ZooKeeper's JAAS file, which "
-     "can also name a keytab. Reloaded when it changes"},
-    {"sasl-section", "NAME", "Server",
-     [](std::string_view t, Written* w) { return SetSaslName(t, &w->config.sasl.section); },
-     "Section of the JAAS file to use"},
-    {"sasl-keytab", "FILE", nullptr,
-     [](std::string_view t, Written* w) { return SetFile(t, &w->config.sasl.acceptor.keytab); },
-     "Keytab of this server. Enables SASL's GSSAPI (Kerberos). Default: keyTab of the JAAS file"},
-    {"sasl-principal", "PRINCIPAL", nullptr,
-     [](std::string_view t, Written* w) {
-       return SetSaslName(t, &w->config.sasl.acceptor.principal);
-     },
-     "Kerberos principal of this server, such as zookeeper/HOST@REALM. Default: principal of the "
-     "JAAS file, or else any in the keytab"},
-    {"sasl-strip", "PART,…", nullptr,
-     [](std::string_view t, Written* w) { return SetSaslStrip(t, &w->config.sasl.strip); },
-     "What to remove from a client's principal, if it is of the default realm: host, realm, or "
-     "both"},
-    {"sasl-super-users", "NAME,…", nullptr,
-     [](std::string_view t, Written* w) {
-       return SetSaslSuperUsers(t, &w->config.sasl.super_users);
-     },
-     "SASL users, or principals after --sasl-strip, who bypass all ACLs and are administrators"},
-    {"sasl-super-password", "SOURCE", nullptr,
-     [](std::string_view t, Written* w) {
-       return SetPassword(t, "SASLAuthenticationProvider.superPassword",
-                          &w->config.sasl.super_password);
-     },
-     "Where the password is that replaces that of the user super in --sasl-users"},
-};
+std::string ShowAdministrators(const model::Acl& all) {
+  const auto anyone = std::ranges::count(all, acl::kAnyone, &model::AclEntry::identity);
+  return ItemCount(all.size() - static_cast<size_t>(anyone));
+}
+
+std::string ShowSaslStrip(const sasl::Strip& strip) {
+  return SortedList({strip.host ? "host" : "", strip.realm ? "realm" : ""});
+}
 
 absl::Status NeedsSasl(std::string_view flag) {
   return absl::InvalidArgumentError(
@@ -126,7 +75,52 @@ absl::Status NeedsSasl(std::string_view flag) {
 
 }  // namespace
 
-std::span<const Flag> AuthenticationFlags() { return kAuthenticationFlags; }
+std::vector<Flag> AuthenticationFlags(Config& config) {
+  return {
+      {"super-digest", "USER:HASH", nullptr,
+       Bind(&config.access.super_digest, SetSuperDigest,
+            [&] { return SetOrNot(!config.access.super_digest.empty()); }),
+       "The superuser, who bypasses all ACLs, as printed by 'pando acl digest USER'"},
+      {"digest-algorithm", "NAME", "SHA1",
+       Bind(&config.access.digest_algorithm, SetDigestAlgorithm,
+            [&] { return acl::NameOf(config.access.digest_algorithm); }),
+       "Hash of the passwords of the scheme digest, as ZooKeeper's digestAlg. ACLs that were made "
+       "with another one match nobody"},
+      {"admin-identity", "SCHEME:ID;…", nullptr,
+       Bind(&config.access.administrators, SetAdministrators,
+            [&] { return ShowAdministrators(config.access.administrators); }),
+       "Identities of further administrators. Without this, --super-digest and --sasl-super-users, "
+       "everyone is an administrator"},
+      {"require-auth", "SCHEME,…", nullptr,
+       Bind(&config.access.required_schemes, SetRequiredSchemes,
+            [&] { return SortedList(config.access.required_schemes); }),
+       "Serve only clients that have authenticated with one of these: sasl, x509, digest. Applies "
+       "to the ZooKeeper ports and the client port"},
+      {"sasl-users", "FILE", nullptr, BindFile(&config.sasl.users_file),
+       "Users for SASL's DIGEST-MD5, one USER:PASSWORD on each line; or ZooKeeper's JAAS file, "
+       "which can also name a keytab. Reloaded when it changes"},
+      {"sasl-section", "NAME", "Server", Bind(&config.sasl.section, SetSaslName),
+       "Section of the JAAS file to use"},
+      {"sasl-keytab", "FILE", nullptr, BindFile(&config.sasl.acceptor.keytab),
+       "Keytab of this server. Enables SASL's GSSAPI (Kerberos). Default: keyTab of the JAAS file"},
+      {"sasl-principal", "PRINCIPAL", nullptr, Bind(&config.sasl.acceptor.principal, SetSaslName),
+       "Kerberos principal of this server, such as zookeeper/HOST@REALM. Default: principal of the "
+       "JAAS file, or else any in the keytab"},
+      {"sasl-strip", "PART,…", nullptr,
+       Bind(&config.sasl.strip, SetSaslStrip, [&] { return ShowSaslStrip(config.sasl.strip); }),
+       "What to remove from a client's principal, if it is of the default realm: host, realm, or "
+       "both"},
+      {"sasl-super-users", "NAME,…", nullptr,
+       Bind(&config.sasl.super_users, SetSaslSuperUsers,
+            [&] { return ItemCount(config.sasl.super_users.size()); }),
+       "SASL users, or principals after --sasl-strip, who bypass all ACLs and are administrators"},
+      {"sasl-super-password", "SOURCE", nullptr,
+       Binding{BindPassword(&config.sasl.super_password, "SASLAuthenticationProvider.superPassword")
+                   .set,
+               [&] { return SetOrNot(!config.sasl.super_password.empty()); }},
+       "Where the password is that replaces that of the user super in --sasl-users"},
+  };
+}
 
 absl::Status CheckAuthenticationFlags(Written* written) {
   Config& config = written->config;

@@ -21,6 +21,7 @@
 #include "server/log_check.h"
 #include "server/machine_version.h"
 #include "server/offline.h"
+#include "server/repair.h"
 #include "store/data_dir.h"
 #include "store/recover.h"
 #include "store/snapshot_file.h"
@@ -31,29 +32,25 @@ namespace {
 
 // A state on disk, and the entries that have been applied to it.
 struct Rebuilt {
-  RecordSource stored;
-  model::Revision stored_revision;
+  StoredState stored;
   std::unique_ptr<machine::Machine> machine;
   ChangedRecords changed;
   io::StateMark mark;  // of `machine`
 };
 
-absl::StatusOr<Rebuilt> LoadStored(RecordSource source, const io::StateMark& mark) {
+absl::StatusOr<Rebuilt> LoadStored(const absl::StatusOr<StoredState>& stored) {
+  if (!stored.ok()) return stored.status();
   auto machine = std::make_unique<machine::Machine>();
-  PANDO_RETURN_IF_ERROR(source(
+  PANDO_RETURN_IF_ERROR(stored->records(
       [&](std::string_view key, std::string_view value) { return machine->Load(key, value); }));
-  PANDO_RETURN_IF_ERROR(machine->FinishLoad(mark.revision, mark.digest));
+  PANDO_RETURN_IF_ERROR(machine->FinishLoad(stored->mark.revision, stored->mark.digest));
   PANDO_RETURN_IF_ERROR(CheckMachineVersion("the tree", machine->version()));
-  return Rebuilt{std::move(source), mark.revision, std::move(machine), {}, mark};
+  return Rebuilt{*stored, std::move(machine), {}, stored->mark};
 }
 
 absl::StatusOr<Rebuilt> LoadTree(io::Disk* disk, const store::DataDir& dir) {
   if (!dir.current()) return absl::DataLossError("CURRENT: damaged or missing");
-  absl::StatusOr<std::unique_ptr<store::TreeDb>> opened = store::TreeDb::OpenReadOnly(
-      disk, absl::StrCat(dir.current()->state_dir(), "/tree"), store::TreeDbOptions());
-  if (!opened.ok()) return opened.status();
-  const std::shared_ptr<store::TreeDb> tree = *std::move(opened);
-  return LoadStored([tree](const auto& read) { return tree->Load(read); }, tree->mark());
+  return LoadStored(OpenStoredTree(disk, dir.current()->state_dir()));
 }
 
 // Without any snapshot, this is the empty state.
@@ -61,13 +58,8 @@ absl::StatusOr<Rebuilt> LoadNewestSnapshot(io::Disk* disk) {
   const absl::StatusOr<model::Revision> revision =
       store::NewestGoodSnapshot(disk, codec::RecordDigest);
   if (!revision.ok()) return revision.status();
-  if (!*revision) return LoadStored([](const auto&) { return absl::OkStatus(); }, {});
-  const std::string path = store::SnapshotPath(*revision);
-  const absl::StatusOr<store::SnapshotHeader> header = store::ReadSnapshotHeader(disk, path);
-  if (!header.ok()) return header.status();
-  return LoadStored(
-      [disk, path](const auto& read) { return store::ReadSnapshot(disk, path, read).status(); },
-      header->mark);
+  if (*revision) return LoadStored(OpenStoredSnapshot(disk, *revision));
+  return LoadStored(StoredState{[](const auto&) { return absl::OkStatus(); }, {}});
 }
 
 absl::StatusOr<machine::Applied> ApplyEntry(const model::Entry& entry, machine::Machine* machine) {
@@ -137,7 +129,7 @@ absl::Status WriteToStdout(const std::string& bytes) {
 absl::Status WriteBackup(const Rebuilt& state) {
   codec::SnapshotEncoder encoder({state.machine->cluster(), state.mark});
   PANDO_RETURN_IF_ERROR(
-      state.changed.Merge(state.stored, [&](std::string_view key, std::string_view value) {
+      state.changed.Merge(state.stored.records, [&](std::string_view key, std::string_view value) {
         encoder.Add(key, value);
         return encoder.encoded().empty() ? absl::OkStatus() : WriteToStdout(encoder.Take());
       }));
@@ -162,9 +154,10 @@ absl::Status BackUp(io::Disk* disk, BackupOf what) {
   if (what == BackupOf::kTree) {
     PrintNote(absl::StrCat("the log was not read: writes after revision ",
                            state->mark.revision.value(), " are not in the backup"));
-  } else if (state->mark.revision > state->stored_revision) {
-    PrintNote(absl::StrCat("applied the log from revision ", state->stored_revision.value() + 1,
-                           " to ", state->mark.revision.value(),
+  } else if (state->mark.revision > state->stored.mark.revision) {
+    PrintNote(absl::StrCat("applied the log from revision ",
+                           state->stored.mark.revision.value() + 1, " to ",
+                           state->mark.revision.value(),
                            "; its last entries may be writes that were not committed, and that no "
                            "client saw succeed"));
   }

@@ -1,11 +1,11 @@
-#include "server/client_flags.h"
-
+// The flags that limit and audit clients.
 #include <cstdint>
 #include <string_view>
 
 #include "acl/permission.h"
 #include "base/text.h"
 #include "model/limits.h"
+#include "server/flags.h"
 
 namespace pando::server {
 namespace {
@@ -21,68 +21,45 @@ absl::Status SetAuditInclude(std::string_view text, Config* to) {
   return absl::OkStatus();
 }
 
-const Flag kClientFlags[] = {
-    {"max-connections", "N", "10000",
-     [](std::string_view t, Written* w) {
-       return SetCount(t, 1, kClientsMax, &w->config.connections_max);
-     },
-     "Maximum number of gRPC client connections, and separately of ZooKeeper client connections"},
-    {"max-connections-per-address", "N", "0",
-     [](std::string_view t, Written* w) {
-       return SetCount(t, 0, kClientsMax, &w->config.connections_per_address_max);
-     },
-     "Maximum number of connections from one IP address to this server, gRPC and ZooKeeper "
-     "together. 0: no limit"},
-    {"max-connections-per-identity", "N", "0",
-     [](std::string_view t, Written* w) {
-       return SetCount(t, 0, kClientsMax, &w->config.connections_per_identity_max);
-     },
-     "Maximum number of connections to this server that have authenticated as one identity. 0: no "
-     "limit"},
-    {"max-sessions", "N", "0",
-     [](std::string_view t, Written* w) {
-       return SetCount(t, 0, model::kSessionsMax, &w->config.sessions_max);
-     },
-     "Maximum number of sessions in the ensemble, beyond which only administrators get one. 0: no "
-     "limit"},
-    {"max-sessions-per-address", "N", "0",
-     [](std::string_view t, Written* w) {
-       return SetCount(t, 0, model::kSessionsMax, &w->config.sessions_per_address_max);
-     },
-     "Maximum number of sessions of one IP address in the ensemble. 0: no limit"},
-    {"max-sessions-per-identity", "N", "0",
-     [](std::string_view t, Written* w) {
-       return SetCount(t, 0, model::kSessionsMax, &w->config.sessions_per_identity_max);
-     },
-     "Maximum number of sessions of one authenticated identity in the ensemble. 0: no limit"},
-    {"admin-connections", "N", "16",
-     [](std::string_view t, Written* w) {
-       return SetCount(t, 0, kAdminConnectionsMax, &w->config.admin_connections);
-     },
-     "Connections beyond all limits that are reserved for administrators, for gRPC and again for "
-     "ZooKeeper clients"},
-    {"namespace-fairness", "SWITCH", "on",
-     [](std::string_view t, Written* w) {
-       w->config.fair_namespaces = t == "on";
-       return t == "on" || t == "off" ? absl::OkStatus() : InvalidValue(t, "must be on or off");
-     },
-     "Slow a namespace that floods this server while another is active: on or off"},
-    {"audit-log", "FILE", nullptr,
-     [](std::string_view t, Written* w) {
-       w->config.audit_log = t;
-       return absl::OkStatus();
-     },
-     "File for the audit log: one JSON line for each denied call and each administrator's call. - "
-     "is standard error"},
-    {"audit-include", "NAME,…", nullptr,
-     [](std::string_view t, Written* w) { return SetAuditInclude(t, &w->config); },
-     "What else the audit log records: writes, every change of a node in the ensemble with its "
-     "author, without data"},
-};
-
 }  // namespace
 
-std::span<const Flag> ClientFlags() { return kClientFlags; }
+std::vector<Flag> ClientFlags(Config& config) {
+  return {
+      {"max-connections", "N", "10000", BindCount(&config.connections_max, 1, kClientsMax),
+       "Maximum number of gRPC client connections, and separately of ZooKeeper client connections"},
+      {"max-connections-per-address", "N", "0",
+       BindCount(&config.connections_per_address_max, 0, kClientsMax),
+       "Maximum number of connections from one IP address to this server, gRPC and ZooKeeper "
+       "together. 0: no limit"},
+      {"max-connections-per-identity", "N", "0",
+       BindCount(&config.connections_per_identity_max, 0, kClientsMax),
+       "Maximum number of connections to this server that have authenticated as one identity. 0: "
+       "no limit"},
+      {"max-sessions", "N", "0", BindCount(&config.sessions_max, 0, model::kSessionsMax),
+       "Maximum number of sessions in the ensemble, beyond which only administrators get one. 0: "
+       "no limit"},
+      {"max-sessions-per-address", "N", "0",
+       BindCount(&config.sessions_per_address_max, 0, model::kSessionsMax),
+       "Maximum number of sessions of one IP address in the ensemble. 0: no limit"},
+      {"max-sessions-per-identity", "N", "0",
+       BindCount(&config.sessions_per_identity_max, 0, model::kSessionsMax),
+       "Maximum number of sessions of one authenticated identity in the ensemble. 0: no limit"},
+      {"admin-connections", "N", "16",
+       BindCount(&config.admin_connections, 0, kAdminConnectionsMax),
+       "Connections beyond all limits that are reserved for administrators, for gRPC and again for "
+       "ZooKeeper clients"},
+      {"namespace-fairness", "SWITCH", "on", BindSwitch(&config.fair_namespaces),
+       "Slow a namespace that floods this server while another is active: on or off"},
+      {"audit-log", "FILE", nullptr,
+       Bind(&config.audit_log, SetText, [&] { return SetOrNot(!config.audit_log.empty()); }),
+       "File for the audit log: one JSON line for each denied call and each administrator's call. "
+       "- is standard error"},
+      {"audit-include", "NAME,…", nullptr,
+       Bind(&config, SetAuditInclude, [&] { return config.audit_writes ? "writes" : kNotSet; }),
+       "What else the audit log records: writes, every change of a node in the ensemble with its "
+       "author, without data"},
+  };
+}
 
 absl::Status CheckClientFlags(Written* written) {
   Config& config = written->config;

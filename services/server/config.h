@@ -4,6 +4,7 @@
 #define PANDO_SERVER_CONFIG_H_
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -125,6 +126,11 @@ struct Config {
   bool audit_writes = false;
   sasl::Options sasl;
 
+  // The flags that the servers of an ensemble should have in common, by name, in a form that anyone
+  // may see. Equal values have equal texts, however they were written. Of files, identities and
+  // names, it says only whether or how many are set: not even a hash, from which a password could
+  // be guessed.
+  std::map<std::string, std::string> shared_settings;
   std::vector<std::string> warnings;  // of settings that have no effect or look like slips
 };
 
@@ -136,14 +142,6 @@ struct Exit {
 
 // Reads the command line, the environment and the file named by --config.
 std::variant<Config, Exit> ParseConfig(int argc, const char* const* argv);
-
-// One flag, for the test that compares --help with docs/configuration.md.
-struct FlagHelp {
-  std::string name;           // "wal-segment-bytes"
-  std::string variable;       // "PANDO_WAL_SEGMENT_BYTES"; empty: none
-  std::string default_value;  // as text; empty: none
-};
-std::vector<FlagHelp> ListFlags();
 
 }  // namespace pando::server
 

@@ -12,6 +12,7 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "model/limits.h"
+#include "server/flags.h"
 
 namespace pando::server {
 namespace {
@@ -103,13 +104,16 @@ TEST(Config, FlagsOverrideVariablesAndVariablesOverrideFile) {
 }
 
 TEST(Config, EveryFlagHasEnvironmentVariable) {
-  for (const FlagHelp& flag : ListFlags()) {
-    if (flag.variable.empty()) continue;
+  Config unused;
+  for (const Flag& flag : AllFlags(unused)) {
+    const std::string name = flag.name;
+    if (!flag.has_variable) continue;
     // No other flag accepts this value, so a refusal that names the flag shows that the variable
     // was read.
-    if (flag.name == "data-dir" || flag.name == "id" || flag.name == "audit-log") continue;
-    const Variable variable(flag.variable.c_str(), "\x01");
-    EXPECT_THAT(Refusal({}), HasSubstr("--" + flag.name)) << flag.variable;
+    if (name == "data-dir" || name == "id" || name == "audit-log") continue;
+    const std::string variable_name = VariableName(name);
+    const Variable variable(variable_name.c_str(), "\x01");
+    EXPECT_THAT(Refusal({}), HasSubstr("--" + name)) << variable_name;
   }
 }
 
@@ -430,8 +434,11 @@ TEST(Config, RestoreRequiresIdAndDataDir) {
 TEST(Config, HelpAndVersionExitSuccessfully) {
   const auto help = Parse({"--help"});
   EXPECT_EQ(std::get<Exit>(help).status, 0);
-  for (const FlagHelp& flag : ListFlags()) {
-    EXPECT_THAT(std::get<Exit>(help).text, HasSubstr("--" + flag.name));
+  Config unused;
+  for (const Flag& flag : AllFlags(unused)) {
+    const std::string name = flag.name;
+    EXPECT_THAT(std::get<Exit>(help).text, HasSubstr("--" + name));
+    if (flag.default_value == nullptr) continue;
     EXPECT_THAT(std::get<Exit>(help).text, HasSubstr(flag.default_value));
   }
   const auto version = Parse({"--version"});

@@ -3,14 +3,12 @@
 #include <algorithm>
 #include <chrono>
 #include <nlohmann/json.hpp>
-#include <string_view>
 
 #include "absl/strings/str_cat.h"
 #include "acl/scheme.h"
 #include "admin/process.h"
 #include "posix/clock.h"
 #include "server/memory_limit.h"
-#include "server/shared_settings.h"
 #include "tls/certificate.h"
 #include "tls/openssl.h"
 
@@ -19,15 +17,6 @@ namespace {
 
 int64_t WholeMilliseconds(base::Duration duration) {
   return duration / std::chrono::milliseconds(1);
-}
-
-uint64_t ResidentBytes() {
-  for (const admin::ProcessNumber& number : admin::ReadProcessNumbers()) {
-    if (std::string_view(number.name) == "process_resident_memory_bytes") {
-      return static_cast<uint64_t>(number.value);
-    }
-  }
-  return 0;
 }
 
 // Of several CAs in a file, the one that lasts longest counts: while a CA is being replaced, the
@@ -118,14 +107,14 @@ std::string Diagnostics::ToJson(const Present& present) const {
       {"memory",
        {{"tree_bytes", server.tree_bytes},
         {"tree_bytes_max", server.tree_bytes_max},
-        {"resident_bytes", ResidentBytes()},
+        {"resident_bytes", admin::ReadProcessMemory().resident},
         {"limit_bytes", memory.bytes},
         {"limit_source", memory.source}}},
       {"files", {{"open", files.open}, {"max", files.max}}},
       {"certificates", certificates},
       {"everyone_administers", EveryoneAdministers(config_)},
       {"ports", ports},
-      {"settings", SharedSettings(config_)},
+      {"settings", config_.shared_settings},
       {"time_ms", posix::WallNow().ms}};
   if (server.nodes > 0) {
     all["backup"] = {{"last_ms", server.last_backup.time.ms},

@@ -5,6 +5,7 @@
 #include <system_error>
 #include <utility>
 
+#include "migration/source.h"
 #include "peer/member_names.h"
 #include "posix/clock.h"
 #include "takeover/encoding.h"
@@ -20,12 +21,16 @@ absl::Status ElectionPort::Open() {
     if (!watcher.ok()) return watcher.status();
     tls_ = *std::move(watcher);
   }
-  auto responder =
-      takeover::Responder::Start({.address = address->ToString(),
-                                  .now = posix::Now,
-                                  .tls = tls(),
-                                  .request_bytes = takeover::kRequestBytes,
-                                  .answer = std::bind_front(&ElectionPort::Answer, this)});
+  const auto answer = [this](std::string_view input, X509* certificate, const auto& reply) {
+    if (input.size() < takeover::kRequestBytes) return false;
+    reply(Answer(input.substr(0, takeover::kRequestBytes), certificate));
+    return true;
+  };
+  auto responder = net::Responder::Start({.address = address->ToString(),
+                                          .name = "takeover",
+                                          .now = posix::Now,
+                                          .tls = tls(),
+                                          .answer = answer});
   if (!responder.ok()) return responder.status();
   responder_ = *std::move(responder);
   return absl::OkStatus();
@@ -46,7 +51,7 @@ takeover::TlsSource ElectionPort::tls() const {
   return [this] { return tls_->current(); };
 }
 
-takeover::Responder::Response ElectionPort::Answer(std::string_view bytes, X509* certificate) {
+net::Responder::Response ElectionPort::Answer(std::string_view bytes, X509* certificate) {
   const std::optional<takeover::Request> request = takeover::DecodeRequest(bytes);
   const base::MutexLock lock(&mutex_);
   if (!request || !report_) return {};
@@ -65,7 +70,8 @@ takeover::Responder::Response ElectionPort::Answer(std::string_view bytes, X509*
   std::error_code missing;
   const uint64_t size = std::filesystem::file_size(path, missing);
   if (!may_read || missing) return {takeover::EncodeResponseHeader(0)};
-  return {takeover::EncodeResponseHeader(size), migration::FileSource(path)};
+  return {takeover::EncodeResponseHeader(size),
+          [file = migration::FileSource(path)] { return std::string(file().value_or("")); }};
 }
 
 }  // namespace pando::server

@@ -11,10 +11,11 @@
 
 #include "base/mutex.h"
 #include "base/status.h"
+#include "net/responder.h"
 #include "server/config.h"
 #include "server/zookeeper_dirs.h"
 #include "takeover/agreement.h"
-#include "takeover/responder.h"
+#include "takeover/voters.h"
 #include "tls/watcher.h"
 
 namespace pando::server {
@@ -32,8 +33,7 @@ class ElectionPort {
   takeover::TlsSource tls() const;
 
  private:
-  takeover::Responder::Response Answer(std::string_view bytes, X509* certificate)
-      PANDO_EXCLUDES(mutex_);
+  net::Responder::Response Answer(std::string_view bytes, X509* certificate) PANDO_EXCLUDES(mutex_);
 
   const Config& config_;
   const ZooKeeperDirs& dirs_;
@@ -41,7 +41,7 @@ class ElectionPort {
   base::Mutex mutex_;
   std::optional<takeover::Report> report_ PANDO_GUARDED_BY(mutex_);
   std::set<model::ServerId> callers_ PANDO_GUARDED_BY(mutex_);
-  std::unique_ptr<takeover::Responder> responder_;  // last, because its thread uses the others
+  std::unique_ptr<net::Responder> responder_;  // last, because its thread uses the others
 };
 
 }  // namespace pando::server

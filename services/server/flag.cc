@@ -1,59 +1,33 @@
 #include "server/flag.h"
 
 #include <algorithm>
+#include <set>
 #include <vector>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "base/quantity.h"
 #include "base/text.h"
 #include "migration/zoo_config.h"
 
 namespace pando::server {
 
-absl::Status InvalidValue(std::string_view text, std::string_view why) {
-  return absl::InvalidArgumentError(absl::StrCat(base::Quoted(text), ": ", base::View(why)));
-}
+namespace {
 
-absl::Status SetBytes(std::string_view text, uint64_t low, uint64_t high, uint64_t* to) {
-  const absl::StatusOr<uint64_t> bytes = base::ParseBytes(text);
-  if (!bytes.ok()) return bytes.status();
-  if (*bytes < low || *bytes > high) {
-    return InvalidValue(
-        text, absl::StrCat("must be ", base::FormatBytes(low), " to ", base::FormatBytes(high)));
-  }
-  *to = *bytes;
-  return absl::OkStatus();
-}
-
-absl::Status SetDuration(std::string_view text, base::Duration low, base::Duration high,
-                         base::Duration* to) {
-  const absl::StatusOr<base::Duration> duration = base::ParseDuration(text);
-  if (!duration.ok()) return duration.status();
-  if (*duration < low || *duration > high) {
-    return InvalidValue(text, absl::StrCat("must be ", base::FormatDuration(low), " to ",
-                                           base::FormatDuration(high)));
-  }
-  *to = *duration;
-  return absl::OkStatus();
-}
-
-absl::Status SetCount(std::string_view text, uint64_t low, uint64_t high, uint64_t* to) {
-  const absl::StatusOr<uint64_t> count = base::ParseCount(text);
-  if (!count.ok()) return count.status();
-  if (*count < low || *count > high) {
-    return InvalidValue(text, absl::StrCat("must be ", low, " to ", high));
-  }
-  *to = *count;
-  return absl::OkStatus();
-}
-
-absl::Status SetFile(std::string_view text, std::string* to) {
-  if (std::any_of(text.begin(), text.end(), absl::ascii_iscntrl)) {
-    return InvalidValue(text, "a path must not contain control characters");
-  }
-  *to = text;
-  return absl::OkStatus();
+template <class Number, class Format>
+Binding BindNumber(Number* to, Number low, Number high,
+                   absl::StatusOr<Number> (*parse)(std::string_view), Format format) {
+  const auto set = [=](std::string_view text) {
+    const absl::StatusOr<Number> number = parse(text);
+    if (!number.ok()) return number.status();
+    if (*number < low || *number > high) {
+      return InvalidValue(text, absl::StrCat("must be ", format(low), " to ", format(high)));
+    }
+    *to = *number;
+    return absl::OkStatus();
+  };
+  return {set, [=] { return format(*to); }};
 }
 
 absl::Status SetSwitch(std::string_view text, bool* to) {
@@ -82,12 +56,62 @@ absl::Status SetPassword(std::string_view source, const char* zoo_key, std::stri
   return to->empty() ? InvalidValue(source, "there is no password in it") : absl::OkStatus();
 }
 
+}  // namespace
+
+Binding BindBytes(uint64_t* to, uint64_t low, uint64_t high) {
+  return BindNumber(to, low, high, base::ParseBytes, base::FormatBytes);
+}
+
+Binding BindDuration(base::Duration* to, base::Duration low, base::Duration high) {
+  return BindNumber(to, low, high, base::ParseDuration, base::FormatDuration);
+}
+
+Binding BindCount(uint64_t* to, uint64_t low, uint64_t high) {
+  return BindNumber(to, low, high, base::ParseCount, [](uint64_t n) { return absl::StrCat(n); });
+}
+
+Binding BindSwitch(bool* to) {
+  return Bind(to, SetSwitch, [to] { return *to ? "on" : "off"; });
+}
+
+Binding BindFile(std::string* to) {
+  return Bind(to, SetFile, [to] { return SetOrNot(!to->empty()); });
+}
+
+Binding BindPassword(std::string* to, const char* zoo_key) {
+  return {[=](std::string_view source) { return SetPassword(source, zoo_key, to); }};
+}
+
+absl::Status InvalidValue(std::string_view text, std::string_view why) {
+  return absl::InvalidArgumentError(absl::StrCat(base::Quoted(text), ": ", base::View(why)));
+}
+
+absl::Status SetText(std::string_view text, std::string* to) {
+  *to = text;
+  return absl::OkStatus();
+}
+
+absl::Status SetFile(std::string_view text, std::string* to) {
+  if (std::none_of(text.begin(), text.end(), absl::ascii_iscntrl)) return SetText(text, to);
+  return InvalidValue(text, "a path must not contain control characters");
+}
+
 absl::Status CheckList(std::string_view text) {
   const std::vector<std::string_view> items = base::SplitList(text);
   if (!items.empty() && std::find(items.begin(), items.end(), "") == items.end()) {
     return absl::OkStatus();
   }
   return InvalidValue(text, "the list has an empty item");
+}
+
+std::string ItemCount(size_t count) {
+  return count == 0 ? kNotSet : absl::StrCat(count, count == 1 ? " item" : " items");
+}
+
+std::string SortedList(const std::vector<std::string>& words) {
+  std::set<std::string> sorted(words.begin(), words.end());
+  sorted.erase("");
+  return sorted.empty() ? kNotSet : absl::StrJoin(sorted, ",");
 }
 
 }  // namespace pando::server

@@ -1,49 +1,66 @@
-// Flag: a row in the tables of pandod's flags, and the parsers of values that the tables share.
+// Flag: a row in the tables of pandod's flags, and the kinds of value that the tables share.
 #ifndef PANDO_SERVER_FLAG_H_
 #define PANDO_SERVER_FLAG_H_
 
 #include <cstdint>
-#include <optional>
-#include <set>
+#include <functional>
 #include <string>
 #include <string_view>
+#include <utility>
+#include <vector>
 
 #include "base/status.h"
 #include "base/time.h"
-#include "server/config.h"
 
 namespace pando::server {
 
-// The values of the flags, before the defaults that depend on other flags are filled in.
-struct Written {
-  Config config;
-  std::optional<Address> advertise_client, advertise_peer, advertise_http, advertise_zookeeper;
-  std::set<std::string_view> given;  // names of the flags that are not at their defaults
+// A Binding connects a flag to its field of a Config.
+struct Binding {
+  // An error shows `text` and says what is wrong with it. The caller adds the flag's name.
+  std::function<absl::Status(std::string_view text)> set;
+  // Returns the flag's entry in Config::shared_settings. It is null if each server of an ensemble
+  // has a value of its own.
+  std::function<std::string()> show = nullptr;
 };
 
 struct Flag {
   const char* name;
-  const char* type;           // type of the value in --help; null: the flag takes none
+  const char* type;  // in --help; also tells paths and lists from other values; null: no value
   const char* default_value;  // null: none
-  absl::Status (*set)(std::string_view text, Written* written);
+  Binding binding;
   const char* help;
   bool has_variable = true;  // can also be set in the environment or the file
 };
 
-// An error shows `text` and says what is wrong with it; the caller adds the flag's name. Bounds are
-// inclusive.
+// These five show their values. Bounds are inclusive.
+Binding BindBytes(uint64_t* to, uint64_t low, uint64_t high);
+Binding BindDuration(base::Duration* to, base::Duration low, base::Duration high);
+Binding BindCount(uint64_t* to, uint64_t low, uint64_t high);
+Binding BindSwitch(bool* to);  // "on" or "off"
+Binding BindFile(std::string* to);
+// The flag's text is file:PATH, env:NAME, or zookeeper:PATH for the value of `zoo_key` in that
+// zoo.cfg. An error does not show the text, which may be a password that was given by mistake.
+Binding BindPassword(std::string* to, const char* zoo_key);
+
+template <class Field>
+Binding Bind(Field* to, absl::Status (*set)(std::string_view text, Field* to),
+             std::function<std::string()> show = nullptr) {
+  return {[=](std::string_view text) { return set(text, to); }, std::move(show)};
+}
+
+// The parts of setters.
 absl::Status InvalidValue(std::string_view text, std::string_view why);
-absl::Status SetBytes(std::string_view text, uint64_t low, uint64_t high, uint64_t* to);
-absl::Status SetDuration(std::string_view text, base::Duration low, base::Duration high,
-                         base::Duration* to);
-absl::Status SetCount(std::string_view text, uint64_t low, uint64_t high, uint64_t* to);
+absl::Status SetText(std::string_view text, std::string* to);
 absl::Status SetFile(std::string_view text, std::string* to);
-absl::Status SetSwitch(std::string_view text, bool* to);  // "on" or "off"
-// `source` is file:PATH, env:NAME, or zookeeper:PATH for the value of `zoo_key` in that zoo.cfg. An
-// error does not show `source`, which may be a password that was given by mistake.
-absl::Status SetPassword(std::string_view source, const char* zoo_key, std::string* to);
 // Refuses a list with an empty item.
 absl::Status CheckList(std::string_view text);
+
+// The parts of `show`.
+inline constexpr char kNotSet[] = "not set";
+inline std::string SetOrNot(bool is_set) { return is_set ? "set" : kNotSet; }
+std::string ItemCount(size_t count);
+// Leaves out the empty words.
+std::string SortedList(const std::vector<std::string>& words);
 
 }  // namespace pando::server
 

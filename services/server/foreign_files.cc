@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <string_view>
+#include <system_error>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
@@ -79,6 +80,22 @@ absl::StatusOr<std::vector<std::string>> ListContents(posix::PosixDisk* disk) {
     return posix::IsVolumeEntry(name) || IsChartEntry(name);
   });
   return names;
+}
+
+std::vector<std::filesystem::path> EntriesOfPando(const std::string& data_dir) {
+  std::vector<std::filesystem::path> entries;
+  std::error_code error;
+  for (std::filesystem::directory_iterator at(data_dir, error), end; !error && at != end;
+       at.increment(error)) {
+    const std::string name = at->path().filename();
+    if (store::IsDataDirEntry(name)) entries.push_back(at->path());
+  }
+  return entries;
+}
+
+void DeleteEntriesOfPando(const std::string& data_dir) {
+  std::error_code error;
+  for (const auto& entry : EntriesOfPando(data_dir)) std::filesystem::remove_all(entry, error);
 }
 
 std::string DescribeContents(posix::PosixDisk* disk, const std::vector<std::string>& names) {

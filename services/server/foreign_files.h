@@ -2,6 +2,7 @@
 #ifndef PANDO_SERVER_FOREIGN_FILES_H_
 #define PANDO_SERVER_FOREIGN_FILES_H_
 
+#include <filesystem>
 #include <string>
 #include <vector>
 
@@ -13,6 +14,10 @@ namespace pando::server {
 // Returns the names in the directory, sorted, without those that a fresh volume or a deployment
 // puts there. No names: the directory is empty.
 absl::StatusOr<std::vector<std::string>> ListContents(posix::PosixDisk* disk);
+
+// Return, or delete, the entries of a data directory that are Pando's. Both ignore errors.
+std::vector<std::filesystem::path> EntriesOfPando(const std::string& data_dir);
+void DeleteEntriesOfPando(const std::string& data_dir);
 
 // Names the first few for a message, and the program that they belong to if that is known:
 // "data of ZooKeeper (myid, version-2)", "a.txt, b.txt".

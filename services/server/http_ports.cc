@@ -12,9 +12,13 @@ absl::StatusOr<HttpPorts> StartHttpPorts(const Config& config, admin::HttpServer
   HttpPorts ports;
   const auto start = [&](const Address& address) {
     options.listen_address = address.ToString();
-    options.commands =
-        std::bind_front(commands, config.zookeeper_admin == address ? CommandScope::kAll
-                                                                    : CommandScope::kEnabledWords);
+    const CommandScope scope =
+        config.zookeeper_admin == address ? CommandScope::kAll : CommandScope::kEnabledWords;
+    options.commands = [=](const std::string& name, const admin::HttpServer::Reply& reply) {
+      commands(scope, name, [reply](zookeeper::CommandAnswer answer) {
+        reply({answer.status, answer.type, std::move(answer.body)});
+      });
+    };
     absl::StatusOr<std::unique_ptr<admin::HttpServer>> port = admin::HttpServer::Start(options);
     if (!port.ok()) return port.status();
     ports.push_back(*std::move(port));

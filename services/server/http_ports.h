@@ -16,8 +16,9 @@ namespace pando::server {
 
 using HttpPorts = std::vector<std::unique_ptr<admin::HttpServer>>;
 // As HttpServer::Options::commands.
+using CommandReply = std::function<void(zookeeper::CommandAnswer)>;
 using CommandHandler =
-    std::function<void(zookeeper::CommandScope, const std::string& name, admin::HttpServer::Reply)>;
+    std::function<void(zookeeper::CommandScope, const std::string& name, CommandReply)>;
 
 // `options` are those of Pando's own port, without its address and commands. If only the other port
 // is in use, that is a warning, as it is for a ZooKeeper in an ensemble.

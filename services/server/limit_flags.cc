@@ -1,5 +1,4 @@
-#include "server/limit_flags.h"
-
+// The flags for sizes and times: of the tree, of the files, and of elections.
 #include <algorithm>
 #include <chrono>
 #include <string>
@@ -7,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/quantity.h"
 #include "model/limits.h"
+#include "server/flags.h"
 #include "server/memory_limit.h"
 
 namespace pando::server {
@@ -14,98 +14,6 @@ namespace {
 
 constexpr uint64_t kTiB = model::kMiB * model::kMiB;
 constexpr base::Duration kYear = std::chrono::hours(24 * 365);
-
-const Flag kLimitFlags[] = {
-    {"max-value-bytes", "SIZE", "1MiB",
-     [](std::string_view t, Written* w) {
-       return SetBytes(t, 1, model::kValueBytesHardMax, &w->config.value_bytes_max);
-     },
-     "Maximum size of a node's data, at most 2MiB"},
-    {"max-tree-bytes", "SIZE", nullptr,
-     [](std::string_view t, Written* w) {
-       return SetBytes(t, 64 * model::kKiB, 1024 * kTiB, &w->config.tree_bytes_max);
-     },
-     "Refuse writes that grow the tree beyond this much memory. Default: up to half of the "
-     "memory that the server may use"},
-    {"container-lifetime", "DURATION", "1m",
-     [](std::string_view t, Written* w) {
-       return SetDuration(t, std::chrono::seconds(1), std::chrono::hours(1),
-                          &w->config.container_lifetime);
-     },
-     "How long a container node stays after its last child is deleted"},
-    {"wal-segment-bytes", "SIZE", "64MiB",
-     [](std::string_view t, Written* w) {
-       return SetBytes(t, 64 * model::kKiB, kTiB, &w->config.wal_segment_bytes);
-     },
-     "Size of each file of the write-ahead log"},
-    {"changes-bytes", "SIZE", "256MiB",
-     [](std::string_view t, Written* w) {
-       return SetBytes(t, 64 * model::kKiB, kTiB, &w->config.changes_bytes);
-     },
-     "Size of the change log, from which watches resume"},
-    {"changes-age", "DURATION", "1h",
-     [](std::string_view t, Written* w) {
-       return SetDuration(t, std::chrono::seconds(1), kYear, &w->config.changes_age);
-     },
-     "Maximum age of changes in the change log"},
-    {"snapshot-interval", "DURATION", "1h",
-     [](std::string_view t, Written* w) {
-       return SetDuration(t, std::chrono::seconds(1), kYear, &w->config.snapshot_interval);
-     },
-     "Time between snapshots of the whole tree. Skipped if nothing has changed"},
-    {"snapshot-wal-bytes", "SIZE", "1GiB",
-     [](std::string_view t, Written* w) {
-       return SetBytes(t, 64 * model::kKiB, kTiB, &w->config.snapshot_wal_bytes);
-     },
-     "Take a snapshot whenever the write-ahead log has grown by this much"},
-    {"store-interval", "DURATION", "500ms",
-     [](std::string_view t, Written* w) {
-       return SetDuration(t, std::chrono::milliseconds(1), std::chrono::minutes(1),
-                          &w->config.store_interval);
-     },
-     "Time between writes to the tree on disk. A restart applies later changes from the "
-     "write-ahead "
-     "log"},
-    {"scrub-interval", "DURATION", "1h",
-     [](std::string_view t, Written* w) {
-       return SetDuration(t, base::Duration(0), kYear, &w->config.scrub_interval);
-     },
-     "Pause between passes of the background check for damaged files in the data directory. 0: no "
-     "such check"},
-    {"disk-reserve", "SIZE", "256MiB",
-     [](std::string_view t, Written* w) {
-       return SetBytes(t, 0, kTiB, &w->config.disk_reserve_bytes);
-     },
-     "Refuse writes with NO_SPACE while less disk space than this is free"},
-    {"watch-no-leader", "DURATION", nullptr,
-     [](std::string_view t, Written* w) {
-       return SetDuration(t, std::chrono::milliseconds(100), std::chrono::hours(1),
-                          &w->config.watch_no_leader);
-     },
-     "End watches with NO_LEADER after this long without a leader. Default: twice "
-     "--election-timeout, and at least 1s"},
-
-    {"heartbeat-interval", "DURATION", "50ms",
-     [](std::string_view t, Written* w) {
-       return SetDuration(t, std::chrono::milliseconds(5), std::chrono::seconds(10),
-                          &w->config.heartbeat_interval);
-     },
-     "Time between the leader's heartbeats. At most a third of --election-timeout"},
-    {"election-timeout", "DURATION", "400ms",
-     [](std::string_view t, Written* w) {
-       return SetDuration(t, std::chrono::milliseconds(50), std::chrono::minutes(1),
-                          &w->config.election_timeout);
-     },
-     "A follower starts an election after one to two times this long without a heartbeat"},
-    {"stall-timeout", "DURATION", "10s",
-     [](std::string_view t, Written* w) {
-       return SetDuration(t, std::chrono::milliseconds(100), std::chrono::hours(1),
-                          &w->config.stall_timeout);
-     },
-     "Stop leading and serving when one command has kept the state machine busy for this long, or "
-     "the server lags this far behind the leader. "
-     "At least twice --election-timeout"},
-};
 
 absl::Status CheckTiming(const Config& config) {
   const std::string election = base::FormatDuration(config.election_timeout);
@@ -125,7 +33,65 @@ absl::Status CheckTiming(const Config& config) {
 
 }  // namespace
 
-std::span<const Flag> LimitFlags() { return kLimitFlags; }
+std::vector<Flag> LimitFlags(Config& config) {
+  return {
+      {"max-value-bytes", "SIZE", "1MiB",
+       BindBytes(&config.value_bytes_max, 1, model::kValueBytesHardMax),
+       "Maximum size of a node's data, at most 2MiB"},
+      {"max-tree-bytes", "SIZE", nullptr,
+       Binding{BindBytes(&config.tree_bytes_max, 64 * model::kKiB, 1024 * kTiB).set,
+               [&] {
+                 return config.tree_bytes_derived ? kNotSet
+                                                  : base::FormatBytes(config.tree_bytes_max);
+               }},
+       "Refuse writes that grow the tree beyond this much memory. Default: up to half of the "
+       "memory that the server may use"},
+      {"container-lifetime", "DURATION", "1m",
+       BindDuration(&config.container_lifetime, std::chrono::seconds(1), std::chrono::hours(1)),
+       "How long a container node stays after its last child is deleted"},
+      {"wal-segment-bytes", "SIZE", "64MiB",
+       BindBytes(&config.wal_segment_bytes, 64 * model::kKiB, kTiB),
+       "Size of each file of the write-ahead log"},
+      {"changes-bytes", "SIZE", "256MiB", BindBytes(&config.changes_bytes, 64 * model::kKiB, kTiB),
+       "Size of the change log, from which watches resume"},
+      {"changes-age", "DURATION", "1h",
+       BindDuration(&config.changes_age, std::chrono::seconds(1), kYear),
+       "Maximum age of changes in the change log"},
+      {"snapshot-interval", "DURATION", "1h",
+       BindDuration(&config.snapshot_interval, std::chrono::seconds(1), kYear),
+       "Time between snapshots of the whole tree. Skipped if nothing has changed"},
+      {"snapshot-wal-bytes", "SIZE", "1GiB",
+       BindBytes(&config.snapshot_wal_bytes, 64 * model::kKiB, kTiB),
+       "Take a snapshot whenever the write-ahead log has grown by this much"},
+      {"store-interval", "DURATION", "500ms",
+       BindDuration(&config.store_interval, std::chrono::milliseconds(1), std::chrono::minutes(1)),
+       "Time between writes to the tree on disk. A restart applies later changes from the "
+       "write-ahead log"},
+      {"scrub-interval", "DURATION", "1h",
+       BindDuration(&config.scrub_interval, base::Duration(0), kYear),
+       "Pause between passes of the background check for damaged files in the data directory. 0: "
+       "no such check"},
+      {"disk-reserve", "SIZE", "256MiB", BindBytes(&config.disk_reserve_bytes, 0, kTiB),
+       "Refuse writes with NO_SPACE while less disk space than this is free"},
+      {"watch-no-leader", "DURATION", nullptr,
+       BindDuration(&config.watch_no_leader, std::chrono::milliseconds(100), std::chrono::hours(1)),
+       "End watches with NO_LEADER after this long without a leader. Default: twice "
+       "--election-timeout, and at least 1s"},
+
+      {"heartbeat-interval", "DURATION", "50ms",
+       BindDuration(&config.heartbeat_interval, std::chrono::milliseconds(5),
+                    std::chrono::seconds(10)),
+       "Time between the leader's heartbeats. At most a third of --election-timeout"},
+      {"election-timeout", "DURATION", "400ms",
+       BindDuration(&config.election_timeout, std::chrono::milliseconds(50),
+                    std::chrono::minutes(1)),
+       "A follower starts an election after one to two times this long without a heartbeat"},
+      {"stall-timeout", "DURATION", "10s",
+       BindDuration(&config.stall_timeout, std::chrono::milliseconds(100), std::chrono::hours(1)),
+       "Stop leading and serving when one command has kept the state machine busy for this long, "
+       "or the server lags this far behind the leader. At least twice --election-timeout"},
+  };
+}
 
 absl::Status CompleteLimitFlags(Config* config) {
   if (config->tree_bytes_max == 0) {

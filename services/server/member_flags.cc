@@ -1,5 +1,4 @@
-#include "server/member_flags.h"
-
+// The flags that say who this server is, where it listens, and to which ensemble it belongs.
 #include <unistd.h>
 
 #include <algorithm>
@@ -10,37 +9,49 @@
 #include "absl/strings/str_cat.h"
 #include "base/text.h"
 #include "model/limits.h"
+#include "server/flags.h"
 
 namespace pando::server {
 namespace {
 
 absl::Status SetId(std::string_view text, model::ServerId* to) {
-  const absl::StatusOr<uint64_t> id = base::ParseCount(text);
-  if (!id.ok()) return id.status();
-  if (*id == 0 || *id > kServerIdMax) return InvalidValue(text, "must be 1 to 65535");
-  *to = model::ServerId(*id);
+  uint64_t id = 0;
+  PANDO_RETURN_IF_ERROR(BindCount(&id, 1, kServerIdMax).set(text));
+  *to = model::ServerId(id);
   return absl::OkStatus();
 }
 
-template <class To>  // Address or std::optional<Address>
-absl::Status SetAddress(std::string_view text, To* to) {
+absl::Status SetAddress(std::string_view text, Address* to) {
   absl::StatusOr<Address> address = base::ParseAddress(text);
   if (!address.ok()) return address.status();
   *to = *std::move(address);
   return absl::OkStatus();
 }
 
-template <class To>
-absl::Status SetAdvertise(std::string_view text, To* to) {
+Binding BindOptionalPort(std::optional<Address>* to) {
+  return {[to](std::string_view text) { return SetAddress(text, &to->emplace()); },
+          [to] { return SetOrNot(to->has_value()); }};
+}
+
+absl::Status SetAdvertise(std::string_view text, Address* to) {
   PANDO_RETURN_IF_ERROR(SetAddress(text, to));
-  if ((*to)->is_wildcard())
-    return InvalidValue(text, "must be a reachable address, not a wildcard");
+  if (to->is_wildcard()) return InvalidValue(text, "must be a reachable address, not a wildcard");
   return absl::OkStatus();
+}
+
+absl::Status SetAdvertiseZooKeeper(std::string_view text, Config* to) {
+  to->advertises_zookeeper = text != "none";
+  return text == "none" ? absl::OkStatus() : SetAdvertise(text, &to->zookeeper.advertise);
+}
+
+absl::Status SetJoinAsVoter(std::string_view text, bool* to) {
+  *to = text == "voter";
+  return *to || text == "learner" ? absl::OkStatus()
+                                  : InvalidValue(text, "must be learner or voter");
 }
 
 // 1=HOST:PORT,2=HOST:PORT,…
 absl::Status SetInitialCluster(std::string_view text, std::vector<InitialMember>* to) {
-  to->clear();
   PANDO_RETURN_IF_ERROR(CheckList(text));
   for (const std::string_view part : base::SplitList(text)) {
     const size_t equals = part.find('=');
@@ -48,10 +59,7 @@ absl::Status SetInitialCluster(std::string_view text, std::vector<InitialMember>
       return InvalidValue(text, "expected ID=HOST:PORT,ID=HOST:PORT,…");
     InitialMember member;
     PANDO_RETURN_IF_ERROR(SetId(part.substr(0, equals), &member.id));
-    PANDO_RETURN_IF_ERROR(SetAddress(base::TrimBlanks(part.substr(equals + 1)), &member.peer));
-    if (member.peer.is_wildcard()) {
-      return InvalidValue(text, "must be a reachable address, not a wildcard");
-    }
+    PANDO_RETURN_IF_ERROR(SetAdvertise(base::TrimBlanks(part.substr(equals + 1)), &member.peer));
     for (const InitialMember& other : *to) {
       if (other.id == member.id) return InvalidValue(text, "contains an id twice");
       if (other.peer == member.peer) return InvalidValue(text, "contains an address twice");
@@ -69,13 +77,10 @@ absl::Status SetInitialCluster(std::string_view text, std::vector<InitialMember>
 
 // HOST:PORT,HOST:PORT,…
 absl::Status SetJoin(std::string_view text, std::vector<Address>* to) {
-  to->clear();
   PANDO_RETURN_IF_ERROR(CheckList(text));
   for (const std::string_view part : base::SplitList(text)) {
     Address address;
-    PANDO_RETURN_IF_ERROR(SetAddress(part, &address));
-    if (address.is_wildcard())
-      return InvalidValue(text, "must be a reachable address, not a wildcard");
+    PANDO_RETURN_IF_ERROR(SetAdvertise(part, &address));
     if (std::find(to->begin(), to->end(), address) != to->end()) {
       return InvalidValue(text, "contains an address twice");
     }
@@ -83,80 +88,6 @@ absl::Status SetJoin(std::string_view text, std::vector<Address>* to) {
   }
   return absl::OkStatus();
 }
-
-const Flag kMemberFlags[] = {
-    {"id", "ID", nullptr, [](std::string_view t, Written* w) { return SetId(t, &w->config.id); },
-     "Number of this server, 1 to 65535. Must be unique in its ensemble, and cannot change once "
-     "the "
-     "data directory exists"},
-    {"data-dir", "DIR", nullptr,
-     [](std::string_view t, Written* w) {
-       w->config.data_dir = t;
-       return absl::OkStatus();
-     },
-     "Directory for the server's data. Created if missing"},
-
-    {"listen-client", "HOST:PORT", "127.0.0.1:7400",
-     [](std::string_view t, Written* w) { return SetAddress(t, &w->config.client.listen); },
-     "Address for clients (gRPC)"},
-    {"listen-peer", "HOST:PORT", "127.0.0.1:7401",
-     [](std::string_view t, Written* w) { return SetAddress(t, &w->config.peer.listen); },
-     "Address for the other servers of the ensemble (gRPC)"},
-    {"listen-http", "HOST:PORT", "127.0.0.1:7402",
-     [](std::string_view t, Written* w) { return SetAddress(t, &w->config.http.listen); },
-     "Address for health checks and metrics (HTTP)"},
-    {"listen-zookeeper", "HOST:PORT", "127.0.0.1:7403",
-     [](std::string_view t, Written* w) { return SetAddress(t, &w->config.zookeeper.listen); },
-     "Address for ZooKeeper clients"},
-    {"listen-zookeeper-tls", "HOST:PORT", nullptr,
-     [](std::string_view t, Written* w) { return SetAddress(t, &w->config.zookeeper_tls); },
-     "Address for ZooKeeper clients with TLS, which uses --tls-cert and --tls-client-ca. Disabled "
-     "by "
-     "default"},
-    {"listen-zookeeper-admin", "HOST:PORT", nullptr,
-     [](std::string_view t, Written* w) { return SetAddress(t, &w->config.zookeeper_admin); },
-     "Address for all of /commands, as on ZooKeeper's AdminServer: without TLS, and whatever "
-     "--zookeeper-words says. May be the same as --listen-http. Disabled by default"},
-    {"advertise-client", "HOST:PORT", nullptr,
-     [](std::string_view t, Written* w) { return SetAdvertise(t, &w->advertise_client); },
-     "Address at which others reach the client port. Default: --listen-client"},
-    {"advertise-peer", "HOST:PORT", nullptr,
-     [](std::string_view t, Written* w) { return SetAdvertise(t, &w->advertise_peer); },
-     "Address at which the other servers reach the peer port. Default: this server's address in "
-     "--initial-cluster, or else "
-     "--listen-peer"},
-    {"advertise-http", "HOST:PORT", nullptr,
-     [](std::string_view t, Written* w) { return SetAdvertise(t, &w->advertise_http); },
-     "Address at which others reach the HTTP port. Default: --listen-http"},
-    {"advertise-zookeeper", "HOST:PORT", nullptr,
-     [](std::string_view t, Written* w) {
-       w->config.advertises_zookeeper = t != "none";
-       return t == "none" ? absl::OkStatus() : SetAdvertise(t, &w->advertise_zookeeper);
-     },
-     "Address at which others reach the ZooKeeper port, or none to leave it out of "
-     "/zookeeper/config. Default: --listen-zookeeper"},
-    {"initial-cluster", "ID=HOST:PORT,…", nullptr,
-     [](std::string_view t, Written* w) {
-       return SetInitialCluster(t, &w->config.initial_cluster);
-     },
-     "Peer addresses of the servers that form a new ensemble. Default: only this server. Used only "
-     "at the first start"},
-    {"join", "HOST:PORT,…", nullptr,
-     [](std::string_view t, Written* w) { return SetJoin(t, &w->config.join); },
-     "Peer addresses of an existing ensemble to join as a learner, instead of --initial-cluster. "
-     "Ignored once this server is a member"},
-    {"join-as", "ROLE", "learner",
-     [](std::string_view t, Written* w) {
-       w->config.join_as_voter = t == "voter";
-       return t == "voter" || t == "learner" ? absl::OkStatus()
-                                             : InvalidValue(t, "must be learner or voter");
-     },
-     "With --join: learner, or voter to get a vote as soon as this server has caught up"},
-    {"self-repair", "SWITCH", "on",
-     [](std::string_view t, Written* w) { return SetSwitch(t, &w->config.self_repair); },
-     "Rebuild a lost or damaged data directory from its own files or from the other servers, and "
-     "take this member's place again: on or off"},
-};
 
 // A server that listens on all interfaces is advertised by its host name.
 Address DefaultAdvertiseAddress(const Address& listen) {
@@ -166,24 +97,18 @@ Address DefaultAdvertiseAddress(const Address& listen) {
   return {host, listen.port};
 }
 
-absl::Status CompletePorts(Written* written) {
-  Config& config = written->config;
-  const struct {
-    Port* port;
-    std::optional<Address>* advertise;
-    const char* name;
-  } ports[] = {{&config.client, &written->advertise_client, "client"},
-               {&config.peer, &written->advertise_peer, "peer"},
-               {&config.http, &written->advertise_http, "http"},
-               {&config.zookeeper, &written->advertise_zookeeper, "zookeeper"}};
+absl::Status CompletePorts(Config& config) {
   struct Place {
     Address listen;
     const char* name;
   };
   std::vector<Place> places;
-  for (const auto& p : ports) {
-    p.port->advertise = p.advertise->value_or(DefaultAdvertiseAddress(p.port->listen));
-    places.push_back({p.port->listen, p.name});
+  for (const auto& [port, name] :
+       {std::pair(&config.client, "client"), std::pair(&config.peer, "peer"),
+        std::pair(&config.http, "http"), std::pair(&config.zookeeper, "zookeeper")}) {
+    // No address that is given has the port 0.
+    if (port->advertise.port == 0) port->advertise = DefaultAdvertiseAddress(port->listen);
+    places.push_back({port->listen, name});
   }
   if (config.zookeeper_tls) places.push_back({*config.zookeeper_tls, "zookeeper-tls"});
   for (auto place = places.begin(); place != places.end(); ++place) {
@@ -222,7 +147,7 @@ absl::Status CompleteCluster(Written* written) {
                                                    config.id.value(), ": add ", config.id.value(),
                                                    "=", config.peer.advertise.ToString()));
   }
-  if (!written->advertise_peer) config.peer.advertise = self->peer;
+  if (!written->given.contains("advertise-peer")) config.peer.advertise = self->peer;
   if (self->peer != config.peer.advertise) {
     return absl::InvalidArgumentError(absl::StrCat(
         "--initial-cluster says ", config.id.value(), "=", self->peer.ToString(),
@@ -233,10 +158,55 @@ absl::Status CompleteCluster(Written* written) {
 
 }  // namespace
 
-std::span<const Flag> MemberFlags() { return kMemberFlags; }
+std::vector<Flag> MemberFlags(Config& config) {
+  return {
+      {"id", "ID", nullptr, Bind(&config.id, SetId),
+       "Number of this server, 1 to 65535. Must be unique in its ensemble, and cannot change once "
+       "the data directory exists"},
+      {"data-dir", "DIR", nullptr, Bind(&config.data_dir, SetText),
+       "Directory for the server's data. Created if missing"},
+
+      {"listen-client", "HOST:PORT", "127.0.0.1:7400", Bind(&config.client.listen, SetAddress),
+       "Address for clients (gRPC)"},
+      {"listen-peer", "HOST:PORT", "127.0.0.1:7401", Bind(&config.peer.listen, SetAddress),
+       "Address for the other servers of the ensemble (gRPC)"},
+      {"listen-http", "HOST:PORT", "127.0.0.1:7402", Bind(&config.http.listen, SetAddress),
+       "Address for health checks and metrics (HTTP)"},
+      {"listen-zookeeper", "HOST:PORT", "127.0.0.1:7403",
+       Bind(&config.zookeeper.listen, SetAddress), "Address for ZooKeeper clients"},
+      {"listen-zookeeper-tls", "HOST:PORT", nullptr, BindOptionalPort(&config.zookeeper_tls),
+       "Address for ZooKeeper clients with TLS, which uses --tls-cert and --tls-client-ca. "
+       "Disabled by default"},
+      {"listen-zookeeper-admin", "HOST:PORT", nullptr, BindOptionalPort(&config.zookeeper_admin),
+       "Address for all of /commands, as on ZooKeeper's AdminServer: without TLS, and whatever "
+       "--zookeeper-words says. May be the same as --listen-http. Disabled by default"},
+      {"advertise-client", "HOST:PORT", nullptr, Bind(&config.client.advertise, SetAdvertise),
+       "Address at which others reach the client port. Default: --listen-client"},
+      {"advertise-peer", "HOST:PORT", nullptr, Bind(&config.peer.advertise, SetAdvertise),
+       "Address at which the other servers reach the peer port. Default: this server's address in "
+       "--initial-cluster, or else --listen-peer"},
+      {"advertise-http", "HOST:PORT", nullptr, Bind(&config.http.advertise, SetAdvertise),
+       "Address at which others reach the HTTP port. Default: --listen-http"},
+      {"advertise-zookeeper", "HOST:PORT", nullptr, Bind(&config, SetAdvertiseZooKeeper),
+       "Address at which others reach the ZooKeeper port, or none to leave it out of "
+       "/zookeeper/config. Default: --listen-zookeeper"},
+      {"initial-cluster", "ID=HOST:PORT,…", nullptr,
+       Bind(&config.initial_cluster, SetInitialCluster),
+       "Peer addresses of the servers that form a new ensemble. Default: only this server. Used "
+       "only at the first start"},
+      {"join", "HOST:PORT,…", nullptr, Bind(&config.join, SetJoin),
+       "Peer addresses of an existing ensemble to join as a learner, instead of --initial-cluster. "
+       "Ignored once this server is a member"},
+      {"join-as", "ROLE", "learner", Bind(&config.join_as_voter, SetJoinAsVoter),
+       "With --join: learner, or voter to get a vote as soon as this server has caught up"},
+      {"self-repair", "SWITCH", "on", BindSwitch(&config.self_repair),
+       "Rebuild a lost or damaged data directory from its own files or from the other servers, and "
+       "take this member's place again: on or off"},
+  };
+}
 
 absl::Status CompleteMemberFlags(Written* written) {
-  PANDO_RETURN_IF_ERROR(CompletePorts(written));
+  PANDO_RETURN_IF_ERROR(CompletePorts(written->config));
   return CompleteCluster(written);
 }
 

@@ -9,6 +9,7 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_split.h"
+#include "admin/process.h"
 #include "base/log.h"
 #include "base/quantity.h"
 #include "base/read_file.h"
@@ -69,18 +70,6 @@ std::string OwnCgroup(const CgroupMount& mount, const std::vector<std::string>& 
   return "";
 }
 
-// Returns nothing if the process has no free descriptor, or /proc is not mounted.
-std::optional<MappedBytes> ReadMappedBytes() {
-  const std::vector<std::string> lines = KernelFileLines("/proc/self/statm");
-  if (lines.empty()) return std::nullopt;
-  // In pages: size resident shared text lib data
-  const std::vector<std::string> pages = absl::StrSplit(lines[0], ' ');
-  if (pages.size() < 6) return std::nullopt;
-  const auto page_bytes = static_cast<uint64_t>(sysconf(_SC_PAGESIZE));
-  return MappedBytes{.data = base::ParseCount(pages[5]).value_or(0) * page_bytes,
-                     .all = base::ParseCount(pages[0]).value_or(0) * page_bytes};
-}
-
 uint64_t Beyond(uint64_t bytes, uint64_t used) { return bytes - std::min(bytes, used); }
 
 }  // namespace
@@ -130,13 +119,13 @@ uint64_t DefaultTreeBytes(uint64_t memory_bytes) {
 void TreeLimit::Update(base::Instant now, uint64_t tree_bytes) {
   if (!derived_ || (updated_ && now - *updated_ < std::chrono::seconds(1))) return;
   updated_ = now;
-  const std::optional<MappedBytes> mapped = ReadMappedBytes();
+  const admin::ProcessMemory process = admin::ReadProcessMemory();
   // Without a descriptor, the cgroup would seem to have no limit.
-  if (!mapped && measurements_ > 0) return;
+  if (process.mapped == 0 && measurements_ > 0) return;
   // Some threads start after the first call. Later, buffers and freed memory would count too.
-  if (mapped && measurements_ < 2) {
+  if (process.mapped > 0 && measurements_ < 2) {
     ++measurements_;
-    mapped_ = {.data = Beyond(mapped->data, tree_bytes), .all = Beyond(mapped->all, tree_bytes)};
+    mapped_ = {.data = Beyond(process.data, tree_bytes), .all = Beyond(process.mapped, tree_bytes)};
   }
   const MemoryLimit memory = FindMemoryLimit(mapped_);
   const uint64_t bytes = DefaultTreeBytes(memory.bytes);

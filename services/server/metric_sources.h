@@ -1,8 +1,11 @@
-// Converts what the adapters report about themselves to metrics.
+// Converts what the ports report about themselves to metrics.
 #ifndef PANDO_SERVER_METRIC_SOURCES_H_
 #define PANDO_SERVER_METRIC_SOURCES_H_
 
+#include <cstddef>
 #include <memory>
+#include <optional>
+#include <vector>
 
 #include "admin/metrics.h"
 #include "net/refusals.h"
@@ -12,19 +15,23 @@
 
 namespace pando::server {
 
-// `peers` must outlive the source.
-admin::PeerMetrics::Source PeerSourceOf(peer::GrpcPeers* peers);
+struct PortStats {
+  const net::Refusals* refusals;
+  std::optional<size_t> connections;              // none if they are not counted
+  std::shared_ptr<const tls::Material> material;  // null if the port does not use TLS
+};
+void CollectPorts(const std::vector<PortStats>& ports, admin::Exposition* out);
 
-// Without the number of connections. `material` is null for a port without TLS.
-admin::PortStats PortStatsOf(const net::Refusals& refusals,
-                             const std::shared_ptr<const tls::Material>& material);
+void CollectPeers(const std::vector<peer::PeerStatus>& peers, const peer::Refusals& refusals,
+                  admin::Exposition* out);
+
+// Uses the names of ZooKeeper's own Prometheus provider, so that existing dashboards and alerts go
+// on working. Leaves out the texts.
+void CollectZooKeeper(const zookeeper::Measurements& measurements, admin::Exposition* out);
 
 // The other direction: what the ZooKeeper port shows of the metrics.
 zookeeper::Totals TotalsOf(const admin::Metrics& metrics, const admin::LeaderHistory& history,
                            base::Instant now);
-
-// Leaves out the texts.
-admin::ZooKeeperValues ValuesOf(const zookeeper::Measurements& measurements);
 
 }  // namespace pando::server
 

@@ -32,23 +32,6 @@ bool HasDigest(const RecordSource& records, uint64_t digest) {
   return read.ok() && sum == digest;
 }
 
-LoadedMachine LoadFromState(const Config& config, io::Disk* disk, const std::string& state) {
-  const absl::StatusOr<std::unique_ptr<store::TreeDb>> tree =
-      store::TreeDb::OpenReadOnly(disk, absl::StrCat(state, "/tree"), store::TreeDbOptions());
-  if (!tree.ok()) return tree.status();
-  return LoadMachine(
-      config, [&](const auto& read) { return (*tree)->Load(read); }, (*tree)->mark());
-}
-
-LoadedMachine LoadFromSnapshot(const Config& config, io::Disk* disk, model::Revision revision) {
-  const std::string path = store::SnapshotPath(revision);
-  const absl::StatusOr<store::SnapshotHeader> header = store::ReadSnapshotHeader(disk, path);
-  if (!header.ok()) return header.status();
-  return LoadMachine(
-      config, [&](const auto& read) { return store::ReadSnapshot(disk, path, read).status(); },
-      header->mark);
-}
-
 // Returns the members according to a readable tree, or else the newest readable snapshot. Returns
 // no members if there is neither.
 absl::StatusOr<model::Membership> ReadStoredMembers(const Config& config, io::Disk* disk) {
@@ -56,17 +39,18 @@ absl::StatusOr<model::Membership> ReadStoredMembers(const Config& config, io::Di
   if (!names.ok()) return names.status();
   const absl::StatusOr<std::vector<model::Revision>> snapshots = store::ListSnapshots(disk);
   if (!snapshots.ok()) return snapshots.status();
-  std::vector<std::function<LoadedMachine()>> sources;
+  std::vector<std::function<absl::StatusOr<StoredState>()>> sources;
   // CURRENT may be unreadable. A state that is not complete fails its digest.
   for (const std::string& name : *names) {
     if (store::StateOf(name) == 0) continue;
-    sources.emplace_back([&] { return LoadFromState(config, disk, name); });
+    sources.emplace_back([&] { return OpenStoredTree(disk, name); });
   }
   for (auto revision = snapshots->rbegin(); revision != snapshots->rend(); ++revision) {
-    sources.emplace_back([&, revision] { return LoadFromSnapshot(config, disk, *revision); });
+    sources.emplace_back([&, revision] { return OpenStoredSnapshot(disk, *revision); });
   }
-  for (const auto& load : sources) {
-    const LoadedMachine machine = load();
+  for (const auto& open : sources) {
+    const absl::StatusOr<StoredState> stored = open();
+    const LoadedMachine machine = stored.ok() ? LoadMachine(config, *stored) : stored.status();
     if (absl::IsFailedPrecondition(machine.status())) return machine.status();
     if (machine.ok() && !(*machine)->membership().members.empty()) return (*machine)->membership();
   }
@@ -85,8 +69,25 @@ bool HasServerRun(io::Disk* disk) {
 
 }  // namespace
 
-LoadedMachine LoadMachine(const Config& config, const RecordSource& records,
-                          const io::StateMark& mark) {
+absl::StatusOr<StoredState> OpenStoredTree(io::Disk* disk, const std::string& state_dir) {
+  absl::StatusOr<std::unique_ptr<store::TreeDb>> opened =
+      store::TreeDb::OpenReadOnly(disk, absl::StrCat(state_dir, "/tree"), store::TreeDbOptions());
+  if (!opened.ok()) return opened.status();
+  const std::shared_ptr<store::TreeDb> tree = *std::move(opened);
+  return StoredState{[tree](const auto& read) { return tree->Load(read); }, tree->mark()};
+}
+
+absl::StatusOr<StoredState> OpenStoredSnapshot(io::Disk* disk, model::Revision revision) {
+  const std::string path = store::SnapshotPath(revision);
+  const absl::StatusOr<store::SnapshotHeader> header = store::ReadSnapshotHeader(disk, path);
+  if (!header.ok()) return header.status();
+  return StoredState{
+      [disk, path](const auto& read) { return store::ReadSnapshot(disk, path, read).status(); },
+      header->mark};
+}
+
+LoadedMachine LoadMachine(const Config& config, const StoredState& stored) {
+  const auto& [records, mark] = stored;
   auto machine = std::make_unique<machine::Machine>();
   absl::Status loaded = records(
       [&](std::string_view key, std::string_view value) { return machine->Load(key, value); });

@@ -6,6 +6,7 @@
 #define PANDO_SERVER_REPAIR_H_
 
 #include <memory>
+#include <string>
 
 #include "base/status.h"
 #include "io/disk.h"
@@ -17,11 +18,19 @@
 
 namespace pando::server {
 
+// A tree or a snapshot on disk. The disk must outlive it.
+struct StoredState {
+  RecordSource records;
+  io::StateMark mark;
+};
+// Opens the tree in the folder `state_dir` without writing to it.
+absl::StatusOr<StoredState> OpenStoredTree(io::Disk* disk, const std::string& state_dir);
+absl::StatusOr<StoredState> OpenStoredSnapshot(io::Disk* disk, model::Revision revision);
+
 // Returns DATA_LOSS if the records are damaged, and FAILED_PRECONDITION if they are intact but need
 // a newer version of Pando.
 absl::StatusOr<std::unique_ptr<machine::Machine>> LoadMachine(const Config& config,
-                                                              const RecordSource& records,
-                                                              const io::StateMark& mark);
+                                                              const StoredState& stored);
 
 // Returns the revision of the newest undamaged snapshot, or zero for none, if the log continues it
 // without a gap up to revision `stored` at least. Returns DATA_LOSS if it does not.

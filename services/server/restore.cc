@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/cleanup/cleanup.h"
 #include "absl/strings/str_cat.h"
 #include "base/hash.h"
 #include "codec/snapshot.h"
@@ -161,62 +162,32 @@ absl::Status NotEmpty(const std::string& path, const std::string& what,
                                                     "; name an empty or new directory", advice));
 }
 
-// The data dir while it is being created. Deleted with this object unless Keep() was called.
-class NewDataDir {
- public:
-  static absl::StatusOr<std::unique_ptr<NewDataDir>> Make(const std::string& path) {
-    std::error_code error;
-    const bool is_there = fs::exists(path, error);
-    PANDO_RETURN_IF_ERROR(CheckCanRestoreTo(path));
-    absl::StatusOr<std::unique_ptr<posix::PosixDisk>> disk =
-        posix::PosixDisk::Open(path, posix::PosixDisk::IfMissing::kCreate, 0);
-    if (!disk.ok()) return disk.status();
-    std::unique_ptr<NewDataDir> made(new NewDataDir(path, is_there, *std::move(disk)));
-    // First of all: no server starts on a directory with a state but without an identity, which is
-    // written last. Otherwise, if this process were killed while it reads the backup, a server
-    // would start empty.
-    PANDO_RETURN_IF_ERROR(made->disk_->MakeDir(store::Current{.state = kState}.state_dir()));
-    PANDO_RETURN_IF_ERROR(made->disk_->SyncDir("."));
-    absl::StatusOr<std::unique_ptr<posix::Lock>> lock = posix::Lock::Acquire(*made->disk_);
-    if (!lock.ok()) {
-      // Another process is creating it.
-      made->kept_ = true;
-      return lock.status();
-    }
-    made->lock_ = *std::move(lock);
-    return made;
-  }
-
-  ~NewDataDir() {
-    if (kept_) return;
-    std::error_code error;
-    for (const fs::directory_entry& entry : fs::directory_iterator(path_, error)) {
-      if (store::IsDataDirEntry(entry.path().filename().string())) {
-        fs::remove_all(entry.path(), error);
-      }
-    }
-    if (!was_there_) fs::remove(path_, error);
-  }
-
-  io::Disk* disk() { return disk_.get(); }
-  void Keep() { kept_ = true; }
-
- private:
-  NewDataDir(std::string path, bool was_there, std::unique_ptr<posix::PosixDisk> disk)
-      : path_(std::move(path)), was_there_(was_there), disk_(std::move(disk)) {}
-
-  const std::string path_;
-  const bool was_there_;
-  const std::unique_ptr<posix::PosixDisk> disk_;
-  std::unique_ptr<posix::Lock> lock_;
-  bool kept_ = false;
-};
-
 absl::StatusOr<InitialState> Restore(const Config& config, const model::Membership& members) {
   absl::StatusOr<Backup> backup = OpenBackup(config.restore_file);
   if (!backup.ok()) return backup.status();
-  absl::StatusOr<std::unique_ptr<NewDataDir>> dir = NewDataDir::Make(config.data_dir);
-  if (!dir.ok()) return dir.status();
+  std::error_code error;
+  const bool was_there = fs::exists(config.data_dir, error);
+  PANDO_RETURN_IF_ERROR(CheckCanRestoreTo(config.data_dir));
+  const auto disk =
+      posix::PosixDisk::Open(config.data_dir, posix::PosixDisk::IfMissing::kCreate, 0);
+  if (!disk.ok()) return disk.status();
+  absl::StatusOr<std::unique_ptr<posix::Lock>> lock;  // released after the cleanup
+  absl::Cleanup delete_data_dir = [&] {
+    DeleteEntriesOfPando(config.data_dir);
+    if (!was_there) fs::remove(config.data_dir, error);
+  };
+  // First of all: no server starts on a directory with a state but without an identity, which is
+  // written last. Otherwise, if this process were killed while it reads the backup, a server
+  // would start empty.
+  PANDO_RETURN_IF_ERROR((*disk)->MakeDir(store::Current{.state = kState}.state_dir()));
+  PANDO_RETURN_IF_ERROR((*disk)->SyncDir("."));
+  lock = posix::Lock::Acquire(**disk);
+  if (!lock.ok()) {
+    // Another process is creating it.
+    std::move(delete_data_dir).Cancel();
+    return lock.status();
+  }
+
   absl::StatusOr<InitialState> initial = Plan(*backup, config.restore_above, members);
   if (!initial.ok()) return initial.status();
 
@@ -225,8 +196,8 @@ absl::StatusOr<InitialState> Restore(const Config& config, const model::Membersh
   const store::Current current{.state = kState,
                                .wal_reset = store::Current::WalReset{mark.revision, mark.term}};
   {
-    absl::StatusOr<std::unique_ptr<store::StateWriter>> writer = store::StateWriter::Create(
-        (*dir)->disk(), current.state_dir(), mark, StateOptionsOf(config));
+    absl::StatusOr<std::unique_ptr<store::StateWriter>> writer =
+        store::StateWriter::Create(disk->get(), current.state_dir(), mark, StateOptionsOf(config));
     if (!writer.ok()) return writer.status();
     PANDO_RETURN_IF_ERROR(Write(*backup, *initial, writer->get()));
     const absl::StatusOr<store::State> state = (*writer)->Finish();
@@ -235,8 +206,8 @@ absl::StatusOr<InitialState> Restore(const Config& config, const model::Membersh
   const model::Member* const self = members.Find(config.id);
   const store::Identity identity{
       config.id, self != nullptr ? self->storage : model::StorageId(posix::RandomNumber()), {}};
-  PANDO_RETURN_IF_ERROR(store::DataDir::Make((*dir)->disk(), identity, current));
-  (*dir)->Keep();
+  PANDO_RETURN_IF_ERROR(store::DataDir::Make(disk->get(), identity, current));
+  std::move(delete_data_dir).Cancel();
   return initial;
 }
 

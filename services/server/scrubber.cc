@@ -1,7 +1,5 @@
 #include "server/scrubber.h"
 
-#include <pthread.h>
-
 #include <algorithm>
 #include <utility>
 
@@ -10,7 +8,6 @@
 namespace pando::server {
 namespace {
 
-constexpr char kScrubThread[] = "pando-scrub";
 constexpr base::Duration kSecondLookAfter = std::chrono::milliseconds(100);
 
 bool MeansDamage(const absl::Status& status) {
@@ -24,7 +21,7 @@ Scrubber::Scrubber(posix::PosixDisk* disk, base::Duration interval, ListFiles li
     : list_(std::move(list)),
       metrics_(*metrics),
       disk_(disk, [this](size_t bytes) { return Pace(bytes); }),
-      thread_(kScrubThread, [this, interval] { Run(interval); }) {}
+      thread_("pando-scrub", [this, interval] { Run(interval); }) {}
 
 Scrubber::~Scrubber() {
   const base::MutexLock lock(&mutex_);
@@ -33,7 +30,6 @@ Scrubber::~Scrubber() {
 }
 
 void Scrubber::Run(base::Duration interval) {
-  pthread_setname_np(pthread_self(), kScrubThread);
   for (base::Duration pause = std::min(interval, kFirstScrubAfter); Pause(pause) && RunPass();
        pause = interval) {
     metrics_.Add(admin::Counter::kScrubPasses);

@@ -83,9 +83,7 @@ absl::StatusOr<std::unique_ptr<Server>> Server::Start(const Config& config, Rest
   server->StartScrubber();
   server->zookeeper_->Start();
   server->facts_.commands = server->zookeeper_.get();
-  server->metrics_.ports().SetSource([s = server.get()] { return s->PortStats(); });
-  server->metrics_.zookeeper().SetSource(
-      [s = server.get()] { return ValuesOf(s->zookeeper_->Measure()); });
+  server->metrics_.SetSource(std::bind_front(&Server::CollectMetrics, server.get()));
   return server;
 }
 
@@ -149,14 +147,12 @@ absl::Status Server::StartHttp() {
 }
 
 void Server::AnswerCommand(zookeeper::CommandScope scope, const std::string& name,
-                           admin::HttpServer::Reply reply) const {
+                           CommandReply reply) const {
   zookeeper::Server* const zookeeper = facts_.commands.load();
   if (zookeeper == nullptr) {
     return reply({503, "text/plain", "the server is starting or stopping\n"});
   }
-  zookeeper->Command(name, scope, [reply = std::move(reply)](zookeeper::CommandAnswer answer) {
-    reply({answer.status, answer.type, std::move(answer.body)});
-  });
+  zookeeper->Command(name, scope, std::move(reply));
 }
 
 absl::Status Server::Open(std::unique_ptr<machine::Machine> restored) {
@@ -441,26 +437,23 @@ absl::Status Server::StartPeers() {
       peer::GrpcPeers::Start(std::move(options), &inbox_);
   if (!peers.ok()) return peers.status();
   peers_ = *std::move(peers);
-  metrics_.peers().SetSource(PeerSourceOf(peers_.get()));
+
   return absl::OkStatus();
 }
 
-std::vector<admin::PortStats> Server::PortStats() const {
+void Server::CollectMetrics(admin::Exposition* out) const {
   const auto current = [](const auto& tls) { return tls != nullptr ? tls->current() : nullptr; };
-  admin::PortStats client = PortStatsOf(client_refusals_, current(client_tls_));
-  client.connections = api_->connections();
-  admin::PortStats peer = PortStatsOf(peer_refusals_, current(peer_tls_));
-  peer.connections = peers_->connections();
-  admin::PortStats zookeeper = PortStatsOf(zookeeper_refusals_, nullptr);
-  zookeeper.connections = zookeeper_->connections();
-  std::vector<admin::PortStats> all = {std::move(client), std::move(peer),
-                                       PortStatsOf(http_refusals_, current(http_tls_)),
-                                       std::move(zookeeper)};
+  std::vector<PortStats> ports = {{&client_refusals_, api_->connections(), current(client_tls_)},
+                                  {&peer_refusals_, peers_->connections(), current(peer_tls_)},
+                                  {&http_refusals_, std::nullopt, current(http_tls_)},
+                                  {&zookeeper_refusals_, zookeeper_->connections(), nullptr}};
   if (config_.zookeeper_tls) {
-    all.push_back(PortStatsOf(secure_zookeeper_refusals_, current(client_tls_)));
-    all.back().connections = zookeeper_->secure_connections();
+    ports.push_back(
+        {&secure_zookeeper_refusals_, zookeeper_->secure_connections(), current(client_tls_)});
   }
-  return all;
+  CollectPorts(ports, out);
+  CollectPeers(peers_->Statuses(), peers_->refusals(), out);
+  CollectZooKeeper(zookeeper_->Measure(), out);
 }
 
 void Server::StartCore() {
@@ -607,9 +600,7 @@ bool Server::Stop() {
   facts_.commands = nullptr;
   zookeeper_->Stop();
   api_->Shutdown(kCallGrace);
-  metrics_.peers().SetSource({});
-  metrics_.ports().SetSource(nullptr);
-  metrics_.zookeeper().SetSource(nullptr);
+  metrics_.SetSource(nullptr);
   scrubber_.reset();
   store_thread_.reset();
   write_audit_.reset();

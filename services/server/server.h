@@ -78,13 +78,13 @@ class Server {
   replica::Observer Observe();
   void Publish(const replica::Gauges& gauges);
   Serving::Outputs ServingOutputs();
-  std::vector<admin::PortStats> PortStats() const;
+  void CollectMetrics(admin::Exposition* out) const;
   absl::Status StartApi();
   absl::Status OpenAuditLog();
   absl::Status ListenZooKeeper();
   absl::Status StartHttp();
   void AnswerCommand(zookeeper::CommandScope scope, const std::string& name,
-                     admin::HttpServer::Reply reply) const;
+                     CommandReply reply) const;
   void StartStorage();
   absl::Status StartPeers();
   void StartCore();

@@ -22,9 +22,6 @@ namespace {
 
 constexpr std::string_view kVariablePrefix = "PANDO_";
 
-constexpr FlagSyntax kConfigFlag = {"config", "FILE", nullptr,
-                                    "File of settings, one NAME = VALUE on each line", true};
-
 constexpr char kFooter[] =
     "The flags of a running server can also be set as environment variables (PANDO_DATA_DIR) or\n"
     "in the file of --config (data-dir = \"/var/lib/pando\"). A flag overrides its variable, and "
@@ -35,7 +32,7 @@ constexpr char kFooter[] =
     "SIGTERM and SIGINT stop the server. SIGHUP reopens the audit log and reloads certificates\n"
     "and SASL users.";
 
-ValueKind KindOf(const FlagSyntax& flag) {
+ValueKind KindOf(const Flag& flag) {
   const std::string_view type = flag.type != nullptr ? flag.type : "";
   if (type == "FILE" || type == "DIR") return ValueKind::kPath;
   if (type == "USER:HASH" || type == "SOURCE") return ValueKind::kText;
@@ -44,7 +41,7 @@ ValueKind KindOf(const FlagSyntax& flag) {
 }
 
 // Removes what an environment file from Windows, or a secret made with echo, adds to a value.
-std::string WithoutStrayBlanks(const FlagSyntax& flag, const std::string& value) {
+std::string WithoutStrayBlanks(const Flag& flag, const std::string& value) {
   if (KindOf(flag) != ValueKind::kPath) {
     const std::string_view trimmed = base::TrimBlanks(value);
     return trimmed.empty() ? value : std::string(trimmed);
@@ -86,7 +83,7 @@ struct CommandLine {
   std::vector<std::vector<std::string>> values;  // of each flag, as often as it is given
 };
 
-absl::Status UnexpectedWord(std::span<const FlagSyntax> flags, std::string_view word) {
+absl::Status UnexpectedWord(std::span<const Flag> flags, std::string_view word) {
   if (!word.starts_with('-')) {
     // As ZooKeeper is started.
     if (word.ends_with(".cfg") || word.ends_with(".properties")) return ZooCfgRefusal(word);
@@ -96,7 +93,7 @@ absl::Status UnexpectedWord(std::span<const FlagSyntax> flags, std::string_view 
   }
   word = word.substr(0, word.find('='));
   std::vector<std::string_view> names = {"help", "version"};
-  for (const FlagSyntax& flag : flags) names.emplace_back(flag.name);
+  for (const Flag& flag : flags) names.emplace_back(flag.name);
   const std::optional<std::string_view> nearest =
       base::NearestWord(word.substr(std::min(word.find_first_not_of('-'), word.size())), names);
   std::string message = absl::StrCat("unknown flag ", base::Quoted(word));
@@ -119,14 +116,14 @@ std::vector<std::string> ReversedWords(int argc, const char* const* argv) {
   return words;
 }
 
-absl::StatusOr<CommandLine> ParseCommandLine(std::span<const FlagSyntax> flags, int argc,
+absl::StatusOr<CommandLine> ParseCommandLine(std::span<const Flag> flags, int argc,
                                              const char* const* argv) {
   CLI::App app("pandod: one server of a Pando ensemble", "pandod");
   app.footer(kFooter);
   app.set_version_flag("--version", absl::StrCat("pandod ", kVersion));
   app.allow_extras();
   std::vector<CLI::Option*> options;
-  for (const FlagSyntax& flag : flags) {
+  for (const Flag& flag : flags) {
     if (flag.type == nullptr) {
       options.push_back(app.add_flag(absl::StrCat("--", flag.name))->description(flag.help));
       options.back()->disable_flag_override();
@@ -187,9 +184,9 @@ bool IsServiceLink(std::string_view name, std::string_view value) {
 }
 
 // Shows no values: a misspelt variable may hold a secret.
-void WarnOfUnknownVariables(std::span<const FlagSyntax> flags, std::vector<std::string>* warnings) {
+void WarnOfUnknownVariables(std::span<const Flag> flags, std::vector<std::string>* warnings) {
   std::vector<std::string> known;
-  for (const FlagSyntax& flag : flags) {
+  for (const Flag& flag : flags) {
     if (flag.has_variable) known.push_back(VariableName(flag.name).substr(kVariablePrefix.size()));
   }
   const std::vector<std::string_view> names(known.begin(), known.end());
@@ -212,36 +209,36 @@ void WarnOfUnknownVariables(std::span<const FlagSyntax> flags, std::vector<std::
 
 // --- All three together -----------------------------------------------------------------------
 
-// Returns a setting for each of `flags`.
-absl::StatusOr<std::vector<Setting>> ReadConfigFile(std::span<const FlagSyntax> flags,
-                                                    const std::string& path,
-                                                    std::vector<std::string>* warnings) {
+absl::Status ReadConfigFile(std::span<const Flag> flags, const std::string& path,
+                            Settings* settings) {
   const absl::StatusOr<std::string> text = base::ReadTextFile(path, kConfigFileBytesMax);
   if (!text.ok()) return base::Annotate(text.status(), "--config");
   std::vector<ConfigKey> keys;
-  for (const FlagSyntax& flag : flags) keys.push_back({flag.name, KindOf(flag)});
+  for (const Flag& flag : flags) keys.push_back({flag.name, KindOf(flag)});
   const std::string file = base::FileDisplayName(path);
   absl::StatusOr<std::vector<ConfigEntry>> entries = ParseConfigFile(*text, keys);
   if (!entries.ok()) {
     if (HasKeyOfZooKeeper(*text)) return ZooCfgRefusal(path);
     return absl::InvalidArgumentError(absl::StrCat(file, ":", entries.status().message()));
   }
-  std::vector<Setting> settings(flags.size());
+
   for (ConfigEntry& entry : *entries) {
     const std::string origin = absl::StrCat(file, ":", entry.line);
-    const FlagSyntax& flag = flags[entry.key];
+    const Flag& flag = flags[entry.key];
     if (!flag.has_variable) {
       return absl::InvalidArgumentError(
           absl::StrCat(origin, ": --", flag.name, " can only be given on the command line"));
     }
-    if (!entry.warning.empty()) warnings->push_back(absl::StrCat(origin, ": ", entry.warning));
-    settings[entry.key] = {.value = std::move(entry.value), .origin = origin, .given = true};
+    if (!entry.warning.empty())
+      settings->warnings.push_back(absl::StrCat(origin, ": ", entry.warning));
+    settings->values[flag.name] = {
+        .value = std::move(entry.value), .origin = origin, .given = true};
   }
-  return settings;
+  return absl::OkStatus();
 }
 
 // Puts the variable over `setting`, which is from the file, and `given` over both.
-Setting Override(const FlagSyntax& flag, Setting setting, const std::vector<std::string>& given,
+Setting Override(const Flag& flag, Setting setting, const std::vector<std::string>& given,
                  std::vector<std::string>* warnings) {
   const std::string variable = VariableName(flag.name);
   const char* const raw = flag.has_variable ? std::getenv(variable.c_str()) : nullptr;
@@ -267,7 +264,7 @@ Setting Override(const FlagSyntax& flag, Setting setting, const std::vector<std:
           .hides_another = given.size() > 1 || !setting.value.empty()};
 }
 
-void WarnOfShellSyntax(const FlagSyntax& flag, const std::string& path,
+void WarnOfShellSyntax(const Flag& flag, const std::string& path,
                        std::vector<std::string>* warnings) {
   if (KindOf(flag) != ValueKind::kPath) return;
   if (path.find_first_of("~\"'") != 0 && path.find('$') == path.npos) return;
@@ -283,9 +280,10 @@ std::string VariableName(std::string_view flag) {
   return absl::StrCat(base::View(kVariablePrefix), absl::StrReplaceAll(upper, {{"-", "_"}}));
 }
 
-absl::StatusOr<Settings> CollectSettings(std::span<const FlagSyntax> flags, int argc,
+absl::StatusOr<Settings> CollectSettings(std::span<const Flag> flags, int argc,
                                          const char* const* argv) {
-  std::vector<FlagSyntax> all = {kConfigFlag};
+  std::vector<Flag> all = {
+      {"config", "FILE", nullptr, {}, "File of settings, one NAME = VALUE on each line"}};
   all.insert(all.end(), flags.begin(), flags.end());
   const absl::StatusOr<CommandLine> line = ParseCommandLine(all, argc, argv);
   if (!line.ok()) return line.status();
@@ -293,21 +291,16 @@ absl::StatusOr<Settings> CollectSettings(std::span<const FlagSyntax> flags, int 
   settings.information = line->information;
   if (!settings.information.empty()) return settings;
 
-  settings.values.resize(flags.size());
-  const std::string path = Override(kConfigFlag, {}, line->values[0], &settings.warnings).value;
+  const std::string path = Override(all[0], {}, line->values[0], &settings.warnings).value;
   if (line->values[0].size() > 1) {
     return absl::InvalidArgumentError("--config is given more than once: pandod reads one file");
   }
   if (path.empty() && !line->values[0].empty()) {
     settings.warnings.emplace_back("--config is empty and has no effect");
   }
-  if (!path.empty()) {
-    absl::StatusOr<std::vector<Setting>> of_file = ReadConfigFile(flags, path, &settings.warnings);
-    if (!of_file.ok()) return of_file.status();
-    settings.values = *std::move(of_file);
-  }
+  if (!path.empty()) PANDO_RETURN_IF_ERROR(ReadConfigFile(flags, path, &settings));
   for (size_t i = 0; i < flags.size(); ++i) {
-    Setting& setting = settings.values[i];
+    Setting& setting = settings.values[flags[i].name];
     setting = Override(flags[i], std::move(setting), line->values[i + 1], &settings.warnings);
     WarnOfShellSyntax(flags[i], setting.value, &settings.warnings);
   }

@@ -3,22 +3,16 @@
 #ifndef PANDO_SERVER_SETTINGS_H_
 #define PANDO_SERVER_SETTINGS_H_
 
+#include <map>
 #include <span>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "base/status.h"
+#include "server/flag.h"
 
 namespace pando::server {
-
-struct FlagSyntax {
-  const char* name;
-  const char* type;  // in --help; also tells paths and lists from other values; null: no value
-  const char* default_value;  // null: none
-  const char* help;
-  bool has_variable;  // can also be set in the environment or the file
-};
 
 struct Setting {
   std::string value;           // empty: the default applies
@@ -28,13 +22,15 @@ struct Setting {
 };
 
 struct Settings {
-  std::string information;      // for --help and --version: print this, and do nothing else
-  std::vector<Setting> values;  // one for each flag
+  const std::string& Of(std::string_view flag) const { return values.at(flag).value; }
+
+  std::string information;  // for --help and --version: print this, and do nothing else
+  std::map<std::string_view, Setting> values;  // by the name of each flag
   std::vector<std::string> warnings;
 };
 
 // An error is one line that names the flag, or the file and its line.
-absl::StatusOr<Settings> CollectSettings(std::span<const FlagSyntax> flags, int argc,
+absl::StatusOr<Settings> CollectSettings(std::span<const Flag> flags, int argc,
                                          const char* const* argv);
 
 // "data-dir" -> "PANDO_DATA_DIR"

@@ -1,5 +1,3 @@
-#include "server/slips.h"
-
 #include <string>
 #include <utility>
 
@@ -10,6 +8,7 @@
 #include "base/text.h"
 #include "model/limits.h"
 #include "server/administrators.h"
+#include "server/flags.h"
 #include "server/memory_limit.h"
 
 namespace pando::server {

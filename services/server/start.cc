@@ -230,7 +230,7 @@ absl::Status Loader::LoadTreeAndLog() {
   absl::StatusOr<std::unique_ptr<machine::Machine>> machine = std::move(options_.restored);
   if (*machine == nullptr || (*machine)->digest() != mark.digest) {
     machine = LoadMachine(
-        config_, [this](const auto& read) { return opened_.state.tree->Load(read); }, mark);
+        config_, {[this](const auto& read) { return opened_.state.tree->Load(read); }, mark});
   }
   replay.Join();
   if (!machine.ok()) return Blame(DamagedPart::kTree, machine.status());
@@ -283,16 +283,12 @@ absl::Status Loader::OpenLog(const wal::Options& options, wal::Replayed replayed
 
 }  // namespace
 
-store::StateOptions StateOptionsOf(const Config& config) {
+store::StateOptions StateOptionsOf(const Config& config, DamageRecord* record) {
   store::StateOptions options;
   options.changes.bytes_max = config.changes_bytes;
   options.changes.age_max = config.changes_age;
   options.changes.wall_clock = posix::WallNow;
-  return options;
-}
-
-store::StateOptions StateOptionsOf(const Config& config, DamageRecord* record) {
-  store::StateOptions options = StateOptionsOf(config);
+  if (record == nullptr) return options;
   options.changes.on_damage = [record](const std::string& what) {
     record->Add({DamagedPart::kChanges, what});
   };

@@ -34,9 +34,8 @@ struct Opened {
   model::Revision last_entry;  // the last entry in the WAL
 };
 
-store::StateOptions StateOptionsOf(const Config& config);
-// Like StateOptionsOf, for a running server. `record` must outlive the state.
-store::StateOptions StateOptionsOf(const Config& config, DamageRecord* record);
+// A running server gives the `record` of its damage, which must outlive the state.
+store::StateOptions StateOptionsOf(const Config& config, DamageRecord* record = nullptr);
 
 struct OpenOptions {
   // Called after every sync of the WAL with the time it took.

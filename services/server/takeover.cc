@@ -14,6 +14,7 @@
 #include "posix/clock.h"
 #include "posix/random.h"
 #include "server/config_check.h"
+#include "server/foreign_files.h"
 #include "server/machine_version.h"
 #include "server/restore.h"
 #include "server/signals.h"
@@ -59,18 +60,6 @@ std::map<model::ServerId, Address> OtherVoters(const Config& config) {
       others[server.pando_id] = *server.election;
   }
   return others;
-}
-
-// Returns the entries of a data directory that are Pando's.
-std::vector<std::filesystem::path> EntriesOfPando(const std::string& data_dir) {
-  std::vector<std::filesystem::path> entries;
-  std::error_code error;
-  for (std::filesystem::directory_iterator at(data_dir, error), end; !error && at != end;
-       at.increment(error)) {
-    const std::string name = at->path().filename();
-    if (store::IsDataDirEntry(name)) entries.push_back(at->path());
-  }
-  return entries;
 }
 
 bool FileExists(const std::string& path) {
@@ -283,9 +272,7 @@ absl::Status Takeover::Install() {
   if (IsVoterIn(plan.members) && FileExists(restore.restore_file) &&
       !FileExists(absl::StrCat(config_.data_dir, "/", store::kIdentityFile))) {
     // A restore writes the identity last, so these are left by one that was interrupted.
-    std::error_code error;
-    for (const auto& entry : EntriesOfPando(config_.data_dir))
-      std::filesystem::remove_all(entry, error);
+    DeleteEntriesOfPando(config_.data_dir);
     auto restored = RestoreMember(restore, plan.members);
     if (!restored.ok()) return restored.status();
     restored_ = *std::move(restored);

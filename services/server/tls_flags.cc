@@ -1,5 +1,4 @@
-#include "server/tls_flags.h"
-
+// The flags for TLS: certificates, keys, and whom to trust.
 #include <algorithm>
 #include <utility>
 #include <vector>
@@ -9,13 +8,13 @@
 #include "absl/strings/str_cat.h"
 #include "base/host_name.h"
 #include "base/text.h"
+#include "server/flags.h"
 
 namespace pando::server {
 namespace {
 
 // HOST,*.DOMAIN,…
 absl::Status SetNames(std::string_view text, std::vector<std::string>* to) {
-  to->clear();
   PANDO_RETURN_IF_ERROR(CheckList(text));
   for (const std::string_view part : base::SplitList(text)) {
     const std::string_view pattern = part.starts_with("*.") ? "*." : "";
@@ -29,76 +28,55 @@ absl::Status SetNames(std::string_view text, std::vector<std::string>* to) {
   return absl::OkStatus();
 }
 
-const Flag kTlsFlags[] = {
-    {"tls-cert", "FILE", nullptr,
-     [](std::string_view t, Written* w) { return SetFile(t, &w->config.client_tls.certificate); },
-     "PEM certificate of this server for clients. Enables TLS on the client and HTTP ports. "
-     "Reloaded "
-     "when it changes, and on SIGHUP"},
-    {"tls-key", "FILE", nullptr,
-     [](std::string_view t, Written* w) { return SetFile(t, &w->config.client_tls.key); },
-     "PEM private key of --tls-cert"},
-    {"tls-key-password", "SOURCE", nullptr,
-     [](std::string_view t, Written* w) {
-       return SetPassword(t, "ssl.keyStore.password", &w->config.client_tls.key_password);
-     },
-     "Where the password of --tls-key is, if that is encrypted or a key store (JKS or PKCS #12): "
-     "file:PATH, env:NAME, or zookeeper:PATH of a zoo.cfg"},
-    {"tls-client-ca", "FILE", nullptr,
-     [](std::string_view t, Written* w) { return SetFile(t, &w->config.client_tls.ca); },
-     "PEM certificates of CAs. Clients must present a certificate from one of them"},
-    {"tls-client-ca-password", "SOURCE", nullptr,
-     [](std::string_view t, Written* w) {
-       return SetPassword(t, "ssl.trustStore.password", &w->config.client_tls.ca_password);
-     },
-     "Where the password of --tls-client-ca is, if that is a key store"},
-    {"tls-client-crl", "FILE", nullptr,
-     [](std::string_view t, Written* w) { return SetFile(t, &w->config.client_tls.crl); },
-     "Revocation lists for the certificates of clients, with a current one from each CA. Reloaded "
-     "when it changes"},
-    {"http-tls", "SWITCH", "on",
-     [](std::string_view t, Written* w) { return SetSwitch(t, &w->config.http_uses_tls); },
-     "Whether --tls-cert enables TLS on the HTTP port too: on or off"},
-    {"http-tls-client-ca", "FILE", nullptr,
-     [](std::string_view t, Written* w) { return SetFile(t, &w->config.http_client_ca); },
-     "PEM certificates of CAs for clients of the HTTP port. Without it, anyone who can reach the "
-     "port can use it"},
-    {"peer-tls-cert", "FILE", nullptr,
-     [](std::string_view t, Written* w) { return SetFile(t, &w->config.peer_tls.certificate); },
-     "PEM certificate of this server for the other servers. Its names must include the host of "
-     "--advertise-peer. Enables TLS between servers"},
-    {"peer-tls-key", "FILE", nullptr,
-     [](std::string_view t, Written* w) { return SetFile(t, &w->config.peer_tls.key); },
-     "PEM private key of --peer-tls-cert"},
-    {"peer-tls-key-password", "SOURCE", nullptr,
-     [](std::string_view t, Written* w) {
-       return SetPassword(t, "ssl.quorum.keyStore.password", &w->config.peer_tls.key_password);
-     },
-     "Where the password of --peer-tls-key is"},
-    {"peer-tls-ca", "FILE", nullptr,
-     [](std::string_view t, Written* w) { return SetFile(t, &w->config.peer_tls.ca); },
-     "PEM certificates of the CAs that issued the servers' certificates"},
-    {"peer-tls-ca-password", "SOURCE", nullptr,
-     [](std::string_view t, Written* w) {
-       return SetPassword(t, "ssl.quorum.trustStore.password", &w->config.peer_tls.ca_password);
-     },
-     "Where the password of --peer-tls-ca is"},
-    {"peer-tls-crl", "FILE", nullptr,
-     [](std::string_view t, Written* w) { return SetFile(t, &w->config.peer_tls.crl); },
-     "Revocation lists for the certificates of servers"},
-    {"peer-tls-verify-hosts", "SWITCH", "on",
-     [](std::string_view t, Written* w) { return SetSwitch(t, &w->config.peer_tls.verify_hosts); },
-     "Whether a server's certificate must name its host: on or off"},
-    {"peer-names", "NAME,…", nullptr,
-     [](std::string_view t, Written* w) { return SetNames(t, &w->config.peer_names); },
-     "Host names, or *.DOMAIN, of which a peer's certificate must have one. Without it, anyone "
-     "with a "
-     "certificate from --peer-tls-ca can act as a server"},
-};
-
 }  // namespace
 
-std::span<const Flag> TlsFlags() { return kTlsFlags; }
+std::vector<Flag> TlsFlags(Config& config) {
+  return {
+      {"tls-cert", "FILE", nullptr, BindFile(&config.client_tls.certificate),
+       "PEM certificate of this server for clients. Enables TLS on the client and HTTP ports. "
+       "Reloaded when it changes, and on SIGHUP"},
+      {"tls-key", "FILE", nullptr, Bind(&config.client_tls.key, SetFile),
+       "PEM private key of --tls-cert"},
+      {"tls-key-password", "SOURCE", nullptr,
+       BindPassword(&config.client_tls.key_password, "ssl.keyStore.password"),
+       "Where the password of --tls-key is, if that is encrypted or a key store (JKS or PKCS #12): "
+       "file:PATH, env:NAME, or zookeeper:PATH of a zoo.cfg"},
+      {"tls-client-ca", "FILE", nullptr, BindFile(&config.client_tls.ca),
+       "PEM certificates of CAs. Clients must present a certificate from one of them"},
+      {"tls-client-ca-password", "SOURCE", nullptr,
+       BindPassword(&config.client_tls.ca_password, "ssl.trustStore.password"),
+       "Where the password of --tls-client-ca is, if that is a key store"},
+      {"tls-client-crl", "FILE", nullptr, BindFile(&config.client_tls.crl),
+       "Revocation lists for the certificates of clients, with a current one from each CA. "
+       "Reloaded when it changes"},
+      {"http-tls", "SWITCH", "on", BindSwitch(&config.http_uses_tls),
+       "Whether --tls-cert enables TLS on the HTTP port too: on or off"},
+      {"http-tls-client-ca", "FILE", nullptr, BindFile(&config.http_client_ca),
+       "PEM certificates of CAs for clients of the HTTP port. Without it, anyone who can reach the "
+       "port can use it"},
+      {"peer-tls-cert", "FILE", nullptr, BindFile(&config.peer_tls.certificate),
+       "PEM certificate of this server for the other servers. Its names must include the host of "
+       "--advertise-peer. Enables TLS between servers"},
+      {"peer-tls-key", "FILE", nullptr, Bind(&config.peer_tls.key, SetFile),
+       "PEM private key of --peer-tls-cert"},
+      {"peer-tls-key-password", "SOURCE", nullptr,
+       BindPassword(&config.peer_tls.key_password, "ssl.quorum.keyStore.password"),
+       "Where the password of --peer-tls-key is"},
+      {"peer-tls-ca", "FILE", nullptr, Bind(&config.peer_tls.ca, SetFile),
+       "PEM certificates of the CAs that issued the servers' certificates"},
+      {"peer-tls-ca-password", "SOURCE", nullptr,
+       BindPassword(&config.peer_tls.ca_password, "ssl.quorum.trustStore.password"),
+       "Where the password of --peer-tls-ca is"},
+      {"peer-tls-crl", "FILE", nullptr, BindFile(&config.peer_tls.crl),
+       "Revocation lists for the certificates of servers"},
+      {"peer-tls-verify-hosts", "SWITCH", "on", BindSwitch(&config.peer_tls.verify_hosts),
+       "Whether a server's certificate must name its host: on or off"},
+      {"peer-names", "NAME,…", nullptr,
+       Bind(&config.peer_names, SetNames, [&] { return ItemCount(config.peer_names.size()); }),
+       "Host names, or *.DOMAIN, of which a peer's certificate must have one. Without it, anyone "
+       "with a certificate from --peer-tls-ca can act as a server"},
+  };
+}
 
 absl::Status CheckTlsFlags(const Config& config) {
   const tls::Files& client = config.client_tls;

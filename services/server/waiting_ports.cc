@@ -11,13 +11,12 @@
 namespace pando::server {
 namespace {
 
-absl::StatusOr<takeover::TlsSource> LoadOnce(const tls::Files& files) {
-  if (files.certificate.empty()) return takeover::TlsSource();
+absl::StatusOr<net::TlsSockets::Source> LoadOnce(const tls::Files& files) {
+  if (files.certificate.empty()) return net::TlsSockets::Source();
   const absl::StatusOr<tls::Material> loaded = tls::Load(files);
   if (!loaded.ok()) return loaded.status();
-  const takeover::TlsSource source = [material = std::make_shared<const tls::Material>(*loaded)] {
-    return material;
-  };
+  const net::TlsSockets::Source source =
+      [material = std::make_shared<const tls::Material>(*loaded)] { return material; };
   return source;
 }
 
@@ -42,16 +41,9 @@ absl::Status WaitingPorts::Open() {
   if (!tls.ok()) return tls.status();
   absl::StatusOr<HttpPorts> http = StartHttpPorts(
       config_, {.metrics = &metrics_, .refusals = &refusals_, .now = posix::Now, .tls = *tls},
-      [this](zookeeper::CommandScope scope, const std::string& name,
-             admin::HttpServer::Reply reply) {
+      [this](zookeeper::CommandScope scope, const std::string& name, const CommandReply& reply) {
         if (!GetOverview().serving()) return reply({503, "text/plain", "the server is starting\n"});
-        zookeeper::AdminCommands(config_.zookeeper_words, this)
-            .AnswerCommand(
-                name,
-                [&](zookeeper::CommandAnswer answer) {
-                  reply({answer.status, answer.type, std::move(answer.body)});
-                },
-                scope);
+        zookeeper::AdminCommands(config_.zookeeper_words, this).AnswerCommand(name, reply, scope);
       });
   if (!http.ok()) return http.status();
   http_ = *std::move(http);
@@ -59,16 +51,18 @@ absl::Status WaitingPorts::Open() {
 }
 
 absl::Status WaitingPorts::Listen(const Address& address, const tls::Files& files) {
-  const absl::StatusOr<takeover::TlsSource> tls = LoadOnce(files);
+  const absl::StatusOr<net::TlsSockets::Source> tls = LoadOnce(files);
   if (!tls.ok()) return tls.status();
-  auto port =
-      takeover::Responder::Start({.address = address.ToString(),
-                                  .now = posix::Now,
-                                  .tls = *tls,
-                                  .request_bytes = zookeeper::kWordBytes,
-                                  .answer = [this](std::string_view request, X509*) {
-                                    return takeover::Responder::Response{AnswerWord(request)};
-                                  }});
+  const auto answer = [this](std::string_view input, X509*, const auto& reply) {
+    if (input.size() < zookeeper::kWordBytes) return false;
+    reply({AnswerWord(input)});
+    return true;
+  };
+  auto port = net::Responder::Start({.address = address.ToString(),
+                                     .name = "takeover",
+                                     .now = posix::Now,
+                                     .tls = *tls,
+                                     .answer = answer});
   if (!port.ok()) {
     return absl::UnavailableError(
         absl::StrCat(port.status().message(), "; if ZooKeeper still runs, stop it first"));

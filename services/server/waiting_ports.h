@@ -16,9 +16,9 @@
 #include "base/mutex.h"
 #include "base/status.h"
 #include "net/refusals.h"
+#include "net/responder.h"
 #include "server/config.h"
 #include "server/http_ports.h"
-#include "takeover/responder.h"
 #include "zookeeper/admin_commands.h"
 
 namespace pando::server {
@@ -52,7 +52,7 @@ class WaitingPorts : private zookeeper::AdminCommands::Host {
   base::Mutex mutex_;
   std::string state_ PANDO_GUARDED_BY(mutex_);
   // These come last, because their threads use the members above.
-  std::vector<std::unique_ptr<takeover::Responder>> ports_;
+  std::vector<std::unique_ptr<net::Responder>> ports_;
   HttpPorts http_;
 };
 

@@ -3,9 +3,10 @@
 #ifndef PANDO_SERVER_WORKER_THREAD_H_
 #define PANDO_SERVER_WORKER_THREAD_H_
 
+#include <asio.hpp>
 #include <functional>
+#include <utility>
 
-#include "base/mutex.h"
 #include "io/inbox.h"
 #include "io/worker.h"
 #include "posix/thread.h"
@@ -15,21 +16,22 @@ namespace pando::server {
 class WorkerThread final : public io::Worker {
  public:
   // `inbox` must outlive this object.
-  explicit WorkerThread(io::Inbox* inbox);
+  explicit WorkerThread(io::Inbox* inbox) : inbox_(inbox) {}
   // Waits for the job in progress.
-  ~WorkerThread() override;
+  ~WorkerThread() override { jobs_.stop(); }
 
-  void Run(std::function<void()> job) override PANDO_EXCLUDES(mutex_);
+  void Run(std::function<void()> job) override {
+    asio::post(jobs_, [inbox = inbox_, job = std::move(job)] {
+      job();
+      inbox->Post(io::JobDone{});
+    });
+  }
 
  private:
-  // Returns null when the thread is to end.
-  std::function<void()> AwaitJob() PANDO_EXCLUDES(mutex_);
-
-  base::Mutex mutex_;
-  base::CondVar changed_;
-  std::function<void()> job_ PANDO_GUARDED_BY(mutex_);
-  bool ending_ PANDO_GUARDED_BY(mutex_) = false;
-  posix::Thread thread_;  // last, because it uses the others
+  io::Inbox* const inbox_;
+  asio::io_context jobs_;
+  asio::executor_work_guard<asio::io_context::executor_type> keep_running_{jobs_.get_executor()};
+  posix::Thread thread_{"pando-worker", [this] { jobs_.run(); }};  // last: it uses the others
 };
 
 }  // namespace pando::server

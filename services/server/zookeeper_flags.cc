@@ -1,5 +1,4 @@
-#include "server/zookeeper_flags.h"
-
+// The flags --zookeeper-…: how the ZooKeeper ports treat their clients.
 #include <chrono>
 #include <optional>
 #include <vector>
@@ -8,6 +7,7 @@
 #include "base/quantity.h"
 #include "base/text.h"
 #include "model/limits.h"
+#include "server/flags.h"
 
 namespace pando::server {
 namespace {
@@ -36,42 +36,46 @@ absl::Status SetEnabled(std::string_view text, Config* to) {
   return absl::OkStatus();
 }
 
-absl::Status SetSessionTimeout(std::string_view text, base::Duration* to) {
-  return SetDuration(text, std::chrono::milliseconds(model::kSessionTimeoutMsHardMin),
-                     std::chrono::milliseconds(model::kSessionTimeoutMsHardMax), to);
+std::string ShowWords(const std::vector<zookeeper::Word>& words) {
+  return ItemCount(std::set(words.begin(), words.end()).size());
 }
 
-const Flag kZooKeeperFlags[] = {
-    {"zookeeper-reply-bytes", "SIZE", "256MiB",
-     [](std::string_view t, Written* w) {
-       return SetBytes(t, 64 * model::kKiB, 1024 * model::kMiB, &w->config.zookeeper_reply_bytes);
-     },
-     "Largest response to a read of a ZooKeeper client; a larger one fails with MarshallingError. "
-     "Set it to the clients' jute.maxbuffer to keep them from reconnecting for ever"},
-    {"zookeeper-min-session-timeout", "DURATION", "1s",
-     [](std::string_view t, Written* w) {
-       return SetSessionTimeout(t, &w->config.zookeeper_session_timeout_min);
-     },
-     "Shortest session timeout of a ZooKeeper client: ZooKeeper's minSessionTimeout"},
-    {"zookeeper-max-session-timeout", "DURATION", "10m",
-     [](std::string_view t, Written* w) {
-       return SetSessionTimeout(t, &w->config.zookeeper_session_timeout_max);
-     },
-     "Longest session timeout of a ZooKeeper client: ZooKeeper's maxSessionTimeout"},
-    {"zookeeper-words", "WORD,…", "srvr,isro",
-     [](std::string_view t, Written* w) { return SetWords(t, &w->config.zookeeper_words); },
-     "Four-letter words to answer on the ZooKeeper port, and the corresponding commands of "
-     "/commands; * for all"},
-    {"zookeeper-enable", "NAME,…", nullptr,
-     [](std::string_view t, Written* w) { return SetEnabled(t, &w->config); },
-     "Additional features for ZooKeeper clients: reconfig, changing the membership; keeper, the "
-     "requests of ClickHouse Keeper; error-codes-3.7, QuotaExceeded and Throttled at every limit, "
-     "which older clients do not know"},
-};
+std::string ShowEnabled(const Config& config) {
+  return SortedList(
+      {config.zookeeper_reconfig ? "reconfig" : "", config.zookeeper_keeper ? "keeper" : ""});
+}
+
+Binding BindSessionTimeout(base::Duration* to) {
+  return BindDuration(to, std::chrono::milliseconds(model::kSessionTimeoutMsHardMin),
+                      std::chrono::milliseconds(model::kSessionTimeoutMsHardMax));
+}
 
 }  // namespace
 
-std::span<const Flag> ZooKeeperFlags() { return kZooKeeperFlags; }
+std::vector<Flag> ZooKeeperFlags(Config& config) {
+  return {
+      {"zookeeper-reply-bytes", "SIZE", "256MiB",
+       BindBytes(&config.zookeeper_reply_bytes, 64 * model::kKiB, 1024 * model::kMiB),
+       "Largest response to a read of a ZooKeeper client; a larger one fails with "
+       "MarshallingError. Set it to the clients' jute.maxbuffer to keep them from reconnecting for "
+       "ever"},
+      {"zookeeper-min-session-timeout", "DURATION", "1s",
+       BindSessionTimeout(&config.zookeeper_session_timeout_min),
+       "Shortest session timeout of a ZooKeeper client: ZooKeeper's minSessionTimeout"},
+      {"zookeeper-max-session-timeout", "DURATION", "10m",
+       BindSessionTimeout(&config.zookeeper_session_timeout_max),
+       "Longest session timeout of a ZooKeeper client: ZooKeeper's maxSessionTimeout"},
+      {"zookeeper-words", "WORD,…", "srvr,isro",
+       Bind(&config.zookeeper_words, SetWords, [&] { return ShowWords(config.zookeeper_words); }),
+       "Four-letter words to answer on the ZooKeeper port, and the corresponding commands of "
+       "/commands; * for all"},
+      {"zookeeper-enable", "NAME,…", nullptr,
+       Bind(&config, SetEnabled, [&] { return ShowEnabled(config); }),
+       "Additional features for ZooKeeper clients: reconfig, changing the membership; keeper, the "
+       "requests of ClickHouse Keeper; error-codes-3.7, QuotaExceeded and Throttled at every "
+       "limit, which older clients do not know"},
+  };
+}
 
 absl::Status CheckZooKeeperFlags(const Config& config) {
   if (config.zookeeper_session_timeout_min <= config.zookeeper_session_timeout_max)

@@ -145,7 +145,7 @@ class OneServer(DoctorCase):
                r"peer-tls-ca|sasl-(section|principal)|.*-(key|ca)-password|from-zookeeper|"
                r"accept-differences|zookeeper-release")
         self.assertEqual({flag for flag in flags - compared.keys() if not re.fullmatch(own, flag)},
-                         set(), "add them to services/server/shared_settings.cc")
+                         set(), "give their bindings a `show` (services/server/flag.h)")
 
     def test_backups_that_are_missing_or_overdue(self):
         server = self.server().start()

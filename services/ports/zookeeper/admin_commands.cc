@@ -2,13 +2,29 @@
 
 #include <algorithm>
 #include <utility>
+#include <variant>
 
+#include "acl/permission.h"
+#include "acl/scheme.h"
+#include "model/zookeeper.h"
 #include "zookeeper/commands.h"
 
 namespace pando::zookeeper {
 namespace {
 
 constexpr int kForbidden = 403;
+
+// Whoever asks for a dump has not authenticated, and so gets no paths in namespaces.
+io::Request AskAsAnyone(model::QueryBody body) {
+  return {.body = model::Query{{acl::kAnyone}, {}, std::move(body)}};
+}
+
+std::vector<io::Request> FirstRequests(CoreQuery query) {
+  if (query == CoreQuery::kSessions) return {AskAsAnyone(model::ListSessions())};
+  return {{.body = io::GetMembers()},
+          {.body = io::GetStatus()},
+          {.body = model::Query{{acl::kSuper}, {}, model::Get{model::kConfigPath}}}};
+}
 
 }  // namespace
 
@@ -46,7 +62,7 @@ void AdminCommands::Act(Word word) {
 
 bool AdminCommands::HasRoomFor(CoreQuery query) const {
   const auto same = std::count_if(waiting_.begin(), waiting_.end(),
-                                  [query](const auto& one) { return one.second->query == query; });
+                                  [query](const auto& one) { return one.second.query == query; });
   return static_cast<size_t>(same) < (query == CoreQuery::kSessions ? kDumpsMax : kSurveysMax);
 }
 
@@ -54,10 +70,8 @@ void AdminCommands::QueryOverview(CoreQuery query, OnOverview reply) {
   if (query == CoreQuery::kNothing) return reply(host_->GetOverview());
   if (!HasRoomFor(query)) return reply(Busy(query));
   const uint64_t lane = host_->OpenLane();
-  auto waiting = std::make_unique<Waiting>(Waiting{query, Dump(), std::move(reply)});
-  if (query == CoreQuery::kEnsemble) waiting->collector = Survey();
-  waiting_.emplace(lane, std::move(waiting));
-  ContinueQuery(lane);
+  waiting_.emplace(lane, Waiting{query, std::move(reply)});
+  ContinueQuery(lane, FirstRequests(query));
 }
 
 // The overview when there is no room for requests to the core. For a dump it reports a server that
@@ -69,30 +83,52 @@ Overview AdminCommands::Busy(CoreQuery query) {
   return overview;
 }
 
-void AdminCommands::ContinueQuery(uint64_t lane) {
-  Waiting& asking = *waiting_.at(lane);
-  std::vector<io::Request> requests =
-      std::visit([lane](auto& one) { return one.Next(lane); }, asking.collector);
+void AdminCommands::ContinueQuery(uint64_t lane, std::vector<io::Request> requests) {
   const bool done = requests.empty();
+  for (io::Request& request : requests) request.tag = lane;
+  waiting_.at(lane).unanswered = requests.size();
   if (!done && host_->TryPost(lane, std::move(requests))) return;
-  const std::unique_ptr<Waiting> waiting = std::move(waiting_.at(lane));
-  waiting_.erase(lane);
+  Waiting waiting = std::move(waiting_.extract(lane).mapped());
   host_->CloseLane(lane);
-  Overview overview = done ? host_->GetOverview() : Busy(waiting->query);
-  if (auto* dump = std::get_if<Dump>(&waiting->collector); done && dump != nullptr) {
-    overview.sessions = dump->Take();
-  } else if (auto* survey = std::get_if<Survey>(&waiting->collector); done && survey != nullptr) {
-    overview.ensemble = survey->Take();
+  if (!done) return waiting.reply(Busy(waiting.query));
+  Overview overview = host_->GetOverview();
+  overview.sessions = std::move(waiting.sessions);
+  if (waiting.query == CoreQuery::kEnsemble) overview.ensemble = std::move(waiting.ensemble);
+  waiting.reply(overview);
+}
+
+// A reply has no result if its session has ended in the meantime. That for /zookeeper/config has
+// none if no ZooKeeper client has ever connected.
+void AdminCommands::TakeReply(model::Reply& reply, Waiting* waiting) {
+  if (auto* members = std::get_if<model::Membership>(&reply.result)) {
+    waiting->ensemble.members = std::move(*members);
+  } else if (auto* status = std::get_if<model::EnsembleStatus>(&reply.result)) {
+    waiting->ensemble.status = std::move(*status);
+  } else if (const auto* config = std::get_if<model::OperationResult>(&reply.result)) {
+    waiting->ensemble.version = config->stat.modify_revision;
+  } else if (const auto* all = std::get_if<model::SessionsResult>(&reply.result)) {
+    for (const model::SessionsResult::Session& session : all->sessions) {
+      if (session.ephemerals > 0) waiting->owners.push_back(waiting->sessions.size());
+      waiting->sessions.push_back({session.session, session.timeout_ms, {}});
+    }
+  } else if (auto* nodes = std::get_if<model::NamesResult>(&reply.result)) {
+    const size_t owner = waiting->owners[waiting->owners_asked - waiting->unanswered];
+    waiting->sessions[owner].ephemerals = std::move(nodes->names);
   }
-  waiting->reply(overview);
 }
 
 bool AdminCommands::OnCompletion(io::Completion* completion) {
   const auto found = waiting_.find(completion->tag);
   if (found == waiting_.end()) return false;
-  const bool last = std::visit([&](auto& one) { return one.Answer(std::move(completion->reply)); },
-                               found->second->collector);
-  if (last) ContinueQuery(completion->tag);
+  Waiting& waiting = found->second;
+  TakeReply(completion->reply, &waiting);
+  if (--waiting.unanswered > 0) return true;
+  std::vector<io::Request> requests;
+  while (waiting.owners_asked < waiting.owners.size() && requests.size() < kDumpStep) {
+    const SessionRow& owner = waiting.sessions[waiting.owners[waiting.owners_asked++]];
+    requests.push_back(AskAsAnyone(model::ListEphemerals{owner.session, {}}));
+  }
+  ContinueQuery(completion->tag, std::move(requests));
   return true;
 }
 

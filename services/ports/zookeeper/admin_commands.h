@@ -8,18 +8,14 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
-#include <memory>
 #include <string>
 #include <string_view>
-#include <variant>
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
 #include "io/client.h"
-#include "zookeeper/dump.h"
 #include "zookeeper/four_letter.h"
 #include "zookeeper/overview.h"
-#include "zookeeper/survey.h"
 
 namespace pando::zookeeper {
 
@@ -54,6 +50,8 @@ class AdminCommands {
   // members.
   static constexpr size_t kDumpsMax = 4;
   static constexpr size_t kSurveysMax = 64;
+  // A dump asks for the nodes of so many sessions at once, so that no turn of the core takes long.
+  static constexpr size_t kDumpStep = 64;
 
   AdminCommands(std::vector<Word> enabled, Host* host)
       : enabled_(std::move(enabled)), host_(host) {}
@@ -71,19 +69,25 @@ class AdminCommands {
   using OnOverview = std::function<void(const Overview&)>;
   struct Waiting {
     CoreQuery query;
-    std::variant<Dump, Survey> collector;
     OnOverview reply;
+    size_t unanswered = 0;  // requests to the core
+    Ensemble ensemble = {};
+    std::vector<SessionRow> sessions = {};
+    std::vector<size_t> owners = {};  // indexes of the sessions that have ephemeral nodes
+    size_t owners_asked = 0;
   };
 
   void Act(Word word);
   bool HasRoomFor(CoreQuery query) const;
   void QueryOverview(CoreQuery query, OnOverview reply);
-  void ContinueQuery(uint64_t lane);
+  // Posts `requests`, or ends the query if there are none.
+  void ContinueQuery(uint64_t lane, std::vector<io::Request> requests);
+  static void TakeReply(model::Reply& reply, Waiting* waiting);
   Overview Busy(CoreQuery query);
 
   const std::vector<Word> enabled_;
   Host* const host_;
-  absl::flat_hash_map<uint64_t, std::unique_ptr<Waiting>> waiting_;  // by lane
+  absl::flat_hash_map<uint64_t, Waiting> waiting_;  // by lane
 };
 
 }  // namespace pando::zookeeper

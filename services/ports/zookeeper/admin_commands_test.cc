@@ -154,12 +154,12 @@ TEST_F(AdminCommandsTest, DumpQueriesOnlySessionsWithEphemerals) {
 TEST_F(AdminCommandsTest, DumpQueriesManySessionsInBatches) {
   SendWord(Word::kDump);
   model::SessionsResult sessions;
-  for (uint64_t i = 1; i <= Dump::kStep + 1; ++i) {
+  for (uint64_t i = 1; i <= AdminCommands::kDumpStep + 1; ++i) {
     sessions.sessions.push_back({.session = model::SessionId(i), .ephemerals = 1});
   }
   Answer(1, std::move(sessions));
-  ASSERT_EQ(asked_.size(), Dump::kStep);
-  for (size_t i = 0; i < Dump::kStep; ++i) Answer(1, model::NamesResult{});
+  ASSERT_EQ(asked_.size(), AdminCommands::kDumpStep);
+  for (size_t i = 0; i < AdminCommands::kDumpStep; ++i) Answer(1, model::NamesResult{});
   ASSERT_EQ(asked_.size(), 1u);
   EXPECT_THAT(words_, IsEmpty());
   Answer(1, std::monostate());  // the session has ended in the meantime

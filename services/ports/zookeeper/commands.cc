@@ -174,9 +174,9 @@ Json VotingView(const Overview& overview) {
 
 Json Watches(const Overview& overview) {
   Json paths = Json::object();
-  for (const WatchedPath& watched : WatchesOf(overview)) {
-    for (const model::SessionId session : watched.sessions) {
-      paths[absl::StrCat(session.value())].push_back(watched.path);
+  for (const auto& [path, sessions] : WatchesOf(overview)) {
+    for (const model::SessionId session : sessions) {
+      paths[absl::StrCat(session.value())].push_back(path);
     }
   }
   return {{"session_id_to_watched_paths", std::move(paths)}};
@@ -184,9 +184,9 @@ Json Watches(const Overview& overview) {
 
 Json WatchesByPath(const Overview& overview) {
   Json paths = Json::object();
-  for (const WatchedPath& watched : WatchesOf(overview)) {
-    Json& sessions = paths[watched.path] = Json::array();
-    for (const model::SessionId session : watched.sessions) sessions.push_back(session.value());
+  for (const auto& [path, sessions] : WatchesOf(overview)) {
+    Json& ids = paths[path] = Json::array();
+    for (const model::SessionId session : sessions) ids.push_back(session.value());
   }
   return {{"path_to_session_ids", std::move(paths)}};
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <chrono>
+#include <concepts>
 #include <ctime>
 #include <map>
 #include <set>
@@ -70,15 +71,16 @@ std::string Stat(const Overview& overview) {
   return absl::StrCat(out, "\n", ServerStats(overview));
 }
 
+struct ValueText {
+  std::string operator()(std::integral auto number) const { return absl::StrCat(number); }
+  std::string operator()(double number) const { return Decimal(number); }
+  std::string operator()(const std::string& text) const { return text; }
+};
+
 std::string Monitor(const Overview& overview) {
-  struct Text {
-    std::string operator()(uint64_t number) const { return absl::StrCat(number); }
-    std::string operator()(double number) const { return Decimal(number); }
-    std::string operator()(const std::string& text) const { return text; }
-  };
   std::string out;
   for (const Measure& measure : MeasuresOf(overview)) {
-    absl::StrAppend(&out, "zk_", measure.name, "\t", std::visit(Text(), measure.value), "\n");
+    absl::StrAppend(&out, "zk_", measure.name, "\t", std::visit(ValueText(), measure.value), "\n");
   }
   return out;
 }
@@ -99,13 +101,9 @@ std::string Membership(const Overview& overview) {
 }
 
 std::string Configuration(const Overview& overview) {
-  struct Text {
-    std::string operator()(int64_t number) const { return absl::StrCat(number); }
-    std::string operator()(const std::string& text) const { return text; }
-  };
   std::string out;
   for (const Setting& setting : SettingsOf(overview)) {
-    const std::string value = base::Printable(std::visit(Text(), setting.value));
+    const std::string value = base::Printable(std::visit(ValueText(), setting.value));
     absl::StrAppend(&out, setting.name, "=", value, "\n");
   }
   return absl::StrCat(out, Membership(overview));
@@ -175,9 +173,9 @@ std::string WatchSummary(const Overview& overview) {
 
 std::string WatchesByPath(const Overview& overview) {
   std::string out;
-  for (const WatchedPath& watched : WatchesOf(overview)) {
-    absl::StrAppend(&out, base::Printable(watched.path), "\n");
-    for (const model::SessionId session : watched.sessions) {
+  for (const auto& [path, sessions] : WatchesOf(overview)) {
+    absl::StrAppend(&out, base::Printable(path), "\n");
+    for (const model::SessionId session : sessions) {
       absl::StrAppend(&out, "\t", Hex(session.value()), "\n");
     }
   }
@@ -186,8 +184,8 @@ std::string WatchesByPath(const Overview& overview) {
 
 std::string WatchesBySession(const Overview& overview) {
   std::map<model::SessionId, std::set<std::string>> paths;
-  for (const WatchedPath& watched : WatchesOf(overview)) {
-    for (const model::SessionId session : watched.sessions) paths[session].insert(watched.path);
+  for (const auto& [path, sessions] : WatchesOf(overview)) {
+    for (const model::SessionId session : sessions) paths[session].insert(path);
   }
   std::string out;
   for (const auto& [session, of_it] : paths) {

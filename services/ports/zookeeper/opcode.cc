@@ -9,46 +9,49 @@ namespace {
 
 using jute::Opcode;
 
+enum Trait : uint8_t { kNoTrait, kNeedsMajority, kOnlyReads };
+
 struct Named {
   Opcode type;
   const char* name;
   const char* abbreviation;
+  Trait trait = kNoTrait;
 };
-constexpr char kOther[] = "zookeeper/other";
+constexpr Named kOther = {Opcode::kError, "zookeeper/other", "NA"};
 constexpr Named kOpcodeNames[] = {
-    {Opcode::kCreate, "zookeeper/create", "CREA"},
-    {Opcode::kDelete, "zookeeper/delete", "DELE"},
-    {Opcode::kExists, "zookeeper/exists", "EXIS"},
-    {Opcode::kGetData, "zookeeper/getData", "GETD"},
-    {Opcode::kSetData, "zookeeper/setData", "SETD"},
-    {Opcode::kGetAcl, "zookeeper/getACL", "GETA"},
-    {Opcode::kSetAcl, "zookeeper/setACL", "SETA"},
-    {Opcode::kGetChildren, "zookeeper/getChildren", "GETC"},
-    {Opcode::kSync, "zookeeper/sync", "SYNC"},
+    {Opcode::kCreate, "zookeeper/create", "CREA", kNeedsMajority},
+    {Opcode::kDelete, "zookeeper/delete", "DELE", kNeedsMajority},
+    {Opcode::kExists, "zookeeper/exists", "EXIS", kOnlyReads},
+    {Opcode::kGetData, "zookeeper/getData", "GETD", kOnlyReads},
+    {Opcode::kSetData, "zookeeper/setData", "SETD", kNeedsMajority},
+    {Opcode::kGetAcl, "zookeeper/getACL", "GETA", kOnlyReads},
+    {Opcode::kSetAcl, "zookeeper/setACL", "SETA", kNeedsMajority},
+    {Opcode::kGetChildren, "zookeeper/getChildren", "GETC", kOnlyReads},
+    {Opcode::kSync, "zookeeper/sync", "SYNC", kNeedsMajority},
     {Opcode::kPing, "zookeeper/ping", "PING"},
-    {Opcode::kGetChildren2, "zookeeper/getChildren2", "GETC"},
-    {Opcode::kCheck, "zookeeper/check", "CHEC"},
-    {Opcode::kMulti, "zookeeper/multi", "MULT"},
-    {Opcode::kCreate2, "zookeeper/create2", "CREA"},
-    {Opcode::kReconfig, "zookeeper/reconfig", "RECO"},
+    {Opcode::kGetChildren2, "zookeeper/getChildren2", "GETC", kOnlyReads},
+    {Opcode::kCheck, "zookeeper/check", "CHEC", kNeedsMajority},
+    {Opcode::kMulti, "zookeeper/multi", "MULT", kNeedsMajority},
+    {Opcode::kCreate2, "zookeeper/create2", "CREA", kNeedsMajority},
+    {Opcode::kReconfig, "zookeeper/reconfig", "RECO", kNeedsMajority},
     {Opcode::kCheckWatches, "zookeeper/checkWatches", "CHKW"},
     {Opcode::kRemoveWatches, "zookeeper/removeWatches", "REMW"},
-    {Opcode::kCreateContainer, "zookeeper/createContainer", "CREA"},
-    {Opcode::kCreateTtl, "zookeeper/createTTL", "CREA"},
-    {Opcode::kMultiRead, "zookeeper/multiRead", "MLTR"},
+    {Opcode::kCreateContainer, "zookeeper/createContainer", "CREA", kNeedsMajority},
+    {Opcode::kCreateTtl, "zookeeper/createTTL", "CREA", kNeedsMajority},
+    {Opcode::kMultiRead, "zookeeper/multiRead", "MLTR", kOnlyReads},
     {Opcode::kSetWatches, "zookeeper/setWatches", "SETW"},
-    {Opcode::kGetEphemerals, "zookeeper/getEphemerals", "GETE"},
-    {Opcode::kGetAllChildrenNumber, "zookeeper/getAllChildrenNumber", "GETACN"},
+    {Opcode::kGetEphemerals, "zookeeper/getEphemerals", "GETE", kOnlyReads},
+    {Opcode::kGetAllChildrenNumber, "zookeeper/getAllChildrenNumber", "GETACN", kOnlyReads},
     {Opcode::kAddWatch, "zookeeper/addWatch", "ADDW"},
     {Opcode::kWhoAmI, "zookeeper/whoAmI", "HOMI"},
     {Opcode::kCreateSession, "zookeeper/createSession", "SESS"},
-    {Opcode::kFilteredList, "zookeeper/filteredList", "GETC"},
-    {Opcode::kCheckNotExists, "zookeeper/checkNotExists", "CHEC"},
-    {Opcode::kCreateIfNotExists, "zookeeper/createIfNotExists", "CREA"},
-    {Opcode::kRemoveRecursive, "zookeeper/removeRecursive", "DELE"},
-    {Opcode::kCheckStat, "zookeeper/checkStat", "CHEC"},
-    {Opcode::kTryRemove, "zookeeper/tryRemove", "DELE"},
-    {Opcode::kDetailedList, "zookeeper/filteredListWithStatsAndData", "GETC"},
+    {Opcode::kFilteredList, "zookeeper/filteredList", "GETC", kOnlyReads},
+    {Opcode::kCheckNotExists, "zookeeper/checkNotExists", "CHEC", kNeedsMajority},
+    {Opcode::kCreateIfNotExists, "zookeeper/createIfNotExists", "CREA", kNeedsMajority},
+    {Opcode::kRemoveRecursive, "zookeeper/removeRecursive", "DELE", kNeedsMajority},
+    {Opcode::kCheckStat, "zookeeper/checkStat", "CHEC", kNeedsMajority},
+    {Opcode::kTryRemove, "zookeeper/tryRemove", "DELE", kNeedsMajority},
+    {Opcode::kDetailedList, "zookeeper/filteredListWithStatsAndData", "GETC", kOnlyReads},
     {Opcode::kCloseSession, "zookeeper/closeSession", "CLOS"},
     {Opcode::kAuth, "zookeeper/auth", "NA"},
     {Opcode::kSasl, "zookeeper/sasl", "SASL"},
@@ -59,72 +62,28 @@ constexpr auto kLast = static_cast<int32_t>(Opcode::kDetailedList);
 
 // Indexed by opcode, because every request is looked up.
 constexpr auto kNamesByOpcode = [] {
-  std::array<const char*, kLast - kFirst + 1> names{};
-  names.fill(kOther);
+  std::array<const Named*, kLast - kFirst + 1> names{};
+  names.fill(&kOther);
   for (const Named& named : kOpcodeNames)
-    names[static_cast<size_t>(static_cast<int32_t>(named.type) - kFirst)] = named.name;
+    names[static_cast<size_t>(static_cast<int32_t>(named.type) - kFirst)] = &named;
   return names;
 }();
 
-}  // namespace
-
-const char* NameOf(Opcode type) {
+const Named& RowOf(Opcode type) {
   const auto number = static_cast<int32_t>(type);
   if (number < kFirst || number > kLast) return kOther;
-  return kNamesByOpcode[static_cast<size_t>(number - kFirst)];
+  return *kNamesByOpcode[static_cast<size_t>(number - kFirst)];
 }
 
-bool NeedsMajority(Opcode type) {
-  switch (type) {
-    case Opcode::kCreate:
-    case Opcode::kCreate2:
-    case Opcode::kCreateContainer:
-    case Opcode::kCreateTtl:
-    case Opcode::kDelete:
-    case Opcode::kSetData:
-    case Opcode::kSetAcl:
-    case Opcode::kCheck:
-    case Opcode::kCheckNotExists:
-    case Opcode::kCreateIfNotExists:
-    case Opcode::kRemoveRecursive:
-    case Opcode::kCheckStat:
-    case Opcode::kTryRemove:
-    case Opcode::kMulti:
-    case Opcode::kReconfig:
-    case Opcode::kSync:
-      return true;
-    default:
-      return false;
-  }
-}
+}  // namespace
 
-bool OnlyReads(Opcode type) {
-  switch (type) {
-    case Opcode::kExists:
-    case Opcode::kGetData:
-    case Opcode::kGetAcl:
-    case Opcode::kGetChildren:
-    case Opcode::kGetChildren2:
-    case Opcode::kFilteredList:
-    case Opcode::kDetailedList:
-    case Opcode::kGetEphemerals:
-    case Opcode::kGetAllChildrenNumber:
-    case Opcode::kMultiRead:
-      return true;
-    default:
-      return false;
-  }
-}
-
-const char* AbbreviationOf(Opcode type) {
-  for (const Named& named : kOpcodeNames) {
-    if (named.type == type) return named.abbreviation;
-  }
-  return "NA";
-}
+const char* NameOf(Opcode type) { return RowOf(type).name; }
+const char* AbbreviationOf(Opcode type) { return RowOf(type).abbreviation; }
+bool NeedsMajority(Opcode type) { return RowOf(type).trait == kNeedsMajority; }
+bool OnlyReads(Opcode type) { return RowOf(type).trait == kOnlyReads; }
 
 std::vector<std::string> OpcodeNames() {
-  std::vector<std::string> names = {kOther};
+  std::vector<std::string> names = {kOther.name};
   for (const Named& named : kOpcodeNames) names.emplace_back(named.name);
   return names;
 }

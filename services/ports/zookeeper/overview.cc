@@ -193,18 +193,16 @@ std::vector<std::pair<const char*, std::string>> EnvironmentOf(const Overview& o
   return environment;
 }
 
-std::vector<WatchedPath> WatchesOf(const Overview& overview) {
+std::map<std::string, std::vector<model::SessionId>> WatchesOf(const Overview& overview) {
   std::map<WatcherId, model::SessionId> sessions;
   for (const ConnectionRow& row : overview.connections()) sessions[row.id] = row.session;
-  std::vector<WatchedPath> watched;
-  for (WatchTable::Row& row : overview.watches->Rows()) {
-    if (overview.namespaces != nullptr && !acl::MayEnter(*overview.namespaces, row.path, {})) {
-      continue;
-    }
-    WatchedPath& path = watched.emplace_back();
-    path.path = std::move(row.path);
-    for (const WatcherId watcher : row.watchers) path.sessions.push_back(sessions[watcher]);
-  }
+  std::map<std::string, std::vector<model::SessionId>> watched;
+  overview.watches->ForEach([&](WatchTable::Kind, std::string_view path, WatcherId watcher) {
+    if (overview.namespaces != nullptr && !acl::MayEnter(*overview.namespaces, path, {})) return;
+    std::vector<model::SessionId>& of_path = watched[std::string(path)];
+    if (of_path.empty() || of_path.back() != sessions[watcher])
+      of_path.push_back(sessions[watcher]);
+  });
   return watched;
 }
 

@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <utility>
@@ -167,13 +168,9 @@ std::vector<Setting> SettingsOf(const Overview& overview);
 // Pairs of name and value, for `envi` and /commands/environment.
 std::vector<std::pair<const char*, std::string>> EnvironmentOf(const Overview& overview);
 
-// A watched path, with each watching session once. WatchesOf sorts by path, and leaves out those in
-// namespaces: whoever asks has not authenticated.
-struct WatchedPath {
-  std::string path;
-  std::vector<model::SessionId> sessions;
-};
-std::vector<WatchedPath> WatchesOf(const Overview& overview);
+// Returns the watched paths, with each watching session once. Leaves out those in namespaces:
+// whoever asks has not authenticated.
+std::map<std::string, std::vector<model::SessionId>> WatchesOf(const Overview& overview);
 
 }  // namespace pando::zookeeper
 

@@ -179,18 +179,6 @@ void WatchTable::Fire(const model::Change& change, std::vector<Firing>* out) {
   if (!parent.watchers.empty()) out->push_back(std::move(parent));
 }
 
-std::vector<WatchTable::Row> WatchTable::Rows() const {
-  std::vector<Row> rows;
-  rows.reserve(paths_.size());
-  for (const auto& [path, watchers] : paths_) {
-    Row& row = rows.emplace_back();
-    row.path = path;
-    for (const auto& [watcher, kinds] : watchers) row.watchers.push_back(watcher);
-  }
-  std::sort(rows.begin(), rows.end(), [](const Row& a, const Row& b) { return a.path < b.path; });
-  return rows;
-}
-
 void WatchTable::Visit(Kinds kinds, std::string_view path, WatcherId watcher, Visitor visit) {
   for (const Kind kind : {Kind::kData, Kind::kChildren, Kind::kPersistent, Kind::kRecursive}) {
     if ((kinds & BitOf(kind)) != 0) visit(kind, path, watcher);

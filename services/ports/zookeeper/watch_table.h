@@ -82,13 +82,8 @@ class WatchTable {
   size_t watches() const { return watches_; }       // a path watched in two kinds counts twice
   size_t paths() const { return paths_.size(); }    // watched paths
   size_t watchers() const { return held_.size(); }  // watchers with at least one watch
-  // For the four-letter words wchp and wchc, sorted by path.
-  struct Row {
-    std::string path;
-    std::vector<WatcherId> watchers;  // each once
-  };
-  std::vector<Row> Rows() const;
-  // Visit all watches, those on one path, or those of one watcher, in no particular order.
+  // Visit all watches, those on one path, or those of one watcher, with the paths in no particular
+  // order. The watches of a path follow one another, ordered by watcher.
   using Visitor = absl::FunctionRef<void(Kind kind, std::string_view path, WatcherId watcher)>;
   void ForEach(Visitor visit) const;
   void ForEachOn(std::string_view path, Visitor visit) const;

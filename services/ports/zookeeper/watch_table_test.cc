@@ -1,5 +1,6 @@
 #include "zookeeper/watch_table.h"
 
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -14,6 +15,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/rng.h"
 #include "model/path.h"
+#include "zookeeper/overview.h"
 
 namespace pando::zookeeper {
 namespace {
@@ -146,7 +148,7 @@ TEST(WatchTableTest, RemoveAllKeepsOtherWatchers) {
   EXPECT_EQ(table.watches(), 1u);
   EXPECT_EQ(table.watchers(), 1u);
   EXPECT_EQ(Fire(&table, ChangeKind::kDeleted, "/a"), Lines{"deleted /a: 2"});
-  EXPECT_EQ(table.Rows().size(), 0u);
+  EXPECT_EQ(table.paths(), 0u);
 }
 
 // Events of a node depend on its own ACL, and events of a list of children on the parent's.
@@ -163,17 +165,22 @@ TEST(WatchTableTest, FiringsCarryTheAclToCheck) {
   EXPECT_EQ(firings[1].acl, change.parent_acl.get());
 }
 
-TEST(WatchTableTest, RowsAreSortedByPathWithoutDuplicateWatchers) {
+TEST(WatchTableTest, OverviewIsSortedByPathWithoutDuplicateWatchers) {
   WatchTable table;
   for (const std::string path : {"/c", "/a", "/b"}) table.Add(Kind::kData, path, kBob);
   table.Add(Kind::kData, "/b", kAda);
   table.Add(Kind::kRecursive, "/b", kAda);
-  const std::vector<WatchTable::Row> rows = table.Rows();
-  ASSERT_EQ(rows.size(), 3u);
-  EXPECT_EQ(rows[0].path, "/a");
-  EXPECT_EQ(rows[1].path, "/b");
-  EXPECT_EQ(rows[1].watchers, (std::vector<WatcherId>{kAda, kBob}));
-  EXPECT_EQ(rows[2].path, "/c");
+  const model::SessionId ada(20), bob(10);
+  Overview overview;
+  overview.watches = &table;
+  overview.connections = [&] {
+    return std::vector<ConnectionRow>{{.id = kAda, .session = ada}, {.id = kBob, .session = bob}};
+  };
+  using testing::ElementsAre;
+  using testing::Pair;
+  EXPECT_THAT(WatchesOf(overview),
+              ElementsAre(Pair("/a", ElementsAre(bob)), Pair("/b", ElementsAre(ada, bob)),
+                          Pair("/c", ElementsAre(bob))));
   EXPECT_EQ(table.watches(), 5u);
   EXPECT_EQ(table.paths(), 3u);
   EXPECT_EQ(table.watchers(), 2u);

@@ -22,11 +22,14 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <string_view>
+#include <utility>
 
 #include "admin/metrics.h"
 #include "base/status.h"
 #include "base/time.h"
 #include "net/refusals.h"
+#include "net/responder.h"
 #include "tls/material.h"
 
 namespace pando::admin {
@@ -35,8 +38,8 @@ inline constexpr size_t kHttpConnectionsMax = 64;
 // Request line and headers. A body is ignored.
 inline constexpr size_t kHttpHeadBytesMax = size_t{8} << 10;
 // From the connection until the whole request has arrived, and until the response has been read.
-inline constexpr base::Duration kHttpRequestTime = std::chrono::seconds(2);
-inline constexpr base::Duration kHttpResponseTime = std::chrono::seconds(10);
+inline constexpr std::chrono::seconds kHttpRequestTime{2};
+inline constexpr std::chrono::seconds kHttpResponseTime{10};
 
 struct HttpResponse {
   int status = 200;
@@ -67,16 +70,15 @@ class HttpServer {
 
   // Serves on a thread of its own. UNAVAILABLE names the address and the reason.
   static absl::StatusOr<std::unique_ptr<HttpServer>> Start(Options options);
-  // Closes the port and all connections.
-  ~HttpServer();
 
-  int port() const;
+  int port() const { return responder_->port(); }
 
  private:
-  class Impl;
-  explicit HttpServer(std::unique_ptr<Impl> impl);
+  explicit HttpServer(Options options) : options_(std::move(options)) {}
+  bool Answer(std::string_view input, const net::Responder::Reply& reply) const;
 
-  const std::unique_ptr<Impl> impl_;
+  const Options options_;
+  std::unique_ptr<net::Responder> responder_;  // last, because its thread uses the options
 };
 
 }  // namespace pando::admin

@@ -9,17 +9,12 @@
 
 #include "admin/namespace_metrics.h"
 #include "admin/process.h"
-#include "admin/samples.h"
 #include "admin/status_metrics.h"
 #include "base/check.h"
 #include "model/reply.h"
 
 namespace pando::admin {
 namespace {
-
-using prometheus::ClientMetric;
-using prometheus::MetricFamily;
-using prometheus::MetricType;
 
 struct Described {
   const char* name;
@@ -86,13 +81,6 @@ constexpr size_t kReasonsMax = 32;
 
 constexpr char kOtherMethod[] = "other";
 
-ClientMetric GaugeOf(auto value) { return Sample(MetricType::Gauge, value); }
-ClientMetric CounterOf(auto value) { return Sample(MetricType::Counter, value); }
-
-MetricFamily Family(const Described& described, MetricType type) {
-  return {described.name, described.help, type, {}};
-}
-
 }  // namespace
 
 struct Metrics::Method {
@@ -144,69 +132,54 @@ void Metrics::Request(std::string_view method_name, std::string_view reason,
 }
 
 // Methods that were never called are left out: the buckets of 40 methods would be most of a scrape.
-void Metrics::CollectRequests(std::vector<MetricFamily>* families) const {
-  MetricFamily seconds = {"pando_api_request_seconds",
-                          "Time from the arrival of a request to its response, by method",
-                          MetricType::Histogram,
-                          {}};
-  MetricFamily total = {"pando_api_requests_total",
-                        "Answered requests, by method and outcome",
-                        MetricType::Counter,
-                        {}};
+void Metrics::CollectRequests(Exposition* out) const {
+  Family& seconds = out->Begin(Exposition::Type::Histogram, "pando_api_request_seconds",
+                               "Time from the arrival of a request to its response, by method");
+  Family& total =
+      out->Counter("pando_api_requests_total", "Answered requests, by method and outcome");
   for (const std::unique_ptr<Method>& method : methods_) {
-    ClientMetric histogram = method->seconds.Collect();
+    prometheus::ClientMetric histogram = method->seconds.Collect();
     if (histogram.histogram.sample_count == 0) continue;
-    histogram.label = {{"method", method->name}};
-    seconds.metric.push_back(std::move(histogram));
+    seconds.Add(std::move(histogram), {{"method", method->name}});
     for (size_t reason = 0; reason < Reasons().size(); ++reason) {
       const uint64_t count = method->by_reason[reason].load(std::memory_order_relaxed);
-      if (count == 0) continue;
-      total.metric.push_back(CounterOf(count));
-      total.metric.back().label = {{"method", method->name}, {"reason", Reasons()[reason]}};
+      if (count > 0) total.Add(count, {{"method", method->name}, {"reason", Reasons()[reason]}});
     }
   }
-  families->push_back(std::move(seconds));
-  families->push_back(std::move(total));
+}
+
+void Metrics::SetSource(Source source) {
+  base::MutexLock lock(&source_mutex_);
+  source_ = std::move(source);
 }
 
 std::string Metrics::Scrape(base::Instant now) const {
+  Exposition out;
   const Status status = status_.Read(now);
-  std::vector<MetricFamily> families = MetricsOf(status);
+  CollectStatus(status, &out);
   std::span<const model::NamespaceGauges> namespaces;
   if (status.server.namespaces != nullptr) namespaces = *status.server.namespaces;
-  CollectNamespaces(namespaces, &families);
-  MetricFamily build = {"pando_build_info",
-                        "Always 1; the labels give the version and the compiler of pandod",
-                        MetricType::Gauge,
-                        {GaugeOf(1)}};
-  build.metric.back().label = {{"version", version_}, {"compiler", __VERSION__}};
-  families.push_back(std::move(build));
-  peers_.Collect(&families);
-  ports_.Collect(&families);
+  CollectNamespaces(namespaces, &out);
+  out.Gauge("pando_build_info", "Always 1; the labels give the version and the compiler of pandod")
+      .Add(1, {{"version", version_}, {"compiler", __VERSION__}});
+  peers_.Collect(&out);
   for (size_t i = 0; i < std::size(kCounters); ++i) {
-    MetricFamily family = Family(kCounters[i], MetricType::Counter);
-    family.metric.push_back(CounterOf(counters_[i].load(std::memory_order_relaxed)));
-    families.push_back(std::move(family));
+    out.Counter(kCounters[i].name, kCounters[i].help).Add(Get(static_cast<Counter>(i)));
   }
   for (size_t i = 0; i < std::size(kGauges); ++i) {
-    MetricFamily family = Family(kGauges[i], MetricType::Gauge);
-    family.metric.push_back(GaugeOf(gauges_[i].load(std::memory_order_relaxed)));
-    families.push_back(std::move(family));
+    out.Gauge(kGauges[i].name, kGauges[i].help).Add(gauges_[i].load(std::memory_order_relaxed));
   }
   for (size_t i = 0; i < std::size(kTimings); ++i) {
-    MetricFamily family = Family(kTimings[i], MetricType::Histogram);
-    family.metric.push_back(timings_[i].Collect());
-    families.push_back(std::move(family));
+    out.Begin(Exposition::Type::Histogram, kTimings[i].name, kTimings[i].help)
+        .Add(timings_[i].Collect());
   }
-  CollectRequests(&families);
-  zookeeper_.Collect(&families);
-  for (const ProcessNumber& number : ReadProcessNumbers()) {
-    families.push_back({number.name,
-                        number.help,
-                        number.is_counter ? MetricType::Counter : MetricType::Gauge,
-                        {number.is_counter ? CounterOf(number.value) : GaugeOf(number.value)}});
+  CollectRequests(&out);
+  {
+    base::MutexLock lock(&source_mutex_);
+    if (source_) source_(&out);
   }
-  return prometheus::TextSerializer().Serialize(families);
+  CollectProcess(&out);
+  return prometheus::TextSerializer().Serialize(std::move(out).Take());
 }
 
 }  // namespace pando::admin

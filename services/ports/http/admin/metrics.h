@@ -5,22 +5,21 @@
 #ifndef PANDO_ADMIN_METRICS_H_
 #define PANDO_ADMIN_METRICS_H_
 
-#include <prometheus/metric_family.h>
-
 #include <array>
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "admin/exposition.h"
 #include "admin/histogram.h"
 #include "admin/peer_metrics.h"
-#include "admin/port_metrics.h"
 #include "admin/status.h"
-#include "admin/zookeeper_metrics.h"
+#include "base/mutex.h"
 #include "base/time.h"
 
 namespace pando::admin {
@@ -101,16 +100,19 @@ class Metrics {
   const StatusBoard& status() const { return status_; }
   PeerMetrics& peers() { return peers_; }
   const PeerMetrics& peers() const { return peers_; }
-  PortMetrics& ports() { return ports_; }
-  ZooKeeperMetrics& zookeeper() { return zookeeper_; }
+
+  // Sets the function that adds the metrics of other modules to every scrape. Once a call with null
+  // returns, the previous one is not called any more.
+  using Source = std::function<void(Exposition* out)>;
+  void SetSource(Source source) PANDO_EXCLUDES(source_mutex_);
 
   // Returns all metrics, including those of the process, in Prometheus' text format.
-  std::string Scrape(base::Instant now) const;
+  std::string Scrape(base::Instant now) const PANDO_EXCLUDES(source_mutex_);
 
  private:
   struct Method;
 
-  void CollectRequests(std::vector<prometheus::MetricFamily>* families) const;
+  void CollectRequests(Exposition* out) const;
 
   const std::string version_;
   std::array<std::atomic<uint64_t>, static_cast<size_t>(Counter::kCounterCount)> counters_{};
@@ -118,8 +120,8 @@ class Metrics {
   std::array<Histogram, static_cast<size_t>(Timing::kTimingCount)> timings_;
   StatusBoard status_;
   PeerMetrics peers_;
-  PortMetrics ports_;
-  ZooKeeperMetrics zookeeper_;
+  mutable base::Mutex source_mutex_;  // held while source_ is called
+  Source source_ PANDO_GUARDED_BY(source_mutex_);
   const std::vector<std::unique_ptr<Method>> methods_;  // sorted by name; never changes
 };
 

@@ -1,6 +1,5 @@
 #include "admin/metrics.h"
 
-#include <algorithm>
 #include <optional>
 #include <string>
 #include <thread>
@@ -105,38 +104,9 @@ TEST(Metrics, ExportsReadiness) {
 
 TEST(PeerMetrics, AreReportedPerPeer) {
   Metrics metrics("1", {});
-  metrics.peers().SetSource({[] {
-                               return std::vector<PeerTraffic>{{.peer = model::ServerId(2),
-                                                                .connected = true,
-                                                                .queued_bytes = 1,
-                                                                .sent_bytes = 2,
-                                                                .sent_messages = 3,
-                                                                .dropped_messages = 4,
-                                                                .received_bytes = 5,
-                                                                .received_messages = 6,
-                                                                .reconnects = 7},
-                                                               {.peer = model::ServerId(3)}};
-                             },
-                             [] {
-                               return std::vector<PeerRefusals>{{"WRONG_CLUSTER", 8}};
-                             }});
   metrics.peers().SetProgress({{model::ServerId(2), 9}, {model::ServerId(3), std::nullopt}});
   metrics.peers().ObserveRoundTrip(model::ServerId(2), milliseconds(3));
   const std::string text = metrics.Scrape(kNow);
-  const std::vector<std::string> names = {"pando_peer_connected",
-                                          "pando_peer_queued_bytes",
-                                          "pando_peer_sent_bytes_total",
-                                          "pando_peer_sent_messages_total",
-                                          "pando_peer_dropped_messages_total",
-                                          "pando_peer_received_bytes_total",
-                                          "pando_peer_received_messages_total",
-                                          "pando_peer_reconnects_total"};
-  for (size_t i = 0; i < names.size(); ++i) {
-    const std::string value = std::to_string(std::max<size_t>(i, 1));
-    EXPECT_THAT(text, HasSubstr(Line(names[i] + "{peer=\"2\"}", value)));
-    EXPECT_THAT(text, HasSubstr(Line(names[i] + "{peer=\"3\"}", "0")));
-  }
-  EXPECT_THAT(text, HasSubstr(Line("pando_peer_refused_total{reason=\"WRONG_CLUSTER\"}", "8")));
   EXPECT_THAT(text, HasSubstr(Line("pando_raft_follower_lag_entries{peer=\"2\"}", "9")));
   EXPECT_THAT(text, Not(HasSubstr("pando_raft_follower_lag_entries{peer=\"3\"}")));
   EXPECT_THAT(text, HasSubstr(Line("pando_peer_round_trip_seconds_count{peer=\"2\"}", "1")));

@@ -2,18 +2,16 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <utility>
-
-#include "admin/samples.h"
+#include <vector>
 
 namespace pando::admin {
 namespace {
 
 using model::NamespaceGauges;
 using model::NamespaceLimits;
-using prometheus::MetricFamily;
-using prometheus::MetricType;
 
 struct NamespaceSize {
   const char* name;
@@ -57,34 +55,25 @@ NamespaceSpan Labelled(NamespaceSpan all) {
   return all.first(std::min(all.size(), kLabelledNamespacesMax));
 }
 
-template <class Number>
-void AddOfPath(const std::string& path, Number value, MetricFamily* family) {
-  family->metric.push_back(Sample(family->type, value));
-  family->metric.back().label = {{"path", path}};
-}
-
 template <class Read>
-MetricFamily UsageFamily(MetricFamily family, NamespaceSpan all, Read read) {
-  for (const NamespaceGauges& space : Labelled(all)) AddOfPath(space.path, read(space), &family);
-  if (all.size() <= kLabelledNamespacesMax) return family;
+void AddUsage(NamespaceSpan all, Read read, Family& family) {
+  for (const NamespaceGauges& space : Labelled(all))
+    family.Add(read(space), {{"path", space.path}});
+  if (all.size() <= kLabelledNamespacesMax) return;
   double other = 0;
   for (const NamespaceGauges& space : all.subspan(kLabelledNamespacesMax)) {
     other += static_cast<double>(read(space));
   }
-  AddOfPath("other", other, &family);
-  return family;
+  family.Add(other, {{"path", "other"}});
 }
 
-MetricFamily LimitFamily(std::string name, std::string help, NamespaceSpan all,
-                         int64_t NamespaceLimits::*limit) {
-  MetricFamily family = {std::move(name), std::move(help), MetricType::Gauge, {}};
+void AddLimits(NamespaceSpan all, int64_t NamespaceLimits::*limit, Family& family) {
   for (const NamespaceGauges& space : Labelled(all)) {
-    if (space.limits.*limit > 0) AddOfPath(space.path, space.limits.*limit, &family);
+    if (space.limits.*limit > 0) family.Add(space.limits.*limit, {{"path", space.path}});
   }
-  return family;
 }
 
-MetricFamily LargestShares(NamespaceSpan all) {
+void AddLargestShares(NamespaceSpan all, Family& family) {
   struct Share {
     double ratio;
     const NamespaceGauges* space;
@@ -101,42 +90,32 @@ MetricFamily LargestShares(NamespaceSpan all) {
   std::stable_sort(shares.begin(), shares.end(),
                    [](const Share& a, const Share& b) { return a.ratio > b.ratio; });
   shares.resize(std::min(shares.size(), kLabelledNamespacesMax));
-  MetricFamily family = {"pando_namespace_limit_used_ratio",
-                         "Share of a limit that the namespace uses; the 100 largest",
-                         MetricType::Gauge,
-                         {}};
   for (const Share& share : shares) {
-    AddOfPath(share.space->path, share.ratio, &family);
-    family.metric.back().label.push_back({"limit", share.limit});
+    family.Add(share.ratio, {{"path", share.space->path}, {"limit", share.limit}});
   }
-  return family;
 }
 
 }  // namespace
 
-void CollectNamespaces(NamespaceSpan namespaces, std::vector<MetricFamily>* families) {
-  families->push_back({"pando_namespace_namespaces",
-                       "Namespaces in the tree",
-                       MetricType::Gauge,
-                       {Sample(MetricType::Gauge, namespaces.size())}});
+void CollectNamespaces(NamespaceSpan namespaces, Exposition* out) {
+  out->Gauge("pando_namespace_namespaces", "Namespaces in the tree").Add(namespaces.size());
   for (const NamespaceSize& size : kNamespaceSizes) {
     const std::string name = size.name;
-    families->push_back(
-        UsageFamily({name, size.help, MetricType::Gauge, {}}, namespaces, size.used));
-    families->push_back(LimitFamily(name + "_max", "Limit of " + name, namespaces, size.limit));
+    AddUsage(namespaces, size.used, out->Gauge(name, size.help));
+    AddLimits(namespaces, size.limit, out->Gauge(name + "_max", "Limit of " + name));
   }
-  families->push_back(LargestShares(namespaces));
+  AddLargestShares(namespaces,
+                   out->Gauge("pando_namespace_limit_used_ratio",
+                              "Share of a limit that the namespace uses; the 100 largest"));
   for (const NamespaceCounter& counter : kNamespaceCounters) {
-    families->push_back(
-        UsageFamily({counter.name, counter.help, MetricType::Counter, {}}, namespaces,
-                    [&](const NamespaceGauges& space) { return space.*counter.total; }));
+    AddUsage(namespaces, std::mem_fn(counter.total), out->Counter(counter.name, counter.help));
   }
-  families->push_back(LimitFamily("pando_namespace_write_rate_max",
-                                  "Limit of the namespace's writes per second, on all servers",
-                                  namespaces, &NamespaceLimits::writes_per_second));
-  families->push_back(LimitFamily("pando_namespace_written_bytes_rate_max",
-                                  "Limit of the bytes per second of those writes", namespaces,
-                                  &NamespaceLimits::write_bytes_per_second));
+  AddLimits(namespaces, &NamespaceLimits::writes_per_second,
+            out->Gauge("pando_namespace_write_rate_max",
+                       "Limit of the namespace's writes per second, on all servers"));
+  AddLimits(namespaces, &NamespaceLimits::write_bytes_per_second,
+            out->Gauge("pando_namespace_written_bytes_rate_max",
+                       "Limit of the bytes per second of those writes"));
 }
 
 }  // namespace pando::admin

@@ -2,12 +2,10 @@
 #ifndef PANDO_ADMIN_NAMESPACE_METRICS_H_
 #define PANDO_ADMIN_NAMESPACE_METRICS_H_
 
-#include <prometheus/metric_family.h>
-
 #include <cstddef>
 #include <span>
-#include <vector>
 
+#include "admin/exposition.h"
 #include "model/inspection.h"
 
 namespace pando::admin {
@@ -18,8 +16,7 @@ inline constexpr size_t kLabelledNamespacesMax = 100;
 // series of their own, and the rest is summed up as "other". A choice by usage would change from
 // scrape to scrape, and break every rate. Only the shares of limits are chosen by size, among all
 // namespaces, so that none reaches a limit without an alert.
-void CollectNamespaces(std::span<const model::NamespaceGauges> namespaces,
-                       std::vector<prometheus::MetricFamily>* families);
+void CollectNamespaces(std::span<const model::NamespaceGauges> namespaces, Exposition* out);
 
 }  // namespace pando::admin
 

@@ -19,18 +19,6 @@ double Seconds(const timeval& time) {
   return static_cast<double>(time.tv_sec) + static_cast<double>(time.tv_usec) / 1e6;
 }
 
-// Reads the first two numbers of /proc/self/statm, converted to bytes.
-bool ReadMemory(double* virtual_bytes, double* resident_bytes) {
-  const std::unique_ptr<FILE, int (*)(FILE*)> file(std::fopen("/proc/self/statm", "re"),
-                                                   std::fclose);
-  long pages = 0, resident = 0;
-  if (!file || std::fscanf(file.get(), "%ld %ld", &pages, &resident) != 2) return false;
-  const double page_bytes = static_cast<double>(sysconf(_SC_PAGESIZE));
-  *virtual_bytes = static_cast<double>(pages) * page_bytes;
-  *resident_bytes = static_cast<double>(resident) * page_bytes;
-  return true;
-}
-
 // For kernels that do not report the number of descriptors as the directory's size.
 uint64_t CountEntries() {
   const std::unique_ptr<DIR, int (*)(DIR*)> dir(opendir(kOpenFiles), closedir);
@@ -51,30 +39,32 @@ OpenFiles CountOpenFiles() {
   return files;
 }
 
-std::vector<ProcessNumber> ReadProcessNumbers() {
-  std::vector<ProcessNumber> numbers;
+ProcessMemory ReadProcessMemory() {
+  const std::unique_ptr<FILE, int (*)(FILE*)> file(std::fopen("/proc/self/statm", "re"),
+                                                   std::fclose);
+  // In pages: size resident shared text lib data
+  unsigned long mapped = 0, resident = 0, data = 0;
+  if (!file || std::fscanf(file.get(), "%lu %lu %*u %*u %*u %lu", &mapped, &resident, &data) != 3)
+    return {};
+  const auto page_bytes = static_cast<uint64_t>(sysconf(_SC_PAGESIZE));
+  return {mapped * page_bytes, resident * page_bytes, data * page_bytes};
+}
+
+void CollectProcess(Exposition* out) {
   rusage usage{};
   if (getrusage(RUSAGE_SELF, &usage) == 0) {
-    numbers.push_back({"process_cpu_seconds_total", "User and system CPU time", true,
-                       Seconds(usage.ru_utime) + Seconds(usage.ru_stime)});
+    out->Counter("process_cpu_seconds_total", "User and system CPU time")
+        .Add(Seconds(usage.ru_utime) + Seconds(usage.ru_stime));
   }
+  const auto add = [out](const char* name, const char* help, uint64_t value) {
+    if (value > 0) out->Gauge(name, help).Add(value);
+  };
   const OpenFiles files = CountOpenFiles();
-  if (files.open > 0) {
-    numbers.push_back(
-        {"process_open_fds", "Open file descriptors", false, static_cast<double>(files.open)});
-  }
-  if (files.max > 0) {
-    numbers.push_back({"process_max_fds", "Maximum number of open file descriptors", false,
-                       static_cast<double>(files.max)});
-  }
-  double virtual_bytes = 0, resident_bytes = 0;
-  if (ReadMemory(&virtual_bytes, &resident_bytes)) {
-    numbers.push_back(
-        {"process_virtual_memory_bytes", "Virtual memory size", false, virtual_bytes});
-    numbers.push_back(
-        {"process_resident_memory_bytes", "Resident memory size", false, resident_bytes});
-  }
-  return numbers;
+  add("process_open_fds", "Open file descriptors", files.open);
+  add("process_max_fds", "Maximum number of open file descriptors", files.max);
+  const ProcessMemory memory = ReadProcessMemory();
+  add("process_virtual_memory_bytes", "Virtual memory size", memory.mapped);
+  add("process_resident_memory_bytes", "Resident memory size", memory.resident);
 }
 
 }  // namespace pando::admin

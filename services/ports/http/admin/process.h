@@ -4,16 +4,10 @@
 #define PANDO_ADMIN_PROCESS_H_
 
 #include <cstdint>
-#include <vector>
+
+#include "admin/exposition.h"
 
 namespace pando::admin {
-
-struct ProcessNumber {
-  const char* name;
-  const char* help;
-  bool is_counter = false;
-  double value = 0;
-};
 
 // Numbers of open and allowed file descriptors; 0 if unknown. Before Linux 6.2, counting takes 1 ms
 // for each thousand.
@@ -23,8 +17,16 @@ struct OpenFiles {
 };
 OpenFiles CountOpenFiles();
 
+// The memory of this process in bytes; 0 if unknown.
+struct ProcessMemory {
+  uint64_t mapped = 0;
+  uint64_t resident = 0;
+  uint64_t data = 0;  // with the stacks
+};
+ProcessMemory ReadProcessMemory();
+
 // Reads /proc/self, and leaves out what cannot be read. Takes about 50 us.
-std::vector<ProcessNumber> ReadProcessNumbers();
+void CollectProcess(Exposition* out);
 
 }  // namespace pando::admin
 

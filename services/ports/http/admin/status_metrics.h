@@ -2,15 +2,12 @@
 #ifndef PANDO_ADMIN_STATUS_METRICS_H_
 #define PANDO_ADMIN_STATUS_METRICS_H_
 
-#include <prometheus/metric_family.h>
-
-#include <vector>
-
+#include "admin/exposition.h"
 #include "admin/status.h"
 
 namespace pando::admin {
 
-std::vector<prometheus::MetricFamily> MetricsOf(const Status& status);
+void CollectStatus(const Status& status, Exposition* out);
 
 }  // namespace pando::admin
 

@@ -1,12 +1,10 @@
 #include "migration/snapshot_writer.h"
 
-#define ZLIB_CONST
-#include <zlib.h>
-
 #include <algorithm>
 #include <string>
 #include <vector>
 
+#include "migration/input.h"
 #include "migration/source.h"
 
 namespace pando::migration {
@@ -97,8 +95,7 @@ class SnapshotWriter {
   }
 
   absl::Status Flush() {
-    checksum_ = static_cast<uint32_t>(
-        ::adler32_z(checksum_, reinterpret_cast<const Bytef*>(piece_.data()), piece_.size()));
+    checksum_ = Adler32(piece_, checksum_);
     absl::Status written = sink_(piece_);
     piece_.clear();
     return written;

@@ -140,15 +140,6 @@ Source FileSource(std::string path) {
   return [reader = std::make_shared<FileReader>(std::move(path))] { return reader->Next(); };
 }
 
-Source BytesSource(std::string_view bytes, size_t piece_bytes) {
-  CHECK(piece_bytes > 0);
-  return [bytes, piece_bytes]() mutable -> Piece {
-    const std::string_view piece = bytes.substr(0, piece_bytes);
-    bytes.remove_prefix(piece.size());
-    return piece;
-  };
-}
-
 Source Decompress(Source compressed) {
   return [state = std::make_shared<Decompressor>(std::move(compressed))] { return state->Next(); };
 }

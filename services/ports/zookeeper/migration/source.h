@@ -21,9 +21,6 @@ inline constexpr size_t kPieceBytes = size_t{1} << 20;
 // Only reads the file. Errors name it.
 Source FileSource(std::string path);
 
-// `bytes` must outlive the source. REQUIRES: piece_bytes > 0.
-Source BytesSource(std::string_view bytes, size_t piece_bytes = kPieceBytes);
-
 // Recognises gzip and the stream format of snappy-java by their first bytes. Passes on anything
 // else as it is.
 Source Decompress(Source compressed);

@@ -18,6 +18,8 @@ namespace {
 using Clock = std::chrono::steady_clock;
 
 constexpr base::Duration kRetryInterval = std::chrono::seconds(5);
+// A call that has made no progress for this long is given up.
+constexpr base::Duration kIdleTimeMax = std::chrono::seconds(5);
 constexpr size_t kReadBytes = size_t{64} << 10;
 
 absl::Status NotAPandod() {

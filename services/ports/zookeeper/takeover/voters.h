@@ -15,9 +15,11 @@
 #include "base/status.h"
 #include "base/time.h"
 #include "takeover/agreement.h"
-#include "takeover/responder.h"
+#include "tls/material.h"
 
 namespace pando::takeover {
+
+using TlsSource = std::function<std::shared_ptr<const tls::Material>()>;  // null: plaintext
 
 class Voters {
  public:

@@ -34,6 +34,15 @@ std::vector<File> ListOf(const char* prefix, const std::map<Zxid, std::string>& 
 
 }  // namespace
 
+Source BytesSource(std::string_view bytes, size_t piece_bytes) {
+  CHECK(piece_bytes > 0);
+  return [bytes, piece_bytes]() mutable -> absl::StatusOr<std::string_view> {
+    const std::string_view piece = bytes.substr(0, piece_bytes);
+    bytes.remove_prefix(piece.size());
+    return piece;
+  };
+}
+
 std::string Int(int64_t number) { return Long(number).substr(4); }
 
 std::string Long(int64_t number) {

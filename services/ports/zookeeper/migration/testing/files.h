@@ -24,6 +24,9 @@ std::string Long(int64_t number);
 std::string Buffer(std::optional<std::string_view> bytes);
 std::string AclBytes(const model::Acl& acl);
 
+// `bytes` must outlive the source. REQUIRES: piece_bytes > 0.
+Source BytesSource(std::string_view bytes, size_t piece_bytes = kPieceBytes);
+
 // The time of a transaction is a function of its zxid.
 int64_t TimeOf(Zxid zxid);
 
