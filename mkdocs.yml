@@ -41,7 +41,9 @@ nav:
       - watches.md
       - locks.md
       - api.md
+      - http-api.md
       - cli.md
+      - formats/dump.md
       - errors.md
   - Coming from ZooKeeper:
       - migration.md
@@ -78,7 +80,6 @@ nav:
           - formats/records.md
           - formats/change-log.md
           - formats/snapshot.md
-          - formats/dump.md
           - formats/takeover.md
       - decisions/README.md
       - source/CONTRIBUTING.md

@@ -182,6 +182,7 @@ class Observability(harness.TestCase):
         kinds = dict(re.findall(r"^# TYPE (\w+) (\w+)$", body, re.MULTILINE))
         page = (harness.ROOT / "docs" / "metrics.md").read_text()
         rows = dict(re.findall(r"^\| `(\w+)` \| (\w+) \|", page, re.MULTILINE))
+        page = (harness.ROOT / "docs" / "zookeeper.md").read_text()
         for kind, names in re.findall(r"(?m)^\| (gauge|counter|summary) \| (.*) \|$", page):
             rows.update(dict.fromkeys(re.findall(r"`(\w+)`", names), kind))
         self.assertEqual(kinds, rows)
