@@ -38,7 +38,7 @@ model::Error CheckRole(const model::Namespace& space, NamespaceRole needed,
                        const std::vector<model::Identity>& identities) {
   const NamespaceRole role = RoleIn(space, identities);
   if (role >= needed) return {};
-  // These texts are part of the disk format (machine/wording.h).
+  // These texts are part of the disk format (model/cause.h).
   return {.reason = model::Reason::kPermissionDenied,
           .path = space.path,
           .detail = role == NamespaceRole::kNone

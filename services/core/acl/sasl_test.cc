@@ -27,7 +27,7 @@ TEST(SaslScheme, TakesTheNamesThatZooKeeperTakes) {
 // Servers of the first release apply the same log.
 TEST(SaslScheme, IsUnknownToEarlierVersionsOfTheStateMachine) {
   model::Acl out;
-  EXPECT_EQ(Resolve(ReadableBy(SaslUser("ann")), {}, kBeforeSasl, &out).detail,
+  EXPECT_EQ(model::StoredDetail(Resolve(ReadableBy(SaslUser("ann")), {}, kBeforeSasl, &out)),
             "there is no scheme sasl: it is world, auth, digest, ip or x509");
   const model::Acl creator = ReadableBy({kAuthScheme, ""});
   EXPECT_FALSE(Resolve(creator, {SaslUser("ann")}, kBeforeSasl, &out).ok());

@@ -20,11 +20,9 @@
 namespace pando::acl {
 namespace {
 
+using model::Cause;
 using model::Error;
-
-Error Invalid(std::string detail) {
-  return {.reason = model::Reason::kInvalidAcl, .detail = std::move(detail)};
-}
+using model::ErrorOf;
 
 struct Address {
   std::array<uint8_t, 16> bytes{};
@@ -73,26 +71,26 @@ bool IsSasl(const model::Identity& identity) { return identity.scheme == kSaslSc
 Error CheckIdentity(const model::Identity& identity, bool with_sasl) {
   const std::string& id = identity.id;
   if (identity.scheme == kAnyone.scheme) {
-    return id == kAnyone.id ? Error() : Invalid("of the scheme world there is only world:anyone");
+    return id == kAnyone.id ? Error() : ErrorOf(Cause::kInvalidWorldId);
   }
   if (identity.scheme == kDigestScheme) {
     const bool two_parts = std::count(id.begin(), id.end(), ':') == 1 && id.front() != ':';
-    return two_parts ? Error() : Invalid("a digest is user:base64(sha1(user:password))");
+    return two_parts ? Error() : ErrorOf(Cause::kInvalidDigestId);
   }
   if (identity.scheme == kIpScheme) {
-    return IsAddressRange(id) ? Error() : Invalid("an ip is ADDRESS or ADDRESS/BITS");
+    return IsAddressRange(id) ? Error() : ErrorOf(Cause::kInvalidIpId);
   }
   if (identity.scheme == kX509Scheme) {
-    return id.empty() ? Invalid("an x509 identity is the subject of a certificate") : Error();
+    return id.empty() ? ErrorOf(Cause::kEmptyX509Id) : Error();
   }
   if (with_sasl && IsSasl(identity)) {
-    return IsSaslName(id) ? Error()
-                          : Invalid(
-                                "the ACL has a sasl entry whose id is neither a user nor a "
-                                "Kerberos principal, such as kafka/host@EXAMPLE.COM");
+    if (IsSaslName(id)) return {};
+    return {.reason = model::Reason::kInvalidAcl,
+            .detail =
+                "the ACL has a sasl entry whose id is neither a user nor a "
+                "Kerberos principal, such as kafka/host@EXAMPLE.COM"};
   }
-  return Invalid(absl::StrCat("there is no scheme ", identity.scheme,
-                              ": it is world, auth, digest, ip or x509"));
+  return ErrorOf(Cause::kUnknownScheme, {}, identity.scheme);
 }
 
 // Returns the entries that do not repeat an earlier one: all of them, or one more than an ACL may
@@ -137,18 +135,18 @@ Error Resolve(const model::Acl& asked, const std::vector<model::Identity>& ident
       out->push_back({entry.permissions, identity});
       any = true;
     }
-    if (!any) return Invalid("auth names whoever the caller is, who has authenticated as nobody");
+    if (!any) return ErrorOf(Cause::kAuthWithoutCredentials);
   }
-  if (out->empty()) return Invalid("an ACL has at least one entry");
+  if (out->empty()) return ErrorOf(Cause::kEmptyAcl);
   if (out->size() > model::kAclEntriesMax) {
-    return Invalid(absl::StrCat("an ACL has at most ", model::kAclEntriesMax, " entries"));
+    return ErrorOf(Cause::kTooManyAclEntries, {}, absl::StrCat(model::kAclEntriesMax));
   }
   for (const model::AclEntry& entry : *out) {
     // Only ZooKeeper clients can send anything else, and no gRPC client could read the ACL.
-    if (!base::IsUtf8(entry.identity.id)) return Invalid("an identity must be UTF-8");
+    if (!base::IsUtf8(entry.identity.id)) return ErrorOf(Cause::kIdNotUtf8);
   }
   if (BytesOf(*out) > model::kAclBytesMax) {
-    return Invalid(absl::StrCat("an ACL has at most ", model::kAclBytesMax, " bytes"));
+    return ErrorOf(Cause::kAclTooLarge, {}, absl::StrCat(model::kAclBytesMax));
   }
   return {};
 }

@@ -35,9 +35,8 @@ bool IsAuthenticated(const model::Identity& identity);
 
 // Converts the ACL `asked` in the request of a client with `identities` to that of the node: drops
 // repetitions, then replaces auth. Returns INVALID_ACL if the result is invalid. As in ZooKeeper,
-// any permissions are valid, including none and unknown bits. The details of the errors are part of
-// the disk format (machine/wording.h). Below kSaslMachineVersion, sasl is an unknown scheme, and
-// auth leaves its identities out.
+// any permissions are valid, including none and unknown bits. Below kSaslMachineVersion, sasl is an
+// unknown scheme, and auth leaves its identities out.
 [[nodiscard]] model::Error Resolve(const model::Acl& asked,
                                    const std::vector<model::Identity>& identities,
                                    uint32_t machine_version, model::Acl* out);

@@ -15,7 +15,6 @@
 #include "acl/permission.h"
 #include "acl/scheme.h"
 #include "machine/versions.h"
-#include "machine/wording.h"
 #include "model/limits.h"
 #include "model/memory.h"
 #include "model/path.h"
@@ -196,7 +195,6 @@ class Acls {
     if (acl.size() > model::kAclEntriesMax || bytes > model::kAclBytesMax) {
       error_ = std::move(invalid);
       error_.path = path.substr(0, model::kPathBytesMax);
-      machine::Reword(&error_);
     } else if (bytes_ > model::kCommandBytesMax) {
       error_ =
           TooLarge(absl::StrCat("with the caller's credentials in place of auth, the ACLs of "

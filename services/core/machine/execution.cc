@@ -111,8 +111,13 @@ Reply Execution::ToReply(model::OperationResult&& result) const {
 Reply Execution::Execute(const model::Noop&) { return {}; }
 
 Reply Execution::Execute(const model::Refuse& refuse) {
-  return Reply::Failure(
-      {.reason = refuse.reason, .detail = "the leader cannot take it now: try again later"});
+  const char* detail = "the leader has too many writes in progress: try again later";
+  if (refuse.reason == Reason::kNoSpace) {
+    detail = "the leader's disk is full: writes resume once there is room";
+  } else if (refuse.reason == Reason::kTooLarge) {
+    detail = "the request is too large for the leader: split it";
+  }
+  return Reply::Failure({.reason = refuse.reason, .detail = detail});
 }
 
 // Only the first Bootstrap takes effect; a second leader may have proposed another. An ensemble
@@ -194,8 +199,7 @@ Reply Execution::Execute(const model::OpenSession& open) {
   if (Error error = CheckClient(open); !error.ok()) return Reply::Failure(std::move(error));
   if (state_->sessions().size() >= model::kSessionsMax) {
     return Reply::Failure(
-        {.reason = Reason::kOverloaded,
-         .detail = absl::StrCat("there are ", model::kSessionsMax, " sessions already")});
+        model::ErrorOf(model::Cause::kTooManySessions, {}, absl::StrCat(model::kSessionsMax)));
   }
   const model::SessionId id(revision_.value());
   if (state_->FindSession(id) != nullptr) {

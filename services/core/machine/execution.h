@@ -3,7 +3,7 @@
 // Each operation makes all its checks before its first write, so a single operation never needs a
 // rollback. A transaction has several operations and is rolled back with the state's journal.
 //
-// The details of errors are part of the disk format: see wording.h before you change one.
+// The details of errors are part of the disk format: see model/cause.h before you change one.
 #ifndef PANDO_MACHINE_EXECUTION_H_
 #define PANDO_MACHINE_EXECUTION_H_
 

@@ -110,7 +110,8 @@ model::Error Execution::CheckGate(const model::Delete& del) const {
             .path = space->path,
             .detail =
                 "the top node of a namespace is deleted only with the namespace: use `pando "
-                "namespace rm`"};
+                "namespace rm`",
+            .about_namespace = true};
   }
   return {};
 }

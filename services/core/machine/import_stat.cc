@@ -45,9 +45,7 @@ model::Error Execution::CheckImport(const model::ImportStat& stat) {
     if (!denied.ok()) return denied;
   }
   if (record.kind == model::NodeKind::kEphemeral && stat.next_sequence != 0) {
-    return {.reason = model::Reason::kInvalidArgument,
-            .path = stat.path,
-            .detail = "an ephemeral node has no children to number"};
+    return model::ErrorOf(model::Cause::kFirstSequenceOfEphemeral, stat.path);
   }
   return CountRewritten(stat.path, static_cast<int64_t>(model::DataBytes(record.data)));
 }

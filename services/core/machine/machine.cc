@@ -7,7 +7,6 @@
 #include "acl/describe.h"
 #include "base/check.h"
 #include "machine/execution.h"
-#include "machine/wording.h"
 #include "model/limits.h"
 #include "model/mutant.h"
 #include "model/zookeeper.h"
@@ -37,7 +36,6 @@ void Machine::Begin(model::Revision revision) {
 
 void Machine::End(Applied* applied) {
   if (!applied->reply.revision) applied->reply.revision = applied_;
-  if (!applied->reply.ok()) Reword(&applied->reply);
   changes_->time = state_.time();
   if (!changes_->changes.empty()) applied->changes = std::move(changes_);
   changes_ = nullptr;

@@ -56,7 +56,10 @@ model::Error CheckMembers(const model::Namespace& space, uint32_t version) {
 }  // namespace
 
 model::Error NoNamespace(const std::string& top) {
-  return {.reason = model::Reason::kNoNode, .path = top, .detail = "there is no such namespace"};
+  return {.reason = model::Reason::kNoNode,
+          .path = top,
+          .detail = "there is no such namespace",
+          .about_namespace = true};
 }
 
 model::Error Execution::CheckNamespaceExists(const std::string& top) const {
@@ -74,7 +77,8 @@ model::Error Execution::CheckNewNamespace(const std::string& top) const {
   if (namespaces().At(top) != nullptr) {
     return {.reason = model::Reason::kNodeExists,
             .path = top,
-            .detail = "the namespace exists already"};
+            .detail = "the namespace exists already",
+            .about_namespace = true};
   }
   const std::vector<const model::Namespace*> below = namespaces().Within(top);
   if (const model::Namespace* other = below.empty() ? namespaces().Of(top) : below.front()) {
@@ -141,7 +145,8 @@ model::Reply Execution::Execute(const model::RemoveNamespace& remove) {
          .path = remove.top,
          .detail = absl::StrCat("the namespace has ", nodes - 1,
                                 " nodes below its top or for its quotas: delete them first, or "
-                                "keep them, which leaves them to their ACLs")});
+                                "keep them, which leaves them to their ACLs"),
+         .about_namespace = true});
   }
   state_->EraseNamespace(remove.top);
   if (remove.keep_nodes) return {};

@@ -20,8 +20,10 @@
 namespace pando::machine {
 namespace {
 
+using model::Cause;
 using model::ChangeKind;
 using model::Error;
+using model::ErrorOf;
 using model::NodeKind;
 using model::OperationResult;
 using model::Reason;
@@ -40,10 +42,7 @@ Error CheckHasParent(std::string_view path) {
 }
 
 Error CheckExpected(std::optional<int64_t> expected) {
-  if (expected && *expected < 0) {
-    return {.reason = Reason::kInvalidArgument, .detail = "an expected version is not negative"};
-  }
-  return {};
+  return expected && *expected < 0 ? ErrorOf(Cause::kNegativeVersion) : Error();
 }
 
 Error CheckVersion(std::string_view path, std::optional<int64_t> expected, int64_t actual) {
@@ -93,10 +92,7 @@ bool IsPredefined(std::string_view path) {
 }
 
 Error TooManyNodes(const std::string& path) {
-  return {.reason = Reason::kTooLarge,
-          .path = path,
-          .detail = absl::StrCat("more than ", model::kRecursiveNodesMax,
-                                 " nodes in one request: do it in parts")};
+  return ErrorOf(Cause::kTooManyRecursiveNodes, path, absl::StrCat(model::kRecursiveNodesMax));
 }
 
 }  // namespace
@@ -142,9 +138,7 @@ Error Execution::PermitConfigNode(std::string_view path,
   const bool touched = path == model::kConfigPath ||
                        std::find(others.begin(), others.end(), model::kConfigPath) != others.end();
   if (!touched || acl::IsSuper(command_.identities)) return {};
-  return {.reason = Reason::kPermissionDenied,
-          .path = model::kConfigPath,
-          .detail = "only the superuser may create or delete it"};
+  return ErrorOf(Cause::kOnlyForSuperuser, model::kConfigPath);
 }
 
 Error Execution::PermitQuota(std::string_view path) const {
@@ -201,10 +195,7 @@ Error Execution::CountRecursive(const std::string& path, size_t nodes) {
 Error Execution::CountRewritten(const std::string& path, int64_t bytes) {
   rewritten_bytes_ += bytes;
   if (rewritten_bytes_ <= model::kRewrittenBytesMax) return {};
-  return {.reason = Reason::kTooLarge,
-          .path = path,
-          .detail = absl::StrCat("the nodes whose ACLs are set have more than ",
-                                 model::kRewrittenBytesMax, " bytes of data: do it in parts")};
+  return ErrorOf(Cause::kTooManyRewrittenBytes, path, absl::StrCat(model::kRewrittenBytesMax));
 }
 
 void Execution::RecordChange(ChangeKind kind, std::string&& path, const tree::Node& node,
@@ -281,36 +272,33 @@ Error Execution::CheckCreate(const model::Create& create) const {
                     : CheckHasParent(create.path);
   if (!error.ok()) return error;
   if (error = CheckData(create.data); !error.ok()) return error;
-  const auto invalid = [](std::string detail) {
-    return Error{.reason = Reason::kInvalidArgument, .detail = std::move(detail)};
-  };
   if (create.kind == NodeKind::kTtl) {
     if (create.ttl_ms < 1 || create.ttl_ms > model::kTtlMsMax) {
-      return invalid(absl::StrCat("a TTL is 1 to ", model::kTtlMsMax, " ms"));
+      return ErrorOf(Cause::kTtlOutOfRange, {}, absl::StrCat(model::kTtlMsMax));
     }
   } else if (create.ttl_ms != 0) {
-    return invalid("only a TTL node has a TTL");
+    return ErrorOf(Cause::kTtlOfOtherKind);
   }
   if (create.creates_min < 0 || create.creates_min > model::kCreatesMinMax) {
-    return invalid(absl::StrCat("creates_min is 0 to ", model::kCreatesMinMax));
+    return ErrorOf(Cause::kFirstSequenceOutOfRange, {}, absl::StrCat(model::kCreatesMinMax));
   }
   if (create.creates_min != 0 && create.kind == NodeKind::kEphemeral) {
-    return invalid("an ephemeral node has no children to number");
+    return ErrorOf(Cause::kFirstSequenceOfEphemeral);
   }
   if (create.sequential && create.kind == NodeKind::kContainer) {
-    return invalid("a container is not sequential");
+    return ErrorOf(Cause::kSequentialContainer);
   }
   if (create.sequential && create.if_not_exists) {
-    return invalid("a sequential node is always new: if_not_exists cannot hold for it");
+    return ErrorOf(Cause::kSequentialIfNotExists);
   }
   if (create.kind == NodeKind::kEphemeral) {
-    if (!command_.session) return invalid("an ephemeral node needs a session");
+    if (!command_.session) {
+      return {.reason = Reason::kInvalidArgument, .detail = "an ephemeral node needs a session"};
+    }
     const session::Session* session = state_->FindSession(command_.session);
     CHECK(session != nullptr);
     if (session->ephemerals.size() >= model::kEphemeralsPerSessionMax) {
-      return {.reason = Reason::kQuotaExceeded,
-              .detail = absl::StrCat("a session owns at most ", model::kEphemeralsPerSessionMax,
-                                     " ephemeral nodes")};
+      return ErrorOf(Cause::kTooManyEphemerals, {}, absl::StrCat(model::kEphemeralsPerSessionMax));
     }
   }
   return {};
@@ -349,9 +337,7 @@ OperationResult Execution::Apply(const model::Create& create) {
       number = static_cast<int32_t>(number);
     }
     if (create.sequence_is_int32 && number > model::kSequenceInt32Max) {
-      return Failure({.reason = Reason::kQuotaExceeded,
-                      .path = ancestor,
-                      .detail = "the node's next sequence number has more than 31 bits"});
+      return Failure(ErrorOf(Cause::kSequenceOverflow, ancestor));
     }
     absl::StrAppendFormat(&path, "%010d", number);
   }
@@ -375,9 +361,7 @@ OperationResult Execution::Apply(const model::Create& create) {
   }
   const codec::NodeRecord parent_record = parent->record();
   if (parent_record.kind == NodeKind::kEphemeral) {
-    return Failure({.reason = Reason::kNoChildrenForEphemerals,
-                    .path = path,
-                    .detail = "an ephemeral node has no children"});
+    return Failure(ErrorOf(Cause::kEphemeralParent, path));
   }
   denied = PermitConfigNode(path, missing);
   if (denied.ok()) denied = PermitQuota(path);

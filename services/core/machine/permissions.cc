@@ -27,9 +27,7 @@ bool Permissions::Allow(uint32_t permissions, const tree::Node& node) const {
 model::Error Permissions::Check(const acl::Need& need, std::string_view path,
                                 const tree::Node& node) const {
   if (Allow(need.permissions, node)) return {};
-  return {.reason = model::Reason::kPermissionDenied,
-          .path = std::string(path),
-          .detail = "the node's ACL does not grant that"};
+  return model::ErrorOf(model::Cause::kDeniedByAcl, std::string(path));
 }
 
 }  // namespace pando::machine

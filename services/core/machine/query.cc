@@ -15,7 +15,6 @@
 #include "machine/gate.h"
 #include "machine/inspection.h"
 #include "machine/machine.h"
-#include "machine/wording.h"
 #include "model/limits.h"
 #include "model/path.h"
 #include "model/usage.h"
@@ -334,7 +333,6 @@ Reply Machine::AnswerQuery(const model::Query& query) const {
       base::Overloaded{[&](const model::ReadMany& many) { return AnswerEach(query, many); },
                        [&](const auto& body) { return Answer(state_, permissions, body); }},
       query.body);
-  if (!reply.ok()) Reword(&reply);
   reply.revision = applied_;
   return reply;
 }

@@ -84,9 +84,8 @@ std::optional<Error> Execution::RunOperations(const std::vector<model::Operation
         std::visit([this](const auto& operation) { return Perform(operation); }, operations[i]);
     read_bytes += model::DataBytes(done.data);
     if (done.error.ok() && read_bytes > model::kTransactReadBytesMax) {
-      done.error = {.reason = Reason::kTooLarge,
-                    .detail = absl::StrCat("a transaction reads at most ",
-                                           model::kTransactReadBytesMax, " bytes")};
+      done.error = model::ErrorOf(model::Cause::kTooManyReadBytes, {},
+                                  absl::StrCat(model::kTransactReadBytesMax));
     }
     Error error = done.error;
     result->results.push_back(std::move(done));

@@ -7,7 +7,6 @@
 
 #include "codec/command.h"
 #include "codec/reply.h"
-#include "machine/wording.h"
 #include "model/limits.h"
 #include "session/session.h"
 
@@ -100,7 +99,6 @@ void Forwarding::AnswerCovered() {
       if (kept != session->kept.end()) {
         model::Reply reply;
         if (codec::DecodeReply(kept->second.reply, &reply)) {
-          machine::Reword(&reply);
           ctx_.Answer(pending.responder, command.session, std::move(reply));
           continue;
         }

@@ -16,7 +16,7 @@ void Write(Writer* w, const model::Error& error) {
   WriteEnum(w, error.reason);
   if (error.ok()) return;
   w->Bytes(error.path);
-  w->Bytes(error.detail);
+  w->Bytes(model::StoredDetail(error));
   codec::Write(w, error.expected);
   codec::Write(w, error.actual);
   codec::Write(w, error.oldest);
@@ -32,6 +32,7 @@ void Read(Reader* r, model::Error* error) {
   codec::Read(r, &error->actual);
   codec::Read(r, &error->oldest);
   error->maybe_applied = r->Bool();
+  model::CompleteStoredError(error);
 }
 
 void Write(Writer* w, const model::OperationResult& result) {

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "model/acl.h"
+#include "model/cause.h"
 #include "model/health.h"
 #include "model/ids.h"
 #include "model/inspection.h"
@@ -55,7 +56,7 @@ const char* ReasonName(Reason reason);
 struct Error {
   Reason reason = Reason::kOk;
   std::string path;                 // of the node that caused the error; may be empty
-  std::string detail;               // one sentence for people; its wording may change
+  std::string detail;               // one sentence for people; see cause.h before changing one
   std::optional<int64_t> expected;  // kBadVersion
   std::optional<int64_t> actual;    // kBadVersion
   Revision oldest;                  // kCompacted: the oldest revision from which a watch can start
@@ -64,12 +65,14 @@ struct Error {
   // kQuotaExceeded: by a quota below /zookeeper/quota, not by another limit. Not in kept replies.
   bool by_quota_node = false;
   // True if kNoNode, kNodeExists, kNotEmpty or kPermissionDenied is about a namespace, and not
-  // about a node or its ACL. Kept replies do not store it; machine::Reword restores it.
+  // about a node or its ACL.
   bool about_namespace = false;
   // True if kInvalidArgument means that a recipe of Curator or kazoo uses the path.
   bool foreign_recipe = false;
+  Cause cause = Cause::kNone;  // This and `subject` are set by ErrorOf.
   // For kWrongCluster, this server's ensemble if it was restored from the one that was asked for.
   ClusterId restored_cluster = {};
+  ErrorSubject subject = {};
 
   bool ok() const { return reason == Reason::kOk; }
   friend bool operator==(const Error&, const Error&) = default;
