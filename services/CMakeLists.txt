@@ -27,7 +27,7 @@ pando_module(core/admission DEPS base model codec acl machine session io LIBS ab
 pando_module(core/replica DEPS base model codec acl admission raft machine session watch io
              LIBS absl::flat_hash_map absl::flat_hash_set)
 find_package(leveldb REQUIRED)
-pando_module(storage/store THREADS DEPS base model codec raft io LIBS leveldb::leveldb absl::flat_hash_set
+pando_module(storage/store THREADS DEPS base model codec raft io LIBS leveldb::leveldb absl::flat_hash_map absl::flat_hash_set
              TEST_DEPS wal sim)
 # disk_env.cc subclasses LevelDB interfaces that are built without RTTI. UBSan's vptr check needs
 # RTTI, so it is off where these objects are created and where they are used.

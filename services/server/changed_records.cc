@@ -5,8 +5,8 @@
 
 namespace pando::server {
 
-void ChangedRecords::Add(model::Delta delta) {
-  for (model::RecordWrite& write : delta.writes) {
+void ChangedRecords::Add(const model::Delta& delta) {
+  for (model::RecordWrite& write : delta.Copy()) {
     changed_.insert_or_assign(std::move(write.key), std::move(write.value));
   }
 }

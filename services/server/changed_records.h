@@ -8,7 +8,7 @@
 #include <string>
 
 #include "base/status.h"
-#include "model/record.h"
+#include "model/delta.h"
 #include "store/tree_db.h"
 
 namespace pando::server {
@@ -19,7 +19,7 @@ using RecordSource = std::function<absl::Status(const store::TreeDb::RecordReade
 class ChangedRecords {
  public:
   // Later writes of a key replace earlier ones.
-  void Add(model::Delta delta);
+  void Add(const model::Delta& delta);
   // Passes the records of `source`, as changed, to `write`, in key order.
   absl::Status Merge(const RecordSource& source, const store::TreeDb::RecordReader& write) const;
 

@@ -261,7 +261,7 @@ class CostedLog {
     counters = {};
     const Applied applied = machine_.Apply(machine_.applied() + 1, command);
     const Counters used = counters;
-    nodes = std::max<uint64_t>(nodes, applied.delta.writes.size());
+    nodes = std::max<uint64_t>(nodes, applied.delta.size());
     CheckWork(used, size, nodes);
     if (!writes) {
       // No value is copied when it is deleted, or restored by a rollback.

@@ -67,14 +67,14 @@ class Log {
       model::Reply reply;
       CHECK(codec::DecodeReply(codec::EncodeReply(applied.reply), &reply));
     } else {
-      CHECK(applied.delta.writes.empty());
+      CHECK(applied.delta.size() == 0);
       CHECK(applied.changes == nullptr);
     }
     Keep(applied);
   }
 
   void Keep(const Applied& applied) {
-    for (const model::RecordWrite& write : applied.delta.writes) {
+    for (const model::RecordWrite& write : applied.delta.Copy()) {
       if (write.value) {
         records_[write.key] = *write.value;
       } else {

@@ -22,6 +22,7 @@ struct Named {
 constexpr Named kWorkloads[] = {
     {"set", MakeSet},
     {"get", MakeGet},
+    {"list", MakeList},
     {"zookeeper_get", MakeZooKeeperGet},
     {"fan_out", MakeFanOut},
     {"zookeeper_fan_out", MakeZooKeeperFanOut},

@@ -13,6 +13,7 @@
 #include "base/check.h"
 #include "base/rng.h"
 #include "io/client.h"
+#include "model/path.h"
 #include "pando/v1/tree.pb.h"
 #include "server.h"
 #include "workload.h"
@@ -103,6 +104,13 @@ Workload MakeSet() {
 Workload MakeGet() {
   return MakePipeline([](const std::string& path, v1::PipelineOperation* operation) {
     operation->mutable_get()->set_path(path);
+  });
+}
+
+Workload MakeList() {
+  return MakePipeline([](const std::string& path, v1::PipelineOperation* operation) {
+    operation->mutable_list()->set_path(std::string(model::ParentPath(path)));
+    operation->mutable_list()->set_page_size(100);
   });
 }
 

@@ -24,7 +24,7 @@ const std::vector<model::Identity>& TenantIdentities() {
 }
 
 void Access::Applied(const io::StoreWrite& write) {
-  for (const model::RecordWrite& record : write.delta.writes) {
+  for (const model::RecordWrite& record : write.delta.Copy()) {
     if (!record.key.starts_with(codec::NamespaceKey("/"))) continue;
     ByKey& now = versions_.try_emplace(write.revision, versions_.rbegin()->second).first->second;
     now.erase(record.key);

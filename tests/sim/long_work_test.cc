@@ -141,7 +141,7 @@ TEST_F(LongWorkTest, ALongReadDoesNotSeeTheWriteBehindItInItsLane) {
   std::vector<size_t> children;
   for (int i = 0; i < 3; ++i) {
     calls->Send(LongQuery(), model::LaneId(1), [&children](const Reply& reply) {
-      children.push_back(std::get<model::ListResult>(reply.result).children.size());
+      children.push_back(std::get<model::NamesResult>(reply.result).names.size());
     });
     calls->Send(RequestOf(model::Delete{absl::StrCat("/big/", i)}), model::LaneId(1),
                 [](const Reply& reply) { EXPECT_TRUE(reply.ok()); });

@@ -28,7 +28,7 @@ namespace {
 void ApplyWindow(const std::vector<io::StoreWrite>& window, size_t changes_bytes_max,
                  StoredState* state) {
   for (const io::StoreWrite& write : window) {
-    for (const model::RecordWrite& record : write.delta.writes) {
+    for (const model::RecordWrite& record : write.delta.Copy()) {
       if (record.value) {
         state->records[record.key] = *record.value;
       } else {

@@ -39,7 +39,8 @@ void Truth::Applied(model::ServerId server, const io::StoreWrite& write) {
 
 void Truth::CheckChange(const model::Change& change) {
   const bool deleted = change.kind == model::ChangeKind::kDeleted;
-  nodes_[change.path].emplace_back(change.revision, deleted ? Register() : change.data);
+  const Register data = change.data.Copy();
+  nodes_[change.path].emplace_back(change.revision, deleted ? Register() : data);
   if (change.stat.ephemeral_owner) {
     std::set<std::string>& owned = ephemerals_[change.stat.ephemeral_owner];
     if (deleted) {
@@ -50,29 +51,29 @@ void Truth::CheckChange(const model::Change& change) {
   }
   const bool wrote =
       change.kind == model::ChangeKind::kCreated || change.kind == model::ChangeKind::kDataChanged;
-  if (!wrote || !change.data || change.data->empty()) return;
-  if (!written_.emplace(*change.data, schedule_->now()).second) {
-    FailInvariant(absl::StrCat(*change.data, " was written twice, again at revision ",
-                               change.revision.value()));
+  if (!wrote || !data || data->empty()) return;
+  if (!written_.emplace(*data, schedule_->now()).second) {
+    FailInvariant(
+        absl::StrCat(*data, " was written twice, again at revision ", change.revision.value()));
   }
-  if (forbidden_.contains(*change.data)) {
-    FailInvariant(absl::StrCat(*change.data, " took effect at revision ", change.revision.value(),
+  if (forbidden_.contains(*data)) {
+    FailInvariant(absl::StrCat(*data, " took effect at revision ", change.revision.value(),
                                ", after its session had moved"));
   }
   // "lane/<name>/<number>"
-  const size_t slash = change.data->rfind('/');
+  const size_t slash = data->rfind('/');
   uint64_t number = 0;
-  if (!change.data->starts_with("lane/") ||
-      !absl::SimpleAtoi(std::string(*change.data).substr(slash + 1).c_str(), &number)) {
+  if (!data->starts_with("lane/") ||
+      !absl::SimpleAtoi(std::string(*data).substr(slash + 1).c_str(), &number)) {
     return;
   }
-  uint64_t& newest = lanes_[change.data->substr(0, slash)];
-  if (number <= newest) FailInvariant(absl::StrCat(*change.data, " came after ", newest));
+  uint64_t& newest = lanes_[data->substr(0, slash)];
+  if (number <= newest) FailInvariant(absl::StrCat(*data, " came after ", newest));
   newest = number;
 }
 
 void Truth::CheckSessions(const io::StoreWrite& write) {
-  for (const model::RecordWrite& record : write.delta.writes) {
+  for (const model::RecordWrite& record : write.delta.Copy()) {
     const std::optional<model::SessionId> session = codec::ParseSessionKey(record.key);
     if (!session) continue;
     if (record.value) {

@@ -32,7 +32,8 @@ base::WallTime TimeOf(const model::ChangeBatch& batch, const model::Change& chan
 }
 
 size_t BytesOfEntry(const ChangePage::Entry& entry) {
-  size_t bytes = sizeof entry + entry.change.path.size() + model::DataBytes(entry.change.data);
+  size_t bytes =
+      sizeof entry + entry.change.path.size() + model::DataBytes(entry.change.data.view());
   if (entry.author) bytes += entry.author->identities.size() + entry.author->name.size();
   if (!entry.previous) return bytes;
   const model::WalkResult::Node& node = entry.previous->node;
@@ -221,7 +222,7 @@ ChangePage::Entry ChangePage::EntryOf(const model::ChangeBatch& batch,
   PreviousNode& previous = entry.previous.emplace(NodeBefore(change));
   previous.node.acl = acl::RedactAcl(identities(), std::move(previous.node.acl));
   // Two values of the largest size would not fit in a response.
-  if (model::DataBytes(entry.change.data) + model::DataBytes(previous.node.data) >
+  if (model::DataBytes(entry.change.data.view()) + model::DataBytes(previous.node.data) >
       model::kValueBytesHardMax) {
     previous.node.data.reset();
     previous.data_omitted = true;

@@ -86,7 +86,7 @@ class RandomHistory : public HistoryFixture {
     const model::Revision revision =
         machine_.applied() - rng_.Below(std::min<uint64_t>(truth_.size() / kPaths.size(), 200));
     SCOPED_TRACE(absl::StrCat(path, " at ", revision.value(), " of ", machine_.applied().value()));
-    const model::OperationResult got = GetAt(path, revision, caller);
+    const Node got = GetAt(path, revision, caller);
     ++outcomes_[absl::StrCat("get ", model::ReasonName(got.error.reason))];
     if (!acl::MayEnter(*machine_.namespaces(), path, caller)) {
       EXPECT_EQ(got.error.reason, model::Reason::kPermissionDenied);
@@ -98,7 +98,7 @@ class RandomHistory : public HistoryFixture {
                 model::Revision(1));
       if (revision + 1 >= log_->oldest()) ++outcomes_["get COMPACTED within the log"];
     } else {
-      model::OperationResult want = truth_.at({revision, path});
+      Node want = truth_.at({revision, path});
       want.stat.children_revision = {};
       want.stat.children_version = want.stat.children_count = 0;
       EXPECT_EQ(got.error.reason, want.error.reason);
@@ -133,13 +133,14 @@ class RandomHistory : public HistoryFixture {
         const bool matches = request.recursive ? model::IsWithin(change.path, request.path)
                                                : change.path == request.path;
         if (!matches || !MayRead(change, caller)) continue;
-        want.emplace_back(change.revision, change.kind, change.path, change.data, batch->time);
+        want.emplace_back(change.revision, change.kind, change.path, change.data.Copy(),
+                          batch->time);
       }
     }
     std::vector<Row> rows;
     for (const ChangePage::Entry& entry : got.entries) {
       const model::Change& change = entry.change;
-      rows.emplace_back(change.revision, change.kind, change.path, change.data, entry.time);
+      rows.emplace_back(change.revision, change.kind, change.path, change.data.Copy(), entry.time);
     }
     if (request.newest_first) std::reverse(rows.begin(), rows.end());
     EXPECT_TRUE(rows == want) << rows.size() << " changes instead of " << want.size();
@@ -147,7 +148,7 @@ class RandomHistory : public HistoryFixture {
 
   base::Rng rng_;
   std::map<std::string, int>& outcomes_;
-  std::map<std::pair<model::Revision, std::string>, model::OperationResult> truth_;
+  std::map<std::pair<model::Revision, std::string>, Node> truth_;
 };
 
 TEST(HistoryRandomTest, AnswersAreTrueOrRefused) {

@@ -15,7 +15,7 @@
 namespace pando::history {
 
 PastNode::PastNode(std::string path, model::Revision revision, model::Revision now,
-                   model::OperationResult present, std::vector<model::Identity> identities,
+                   model::Reply present, std::vector<model::Identity> identities,
                    std::function<void()> done)
     : PathReader(std::move(path), std::move(identities), now, std::move(done)),
       revision_(revision),
@@ -33,7 +33,8 @@ bool PastNode::FindNextChange(io::ChangeSource* source) {
   if (next_ > through()) {
     if (present_.error.reason == model::Reason::kNoNode) return FailNoNode();
     if (!present_.error.ok()) return Fail(present_.error);
-    return Succeed(std::move(present_.data), present_.stat);
+    auto& node = std::get<model::OperationResult>(present_.result);
+    return Succeed(std::move(node.data), node.stat);
   }
   if (const model::Revision oldest = Oldest(*source->kept()); next_ < oldest) {
     return FailCompacted(oldest);
@@ -69,7 +70,7 @@ bool PastNode::FindEarlierChange(io::ChangeSource* source) {
     if (earlier_) {
       // When a namespace is removed, its top node is deleted outside it, but its data stays closed.
       if (!acl::MaySee(namespaces(), *earlier_, identities())) return FailDenied();
-      return Succeed(std::move(earlier_->data), earlier_->stat);
+      return Succeed(earlier_->data.Copy(), earlier_->stat);
     }
     if (part_first_ <= oldest) {
       return Fail({.reason = model::Reason::kCompacted,

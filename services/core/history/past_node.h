@@ -20,11 +20,10 @@ namespace pando::history {
 
 class PastNode final : public PathReader {
  public:
-  // `present` is the caller's result of a Get at revision `now`, with its error.
+  // `present` is the caller's reply to a Get at revision `now`, which may be an error.
   // REQUIRES: 0 < `revision` <= `now`.
-  PastNode(std::string path, model::Revision revision, model::Revision now,
-           model::OperationResult present, std::vector<model::Identity> identities,
-           std::function<void()> done);
+  PastNode(std::string path, model::Revision revision, model::Revision now, model::Reply present,
+           std::vector<model::Identity> identities, std::function<void()> done);
 
   // The result, unless error() says NO_NODE, PERMISSION_DENIED or COMPACTED, or the read was
   // aborted. The Stat has nothing about children.
@@ -44,7 +43,7 @@ class PastNode final : public PathReader {
   bool FailDenied();
 
   const model::Revision revision_;
-  model::OperationResult present_;
+  model::Reply present_;
   model::Revision next_;  // where the search goes on
 
   // The search for the earlier change goes back one part at a time, and forward in each.

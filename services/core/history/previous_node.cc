@@ -16,13 +16,13 @@ PreviousNode NodeBefore(const model::Change& change) {
                                .ttl_ms = change.ttl_ms()};
   if (change.kind == model::ChangeKind::kAclChanged) {
     --node.stat.acl_version;
-    node.data = change.data;
+    node.data = change.data.Copy();
     if (change.previous_acl()) node.acl = *change.previous_acl();
     // Of several such changes at one revision, only the last has the data.
     return {std::move(node), !change.data && change.stat.data_length > 0};
   }
   node.acl = *change.acl;
-  if (change.previous) node.data = model::NodeBytes(change.previous->data.view());
+  if (change.previous) node.data = change.previous->data.Copy();
   if (change.kind == model::ChangeKind::kDataChanged) {
     // An ImportStat that changes only a time is reported as a set, even at version 0.
     if (node.stat.version > 0) --node.stat.version;

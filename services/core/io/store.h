@@ -17,6 +17,7 @@
 #include "base/strong.h"
 #include "io/history.h"
 #include "model/change.h"
+#include "model/delta.h"
 #include "model/ids.h"
 #include "model/record.h"
 

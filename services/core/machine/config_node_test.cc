@@ -112,7 +112,7 @@ TEST_F(ConfigNode, BeginAnewForgetsOldMembers) {
   EXPECT_TRUE(machine_.membership().members.empty());
   // The old members' record is deleted from the store, too.
   std::map<std::string, std::optional<std::string>> last;
-  for (const model::RecordWrite& write : applied.delta.writes) last[write.key] = write.value;
+  for (const model::RecordWrite& write : applied.delta.Copy()) last[write.key] = write.value;
   EXPECT_EQ(last.at(codec::ScalarKey(codec::kMembershipScalar)), std::nullopt);
   Adopt(TwoMembers());
   EXPECT_EQ(Node().data, TextNow(TwoMembers()));

@@ -140,8 +140,7 @@ uint64_t CostOfQuery(const State& state, const model::Get& get) {
 uint64_t CostOfQuery(const State& state, const model::List& list) {
   const tree::Directory* directory = DirectoryAt(state, list.path);
   if (directory == nullptr) return 1;
-  const size_t page = list.page_size == 0 ? model::kListPageDefault
-                                          : std::min<size_t>(list.page_size, model::kListPageMax);
+  const size_t page = PageSizeOf(list);
   const uint64_t bytes =
       directory->children().name_bytes() +
       static_cast<uint64_t>(list.with_data ? directory->descendant_usage().bytes : 0);

@@ -17,8 +17,6 @@ std::vector<std::string> State::TakeEphemerals(model::SessionId id) {
   paths.reserve(index.size());
   // The set is only destroyed afterwards. Extracting its elements would rebalance it each time.
   for (const std::string& path : index) paths.push_back(std::move(const_cast<std::string&>(path)));
-  // Room for the nodes and some directories. Only once per command, however many sessions it ends.
-  if (delta_.writes.size() < paths.size()) delta_.writes.reserve(2 * paths.size());
   return paths;
 }
 

@@ -82,7 +82,7 @@ TEST_F(EndSessionTest, CopiesNoLongPathIfTheDeltaMayHaveKeyReferences) {
 
   Applied applied = machine_.ApplyWithKeyReferences(model::Revision(++revision_), {.body = expire});
   ASSERT_EQ(applied.changes->changes.size(), 160u);
-  for (const model::RecordWrite& write : applied.delta.writes) ASSERT_LT(write.key.size(), 16u);
+  for (const model::RecordWrite& write : applied.delta.Copy()) ASSERT_LT(write.key.size(), 16u);
   codec::ResolveKeyReferences(*applied.changes, &applied.delta);
   Check(std::move(applied));  // loads the records, and compares their digest
   EXPECT_EQ(machine_.counts().ephemerals, 0u);

@@ -101,11 +101,6 @@ Reply Execution::RunBody() {
   return std::visit([this](const auto& body) { return Execute(body); }, command_.body);
 }
 
-Reply Execution::ToReply(model::OperationResult&& result) const {
-  if (!result.error.ok()) return Reply::Failure(std::move(result.error));
-  return {.result = std::move(result)};
-}
-
 // --- Commands about the ensemble --------------------------------------------------------------
 
 Reply Execution::Execute(const model::Noop&) { return {}; }
@@ -165,9 +160,8 @@ void Execution::ApplyMembership(const model::Membership& membership) {
   record.modify_revision = revision_;
   record.mtime = state_->time();
   ++record.version;
-  state_->PutNode(model::kConfigPath, record);
   RecordChange(model::ChangeKind::kDataChanged, model::kConfigPath,
-               *state_->tree().Find(model::kConfigPath));
+               state_->PutNode(model::kConfigPath, record));
 }
 
 Reply Execution::Execute(const model::Reap& reap) {

@@ -34,7 +34,7 @@ class Execution {
  public:
   // Appends the changes to `*changes` as they are made.
   Execution(State* state, model::Revision revision, const model::Command& command,
-            std::vector<model::Change>* changes)
+            model::ChangeList* changes)
       : state_(state),
         revision_(revision),
         command_(command),
@@ -63,10 +63,10 @@ class Execution {
   model::Reply Execute(const model::SetMachineVersion& set);
   model::Reply Execute(const model::SetClockOffset& set);
   model::Reply Execute(const model::FinalizeMove& finalize);
-  model::Reply Execute(const model::Create& create) { return ToReply(Perform(create)); }
-  model::Reply Execute(const model::Set& set) { return ToReply(Perform(set)); }
-  model::Reply Execute(const model::Delete& del) { return ToReply(Perform(del)); }
-  model::Reply Execute(const model::SetAcl& set) { return ToReply(Perform(set)); }
+  model::Reply Execute(const model::Create& create) { return PerformAlone(create); }
+  model::Reply Execute(const model::Set& set) { return PerformAlone(set); }
+  model::Reply Execute(const model::Delete& del) { return PerformAlone(del); }
+  model::Reply Execute(const model::SetAcl& set) { return PerformAlone(set); }
   model::Reply Execute(const model::Transaction& transaction);
   model::Reply Execute(const model::OpenSession& open);
   model::Reply Execute(const model::AttachSession& attach);
@@ -75,16 +75,22 @@ class Execution {
   model::Reply Execute(const model::CloseSession& close);
   model::Reply Execute(const model::ExpireSessions& expire);
   model::Reply Execute(const model::Reap& reap);
-  model::Reply ToReply(model::OperationResult&& result) const;
 
-  // Every operation, alone or in a transaction, passes the gate of namespaces first.
+  // Every operation, alone or in a transaction, passes the gate of namespaces first. `*result` is
+  // empty before, and unspecified after an error.
   template <class Operation>
-  model::OperationResult Perform(const Operation& operation) {
+  model::Error Perform(const Operation& operation, model::OperationResult* result) {
     if (!namespaces().empty()) {
-      if (model::Error error = CheckGate(operation); !error.ok())
-        return {.error = std::move(error)};
+      if (model::Error error = CheckGate(operation); !error.ok()) return error;
     }
-    return Apply(operation);
+    return Apply(operation, result);
+  }
+  template <class Operation>
+  model::Reply PerformAlone(const Operation& operation) {
+    model::Reply reply = model::Reply::With<model::OperationResult>();
+    model::Error error = Perform(operation, std::get_if<model::OperationResult>(&reply.result));
+    if (!error.ok()) reply = model::Reply::Failure(std::move(error));
+    return reply;
   }
 
   // gate.cc
@@ -122,14 +128,14 @@ class Execution {
   model::Error Join(const std::vector<const model::Namespace*>& spaces);
 
   // operations.cc: operations on nodes
-  model::OperationResult Apply(const model::Create& create);
-  model::OperationResult Apply(const model::Set& set);
-  model::OperationResult Apply(const model::Delete& del);
-  model::OperationResult Apply(const model::SetAcl& set);
-  model::OperationResult Apply(const model::Check& check) const;
-  model::OperationResult Apply(const model::CheckAbsent& check) const;
-  model::OperationResult Apply(const model::Get& get) const;
-  model::OperationResult DeleteOrFail(const model::Delete& del);
+  model::Error Apply(const model::Create& create, model::OperationResult* result);
+  model::Error Apply(const model::Set& set, model::OperationResult* result);
+  model::Error Apply(const model::Delete& del, model::OperationResult* result);
+  model::Error Apply(const model::SetAcl& set, model::OperationResult* result);
+  model::Error Apply(const model::Check& check, model::OperationResult* result) const;
+  model::Error Apply(const model::CheckAbsent& check, model::OperationResult* result) const;
+  model::Error Apply(const model::Get& get, model::OperationResult* result) const;
+  model::Error DeleteOrFail(const model::Delete& del, model::OperationResult* result);
   bool CameFromZooKeeper(const tree::Node& node) const;
   // False if a new node at `path` leaves its parent's next sequence number as it is.
   bool TakesNumber(const std::string& path, const model::Create& create) const;
@@ -177,20 +183,25 @@ class Execution {
   void MakeExplicit(std::string_view path);
 
   // import_stat.cc
-  model::OperationResult Apply(const model::ImportStat& stat);
+  model::Error Apply(const model::ImportStat& stat, model::OperationResult* result);
   model::Error CheckImport(const model::ImportStat& stat);
 
   // transaction.cc
   model::Error CheckCompare(const model::Compare& compare) const;
   bool Holds(const model::Compare& compare) const;
-  std::optional<model::Error> RunOperations(const std::vector<model::Operation>& operations,
-                                            model::TransactionResult* result);
+  model::Error RunOperations(const std::vector<model::Operation>& operations,
+                             model::TransactionResult* result);
 
+  // Adds a change with a copy of the node's data.
   void RecordChange(model::ChangeKind kind, std::string path, const tree::Node& node) {
-    RecordChange(kind, std::move(path), node, node.record());
+    const codec::NodeRecord record = node.record();
+    AddChange(kind, std::move(path), node, record).data = record.data;
   }
-  void RecordChange(model::ChangeKind kind, std::string&& path, const tree::Node& node,
-                    const codec::NodeRecord& record);
+  // Adds a change without data.
+  model::Change& AddChange(model::ChangeKind kind, std::string&& path, const tree::Node& node,
+                           const codec::NodeRecord& record);
+  // Counts the node's data for kPreviousBytesMax. Returns false if it is beyond that limit.
+  bool MayKeepPrevious(const codec::NodeRecord& record);
   // Returns what a change keeps of a node that it overwrites or deletes, within kPreviousBytesMax.
   // The data is copied, unless the caller passes the node on to `keeper`.
   std::optional<model::Change::Previous> KeepPrevious(const codec::NodeRecord& record,
@@ -208,7 +219,7 @@ class Execution {
   State* const state_;
   const model::Revision revision_;
   const model::Command& command_;
-  std::vector<model::Change>* const changes_;
+  model::ChangeList* const changes_;
   Permissions permissions_;
   size_t recursive_nodes_ = 0;
   int64_t rewritten_bytes_ = 0;

@@ -50,8 +50,8 @@ model::Error Execution::CheckImport(const model::ImportStat& stat) {
   return CountRewritten(stat.path, static_cast<int64_t>(model::DataBytes(record.data)));
 }
 
-model::OperationResult Execution::Apply(const model::ImportStat& stat) {
-  if (model::Error error = CheckImport(stat); !error.ok()) return {.error = std::move(error)};
+model::Error Execution::Apply(const model::ImportStat& stat, model::OperationResult* result) {
+  if (model::Error error = CheckImport(stat); !error.ok()) return error;
   const tree::Node* node = state_->tree().Find(stat.path);
   const codec::NodeRecord before = node->record();
 
@@ -78,18 +78,18 @@ model::OperationResult Execution::Apply(const model::ImportStat& stat) {
   if (changed) state_->PutNode(stat.path, after);
 
   node = state_->tree().Find(stat.path);
-  model::OperationResult result{.path = stat.path, .stat = node->stat()};
+  *result = {.path = stat.path, .stat = node->stat()};
   // Watchers see one event for a node that is written and given its Stat.
   if (!changes_->empty() && changes_->back().path == stat.path &&
       (!modified || changes_->back().kind != model::ChangeKind::kAclChanged)) {
-    changes_->back().stat = result.stat;
+    changes_->back().stat = result->stat;
   } else if (modified) {
     RecordChange(model::ChangeKind::kDataChanged, stat.path, *node);
     changes_->back().previous = std::move(previous);
   } else if (changed) {
     RecordAclChange(stat.path, state_->AclOf(after.acl));
   }
-  return result;
+  return {};
 }
 
 }  // namespace pando::machine

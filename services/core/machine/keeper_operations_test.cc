@@ -38,7 +38,7 @@ class KeeperOperations : public testing::Test {
   }
   std::vector<std::string> Names(model::ListNames::Only only) {
     const model::Reply reply = machine_.Query({.body = model::ListNames{"/", only}});
-    return std::get<model::NamesResult>(reply.result).names;
+    return std::get<model::NamesResult>(reply.result).names.Copy();
   }
 
   Machine machine_;

@@ -39,7 +39,7 @@ void Machine::End(Applied* applied) {
   changes_->time = state_.time();
   if (!changes_->changes.empty()) applied->changes = std::move(changes_);
   changes_ = nullptr;
-  applied->delta = state_.TakeDelta();
+  state_.EndCommand();
 }
 
 // True if the command has the next number of its source, or the first number of a later start.
@@ -54,12 +54,16 @@ bool Machine::InOrder(const model::Command& command) const {
 Applied Machine::Apply(model::Revision revision, const model::Command& command) {
   Begin(revision);
   const bool in_order = InOrder(command);
-  Applied applied{.effective = in_order, .reply = in_order ? Execute(command) : model::Reply()};
+  // The members are initialized in order, so the delta exists when the command runs.
+  Applied applied{.effective = in_order,
+                  .delta = {},
+                  .reply = in_order ? Execute(command, &applied.delta) : model::Reply()};
   End(&applied);
   return applied;
 }
 
-model::Reply Machine::Execute(const model::Command& command) {
+model::Reply Machine::Execute(const model::Command& command, model::Delta* delta) {
+  state_.BeginCommand(delta);
   if (command.source.storage) {
     state_.PutSource(command.source.storage, {command.source.start, command.number});
   }
@@ -88,8 +92,9 @@ void Machine::NameAuthor(const model::Command& command) {
 Applied Machine::ApplyMembership(model::Revision revision, const model::Membership& membership) {
   Begin(revision);
   const model::Command nobody;
-  Execution(&state_, revision, nobody, &changes_->changes).ApplyMembership(membership);
   Applied applied;
+  state_.BeginCommand(&applied.delta);
+  Execution(&state_, revision, nobody, &changes_->changes).ApplyMembership(membership);
   End(&applied);
   return applied;
 }
@@ -105,14 +110,16 @@ Applied Machine::ResetForNewEnsemble(model::Revision revision, uint64_t origin,
                                      bool keep_sessions) {
   CHECK(origin != 0);
   Begin(revision);
+  Applied applied;
+  state_.BeginCommand(&applied.delta);
   model::ExpireSessions all;
   if (!keep_sessions) {
     for (const auto& [id, session] : state_.sessions()) all.sessions.push_back(id);
   }
   const model::Command command{.body = std::move(all)};
   Execution execution(&state_, revision, command, &changes_->changes);
-  model::Reply reply = execution.Run();
-  CHECK(reply.ok());
+  applied.reply = execution.Run();
+  CHECK(applied.reply.ok());
   execution.ApplyMembership({});  // the node that shows the members must not show the old ones
   state_.EraseEnsemble();
   state_.PutOrigin(origin);
@@ -120,7 +127,6 @@ Applied Machine::ResetForNewEnsemble(model::Revision revision, uint64_t origin,
     move->first_revision = revision;
     state_.PutMove(*move);
   }
-  Applied applied{.reply = std::move(reply)};
   End(&applied);
   return applied;
 }

@@ -22,6 +22,7 @@
 #include "model/acl.h"
 #include "model/change.h"
 #include "model/command.h"
+#include "model/delta.h"
 #include "model/ids.h"
 #include "model/membership.h"
 #include "model/move.h"
@@ -36,9 +37,9 @@ namespace pando::machine {
 struct Applied {
   // False if the command was out of its source's order: it had no effect and gets no reply.
   bool effective = true;
+  model::Delta delta;
   model::Reply reply;
   std::shared_ptr<const model::ChangeBatch> changes;  // null: none
-  model::Delta delta;
 };
 
 class Machine {
@@ -155,7 +156,7 @@ class Machine {
 
  private:
   void Begin(model::Revision revision);
-  model::Reply Execute(const model::Command& command);
+  model::Reply Execute(const model::Command& command, model::Delta* delta);
   void End(Applied* applied);
   model::Reply AnswerQuery(const model::Query& query) const;
   model::Reply AnswerEach(const model::Query& query, const model::ReadMany& many) const;

@@ -210,7 +210,7 @@ void BM_Load(benchmark::State& state) {
     model::Command command;
     command.body = std::move(body);
     for (model::RecordWrite& write :
-         machine.Apply(model::Revision(++revision), command).delta.writes) {
+         machine.Apply(model::Revision(++revision), command).delta.Copy()) {
       records[write.key] = *write.value;
     }
   };

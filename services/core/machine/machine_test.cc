@@ -60,7 +60,7 @@ TEST_F(MachineTest, MembershipIsPartOfTheState) {
   membership.members = {{.id = model::ServerId(1), .peer_address = "a:1"}};
   const uint64_t digest = machine_.digest();
   const Applied applied = machine_.ApplyMembership(model::Revision(++revision_), membership);
-  EXPECT_EQ(applied.delta.writes.size(), 1u);
+  EXPECT_EQ(applied.delta.size(), 1u);
   EXPECT_NE(machine_.digest(), digest);
   EXPECT_EQ(machine_.membership(), membership);
 }
@@ -130,9 +130,9 @@ TEST_F(MachineTest, ListPagesThroughChildrenInOrder) {
   model::List list{.path = "/", .page_size = 2};
   do {
     const Reply reply = Ask(list);
-    const auto& page = std::get<model::ListResult>(reply.result);
-    for (const auto& child : page.children) names.push_back(child.name);
-    EXPECT_LE(page.children.size(), 2u);
+    const auto& page = std::get<model::NamesResult>(reply.result);
+    for (const std::string& name : page.names.Copy()) names.push_back(name);
+    EXPECT_LE(page.names.size(), 2u);
     list.after = page.next_after;
   } while (!list.after.empty());
   EXPECT_EQ(names, (std::vector<std::string>{"a", "b1", "b2", "c", "d"}));

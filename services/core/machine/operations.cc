@@ -8,6 +8,7 @@
 #include "acl/permission.h"
 #include "acl/scheme.h"
 #include "base/check.h"
+#include "base/in_place.h"
 #include "machine/execution.h"
 #include "model/limits.h"
 #include "model/path.h"
@@ -27,12 +28,6 @@ using model::ErrorOf;
 using model::NodeKind;
 using model::OperationResult;
 using model::Reason;
-
-OperationResult Failure(Error error) {
-  OperationResult result;
-  result.error = std::move(error);
-  return result;
-}
 
 // What ZooKeeper checks about a path before it looks up the parent: that it has one. It checks the
 // rest only when creating a node, since no existing node can have an invalid name.
@@ -198,31 +193,38 @@ Error Execution::CountRewritten(const std::string& path, int64_t bytes) {
   return ErrorOf(Cause::kTooManyRewrittenBytes, path, absl::StrCat(model::kRewrittenBytesMax));
 }
 
-void Execution::RecordChange(ChangeKind kind, std::string&& path, const tree::Node& node,
-                             const codec::NodeRecord& record) {
+model::Change& Execution::AddChange(ChangeKind kind, std::string&& path, const tree::Node& node,
+                                    const codec::NodeRecord& record) {
   const codec::AclId parent_acl =
-      path == "/" ? record.acl : state_->tree().Find(model::ParentPath(path))->acl();
-  model::Change& change = changes_->emplace_back();
-  change.revision = revision_;
-  change.kind = kind;
-  change.path = std::move(path);
-  change.stat = node.stat(record);
-  if (kind != ChangeKind::kDeleted && record.data) change.data.emplace(*record.data);
-  change.acl = state_->AclOf(record.acl);
-  change.parent_acl = state_->AclOf(parent_acl);
-  change.space = NamespaceIdOf(change.path);
-  change.node_kind = record.kind;
-  change.SetRare({.ttl_ms = record.ttl_ms});
+      path.size() == 1 ? record.acl : state_->tree().Find(model::ParentPath(path))->acl();
+  const model::NamespaceId space = NamespaceIdOf(path);
+  model::Change& change = changes_->emplace_back(base::InPlace([&] {
+    return model::Change{.revision = revision_,
+                         .kind = kind,
+                         .node_kind = record.kind,
+                         .path = std::move(path),
+                         .stat = node.stat(record),
+                         .acl = state_->AclOf(record.acl),
+                         .parent_acl = state_->AclOf(parent_acl),
+                         .space = space};
+  }));
+  if (record.ttl_ms != 0) change.SetRare({.ttl_ms = record.ttl_ms});
+  return change;
+}
+
+bool Execution::MayKeepPrevious(const codec::NodeRecord& record) {
+  const size_t bytes = model::DataBytes(record.data);
+  if (previous_bytes_ + bytes > model::kPreviousBytesMax) return false;
+  previous_bytes_ += bytes;
+  return true;
 }
 
 std::optional<model::Change::Previous> Execution::KeepPrevious(const codec::NodeRecord& record,
                                                                const NodeKeeper& keeper) {
-  const size_t bytes = model::DataBytes(record.data);
-  if (previous_bytes_ + bytes > model::kPreviousBytesMax) return std::nullopt;
-  previous_bytes_ += bytes;
-  return model::Change::Previous{keeper ? model::SharedBytes(*record.data, keeper)
-                                        : model::SharedBytes(model::NodeBytes(record.data)),
-                                 record.modify_revision, record.mtime};
+  if (!MayKeepPrevious(record)) return std::nullopt;
+  return model::Change::Previous{
+      keeper ? model::SharedBytes(*record.data, keeper) : model::SharedBytes(record.data),
+      record.modify_revision, record.mtime};
 }
 
 NodeKeeper Execution::KeeperFor(const codec::NodeRecord& record) {
@@ -237,7 +239,7 @@ void Execution::RecordAclChange(const std::string& path,
   if (!first) {
     // Empty data stays, because the history could not tell it from null data otherwise.
     model::Change& earlier = (*changes_)[told->second];
-    if (earlier.stat.data_length > 0) earlier.data.reset();
+    if (earlier.stat.data_length > 0) earlier.data = std::nullopt;
     told->second = changes_->size();
   }
   RecordChange(ChangeKind::kAclChanged, path, *state_->tree().Find(path));
@@ -304,12 +306,12 @@ Error Execution::CheckCreate(const model::Create& create) const {
   return {};
 }
 
-OperationResult Execution::Apply(const model::Create& create) {
-  if (Error error = CheckCreate(create); !error.ok()) return Failure(std::move(error));
+Error Execution::Apply(const model::Create& create, OperationResult* result) {
+  if (Error error = CheckCreate(create); !error.ok()) return error;
   model::Acl acl;
   if (!create.acl.empty()) {
     Error error = acl::Resolve(create.acl, command_.identities, state_->version(), &acl);
-    if (!error.ok()) return Failure(std::move(error));
+    if (!error.ok()) return error;
   }
   // Find the nearest existing ancestor, and the missing nodes between it and the new node.
   std::vector<std::string> missing;
@@ -321,12 +323,12 @@ OperationResult Execution::Apply(const model::Create& create) {
     parent = state_->tree().Find(ancestor);
   }
   if (parent == nullptr) {
-    return Failure({.reason = Reason::kNoParent,
-                    .path = create.path.substr(0, model::kPathBytesMax),
-                    .detail = "the parent does not exist"});
+    return {.reason = Reason::kNoParent,
+            .path = create.path.substr(0, model::kPathBytesMax),
+            .detail = "the parent does not exist"};
   }
   Error denied = Permit(acl::Needs(create), ancestor, *parent);
-  if (!denied.ok()) return Failure(std::move(denied));
+  if (!denied.ok()) return denied;
 
   std::string path = create.path;
   if (create.sequential) {
@@ -337,11 +339,11 @@ OperationResult Execution::Apply(const model::Create& create) {
       number = static_cast<int32_t>(number);
     }
     if (create.sequence_is_int32 && number > model::kSequenceInt32Max) {
-      return Failure(ErrorOf(Cause::kSequenceOverflow, ancestor));
+      return ErrorOf(Cause::kSequenceOverflow, ancestor);
     }
     absl::StrAppendFormat(&path, "%010d", number);
   }
-  if (Error error = CheckPath(path); !error.ok()) return Failure(std::move(error));
+  if (Error error = CheckPath(path); !error.ok()) return error;
   if (const tree::Node* existing = state_->tree().Find(path)) {
     // A client that makes sure of a path relies on it after NODE_EXISTS, too.
     if (create.kind == NodeKind::kPersistent) {
@@ -349,26 +351,24 @@ OperationResult Execution::Apply(const model::Create& create) {
       existing = state_->tree().Find(path);
     }
     if (!create.if_not_exists) {
-      return Failure(
-          {.reason = Reason::kNodeExists, .path = path, .detail = "the node exists already"});
+      return {.reason = Reason::kNodeExists, .path = path, .detail = "the node exists already"};
     }
-    OperationResult result;
-    result.path = path;
+    result->path = path;
     // A Stat needs the same permission as in a Get.
-    if (Permit(acl::Needs(model::Get()), path, *existing).ok()) result.stat = existing->stat();
-    result.existed = true;
-    return result;
+    if (Permit(acl::Needs(model::Get()), path, *existing).ok()) result->stat = existing->stat();
+    result->existed = true;
+    return {};
   }
   const codec::NodeRecord parent_record = parent->record();
   if (parent_record.kind == NodeKind::kEphemeral) {
-    return Failure(ErrorOf(Cause::kEphemeralParent, path));
+    return ErrorOf(Cause::kEphemeralParent, path);
   }
   denied = PermitConfigNode(path, missing);
   if (denied.ok()) denied = PermitQuota(path);
-  if (!denied.ok()) return Failure(std::move(denied));
+  if (!denied.ok()) return denied;
   const auto nodes = static_cast<int64_t>(missing.size() + 1);
   const auto bytes = static_cast<int64_t>(model::DataBytes(create.data));
-  if (Error error = CheckQuota(path, nodes, bytes); !error.ok()) return Failure(std::move(error));
+  if (Error error = CheckQuota(path, nodes, bytes); !error.ok()) return error;
 
   const codec::AclId acl_id = acl.empty() ? 0 : InternAcl(acl);
   const bool joins = JoinsQueue(create);
@@ -378,10 +378,9 @@ OperationResult Execution::Apply(const model::Create& create) {
     CreateNode(*it, kPlain, joins ? NodeKind::kContainer : NodeKind::kPersistent, acl_id, joins);
   }
   CreateNode(path, create, create.kind, acl_id);
-  OperationResult result;
-  result.stat = state_->tree().Find(path)->stat();
-  result.path = std::move(path);
-  return result;
+  result->stat = state_->tree().Find(path)->stat();
+  result->path = std::move(path);
+  return {};
 }
 
 bool Execution::CameFromZooKeeper(const tree::Node& node) const {
@@ -437,110 +436,119 @@ Error Execution::CheckSystemSet(const std::string& path) const {
                     : "the node shows the usage of a quota and cannot be set"};
 }
 
-OperationResult Execution::Apply(const model::Set& set) {
+Error Execution::Apply(const model::Set& set, OperationResult* result) {
   const tree::Node* node = state_->tree().Find(set.path);
   if (node == nullptr) {
-    if (Error error = CheckPath(set.path); !error.ok()) return Failure(std::move(error));
+    if (Error error = CheckPath(set.path); !error.ok()) return error;
   }
-  if (Error error = CheckExpected(set.expected_version); !error.ok())
-    return Failure(std::move(error));
-  if (Error error = CheckData(set.data); !error.ok()) return Failure(std::move(error));
-  if (node == nullptr) return Failure(NoNode(set.path));
-  Error denied = Permit(acl::Needs(set), set.path, *node);
-  if (denied.ok() && set.path.starts_with(model::kZooKeeperPath)) denied = CheckSystemSet(set.path);
-  if (!denied.ok()) return Failure(std::move(denied));
+  if (Error error = CheckExpected(set.expected_version); !error.ok()) return error;
+  if (Error error = CheckData(set.data); !error.ok()) return error;
+  if (node == nullptr) return NoNode(set.path);
+  if (Error error = Permit(acl::Needs(set), set.path, *node); !error.ok()) return error;
+  const bool of_system = set.path.starts_with(model::kZooKeeperPath);
+  if (of_system) {
+    if (Error error = CheckSystemSet(set.path); !error.ok()) return error;
+  }
   codec::NodeRecord record = node->record();
   const auto more = static_cast<int64_t>(model::DataBytes(set.data)) -
                     static_cast<int64_t>(model::DataBytes(record.data));
-  if (Error error = CheckQuota(set.path, 0, more); !error.ok()) return Failure(std::move(error));
+  if (Error error = CheckQuota(set.path, 0, more); !error.ok()) return error;
   if (Error error = CheckVersion(set.path, set.expected_version, record.version); !error.ok()) {
-    return Failure(std::move(error));
+    return error;
   }
-  std::optional<model::Change::Previous> previous = KeepPrevious(record);
+  const bool keeps_previous = MayKeepPrevious(record);
+  auto [data, previous_data] =
+      model::SharedBytes::CopyBoth(set.data, keeps_previous ? record.data : std::nullopt);
+  model::Change::Previous previous{std::move(previous_data), record.modify_revision, record.mtime};
   record.data = set.data;
   record.modify_revision = revision_;
   record.mtime = state_->time();
   ++record.version;
-  state_->PutNode(set.path, record);
-  if (record.implicit) MakeExplicit(set.path);
-  node = state_->tree().Find(set.path);
-  // Such a node may have got another kind, or the data that the machine maintains.
-  if (record.implicit || set.path.starts_with(model::kZooKeeperPath)) record = node->record();
-  RecordChange(ChangeKind::kDataChanged, std::string(set.path), *node, record);
-  changes_->back().previous = std::move(previous);
+  node = &state_->PutNode(set.path, record);
+  // Such a node may get another kind, or the data that the machine maintains.
+  if (record.implicit || of_system) {
+    if (record.implicit) MakeExplicit(set.path);
+    node = state_->tree().Find(set.path);
+    record = node->record();
+    data = record.data;
+  }
+  model::Change& change = AddChange(ChangeKind::kDataChanged, std::string(set.path), *node, record);
+  change.data = std::move(data);
+  if (keeps_previous) change.previous = std::move(previous);
   // No client gets the path, but it is a part of a kept reply, and so of the digest.
-  return {.path = command_.request ? set.path : std::string(), .stat = changes_->back().stat};
+  if (command_.request) result->path = set.path;
+  result->stat = change.stat;
+  return {};
 }
 
 // --- Delete -----------------------------------------------------------------------------------
 
-OperationResult Execution::Apply(const model::Delete& del) {
-  OperationResult result = DeleteOrFail(del);
-  const Reason reason = result.error.reason;
+Error Execution::Apply(const model::Delete& del, OperationResult* result) {
+  Error error = DeleteOrFail(del, result);
+  const Reason reason = error.reason;
   if (del.if_possible &&
       (reason == Reason::kNoNode || reason == Reason::kBadVersion || reason == Reason::kNotEmpty)) {
-    result = {.path = del.path.substr(0, model::kPathBytesMax)};
+    result->path = del.path.substr(0, model::kPathBytesMax);
+    return {};
   }
-  return result;
+  return error;
 }
 
-OperationResult Execution::DeleteOrFail(const model::Delete& del) {
+Error Execution::DeleteOrFail(const model::Delete& del, OperationResult* result) {
   for (Error error : {CheckHasParent(del.path), CheckExpected(del.expected_version)}) {
-    if (!error.ok()) return Failure(std::move(error));
+    if (!error.ok()) return error;
   }
   if (del.path == "/") {
-    return Failure({.reason = Reason::kInvalidArgument,
-                    .path = del.path,
-                    .detail = "the root cannot be deleted"});
+    return {.reason = Reason::kInvalidArgument,
+            .path = del.path,
+            .detail = "the root cannot be deleted"};
   }
   const bool limited = del.nodes_max > 0;
   const auto missing = [&] {
-    return limited && HasParity()
-               ? OperationResult{.path = del.path.substr(0, model::kPathBytesMax)}
-               : Failure(NoNode(del.path));
+    if (!limited || !HasParity()) return NoNode(del.path);
+    result->path = del.path.substr(0, model::kPathBytesMax);
+    return Error();
   };
   const std::string_view parent = model::ParentPath(del.path);
   const tree::Node* parent_node = state_->tree().Find(parent);
   if (parent_node == nullptr) return missing();
   Error denied = Permit(acl::Needs(del), parent, *parent_node);
-  if (!denied.ok()) return Failure(std::move(denied));
+  if (!denied.ok()) return denied;
   const tree::Node* node = state_->tree().Find(del.path);
   if (node == nullptr) return missing();
   const int64_t version = node->record().version;
   if (Error error = CheckVersion(del.path, del.expected_version, version); !error.ok()) {
-    return Failure(std::move(error));
+    return error;
   }
   if (HasChildren(*node) && !del.recursive) {
-    return Failure(
-        {.reason = Reason::kNotEmpty, .path = del.path, .detail = "the node has children"});
+    return {.reason = Reason::kNotEmpty, .path = del.path, .detail = "the node has children"};
   }
   const size_t nodes_max = limited ? std::min<size_t>(del.nodes_max, model::kRecursiveNodesMax)
                                    : model::kRecursiveNodesMax;
   auto paths = Subtree(*node, del.path, nodes_max);
   if (!paths && limited) {
-    return Failure({.reason = Reason::kNotEmpty,
-                    .path = del.path,
-                    .detail = absl::StrCat("the subtree has more than ", nodes_max, " nodes")});
+    return {.reason = Reason::kNotEmpty,
+            .path = del.path,
+            .detail = absl::StrCat("the subtree has more than ", nodes_max, " nodes")};
   }
-  if (!paths) return Failure(TooManyNodes(del.path));
+  if (!paths) return TooManyNodes(del.path);
   denied = CheckSubtree(acl::Needs(del), *paths);
   if (denied.ok()) denied = PermitConfigNode(del.path, *paths);
   for (auto path = paths->begin(); denied.ok() && path != paths->end(); ++path) {
     denied = PermitQuota(*path);
   }
   if (denied.ok() && del.recursive) denied = CountRecursive(del.path, paths->size());
-  if (!denied.ok()) return Failure(std::move(denied));
-  OperationResult result;
-  result.path = del.path;
-  result.touched = static_cast<int64_t>(paths->size());
+  if (!denied.ok()) return denied;
+  result->path = del.path;
+  result->touched = static_cast<int64_t>(paths->size());
   DeleteNodes(*std::move(paths));
-  return result;
+  return {};
 }
 
 std::string_view Execution::EraseNode(std::string path) {
   const tree::Node& node = *state_->tree().Find(path);
   const codec::NodeRecord record = node.record();
-  RecordChange(ChangeKind::kDeleted, std::move(path), node, record);
+  AddChange(ChangeKind::kDeleted, std::move(path), node, record);
   NodeKeeper keeper = KeeperFor(record);
   changes_->back().previous = KeepPrevious(record, keeper);
   state_->EraseNode(changes_->back().path, std::move(keeper));
@@ -567,23 +575,23 @@ void Execution::DeleteNodes(std::vector<std::string> paths) {
 
 // --- SetAcl -----------------------------------------------------------------------------------
 
-OperationResult Execution::Apply(const model::SetAcl& set) {
+Error Execution::Apply(const model::SetAcl& set, OperationResult* result) {
   model::Acl acl;
   for (Error error : {CheckPath(set.path), CheckExpected(set.expected_acl_version),
                       acl::Resolve(set.acl, command_.identities, state_->version(), &acl)}) {
-    if (!error.ok()) return Failure(std::move(error));
+    if (!error.ok()) return error;
   }
   const tree::Node* node = state_->tree().Find(set.path);
-  if (node == nullptr) return Failure(NoNode(set.path));
+  if (node == nullptr) return NoNode(set.path);
   Error denied = Permit(acl::Needs(set), set.path, *node);
-  if (!denied.ok()) return Failure(std::move(denied));
+  if (!denied.ok()) return denied;
   const int64_t version = node->record().acl_version;
   if (Error error = CheckVersion(set.path, set.expected_acl_version, version); !error.ok()) {
-    return Failure(std::move(error));
+    return error;
   }
   const auto paths = set.recursive ? Subtree(*node, set.path, model::kRecursiveNodesMax)
                                    : std::vector<std::string>{set.path};
-  if (!paths) return Failure(TooManyNodes(set.path));
+  if (!paths) return TooManyNodes(set.path);
   denied = CheckSubtree(acl::Needs(set), *paths);
   if (denied.ok() && set.recursive) denied = CountRecursive(set.path, paths->size());
   if (denied.ok()) {
@@ -593,7 +601,7 @@ OperationResult Execution::Apply(const model::SetAcl& set) {
                                  : node->directory()->descendant_usage().bytes;
     denied = CountRewritten(set.path, usage.bytes - children);
   }
-  if (!denied.ok()) return Failure(std::move(denied));
+  if (!denied.ok()) return denied;
   const codec::AclId acl_id = InternAcl(acl);
   for (const std::string& path : *paths) {
     codec::NodeRecord record = state_->tree().Find(path)->record();
@@ -604,48 +612,45 @@ OperationResult Execution::Apply(const model::SetAcl& set) {
     if (record.implicit) MakeExplicit(path);
     RecordAclChange(path, std::move(previous));
   }
-  OperationResult result;
-  result.path = set.path;
-  result.stat = state_->tree().Find(set.path)->stat();
-  result.touched = static_cast<int64_t>(paths->size());
-  return result;
+  result->path = set.path;
+  result->stat = state_->tree().Find(set.path)->stat();
+  result->touched = static_cast<int64_t>(paths->size());
+  return {};
 }
 
 // --- Inside transactions ----------------------------------------------------------------------
 
-OperationResult Execution::Apply(const model::Check& check) const {
+Error Execution::Apply(const model::Check& check, OperationResult*) const {
   for (Error error : {CheckPath(check.path), CheckExpected(check.expected_version)}) {
-    if (!error.ok()) return Failure(std::move(error));
+    if (!error.ok()) return error;
   }
   const tree::Node* node = state_->tree().Find(check.path);
-  if (node == nullptr) return Failure(NoNode(check.path));
+  if (node == nullptr) return NoNode(check.path);
   Error denied = Permit(acl::Needs(check), check.path, *node);
-  if (!denied.ok()) return Failure(std::move(denied));
+  if (!denied.ok()) return denied;
   if (!check.expected_stat.empty() && !MatchesStat(node->stat(), check.expected_stat)) {
-    return Failure(
-        {.reason = Reason::kBadVersion, .path = check.path, .detail = "the node has another Stat"});
+    return {
+        .reason = Reason::kBadVersion, .path = check.path, .detail = "the node has another Stat"};
   }
   const int64_t version = node->record().version;
-  return Failure(CheckVersion(check.path, check.expected_version, version));
+  return CheckVersion(check.path, check.expected_version, version);
 }
 
 // Only a client that may read an existing node learns from this that it exists.
-OperationResult Execution::Apply(const model::CheckAbsent& check) const {
+Error Execution::Apply(const model::CheckAbsent& check, OperationResult*) const {
   for (Error error : {CheckPath(check.path), CheckExpected(check.expected_version)}) {
-    if (!error.ok()) return Failure(std::move(error));
+    if (!error.ok()) return error;
   }
   const tree::Node* node = state_->tree().Find(check.path);
   if (node == nullptr) return {};
   Error denied = Permit(acl::Needs(check), check.path, *node);
-  if (!denied.ok()) return Failure(std::move(denied));
+  if (!denied.ok()) return denied;
   if (check.expected_version.value_or(node->record().version) != node->record().version) return {};
-  return Failure({.reason = Reason::kNodeExists, .path = check.path, .detail = "the node exists"});
+  return {.reason = Reason::kNodeExists, .path = check.path, .detail = "the node exists"};
 }
 
-OperationResult Execution::Apply(const model::Get& get) const {
-  OperationResult result;
-  result.error = ReadNode(*state_, permissions_, get, &result);
-  return result;
+Error Execution::Apply(const model::Get& get, OperationResult* result) const {
+  return ReadNode(*state_, permissions_, get, result);
 }
 
 }  // namespace pando::machine

@@ -53,8 +53,9 @@ bool MayRead(const Permissions& permissions, const tree::Node& node) {
 Reply Answer(const State&, const Permissions&, const model::GetRevision&) { return {}; }
 
 Reply Answer(const State& state, const Permissions& permissions, const model::Get& get) {
-  Reply reply;
-  Error error = ReadNode(state, permissions, get, &reply.result.emplace<model::OperationResult>());
+  Reply reply = Reply::With<model::OperationResult>();
+  Error error =
+      ReadNode(state, permissions, get, std::get_if<model::OperationResult>(&reply.result));
   if (!error.ok()) reply = Reply::Failure(std::move(error));
   return reply;
 }
@@ -68,52 +69,59 @@ Reply Answer(const State& state, const Permissions& permissions, const model::Ge
   return reply;
 }
 
-// A page ends when it reaches its limit of children or of bytes, but holds at least one child. READ
-// on the parent shows all names; stat and data of a child require READ on that child.
+// Calls `add` with each child of the page, and returns the name after which the next page begins. A
+// page ends when it reaches its limit of children or of bytes, but holds at least one child.
+std::string VisitPage(const tree::Children& children, const model::List& list, const auto& add) {
+  const size_t page = PageSizeOf(list);
+  auto child = list.after < list.prefix ? children.lower_bound(list.prefix)
+                                        : children.upper_bound(list.after);
+  size_t count = 0;
+  size_t bytes = 0;
+  std::string_view last;
+  for (; child != children.end(); ++child, ++count) {
+    const tree::Node& node = *child->node;
+    if (!list.prefix.empty() && !node.name().starts_with(list.prefix)) break;
+    bytes += node.name().size() + (list.with_stat ? sizeof(model::Stat) : 0) +
+             (list.with_data ? codec::DataOfNode(node.value()).size() : 0);
+    if (count == page || (count > 0 && bytes > model::kListPageBytesMax)) return std::string(last);
+    add(node);
+    last = node.name();
+  }
+  return {};
+}
+
+// READ on the parent shows all names; stat and data of a child require READ on that child.
 Reply Answer(const State& state, const Permissions& permissions, const model::List& list) {
   Found found = Find(state, permissions, list);
   if (!found.error.ok()) return Reply::Failure(std::move(found.error));
-  model::ListResult result;
-  result.parent = found.node->stat();
-  Reply reply;
-  if (found.node->directory() == nullptr) {
-    reply.result = std::move(result);
-    return reply;
-  }
-  const size_t page = list.page_size == 0 ? model::kListPageDefault
-                                          : std::min<size_t>(list.page_size, model::kListPageMax);
-  const tree::Children& children = found.node->directory()->children();
-  auto child = list.after < list.prefix ? children.lower_bound(list.prefix)
-                                        : children.upper_bound(list.after);
-  const bool names_only = !list.with_stat && !list.with_data;
-  if (list.prefix.empty() && list.after.empty())
-    result.children.reserve(std::min(page, children.size()));
-  size_t bytes = 0;
-  for (; child != children.end(); ++child) {
-    const tree::Node& node = *child->node;
-    if (!absl::StartsWith(base::View(node.name()), list.prefix)) break;
-    const std::optional<std::string_view> data = list.with_data ? node.record().data : std::nullopt;
-    const size_t child_bytes =
-        node.name().size() + (list.with_stat ? sizeof(model::Stat) : 0) + model::DataBytes(data);
-    const bool full = result.children.size() == page ||
-                      (!result.children.empty() && bytes + child_bytes > model::kListPageBytesMax);
-    if (full) {
-      result.next_after = result.children.back().name;
-      break;
+  const tree::Directory* directory = found.node->directory();
+  if (!list.with_stat && !list.with_data) {
+    model::NamesResult result{.parent = found.node->stat()};
+    if (directory == nullptr) return {.result = std::move(result)};
+    const tree::Children& children = directory->children();
+    if (children.size() <= PageSizeOf(list) && list.prefix.empty()) {
+      result.names.Reserve(children.size(),
+                           std::min(children.name_bytes(), model::kListPageBytesMax));
     }
-    bytes += child_bytes;
+    result.next_after =
+        VisitPage(children, list, [&](const tree::Node& node) { result.names.Add(node.name()); });
+    return {.result = std::move(result)};
+  }
+  model::ListResult result{.parent = found.node->stat()};
+  if (directory == nullptr) return {.result = std::move(result)};
+  result.next_after = VisitPage(directory->children(), list, [&](const tree::Node& node) {
     model::ListResult::Child& row = result.children.emplace_back();
     row.name = node.name();
-    if (names_only || !MayRead(permissions, node)) continue;
+    if (!MayRead(permissions, node)) return;
     if (!state.namespaces()->empty() &&
         !permissions.MayEnter(model::JoinPath(list.path, node.name()))) {
-      continue;
+      return;
     }
-    if (list.with_stat) row.stat = node.stat();
-    row.data = data;
-  }
-  reply.result = std::move(result);
-  return reply;
+    const codec::NodeRecord record = node.record();
+    if (list.with_stat) row.stat = node.stat(record);
+    if (list.with_data) row.data = record.data;
+  });
+  return {.result = std::move(result)};
 }
 
 // Omits each node that the caller may not read, but not what is below it: a walk shows the same
@@ -229,9 +237,9 @@ Reply Answer(const State& state, const Permissions& permissions, const model::Li
   model::NamesResult result;
   result.parent = found.node->stat();
   if (const tree::Directory* directory = found.node->directory()) {
-    result.names.reserve(directory->children().size());
+    result.names.Reserve(directory->children().size(), directory->children().name_bytes());
     for (const tree::ChildRef& child : directory->children()) {
-      if (Wants(list.only, *child.node)) result.names.emplace_back(child.node->name());
+      if (Wants(list.only, *child.node)) result.names.Add(child.node->name());
     }
   }
   Reply reply;
@@ -260,7 +268,7 @@ Reply Answer(const State& state, const Permissions& permissions,
   if (const session::Session* session = state.FindSession(list.session)) {
     for (auto path = session->ephemerals.lower_bound(list.prefix);
          path != session->ephemerals.end() && absl::StartsWith(*path, list.prefix); ++path) {
-      if (permissions.MayEnter(*path)) result.names.push_back(*path);
+      if (permissions.MayEnter(*path)) result.names.Add(*path);
     }
   }
   Reply reply;

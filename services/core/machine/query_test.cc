@@ -56,7 +56,7 @@ TEST_F(QueryTest, ListNamesIsNotPaged) {
   const Reply reply = Ask(model::ListNames{"/"});
   const auto& result = std::get<model::NamesResult>(reply.result);
   ASSERT_EQ(result.names.size(), children);
-  EXPECT_EQ(result.names.front(), "n0000000000");
+  EXPECT_EQ(result.names.Copy().front(), "n0000000000");
   EXPECT_EQ(result.parent.children_count, static_cast<int64_t>(children));
   EXPECT_EQ(Ask(model::ListNames{"/none"}).error.reason, Reason::kNoNode);
 }
@@ -76,7 +76,7 @@ TEST_F(QueryTest, ListEphemeralsFiltersByPathPrefix) {
   for (const char* path : {"/a", "/ab", "/b"}) Create(path, "", {.kind = NodeKind::kEphemeral});
   const auto list = [&](model::SessionId session, const char* prefix) {
     const Reply reply = Ask(model::ListEphemerals{session, prefix});
-    return std::get<model::NamesResult>(reply.result).names;
+    return std::get<model::NamesResult>(reply.result).names.Copy();
   };
   EXPECT_EQ(list(session_, "/"), (std::vector<std::string>{"/a", "/ab", "/b"}));
   EXPECT_EQ(list(session_, "/a"), (std::vector<std::string>{"/a", "/ab"}));

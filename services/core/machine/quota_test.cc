@@ -37,7 +37,7 @@ class QuotaMachine {
     changes_.clear();
     const model::Command command{.identities = {{"super", ""}}, .body = std::move(body)};
     Applied applied = machine_->Apply(model::Revision(++revision_), command);
-    for (const model::RecordWrite& write : applied.delta.writes) {
+    for (const model::RecordWrite& write : applied.delta.Copy()) {
       if (write.value) {
         records_[write.key] = *write.value;
       } else {
@@ -45,7 +45,7 @@ class QuotaMachine {
       }
     }
     if (applied.changes) changes_ = applied.changes->changes;
-    writes_ = std::move(applied.delta.writes);
+    writes_ = applied.delta.Copy();
     return std::move(applied.reply);
   }
   Reason Create(std::string path, model::NodeBytes data = "") {
@@ -88,7 +88,7 @@ class QuotaMachine {
     ASSERT_EQ(loaded->FinishLoad(machine_->applied(), machine_->digest()), absl::OkStatus());
     machine_ = std::move(loaded);
   }
-  const std::vector<model::Change>& changes() const { return changes_; }
+  const model::ChangeList& changes() const { return changes_; }
   // How often the last command wrote the node that shows the usage of this quota.
   int64_t UsageWrites(const std::string& path) const {
     const std::string key = codec::NodeKey(quota::StatsPath(path));
@@ -99,7 +99,7 @@ class QuotaMachine {
  private:
   std::unique_ptr<Machine> machine_ = std::make_unique<Machine>();
   Records records_;
-  std::vector<model::Change> changes_;
+  model::ChangeList changes_;
   std::vector<model::RecordWrite> writes_;
   uint64_t revision_ = 0;
 };

@@ -105,7 +105,7 @@ class RandomCommands {
  private:
   Applied Apply(const model::Command& command) {
     Applied applied = machine_.Apply(model::Revision(++revision_), command);
-    for (const model::RecordWrite& write : applied.delta.writes) {
+    for (const model::RecordWrite& write : applied.delta.Copy()) {
       if (write.value) {
         records_[write.key] = *write.value;
       } else {

@@ -38,7 +38,7 @@ class ReleasedLog {
     command.request = command.first_outstanding = model::RequestId(++revision_);
     command.body = std::move(body);
     const Applied applied = machine_.Apply(model::Revision(revision_), command);
-    for (const model::RecordWrite& write : applied.delta.writes) {
+    for (const model::RecordWrite& write : applied.delta.Copy()) {
       if (const auto old = stored_.find(write.key); old != stored_.end())
         stored_sum_ -= old->second;
       stored_sum_ += stored_[write.key] =

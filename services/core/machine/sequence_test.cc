@@ -28,7 +28,7 @@ class SequenceTest : public testing::Test {
                                     model::CommandBody(model::Create{.path = "/q"}),
                                     model::CommandBody(model::Create{.path = "/q/n"})}) {
       const Applied applied = young.Apply(model::Revision(++revision), CommandOf(std::move(body)));
-      for (const model::RecordWrite& write : applied.delta.writes) {
+      for (const model::RecordWrite& write : applied.delta.Copy()) {
         if (write.value) records[write.key] = *write.value;
       }
     }

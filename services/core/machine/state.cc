@@ -92,82 +92,97 @@ size_t State::session_bytes() const {
 
 codec::SourceRecord State::SourceOf(model::StorageId storage) const {
   const auto found = sources_.find(storage);
-  return found == sources_.end() ? codec::SourceRecord() : found->second;
+  return found == sources_.end() ? codec::SourceRecord() : found->second.record;
 }
 
 // --- Writing ----------------------------------------------------------------------------------
 
-const std::optional<std::string>& State::AddToDelta(std::string&& key,
-                                                    std::optional<std::string_view> before,
-                                                    std::optional<std::string>&& after) {
-  CHECK(before || after);
+const std::optional<std::string>& State::Stage(std::string&& key,
+                                               std::optional<std::string_view> before,
+                                               std::optional<std::string>&& after) {
   digest_ += codec::DigestOfWrite(key, before, after);
-  if (in_transaction_) {
-    const auto [written, first] = written_.try_emplace(key, delta_.writes.size());
-    if (!first) return delta_.writes[written->second].value = std::move(after);
-  }
-  delta_.writes.reserve(2);  // a command writes its source's number, and usually a node
-  model::RecordWrite& write = delta_.writes.emplace_back();
-  write.key = std::move(key);
-  return write.value = std::move(after);
+  const auto [written, first] = written_.try_emplace(key, staged_.size());
+  if (first) staged_.push_back({.key = std::move(key)});
+  return staged_[written->second].value = std::move(after);
 }
 
 void State::AddToDelta(codec::KeyReference key, std::string_view path,
-                       std::optional<std::string_view> before, std::optional<std::string>&& after) {
+                       std::optional<std::string_view> before,
+                       std::optional<std::string_view> after) {
   CHECK(!in_transaction_);
   // A shorter key is built faster than its parts are hashed.
   constexpr size_t kCopiedPathBytesMax = 256;
   if (key_references_allowed_ && path.size() > kCopiedPathBytesMax) {
     digest_ += codec::DigestOfWrite(key.of, path, before, after);
-    delta_.writes.push_back({codec::EncodeKeyReference(key), std::move(after)});
-    return;
+    return delta_->Add(codec::EncodeKeyReference(key), after);
   }
   const bool of_node = key.of == codec::KeyReference::Of::kNode;
-  AddToDelta(of_node ? codec::NodeKey(path) : codec::DirectoryKey(path), before, std::move(after));
+  Record(of_node ? codec::NodeKey(path) : codec::DirectoryKey(path), before,
+         std::optional<std::string>(after));
 }
 
 void State::Record(std::string&& key, std::optional<std::string_view> before,
                    std::optional<std::string>&& after) {
-  if (in_transaction_)
-    journal_.push_back({.key = key, .before = std::optional<std::string>(before)});
-  AddToDelta(std::move(key), before, std::move(after));
-}
-
-void State::RecordNode(std::string_view path, const tree::Node* old,
-                       std::optional<std::string>&& after, NodeKeeper keeper) {
-  std::string key = codec::NodeKey(path);
-  tree::DetachedNode* replaced = keeper.get();
+  CHECK(before || after);
   if (in_transaction_) {
-    journal_.push_back({.key = key});
-    if (!written_.contains(key)) {
-      replaced = &journal_.back().node;
-      journal_.back().keeper = std::move(keeper);
-    } else if (old != nullptr) {
-      journal_.back().before = WithoutData(*old);
-    }
+    journal_.push_back({.key = key, .before = std::optional<std::string>(before)});
+    Stage(std::move(key), before, std::move(after));
+    return;
   }
+  digest_ += codec::DigestOfWrite(key, before, after);
+  delta_->Add(key, after);
+}
+
+// Updates the tree last, because `before` and the data of `node` may point into it.
+const tree::Node* State::RecordNode(std::string_view path, const tree::Node* old,
+                                    const codec::NodeRecord* node, NodeKeeper keeper) {
+  CHECK(old != nullptr || node != nullptr);
   const auto before = old != nullptr ? std::optional(old->value()) : std::nullopt;
-  // Updates memory last, because `before` points into it. The new value is in the delta by then and
-  // stays there.
-  SetNode(path, old, AddToDelta(std::move(key), before, std::move(after)), replaced);
-}
-
-void State::PutNode(std::string_view path, const codec::NodeRecord& node) {
-  if (const std::optional<std::string> kept = KeptData(path, node)) {
-    codec::NodeRecord with = node;
-    with.data = *kept;
-    WriteNode(path, with);
+  tree::DetachedNode* replaced = keeper.get();
+  std::optional<std::string_view> after;
+  if (in_transaction_) {
+    Undo& undo = journal_.emplace_back(Undo{.key = codec::NodeKey(path)});
+    if (!written_.contains(undo.key)) {
+      replaced = &undo.node;
+      undo.keeper = std::move(keeper);
+    } else if (old != nullptr) {
+      undo.before = WithoutData(*old);
+    }
+    after = Stage(std::string(undo.key), before,
+                  node != nullptr ? std::optional(codec::EncodeNode(*node)) : std::nullopt);
   } else {
-    WriteNode(path, node);
+    const size_t key_bytes = codec::NodeKeyBytes(path);
+    char* key = nullptr;
+    if (node != nullptr) {
+      const codec::NodeEncoder value(*node);
+      key = delta_->Append(key_bytes, value.bytes());
+      value.Put(key + key_bytes);
+      after.emplace(key + key_bytes, value.bytes());
+    } else {
+      key = delta_->Append(key_bytes, std::nullopt);
+    }
+    codec::PutNodeKey(path, key);
+    digest_ += codec::DigestOfWrite({key, key_bytes}, before, after);
   }
-  MarkQuotasDirty(path);
+  return SetNode(path, old, after, replaced);
 }
 
-void State::WriteNode(std::string_view path, const codec::NodeRecord& node) {
+const tree::Node& State::PutNode(std::string_view path, const codec::NodeRecord& node) {
+  const std::optional<std::string> kept =
+      path.starts_with(model::kZooKeeperPath) ? KeptData(path, node) : std::nullopt;
+  codec::NodeRecord with = node;
+  if (kept) with.data = *kept;
+  const tree::Node& written = WriteNode(path, with);
+  MarkQuotasDirty(path);
+  return written;
+}
+
+const tree::Node& State::WriteNode(std::string_view path, const codec::NodeRecord& node) {
   const tree::Node* old = tree_.Find(path);
   const codec::AclId old_acl = old == nullptr ? 0 : old->acl();
-  RecordNode(path, old, codec::EncodeNode(node));
+  const tree::Node& written = *RecordNode(path, old, &node);
   if (old_acl != node.acl) EraseAclIfUnused(old_acl);
+  return written;
 }
 
 void State::EraseNode(std::string_view path, NodeKeeper keeper) {
@@ -179,7 +194,7 @@ void State::EraseNode(std::string_view path, NodeKeeper keeper) {
     SetDirectory(path, nullptr);
   }
   const codec::AclId acl = node->acl();
-  RecordNode(path, node, std::nullopt, std::move(keeper));
+  RecordNode(path, node, nullptr, std::move(keeper));
   EraseAclIfUnused(acl);
   MarkQuotasDirty(path);
 }
@@ -259,10 +274,14 @@ void State::EraseKeptReply(model::SessionId id, model::RequestId request) {
 }
 
 void State::PutSource(model::StorageId storage, const codec::SourceRecord& source) {
-  const auto [found, added] = sources_.try_emplace(storage);
-  const std::string before = codec::EncodeSource(std::exchange(found->second, source));
-  Record(codec::SourceKey(storage), added ? std::nullopt : std::optional<std::string_view>(before),
-         codec::EncodeSource(source));
+  CHECK(!in_transaction_);
+  const std::string key = codec::SourceKey(storage);
+  const std::string value = codec::EncodeSource(source);
+  Source& stored = sources_[storage];
+  digest_ -= stored.digest;
+  stored = {source, codec::RecordDigest(key, value)};
+  digest_ += stored.digest;
+  delta_->Add(key, value);
 }
 
 void State::PutCluster(model::ClusterId cluster) {
@@ -308,14 +327,14 @@ void State::EraseEnsemble() {
   EraseScalar(codec::kMembershipScalar);
   for (; !sources_.empty(); sources_.erase(sources_.begin())) {
     const auto& [storage, source] = *sources_.begin();
-    Record(codec::SourceKey(storage), codec::EncodeSource(source), std::nullopt);
+    Record(codec::SourceKey(storage), codec::EncodeSource(source.record), std::nullopt);
   }
 }
 
-model::Delta State::TakeDelta() {
+void State::EndCommand() {
   CHECK(!in_transaction_);
   UpdateQuotaStats();
-  return std::exchange(delta_, {});
+  delta_ = nullptr;
 }
 
 // --- Transactions -----------------------------------------------------------------------------
@@ -323,7 +342,6 @@ model::Delta State::TakeDelta() {
 void State::Begin() {
   CHECK(!in_transaction_);
   in_transaction_ = true;
-  delta_before_ = delta_.writes.size();
   digest_before_ = digest_;
 }
 
@@ -333,6 +351,8 @@ void State::Commit() {
   for (Undo& undo : journal_) {
     if (undo.keeper) *undo.keeper = std::move(undo.node);
   }
+  for (const model::RecordWrite& write : staged_) delta_->Add(write.key, write.value);
+  staged_.clear();
   journal_.clear();
   written_.clear();
 }
@@ -351,7 +371,7 @@ void State::Rollback() {
     SetNode(path, tree_.Find(path), value, nullptr, std::move(undo.node));
   }
   written_.clear();
-  delta_.writes.resize(delta_before_);
+  staged_.clear();
   digest_ = digest_before_;
 }
 
@@ -382,7 +402,9 @@ bool State::ApplyRecord(std::string_view key, std::optional<std::string_view> va
       const std::optional<model::StorageId> storage = codec::ParseSourceKey(key);
       if (!storage) return false;
       if (!value) return sources_.erase(*storage) > 0;
-      return codec::DecodeSource(*value, &sources_[*storage]);
+      Source& source = sources_[*storage];
+      source.digest = codec::RecordDigest(key, *value);
+      return codec::DecodeSource(*value, &source.record);
     }
     case RecordKind::kSession: {
       const std::optional<model::SessionId> id = codec::ParseSessionKey(key);
@@ -413,24 +435,27 @@ bool State::ApplyNode(std::string_view key, std::optional<std::string_view> valu
   return true;
 }
 
-void State::SetNode(std::string_view path, const tree::Node* old,
-                    std::optional<std::string_view> value, tree::DetachedNode* replaced,
-                    tree::DetachedNode restored) {
+const tree::Node* State::SetNode(std::string_view path, const tree::Node* old,
+                                 std::optional<std::string_view> value,
+                                 tree::DetachedNode* replaced, tree::DetachedNode restored) {
   if (old != nullptr) IndexNode(path, old->value(), false);
+  const tree::Node* node = nullptr;
   if (!value) {
     tree::DetachedNode erased = tree_.EraseNode(path);
     if (replaced != nullptr) *replaced = std::move(erased);
   } else if (restored != nullptr) {
+    node = restored.get();
     tree_.Restore(path, std::move(restored));
   } else {
-    tree_.PutNode(path, *value, replaced);
+    node = tree_.PutNode(path, *value, replaced);
   }
   if (value) IndexNode(path, *value, true);
-  if (!path.starts_with(model::kZooKeeperPath)) return;
+  if (!path.starts_with(model::kZooKeeperPath)) return node;
   if (path == model::kBackupPath) {
-    last_backup_ = value ? LastBackupOf(tree_.Find(path)->record()) : model::LastBackup();
+    last_backup_ = value ? LastBackupOf(node->record()) : model::LastBackup();
   }
   IndexQuota(path, value ? std::optional(codec::DataOfNode(*value)) : std::nullopt);
+  return node;
 }
 
 void State::IndexNode(std::string_view path, std::string_view value, bool present) {

@@ -31,6 +31,7 @@
 #include "codec/record.h"
 #include "machine/clock_offsets.h"
 #include "model/acl.h"
+#include "model/delta.h"
 #include "model/ids.h"
 #include "model/last_backup.h"
 #include "model/membership.h"
@@ -96,8 +97,8 @@ class State {
   // --- Writing --------------------------------------------------------------------------------
 
   // REQUIRES: the node's parent exists, and stays as long as the node. If the machine maintains the
-  // node's data (KeptData), the data in `node` is ignored.
-  void PutNode(std::string_view path, const codec::NodeRecord& node);
+  // node's data (KeptData), the data in `node` is ignored. Returns the new node.
+  const tree::Node& PutNode(std::string_view path, const codec::NodeRecord& node);
   // Deletes the node's record and its directory's, if it has one. REQUIRES: it has no children.
   // The node goes to `keeper`, if there is one; in a transaction, at the latest when that commits.
   void EraseNode(std::string_view path, NodeKeeper keeper);
@@ -143,9 +144,11 @@ class State {
 
   // Whether the delta may have references in the place of long keys (codec/key_reference.h).
   void AllowKeyReferences(bool allowed) { key_references_allowed_ = allowed; }
-  // Ends a command: returns everything written since the last call. Before that, updates the nodes
-  // that show the usage of quotas: once per command, however many nodes it has changed.
-  model::Delta TakeDelta();
+  // Until EndCommand, all writes are added to `*delta`.
+  void BeginCommand(model::Delta* delta) { delta_ = delta; }
+  // Updates the nodes that show the usage of quotas: once per command, however many nodes it has
+  // changed.
+  void EndCommand();
 
   // --- Transactions ---------------------------------------------------------------------------
 
@@ -167,6 +170,10 @@ class State {
     std::shared_ptr<const model::Acl> acl;
     uint64_t users = 0;
   };
+  struct Source {
+    codec::SourceRecord record;
+    uint64_t digest = 0;  // Every command replaces the record, and so needs its hash.
+  };
   // The previous value of a record is in `node` if that is set, else in `before`. A node is moved
   // here from the tree, and back, because a small transaction can delete gigabytes.
   struct Undo {
@@ -176,21 +183,21 @@ class State {
     NodeKeeper keeper;  // gets `node` at the commit
   };
 
-  // The part of a write that is the same for every record: updates digest and delta. Returns the
-  // place where `after` is stored; valid until the next write.
-  const std::optional<std::string>& AddToDelta(std::string&& key,
-                                               std::optional<std::string_view> before,
-                                               std::optional<std::string>&& after);
-  // The same for a record of the node at `path`, whose key follows from a change. REQUIRES: no
-  // transaction.
+  // Updates the digest, and keeps the write until the transaction commits. Returns the place where
+  // `after` is stored; valid until the next write.
+  const std::optional<std::string>& Stage(std::string&& key, std::optional<std::string_view> before,
+                                          std::optional<std::string>&& after);
+  // Updates digest and delta for a record of the node at `path`, whose key follows from a change.
+  // REQUIRES: no transaction.
   void AddToDelta(codec::KeyReference key, std::string_view path,
-                  std::optional<std::string_view> before, std::optional<std::string>&& after);
+                  std::optional<std::string_view> before, std::optional<std::string_view> after);
   // Updates digest, delta and journal for a record that is not a node.
   void Record(std::string&& key, std::optional<std::string_view> before,
               std::optional<std::string>&& after);
-  // Updates them for a node, and the tree too. `old` is the node at `path`, or null.
-  void RecordNode(std::string_view path, const tree::Node* old, std::optional<std::string>&& after,
-                  NodeKeeper keeper = nullptr);
+  // Updates them for a node, and the tree too. `old` is the node at `path`, or null. A null `node`
+  // erases it. Returns the node that is there afterwards.
+  const tree::Node* RecordNode(std::string_view path, const tree::Node* old,
+                               const codec::NodeRecord* node, NodeKeeper keeper = nullptr);
   // The in-memory part of a write: sets the value for `key`. Returns false if it is malformed.
   bool ApplyRecord(std::string_view key, std::optional<std::string_view> value);
   bool ApplyNode(std::string_view key, std::optional<std::string_view> value);
@@ -205,7 +212,7 @@ class State {
   // The data that the machine maintains in the node at `path`: the members, or the usage of a
   // quota. None for all other nodes. See kept_data.cc.
   std::optional<std::string> KeptData(std::string_view path, const codec::NodeRecord& node) const;
-  void WriteNode(std::string_view path, const codec::NodeRecord& node);
+  const tree::Node& WriteNode(std::string_view path, const codec::NodeRecord& node);
   // Notes that the node at `path` was written or erased, so that the usage shown for its quotas
   // gets updated.
   void MarkQuotasDirty(std::string_view path);
@@ -214,9 +221,11 @@ class State {
   void UpdateQuotaStats();
 
   // `old`, the node that was at `path`, is moved to `*replaced`, unless that is null. `restored`,
-  // if set, is a node that has `value` already.
-  void SetNode(std::string_view path, const tree::Node* old, std::optional<std::string_view> value,
-               tree::DetachedNode* replaced = nullptr, tree::DetachedNode restored = nullptr);
+  // if set, is a node that has `value` already. Returns the node that is at `path` afterwards.
+  const tree::Node* SetNode(std::string_view path, const tree::Node* old,
+                            std::optional<std::string_view> value,
+                            tree::DetachedNode* replaced = nullptr,
+                            tree::DetachedNode restored = nullptr);
   // Adds the node at `path`, whose record is `value`, to all indexes, or removes it from them.
   void IndexNode(std::string_view path, std::string_view value, bool present);
   void IndexQuota(std::string_view node, std::optional<std::string_view> data);
@@ -234,7 +243,7 @@ class State {
   session::SessionTable sessions_;
   absl::btree_map<codec::AclId, SharedAcl> acls_;
   absl::btree_map<model::Acl, codec::AclId> acl_ids_;
-  absl::btree_map<model::StorageId, codec::SourceRecord> sources_;
+  absl::btree_map<model::StorageId, Source> sources_;
   // Encoded; the members below hold the decoded values.
   std::map<std::string, std::string, std::less<>> scalars_;
   ReapIndex childless_ttl_nodes_;
@@ -262,14 +271,13 @@ class State {
   model::Membership membership_;
 
   uint64_t digest_ = 0;
-  model::Delta delta_;
+  model::Delta* delta_ = nullptr;  // It is null between commands.
   bool key_references_allowed_ = false;
   bool in_transaction_ = false;
-  // The size of delta_ and the digest when the transaction began.
-  size_t delta_before_ = 0;
-  uint64_t digest_before_ = 0;
+  uint64_t digest_before_ = 0;  // when the transaction began
   std::vector<Undo> journal_;
-  // By key, the index in delta_ of each record that the transaction has written. Writing a record
+  std::vector<model::RecordWrite> staged_;
+  // By key, the index in staged_ of each record that the transaction has written. Writing a record
   // again replaces its entry there: a small transaction may write a large node thousands of times.
   absl::flat_hash_map<std::string, size_t> written_;
 };

@@ -74,26 +74,25 @@ bool Execution::Holds(const Compare& compare) const {
   return Relate(compare.relation, NumberOf(compare.subject, *node), compare.number);
 }
 
-// Returns the error of the operation that fails, or none.
-std::optional<Error> Execution::RunOperations(const std::vector<model::Operation>& operations,
-                                              model::TransactionResult* result) {
+// Returns the error of the operation that fails, if one does.
+Error Execution::RunOperations(const std::vector<model::Operation>& operations,
+                               model::TransactionResult* result) {
   size_t read_bytes = 0;
   result->results.reserve(operations.size());
   for (uint32_t i = 0; i < operations.size(); ++i) {
-    model::OperationResult done =
-        std::visit([this](const auto& operation) { return Perform(operation); }, operations[i]);
+    model::OperationResult& done = result->results.emplace_back();
+    Error error =
+        std::visit([&](const auto& operation) { return Perform(operation, &done); }, operations[i]);
     read_bytes += model::DataBytes(done.data);
-    if (done.error.ok() && read_bytes > model::kTransactReadBytesMax) {
-      done.error = model::ErrorOf(model::Cause::kTooManyReadBytes, {},
-                                  absl::StrCat(model::kTransactReadBytesMax));
+    if (error.ok() && read_bytes > model::kTransactReadBytesMax) {
+      error = model::ErrorOf(model::Cause::kTooManyReadBytes, {},
+                             absl::StrCat(model::kTransactReadBytesMax));
     }
-    Error error = done.error;
-    result->results.push_back(std::move(done));
     if (error.ok()) continue;
     result->failed_operation = i;
     return error;
   }
-  return std::nullopt;
+  return {};
 }
 
 model::Reply Execution::Execute(const model::Transaction& transaction) {
@@ -118,22 +117,16 @@ model::Reply Execution::Execute(const model::Transaction& transaction) {
   state_->Begin();
   const std::vector<model::Operation>& branch =
       result.compared_true ? transaction.then_operations : transaction.else_operations;
-  const std::optional<Error> error = RunOperations(branch, &result);
-  model::Reply reply;
-  if (!error) {
+  Error error = RunOperations(branch, &result);
+  if (error.ok()) {
     state_->Commit();
-    reply.result = std::move(result);
-    return reply;
+  } else {
+    state_->Rollback();
+    changes_->resize(changes_before);
+    // The operations before the failed one are undone, so their results are cleared.
+    for (model::OperationResult& undone : result.results) undone = {};
   }
-  state_->Rollback();
-  changes_->resize(changes_before);
-  // The operations before the failed one are undone, so their results are cleared.
-  for (model::OperationResult& undone : result.results) {
-    undone = {.error = std::move(undone.error)};
-  }
-  reply.error = *error;
-  reply.result = std::move(result);
-  return reply;
+  return {.error = std::move(error), .result = std::move(result)};
 }
 
 }  // namespace pando::machine

@@ -268,8 +268,7 @@ TEST_F(WritesTest, FailedTransactionChangesNothing) {
   const auto& result = std::get<model::TransactionResult>(reply.result);
   EXPECT_EQ(result.failed_operation, 6u);
   EXPECT_EQ(result.results.size(), 7u);
-  EXPECT_EQ(result.results[6].error.reason, Reason::kNoNode);
-  EXPECT_TRUE(result.results[0].error.ok());
+  EXPECT_EQ(result.results[0], model::OperationResult());
   EXPECT_EQ(changes_, Changes{});
   EXPECT_EQ(records_, before);
   EXPECT_EQ(Data("/a"), "old");

@@ -46,10 +46,10 @@ Releaser::Step Releaser::OnReply(const model::Reply& reply) {
 
 Releaser::Step Releaser::OnListed(const model::Reply& reply) {
   if (Listing::IsError(reply)) return reply.error;
-  if (const auto* page = std::get_if<model::ListResult>(&reply.result)) {
-    for (const model::ListResult::Child& child : page->children) {
-      paths_.push_back(model::JoinPath(model::ParentPath(exclusive_path_), child.name));
-    }
+  if (const auto* page = std::get_if<model::NamesResult>(&reply.result)) {
+    page->names.ForEach([this](std::string_view name) {
+      paths_.push_back(model::JoinPath(model::ParentPath(exclusive_path_), name));
+    });
   }
   if (paths_.empty() && !has_written_) {
     paths_ = {exclusive_path_};

@@ -13,14 +13,13 @@ PendingCommand* Pending::Add(PendingCommand&& pending) {
   if (pending.deadline != base::kNever) deadlines_.insert({pending.deadline, number});
   bytes_ += pending.bytes;
   growth_ += pending.growth;
-  commands_.push_back(std::move(pending));
-  return &commands_.back();
+  return &commands_.emplace_back(std::move(pending));
 }
 
 void Pending::RemoveApplied(model::SourceNumber number) {
   CHECK(!commands_.empty());
   CHECK(number == first_);
-  const PendingCommand& pending = commands_.front();
+  const PendingCommand& pending = commands_[0];
   bytes_ -= pending.bytes;
   growth_ -= pending.growth;
   if (next_ > first_) sent_bytes_ -= pending.bytes;
@@ -31,14 +30,14 @@ void Pending::RemoveApplied(model::SourceNumber number) {
 }
 
 void Pending::CapDeadlines(base::Instant deadline) {
-  model::SourceNumber number = first_;
-  for (PendingCommand& pending : commands_) {
+  for (size_t i = 0; i < commands_.size(); ++i) {
+    PendingCommand& pending = commands_[i];
+    const model::SourceNumber number = first_ + i;
     if (!pending.answered && pending.deadline > deadline) {
       deadlines_.erase({pending.deadline, number});
       pending.deadline = deadline;
       deadlines_.insert({deadline, number});
     }
-    ++number;
   }
 }
 

@@ -9,12 +9,12 @@
 #define PANDO_REPLICA_PENDING_H_
 
 #include <cstddef>
-#include <deque>
 #include <optional>
 #include <utility>
 #include <vector>
 
 #include "absl/container/btree_set.h"
+#include "base/ring_buffer.h"
 #include "base/time.h"
 #include "model/command.h"
 #include "model/ids.h"
@@ -59,7 +59,7 @@ class Pending {
   // The number of the others.
   size_t unsent() const { return commands_.size() - (next_ - first_); }
   // Returns the oldest command; null if there is none.
-  const PendingCommand* oldest() const { return commands_.empty() ? nullptr : &commands_.front(); }
+  const PendingCommand* oldest() const { return commands_.empty() ? nullptr : &commands_[0]; }
 
   base::Instant next_deadline() const {
     return deadlines_.empty() ? base::kNever : deadlines_.begin()->first;
@@ -74,11 +74,11 @@ class Pending {
 
  private:
   const model::Source source_;
-  std::deque<PendingCommand> commands_;
+  base::RingBuffer<PendingCommand> commands_;
   size_t bytes_ = 0;              // of all commands
   uint64_t growth_ = 0;           // of all commands
   size_t sent_bytes_ = 0;         // of those before next_
-  model::SourceNumber first_{1};  // the number of commands_.front()
+  model::SourceNumber first_{1};  // the number of commands_[0]
   model::SourceNumber next_{1};   // the first that was not sent; at least first_
   absl::btree_set<std::pair<base::Instant, model::SourceNumber>> deadlines_;
 };

@@ -230,7 +230,7 @@ void Tree::Count(std::span<const Link> ancestors, const model::Usage& change) {
   }
 }
 
-void Tree::PutNode(std::string_view path, std::string_view value, DetachedNode* replaced) {
+const Node* Tree::PutNode(std::string_view path, std::string_view value, DetachedNode* replaced) {
   const Trail trail = Descend(path);
   if (trail.complete && trail.last()->value_bytes_ == value.size() && replaced == nullptr) {
     Node* node = trail.last();
@@ -238,10 +238,12 @@ void Tree::PutNode(std::string_view path, std::string_view value, DetachedNode* 
     change -= OwnUsage(node->value());
     if (change.bytes != 0) Count(trail.above_last(), change);
     std::memcpy(node->bytes() + node->name_bytes_, value.data(), value.size());
-    return;
+    return node;
   }
-  DetachedNode old = Attach(trail, path, Node::Make(model::LastName(path), value));
+  Node* node = Node::Make(model::LastName(path), value);
+  DetachedNode old = Attach(trail, path, node);
   if (replaced != nullptr) *replaced = std::move(old);
+  return node;
 }
 
 void Tree::Restore(std::string_view path, DetachedNode node) {

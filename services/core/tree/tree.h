@@ -179,8 +179,9 @@ class Tree {
   std::string_view ExistingPrefix(std::string_view path) const;
 
   // Inserts the node or replaces its record; its directory is kept. The replaced node is moved to
-  // `*replaced`, unless that is null. REQUIRES: its parent exists.
-  void PutNode(std::string_view path, std::string_view value, DetachedNode* replaced = nullptr);
+  // `*replaced`, unless that is null. Returns the new node. REQUIRES: its parent exists.
+  const Node* PutNode(std::string_view path, std::string_view value,
+                      DetachedNode* replaced = nullptr);
   // The same with a node that was taken from `path`, without copying it.
   void Restore(std::string_view path, DetachedNode node);
   // REQUIRES: the node exists and has neither children nor a directory record.

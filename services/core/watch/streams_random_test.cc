@@ -237,7 +237,7 @@ class World : public Streams::Sink {
     }
     return change;
   }
-  void Mutate(std::vector<Change>* changes) {
+  void Mutate(model::ChangeList* changes) {
     const std::string path = RandomPath();
     const bool exists = tree_.count(path) > 0;
     if (!exists) {

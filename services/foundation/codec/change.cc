@@ -113,13 +113,11 @@ void WriteLoggedChange(base::Writer* writer, const model::ChangeBatch& batch,
   Write(writer, change.space);
   writer->Bytes(change.path);
   WriteStatOfChange(writer, batch, change.stat);
-  Write(writer, change.data);
+  WriteData(writer, change.data.view());
   if (with_previous) {
     writer->Varints(batch.revision.value() - change.previous->modify_revision.value(),
                     ZigZag(TimeDistance(batch.time, change.previous->mtime)));
-    const std::optional<std::string_view> data = change.previous->data.view();
-    writer->Varint(data ? data->size() + 1 : 0);
-    if (data) writer->Raw(*data);
+    WriteData(writer, change.previous->data.view());
   }
   WriteNumberedAcl(writer, change.acl, acls);
   WriteNumberedAcl(writer, change.parent_acl, acls);
@@ -168,12 +166,13 @@ class ChangeDecoder {
     const std::string_view path = reader_.Bytes();
     const bool wanted = reader_.ok() && (!wanted_ || wanted_(space, path));
     const model::Stat stat = ReadStatOfChange(&reader_, revision_, time_);
-    model::NodeBytes data = ReadData(wanted);
+    const std::optional<std::string_view> data = ReadData(&reader_);
     std::optional<model::Change::Previous> previous;
     if ((first & kHasPrevious) != 0) {
       const model::Revision modified = revision_ - reader_.Varint();
       const base::WallTime mtime = ReadTimeAfter(&reader_, time_);
-      previous = {model::SharedBytes(ReadData(wanted)), modified, mtime};
+      const std::optional<std::string_view> replaced = ReadData(&reader_);
+      if (wanted) previous = {replaced, modified, mtime};
     }
     const size_t acl = ReadAclNumber();
     const size_t parent_acl = ReadAclNumber();
@@ -197,7 +196,7 @@ class ChangeDecoder {
                                .kind = kind,
                                .path = {path.begin(), path.end()},
                                .stat = stat,
-                               .data = std::move(data),
+                               .data = data,
                                .acl = acls_[acl],
                                .parent_acl = acls_[parent_acl],
                                .space = space,
@@ -211,14 +210,6 @@ class ChangeDecoder {
     if (number == 0) return std::nullopt;
     if (number - 1 > static_cast<int>(model::NodeKind::kTtl)) reader_.Fail();
     return static_cast<model::NodeKind>(number - 1);
-  }
-
-  model::NodeBytes ReadData(bool wanted) {
-    const uint64_t size = reader_.Varint();
-    if (size == 0) return std::nullopt;
-    const std::string_view data = reader_.Raw(static_cast<size_t>(size - 1));
-    if (!wanted) return std::nullopt;
-    return std::make_optional<std::string>(data);
   }
 
   // Returns an index of acls_, unless the reader has failed.
@@ -318,7 +309,7 @@ void EncodeChangeBatches(const ChangeBatches& batches, std::string* out) {
       WriteEnum(&writer, change.kind);
       writer.Bytes(change.path);
       Write(&writer, change.stat);
-      Write(&writer, change.data);
+      WriteData(&writer, change.data.view());
       writer.Varint(acls.Of(change.acl));
       writer.Varint(acls.Of(change.parent_acl));
     }
@@ -341,7 +332,7 @@ bool DecodeChangeBatches(std::string_view bytes, ChangeBatches* batches) {
       change.kind = ReadEnum(&reader, model::ChangeKind::kCreated, model::ChangeKind::kAclChanged);
       change.path = ReadString(&reader);
       Read(&reader, &change.stat);
-      Read(&reader, &change.data);
+      change.data = ReadData(&reader);
       uses.push_back({&change.acl, reader.Varint()});
       uses.push_back({&change.parent_acl, reader.Varint()});
       if (!reader.ok()) return false;

@@ -111,8 +111,10 @@ TEST(Changes, DecoderReturnsTheWantedChangesAndTalliesAll) {
     size_t next = 0;
     for (const auto& batch : batches) {
       model::ChangeBatch want = *batch;
-      std::erase_if(want.changes,
-                    [&](const model::Change& change) { return change.space == unwanted; });
+      want.changes.clear();
+      for (const model::Change& change : batch->changes) {
+        if (change.space != unwanted) want.changes.push_back(change);
+      }
       if (want.changes.empty()) continue;
       ASSERT_LT(next, decoded.size());
       const model::ChangeBatch& got = *decoded[next++];

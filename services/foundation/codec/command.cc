@@ -1,5 +1,7 @@
 #include "codec/command.h"
 
+#include <algorithm>
+#include <cstring>
 #include <utility>
 
 #include "base/hash.h"
@@ -361,20 +363,39 @@ void Read(Reader* r, model::Transaction* transaction) {
 void Write(Writer* w, const model::Reap& reap) { WriteAll(w, reap.nodes); }
 void Read(Reader* r, model::Reap* reap) { ReadAll(r, 3, &reap->nodes); }
 
+// Returns the fields before the body. Every write has them, so they are written without checks of
+// the string's capacity.
+std::string EncodeHead(uint8_t format, const model::Command& command) {
+  size_t bytes_max = 1 + 9 * base::kVarintBytesMax + sizeof command.request_hash;
+  for (const model::Identity& identity : command.identities) {
+    bytes_max += 2 * base::kVarintBytesMax + identity.scheme.size() + identity.id.size();
+  }
+  std::string bytes(std::max(bytes_max, kUsualBytes), '\0');
+  char* at = bytes.data();
+  const auto put = [&at](auto... numbers) { ((at = base::PutVarint(at, numbers)), ...); };
+  const auto put_text = [&](const std::string& text) {
+    put(text.size());
+    at += text.copy(at, text.size());
+  };
+  put(format, command.source.storage.value(), command.source.start.value(), command.number.value(),
+      base::ZigZag(command.stamp.ms), command.identities.size());
+  for (const model::Identity& identity : command.identities) {
+    put_text(identity.scheme);
+    put_text(identity.id);
+  }
+  put(command.session.value(), command.attachment.value(), command.request.value(),
+      command.first_outstanding.value());
+  std::memcpy(at, &command.request_hash, sizeof command.request_hash);  // as by Fixed64
+  bytes.resize(static_cast<size_t>(at - bytes.data()) + sizeof command.request_hash);
+  return bytes;
+}
+
 }  // namespace
 
 std::string EncodeCommand(const model::Command& command) {
-  std::string bytes;
-  bytes.reserve(kUsualBytes);
-  Writer w(&bytes);
   const model::OpenSession* open = OpenWithClient(command);
-  w.Byte(open == nullptr ? kFormat : kFormatWithClient);
-  w.Varints(command.source.storage.value(), command.source.start.value(), command.number.value(),
-            base::ZigZag(command.stamp.ms), command.identities.size());
-  for (const model::Identity& identity : command.identities) codec::Write(&w, identity);
-  w.Varints(command.session.value(), command.attachment.value(), command.request.value(),
-            command.first_outstanding.value());
-  w.Fixed64(command.request_hash);
+  std::string bytes = EncodeHead(open == nullptr ? kFormat : kFormatWithClient, command);
+  Writer w(&bytes);
   WriteVariant(&w, command.body);
   if (open != nullptr) {
     WriteEnum(&w, open->protocol);

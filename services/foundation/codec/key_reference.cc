@@ -26,15 +26,21 @@ std::string EncodeKeyReference(KeyReference reference) {
 }
 
 void ResolveKeyReferences(const model::ChangeBatch& changes, model::Delta* delta) {
-  for (model::RecordWrite& write : delta->writes) {
-    if (!write.key.starts_with(kReferenceMark)) continue;
-    base::Reader reader(std::string_view{write.key}.substr(1));
+  bool any = false;
+  delta->ForEach(
+      [&](const model::RecordView& write) { any |= write.key.starts_with(kReferenceMark); });
+  if (!any) return;
+  model::Delta resolved;
+  delta->ForEach([&](const model::RecordView& write) {
+    if (!write.key.starts_with(kReferenceMark)) return resolved.Add(write.key, write.value);
+    base::Reader reader(write.key.substr(1));
     const auto of = static_cast<KeyReference::Of>(reader.Byte());
     const uint32_t change = reader.Fixed32();
     CHECK(reader.done());
     CHECK(change < changes.changes.size());
-    write.key = ReferencedKey(of, changes.changes[change].path);
-  }
+    resolved.Add(ReferencedKey(of, changes.changes[change].path), write.value);
+  });
+  *delta = std::move(resolved);
 }
 
 // Hashes the parts of the key as NodeKey and DirectoryKey join them, and the values as RecordDigest

@@ -14,7 +14,7 @@
 #include <string_view>
 
 #include "model/change.h"
-#include "model/record.h"
+#include "model/delta.h"
 
 namespace pando::codec {
 

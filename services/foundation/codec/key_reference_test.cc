@@ -15,13 +15,14 @@ TEST(KeyReference, ResolvesToTheKeysOfItsChangeAndLeavesOtherKeys) {
   using Of = KeyReference::Of;
   model::ChangeBatch batch;
   batch.changes = {{.path = "/a"}, {.path = "/b/c"}};
-  model::Delta delta{{{EncodeKeyReference({Of::kNode, 1}), std::nullopt},
-                      {EncodeKeyReference({Of::kDirectory, 1}), std::nullopt},
-                      {ScalarKey("stamp"), "1"},
-                      {EncodeKeyReference({Of::kParentDirectory, 1}), "2"},
-                      {EncodeKeyReference({Of::kParentDirectory, 0}), "3"}}};
+  model::Delta delta;
+  delta.Add(EncodeKeyReference({Of::kNode, 1}), std::nullopt);
+  delta.Add(EncodeKeyReference({Of::kDirectory, 1}), std::nullopt);
+  delta.Add(ScalarKey("stamp"), "1");
+  delta.Add(EncodeKeyReference({Of::kParentDirectory, 1}), "2");
+  delta.Add(EncodeKeyReference({Of::kParentDirectory, 0}), "3");
   ResolveKeyReferences(batch, &delta);
-  EXPECT_EQ(delta.writes, (std::vector<model::RecordWrite>{{NodeKey("/b/c"), std::nullopt},
+  EXPECT_EQ(delta.Copy(), (std::vector<model::RecordWrite>{{NodeKey("/b/c"), std::nullopt},
                                                            {DirectoryKey("/b/c"), std::nullopt},
                                                            {ScalarKey("stamp"), "1"},
                                                            {DirectoryKey("/b"), "2"},

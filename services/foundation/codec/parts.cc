@@ -5,17 +5,6 @@ namespace pando::codec {
 using base::Reader;
 using base::Writer;
 
-void Write(Writer* writer, const model::NodeBytes& data) {
-  writer->Varint(data ? data->size() + 1 : 0);
-  if (data) writer->Raw(*data);
-}
-
-void Read(Reader* reader, model::NodeBytes* data) {
-  const uint64_t size = reader->Varint();
-  if (size == 0) return data->reset();
-  *data = reader->Raw(static_cast<size_t>(size - 1));
-}
-
 void Write(Writer* writer, const std::optional<int64_t>& number) {
   writer->Bool(number.has_value());
   if (number) writer->Signed(*number);

@@ -24,8 +24,17 @@ void Read(base::Reader* reader, base::Strong<Tag>* id) {
 }
 
 // Null data is encoded as 0, n bytes as n + 1 and the bytes.
-void Write(base::Writer* writer, const model::NodeBytes& data);
-void Read(base::Reader* reader, model::NodeBytes* data);
+inline void WriteData(base::Writer* writer, std::optional<std::string_view> data) {
+  writer->Varint(data ? data->size() + 1 : 0);
+  if (data) writer->Raw(*data);
+}
+inline std::optional<std::string_view> ReadData(base::Reader* reader) {
+  const uint64_t size = reader->Varint();
+  if (size == 0) return std::nullopt;
+  return reader->Raw(static_cast<size_t>(size - 1));
+}
+inline void Write(base::Writer* writer, const model::NodeBytes& data) { WriteData(writer, data); }
+inline void Read(base::Reader* reader, model::NodeBytes* data) { *data = ReadData(reader); }
 
 void Write(base::Writer* writer, const std::optional<int64_t>& number);
 void Read(base::Reader* reader, std::optional<int64_t>* number);

@@ -1,5 +1,7 @@
 #include "codec/record.h"
 
+#include <algorithm>
+
 #include "base/check.h"
 #include "base/hash.h"
 #include "base/wire.h"
@@ -71,11 +73,16 @@ std::string_view FromAclOn(std::string_view bytes, int skipped) {
 
 // --- Keys -------------------------------------------------------------------------------------
 
+// The kind, then the path with a zero byte in place of its last slash.
+void PutNodeKey(std::string_view path, char* out) {
+  out[0] = static_cast<char>(RecordKind::kNode);
+  path.copy(out + 1, path.size());
+  out[path.size() - model::LastName(path).size()] = '\0';
+}
+
 std::string NodeKey(std::string_view path) {
-  // The kind, then the path with a zero byte in place of its last slash.
-  std::string key(1 + path.size(), static_cast<char>(RecordKind::kNode));
-  path.copy(key.data() + 1, path.size());
-  key[path.size() - model::LastName(path).size()] = '\0';
+  std::string key(NodeKeyBytes(path), '\0');
+  PutNodeKey(path, key.data());
   return key;
 }
 
@@ -180,10 +187,10 @@ std::optional<model::StorageId> ParseSourceKey(std::string_view key) {
 
 // --- Values -----------------------------------------------------------------------------------
 
-std::string EncodeNode(const NodeRecord& node) {
+NodeEncoder::NodeEncoder(const NodeRecord& node) : data_(node.data.value_or("")) {
+  static_assert(sizeof head_ >= 1 + 8 * base::kVarintBytesMax);
   const bool modified = IsModified(node);
-  char head[1 + 8 * base::kVarintBytesMax];
-  char* end = head;
+  char* end = head_;
   const auto put = [&end](uint64_t number) { end = base::PutVarint(end, number); };
   *end++ =
       static_cast<char>(static_cast<uint8_t>(node.kind) | (node.data ? kHasData : 0) |
@@ -202,11 +209,17 @@ std::string EncodeNode(const NodeRecord& node) {
   if (node.acl != 0) put(node.acl);
   if (node.kind == model::NodeKind::kEphemeral) put(node.owner.value());
   if (node.kind == model::NodeKind::kTtl) put(base::ZigZag(node.ttl_ms));
-  const auto head_bytes = static_cast<size_t>(end - head);
-  std::string bytes;
-  bytes.reserve(head_bytes + model::DataBytes(node.data));
-  bytes.append(head, head_bytes);
-  if (node.data) bytes.append(*node.data);
+  head_bytes_ = static_cast<size_t>(end - head_);
+}
+
+void NodeEncoder::Put(char* out) const {
+  data_.copy(std::copy_n(head_, head_bytes_, out), data_.size());
+}
+
+std::string EncodeNode(const NodeRecord& node) {
+  const NodeEncoder encoder(node);
+  std::string bytes(encoder.bytes(), '\0');
+  encoder.Put(bytes.data());
   return bytes;
 }
 

@@ -50,6 +50,9 @@ enum class RecordKind : char {
 // REQUIRES: `path` is valid.
 std::string NodeKey(std::string_view path);
 std::string DirectoryKey(std::string_view path);
+// The size of NodeKey(path), and a function that writes it to memory of that size.
+inline size_t NodeKeyBytes(std::string_view path) { return 1 + path.size(); }
+void PutNodeKey(std::string_view path, char* out);
 
 // The parts of a key of kind kNode. The views point into the key.
 struct NodeName {
@@ -118,6 +121,18 @@ struct NodeRecord {
   int64_t ttl_ms = 0;      // kTtl only
   AclId acl = 0;
   std::optional<std::string_view> data;  // points into the decoded bytes
+};
+// Writes a node's record to memory that the caller provides. The node's data must outlive it.
+class NodeEncoder {
+ public:
+  explicit NodeEncoder(const NodeRecord& node);
+  size_t bytes() const { return head_bytes_ + data_.size(); }
+  void Put(char* out) const;
+
+ private:
+  std::string_view data_;
+  size_t head_bytes_;
+  char head_[88];
 };
 std::string EncodeNode(const NodeRecord& node);
 bool DecodeNode(std::string_view bytes, NodeRecord* node);

@@ -35,22 +35,26 @@ void Read(Reader* r, model::Error* error) {
   model::CompleteStoredError(error);
 }
 
-void Write(Writer* w, const model::OperationResult& result) {
-  Write(w, result.error);
+// Each operation is stored with an error, which is OK unless a transaction has failed because of
+// it.
+void Write(Writer* w, const model::OperationResult& result, const model::Error& error) {
+  Write(w, error);
   w->Bytes(result.path);
   codec::Write(w, result.stat);
   w->Signed(result.touched);
   w->Bool(result.existed);
 }
-void Read(Reader* r, model::OperationResult* result) {
-  Read(r, &result->error);
+void Read(Reader* r, model::OperationResult* result, const model::Error& error) {
+  model::Error stored;
+  Read(r, &stored);
+  if (stored != error) r->Fail();
   result->path = ReadString(r);
   codec::Read(r, &result->stat);
   result->touched = r->Signed();
   result->existed = r->Bool();
 }
 
-void Write(Writer* w, const model::TransactionResult& result) {
+void Write(Writer* w, const model::TransactionResult& result, const model::Error& error) {
   w->Bool(result.compared_true);
   w->Varint(result.failed_operation ? *result.failed_operation + uint64_t{1} : 0);
   bool data_omitted = result.data_omitted;
@@ -59,16 +63,21 @@ void Write(Writer* w, const model::TransactionResult& result) {
   }
   w->Bool(data_omitted);
   w->Varint(result.results.size());
-  for (const model::OperationResult& operation : result.results) Write(w, operation);
+  for (size_t i = 0; i < result.results.size(); ++i) {
+    Write(w, result.results[i], result.failed_operation == i ? error : model::Error());
+  }
 }
-void Read(Reader* r, model::TransactionResult* result) {
+void Read(Reader* r, model::TransactionResult* result, const model::Error& error) {
   result->compared_true = r->Bool();
   const uint64_t failed = r->Varint();
   if (failed > ~uint32_t{0}) r->Fail();
   if (failed > 0) result->failed_operation = static_cast<uint32_t>(failed - 1);
   result->data_omitted = r->Bool();
   const size_t count = r->Count(15);
-  for (size_t i = 0; i < count && r->ok(); ++i) Read(r, &result->results.emplace_back());
+  for (size_t i = 0; i < count && r->ok(); ++i) {
+    Read(r, &result->results.emplace_back(),
+         result->failed_operation == i ? error : model::Error());
+  }
 }
 
 void Write(Writer* w, const model::SessionResult& result) {
@@ -93,10 +102,10 @@ std::string EncodeReply(const model::Reply& reply) {
   Write(&w, reply.error);
   if (const auto* operation = std::get_if<model::OperationResult>(&reply.result)) {
     WriteEnum(&w, Tag::kOperation);
-    Write(&w, *operation);
+    Write(&w, *operation, model::Error());
   } else if (const auto* transaction = std::get_if<model::TransactionResult>(&reply.result)) {
     WriteEnum(&w, Tag::kTransaction);
-    Write(&w, *transaction);
+    Write(&w, *transaction, reply.error);
   } else if (const auto* session = std::get_if<model::SessionResult>(&reply.result)) {
     WriteEnum(&w, Tag::kSession);
     Write(&w, *session);
@@ -116,10 +125,10 @@ bool DecodeReply(std::string_view bytes, model::Reply* reply) {
       reply->result = std::monostate();
       break;
     case Tag::kOperation:
-      Read(&r, &reply->result.emplace<model::OperationResult>());
+      Read(&r, &reply->result.emplace<model::OperationResult>(), model::Error());
       break;
     case Tag::kTransaction:
-      Read(&r, &reply->result.emplace<model::TransactionResult>());
+      Read(&r, &reply->result.emplace<model::TransactionResult>(), reply->error);
       break;
     case Tag::kSession:
       Read(&r, &reply->result.emplace<model::SessionResult>());

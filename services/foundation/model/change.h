@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/container/inlined_vector.h"
 #include "base/time.h"
 #include "model/acl.h"
 #include "model/ids.h"
@@ -27,8 +28,8 @@ struct Change {
   // This and `rare` are absent in a change that was logged before format 3.
   std::optional<NodeKind> node_kind = std::nullopt;
   std::string path;
-  Stat stat;       // after the change; for kDeleted, the node's last state
-  NodeBytes data;  // after the change; null for kDeleted
+  Stat stat;         // after the change; for kDeleted, the node's last state
+  SharedBytes data;  // after the change; null for kDeleted
   // The ACLs as of this revision. An event is delivered only to clients that may READ the node, or,
   // for a watch of children, its parent. Shared, because most nodes have one of few ACLs. Never
   // null.
@@ -62,10 +63,13 @@ struct Change {
 
   // The memory charged to a window or an Outbox.
   size_t bytes() const {
-    return sizeof(Change) + path.size() + (data ? data->size() : 0) +
+    return sizeof(Change) + path.size() + DataBytes(data.view()) +
            (previous ? DataBytes(previous->data.view()) : 0);
   }
 };
+
+// Most commands make one change, which then needs no allocation of its own.
+using ChangeList = absl::InlinedVector<Change, 1>;
 
 // Who made the changes of a revision. All empty if the ensemble did: it ended a session, or deleted
 // a container or a TTL node.
@@ -80,12 +84,13 @@ struct Author {
 // window, the Outboxes of streams and the change log's writer.
 struct ChangeBatch {
   Revision revision;
-  std::vector<Change> changes;
+  ChangeList changes;
   base::WallTime time;  // by the leader's clock; 0: unknown
   Author author;
 
   size_t bytes() const {
-    size_t sum = sizeof(ChangeBatch) + author.identities.size() + author.name.size();
+    size_t sum =
+        sizeof(ChangeBatch) - sizeof(Change) + author.identities.size() + author.name.size();
     for (const Change& change : changes) sum += change.bytes();
     return sum;
   }

@@ -2,6 +2,7 @@
 #ifndef PANDO_MODEL_QUERY_H_
 #define PANDO_MODEL_QUERY_H_
 
+#include <algorithm>
 #include <cstdint>
 #include <string>
 #include <variant>
@@ -11,9 +12,11 @@
 #include "model/command.h"
 #include "model/identities.h"
 #include "model/ids.h"
+#include "model/limits.h"
 
 namespace pando::model {
 
+// A page of children. Returns a ListResult if it asks for their Stats or data, else a NamesResult.
 struct List {
   std::string path;
   uint32_t page_size = 0;  // 0: kListPageDefault; clamped to kListPageMax
@@ -22,6 +25,9 @@ struct List {
   bool with_stat = false;
   bool with_data = false;
 };
+inline size_t PageSizeOf(const List& list) {
+  return list.page_size == 0 ? kListPageDefault : std::min<size_t>(list.page_size, kListPageMax);
+}
 struct GetAcl {
   std::string path;
 };

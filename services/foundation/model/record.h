@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "model/ids.h"
@@ -24,15 +25,10 @@ struct RecordWrite {
   friend bool operator==(const RecordWrite&, const RecordWrite&) = default;
 };
 
-// All changes that one command made to the state. The last write of a key counts.
-struct Delta {
-  std::vector<RecordWrite> writes;
-
-  size_t bytes() const {
-    size_t sum = 0;
-    for (const RecordWrite& write : writes) sum += write.bytes();
-    return sum;
-  }
+// The same for bytes that something else owns.
+struct RecordView {
+  std::string_view key;
+  std::optional<std::string_view> value;
 };
 
 // Identifies a state.

@@ -73,7 +73,7 @@ size_t BytesOf(const Reply& reply) {
       bytes += child.name.size() + DataBytes(child.data);
     }
   } else if (const auto* names = std::get_if<NamesResult>(&reply.result)) {
-    for (const std::string& name : names->names) bytes += name.size();
+    bytes = names->names.bytes();
   } else if (const auto* many = std::get_if<ManyResult>(&reply.result)) {
     bytes = many->bytes;
   }

@@ -17,6 +17,7 @@
 #include "model/inspection.h"
 #include "model/membership.h"
 #include "model/move.h"
+#include "model/names.h"
 #include "model/node.h"
 #include "model/sequence.h"
 
@@ -80,7 +81,6 @@ struct Error {
 
 // The result of one operation on one node. Which fields are set depends on the operation.
 struct OperationResult {
-  Error error;           // inside a transaction only
   std::string path;      // Create: the actual path
   Stat stat;             // Create, Set, SetAcl, Get
   NodeBytes data;        // Get
@@ -93,7 +93,7 @@ struct TransactionResult {
   bool compared_true = false;            // which branch ran: then, or else
   std::vector<OperationResult> results;  // one per operation of the branch that ran
   // The index of the operation that failed, if one did. The transaction then changed nothing, and
-  // `results` ends with the failed operation and its reason.
+  // `results` ends with the failed operation. The reply has its error.
   std::optional<uint32_t> failed_operation;
   // Reply to a repeated request: the data that its reads returned was not kept.
   bool data_omitted = false;
@@ -157,8 +157,9 @@ struct SessionsResult {
 };
 
 struct NamesResult {
-  std::vector<std::string> names;  // sorted bytewise
-  Stat parent;                     // ListNames only
+  Names names;                  // sorted bytewise
+  Stat parent;                  // List and ListNames only
+  std::string next_after = {};  // List only: as in ListResult
   friend bool operator==(const NamesResult&, const NamesResult&) = default;
 };
 
@@ -214,19 +215,22 @@ struct DigestResult {
 };
 
 struct Reply {
+  using Result =
+      std::variant<std::monostate, OperationResult, TransactionResult, SessionResult, ListResult,
+                   AclResult, WalkResult, SessionsResult, EnsembleStatus, Membership, DigestResult,
+                   NamesResult, CountResult, StatsResult, NamespacesResult, InspectedSessions,
+                   InspectedWatches, SessionActivity, ManyResult>;
+
   // The command's revision if it was applied, else the newest applied revision.
   Revision revision;
   Error error;
-  std::variant<std::monostate, OperationResult, TransactionResult, SessionResult, ListResult,
-               AclResult, WalkResult, SessionsResult, EnsembleStatus, Membership, DigestResult,
-               NamesResult, CountResult, StatsResult, NamespacesResult, InspectedSessions,
-               InspectedWatches, SessionActivity, ManyResult>
-      result;
+  Result result;
 
-  static Reply Failure(Error error) {
-    Reply reply;
-    reply.error = std::move(error);
-    return reply;
+  static Reply Failure(Error error) { return {.error = std::move(error)}; }
+  // Returns a reply with an empty result of this type, which the caller fills in place.
+  template <class Type>
+  static Reply With() {
+    return {.result = Result(std::in_place_type<Type>)};
   }
   bool ok() const { return error.ok(); }
   friend bool operator==(const Reply&, const Reply&) = default;

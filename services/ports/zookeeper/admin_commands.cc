@@ -113,7 +113,7 @@ void AdminCommands::TakeReply(model::Reply& reply, Waiting* waiting) {
     }
   } else if (auto* nodes = std::get_if<model::NamesResult>(&reply.result)) {
     const size_t owner = waiting->owners[waiting->owners_asked - waiting->unanswered];
-    waiting->sessions[owner].ephemerals = std::move(nodes->names);
+    waiting->sessions[owner].ephemerals = nodes->names.Copy();
   }
 }
 

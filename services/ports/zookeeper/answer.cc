@@ -60,7 +60,7 @@ void WriteOperation(Opcode type, const model::OperationResult& result, FrameWrit
 // A list that was not asked for is empty.
 void WriteDetailedList(const Reply& reply, FrameWriter* out) {
   if (const auto* names = std::get_if<model::NamesResult>(&reply.result)) {
-    out->Strings(names->names);
+    out->Names(names->names);
     out->Stat(names->parent);
     out->Int(0);
     return out->Int(0);
@@ -83,11 +83,11 @@ void WriteDetailedList(const Reply& reply, FrameWriter* out) {
 void WriteRecord(const PendingRequest& pending, const Reply& reply, FrameWriter* out) {
   switch (pending.type) {
     case Opcode::kGetChildren:
-      return out->Strings(std::get<model::NamesResult>(reply.result).names);
+      return out->Names(std::get<model::NamesResult>(reply.result).names);
     case Opcode::kGetChildren2:
     case Opcode::kFilteredList: {
       const auto& names = std::get<model::NamesResult>(reply.result);
-      out->Strings(names.names);
+      out->Names(names.names);
       return out->Stat(names.parent);
     }
     case Opcode::kDetailedList:
@@ -100,7 +100,7 @@ void WriteRecord(const PendingRequest& pending, const Reply& reply, FrameWriter*
     case Opcode::kSync:
       return out->String(pending.path);
     case Opcode::kGetEphemerals:
-      return out->Strings(std::get<model::NamesResult>(reply.result).names);
+      return out->Names(std::get<model::NamesResult>(reply.result).names);
     case Opcode::kGetAllChildrenNumber:
       return out->Int(static_cast<int32_t>(std::min<int64_t>(
           std::get<model::CountResult>(reply.result).nodes, std::numeric_limits<int32_t>::max())));

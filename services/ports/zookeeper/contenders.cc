@@ -64,7 +64,7 @@ std::optional<io::Request> ContenderCheck::Next() const {
 
 void ContenderCheck::Take(const model::Reply& reply) {
   if (phase_ == Phase::kListing) {
-    for (const std::string& path : std::get<model::NamesResult>(reply.result).names) {
+    for (const std::string& path : std::get<model::NamesResult>(reply.result).names.Copy()) {
       if (recipe::QueueOfContender(path, true)) contenders_.push_back({path, {}});
     }
     phase_ = Phase::kReadingStats;

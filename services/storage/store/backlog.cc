@@ -3,31 +3,25 @@
 #include <algorithm>
 #include <utility>
 
-#include "absl/container/flat_hash_set.h"
+#include "absl/container/flat_hash_map.h"
 #include "base/check.h"
 
 namespace pando::store {
 
-std::vector<const model::RecordWrite*> LastWrites(std::span<const WindowWrites* const> windows) {
-  size_t count = 0;
+std::vector<model::RecordView> LastWrites(std::span<const WindowWrites* const> windows) {
+  absl::flat_hash_map<std::string_view, size_t> index_of;
+  std::vector<model::RecordView> last;
   for (const WindowWrites* window : windows) {
-    for (const io::StoreWrite& write : *window) count += write.delta.writes.size();
-  }
-  absl::flat_hash_set<std::string_view> seen;
-  seen.reserve(count);
-  std::vector<const model::RecordWrite*> last;
-  last.reserve(count);
-  for (auto window = windows.rbegin(); window != windows.rend(); ++window) {
-    for (auto write = (*window)->rbegin(); write != (*window)->rend(); ++write) {
-      const std::vector<model::RecordWrite>& records = write->delta.writes;
-      for (auto record = records.rbegin(); record != records.rend(); ++record) {
-        if (seen.insert(record->key).second) last.push_back(&*record);
-      }
+    for (const io::StoreWrite& write : *window) {
+      write.delta.ForEach([&](const model::RecordView& record) {
+        const auto [index, first] = index_of.try_emplace(record.key, last.size());
+        (first ? last.emplace_back() : last[index->second]) = record;
+      });
     }
   }
   // A large command writes long runs of sorted keys, on which quicksort chooses bad pivots.
   std::stable_sort(last.begin(), last.end(),
-                   [](const auto* a, const auto* b) { return a->key < b->key; });
+                   [](const auto& a, const auto& b) { return a.key < b.key; });
   return last;
 }
 
@@ -47,7 +41,7 @@ io::StateMark Backlog::mark() const {
 
 RecordWrites Backlog::From(std::string_view begin) const {
   return {std::partition_point(last_writes_.begin(), last_writes_.end(),
-                               [&](const auto* write) { return write->key < begin; }),
+                               [&](const auto& write) { return write.key < begin; }),
           last_writes_.end()};
 }
 

@@ -15,10 +15,10 @@ namespace pando::store {
 
 // Writes in the order of their revisions; at least one.
 using WindowWrites = std::vector<io::StoreWrite>;
-using RecordWrites = std::span<const model::RecordWrite* const>;
+using RecordWrites = std::span<const model::RecordView>;
 
 // Returns the newest write of every key in `windows`, in key order.
-std::vector<const model::RecordWrite*> LastWrites(std::span<const WindowWrites* const> windows);
+std::vector<model::RecordView> LastWrites(std::span<const WindowWrites* const> windows);
 
 class Backlog {
  public:
@@ -32,7 +32,7 @@ class Backlog {
 
  private:
   const std::vector<std::shared_ptr<const WindowWrites>> windows_;
-  std::vector<const model::RecordWrite*> last_writes_;
+  std::vector<model::RecordView> last_writes_;
 };
 
 }  // namespace pando::store

@@ -47,7 +47,7 @@ class ScanThreadTest : public ::testing::Test {
     std::vector<io::StoreWrite> window;
     window.push_back(WriteOf(1, {}));
     for (const char* key : {"a", "b", "c", "d"}) {
-      window.back().delta.writes.push_back({key, std::string(200'000, 'x')});
+      window.back().delta.Add(key, std::string(200'000, 'x'));
     }
     ASSERT_TRUE(StoreWindow(state_, window).ok());
   }

@@ -92,7 +92,7 @@ absl::StatusOr<std::string> ManifestOf(io::Disk* disk, const std::string& dir) {
   return absl::StrCat(dir, "/", named->substr(0, named->size() - 1));
 }
 
-void Put(const model::RecordWrite& write, leveldb::WriteBatch* batch) {
+void Put(const model::RecordView& write, leveldb::WriteBatch* batch) {
   CHECK(!write.key.empty());
   if (write.value) {
     batch->Put(ToSlice(write.key), ToSlice(*write.value));
@@ -250,7 +250,7 @@ absl::Status TreeDb::Write(const std::vector<io::StoreWrite>& window) {
   leveldb::WriteBatch batch;
   // Sorted keys enter LevelDB's skip list along a path that is in the CPU cache.
   const WindowWrites* const windows[] = {&window};
-  for (const model::RecordWrite* record : LastWrites(windows)) Put(*record, &batch);
+  for (const model::RecordView& record : LastWrites(windows)) Put(record, &batch);
   return WriteBatch(&batch, io::StateMark{newest.revision, newest.term, newest.digest});
 }
 
@@ -258,7 +258,7 @@ absl::Status TreeDb::Build(const std::vector<model::RecordWrite>& records,
                            const io::StateMark& mark) {
   PANDO_RETURN_IF_ERROR(Reopen());
   leveldb::WriteBatch batch;
-  for (const model::RecordWrite& record : records) Put(record, &batch);
+  for (const model::RecordWrite& record : records) Put({record.key, record.value}, &batch);
   return WriteBatch(&batch, mark);
 }
 
@@ -493,12 +493,11 @@ absl::StatusOr<bool> TreeDb::View::Next(size_t bytes_max, size_t* bytes,
   bool through = true;
   while (it->Valid() || !unread.empty()) {
     // A write in the backlog hides the stored record with the same key.
-    const bool waits =
-        !unread.empty() && (!it->Valid() || unread.front()->key <= ToView(it->key()));
-    const std::string_view key = waits ? unread.front()->key : ToView(it->key());
+    const bool waits = !unread.empty() && (!it->Valid() || unread.front().key <= ToView(it->key()));
+    const std::string_view key = waits ? unread.front().key : ToView(it->key());
     if (!reading_->end.empty() && key >= reading_->end) break;
-    if (!waits || unread.front()->value) {
-      const std::string_view value = waits ? *unread.front()->value : ToView(it->value());
+    if (!waits || unread.front().value) {
+      const std::string_view value = waits ? *unread.front().value : ToView(it->value());
       const size_t next = sizeof(model::RecordWrite) + key.size() + value.size();
       if (!records->empty() && *bytes + next > bytes_max) {
         through = false;

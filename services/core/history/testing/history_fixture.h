@@ -65,15 +65,24 @@ class HistoryFixture {
     for (int i = 0; i < 100; ++i) Set(path, std::string(2'000, 'f'));
   }
 
-  model::OperationResult Get(const std::string& path, const Identities& caller) const {
-    const model::Reply reply = machine_.Query({.identities = caller, .body = model::Get{path}});
+  struct Node {
+    model::Error error;
+    model::Stat stat;
+    model::NodeBytes data;
+  };
+  model::Reply Ask(const std::string& path, const Identities& caller) const {
+    return machine_.Query({.identities = caller, .body = model::Get{path}});
+  }
+  Node Get(const std::string& path, const Identities& caller) const {
+    const model::Reply reply = Ask(path, caller);
     if (!reply.ok()) return {.error = reply.error};
-    return std::get<model::OperationResult>(reply.result);
+    const auto& result = std::get<model::OperationResult>(reply.result);
+    return {.stat = result.stat, .data = result.data};
   }
 
-  model::OperationResult GetAt(const std::string& path, model::Revision revision,
-                               const Identities& caller = kSuperuser) {
-    PastNode node(path, revision, machine_.applied(), Get(path, caller), caller, [] {});
+  Node GetAt(const std::string& path, model::Revision revision,
+             const Identities& caller = kSuperuser) {
+    PastNode node(path, revision, machine_.applied(), Ask(path, caller), caller, [] {});
     const model::Error error = Read(&node);
     return {.error = error, .stat = node.stat(), .data = node.data()};
   }

@@ -32,7 +32,7 @@ class MachineFixture : public testing::Test {
     return Check(machine_.Apply(model::Revision(++revision_), command));
   }
   Applied Check(Applied applied) {
-    for (const model::RecordWrite& write : applied.delta.writes) {
+    for (const model::RecordWrite& write : applied.delta.Copy()) {
       if (write.value) {
         records_[write.key] = *write.value;
       } else {

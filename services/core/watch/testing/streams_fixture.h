@@ -46,7 +46,7 @@ inline Change Made(ChangeKind kind, std::string path, model::NodeBytes data = {}
   Change change;
   change.kind = kind;
   change.path = std::move(path);
-  change.data = std::move(data);
+  change.data = data;
   change.acl = change.parent_acl = kOpenAcl;
   return change;
 }
@@ -95,7 +95,7 @@ inline std::string Describe(const model::WatchEvents& events) {
     const model::StreamBatch::Selected selected = events.batch.selected.at(i);
     const Change& change = events.batch.batch->changes.at(selected.change);
     absl::StrAppend(&line, " ", change.path);
-    if (selected.with_data) absl::StrAppend(&line, "=", change.data.value_or("null"));
+    if (selected.with_data) absl::StrAppend(&line, "=", change.data.Copy().value_or("null"));
     for (size_t id = events.matches[i].begin; id < events.matches[i].end; ++id) {
       absl::StrAppend(&line, " #", events.ids.at(id).value());
     }
@@ -136,7 +136,7 @@ class StreamsTest : public testing::Test, public Streams::Sink {
     auto batch = std::make_shared<model::ChangeBatch>();
     batch->revision = Revision(revision);
     for (Change& change : changes) change.revision = batch->revision;
-    batch->changes = std::move(changes);
+    batch->changes.assign(changes.begin(), changes.end());
     return batch;
   }
   void Publish(uint64_t revision, std::vector<Change> changes) {
@@ -201,7 +201,7 @@ class StreamsTest : public testing::Test, public Streams::Sink {
       static const char* const kNames[] = {"", "created", "deleted", "data", "acl"};
       const Change& change = batch.batch->changes.at(selected.change);
       absl::StrAppend(&line, " ", kNames[static_cast<size_t>(change.kind)], " ", change.path);
-      if (selected.with_data) absl::StrAppend(&line, "=", change.data.value_or("null"));
+      if (selected.with_data) absl::StrAppend(&line, "=", change.data.Copy().value_or("null"));
     }
     sent_[id].push_back(line);
     return true;

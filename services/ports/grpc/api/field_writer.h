@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "base/wire.h"
+#include "model/names.h"
 
 namespace pando::api {
 
@@ -31,6 +32,23 @@ class FieldWriter {
     Begin(field, bytes.size());
     out_->append(bytes);
   }
+  // Appends a message for each of `names`, whose field `inner` is the name. REQUIRES: both field
+  // numbers are below 16.
+  void NestedNames(int field, int inner, const model::Names& names) {
+    constexpr size_t kFramingBytesMax = 2 * (1 + 3);  // A name is shorter than 2 MiB.
+    const size_t begin = out_->size();
+    out_->resize(begin + names.size() * kFramingBytesMax + names.bytes());
+    char* at = out_->data() + begin;
+    names.ForEach([&](std::string_view name) {
+      const size_t length_bytes = name.size() < 0x80 ? 1 : name.size() < 0x4000 ? 2 : 3;
+      *at++ = static_cast<char>(field << 3 | kHasLength);
+      at = base::PutVarint(at, 1 + length_bytes + name.size());
+      *at++ = static_cast<char>(inner << 3 | kHasLength);
+      at = base::PutVarint(at, name.size());
+      at += name.copy(at, name.size());
+    });
+    out_->resize(static_cast<size_t>(at - out_->data()));
+  }
   void Message(int field, const google::protobuf::MessageLite& message) {
     Nested(field, [&] { message.AppendToString(out_); });
   }
@@ -46,8 +64,9 @@ class FieldWriter {
   }
 
  private:
+  static constexpr uint8_t kHasLength = 2;
+
   void Begin(int field, size_t bytes) {
-    constexpr uint64_t kHasLength = 2;
     base::Writer writer(out_);
     writer.Varint(static_cast<uint64_t>(field) << 3 | kHasLength);
     writer.Varint(bytes);

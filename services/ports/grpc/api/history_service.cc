@@ -124,8 +124,7 @@ class GetAtRevisionCall final : public HistoryCall {
     }
     const model::Revision revision(static_cast<uint64_t>(request_.revision()));
     if (revision > reply.revision) return OnFutureRevision(reply.revision);
-    model::OperationResult present = ResultOf<model::OperationResult>(reply);
-    present.error = reply.error;
+    model::Reply present{.error = reply.error, .result = ResultOf<model::OperationResult>(reply)};
     node_ = std::make_shared<history::PastNode>(request_.path(), revision, reply.revision,
                                                 std::move(present), caller_.identities, WhenRead());
     caller_.header.consistency = io::Consistency::kLocal;

@@ -54,7 +54,7 @@ void ToProto(const model::Change& in, bool with_data, v1::WatchEvent* out) {
   out->set_kind(static_cast<v1::EventKind>(in.kind));
   out->set_path(in.path);
   ToProto(in.stat, out->mutable_stat());
-  if (with_data && in.data) out->set_data(*in.data);
+  if (with_data && in.data) out->set_data(in.data->data(), in.data->size());
 }
 
 }  // namespace pando::api

@@ -516,6 +516,21 @@ TEST(Translate, ListKeepsEveryField) {
                                        " } entries { name: 'b' } " + kSomeStat));
 }
 
+TEST(Translate, PageOfNamesIsEncodedLikeOneOfChildren) {
+  model::NamesResult names{.parent = SomeStat(), .next_after = "z"};
+  model::ListResult children{.next_after = "z", .parent = SomeStat()};
+  for (const size_t length : {1u, 125u, 126u, 127u, 128u, 4'096u}) {
+    names.names.Add(std::string(length, 'n'));
+    children.children.push_back({.name = std::string(length, 'n')});
+  }
+  const Shape shape{.operation = v1::PipelineOperation::kList, .list = codec::ListOf("/a", "")};
+  std::string of_names;
+  std::string of_children;
+  AppendResponse(ReplyOf(names), shape, nullptr, &of_names);
+  AppendResponse(ReplyOf(children), shape, nullptr, &of_children);
+  EXPECT_EQ(of_names, of_children);
+}
+
 TEST(Translate, TransactionReturnsResultsOfExecutedBranch) {
   const auto request = Proto<v1::TransactRequest>(
       "then_operations { create { } } then_operations { set { } } then_operations { delete { } } "

@@ -30,6 +30,11 @@ class ResponseWriter {
       case v1::PipelineOperation::kSetAcl:
         return SetAcl(node);
       case v1::PipelineOperation::kList:
+        if (const auto* names = std::get_if<model::NamesResult>(&reply.result)) {
+          out_.NestedNames(v1::ListResponse::kEntriesFieldNumber, v1::ListEntry::kNameFieldNumber,
+                           names->names);
+          return EndOfPage(names->next_after, names->parent, shape);
+        }
         return List(ResultOf<model::ListResult>(reply), shape);
       case v1::PipelineOperation::kGetAcl:
         return GetAcl(ResultOf<model::AclResult>(reply));
@@ -110,11 +115,14 @@ class ResponseWriter {
         if (child.data) out_.Bytes(v1::ListEntry::kDataFieldNumber, *child.data);
       });
     }
-    if (!page.next_after.empty()) {
+    EndOfPage(page.next_after, page.parent, shape);
+  }
+  void EndOfPage(const std::string& next_after, const model::Stat& parent, const Shape& shape) {
+    if (!next_after.empty()) {
       out_.Bytes(v1::ListResponse::kNextPageTokenFieldNumber,
-                 codec::PageToken(shape.list, page.next_after));
+                 codec::PageToken(shape.list, next_after));
     }
-    Stat(v1::ListResponse::kStatFieldNumber, page.parent);
+    Stat(v1::ListResponse::kStatFieldNumber, parent);
   }
 
   void Transact(const model::TransactionResult& result, const Shape& shape) {

@@ -1,5 +1,6 @@
 #include "jute/encode.h"
 
+#include <cstring>
 #include <limits>
 
 #include "base/check.h"
@@ -15,10 +16,16 @@ int32_t Version(int64_t version) {
   return low == -1 ? std::numeric_limits<int32_t>::max() : low;
 }
 
-void PutInt(uint32_t value, char* at) {
-  for (size_t i = 0; i < kLengthBytes; ++i) {
-    at[i] = static_cast<char>(value >> (8 * (kLengthBytes - 1 - i)));
-  }
+// These write a number in big-endian order, and return its end.
+char* PutInt(char* at, auto value) {
+  const uint32_t bits = __builtin_bswap32(static_cast<uint32_t>(value));
+  std::memcpy(at, &bits, sizeof bits);
+  return at + sizeof bits;
+}
+char* PutLong(char* at, auto value) {
+  const uint64_t bits = __builtin_bswap64(static_cast<uint64_t>(value));
+  std::memcpy(at, &bits, sizeof bits);
+  return at + sizeof bits;
 }
 
 }  // namespace
@@ -27,29 +34,26 @@ FrameWriter::FrameWriter(std::string* out) : out_(out), begin_(out->size()) {
   out_->append(kLengthBytes, '\0');
 }
 
-FrameWriter::FrameWriter(std::string* out, const ReplyHeader& header) : FrameWriter(out) {
-  Int(header.xid);
-  Long(header.zxid);
-  Int(static_cast<int32_t>(header.error));
+FrameWriter::FrameWriter(std::string* out, const ReplyHeader& header)
+    : out_(out), begin_(out->size()) {
+  char bytes[kLengthBytes + 16] = {};
+  PutInt(PutLong(PutInt(bytes + kLengthBytes, header.xid), header.zxid), header.error);
+  out_->append(bytes, sizeof bytes);
 }
 
-FrameWriter::~FrameWriter() {
-  PutInt(static_cast<uint32_t>(out_->size() - begin_ - kLengthBytes), out_->data() + begin_);
-}
+FrameWriter::~FrameWriter() { PutInt(out_->data() + begin_, out_->size() - begin_ - kLengthBytes); }
 
 void FrameWriter::Byte(uint8_t value) { out_->push_back(static_cast<char>(value)); }
 
 void FrameWriter::Int(int32_t value) {
   char bytes[4];
-  PutInt(static_cast<uint32_t>(value), bytes);
+  PutInt(bytes, value);
   out_->append(bytes, sizeof bytes);
 }
 
 void FrameWriter::Long(int64_t value) {
-  const auto bits = static_cast<uint64_t>(value);
   char bytes[8];
-  PutInt(static_cast<uint32_t>(bits >> 32), bytes);
-  PutInt(static_cast<uint32_t>(bits), bytes + 4);
+  PutLong(bytes, value);
   out_->append(bytes, sizeof bytes);
 }
 
@@ -68,18 +72,30 @@ void FrameWriter::Strings(const std::vector<std::string>& values) {
   for (const std::string& value : values) String(value);
 }
 
+void FrameWriter::Names(const model::Names& names) {
+  const size_t begin = out_->size();
+  out_->resize(begin + (1 + names.size()) * kLengthBytes + names.bytes());
+  char* at = PutInt(out_->data() + begin, names.size());
+  names.ForEach([&at](std::string_view name) {
+    at = PutInt(at, name.size());
+    at += name.copy(at, name.size());
+  });
+}
+
 void FrameWriter::Stat(const model::Stat& stat) {
-  Long(static_cast<int64_t>(stat.create_revision.value()));
-  Long(static_cast<int64_t>(stat.modify_revision.value()));
-  Long(stat.ctime.ms);
-  Long(stat.mtime.ms);
-  Int(Version(stat.version));
-  Int(static_cast<int32_t>(stat.children_version));
-  Int(Version(stat.acl_version));
-  Long(static_cast<int64_t>(stat.ephemeral_owner.value()));
-  Int(static_cast<int32_t>(stat.data_length));
-  Int(static_cast<int32_t>(stat.children_count));
-  Long(static_cast<int64_t>(stat.children_revision.value()));
+  char bytes[68];
+  char* at = PutLong(bytes, stat.create_revision.value());
+  at = PutLong(at, stat.modify_revision.value());
+  at = PutLong(at, stat.ctime.ms);
+  at = PutLong(at, stat.mtime.ms);
+  at = PutInt(at, Version(stat.version));
+  at = PutInt(at, stat.children_version);
+  at = PutInt(at, Version(stat.acl_version));
+  at = PutLong(at, stat.ephemeral_owner.value());
+  at = PutInt(at, stat.data_length);
+  at = PutInt(at, stat.children_count);
+  PutLong(at, stat.children_revision.value());
+  out_->append(bytes, sizeof bytes);
 }
 
 void FrameWriter::Acl(const model::Acl& acl) {

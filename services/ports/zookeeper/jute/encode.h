@@ -11,6 +11,7 @@
 
 #include "jute/records.h"
 #include "model/acl.h"
+#include "model/names.h"
 #include "model/node.h"
 
 namespace pando::jute {
@@ -30,6 +31,7 @@ class FrameWriter {
   void String(std::string_view value);
   void Buffer(std::optional<std::string_view> value);  // no value: null
   void Strings(const std::vector<std::string>& values);
+  void Names(const model::Names& names);  // The bytes are those of Strings.
   // ZooKeeper's Stat of 68 bytes. Versions are truncated to 32 bits. Those that requests can expect
   // never become -1, which means "any".
   void Stat(const model::Stat& stat);

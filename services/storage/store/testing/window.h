@@ -32,7 +32,7 @@ inline uint64_t DigestOf(const Records& records) {
 }
 
 inline void Apply(const model::Delta& delta, Records* records) {
-  for (const model::RecordWrite& write : delta.writes) {
+  for (const model::RecordWrite& write : delta.Copy()) {
     if (write.value) {
       (*records)[write.key] = *write.value;
     } else {
@@ -61,10 +61,11 @@ inline std::shared_ptr<const model::ChangeBatch> BatchOf(uint64_t revision,
 // A write with one change. The caller sets `digest`.
 inline io::StoreWrite WriteOf(uint64_t revision, std::vector<model::RecordWrite> writes,
                               size_t data_bytes = 10) {
-  return {.revision = model::Revision(revision),
-          .term = model::Term(1),
-          .delta = {std::move(writes)},
-          .changes = BatchOf(revision, data_bytes)};
+  io::StoreWrite write{.revision = model::Revision(revision),
+                       .term = model::Term(1),
+                       .changes = BatchOf(revision, data_bytes)};
+  for (const model::RecordWrite& record : writes) write.delta.Add(record.key, record.value);
+  return write;
 }
 
 // A StateBuilder that keeps the records and verifies their digest.
