@@ -1,13 +1,13 @@
 # An image with pandod and pando on a slim Debian. Runs as user 65532, or as any user in group 0, as on OpenShift.
 #
-#   docker build -t pando:0.1.0 .
+#   docker build -t pando:$(cat VERSION) .
 #
 # The same programs with the variables, user, volumes and ports of the official image of ZooKeeper (docs/migration.md):
-#   docker build -t pando:0.1.0-zookeeper --target zookeeper .
+#   docker build -t pando:$(cat VERSION)-zookeeper --target zookeeper .
 #
 # To use binaries that were built on the same version of Debian instead of compiling them:
 #   install -s -D -t build/image build/release/bin/pandod build/release/bin/pando
-#   docker build -t pando:0.1.0 --build-arg BINARIES=prebuilt .
+#   docker build -t pando:$(cat VERSION) --build-arg BINARIES=prebuilt .
 ARG BASE=docker.io/library/debian:12-slim
 ARG BINARIES=compiled
 
@@ -23,7 +23,7 @@ COPY build/image/ /out/
 FROM ${BINARIES} AS binaries
 
 FROM ${BASE} AS programs
-ARG VERSION=0.1.0
+ARG VERSION=0.3.0
 ARG REVISION=unknown
 LABEL org.opencontainers.image.title="Pando" \
       org.opencontainers.image.description="A coordination service, whose servers replicate a tree of small nodes" \

@@ -40,7 +40,9 @@ target_link_libraries(pando_cli_core PUBLIC pando_load ${libraries} nlohmann_jso
 cli_library(pando_cli -O0 certs commands console dev doctor ensemble http txn)
 target_link_libraries(pando_cli PUBLIC pando_cli_core CLI11::CLI11
   PRIVATE Boost::headers absl::time)
-target_compile_definitions(pando_cli PRIVATE PANDO_VERSION="${PROJECT_VERSION}")
+# The version is a unit of its own, so that a new one compiles nothing else.
+set_source_files_properties(commands/version.cc PROPERTIES SKIP_PRECOMPILE_HEADERS ON
+  COMPILE_DEFINITIONS PANDO_VERSION="${PROJECT_VERSION}")
 
 file(GLOB page CONFIGURE_DEPENDS console/page/*)
 set(embedded ${CMAKE_CURRENT_BINARY_DIR}/page_files.cc)

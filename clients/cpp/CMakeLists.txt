@@ -7,7 +7,7 @@
 # Inside Pando's own build, which also runs its tests, it
 # uses the existing stubs.
 cmake_minimum_required(VERSION 3.23)
-project(PandoClient VERSION 0.1.0 LANGUAGES CXX
+project(PandoClient VERSION 0.3.0 LANGUAGES CXX
   DESCRIPTION "Client for Pando: sessions, watches, locks, elections, registrations and caches")
 
 set(PANDO_PROTOS_DIR ${CMAKE_CURRENT_SOURCE_DIR}/../../protos CACHE PATH "Where pando/v1/*.proto are")
@@ -31,7 +31,7 @@ include(CMakePackageConfigHelpers)
 file(GLOB sources CONFIGURE_DEPENDS src/*.cc)
 add_library(pando_client ${sources})
 add_library(PandoClient::client ALIAS pando_client)
-# Before 1.0, a minor version may change the API.
+# Before 1.0, a minor version may change the ABI.
 set_target_properties(pando_client PROPERTIES EXPORT_NAME client POSITION_INDEPENDENT_CODE ON
   UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 16  # gRPC's headers are most of what there is to compile
   VERSION ${PROJECT_VERSION} SOVERSION ${PROJECT_VERSION_MAJOR}.${PROJECT_VERSION_MINOR})
@@ -80,7 +80,7 @@ install(DIRECTORY ${stubs_dir}/pando/v1 DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/
   FILES_MATCHING PATTERN *.h)
 configure_package_config_file(cmake/PandoClientConfig.cmake.in PandoClientConfig.cmake
   INSTALL_DESTINATION ${package_dir})
-# Before 1.0, a minor version may change the API.
-write_basic_package_version_file(PandoClientConfigVersion.cmake COMPATIBILITY SameMinorVersion)
+# A project that asks for an earlier release compiles with this one.
+write_basic_package_version_file(PandoClientConfigVersion.cmake COMPATIBILITY SameMajorVersion)
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/PandoClientConfig.cmake
   ${CMAKE_CURRENT_BINARY_DIR}/PandoClientConfigVersion.cmake DESTINATION ${package_dir})

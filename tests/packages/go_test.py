@@ -5,7 +5,7 @@ import zipfile
 
 import common
 
-MODULE, VERSION = "pando.test/client", "v0.1.0"
+MODULE, VERSION = "pando.test/client", "v" + (common.ROOT / "VERSION").read_text().strip()
 DEPENDENCIES = ("google.golang.org/grpc", "google.golang.org/protobuf",
                 "google.golang.org/genproto/googleapis/rpc")
 PROGRAM = """package main

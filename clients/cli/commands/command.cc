@@ -8,6 +8,7 @@
 
 #include "base/status.h"
 #include "cli/commands/history.h"
+#include "cli/commands/version.h"
 
 namespace pando::cli {
 namespace {
@@ -46,7 +47,7 @@ CommandLine::CommandLine() {
   app.require_subcommand(1);
   app.fallthrough();  // global options may come after the command
   app.footer(kMainFooter);
-  app.set_version_flag("--version", "pando " PANDO_VERSION);
+  app.set_version_flag("--version", NameAndVersion());
 
   FromVariable(
       AddRootedEndpoints(&app, "--endpoints", &globals.endpoints,
