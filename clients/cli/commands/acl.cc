@@ -16,7 +16,7 @@
 #include "cli/output/acl_text.h"
 #include "cli/subtree/batches.h"
 #include "cli/subtree/namespaces.h"
-#include "cli/subtree/survey.h"
+#include "cli/subtree/reads.h"
 #include "model/limits.h"
 
 namespace pando::cli {

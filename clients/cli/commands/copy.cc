@@ -17,7 +17,6 @@
 #include "cli/subtree/changes.h"
 #include "cli/subtree/dump.h"
 #include "cli/subtree/reads.h"
-#include "cli/subtree/survey.h"
 #include "model/path.h"
 
 namespace pando::cli {

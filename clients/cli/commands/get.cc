@@ -7,7 +7,7 @@
 #include "cli/commands/command.h"
 #include "cli/commands/history.h"
 #include "cli/ensemble/inspection.h"
-#include "cli/subtree/survey.h"
+#include "cli/subtree/reads.h"
 
 namespace pando::cli {
 namespace {

@@ -17,7 +17,7 @@
 #include "cli/commands/command.h"
 #include "cli/commands/subtree_path.h"
 #include "cli/subtree/namespace_nodes.h"
-#include "cli/subtree/survey.h"
+#include "cli/subtree/reads.h"
 #include "model/path.h"
 #include "pando/v1/namespace.grpc.pb.h"
 
@@ -74,23 +74,6 @@ std::string RoleText(v1::NamespaceRole role) {
 
 std::string MemberText(const v1::NamespaceMember& member) {
   return absl::StrCat(member.identity().scheme(), ":", member.identity().id());
-}
-
-// `path`: only that one; empty: all.
-absl::StatusOr<std::vector<v1::Namespace>> FetchNamespaces(Connection* connection,
-                                                           const std::string& path) {
-  std::vector<v1::Namespace> all;
-  v1::ListNamespacesRequest request;
-  request.set_path(path);
-  v1::ListNamespacesResponse response;
-  do {
-    PANDO_RETURN_IF_ERROR(
-        connection->Call(CallKind::kRead, &NamespaceStub::ListNamespaces, request, &response));
-    all.insert(all.end(), response.namespaces().begin(), response.namespaces().end());
-    if (!all.empty()) request.set_after(all.back().path());
-  } while (response.has_more());
-  if (!path.empty() && all.empty()) return absl::NotFoundError("there is no namespace " + path);
-  return all;
 }
 
 template <class Request, class Response>

@@ -59,6 +59,11 @@ Server::Server(std::string at, std::shared_ptr<grpc::Channel> to)
       tree(v1::TreeService::NewStub(channel)),
       cluster(v1::ClusterService::NewStub(channel)) {}
 
+void Sign(const ConnectionOptions& options, grpc::ClientContext* context) {
+  client::internal::AddIdentities(options.credentials, context);
+  if (!options.root.empty()) context->AddMetadata(client::internal::kRootKey, options.root);
+}
+
 Connection::Connection(ConnectionOptions options)
     : options_(std::move(options)), alive_(Clock::now()) {
   CHECK(!options_.endpoints.empty());
@@ -71,6 +76,15 @@ Connection::Connection(ConnectionOptions options)
   if (!split->root.empty()) options_.root = std::move(split->root);
 }
 
+ConnectionOptions Connection::OptionsForMember(const std::string& address,
+                                               milliseconds timeout) const {
+  ConnectionOptions options = options_;
+  options.endpoints = {address};
+  options.timeout = timeout;
+  options.announce_wait = false;
+  return options;
+}
+
 void Connection::PrepareRead(v1::RequestHeader* header) const {
   Prepare(header);
   header->set_min_revision(options_.min_revision);
@@ -80,7 +94,8 @@ void Connection::PrepareRead(v1::RequestHeader* header) const {
 void Connection::OnResponseHeader(const v1::ResponseHeader& header) {
   // A server whose ensemble is not formed yet has no cluster id.
   if (header.cluster_id() != 0) options_.cluster = header.cluster_id();
-  options_.min_revision = std::max(options_.min_revision, header.revision());
+  newest_revision_ = std::max(newest_revision_, header.revision());
+  Advance(header.revision());
 }
 
 void Connection::ResetTimeout() { alive_ = Clock::now(); }
@@ -90,7 +105,7 @@ absl::Status Connection::Call(CallKind kind, const Body& body) {
   ResetTimeout();
   endpoints_.ResetBackoff();
   pause_ = milliseconds(0);
-  refusal_ = {};
+  refusal_ = last_error_ = {};
   // The last error from a server, which is more helpful than a later failure to connect.
   std::optional<absl::Status> said;
   std::set<std::string> too_old;  // the addresses that know no roots
@@ -98,12 +113,13 @@ absl::Status Connection::Call(CallKind kind, const Body& body) {
     if (const absl::Status connected = Connect(); !connected.ok()) return said.value_or(connected);
     const Clock::time_point started = Clock::now();
     grpc::Status status;
-    if (!server_->knows_roots) status = dialer_->CheckRoot(server_->channel, AttemptDeadline());
+    if (options_.checks_root && !server_->knows_roots)
+      status = dialer_->CheckRoot(server_->channel, AttemptDeadline());
     server_->knows_roots = status.ok();
     const bool was_sent = status.ok();
     if (was_sent) {
       grpc::ClientContext context;
-      dialer_->Sign(&context);
+      Sign(options_, &context);
       if (kind != CallKind::kStream) context.set_deadline(WallDeadline(AttemptDeadline()));
       status = body(*server_, &context);
     }
@@ -124,7 +140,7 @@ absl::Status Connection::Call(CallKind kind, const Body& body) {
       AbandonServer();
       continue;
     }
-    const ServerError error = ErrorOf(status);
+    const ServerError& error = last_error_ = ErrorOf(status);
     const ErrorClass error_class = Classify(error);
     if (error_class == ErrorClass::kRefused) refusal_ = error;
     const bool is_write =
@@ -291,6 +307,7 @@ absl::Status Connection::Connect() {
     endpoints_.Update(dialer_->resolver().Resolve());
     TryEndpoints();
     if (server_ != nullptr) break;
+    if (!options_.waits) return absl::UnavailableError("no server has taken the connection");
     if (first) PANDO_RETURN_IF_ERROR(CheckWaitingMayHelp());
     if (!Pause()) return NoServerError();
   }
@@ -368,7 +385,7 @@ void Connection::AbandonServer() {
 
 bool Connection::Pause() {
   const Clock::time_point now = Clock::now();
-  if (now >= deadline()) return false;
+  if (now >= deadline() || !options_.waits) return false;
   std::this_thread::sleep_until(std::min(now + std::exchange(pause_, {}), deadline()));
   return true;
 }

@@ -23,6 +23,7 @@
 
 #include <grpcpp/grpcpp.h>
 
+#include <algorithm>
 #include <atomic>
 #include <chrono>
 #include <cstddef>
@@ -35,6 +36,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "base/status.h"
 #include "cli/connection/server_error.h"
 #include "cli/connection/tls_options.h"
 #include "pando/client/internal/dialer.h"
@@ -83,7 +85,12 @@ struct ConnectionOptions {
   std::string name = {};       // of sessions
   // With prefer_serving: say once on stderr that a server which does not serve has answered a read.
   bool warn_of_stale_reads = false;
+  bool checks_root = true;  // false: the caller has another way to find a server that ignores roots
+  bool waits = true;        // false: a call fails as soon as no endpoint takes it
 };
+
+// Adds the credentials and the root to a call.
+void Sign(const ConnectionOptions& options, grpc::ClientContext* context);
 
 class Connection {
  public:
@@ -114,6 +121,30 @@ class Connection {
     });
   }
 
+  // Makes a read for each page of a list, until `take` returns an error or the list ends.
+  template <class Stub, class Request, class Response, class Take>
+  absl::Status ForEachPage(grpc::Status (Stub::*method)(grpc::ClientContext*, const Request&,
+                                                        Response*),
+                           Request request, const Take& take) {
+    do {
+      Response page;
+      PANDO_RETURN_IF_ERROR(Call(CallKind::kRead, method, request, &page));
+      PANDO_RETURN_IF_ERROR(take(page));
+      request.set_page_token(page.next_page_token());
+    } while (!request.page_token().empty());
+    return absl::OkStatus();
+  }
+
+  // Gives an idle connection to another user. REQUIRES: `options` have the same endpoints and TLS.
+  void Reuse(ConnectionOptions options) {
+    options_ = std::move(options);
+    newest_revision_ = 0;
+    StopClient();
+  }
+  // Returns the options for a connection to one member, which waits at most `timeout`.
+  ConnectionOptions OptionsForMember(const std::string& address,
+                                     std::chrono::milliseconds timeout) const;
+
   // Returns true if the current server says that it does not serve, so that what it reads may be
   // old. Asks it at most once a second.
   bool IsServerStale();
@@ -139,10 +170,18 @@ class Connection {
   void Prepare(v1::RequestHeader* header) const { header->set_cluster_id(options_.cluster); }
   void PrepareRead(v1::RequestHeader* header) const;
   void OnResponseHeader(const v1::ResponseHeader& header);
+  // Later reads see at least this revision.
+  void Advance(int64_t revision) {
+    options_.min_revision = std::max(options_.min_revision, revision);
+  }
   // For bodies of streams: the server has responded, so the timeout starts again.
   void ResetTimeout();
   // The error with which a server refused the last Call; without a reason if none did.
   const ServerError& refusal() const { return refusal_; }
+  // The error of the last attempt of the last Call, also if that was not a refusal.
+  const ServerError& last_error() const { return last_error_; }
+  // The newest revision that a response has had.
+  int64_t newest_revision() const { return newest_revision_; }
   uint64_t cluster() const { return options_.cluster; }
   // Returns the options with the current cluster and the newest revision seen.
   const ConnectionOptions& options() const { return options_; }
@@ -176,8 +215,10 @@ class Connection {
   std::unique_ptr<Server> server_;                  // null: not connected
   absl::Status invalid_;  // what is wrong with the root; every call fails with it
   bool was_connected_ = false;
+  int64_t newest_revision_ = 0;
   std::optional<tls::Material> material_;  // as last read without an error
   ServerError refusal_;
+  ServerError last_error_;
   std::atomic<Clock::time_point> alive_;
   std::chrono::milliseconds pause_{0};
   // Last, because its callbacks may call Failure.

@@ -1,33 +1,58 @@
-// RunPipeline: sends many operations in order over the Pipeline of the C++ client.
+// Pipeline: sends many operations in order over the Pipeline of the C++ client. Not thread-safe.
+//
+// If the stream breaks, or an operation fails with a temporary error (no leader, overload), all
+// unanswered operations are sent again, in order. So an operation may be applied twice, and must be
+// idempotent.
 #ifndef PANDO_CLIENTS_CLI_CONNECTION_PIPELINE_H_
 #define PANDO_CLIENTS_CLI_CONNECTION_PIPELINE_H_
 
+#include <cstddef>
+#include <deque>
 #include <functional>
-#include <optional>
+#include <memory>
 
+#include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
 #include "cli/connection/connection.h"
-#include "pando/v1/tree.pb.h"
+#include "pando/client/feed.h"
 
 namespace pando::cli {
 
-// The source of operations, and the receiver of results. Both are called by the thread that calls
-// RunPipeline.
-struct PipelineTraffic {
-  // Returns the next operation (its request_id is ignored); nullopt: none at present. Called again
-  // after each result, which may cause more operations.
-  std::function<std::optional<v1::PipelineOperation>()> next;
-  // Receives the results in the order of the operations. An error stops the pipeline.
-  std::function<absl::Status(const v1::PipelineOperation&, const v1::PipelineResult&)> on_result;
-  // The operations are reads, and must see what earlier calls have seen.
-  bool reads = false;
-};
+class Pipeline {
+ public:
+  // The operation, and its result.
+  using Answer = client::internal::Sessionless::Answer;
+  // It may call Send. An error stops the pipeline.
+  using OnAnswer = absl::AnyInvocable<absl::Status(const Answer&)>;
 
-// Returns when there are no more operations and all are answered. At most 4,096 operations with 16
-// MiB are unanswered at a time. If the stream breaks, or an operation fails with a temporary error
-// (no leader, overload), all unanswered operations are sent again, in order. So an operation may be
-// applied twice, and must be idempotent.
-absl::Status RunPipeline(Connection* connection, const PipelineTraffic& traffic);
+  // With `reads`, the operations are reads, and see what earlier calls have seen.
+  explicit Pipeline(Connection* connection, bool reads = false)
+      : connection_(*connection), reads_(reads) {}
+
+  // Run calls `on_answer`, in the order of the operations.
+  void Send(v1::PipelineOperation operation, OnAnswer on_answer);
+
+  // Calls `send_more` while fewer than 4,096 operations with 16 MiB are unanswered. That returns
+  // false if it has nothing at present, and is called again after further answers. Run returns when
+  // it has nothing and all operations are answered.
+  absl::Status Run(const std::function<bool()>& send_more);
+
+ private:
+  struct Unanswered {
+    size_t bytes = 0;
+    OnAnswer on_answer;
+  };
+
+  absl::Status TakeAnswer();
+
+  Connection& connection_;
+  const bool reads_;
+  const std::shared_ptr<client::Feed<Answer>> answers_ = std::make_shared<client::Feed<Answer>>();
+  std::deque<Unanswered> unanswered_;
+  size_t bytes_ = 0;
+  int64_t advanced_ = 0;  // The client knows that reads must see this revision.
+  absl::Status status_;
+};
 
 }  // namespace pando::cli
 

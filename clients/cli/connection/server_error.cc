@@ -2,7 +2,6 @@
 
 #include <string_view>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "base/check.h"
@@ -49,9 +48,6 @@ std::string Advice(const ServerError& error, const std::string& path) {
   // For these, the server's message says which of several causes it is.
   if (reason == "NO_LEADER") {
     return absl::StrCat(error.message, "; `pando status` shows which servers are up");
-  }
-  if (reason == "OVERLOADED" && !absl::StrContains(error.message, "again")) {
-    return absl::StrCat(error.message, "; try again later");
   }
   if (reason == "COMPACTED") {
     return absl::StrCat("the change log starts at revision ", error.Metadata("oldest_revision"),
@@ -117,9 +113,7 @@ ServerError ErrorOf(const absl::Status& status) {
 }
 
 bool IsAboutNamespace(const ServerError& error) {
-  if (error.Metadata("about_namespace") == "true") return true;
-  // The first servers with namespaces do not send that key.
-  return absl::StrContains(error.message, " namespace");
+  return error.Metadata("about_namespace") == "true";
 }
 
 ErrorClass Classify(const ServerError& error) {

@@ -67,6 +67,12 @@ TEST(ServerError, AnErrorAboutANamespaceGetsNoAdviceAboutNodes) {
   EXPECT_EQ(Describe(error), "/a: any text (NO_NODE)");
 }
 
+TEST(ServerError, TheServersWordingDecidesNothing) {
+  ServerError error = Error(grpc::StatusCode::NOT_FOUND, "NO_NODE", {{"path", "/my namespace"}});
+  error.message = "/my namespace does not exist";
+  EXPECT_EQ(Describe(error), "there is no node /my namespace (NO_NODE)");
+}
+
 TEST(ServerError, MissingLeaderIsRetriedThenUnreachable) {
   const ServerError error =
       Error(grpc::StatusCode::UNAVAILABLE, "NO_LEADER", {{"retriable", "true"}});

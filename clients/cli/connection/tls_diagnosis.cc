@@ -3,24 +3,20 @@
 #include <openssl/err.h>
 
 #include <array>
-#include <chrono>
 #include <csignal>
 #include <ctime>
-#include <memory>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/time/clock.h"
 #include "base/check.h"
 #include "base/host_name.h"
-#include "base/host_port.h"
 #include "tls/certificate.h"
 #include "tls/openssl.h"
 
 namespace pando::cli {
 namespace {
-
-using Ssl = std::unique_ptr<SSL, tls::Freed<SSL_free>>;
 
 constexpr unsigned char kAlpn[] = {2, 'h', '2'};
 
@@ -51,22 +47,17 @@ class Diagnosis {
  public:
   Diagnosis(const std::string& endpoint, const TlsOptions& options, const tls::Material& material)
       : endpoint_(endpoint),
-        name_(base::CanonicalHost(options.server_name.empty() ? base::SplitHostPort(endpoint).host
-                                                              : options.server_name)),
         options_(options),
-        material_(material) {
-    context_.reset(SSL_CTX_new(TLS_client_method()));
-    CHECK(context_ != nullptr);
-    SSL_CTX_set_min_proto_version(context_.get(), TLS1_2_VERSION);
-    SSL_CTX_set_cert_cb(
-        context_.get(),
+        material_(material),
+        // The handshake ends even with an invalid certificate, so that this can say what is wrong.
+        ssl_(MakeTlsClient(options, material, endpoint, /*verifies=*/false)) {
+    SSL_set_cert_cb(
+        ssl_.get(),
         [](SSL*, void* asked) {
           *static_cast<bool*>(asked) = true;
           return 1;
         },
         &asked_for_certificate_);
-    ssl_.reset(SSL_new(context_.get()));
-    CHECK(ssl_ != nullptr);
     CHECK(SSL_set_alpn_protos(ssl_.get(), kAlpn, sizeof kAlpn) == 0);
   }
 
@@ -80,7 +71,6 @@ class Diagnosis {
 
   // The client does not use TLS. Checks whether the server does.
   std::optional<Obstacle> WithoutTls() {
-    SSL_set_verify(ssl_.get(), SSL_VERIFY_NONE, nullptr);
     const bool shaken = SSL_connect(ssl_.get()) == 1;
     ERR_clear_error();
     if (!shaken) return std::nullopt;
@@ -88,16 +78,6 @@ class Diagnosis {
   }
 
   std::optional<Obstacle> WithTls() {
-    tls::Use(material_, ssl_.get());
-    if (options_.files.ca.empty()) SSL_CTX_set_default_verify_paths(context_.get());
-    // Completes the handshake even with an invalid certificate, to be able to report what is wrong.
-    SSL_set_verify(ssl_.get(), SSL_VERIFY_NONE, nullptr);
-    X509_VERIFY_PARAM* const expected = SSL_get0_param(ssl_.get());
-    X509_VERIFY_PARAM_set_hostflags(expected, X509_CHECK_FLAG_NEVER_CHECK_SUBJECT);
-    if (X509_VERIFY_PARAM_set1_ip_asc(expected, name_.c_str()) != 1) {
-      SSL_set1_host(ssl_.get(), name_.c_str());
-      SSL_set_tlsext_host_name(ssl_.get(), name_.c_str());
-    }
     ERR_clear_error();
     const int shaken = SSL_connect(ssl_.get());
     if (shaken != 1) return WhyNoHandshake(shaken);
@@ -136,7 +116,7 @@ class Diagnosis {
       case X509_V_ERR_HOSTNAME_MISMATCH:
       case X509_V_ERR_IP_ADDRESS_MISMATCH:
         return absl::StrCat(whose, "is for ", absl::StrJoin(certificate.names, ", "), ", not for ",
-                            name_,
+                            ExpectedName(options_, endpoint_),
                             ": connect to one of those names, or give one as --tls-server-name");
       default:
         return absl::StrCat(whose, "is not valid: ", X509_verify_cert_error_string(verified));
@@ -169,9 +149,7 @@ class Diagnosis {
       return absl::StrCat(endpoint_,
                           " demands a client certificate: give --tls-cert and --tls-key");
     }
-    const base::WallTime now{std::chrono::duration_cast<std::chrono::milliseconds>(
-                                 std::chrono::system_clock::now().time_since_epoch())
-                                 .count()};
+    const base::WallTime now{absl::ToUnixMillis(absl::Now())};
     const tls::Certificate& own = material_.own;
     const tls::Certificate& first = material_.first_to_end;
     const std::string until = absl::StrCat(
@@ -183,12 +161,10 @@ class Diagnosis {
   }
 
   const std::string& endpoint_;
-  const std::string name_;  // expected in the server's certificate
   const TlsOptions& options_;
   const tls::Material& material_;
   bool asked_for_certificate_ = false;
-  tls::Context context_;
-  Ssl ssl_;
+  const tls::Connection ssl_;
 };
 
 }  // namespace

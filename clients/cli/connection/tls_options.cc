@@ -1,5 +1,12 @@
 #include "cli/connection/tls_options.h"
 
+#include <openssl/ssl.h>
+#include <openssl/x509v3.h>
+
+#include "base/check.h"
+#include "base/host_port.h"
+#include "tls/certificate.h"
+
 namespace pando::cli {
 
 absl::StatusOr<tls::Material> LoadTlsFiles(const TlsOptions& options) {
@@ -9,6 +16,35 @@ absl::StatusOr<tls::Material> LoadTlsFiles(const TlsOptions& options) {
   absl::StatusOr<tls::Material> material = tls::Load(options.files);
   if (!material.ok()) return absl::InvalidArgumentError(material.status().message());
   return material;
+}
+
+std::string ExpectedName(const TlsOptions& options, const std::string& endpoint) {
+  return tls::HostInCertificates(options.server_name.empty() ? base::SplitHostPort(endpoint).host
+                                                             : options.server_name);
+}
+
+tls::Connection MakeTlsClient(const TlsOptions& options, const tls::Material& material,
+                              const std::string& endpoint, bool verifies) {
+  const tls::Context context(SSL_CTX_new(TLS_client_method()));
+  CHECK(context != nullptr);
+  SSL_CTX_set_min_proto_version(context.get(), TLS1_2_VERSION);
+  if (options.on() && options.files.ca.empty()) SSL_CTX_set_default_verify_paths(context.get());
+  tls::Connection connection(SSL_new(context.get()));
+  SSL* const ssl = connection.get();
+  CHECK(ssl != nullptr);
+  SSL_set_connect_state(ssl);
+  if (options.on()) tls::Use(material, ssl);
+  SSL_set_verify(ssl, verifies ? SSL_VERIFY_PEER : SSL_VERIFY_NONE, nullptr);
+  const std::string name = ExpectedName(options, endpoint);
+  X509_VERIFY_PARAM* const expected = SSL_get0_param(ssl);
+  X509_VERIFY_PARAM_set_hostflags(expected, X509_CHECK_FLAG_NEVER_CHECK_SUBJECT);
+  if (X509_VERIFY_PARAM_set1_ip_asc(expected, name.c_str()) != 1) {
+    // Without a name, OpenSSL would accept any host.
+    if (name.empty() || SSL_set1_host(ssl, name.c_str()) != 1)
+      CHECK(SSL_set1_host(ssl, "invalid") == 1);
+    SSL_set_tlsext_host_name(ssl, name.c_str());
+  }
+  return connection;
 }
 
 std::optional<client::Tls> ToClientTls(const TlsOptions& options, const tls::Material& material) {

@@ -9,6 +9,7 @@
 #include "absl/status/statusor.h"
 #include "pando/client/options.h"
 #include "tls/material.h"
+#include "tls/openssl.h"
 
 namespace pando::cli {
 
@@ -23,6 +24,13 @@ struct TlsOptions {
 // Returns what the files hold now, or what a pipe held. INVALID_ARGUMENT: one of them cannot be
 // used, or there is a certificate without a key, or a key without a certificate.
 absl::StatusOr<tls::Material> LoadTlsFiles(const TlsOptions& options);
+
+// Returns the client's end of a connection to `endpoint`, which checks the server's certificate as
+// gRPC does. The result of that check ends the handshake only with `verifies`.
+tls::Connection MakeTlsClient(const TlsOptions& options, const tls::Material& material,
+                              const std::string& endpoint, bool verifies);
+// Returns the name that the certificate of the server at `endpoint` must have.
+std::string ExpectedName(const TlsOptions& options, const std::string& endpoint);
 
 // Returns nullopt without TLS. `material`: from LoadTlsFiles.
 std::optional<client::Tls> ToClientTls(const TlsOptions& options, const tls::Material& material);

@@ -1,6 +1,6 @@
 // Backend: calls the ensemble on behalf of the console's callers. Thread-safe.
 //
-// The connections are shared and have no credentials. Each call carries those of its caller, and
+// A connection serves one caller at a time. Each call carries the credentials of that caller, and
 // asks the server to ignore the identities of the connection itself: the console's address and
 // certificate. A read sees all that earlier calls have seen, whichever server answers it.
 #ifndef PANDO_CLIENTS_CLI_CONSOLE_BACKEND_H_
@@ -39,69 +39,60 @@ using Method = grpc::Status (Stub::*)(grpc::ClientContext*, const In&, Out*);
 
 class Backend {
  public:
+  using Work = std::function<absl::Status(Connection*)>;
+
   // Ignores the credentials in `options`. `share_identity`: callers get the connection's, too.
   Backend(ConnectionOptions options, bool share_identity);
 
   template <class Stub, class In, class Out>
   Failure Read(const Caller& caller, Method<Stub, In, Out> method, In request, Out* response) {
-    PrepareRead(caller, request.mutable_header());
-    return Unary(CallKind::kRead, caller, method, request, response);
+    return Use(CallKind::kRead, caller, [&](Connection* connection) {
+      return connection->Call(CallKind::kRead, method, request, response);
+    });
   }
 
   // Is not repeated if its response is lost. The error then has the metadata maybe_applied.
   template <class Stub, class In, class Out>
   Failure Write(const Caller& caller, Method<Stub, In, Out> method, In request, Out* response) {
-    request.mutable_header()->set_cluster_id(cluster_);
-    return Unary(CallKind::kWrite, caller, method, request, response);
+    return Use(CallKind::kWrite, caller, [&](Connection* connection) {
+      return connection->Call(CallKind::kWrite, method, request, response);
+    });
   }
 
-  // As Connection::Call.
-  Failure Call(CallKind kind, const Caller& caller, const Connection::Body& body);
-  // Runs `body` once on the server at `endpoint`, for at most a second. Returns true if it
-  // succeeds.
-  bool CallMember(const std::string& endpoint, const Caller& caller, const Connection::Body& body);
+  // Runs `work` on a connection for the caller. If it fails, its last call must have failed.
+  Failure Use(CallKind kind, const Caller& caller, const Work& work);
+
+  // Asks one member once, without waiting for it to come back: the page asks every second.
+  absl::Status AskMember(ConnectionOptions options, v1::StatusResponse* response);
 
   // Runs a function of the command line on a new connection with the caller's identities.
   // Such work holds whole subtrees, so it waits while kRunsMax others run.
-  Failure Run(const Caller& caller, const std::function<absl::Status(Connection*)>& work);
+  Failure Run(const Caller& caller, const Work& work);
 
   // Returns "" if the console serves the whole tree.
-  const std::string& root() const { return root_; }
+  const std::string& root() const { return options_.root; }
 
-  // For bodies.
-  void PrepareRead(const Caller& caller, v1::RequestHeader* header) const;
-  void OnResponseHeader(const v1::ResponseHeader& header);
-  // For a body that uses a context of its own.
-  void Identify(const Caller& caller, grpc::ClientContext* context) const;
+  // Later reads of all callers see at least this revision.
+  void Advance(int64_t revision);
 
  private:
   static constexpr int kRunsMax = 4;
 
-  template <class Stub, class In, class Out>
-  Failure Unary(CallKind kind, const Caller& caller, Method<Stub, In, Out> method,
-                const In& request, Out* response) {
-    return Call(kind, caller, [&](const Server& server, grpc::ClientContext* context) {
-      const grpc::Status status = (Stub(server.channel).*method)(context, request, response);
-      if (status.ok()) OnResponseHeader(response->header());
-      return status;
-    });
-  }
-
-  Failure CallOn(Connection* connection, CallKind kind, const Caller& caller,
-                 const Connection::Body& body) const;
+  ConnectionOptions OptionsFor(const Caller& caller) const;
+  Failure FailureOf(const absl::Status& outcome, Connection* connection) const;
   void FollowRestore(const ServerError& error);
-  std::unique_ptr<Connection> Borrow();
+  std::unique_ptr<Connection> Borrow(ConnectionOptions options);
   void GiveBack(std::unique_ptr<Connection> connection);
 
   ConnectionOptions options_;
-  std::string root_;  // empty: none
   const bool share_identity_;
   std::atomic<uint64_t> cluster_;
   std::atomic<int64_t> revision_;  // the newest that a response has had
   std::counting_semaphore<kRunsMax> runs_{kRunsMax};
   base::Mutex mutex_;
-  std::vector<std::unique_ptr<Connection>> idle_ PANDO_GUARDED_BY(mutex_);
-  std::map<std::string, std::shared_ptr<const Server>> members_ PANDO_GUARDED_BY(mutex_);
+  // The keys are their endpoints: all servers, or one member.
+  std::map<std::vector<std::string>, std::vector<std::unique_ptr<Connection>>> idle_
+      PANDO_GUARDED_BY(mutex_);
 };
 
 }  // namespace pando::cli::console

@@ -1,10 +1,8 @@
 // The routes about the ensemble and its clients.
 #include <algorithm>
-#include <list>
+#include <functional>
 #include <optional>
 #include <string>
-#include <thread>
-#include <vector>
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
@@ -22,34 +20,6 @@ using Inspection = v1::InspectionService::Stub;
 
 constexpr int64_t kSessionsPageMax = 1'000;
 
-// As FetchEnsembleStatus does, but over connections that stay open, and without waiting for a
-// member that refuses them: the page asks every second.
-std::vector<v1::StatusResponse> AskOtherMembers(const Exchange& exchange,
-                                                const v1::StatusResponse& first) {
-  std::list<std::optional<v1::StatusResponse>> answers;  // each thread writes its own
-  std::vector<std::thread> threads;
-  for (const v1::MemberStatus& member : first.members()) {
-    if (member.id() == first.header().server_id() || member.addresses().client().empty()) continue;
-    threads.emplace_back([&exchange, &first, &member, answer = &answers.emplace_back()] {
-      v1::StatusRequest request;
-      request.mutable_header()->set_cluster_id(first.header().cluster_id());
-      v1::StatusResponse response;
-      const auto ask = [&](const Server& server, grpc::ClientContext* context) {
-        return server.cluster->Status(context, request, &response);
-      };
-      if (exchange.shared.backend.CallMember(member.addresses().client(), exchange.caller, ask)) {
-        *answer = response;
-      }
-    });
-  }
-  for (std::thread& thread : threads) thread.join();
-  std::vector<v1::StatusResponse> others;
-  for (const std::optional<v1::StatusResponse>& answer : answers) {
-    if (answer) others.push_back(*answer);
-  }
-  return others;
-}
-
 // Returns the error if `text` is no id.
 template <class In>
 std::optional<Response> TakeSessionId(const std::string& text, void (In::*set)(int64_t), In* in) {
@@ -65,12 +35,15 @@ std::optional<Response> TakeSessionId(const std::string& text, void (In::*set)(i
 }  // namespace
 
 Response GetStatus(const Exchange& exchange) {
-  v1::StatusResponse first;
-  const Failure failure = exchange.shared.backend.Read(
-      exchange.caller, &v1::ClusterService::Stub::Status, v1::StatusRequest(), &first);
+  Backend& backend = exchange.shared.backend;
+  absl::StatusOr<EnsembleStatus> status;
+  const Failure failure =
+      backend.Use(CallKind::kRead, exchange.caller, [&](Connection* connection) {
+        status = FetchEnsembleStatus(connection, std::bind_front(&Backend::AskMember, &backend));
+        return status.status();
+      });
   if (failure) return ErrorResponse(*failure);
-  const EnsembleStatus status = CombineStatus(first, AskOtherMembers(exchange, first));
-  return {200, {{"Content-Type", "application/json"}}, EnsembleStatusText(status, Format::kJson)};
+  return {200, {{"Content-Type", "application/json"}}, EnsembleStatusText(*status, Format::kJson)};
 }
 
 Response GetWhoAmI(const Exchange& exchange) {

@@ -60,7 +60,6 @@ struct Exchange {
 
 // nodes.cc
 Response GetData(const Exchange& exchange);
-Response GetStat(const Exchange& exchange);
 Response GetJson(const Exchange& exchange);
 Response GetChildren(const Exchange& exchange);
 Response GetAcl(const Exchange& exchange);

@@ -45,7 +45,8 @@ bool NeedsBatches(const Exchange& exchange, const Failure& failure) {
          exchange.Flag("batches");
 }
 
-Failure ReadNode(const Exchange& exchange, bool with_data, v1::GetResponse* node) {
+Failure ReadNode(const Exchange& exchange, v1::GetResponse* node) {
+  const bool with_data = !exchange.Flag("stat");
   Backend& backend = exchange.shared.backend;
   if (!exchange.Has("revision")) {
     v1::GetRequest request;
@@ -95,13 +96,9 @@ absl::StatusOr<v1::CreateRequest> CreateRequestOf(const Exchange& exchange) {
   if (exchange.Flag("container")) request.set_kind(v1::NODE_KIND_CONTAINER);
   if (exchange.Has("ttl_ms")) request.set_kind(v1::NODE_KIND_TTL);
   request.set_ttl_ms(exchange.Number("ttl_ms"));
-  model::Acl acl;
-  for (const std::string& text : ValuesOf(exchange.query, "grant")) {
-    const absl::StatusOr<model::AclEntry> entry = ParseAclEntry(text);
-    if (!entry.ok()) return entry.status();
-    acl.push_back(*entry);
-  }
-  ToProto(acl, request.mutable_acl());
+  const absl::StatusOr<model::Acl> acl = ParseAclEntries(ValuesOf(exchange.query, "grant"));
+  if (!acl.ok()) return acl.status();
+  ToProto(*acl, request.mutable_acl());
   return request;
 }
 
@@ -115,7 +112,7 @@ Response Created(const v1::CreateResponse& created) {
 
 Response GetData(const Exchange& exchange) {
   v1::GetResponse node;
-  if (const Failure failure = ReadNode(exchange, true, &node)) return ErrorResponse(*failure);
+  if (const Failure failure = ReadNode(exchange, &node)) return ErrorResponse(*failure);
   // A browser saves it instead of showing it, whatever it looks like.
   return WithETag(node.stat(), {node.has_data() ? 200 : 204,
                                 {{"Content-Type", "application/octet-stream"},
@@ -123,15 +120,9 @@ Response GetData(const Exchange& exchange) {
                                 node.data()});
 }
 
-Response GetStat(const Exchange& exchange) {
-  v1::GetResponse node;
-  if (const Failure failure = ReadNode(exchange, false, &node)) return ErrorResponse(*failure);
-  return WithETag(node.stat(), JsonResponse(ToJson(node)));
-}
-
 Response GetJson(const Exchange& exchange) {
   v1::GetResponse node;
-  if (const Failure failure = ReadNode(exchange, true, &node)) return ErrorResponse(*failure);
+  if (const Failure failure = ReadNode(exchange, &node)) return ErrorResponse(*failure);
   return WithETag(node.stat(), JsonResponse(ToJson(node)));
 }
 

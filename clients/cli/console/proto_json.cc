@@ -46,11 +46,6 @@ size_t CountValues(std::string_view text) {
   return count;
 }
 
-// Each enum starts with PREFIX_UNSPECIFIED.
-std::string ShortName(const EnumValueDescriptor& value) {
-  return value.name().substr(value.type()->value(0)->name().rfind('_') + 1);
-}
-
 Json MessageJson(const Message& message) {
   if (message.GetDescriptor() != v1::AclEntry::descriptor()) return ToJson(message);
   AclEntries entries;
@@ -78,12 +73,9 @@ Json ValueJson(const Message& message, const Field* field, int index) {
       return one ? get.GetFloat(message, field) : get.GetRepeatedFloat(message, field, index);
     case Field::CPPTYPE_BOOL:
       return one ? get.GetBool(message, field) : get.GetRepeatedBool(message, field, index);
-    case Field::CPPTYPE_ENUM: {
-      const int number =
-          one ? get.GetEnumValue(message, field) : get.GetRepeatedEnumValue(message, field, index);
-      const EnumValueDescriptor* const value = field->enum_type()->FindValueByNumber(number);
-      return value == nullptr ? absl::StrCat(number) : ShortName(*value);
-    }
+    case Field::CPPTYPE_ENUM:
+      return EnumText(*field->enum_type(), one ? get.GetEnumValue(message, field)
+                                               : get.GetRepeatedEnumValue(message, field, index));
     case Field::CPPTYPE_STRING: {
       const std::string text =
           one ? get.GetString(message, field) : get.GetRepeatedString(message, field, index);
@@ -128,7 +120,8 @@ absl::Status ReadEnum(const InputJson& json, const Field* field, Message* messag
   std::vector<std::string> names;
   for (int i = 1; i < field->enum_type()->value_count(); ++i) {
     const EnumValueDescriptor* const value = field->enum_type()->value(i);
-    if (given == names.emplace_back(ShortName(*value)) || given == value->name()) {
+    if (given == names.emplace_back(EnumText(*field->enum_type(), value->number())) ||
+        given == value->name()) {
       message->GetReflection()->SetEnum(message, field, value);
       return absl::OkStatus();
     }

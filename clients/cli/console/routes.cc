@@ -36,7 +36,7 @@ struct Entry {
 // The first entry that fits is used. A parameter is a flag, a number (#), a text ($), or a text
 // that can be repeated (*).
 constexpr Entry kEntries[] = {
-    {"GET", "/v1/nodes/", "stat", "revision# unique_etag", GetStat},
+    {"GET", "/v1/nodes/", "stat", "revision# unique_etag", GetJson},
     {"GET", "/v1/nodes/", "json", "revision# unique_etag", GetJson},
     {"GET", "/v1/nodes/", "children", "prefix$ page_size# page_token$ with_stat with_data",
      GetChildren},

@@ -32,11 +32,9 @@ struct Scan {
 
 // Responds with what `scan` has found, under `name`, and with how far it has got.
 Response RunScan(const Exchange& exchange, bool with_data, const char* name, const Scan& scan) {
-  Backend& backend = exchange.shared.backend;
   v1::WalkRequest request;
   request.set_path(exchange.path);
   request.set_without_data(!with_data);
-  backend.PrepareRead(exchange.caller, request.mutable_header());
   const auto deadline = std::chrono::system_clock::now() + kSearchTimeMax;
   v1::WalkResponse part;
   int64_t scanned = 0;
@@ -61,9 +59,12 @@ Response RunScan(const Exchange& exchange, bool with_data, const char* name, con
     const bool is_late = status.error_code() == grpc::StatusCode::DEADLINE_EXCEEDED && scanned > 0;
     return !has_room || is_late ? grpc::Status() : status;
   };
-  if (const Failure failure = backend.Call(CallKind::kStream, exchange.caller, walk)) {
-    return ErrorResponse(*failure);
-  }
+  const Failure failure =
+      exchange.shared.backend.Use(CallKind::kStream, exchange.caller, [&](Connection* connection) {
+        connection->PrepareRead(request.mutable_header());
+        return connection->Call(CallKind::kStream, walk);
+      });
+  if (failure) return ErrorResponse(*failure);
   return JsonResponse({{"revision", part.revision()},
                        {name, scan.found()},
                        {"scanned", scanned},

@@ -115,30 +115,36 @@ class EventStream final : public Stream {
   // Starts the watch at next_, and reads its first message.
   Failure Open() {
     request_.set_start_revision(next_.revision);
-    shared_.backend.PrepareRead(caller_, request_.mutable_header());
     read_ = {};
-    return shared_.backend.Call(
-        CallKind::kStream, caller_, [this](const Server& server, grpc::ClientContext* /*unused*/) {
-          // The call outlives this function, and so does its own context.
-          const auto context = std::make_shared<grpc::ClientContext>();
-          shared_.backend.Identify(caller_, context.get());
-          {
-            const base::MutexLock lock(&mutex_);
-            if (cancelled_) return grpc::Status(grpc::StatusCode::ABORTED, "the stream is closed");
-            context_ = context;
-          }
-          reader_ = server.tree->Watch(context.get(), request_);
-          if (reader_->Read(&message_)) return grpc::Status();
-          const grpc::Status status = std::exchange(reader_, nullptr)->Finish();
-          return status.ok() ? grpc::Status(grpc::StatusCode::UNAVAILABLE, "the watch has ended")
-                             : status;
-        });
+    return shared_.backend.Use(CallKind::kStream, caller_, [this](Connection* connection) {
+      connection->PrepareRead(request_.mutable_header());
+      return connection->Call(
+          CallKind::kStream, [&](const Server& server, grpc::ClientContext* /*unused*/) {
+            // The call outlives this function, and so does its own context.
+            const auto context = std::make_shared<grpc::ClientContext>();
+            Sign(connection->options(), context.get());
+            {
+              const base::MutexLock lock(&mutex_);
+              if (cancelled_)
+                return grpc::Status(grpc::StatusCode::ABORTED, "the stream is closed");
+              context_ = context;
+            }
+            reader_ = server.tree->Watch(context.get(), request_);
+            if (reader_->Read(&message_)) {
+              connection->OnResponseHeader(message_.header());
+              return grpc::Status();
+            }
+            const grpc::Status status = std::exchange(reader_, nullptr)->Finish();
+            return status.ok() ? grpc::Status(grpc::StatusCode::UNAVAILABLE, "the watch has ended")
+                               : status;
+          });
+    });
   }
 
   // Returns the events of message_ that the client does not have.
   std::string TakeMessage() {
     // A client that reads a node because of an event must not get an older state.
-    shared_.backend.OnResponseHeader(message_.header());
+    shared_.backend.Advance(message_.header().revision());
     std::string text;
     for (int i = 0; i < message_.events_size(); ++i) {
       const v1::WatchEvent& event = message_.events(i);

@@ -5,6 +5,7 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "cli/subtree/reads.h"
 
 namespace pando::cli::console {
 namespace {
@@ -33,11 +34,7 @@ bool ResolveWithoutRead(const Exchange& exchange, WriteCondition* condition) {
 Failure WriteToSameNode(const Exchange& exchange, int64_t create_revision,
                         v1::TransactOperation operation, v1::TransactResult* result) {
   v1::TransactRequest request;
-  v1::Compare& same = *request.add_compares();
-  same.set_path(exchange.path);
-  same.set_subject(v1::COMPARE_SUBJECT_CREATE_REVISION);
-  same.set_relation(v1::COMPARE_RELATION_EQUAL);
-  same.set_number(create_revision);
+  AddEquals(exchange.path, v1::COMPARE_SUBJECT_CREATE_REVISION, create_revision, &request);
   *request.add_then_operations() = std::move(operation);
   v1::TransactResponse response;
   Failure failure =

@@ -13,7 +13,7 @@
 #include "cli/output/output.h"
 #include "cli/subtree/changes.h"
 #include "cli/subtree/namespaces.h"
-#include "cli/subtree/survey.h"
+#include "cli/subtree/reads.h"
 #include "model/path.h"
 
 namespace pando::cli {
@@ -30,18 +30,14 @@ absl::StatusOr<Ancestry> ReadAncestry(Connection* connection, std::string_view t
   Ancestry ancestry;
   while (top != "/") {
     top = model::ParentPath(top);
-    v1::GetAclRequest request;
-    request.set_path(top.data(), top.size());
-    v1::GetAclResponse response;
-    absl::Status read =
-        connection->Call(CallKind::kRead, &v1::TreeService::Stub::GetAcl, request, &response);
+    const absl::StatusOr<model::Acl> read = FetchAcl(connection, top);
     const std::string& reason = connection->refusal().reason;
     if (reason == "NO_NODE") {
       ancestry.missing = top;
       continue;
     }
-    if (!read.ok() && reason != "PERMISSION_DENIED") return read;
-    if (read.ok()) ancestry.permissions = caller.Granted(ToModel(response.acl()));
+    if (!read.ok() && reason != "PERMISSION_DENIED") return read.status();
+    if (read.ok()) ancestry.permissions = caller.Granted(*read);
     break;
   }
   return ancestry;

@@ -50,25 +50,18 @@ int64_t SequenceBeforeChildren(const subtree::Node& wanted, const ChildWrites& c
 
 // Gives `write` the contents of `wanted`. With `acl_last`, the node gets its ACL in a second write.
 NodePlan FillWrites(Write write, subtree::Node wanted, bool acl_last) {
-  write.path = wanted.path;
-  if (write.sets_data) write.data = std::move(wanted.data);
-  if (write.sets_acl && !acl_last) write.acl = wanted.acl;
-  Counters& after = write.after = write.Unraised();
-  after.next_sequence = std::max(after.next_sequence, wanted.next_sequence);
-  if (write.sets_stat) {
-    after.version = std::max(after.version, wanted.version);
-    after.acl_version = std::max(after.acl_version, wanted.acl_version - (acl_last ? 1 : 0));
-    write.ctime_ms = wanted.ctime_ms;
-    write.mtime_ms = wanted.mtime_ms;
-  }
   NodePlan plan;
   if (acl_last) {
-    plan.last_acl = {.path = wanted.path,
-                     .acl = std::move(wanted.acl),
-                     .sets_acl = true,
-                     .before = after,
-                     .sets_stat = false};
+    plan.last_acl = {
+        .path = wanted.path, .acl = std::move(wanted.acl), .sets_acl = true, .sets_stat = false};
+    wanted.acl = std::move(write.acl);
+    --wanted.acl_version;
   }
+  // A plan keeps only what it sends.
+  if (!write.sets_data) wanted.data.reset();
+  if (!write.sets_acl) wanted.acl.clear();
+  write = PlanWrite(std::move(write), std::move(wanted));
+  if (plan.last_acl) plan.last_acl->before = write.after;
   if (write.sets_data || write.sets_acl || write.sets_stat) plan.write = std::move(write);
   return plan;
 }
@@ -97,6 +90,48 @@ bool OrderAcl(const model::Acl& before, const model::Acl& after, const ChildWrit
 }
 
 }  // namespace
+
+Write PlanWrite(Write write, subtree::Node wanted, int64_t raise_max) {
+  const auto raise = [raise_max](int64_t* counter, int64_t to) {
+    if (to > *counter && to - *counter <= raise_max) *counter = to;
+  };
+  write.path = std::move(wanted.path);
+  write.data = std::move(wanted.data);
+  write.acl = std::move(wanted.acl);
+  write.after = write.Unraised();
+  raise(&write.after.next_sequence, wanted.next_sequence);
+  if (!write.sets_stat) return write;
+  raise(&write.after.version, wanted.version);
+  raise(&write.after.acl_version, wanted.acl_version);
+  write.ctime_ms = wanted.ctime_ms;
+  write.mtime_ms = wanted.mtime_ms;
+  return write;
+}
+
+Write Revised(Write write, const std::optional<subtree::Node>& found) {
+  write.is_new = write.sets_data = write.sets_acl = !found;
+  if (!found) {
+    write.before = {};
+    return write;
+  }
+  subtree::Node wanted{.path = write.path,
+                       .data = write.data,
+                       .acl = write.acl,
+                       .next_sequence = write.after.next_sequence,
+                       .ctime_ms = write.ctime_ms,
+                       .mtime_ms = write.mtime_ms};
+  if (write.kind == Write::Kind::kPut) {
+    write.sets_data = subtree::DataDiffers(write.path, write.data, found->data);
+    write.sets_acl = found->acl != write.acl;
+    wanted.version = write.after.version;
+    wanted.acl_version = write.after.acl_version;
+  }
+  // Children of later writes may be counted already.
+  write.before = {
+      found->version, found->acl_version,
+      std::clamp(found->next_sequence, write.before.next_sequence, write.after.next_sequence)};
+  return PlanWrite(std::move(write), std::move(wanted));
+}
 
 TargetCaller::TargetCaller(std::vector<model::Identity> identities)
     : identities_(std::move(identities)), with_redacted_(WithRedactedDigests(identities_)) {}
@@ -147,11 +182,8 @@ NodePlan PlanUpdate(subtree::Node wanted, const subtree::Node& target, const Chi
     if (HasOtherReaders(target.acl, wanted.acl)) return {.obstacle = obstacle};
   }
   Write write;
-  write.before = {target.version, target.acl_version, target.next_sequence};
-  // ZooKeeper's root has empty data, and Pando's null.
-  const bool both_blank =
-      wanted.path == "/" && wanted.data.value_or("") == target.data.value_or("");
-  if (wanted.data != target.data && !both_blank) {
+  write.before = CountersOf(target);
+  if (subtree::DataDiffers(wanted.path, wanted.data, target.data)) {
     write.sets_data = HasAll(PermissionsDuringUpdate(wanted, target, caller), model::kWrite);
     if (!write.sets_data) obstacle = "you lack WRITE permission on it";
   }

@@ -3,6 +3,7 @@
 #define PANDO_CLIENTS_CLI_COPY_NODE_PLAN_H_
 
 #include <cstdint>
+#include <limits>
 #include <optional>
 #include <string>
 #include <vector>
@@ -12,6 +13,17 @@
 #include "model/acl.h"
 
 namespace pando::cli {
+
+// The one rule by which plans and mirrors write a node. `write` says which parts the target lacks,
+// and has the target's counters. The result has the contents of `wanted`, and raises the counters
+// to its own, unless they are behind by more than `raise_max`.
+Write PlanWrite(Write write, subtree::Node wanted,
+                int64_t raise_max = std::numeric_limits<int64_t>::max());
+
+// Returns what is left to do of a mirror's `write` if the target has `found` instead of what it
+// expects: because it was applied before a connection broke, or because another client has written.
+// REQUIRES: it is a kPut, or a kCount whose node was found.
+Write Revised(Write write, const std::optional<subtree::Node>& found);
 
 // This client in the target.
 class TargetCaller {

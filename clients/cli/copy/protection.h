@@ -6,7 +6,7 @@
 #include "cli/connection/connection.h"
 #include "cli/copy/plan.h"
 #include "cli/subtree/origin.h"
-#include "cli/subtree/survey.h"
+#include "cli/subtree/reads.h"
 
 namespace pando::cli {
 

@@ -6,6 +6,7 @@
 #include "cli/output/acl_text.h"
 #include "cli/output/output.h"
 #include "cli/subtree/node.h"
+#include "cli/subtree/reads.h"
 #include "model/limits.h"
 #include "model/path.h"
 
@@ -80,11 +81,8 @@ Counters ReachedBy(const Write& write, bool with_stat) {
 
 void AppendOperations(const Write& write, bool with_stat, v1::TransactRequest* transact) {
   if (write.expected_create_revision != 0) {
-    v1::Compare& compare = *transact->add_compares();
-    compare.set_path(write.path);
-    compare.set_subject(v1::COMPARE_SUBJECT_CREATE_REVISION);
-    compare.set_relation(v1::COMPARE_RELATION_EQUAL);
-    compare.set_number(write.expected_create_revision);
+    AddEquals(write.path, v1::COMPARE_SUBJECT_CREATE_REVISION, write.expected_create_revision,
+              transact);
   }
   if (write.kind == Write::Kind::kRemove) {
     v1::DeleteRequest& remove = *transact->add_then_operations()->mutable_delete_();

@@ -1,14 +1,15 @@
 #include "cli/copy/writer.h"
 
-#include <deque>
 #include <utility>
 
 #include "absl/strings/numbers.h"
 #include "base/status.h"
 #include "cli/connection/pipeline.h"
+#include "cli/copy/node_plan.h"
 #include "cli/output/acl_text.h"
 #include "cli/output/output.h"
 #include "cli/subtree/node.h"
+#include "cli/subtree/walk_entry.h"
 
 namespace pando::cli {
 namespace {
@@ -28,77 +29,67 @@ bool IsUnexpected(v1::Reason reason) {
          reason == v1::REASON_BAD_VERSION;
 }
 
-bool IsResultOf(const Write& write, const FoundNode& found) {
-  if (write.kind == Write::Kind::kRemove) return !found.exists;
-  return found.exists && (!write.sets_data || found.data == write.data) &&
-         (!write.sets_acl || !subtree::AclsDiffer(found.acl, write.acl));
+bool IsResultOf(const Write& write, const std::optional<subtree::Node>& found) {
+  if (write.kind == Write::Kind::kRemove) return !found;
+  return found && (!write.sets_data || found->data == write.data) &&
+         (!write.sets_acl || !subtree::AclsDiffer(found->acl, write.acl));
 }
 
 class NodeWriter {
  public:
-  explicit NodeWriter(const WriteTraffic& traffic) : traffic_(traffic) {}
+  NodeWriter(Connection* connection, const WriteTraffic& traffic)
+      : pipeline_(connection), traffic_(traffic) {}
 
-  absl::Status Run(Connection* connection) {
-    PipelineTraffic pipeline;
-    pipeline.next = [this]() -> std::optional<v1::PipelineOperation> {
-      std::optional<Job> job = NextJob();
-      if (!job) return std::nullopt;
-      return OperationOf(sent_.emplace_back(*std::move(job)));
-    };
-    pipeline.on_result = [this](const v1::PipelineOperation& operation,
-                                const v1::PipelineResult& result) {
-      Job job = std::move(sent_.front());
-      sent_.pop_front();
-      if (job.step == Step::kWrite) {
-        TakeWriteResult(std::move(job), operation, result);
+  absl::Status Run() {
+    PANDO_RETURN_IF_ERROR(pipeline_.Run([this] {
+      std::optional<Write> write = traffic_.next();
+      if (!write) return false;
+      if (const std::string objection = ObjectionTo(*write); !objection.empty()) {
+        Report(*write, {.refusal = objection});
       } else {
-        TakeReadResult(std::move(job), result);
+        SendWrite({.write = *std::move(write)});
       }
-      return stopped_;
-    };
-    PANDO_RETURN_IF_ERROR(RunPipeline(connection, pipeline));
+      return true;
+    }));
     return stopped_;
   }
 
  private:
-  enum class Step { kWrite, kReadData, kReadAcl };
   // A write has one operation at a time.
   struct Job {
     Write write;
     std::optional<Write> revised;  // once the node has been read
-    Step step = Step::kWrite;
-    FoundNode found;
+    std::optional<subtree::Node> found;
     std::string obstacle;  // why the Stat was refused; the next attempt leaves it out
 
     const Write& current() const { return revised ? *revised : write; }
     bool with_stat() const { return write.sets_stat && obstacle.empty(); }
   };
 
-  std::optional<Job> NextJob() {
-    if (!follow_ups_.empty()) {
-      Job job = std::move(follow_ups_.front());
-      follow_ups_.pop_front();
-      return job;
-    }
-    while (std::optional<Write> write = traffic_.next()) {
-      const std::string objection = ObjectionTo(*write);
-      if (objection.empty()) return Job{.write = *std::move(write)};
-      Report(*write, {.refusal = objection});
-    }
-    return std::nullopt;
+  void SendWrite(Job job) {
+    v1::PipelineOperation operation = OperationOf(job);
+    pipeline_.Send(std::move(operation),
+                   [this, job = std::move(job)](const Pipeline::Answer& answer) mutable {
+                     TakeWriteResult(std::move(job), answer.operation, answer.result);
+                     return stopped_;
+                   });
+  }
+
+  // Reads the node's data, or its ACL if the job has the data.
+  void SendRead(Job job) {
+    v1::PipelineOperation operation;
+    *(job.found ? operation.mutable_get_acl()->mutable_path()
+                : operation.mutable_get()->mutable_path()) = job.write.path;
+    pipeline_.Send(std::move(operation),
+                   [this, job = std::move(job)](const Pipeline::Answer& answer) mutable {
+                     TakeReadResult(std::move(job), answer.result);
+                     return stopped_;
+                   });
   }
 
   v1::PipelineOperation OperationOf(const Job& job) const {
     const Write& write = job.current();
     v1::PipelineOperation operation;
-    if (job.step == Step::kReadData) {
-      operation.mutable_get()->set_path(write.path);
-      return operation;
-    }
-    if (job.step == Step::kReadAcl) {
-      operation.mutable_get_acl()->set_path(write.path);
-      return operation;
-    }
     v1::TransactRequest transact;
     if (traffic_.prepend) traffic_.prepend(write, &transact);
     AppendOperations(write, job.with_stat(), &transact);
@@ -123,7 +114,7 @@ class NodeWriter {
   void TakeWriteResult(Job job, const v1::PipelineOperation& operation,
                        const v1::PipelineResult& result) {
     if (result.has_transact() && !result.transact().compared_true())
-      return FollowUp(std::move(job), Step::kReadData);
+      return SendRead(std::move(job));
     if (!result.has_error()) return Succeed(job);
     const v1::Reason reason = result.error().reason();
     const v1::TransactOperation* failed = FailedOperation(operation.transact(), result.error());
@@ -135,7 +126,7 @@ class NodeWriter {
       return Succeed(job);
     }
     if (kind != Write::Kind::kCount && IsUnexpected(reason) && !job.revised)
-      return FollowUp(std::move(job), Step::kReadData);
+      return SendRead(std::move(job));
     const bool is_unsupported = reason == v1::REASON_INVALID_ARGUMENT;
     const bool is_of_stat = is_unsupported || (failed != nullptr && failed->has_import_stat());
     if (kind == Write::Kind::kRemove || !job.with_stat() || !is_of_stat)
@@ -147,21 +138,21 @@ class NodeWriter {
 
   void TakeReadResult(Job job, const v1::PipelineResult& result) {
     if (result.has_get()) {
-      job.found.data = DataOf(result.get());
-      job.found.counters = CountersOf(result.get().stat());
-      return FollowUp(std::move(job), Step::kReadAcl);
+      job.found.emplace(subtree::NodeOf(result.get().stat())).data = DataOf(result.get());
+      return SendRead(std::move(job));
     }
     const v1::Reason reason = result.error().reason();
     // The ACL that a write has given its new node may keep this client from reading it.
     if (job.write.hides_node && reason == v1::REASON_PERMISSION_DENIED) return Succeed(job);
     if (result.has_error() && reason != v1::REASON_NO_NODE) return Fail(job, result.error());
-    job.found.exists = result.has_get_acl();
-    job.found.acl = ToModel(result.get_acl().acl());
-    if (traffic_.revise) {
-      job.revised = traffic_.revise(job.write, std::move(job.found));
+    std::optional<subtree::Node> found = std::exchange(job.found, std::nullopt);
+    if (result.has_error()) found.reset();
+    if (found) found->acl = ToModel(result.get_acl().acl());
+    if (traffic_.overwrites) {
+      job.revised = Revised(job.write, found);
       return WriteRest(std::move(job));
     }
-    if (IsResultOf(job.write, job.found)) return Succeed(job);
+    if (IsResultOf(job.write, found)) return Succeed(job);
     Report(job.write, {.refusal = "another client has changed it meanwhile"});
   }
 
@@ -169,12 +160,7 @@ class NodeWriter {
   void WriteRest(Job job) {
     const Write& write = job.current();
     if (!write.is_new && ReachedBy(write, job.with_stat()) == write.before) return Succeed(job);
-    FollowUp(std::move(job), Step::kWrite);
-  }
-
-  void FollowUp(Job job, Step step) {
-    job.step = step;
-    follow_ups_.push_back(std::move(job));
+    SendWrite(std::move(job));
   }
 
   void Succeed(const Job& job) {
@@ -188,16 +174,15 @@ class NodeWriter {
     stopped_.Update(traffic_.on_outcome(write, outcome));
   }
 
+  Pipeline pipeline_;
   const WriteTraffic& traffic_;
-  std::deque<Job> follow_ups_;  // sent before new writes
-  std::deque<Job> sent_;
   absl::Status stopped_;
 };
 
 }  // namespace
 
 absl::Status RunWrites(Connection* connection, const WriteTraffic& traffic) {
-  return NodeWriter(traffic).Run(connection);
+  return NodeWriter(connection, traffic).Run();
 }
 
 std::string DescribeOperationError(ServerError error) {

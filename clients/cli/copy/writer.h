@@ -24,21 +24,13 @@ struct WriteReport {
   std::string obstacle = {};  // why the counters and times were left out of a success, or ""
 };
 
-struct FoundNode {
-  bool exists = false;
-  model::NodeBytes data;
-  model::Acl acl;
-  Counters counters;
-};
-
 struct WriteTraffic {
   // Returns nullopt if there is no write at present. It is called again after each outcome.
   std::function<std::optional<Write>()> next;
   // An error stops the writes.
   std::function<absl::Status(const Write&, const WriteReport&)> on_outcome;
-  // Returns what to write instead, to a node that is not as expected. Without this function, a
-  // write fails if another client has changed its node.
-  std::function<Write(const Write&, FoundNode)> revise;
+  // A node that another client has changed is written all the same. Otherwise its write fails.
+  bool overwrites = false;
   // If set, it adds operations to a write's transaction, before those of the write.
   std::function<void(const Write&, v1::TransactRequest*)> prepend;
   // Each transaction fails at its end, so the server tells what it would refuse and keeps nothing.

@@ -15,6 +15,7 @@
 #include "cli/doctor/wording.h"
 #include "cli/ensemble/ensemble_status.h"
 #include "cli/output/output.h"
+#include "cli/subtree/reads.h"
 
 namespace pando::cli::doctor {
 namespace {
@@ -121,9 +122,9 @@ v1::StatusResponse BestView(Connection* connection, const v1::StatusResponse& fi
 }
 
 void AddMembers(Connection* connection, const v1::StatusResponse& first, Examination* examination) {
-  v1::ListMembersResponse listed;
-  examination->machine_versions = connection->Call(
-      CallKind::kRead, &v1::ClusterService::Stub::ListMembers, v1::ListMembersRequest(), &listed);
+  const absl::StatusOr<v1::ListMembersResponse> members = FetchMembers(connection);
+  examination->machine_versions = members.status();
+  const v1::ListMembersResponse listed = members.value_or(v1::ListMembersResponse());
   std::vector<MemberAnswer> answers = AskMembers(*connection, first);
   const v1::StatusResponse view = BestView(connection, first, answers);
   examination->leader = view.leader_id();
@@ -197,12 +198,10 @@ void AddServers(std::vector<HttpQuestion> questions, Examination* examination) {
 }  // namespace
 
 ConnectionOptions OptionsForMember(const Connection& connection, const std::string& address) {
-  ConnectionOptions options = connection.options();
-  options.endpoints = {address};
-  options.timeout = std::min(options.timeout, kMemberTimeMax);
+  ConnectionOptions options =
+      connection.OptionsForMember(address, std::min(connection.options().timeout, kMemberTimeMax));
   options.min_revision = 0;
   options.linearizable = false;
-  options.announce_wait = false;
   return options;
 }
 
@@ -216,9 +215,7 @@ absl::StatusOr<Examination> Examine(Connection* connection,
   if (!asked.ok()) {
     if (connection->refusal().reason != "PERMISSION_DENIED") return asked;
     // For the id of the cluster.
-    v1::WhoAmIResponse caller;
-    PANDO_RETURN_IF_ERROR(connection->Call(CallKind::kRead, &v1::TreeService::Stub::WhoAmI,
-                                           v1::WhoAmIRequest(), &caller));
+    PANDO_RETURN_IF_ERROR(FetchCaller(connection).status());
   }
   examination.cluster = connection->cluster();
   examination.time_ms = MillisecondsSince1970(std::chrono::system_clock::now());

@@ -4,6 +4,8 @@
 
 #include <chrono>
 #include <cstdint>
+#include <future>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -74,6 +76,23 @@ absl::StatusOr<Examination> Examine(Connection* connection,
 
 // Returns the options for a connection to one member.
 ConnectionOptions OptionsForMember(const Connection& connection, const std::string& address);
+
+// Calls `ask` for all members in parallel, and returns the result of each by its id.
+template <class Result>
+auto AskEachMember(const Connection& connection, const Examination& examination,
+                   absl::StatusOr<Result> (*ask)(Connection*)) {
+  std::map<int64_t, std::future<absl::StatusOr<Result>>> results;
+  for (const MemberState& member : examination.members) {
+    results[member.id] =
+        std::async(std::launch::async, [&connection, &member, ask]() -> absl::StatusOr<Result> {
+          if (!member.silence.empty())
+            return absl::UnavailableError("its client port does not answer");
+          Connection to_member(OptionsForMember(connection, member.address));
+          return ask(&to_member);
+        });
+  }
+  return results;
+}
 
 }  // namespace pando::cli::doctor
 

@@ -3,47 +3,16 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "base/check.h"
-#include "base/host_port.h"
 #include "base/status.h"
 #include "cli/connection/probe_socket.h"
 #include "cli/http/reader.h"
 #include "cli/http/socket.h"
-#include "tls/certificate.h"
 #include "tls/openssl.h"
 
 namespace pando::cli::doctor {
 namespace {
 
 using SteadyClock = std::chrono::steady_clock;
-
-// Returns null if `options` do not ask for TLS.
-absl::StatusOr<tls::Connection> MakeTls(const TlsOptions& options, const std::string& host) {
-  if (!options.on()) return tls::Connection();
-  const absl::StatusOr<tls::Material> material = LoadTlsFiles(options);
-  if (!material.ok()) return material.status();
-  const tls::Context context(SSL_CTX_new(TLS_client_method()));
-  CHECK(context != nullptr);
-  SSL_CTX_set_min_proto_version(context.get(), TLS1_2_VERSION);
-  if (options.files.ca.empty()) SSL_CTX_set_default_verify_paths(context.get());
-  tls::Connection connection(SSL_new(context.get()));
-  SSL* const ssl = connection.get();
-  CHECK(ssl != nullptr);
-  SSL_set_connect_state(ssl);
-  tls::Use(*material, ssl);
-  SSL_set_verify(ssl, SSL_VERIFY_PEER, nullptr);
-  const std::string name =
-      tls::HostInCertificates(options.server_name.empty() ? host : options.server_name);
-  X509_VERIFY_PARAM* const expected = SSL_get0_param(ssl);
-  X509_VERIFY_PARAM_set_hostflags(expected, X509_CHECK_FLAG_NEVER_CHECK_SUBJECT);
-  if (X509_VERIFY_PARAM_set1_ip_asc(expected, name.c_str()) != 1) {
-    if (name.empty() || SSL_set1_host(ssl, name.c_str()) != 1) {
-      return absl::InvalidArgumentError("no certificate can be valid for this host");
-    }
-    SSL_set_tlsext_host_name(ssl, name.c_str());
-  }
-  return connection;
-}
 
 absl::Status WhyClosed(const SSL* ssl) {
   const std::string error = tls::TakeError();
@@ -81,9 +50,11 @@ absl::StatusOr<HttpAnswer> HttpGet(const std::string& address, const std::string
   const SteadyClock::time_point deadline = SteadyClock::now() + timeout;
   const absl::StatusOr<ProbeSocket> connected = ProbeSocket::Connect(address, deadline);
   if (!connected.ok()) return connected.status();
-  absl::StatusOr<tls::Connection> secure = MakeTls(tls, base::SplitHostPort(address).host);
-  if (!secure.ok()) return secure.status();
-  http::Socket socket(connected->fd(), *std::move(secure));
+  const absl::StatusOr<tls::Material> material = LoadTlsFiles(tls);
+  if (!material.ok()) return material.status();
+  http::Socket socket(
+      connected->fd(),
+      tls.on() ? MakeTlsClient(tls, *material, address, /*verifies=*/true) : nullptr);
   socket.set_deadline(deadline);
 
   HttpAnswer answer;

@@ -1,50 +1,20 @@
 #include <algorithm>
 #include <cstdint>
-#include <future>
 #include <map>
 #include <string>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "base/status.h"
 #include "base/text.h"
 #include "cli/doctor/checks.h"
 #include "cli/doctor/usage.h"
 #include "cli/doctor/wording.h"
-#include "pando/v1/namespace.grpc.pb.h"
+#include "cli/subtree/reads.h"
 
 namespace pando::cli::doctor {
 namespace {
 
 using NamespaceList = std::vector<v1::Namespace>;
-
-// Without their members.
-absl::StatusOr<NamespaceList> FetchNamespaces(Connection* connection) {
-  NamespaceList all;
-  v1::ListNamespacesRequest request;
-  for (;;) {
-    v1::ListNamespacesResponse page;
-    const absl::Status listed = connection->Call(
-        CallKind::kRead, &v1::NamespaceService::Stub::ListNamespaces, request, &page);
-    // The answers of an old server, and of a new one beside an old one: there are no namespaces.
-    const ServerError& refusal = connection->refusal();
-    if (refusal.code == grpc::StatusCode::UNIMPLEMENTED || refusal.reason == "INVALID_ARGUMENT") {
-      return all;
-    }
-    PANDO_RETURN_IF_ERROR(listed);
-    for (v1::Namespace& space : *page.mutable_namespaces()) {
-      space.clear_members();
-      all.push_back(space);
-    }
-    if (!page.has_more() || page.namespaces().empty()) return all;
-    request.set_after(all.back().path());
-  }
-}
-
-absl::StatusOr<NamespaceList> FetchNamespacesOfMember(const ConnectionOptions& options) {
-  Connection connection(options);
-  return FetchNamespaces(&connection);
-}
 
 struct MostWatches {
   int64_t count = 0;
@@ -54,21 +24,13 @@ struct MostWatches {
 // Watches are counted and limited on each server. Returns the most of each namespace, by its path.
 std::map<std::string, MostWatches> FindMostWatches(const Connection& connection,
                                                    const Examination& examination, Report* report) {
-  std::map<int64_t, std::future<absl::StatusOr<NamespaceList>>> asked;
-  for (const MemberState& member : examination.members) {
-    if (!member.silence.empty()) continue;
-    asked[member.id] = std::async(std::launch::async, FetchNamespacesOfMember,
-                                  OptionsForMember(connection, member.address));
-  }
   std::map<std::string, MostWatches> most;
-  for (const MemberState& member : examination.members) {
-    const absl::StatusOr<NamespaceList> spaces =
-        member.silence.empty() ? asked[member.id].get()
-                               : absl::UnavailableError("its client port does not answer");
+  for (auto& [id, answer] : AskEachMember(connection, examination, FetchNamespacesIfAny)) {
+    const absl::StatusOr<NamespaceList> spaces = answer.get();
     if (!spaces.ok()) {
       report->unchecked.push_back(
           {{kNamespacesCheck},
-           {member.id},
+           {id},
            absl::StrCat("its watches are not known: ", spaces.status().message()),
            kRunAgainLater});
       continue;
@@ -76,7 +38,7 @@ std::map<std::string, MostWatches> FindMostWatches(const Connection& connection,
     for (const v1::Namespace& space : *spaces) {
       MostWatches& known = most[space.path()];
       if (space.watches() > known.count) known = {space.watches(), {}};
-      if (space.watches() == known.count) known.servers.push_back(member.id);
+      if (space.watches() == known.count) known.servers.push_back(id);
     }
   }
   return most;
@@ -118,7 +80,7 @@ void CheckNamespaces(Connection* connection, const Examination& examination, Rep
     gap.checks = {kNamespacesCheck};
     return;
   }
-  const absl::StatusOr<NamespaceList> spaces = FetchNamespaces(connection);
+  const absl::StatusOr<NamespaceList> spaces = FetchNamespacesIfAny(connection);
   if (!spaces.ok()) {
     report->unchecked.push_back(
         {{kNamespacesCheck}, {}, absl::StrCat(spaces.status().message()), kRunAgainLater});

@@ -2,7 +2,6 @@
 #include <chrono>
 #include <cmath>
 #include <cstdint>
-#include <future>
 #include <map>
 #include <string>
 #include <thread>
@@ -34,13 +33,12 @@ struct SessionLoad {
 
 // Servers count since a session's start, so an old session would seem busy after one reading. A
 // response has at most 100,000 sessions.
-absl::StatusOr<std::vector<SessionLoad>> SampleMember(const ConnectionOptions& options) {
-  Connection connection(options);
+absl::StatusOr<std::vector<SessionLoad>> SampleMember(Connection* connection) {
   v1::GetActivityResponse activity;
   const auto ask = [&] {
-    const absl::Status asked = connection.Call(CallKind::kRead, &Inspection::GetActivity,
-                                               v1::GetActivityRequest(), &activity);
-    const bool is_old = connection.refusal().code == grpc::StatusCode::UNIMPLEMENTED;
+    const absl::Status asked = connection->Call(CallKind::kRead, &Inspection::GetActivity,
+                                                v1::GetActivityRequest(), &activity);
+    const bool is_old = connection->refusal().code == grpc::StatusCode::UNIMPLEMENTED;
     return is_old ? absl::UnimplementedError("its version does not count requests") : asked;
   };
   PANDO_RETURN_IF_ERROR(ask());
@@ -64,21 +62,13 @@ absl::StatusOr<std::vector<SessionLoad>> SampleMember(const ConnectionOptions& o
 // The busiest first.
 std::vector<SessionLoad> SampleMembers(const Connection& connection, const Examination& examination,
                                        Report* report) {
-  std::map<int64_t, std::future<absl::StatusOr<std::vector<SessionLoad>>>> samples;
-  for (const MemberState& member : examination.members) {
-    if (!member.silence.empty()) continue;
-    samples[member.id] =
-        std::async(std::launch::async, SampleMember, OptionsForMember(connection, member.address));
-  }
   std::map<int64_t, SessionLoad> sums;
-  for (const MemberState& member : examination.members) {
-    const absl::StatusOr<std::vector<SessionLoad>> loads =
-        member.silence.empty() ? samples[member.id].get()
-                               : absl::UnavailableError("its client port does not answer");
+  for (auto& [id, answer] : AskEachMember(connection, examination, SampleMember)) {
+    const absl::StatusOr<std::vector<SessionLoad>> loads = answer.get();
     if (!loads.ok()) {
       const char* advice = absl::IsUnimplemented(loads.status()) ? "Upgrade it." : kRunAgainLater;
       report->unchecked.push_back(
-          {{kSessionsCheck}, {member.id}, absl::StrCat(loads.status().message()), advice, false});
+          {{kSessionsCheck}, {id}, absl::StrCat(loads.status().message()), advice, false});
       continue;
     }
     for (const SessionLoad& load : *loads) {

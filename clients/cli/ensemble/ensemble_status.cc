@@ -2,9 +2,8 @@
 
 #include <algorithm>
 #include <chrono>
-#include <list>
+#include <future>
 #include <optional>
-#include <thread>
 #include <tuple>
 #include <utility>
 
@@ -17,18 +16,12 @@ namespace pando::cli {
 namespace {
 
 constexpr std::chrono::milliseconds kAnswerMax{1'000};
-constexpr std::string_view kRolePrefix = "SERVER_ROLE_";
-
-std::string RoleName(v1::ServerRole role) {
-  const std::string name = v1::ServerRole_Name(role);
-  return name.empty() ? absl::StrCat(static_cast<int>(role)) : name.substr(kRolePrefix.size());
-}
 
 // The servers call a voter that they do not hear a follower. A learner is one by the membership.
 std::string ShownRole(const EnsembleStatus& status, const v1::MemberStatus& member) {
   const bool is_known = member.reachable() || status.answered.contains(member.id()) ||
                         member.role() == v1::SERVER_ROLE_LEARNER;
-  return is_known ? RoleName(member.role()) : "UNKNOWN";
+  return is_known ? EnumText(member.role()) : "UNKNOWN";
 }
 
 // A server that is cut off or slow does not know what the others have committed. A healthy one
@@ -84,31 +77,37 @@ bool IsMoreRecent(const v1::StatusResponse& a, const v1::StatusResponse& b) {
   return rank(a) > rank(b);
 }
 
+absl::StatusOr<v1::ListMembersResponse> FetchMembers(Connection* connection) {
+  v1::ListMembersResponse list;
+  PANDO_RETURN_IF_ERROR(connection->Call(CallKind::kRead, &v1::ClusterService::Stub::ListMembers,
+                                         v1::ListMembersRequest(), &list));
+  return list;
+}
+
 absl::StatusOr<EnsembleStatus> FetchEnsembleStatus(Connection* connection) {
+  return FetchEnsembleStatus(connection,
+                             [](const ConnectionOptions& options, v1::StatusResponse* response) {
+                               Connection to_member(options);
+                               return AskStatus(&to_member, response);
+                             });
+}
+
+absl::StatusOr<EnsembleStatus> FetchEnsembleStatus(Connection* connection, const AskMemberAt& ask) {
   v1::StatusResponse first;
   PANDO_RETURN_IF_ERROR(AskStatus(connection, &first));
-  // Each thread writes its own element. A list does not move its elements.
-  std::list<std::optional<v1::StatusResponse>> answers;
-  std::vector<std::thread> threads;
+  std::vector<std::future<std::optional<v1::StatusResponse>>> asked;
   for (const v1::MemberStatus& member : first.members()) {
     const std::string& address = member.addresses().client();
     if (member.id() == first.header().server_id() || address.empty()) continue;
-    std::optional<v1::StatusResponse>* const answer = &answers.emplace_back();
-    // With the same credentials and TLS options.
-    ConnectionOptions options = connection->options();
-    options.endpoints = {address};
-    options.timeout = kAnswerMax;
-    options.announce_wait = false;
-    threads.emplace_back([answer, options = std::move(options)] {
-      Connection to_member(options);
-      v1::StatusResponse response;
-      if (AskStatus(&to_member, &response).ok()) *answer = std::move(response);
-    });
+    asked.push_back(std::async(
+        std::launch::async, [&ask, options = connection->OptionsForMember(address, kAnswerMax)] {
+          v1::StatusResponse response;
+          return ask(options, &response).ok() ? std::optional(response) : std::nullopt;
+        }));
   }
-  for (std::thread& thread : threads) thread.join();
   std::vector<v1::StatusResponse> others;
-  for (std::optional<v1::StatusResponse>& answer : answers) {
-    if (answer) others.push_back(*std::move(answer));
+  for (auto& one : asked) {
+    if (std::optional<v1::StatusResponse> answer = one.get()) others.push_back(*std::move(answer));
   }
   return CombineStatus(first, others);
 }

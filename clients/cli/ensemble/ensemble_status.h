@@ -2,6 +2,7 @@
 #ifndef PANDO_CLIENTS_CLI_ENSEMBLE_ENSEMBLE_STATUS_H_
 #define PANDO_CLIENTS_CLI_ENSEMBLE_ENSEMBLE_STATUS_H_
 
+#include <functional>
 #include <set>
 #include <string>
 #include <vector>
@@ -29,6 +30,12 @@ bool IsMoreRecent(const v1::StatusResponse& a, const v1::StatusResponse& b);
 // Asks the server of `connection`, then every other member at its own address, in parallel and for
 // at most a second. So the result is also correct for servers that are partitioned from each other.
 absl::StatusOr<EnsembleStatus> FetchEnsembleStatus(Connection* connection);
+
+// The same with another way to ask a member, which many threads call at once.
+using AskMemberAt = std::function<absl::Status(const ConnectionOptions&, v1::StatusResponse*)>;
+absl::StatusOr<EnsembleStatus> FetchEnsembleStatus(Connection* connection, const AskMemberAt& ask);
+
+absl::StatusOr<v1::ListMembersResponse> FetchMembers(Connection* connection);
 
 // Combines the responses. `first`: the response of the first server.
 EnsembleStatus CombineStatus(const v1::StatusResponse& first,

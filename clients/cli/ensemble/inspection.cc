@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "base/status.h"
+#include "cli/ensemble/ensemble_status.h"
 #include "pando/v1/inspection.grpc.pb.h"
 
 namespace pando::cli {
@@ -35,15 +36,12 @@ absl::StatusOr<std::map<int64_t, Response>> AskEveryMember(
   Response first;
   PANDO_RETURN_IF_ERROR(connection->Call(CallKind::kRead, method, request, &first));
   std::map<int64_t, Response> answers = {{first.header().server_id(), first}};
-  v1::ListMembersResponse members;
-  PANDO_RETURN_IF_ERROR(connection->Call(CallKind::kRead, &v1::ClusterService::Stub::ListMembers,
-                                         v1::ListMembersRequest(), &members));
-  for (const v1::Member& member : members.members()) {
+  const absl::StatusOr<v1::ListMembersResponse> members = FetchMembers(connection);
+  if (!members.ok()) return members.status();
+  for (const v1::Member& member : members->members()) {
     if (answers.contains(member.id())) continue;
-    ConnectionOptions options = connection->options();
-    options.endpoints = {member.addresses().client()};
-    options.timeout = std::min(options.timeout, kOtherMemberTimeout);
-    options.announce_wait = false;
+    ConnectionOptions options = connection->OptionsForMember(
+        member.addresses().client(), std::min(connection->options().timeout, kOtherMemberTimeout));
     options.warn_of_stale_reads = false;
     Response response;
     const absl::Status asked =

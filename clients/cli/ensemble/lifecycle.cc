@@ -6,7 +6,7 @@
 #include <system_error>
 
 #include "absl/strings/str_cat.h"
-#include "absl/strings/strip.h"
+#include "cli/output/output.h"
 #include "model/limits.h"
 
 namespace pando::cli {
@@ -81,7 +81,7 @@ absl::StatusOr<std::string> RoleOfServer(int64_t id, const v1::StatusResponse& v
                                          const CurrentMembers& current) {
   for (const v1::MemberStatus& member : view.members()) {
     if (member.id() != id) continue;
-    return std::string(absl::StripPrefix(v1::ServerRole_Name(member.role()), "SERVER_ROLE_"));
+    return EnumText(member.role());
   }
   const uint64_t cluster = view.header().cluster_id();
   if (cluster == 0) {

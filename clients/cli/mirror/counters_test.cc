@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <limits>
 
-#include "cli/mirror/words.h"
+#include "cli/copy/node_plan.h"
 
 namespace pando::cli {
 namespace {
@@ -48,7 +48,11 @@ class RevisedWrite : public ::testing::Test {
                      .after = {9, 0, 5}};
 
   Write After(const char* data, const Counters& counters) const {
-    return Revised(write_, {.counters = counters, .data = data, .acl = model::OpenAcl()});
+    return Revised(write_, subtree::Node{.data = data,
+                                         .acl = model::OpenAcl(),
+                                         .version = counters.version,
+                                         .acl_version = counters.acl_version,
+                                         .next_sequence = counters.next_sequence});
   }
 };
 
@@ -72,7 +76,7 @@ TEST_F(RevisedWrite, ForeignDataIsOverwritten) {
 }
 
 TEST_F(RevisedWrite, AMissingNodeIsCreated) {
-  const Write left = Revised(write_, {.outcome = Answer::Outcome::kNoNode});
+  const Write left = Revised(write_, std::nullopt);
   EXPECT_TRUE(left.is_new);
   EXPECT_EQ(left.after, write_.after);
 }

@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
+#include "cli/copy/node_plan.h"
 #include "cli/subtree/node.h"
 #include "model/path.h"
 
@@ -15,6 +16,10 @@ namespace {
 // Limits for pending writes. Above them, the source gets no more questions.
 constexpr size_t kWritesMax = 4'096;
 constexpr uint64_t kWriteBytesMax = 16 << 20;
+
+NodeVersion VersionOf(const subtree::Node& node) {
+  return {node.create_revision, node.modify_revision, node.acl_version};
+}
 
 }  // namespace
 
@@ -123,14 +128,15 @@ void Mirror::Take(Question::Kind kind, EntryIterator at, Answer answer) {
 void Mirror::TakeNode(EntryIterator at, Answer answer) {
   const bool is_top = at->first == options_.top;
   if (is_top) top_seen_ = true;
-  if (answer.ephemeral) {
+  if (answer.node.is_ephemeral()) {
     if (!IsKept(at->second)) RemoveSubtree(at->first);
     at->second.copy_state = CopyState::kEphemeral;
     return;
   }
   const int64_t created = at->second.version.created;
-  if (created != 0 && created != answer.version.created && at->first != "/") return Replace(at);
-  if (is_top || HasParent(at)) Put(at, std::move(answer));
+  if (created != 0 && created != answer.node.create_revision && at->first != "/")
+    return Replace(at);
+  if (is_top || HasParent(at)) Put(at, std::move(answer.node));
 }
 
 bool Mirror::HasParent(EntryIterator at) {
@@ -145,62 +151,58 @@ bool Mirror::HasParent(EntryIterator at) {
   return false;
 }
 
-void Mirror::Put(EntryIterator at, Answer answer) {
+void Mirror::Put(EntryIterator at, subtree::Node node) {
   Entry& entry = at->second;
-  NormalizeRoot(at->first, &answer.data);
-  const Fingerprint print = FingerprintOf(answer.data, answer.acl);
+  node.path = at->first;
+  NormalizeRoot(node.path, &node.data);
+  const Fingerprint print = FingerprintOf(node.data, node.acl);
   Write write;
-  write.path = at->first;
   write.is_new = !entry.at_target;
   write.sets_data = write.is_new || print.data != entry.print.data;
   write.sets_acl = write.is_new || print.acl != entry.print.acl;
   write.before = entry.print.counters;
-  const Counters unraised = write.Unraised();
   // Later, the sequence number may count children that are newer than this answer.
-  if (entry.extra && AnyAbove(unraised, answer.counters) && MayReplace(at)) return Replace(at);
-  // A new node starts with the numbers of its deleted children. The others follow with them.
-  const int64_t deletes = write.is_new ? answer.counters.next_sequence - answer.children_count : 0;
-  write.after = {Raised(unraised.version, answer.counters.version),
-                 Raised(unraised.acl_version, answer.counters.acl_version),
-                 Raised(unraised.next_sequence, deletes)};
+  if (entry.extra && AnyAbove(write.Unraised(), CountersOf(node)) && MayReplace(at))
+    return Replace(at);
+
   entry.copy_state = CopyState::kCopied;
-  entry.masked = subtree::HidesHashes(answer.acl);
+  entry.masked = subtree::HidesHashes(node.acl);
   entry.extra = false;
   entry.stuck = false;
   entry.at_target = true;
-  entry.version = answer.version;
-  entry.counters = answer.counters;
-  entry.counted = answer.children_changed;
+  entry.version = VersionOf(node);
+  entry.counters = CountersOf(node);
+  entry.counted = node.children_revision;
+  if (node.children_count == 0) entry.listed = node.children_revision;
+  ListIfChanged(at, node.children_revision);
+
+  // A new node starts with the numbers of its deleted children. The others follow with them.
+  node.next_sequence = write.is_new ? node.next_sequence - node.children_count : 0;
+  write = PlanWrite(std::move(write), std::move(node), options_.raise_max);
   entry.print = {print.data, print.acl, write.after};
-  if (answer.children_count == 0) entry.listed = answer.children_changed;
-  ListIfChanged(at, answer.children_changed);
   if (!write.is_new && write.after == write.before) return;
   if (Entry* parent = write.is_new ? ParentOf(at) : nullptr) {
     ++parent->print.counters.next_sequence;
-    if (answer.version.created > parent->counted) ++parent->counters.next_sequence;
+    if (entry.version.created > parent->counted) ++parent->counters.next_sequence;
   }
-  write.data = std::move(answer.data);
-  write.acl = std::move(answer.acl);
-  write.ctime_ms = answer.ctime_ms;
-  write.mtime_ms = answer.mtime_ms;
   EnqueueWrite(at, std::move(write));
 }
 
 bool Mirror::TakeCounter(EntryIterator at, const Answer& answer) {
   Entry& entry = at->second;
-  if (answer.version.created != entry.version.created) {
+  if (answer.node.create_revision != entry.version.created) {
     entry.needs |= kRead;
     return false;
   }
-  entry.counters.next_sequence = answer.counters.next_sequence;
-  entry.counted = answer.children_changed;
+  entry.counters.next_sequence = answer.node.next_sequence;
+  entry.counted = answer.node.children_revision;
   entry.stuck = false;
   return true;
 }
 
 void Mirror::TakeStat(EntryIterator at, const Answer& answer) {
-  if (TakeCounter(at, answer) && answer.version == at->second.version) {
-    ListIfChanged(at, answer.children_changed);
+  if (TakeCounter(at, answer) && VersionOf(answer.node) == at->second.version) {
+    ListIfChanged(at, answer.node.children_revision);
   } else {
     at->second.needs |= kRead;
   }
@@ -211,7 +213,7 @@ void Mirror::ListIfChanged(EntryIterator at, int64_t children_changed) {
 }
 
 void Mirror::TakeChildren(EntryIterator at, const Answer& answer) {
-  at->second.listed = answer.children_changed;
+  at->second.listed = answer.node.children_revision;
   for (const std::string& name : answer.names) {
     std::string path = model::JoinPath(at->first, name);
     if (subtree::IsSystemPath(path)) continue;
@@ -235,10 +237,6 @@ void Mirror::TakeAbsence(EntryIterator at) {
 
 // --- The target -------------------------------------------------------------------------------
 
-int64_t Mirror::Raised(int64_t value, int64_t wanted) const {
-  return wanted > value && wanted - value <= options_.raise_max ? wanted : value;
-}
-
 void Mirror::Count(EntryIterator at) {
   Entry& entry = at->second;
   // Otherwise it may have children that the mirror does not know of.
@@ -251,12 +249,10 @@ void Mirror::Count(EntryIterator at) {
     if (busy == 0 && entry.needs == 0 && MayReplace(at)) Replace(at);
     return;
   }
-  Write write;
-  write.kind = Write::Kind::kCount;
-  write.path = at->first;
-  write.before = target;
-  target.next_sequence = Raised(target.next_sequence, entry.counters.next_sequence - busy);
-  write.after = target;
+  Write write = PlanWrite({.kind = Write::Kind::kCount, .before = target},
+                          {.path = at->first, .next_sequence = entry.counters.next_sequence - busy},
+                          options_.raise_max);
+  target = write.after;
   if (write.after != write.before) EnqueueWrite(at, std::move(write));
 }
 

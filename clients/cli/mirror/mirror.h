@@ -36,6 +36,7 @@
 #include <string>
 #include <string_view>
 
+#include "cli/copy/write.h"
 #include "cli/mirror/inventory.h"
 #include "cli/mirror/words.h"
 
@@ -163,9 +164,7 @@ class Mirror {
   void TakeAbsence(EntryIterator at);
   // Returns true if the parent exists in the target.
   bool HasParent(EntryIterator at);
-  void Put(EntryIterator at, Answer answer);
-  // Returns the value that a counter at `value` gets if the source has `wanted`.
-  int64_t Raised(int64_t value, int64_t wanted) const;
+  void Put(EntryIterator at, subtree::Node node);
   // Raises the next sequence number of the node in the target, as far as is safe.
   void Count(EntryIterator at);
   // Returns the entry of the node's parent; null for the top, or if there is none.

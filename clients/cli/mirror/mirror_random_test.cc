@@ -177,15 +177,18 @@ class World {
       answer.outcome = Answer::Outcome::kDenied;
       return answer;
     }
-    answer.version = node.version;
-    answer.counters = node.counters;
-    answer.children_changed = node.children_changed;
-    answer.ephemeral = node.ephemeral;
+    answer.node = {.version = node.counters.version,
+                   .acl_version = node.version.acl,
+                   .next_sequence = node.counters.next_sequence,
+                   .create_revision = node.version.created,
+                   .modify_revision = node.version.modified,
+                   .children_revision = node.children_changed};
+    if (node.ephemeral) answer.node.kind = model::NodeKind::kEphemeral;
     const std::vector<std::string> names = ChildrenOf(source_, question.path);
-    answer.children_count = static_cast<int64_t>(names.size());
+    answer.node.children_count = static_cast<int64_t>(names.size());
     if (question.kind == Question::Kind::kNode) {
-      answer.data = node.data;
-      answer.acl = node.acl;
+      answer.node.data = node.data;
+      answer.node.acl = node.acl;
     }
     if (question.kind == Question::Kind::kChildren) answer.names = names;
     return answer;
@@ -209,7 +212,8 @@ class World {
         if (answers_.empty()) break;
         auto [question, answer] = answers_.front();
         answers_.pop_front();
-        while (!events_.empty() && events_.front().first <= answer.children_changed) DeliverEvent();
+        while (!events_.empty() && events_.front().first <= answer.node.children_revision)
+          DeliverEvent();
         mirror_->Answered(question, answer);
         break;
       }

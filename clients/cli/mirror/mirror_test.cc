@@ -64,17 +64,19 @@ class MirrorTest : public ::testing::Test {
     }
     const SourceNode& node = found->second;
     if (node.denied) answer.outcome = Answer::Outcome::kDenied;
-    answer.version = node.version;
-    answer.ephemeral = node.ephemeral;
-    answer.children_changed = node.children_changed;
-    answer.counters = node.counters;
-    answer.counters.acl_version = node.version.acl;
-    answer.data = node.data;
-    answer.acl = node.acl;
+    answer.node = {.data = node.data,
+                   .acl = node.acl,
+                   .version = node.counters.version,
+                   .acl_version = node.version.acl,
+                   .next_sequence = node.counters.next_sequence,
+                   .create_revision = node.version.created,
+                   .modify_revision = node.version.modified,
+                   .children_revision = node.children_changed};
+    if (node.ephemeral) answer.node.kind = model::NodeKind::kEphemeral;
     for (const auto& [path, child] : source_) {
       if (path == "/" || model::ParentPath(path) != question.path) continue;
       answer.names.emplace_back(model::LastName(path));
-      ++answer.children_count;
+      ++answer.node.children_count;
     }
     return answer;
   }

@@ -2,26 +2,17 @@
 
 #include <utility>
 
-#include "base/check.h"
 #include "base/status.h"
-#include "cli/connection/pipeline.h"
 #include "cli/connection/server_error.h"
 #include "cli/output/acl_text.h"
 #include "cli/output/output.h"
 #include "cli/subtree/namespaces.h"
+#include "cli/subtree/walk_entry.h"
 
 namespace pando::cli {
 namespace {
 
 constexpr int kPageSize = 10'000;
-
-void PutStat(const v1::Stat& stat, Answer* answer) {
-  answer->version = {stat.create_revision(), stat.modify_revision(), stat.acl_version()};
-  answer->children_changed = stat.children_revision();
-  answer->children_count = stat.children_count();
-  answer->counters = CountersOf(stat);
-  answer->ephemeral = stat.ephemeral_owner() != 0;
-}
 
 }  // namespace
 
@@ -70,17 +61,8 @@ absl::StatusOr<bool> PandoSource::Exchange(Mirror* mirror) {
     const std::lock_guard lock(mutex_);
     PANDO_RETURN_IF_ERROR(ended_);
   }
-  // Opens a stream only if there is an operation.
-  std::optional<v1::PipelineOperation> first = NextOperation(mirror);
-  if (!first) return any;
-  PipelineTraffic traffic;
-  traffic.reads = true;
-  traffic.next = [&] { return first ? std::exchange(first, std::nullopt) : NextOperation(mirror); };
-  traffic.on_result = [&](const v1::PipelineOperation& operation,
-                          const v1::PipelineResult& result) {
-    return TakeResult(operation, result, mirror);
-  };
-  PANDO_RETURN_IF_ERROR(RunPipeline(&reads_, traffic));
+  if (!AskNext(mirror)) return any;
+  PANDO_RETURN_IF_ERROR(pipeline_.Run([&] { return AskNext(mirror); }));
   // The target gets what was read only after this, so a new namespace is noticed in time.
   if (!no_namespaces_) PANDO_RETURN_IF_ERROR(CheckHasNoNamespace());
   return true;
@@ -102,9 +84,7 @@ bool PandoSource::TakeChanges(Mirror* mirror) {
     if (!in_place_) return false;
     changed.swap(changed_);
     told_ = progress_;
-    v1::ResponseHeader seen;
-    seen.set_revision(revision_);
-    reads_.OnResponseHeader(seen);
+    reads_.Advance(revision_);
   }
   if (!std::exchange(connected_, true)) mirror->Connected();
   for (const std::string& path : changed) mirror->Changed(path);
@@ -123,51 +103,38 @@ absl::Status PandoSource::CatchUp(int64_t revision, Mirror* mirror) {
   return absl::OkStatus();
 }
 
-std::optional<v1::PipelineOperation> PandoSource::NextOperation(Mirror* mirror) {
-  if (follow_ups_.empty()) {
-    if (paused_) return std::nullopt;
-    const std::optional<Question> question = mirror->NextQuestion();
-    if (!question) return std::nullopt;
-    const auto add = [&](bool last) -> v1::PipelineOperation& {
-      waiting_.push_back({*question, {}, last});
-      return follow_ups_.emplace_back();
-    };
-    switch (question->kind) {
-      case Question::Kind::kStat:
-      case Question::Kind::kCounter: {
-        v1::GetRequest& get = *add(true).mutable_get();
-        get.set_path(question->path);
-        get.set_without_data(true);
-        break;
-      }
-      case Question::Kind::kNode:
-        add(false).mutable_get()->set_path(question->path);
-        add(true).mutable_get_acl()->set_path(question->path);
-        break;
-      case Question::Kind::kChildren: {
-        v1::ListRequest& list = *add(true).mutable_list();
-        list.set_path(question->path);
-        list.set_page_size(kPageSize);
-        break;
-      }
-      case Question::Kind::kSync:
-        add(true).mutable_sync();
-        break;
-    }
+bool PandoSource::AskNext(Mirror* mirror) {
+  const std::optional<Question> question = paused_ ? std::nullopt : mirror->NextQuestion();
+  if (!question) return false;
+  v1::PipelineOperation operation;
+  if (question->kind == Question::Kind::kSync) {
+    operation.mutable_sync();
+  } else if (question->kind == Question::Kind::kChildren) {
+    operation.mutable_list()->set_path(question->path);
+    operation.mutable_list()->set_page_size(kPageSize);
+  } else {
+    operation.mutable_get()->set_path(question->path);
+    operation.mutable_get()->set_without_data(question->kind != Question::Kind::kNode);
   }
-  v1::PipelineOperation operation = std::move(follow_ups_.front());
-  follow_ups_.pop_front();
-  sent_.push_back(std::move(waiting_.front()));
-  waiting_.pop_front();
-  return operation;
+  Ask(operation, *question, {}, mirror);
+  if (question->kind == Question::Kind::kNode) {
+    operation.mutable_get_acl()->set_path(question->path);
+    Ask(std::move(operation), *question, {}, mirror);
+  }
+  return true;
 }
 
-absl::Status PandoSource::TakeResult(const v1::PipelineOperation& operation,
-                                     const v1::PipelineResult& result, Mirror* mirror) {
-  CHECK(!sent_.empty());
-  Pending pending = std::move(sent_.front());
-  sent_.pop_front();
-  Answer& answer = pending.answer;
+void PandoSource::Ask(v1::PipelineOperation operation, const Question& question, Answer answer,
+                      Mirror* mirror) {
+  pipeline_.Send(std::move(operation), [this, question, answer = std::move(answer),
+                                        mirror](const Pipeline::Answer& got) mutable {
+    return TakeResult(got, question, std::move(answer), mirror);
+  });
+}
+
+absl::Status PandoSource::TakeResult(const Pipeline::Answer& got, const Question& question,
+                                     Answer answer, Mirror* mirror) {
+  const v1::PipelineResult& result = got.result;
   if (result.has_error()) {
     const v1::Reason reason = result.error().reason();
     if (reason != v1::REASON_NO_NODE && reason != v1::REASON_PERMISSION_DENIED) {
@@ -177,27 +144,26 @@ absl::Status PandoSource::TakeResult(const v1::PipelineOperation& operation,
     answer.outcome =
         reason == v1::REASON_NO_NODE ? Answer::Outcome::kNoNode : Answer::Outcome::kDenied;
   } else if (result.has_get()) {
-    answer.data = DataOf(result.get());
-    PutStat(result.get().stat(), &answer);
+    answer.node = subtree::NodeOf(result.get().stat());
+    answer.node.data = DataOf(result.get());
   } else if (result.has_get_acl()) {
     answer = std::move(node_);
-    answer.acl = ToModel(result.get_acl().acl());
-    answer.version.acl = answer.counters.acl_version = result.get_acl().stat().acl_version();
+    answer.node.acl = ToModel(result.get_acl().acl());
+    answer.node.acl_version = result.get_acl().stat().acl_version();
   } else if (result.has_list()) {
     // The Stat of the first page counts. The next check finds changes made during the listing.
-    if (answer.children_changed == 0) PutStat(result.list().stat(), &answer);
+    if (answer.node.children_revision == 0) answer.node = subtree::NodeOf(result.list().stat());
     for (const v1::ListEntry& entry : result.list().entries()) answer.names.push_back(entry.name());
     if (!result.list().next_page_token().empty()) {
-      v1::PipelineOperation next = operation;
+      v1::PipelineOperation next = got.operation;
       next.mutable_list()->set_page_token(result.list().next_page_token());
-      follow_ups_.push_back(std::move(next));
-      waiting_.push_back(std::move(pending));
+      Ask(std::move(next), question, std::move(answer), mirror);
       return absl::OkStatus();
     }
   }
-  if (pending.last) {
-    PANDO_RETURN_IF_ERROR(CatchUp(answer.children_changed, mirror));
-    mirror->Answered(pending.question, std::move(answer));
+  if (question.kind != Question::Kind::kNode || got.operation.has_get_acl()) {
+    PANDO_RETURN_IF_ERROR(CatchUp(answer.node.children_revision, mirror));
+    mirror->Answered(question, std::move(answer));
   } else {
     node_ = std::move(answer);
   }

@@ -8,15 +8,14 @@
 
 #include <condition_variable>
 #include <cstdint>
-#include <deque>
 #include <mutex>
-#include <optional>
 #include <string>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "cli/connection/connection.h"
+#include "cli/connection/pipeline.h"
 #include "cli/mirror/mirror.h"
 #include "cli/process/doorbell.h"
 #include "pando/v1/tree.pb.h"
@@ -37,32 +36,26 @@ class PandoSource {
   absl::StatusOr<bool> Exchange(Mirror* mirror);
 
  private:
-  // A pending operation, with its question.
-  struct Pending {
-    Question question;
-    Answer answer;     // the parts received so far
-    bool last = true;  // the last operation of its question
-  };
-
   absl::Status Watch();
   absl::Status CheckHasNoNamespace();
   bool TakeChanges(Mirror* mirror);
   // Waits until the watch has reached `revision`, and passes its events to the mirror.
   absl::Status CatchUp(int64_t revision, Mirror* mirror);
-  std::optional<v1::PipelineOperation> NextOperation(Mirror* mirror);
-  absl::Status TakeResult(const v1::PipelineOperation& operation, const v1::PipelineResult& result,
+  // Sends the next operation for `question`. `answer` has the results of its earlier ones.
+  void Ask(v1::PipelineOperation operation, const Question& question, Answer answer,
+           Mirror* mirror);
+  bool AskNext(Mirror* mirror);
+  absl::Status TakeResult(const Pipeline::Answer& got, const Question& question, Answer answer,
                           Mirror* mirror);
 
   const std::string top_;
   const bool no_namespaces_;
   Doorbell& bell_;
   Connection reads_;
+  Pipeline pipeline_{&reads_, /*reads=*/true};
   bool watching_ = false;
 
   // --- Pending questions ---
-  std::deque<v1::PipelineOperation> follow_ups_;  // sent before new questions
-  std::deque<Pending> waiting_;                   // for follow_ups_
-  std::deque<Pending> sent_;
   Answer node_;       // result of a Get, until its GetAcl is answered
   int64_t told_ = 0;  // the mirror has the events up to this revision
   // CatchUp has passed events. Their questions wait for the next Exchange, or this one might not

@@ -22,15 +22,6 @@ void AppendAncestors(std::string_view path, const model::Acl& acl, v1::TransactR
   ToProto(acl, create.mutable_acl());
 }
 
-Write RevisedFor(const Write& write, FoundNode found) {
-  NormalizeRoot(write.path, &found.data);
-  return Revised(write,
-                 {.outcome = found.exists ? Answer::Outcome::kFound : Answer::Outcome::kNoNode,
-                  .counters = found.counters,
-                  .data = std::move(found.data),
-                  .acl = std::move(found.acl)});
-}
-
 }  // namespace
 
 absl::StatusOr<Inventory> PandoInventory(Connection* connection, const std::string& path) {
@@ -81,7 +72,7 @@ absl::StatusOr<bool> PandoTarget::Exchange(Mirror* mirror,
     Report(write, outcome, mirror);
     return failure;
   };
-  traffic.revise = RevisedFor;
+  traffic.overwrites = true;
   traffic.prepend = [this](const Write& write, v1::TransactRequest* transact) {
     if (write.is_new && write.path == options_.top && top_lacks_parent_) {
       AppendAncestors(model::ParentPath(write.path), model::OpenAcl(), transact);

@@ -6,10 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "cli/copy/write.h"
-#include "cli/subtree/counters.h"
-#include "model/acl.h"
-#include "model/node.h"
+#include "cli/subtree/node.h"
 
 namespace pando::cli {
 
@@ -38,24 +35,10 @@ struct Question {
 struct Answer {
   enum class Outcome { kFound, kNoNode, kDenied };
   Outcome outcome = Outcome::kFound;
-  NodeVersion version;
-  int64_t children_changed = 0;  // pzxid
-  int64_t children_count = 0;
-  Counters counters;
-  int64_t ctime_ms = 0;
-  int64_t mtime_ms = 0;
-  bool ephemeral = false;
-  // For kNode.
-  model::NodeBytes data;
-  model::Acl acl;
+  subtree::Node node;  // without its path; with data and ACL for kNode
   // For kChildren.
   std::vector<std::string> names;
 };
-
-// Returns what is left to do of `write` if the target has `found` instead of what the write
-// expects: because it was applied before a connection broke, or because another client has written.
-// REQUIRES: it is a kPut, or a kCount whose node was found.
-Write Revised(Write write, const Answer& found);
 
 }  // namespace pando::cli
 

@@ -4,8 +4,6 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "base/overloaded.h"
-#include "base/status.h"
 #include "jute/decode_reply.h"
 
 namespace pando::cli {
@@ -13,33 +11,45 @@ namespace {
 
 constexpr int32_t kPersistentRecursive = 1;
 
+absl::Status ReadFailure(const std::string& path, jute::ErrorCode error) {
+  return absl::FailedPreconditionError(
+      absl::StrCat("ZooKeeper failed to read ", path, ": ", ErrorText(error)));
+}
+
 }  // namespace
 
-void PutStat(const model::Stat& stat, Answer* answer) {
-  answer->counters = CountersOfZooKeeper(stat);
-  answer->version = {static_cast<int64_t>(stat.create_revision.value()),
-                     static_cast<int64_t>(stat.modify_revision.value()),
-                     answer->counters.acl_version};
-  answer->children_changed = static_cast<int64_t>(stat.children_revision.value());
-  answer->children_count = stat.children_count;
-  answer->ctime_ms = stat.ctime.ms;
-  answer->mtime_ms = stat.mtime.ms;
-  answer->ephemeral = stat.ephemeral_owner.value() != 0;
+subtree::Node NodeOfZooKeeper(const model::Stat& stat) {
+  const Counters counters = CountersOfZooKeeper(stat);
+  return {.kind = stat.ephemeral_owner.value() != 0 ? std::optional(model::NodeKind::kEphemeral)
+                                                    : std::nullopt,
+          .version = counters.version,
+          .acl_version = counters.acl_version,
+          .next_sequence = counters.next_sequence,
+          .ctime_ms = stat.ctime.ms,
+          .mtime_ms = stat.mtime.ms,
+          .create_revision = static_cast<int64_t>(stat.create_revision.value()),
+          .modify_revision = static_cast<int64_t>(stat.modify_revision.value()),
+          .children_revision = static_cast<int64_t>(stat.children_revision.value()),
+          .children_count = stat.children_count};
 }
 
 ZooKeeperSource::ZooKeeperSource(ZooKeeperClient* client, Options options)
     : client_(*client), options_(std::move(options)), counted_(Clock::now()) {}
 
 absl::StatusOr<bool> ZooKeeperSource::Exchange(Mirror* mirror) {
-  bool any = false;
-  for (const ZooKeeperClient::Event& event : client_.Take()) {
-    PANDO_RETURN_IF_ERROR(Take(event, mirror));
-    any = true;
-  }
-  while (MayAsk()) {
+  absl::StatusOr<bool> any =
+      client_.Dispatch({.on_open = [&](bool again) { Watch(again, mirror); },
+                        .on_loss =
+                            [&](const std::string& reason) {
+                              mirror->Lost();
+                              options_.on_connection(reason);
+                              return absl::OkStatus();
+                            },
+                        .on_change = [mirror](const std::string& path) { mirror->Changed(path); }});
+  while (any.ok() && MayAsk()) {
     const std::optional<Question> question = mirror->NextQuestion();
     if (!question) break;
-    Ask(*question);
+    Ask(*question, mirror);
     allowance_ -= 1;
     any = true;
   }
@@ -57,111 +67,72 @@ bool ZooKeeperSource::MayAsk() {
   return allowance_ >= 1;
 }
 
-absl::Status ZooKeeperSource::Take(const ZooKeeperClient::Event& event, Mirror* mirror) {
-  return std::visit(
-      base::Overloaded{
-          [&](const ZooKeeperClient::Opened& opened) {
-            session_ = opened.session;
-            pending_.clear();
-            Send(jute::Opcode::kAddWatch, {}, jute::AddWatch{options_.top, kPersistentRecursive});
-            return absl::OkStatus();
-          },
-          [&](const ZooKeeperClient::Lost& lost) {
-            mirror->Lost();
-            options_.on_connection(lost.reason);
-            return absl::OkStatus();
-          },
-          [&](const ZooKeeperClient::Reply& reply) { return TakeReply(reply, mirror); },
-          [&](const jute::Event& change) {
-            mirror->Changed(change.path);
-            return absl::OkStatus();
-          },
-          [&](const ZooKeeperClient::Failed& failed) { return failed.why; },
-      },
-      event);
+void ZooKeeperSource::Watch(bool again, Mirror* mirror) {
+  client_.Ask(jute::AddWatch{options_.top, kPersistentRecursive},
+              [this, again, mirror](const ZooKeeperClient::Reply& reply) {
+                if (reply.error == jute::ErrorCode::kUnimplemented) {
+                  return absl::FailedPreconditionError(absl::StrCat(
+                      client_.options().servers.front(),
+                      " does not support recursive watches; ZooKeeper 3.6 or newer is required"));
+                }
+                if (reply.error != jute::ErrorCode::kOk)
+                  return ReadFailure(options_.top, reply.error);
+                if (again) options_.on_connection("");
+                mirror->Connected();
+                return absl::OkStatus();
+              });
 }
 
-void ZooKeeperSource::Send(jute::Opcode type, const Question& question,
-                           const jute::Request& request) {
-  pending_.push_back({type, question});
-  client_.Ask(session_, request);
-}
-
-void ZooKeeperSource::Ask(const Question& question) {
-  using jute::Opcode;
-  const auto read = [&](Opcode type) {
-    Send(type, question, jute::Read{type, question.path, /*watch=*/false});
+void ZooKeeperSource::Ask(const Question& question, Mirror* mirror) {
+  const auto send = [&](const jute::Request& request) {
+    client_.Ask(request, [this, type = jute::TypeOf(request), question,
+                          mirror](const ZooKeeperClient::Reply& reply) {
+      return TakeReply(type, question, reply, mirror);
+    });
   };
   switch (question.kind) {
     case Question::Kind::kStat:
     case Question::Kind::kCounter:
-      return read(Opcode::kExists);
+      return send(jute::Read{jute::Opcode::kExists, question.path});
     case Question::Kind::kNode:
-      read(Opcode::kGetData);
-      return Send(Opcode::kGetAcl, question, jute::GetAcl{question.path});
+      send(jute::Read{jute::Opcode::kGetData, question.path});
+      return send(jute::GetAcl{question.path});
     case Question::Kind::kChildren:
-      return read(Opcode::kGetChildren2);
+      return send(jute::Read{jute::Opcode::kGetChildren2, question.path});
     case Question::Kind::kSync:
-      return Send(Opcode::kSync, question, jute::Sync{question.path});
+      return send(jute::Sync{question.path});
   }
 }
 
-absl::Status ZooKeeperSource::TakeReply(const ZooKeeperClient::Reply& reply, Mirror* mirror) {
-  if (pending_.empty()) return absl::InternalError("ZooKeeper sent a reply without a request");
-  const Pending pending = std::move(pending_.front());
-  pending_.pop_front();
-  if (pending.type == jute::Opcode::kAddWatch && reply.error == jute::ErrorCode::kUnimplemented) {
-    return absl::FailedPreconditionError(
-        absl::StrCat(client_.options().servers.front(),
-                     " does not support recursive watches; ZooKeeper 3.6 or newer is required"));
-  }
-  const bool absent = reply.error == jute::ErrorCode::kNoNode;
-  const bool denied = reply.error == jute::ErrorCode::kNoAuth;
-  if ((absent || denied) && pending.type != jute::Opcode::kAddWatch) {
-    Answer answer;
-    answer.outcome = absent ? Answer::Outcome::kNoNode : Answer::Outcome::kDenied;
-    if (pending.type == jute::Opcode::kGetData) {
-      node_ = answer;
-    } else {
-      mirror->Answered(pending.question, answer);
-    }
-    return absl::OkStatus();
-  }
-  if (reply.error != jute::ErrorCode::kOk) {
-    return absl::FailedPreconditionError(absl::StrCat(
-        "ZooKeeper failed to read ", pending.question.path, ": ", ErrorText(reply.error)));
-  }
-  jute::Record record;
-  if (!jute::DecodeRecord(pending.type, reply.record, &record)) {
-    return absl::InternalError("ZooKeeper sent a reply that cannot be read");
-  }
-  return TakeAnswer(pending, record, mirror);
-}
-
-absl::Status ZooKeeperSource::TakeAnswer(const Pending& pending, const jute::Record& record,
-                                         Mirror* mirror) {
+absl::Status ZooKeeperSource::TakeReply(jute::Opcode type, const Question& question,
+                                        const ZooKeeperClient::Reply& reply, Mirror* mirror) {
   Answer answer;
-  if (const auto* data = std::get_if<jute::DataRecord>(&record)) {
-    node_ = {};
-    node_.data = data->data;
-    PutStat(data->stat, &node_);
-    return absl::OkStatus();
-  }
-  if (const auto* acl = std::get_if<jute::AclRecord>(&record)) {
+  if (reply.error == jute::ErrorCode::kNoNode) {
+    answer.outcome = Answer::Outcome::kNoNode;
+  } else if (reply.error == jute::ErrorCode::kNoAuth) {
+    answer.outcome = Answer::Outcome::kDenied;
+  } else if (reply.error != jute::ErrorCode::kOk) {
+    return ReadFailure(question.path, reply.error);
+  } else if (absl::StatusOr<jute::Record> record = RecordOf(type, reply); !record.ok()) {
+    return record.status();
+  } else if (auto* data = std::get_if<jute::DataRecord>(&*record)) {
+    answer.node = NodeOfZooKeeper(data->stat);
+    answer.node.data = std::move(data->data);
+  } else if (auto* acl = std::get_if<jute::AclRecord>(&*record)) {
     answer = std::move(node_);
-    answer.acl = acl->acl;
-    answer.version.acl = answer.counters.acl_version = CountersOfZooKeeper(acl->stat).acl_version;
-  } else if (const auto* stat = std::get_if<jute::StatRecord>(&record)) {
-    PutStat(stat->stat, &answer);
-  } else if (const auto* names = std::get_if<jute::NamesRecord>(&record)) {
-    PutStat(*names->stat, &answer);
-    answer.names = names->names;
-  } else if (pending.type == jute::Opcode::kAddWatch) {
-    if (std::exchange(was_connected_, true)) options_.on_connection("");
-    mirror->Connected();
-    return absl::OkStatus();
+    answer.node.acl = std::move(acl->acl);
+    answer.node.acl_version = CountersOfZooKeeper(acl->stat).acl_version;
+  } else if (const auto* stat = std::get_if<jute::StatRecord>(&*record)) {
+    answer.node = NodeOfZooKeeper(stat->stat);
+  } else if (auto* names = std::get_if<jute::NamesRecord>(&*record)) {
+    answer.node = NodeOfZooKeeper(*names->stat);
+    answer.names = std::move(names->names);
   }
-  mirror->Answered(pending.question, std::move(answer));
+  if (type == jute::Opcode::kGetData) {
+    node_ = std::move(answer);
+  } else {
+    mirror->Answered(question, std::move(answer));
+  }
   return absl::OkStatus();
 }
 

@@ -7,7 +7,6 @@
 
 #include <chrono>
 #include <cstdint>
-#include <deque>
 #include <functional>
 #include <string>
 
@@ -35,32 +34,22 @@ class ZooKeeperSource {
  private:
   using Clock = std::chrono::steady_clock;
 
-  // An unanswered request. Reading a node takes two: its data, then its ACL.
-  struct Pending {
-    jute::Opcode type;
-    Question question;
-  };
-
-  absl::Status Take(const ZooKeeperClient::Event& event, Mirror* mirror);
-  absl::Status TakeReply(const ZooKeeperClient::Reply& reply, Mirror* mirror);
-  absl::Status TakeAnswer(const Pending& pending, const jute::Record& record, Mirror* mirror);
-  void Ask(const Question& question);
-  void Send(jute::Opcode type, const Question& question, const jute::Request& request);
+  void Watch(bool again, Mirror* mirror);
+  void Ask(const Question& question, Mirror* mirror);
+  absl::Status TakeReply(jute::Opcode type, const Question& question,
+                         const ZooKeeperClient::Reply& reply, Mirror* mirror);
   // Returns true if the rate permits another question.
   bool MayAsk();
 
   ZooKeeperClient& client_;
   const Options options_;
-  uint64_t session_ = 0;
-  std::deque<Pending> pending_;
-  Answer node_;  // reply of getData, until getACL is answered
-  bool was_connected_ = false;
+  Answer node_;           // reply of getData, until getACL is answered
   double allowance_ = 0;  // number of questions that the rate permits
   Clock::time_point counted_;
 };
 
-// Fills in what `stat` says.
-void PutStat(const model::Stat& stat, Answer* answer);
+// Returns what a reply of ZooKeeper says about a node.
+subtree::Node NodeOfZooKeeper(const model::Stat& stat);
 
 // Describes an error: "it has children (-111)".
 std::string ErrorText(jute::ErrorCode error);

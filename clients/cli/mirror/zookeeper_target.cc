@@ -3,8 +3,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "base/overloaded.h"
 #include "base/status.h"
+#include "cli/copy/node_plan.h"
 #include "cli/mirror/zookeeper_source.h"
 #include "jute/encode_request.h"
 
@@ -22,11 +22,17 @@ ZooKeeperTarget::ZooKeeperTarget(ZooKeeperClient* client, Options options)
 }
 
 absl::StatusOr<bool> ZooKeeperTarget::Exchange(Mirror* mirror) {
-  bool any = false;
-  for (const ZooKeeperClient::Event& event : client_.Take()) {
-    PANDO_RETURN_IF_ERROR(Take(event));
-    any = true;
-  }
+  absl::StatusOr<bool> any = client_.Dispatch({.on_open =
+                                                   [this](bool again) {
+                                                     if (again) options_.on_connection("");
+                                                   },
+                                               .on_loss =
+                                                   [this](const std::string& reason) {
+                                                     ForgetRequests();
+                                                     options_.on_connection(reason);
+                                                     return absl::OkStatus();
+                                                   }});
+  if (!any.ok()) return any;
   PANDO_RETURN_IF_ERROR(Report(mirror));
   while (jobs_.size() < options_.outstanding) {
     // The probes of a write depend on which ancestors exist.
@@ -42,7 +48,7 @@ absl::StatusOr<bool> ZooKeeperTarget::Exchange(Mirror* mirror) {
     Add(*std::move(write), /*of_mirror=*/true);
   }
   for (Job& job : jobs_) {
-    if (session_ == 0 || !Advance(&job)) break;
+    if (!client_.is_open() || !Advance(&job)) break;
   }
   return any;
 }
@@ -94,7 +100,8 @@ bool ZooKeeperTarget::Advance(Job* job) {
   }
   if (job->phase != Phase::kWriting) return false;
   while (job->refusal.empty() && !job->requests->done()) {
-    if (pending_.size() >= options_.outstanding || pending_bytes_ >= kPendingBytesMax) return false;
+    if (client_.unanswered() >= options_.outstanding || pending_bytes_ >= kPendingBytesMax)
+      return false;
     Send(job, job->requests->Next());
   }
   return true;
@@ -102,9 +109,11 @@ bool ZooKeeperTarget::Advance(Job* job) {
 
 void ZooKeeperTarget::Send(Job* job, const WriteRequests::Step& step) {
   ++job->unanswered;
-  pending_.push_back({job, jute::TypeOf(step.request), step.bytes, step.is_repeat, step.gain});
+  const Pending pending{job, jute::TypeOf(step.request), step.bytes, step.is_repeat, step.gain};
   pending_bytes_ += step.bytes;
-  client_.Ask(session_, step.request);
+  client_.Ask(step.request, [this, pending](const ZooKeeperClient::Reply& reply) {
+    return TakeReply(pending, reply);
+  });
 }
 
 absl::Status ZooKeeperTarget::Report(Mirror* mirror) {
@@ -127,28 +136,7 @@ absl::Status ZooKeeperTarget::Report(Mirror* mirror) {
   return absl::OkStatus();
 }
 
-absl::Status ZooKeeperTarget::Take(const ZooKeeperClient::Event& event) {
-  return std::visit(base::Overloaded{
-                        [&](const ZooKeeperClient::Opened& opened) {
-                          session_ = opened.session;
-                          if (std::exchange(was_connected_, true)) options_.on_connection("");
-                          return absl::OkStatus();
-                        },
-                        [&](const ZooKeeperClient::Lost& lost) {
-                          session_ = 0;
-                          ForgetRequests();
-                          options_.on_connection(lost.reason);
-                          return absl::OkStatus();
-                        },
-                        [&](const ZooKeeperClient::Reply& reply) { return TakeReply(reply); },
-                        [&](const jute::Event&) { return absl::OkStatus(); },
-                        [&](const ZooKeeperClient::Failed& failed) { return failed.why; },
-                    },
-                    event);
-}
-
 void ZooKeeperTarget::ForgetRequests() {
-  pending_.clear();
   pending_bytes_ = 0;
   for (Job& job : jobs_) {
     if (std::exchange(job.unanswered, 0) == 0) continue;
@@ -160,10 +148,8 @@ void ZooKeeperTarget::ForgetRequests() {
   }
 }
 
-absl::Status ZooKeeperTarget::TakeReply(const ZooKeeperClient::Reply& reply) {
-  if (pending_.empty()) return absl::InternalError("ZooKeeper sent a reply without a request");
-  const Pending pending = pending_.front();
-  pending_.pop_front();
+absl::Status ZooKeeperTarget::TakeReply(const Pending& pending,
+                                        const ZooKeeperClient::Reply& reply) {
   pending_bytes_ -= pending.bytes;
   --pending.job->unanswered;
   if (pending.job->phase == Phase::kReading) return TakeRead(pending, reply);
@@ -208,26 +194,25 @@ void ZooKeeperTarget::TakeWritten(const Pending& pending, jute::ErrorCode error)
 absl::Status ZooKeeperTarget::TakeRead(const Pending& pending,
                                        const ZooKeeperClient::Reply& reply) {
   Job& job = *pending.job;
-  jute::Record record;
   if (reply.error == jute::ErrorCode::kNoNode && job.write.kind == Write::Kind::kPut) {
     job.found.outcome = Answer::Outcome::kNoNode;
   } else if (reply.error != jute::ErrorCode::kOk) {
     job.found.outcome = Answer::Outcome::kDenied;
     job.refusal = ErrorText(reply.error);
-  } else if (!jute::DecodeRecord(pending.type, reply.record, &record)) {
-    return absl::InternalError("ZooKeeper sent a reply that cannot be read");
-  } else if (auto* data = std::get_if<jute::DataRecord>(&record)) {
-    job.found.data = std::move(data->data);
-    NormalizeRoot(job.write.path, &job.found.data);
-    PutStat(data->stat, &job.found);
-  } else if (auto* acl = std::get_if<jute::AclRecord>(&record)) {
-    job.found.acl = std::move(acl->acl);
+  } else if (absl::StatusOr<jute::Record> record = RecordOf(pending.type, reply); !record.ok()) {
+    return record.status();
+  } else if (auto* data = std::get_if<jute::DataRecord>(&*record)) {
+    job.found.node = NodeOfZooKeeper(data->stat);
+    job.found.node.data = std::move(data->data);
+  } else if (auto* acl = std::get_if<jute::AclRecord>(&*record)) {
+    job.found.node.acl = std::move(acl->acl);
   }
   if (job.unanswered > 0) return absl::OkStatus();
   if (job.found.outcome == Answer::Outcome::kDenied) {
     job.phase = Phase::kWriting;
   } else {
-    job.revised = Revised(job.write, job.found);
+    const bool exists = job.found.outcome == Answer::Outcome::kFound;
+    job.revised = Revised(job.write, exists ? std::optional(job.found.node) : std::nullopt);
     Start(&job);
   }
   return absl::OkStatus();

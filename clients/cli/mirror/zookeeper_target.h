@@ -8,7 +8,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <functional>
 #include <list>
 #include <optional>
@@ -73,10 +72,9 @@ class ZooKeeperTarget {
     Counters gain;
   };
 
-  absl::Status Take(const ZooKeeperClient::Event& event);
   // The connection was lost, and nobody knows which of the pending requests were applied.
   void ForgetRequests();
-  absl::Status TakeReply(const ZooKeeperClient::Reply& reply);
+  absl::Status TakeReply(const Pending& pending, const ZooKeeperClient::Reply& reply);
   static void TakeWritten(const Pending& pending, jute::ErrorCode error);
   absl::Status TakeRead(const Pending& pending, const ZooKeeperClient::Reply& reply);
   void TakeProbed(const Pending& pending, const ZooKeeperClient::Reply& reply);
@@ -91,11 +89,8 @@ class ZooKeeperTarget {
 
   ZooKeeperClient& client_;
   const Options options_;
-  uint64_t session_ = 0;  // 0: not connected
-  std::list<Job> jobs_;   // unfinished, in order
-  std::deque<Pending> pending_;
+  std::list<Job> jobs_;  // unfinished, in order
   size_t pending_bytes_ = 0;
-  bool was_connected_ = false;
   Rehearsal rehearsal_;
 };
 

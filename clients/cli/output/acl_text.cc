@@ -33,6 +33,16 @@ absl::StatusOr<model::AclEntry> ParseAclEntry(std::string_view text) {
   return entry;
 }
 
+absl::StatusOr<model::Acl> ParseAclEntries(const std::vector<std::string>& entries) {
+  model::Acl acl;
+  for (const std::string& text : entries) {
+    absl::StatusOr<model::AclEntry> entry = ParseAclEntry(text);
+    if (!entry.ok()) return entry.status();
+    acl.push_back(*std::move(entry));
+  }
+  return acl;
+}
+
 std::string AclEntryText(const model::AclEntry& entry) {
   std::string text = absl::StrCat(entry.identity.scheme, ":", entry.identity.id, ":");
   for (const auto& [letter, permission] : kLetters) {

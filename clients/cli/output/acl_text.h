@@ -22,6 +22,7 @@ namespace pando::cli {
 using AclEntries = google::protobuf::RepeatedPtrField<v1::AclEntry>;
 
 absl::StatusOr<model::AclEntry> ParseAclEntry(std::string_view text);
+absl::StatusOr<model::Acl> ParseAclEntries(const std::vector<std::string>& entries);
 std::string AclEntryText(const model::AclEntry& entry);
 // Returns the entries, separated by blanks.
 std::string AclText(const model::Acl& acl);

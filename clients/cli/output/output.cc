@@ -59,6 +59,13 @@ void AppendEscaped(std::string_view code_point, std::string* out) {
 
 }  // namespace
 
+std::string EnumText(const google::protobuf::EnumDescriptor& type, int value) {
+  const google::protobuf::EnumValueDescriptor* const known = type.FindValueByNumber(value);
+  // Each enum starts with PREFIX_UNSPECIFIED.
+  return known == nullptr ? absl::StrCat(value)
+                          : known->name().substr(type.value(0)->name().rfind('_') + 1);
+}
+
 bool IsText(std::string_view bytes) {
   while (!bytes.empty()) {
     const size_t size = base::CharacterBytes(bytes);

@@ -35,6 +35,13 @@ Data DataOf(const Message& message) {
   return message.has_data() ? Data(message.data()) : std::nullopt;
 }
 
+// Returns the name of a value of the API without its prefix, such as "LEADER", or else its number.
+std::string EnumText(const google::protobuf::EnumDescriptor& type, int value);
+template <class Enum>
+std::string EnumText(Enum value) {
+  return EnumText(*google::protobuf::GetEnumDescriptor<Enum>(), value);
+}
+
 bool IsText(std::string_view bytes);
 
 // Adds "data" or "data_base64" to `object`.

@@ -5,6 +5,7 @@
 #include <variant>
 
 #include "absl/strings/str_cat.h"
+#include "base/status.h"
 #include "cli/output/progress.h"
 #include "model/path.h"
 
@@ -63,23 +64,19 @@ absl::StatusOr<LiveComparison> CompareWithZooKeeper(const migration::DataTree& t
   Doorbell bell;
   ZooKeeperClient client(options, &bell);
   LiveComparison result;
-  uint64_t session = 0;
-  for (size_t asked = 0, answered = 0; answered < paths.size();) {
+  const ZooKeeperClient::Handlers handlers{
+      .on_loss = [](const std::string& reason) { return absl::UnavailableError(reason); }};
+  for (auto path = paths.begin(); path != paths.end() || client.unanswered() > 0;) {
     bell.Wait(std::chrono::seconds(1));
-    for (const ZooKeeperClient::Event& event : client.Take()) {
-      if (const auto* failed = std::get_if<ZooKeeperClient::Failed>(&event)) return failed->why;
-      if (const auto* lost = std::get_if<ZooKeeperClient::Lost>(&event)) {
-        return absl::UnavailableError(lost->reason);
-      }
-      if (const auto* opened = std::get_if<ZooKeeperClient::Opened>(&event))
-        session = opened->session;
-      if (const auto* reply = std::get_if<ZooKeeperClient::Reply>(&event)) {
-        CompareNode(tree, zxid, paths[answered++], *reply, &result);
-        progress.Step(reply->record.size());
-      }
-    }
-    for (; session != 0 && asked < paths.size() && asked < answered + kComparedAtOnceMax; ++asked) {
-      client.Ask(session, jute::Read{jute::Opcode::kGetData, paths[asked], /*watch=*/false});
+    PANDO_RETURN_IF_ERROR(client.Dispatch(handlers).status());
+    for (; client.is_open() && path != paths.end() && client.unanswered() < kComparedAtOnceMax;
+         ++path) {
+      client.Ask(jute::Read{jute::Opcode::kGetData, *path, /*watch=*/false},
+                 [&, path](const ZooKeeperClient::Reply& reply) {
+                   CompareNode(tree, zxid, *path, reply, &result);
+                   progress.Step(reply.record.size());
+                   return absl::OkStatus();
+                 });
     }
   }
   return result;

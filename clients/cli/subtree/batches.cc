@@ -17,6 +17,7 @@
 #include "cli/output/acl_text.h"
 #include "cli/output/output.h"
 #include "cli/output/progress.h"
+#include "cli/subtree/reads.h"
 #include "cli/subtree/survey.h"
 #include "model/path.h"
 
@@ -46,24 +47,21 @@ absl::Status RunBatches(Connection* connection, const Nodes& nodes, const Batche
     return node.readable ? node.data_bytes : kUnreadableBytes;
   };
   Progress progress(nodes.size());
-  size_t sent = 0;
-  size_t answered = 0;
+  auto next = nodes.begin();
   size_t pending_bytes = 0;
-  PipelineTraffic traffic;
-  traffic.next = [&]() -> std::optional<v1::PipelineOperation> {
-    if (sent == nodes.size() || pending_bytes >= kBatchesPendingBytesMax) return std::nullopt;
+  Pipeline pipeline(connection);
+  return pipeline.Run([&] {
+    if (next == nodes.end() || pending_bytes >= kBatchesPendingBytesMax) return false;
     v1::PipelineOperation operation;
-    batches.fill(nodes[sent], &operation);
-    pending_bytes += weight(nodes[sent++]);
-    return operation;
-  };
-  traffic.on_result = [&](const v1::PipelineOperation&, const v1::PipelineResult& result) {
-    const SurveyedNode& node = nodes[answered++];
-    pending_bytes -= weight(node);
-    progress.Step(node.data_bytes);
-    return batches.take(node, result);
-  };
-  return RunPipeline(connection, traffic);
+    batches.fill(*next, &operation);
+    pending_bytes += weight(*next);
+    pipeline.Send(std::move(operation), [&, node = next++](const Pipeline::Answer& answer) {
+      pending_bytes -= weight(*node);
+      progress.Step(node->data_bytes);
+      return batches.take(*node, answer.result);
+    });
+    return true;
+  });
 }
 
 absl::Status CheckVersion(const std::string& path, int64_t actual, int64_t expected) {
@@ -265,15 +263,12 @@ class AclChange {
   }
 
   absl::Status CheckWasSet(const SurveyedNode& node) {
-    v1::GetAclRequest request;
-    request.set_path(node.path);
-    v1::GetAclResponse response;
-    absl::Status read = connection_->Call(CallKind::kRead, &Stub::GetAcl, request, &response);
+    const absl::StatusOr<model::Acl> read = FetchAcl(connection_, node.path);
     const std::string& reason = connection_->refusal().reason;
     if (reason == "NO_NODE") return absl::OkStatus();
-    if (!read.ok() && reason != "PERMISSION_DENIED") return read;
+    if (!read.ok() && reason != "PERMISSION_DENIED") return read.status();
     const bool was_set = read.ok()
-                             ? ToModel(response.acl()) == wanted_as_seen_
+                             ? *read == wanted_as_seen_
                              : node.readable && !acl::Allows(wanted_, model::kRead, identities_);
     return was_set ? absl::OkStatus() : Denied(node.path, "change it");
   }

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <string>
 
+#include "cli/subtree/node.h"
 #include "model/node.h"
 #include "pando/v1/common.pb.h"
 
@@ -26,6 +27,9 @@ struct Counters {
 };
 
 Counters CountersOf(const v1::Stat& stat);
+inline Counters CountersOf(const subtree::Node& node) {
+  return {node.version, node.acl_version, node.next_sequence};
+}
 // For a Stat of ZooKeeper, whose 32-bit numbers may have wrapped to negative ones.
 Counters CountersOfZooKeeper(const model::Stat& stat);
 

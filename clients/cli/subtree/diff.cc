@@ -167,10 +167,8 @@ absl::StatusOr<uint64_t> DiffTrees(SortedTree* a, SortedTree* b, const DiffOptio
     Difference difference{counted(in_a), counted(in_b)};
     if (difference.a == nullptr && difference.b == nullptr) return absl::OkStatus();
     if (difference.is_change()) {
-      // ZooKeeper's root has empty data, and Pando's null.
-      const bool is_root = path.empty() && (a->top == "/" || b->top == "/");
       difference.data =
-          is_root ? in_a->data.value_or("") != in_b->data.value_or("") : in_a->data != in_b->data;
+          DataDiffers(AbsolutePath(b->top == "/" ? b->top : a->top, path), in_a->data, in_b->data);
       difference.acl = AclsDiffer(in_a->acl, in_b->acl);
       difference.kind = KindsDiffer(*in_a, *in_b);
       if (!difference.data && !difference.acl && !difference.kind) return absl::OkStatus();

@@ -17,8 +17,8 @@
 #include "cli/output/acl_text.h"
 #include "cli/output/output.h"
 #include "cli/process/child.h"
+#include "cli/subtree/reads.h"
 #include "cli/subtree/spool.h"
-#include "cli/subtree/survey.h"
 #include "model/limits.h"
 #include "model/path.h"
 
@@ -31,12 +31,9 @@ using TreeStub = v1::TreeService::Stub;
 absl::Status CheckMayWrite(Connection* connection, const std::string& path) {
   const absl::StatusOr<Caller> caller = FetchCaller(connection);
   if (!caller.ok()) return caller.status();
-  v1::GetAclRequest request;
-  request.set_path(path);
-  v1::GetAclResponse response;
-  PANDO_RETURN_IF_ERROR(connection->Call(CallKind::kRead, &TreeStub::GetAcl, request, &response));
-  if (acl::Allows(ToModel(response.acl()), model::kWrite,
-                  WithRedactedDigests(caller->identities))) {
+  const absl::StatusOr<model::Acl> acl = FetchAcl(connection, path);
+  if (!acl.ok()) return acl.status();
+  if (acl::Allows(*acl, model::kWrite, WithRedactedDigests(caller->identities))) {
     return absl::OkStatus();
   }
   return absl::FailedPreconditionError(
@@ -82,15 +79,6 @@ void DropAddedLineEnd(std::string_view before, std::string* after) {
   if (before.ends_with('\n') || !after->ends_with('\n')) return;
   after->pop_back();
   if (after->ends_with('\r') && !before.ends_with('\r')) after->pop_back();
-}
-
-void AddEquals(const std::string& path, v1::CompareSubject subject, int64_t number,
-               v1::TransactRequest* request) {
-  v1::Compare& compare = *request->add_compares();
-  compare.set_path(path);
-  compare.set_subject(subject);
-  compare.set_relation(v1::COMPARE_RELATION_EQUAL);
-  compare.set_number(number);
 }
 
 absl::StatusOr<v1::Stat> WriteIfUnchanged(Connection* connection, const std::string& path,

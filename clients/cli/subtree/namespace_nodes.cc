@@ -56,14 +56,9 @@ absl::Status EmptyNamespace(Connection* connection, const std::string& top) {
   PANDO_RETURN_IF_ERROR(DeleteQuotasOf(connection, top));
   v1::ListRequest request;
   request.set_path(top);
-  do {
-    v1::ListResponse page;
-    PANDO_RETURN_IF_ERROR(
-        connection->Call(CallKind::kRead, &v1::TreeService::Stub::List, request, &page));
-    PANDO_RETURN_IF_ERROR(DeletePage(connection, top, page));
-    request.set_page_token(page.next_page_token());
-  } while (!request.page_token().empty());
-  return absl::OkStatus();
+  return connection->ForEachPage(
+      &v1::TreeService::Stub::List, request,
+      [&](const v1::ListResponse& page) { return DeletePage(connection, top, page); });
 }
 
 }  // namespace pando::cli

@@ -5,6 +5,7 @@
 #include "base/status.h"
 #include "cli/output/acl_text.h"
 #include "cli/output/output.h"
+#include "cli/subtree/reads.h"
 #include "pando/v1/namespace.grpc.pb.h"
 
 namespace pando::cli::subtree {
@@ -33,25 +34,15 @@ SourceNamespace NamespaceOf(const v1::Namespace& listed) {
 absl::StatusOr<std::vector<SourceNamespace>> ReadNamespaces(Connection* connection,
                                                             const std::string& whole_top,
                                                             bool with_foreign) {
+  const auto all = FetchNamespacesIfAny(connection);
+  if (!all.ok()) return all.status();
   std::vector<SourceNamespace> found;
-  v1::ListNamespacesRequest request;
-  v1::ListNamespacesResponse page;
-  do {
-    const absl::Status listed =
-        connection->Call(CallKind::kRead, &NamespaceRpcs::ListNamespaces, request, &page);
-    // These are the answers of an ensemble that is too old to have namespaces.
-    const ServerError& refusal = connection->refusal();
-    if (refusal.code == grpc::StatusCode::UNIMPLEMENTED || refusal.reason == "INVALID_ARGUMENT")
-      break;
-    PANDO_RETURN_IF_ERROR(listed);
-    for (const v1::Namespace& space : page.namespaces()) {
-      request.set_after(space.path());
-      if ((with_foreign || space.role() != v1::NAMESPACE_ROLE_UNSPECIFIED) &&
-          Overlap(space.path(), whole_top)) {
-        found.push_back(NamespaceOf(space));
-      }
+  for (const v1::Namespace& space : *all) {
+    if ((with_foreign || space.role() != v1::NAMESPACE_ROLE_UNSPECIFIED) &&
+        Overlap(space.path(), whole_top)) {
+      found.push_back(NamespaceOf(space));
     }
-  } while (page.has_more());
+  }
   return found;
 }
 

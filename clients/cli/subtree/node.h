@@ -62,6 +62,12 @@ const char* KindName(model::NodeKind kind);
 std::optional<model::NodeKind> ParseKind(std::string_view name);
 // The name of the kind, with the TTL if there is one. REQUIRES: the kind is known.
 std::string KindText(const Node& node);
+// ZooKeeper's root starts with empty data and Pando's with null, so these are equal at the `path`
+// /.
+inline bool DataDiffers(std::string_view path, const model::NodeBytes& a,
+                        const model::NodeBytes& b) {
+  return path == "/" ? a.value_or("") != b.value_or("") : a != b;
+}
 // False if one of the kinds is not known.
 bool KindsDiffer(const Node& a, const Node& b);
 

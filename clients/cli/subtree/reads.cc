@@ -1,9 +1,64 @@
 #include "cli/subtree/reads.h"
 
 #include "base/status.h"
+#include "cli/output/acl_text.h"
 #include "model/limits.h"
 
 namespace pando::cli {
+
+absl::StatusOr<Caller> FetchCaller(Connection* connection) {
+  v1::WhoAmIResponse response;
+  PANDO_RETURN_IF_ERROR(connection->Call(CallKind::kRead, &v1::TreeService::Stub::WhoAmI,
+                                         v1::WhoAmIRequest(), &response));
+  Caller caller{.administrator = response.administrator()};
+  for (const v1::Identity& identity : response.identities()) {
+    caller.identities.push_back(ToModel(identity));
+  }
+  return caller;
+}
+
+absl::StatusOr<model::Acl> FetchAcl(Connection* connection, std::string_view path) {
+  v1::GetAclRequest request;
+  request.set_path(path.data(), path.size());
+  v1::GetAclResponse response;
+  PANDO_RETURN_IF_ERROR(
+      connection->Call(CallKind::kRead, &v1::TreeService::Stub::GetAcl, request, &response));
+  return ToModel(response.acl());
+}
+
+absl::StatusOr<std::vector<v1::Namespace>> FetchNamespaces(Connection* connection,
+                                                           const std::string& path) {
+  std::vector<v1::Namespace> all;
+  v1::ListNamespacesRequest request;
+  request.set_path(path);
+  v1::ListNamespacesResponse page;
+  do {
+    PANDO_RETURN_IF_ERROR(connection->Call(
+        CallKind::kRead, &v1::NamespaceService::Stub::ListNamespaces, request, &page));
+    all.insert(all.end(), page.namespaces().begin(), page.namespaces().end());
+    if (!all.empty()) request.set_after(all.back().path());
+  } while (page.has_more() && !page.namespaces().empty());
+  if (!path.empty() && all.empty()) return absl::NotFoundError("there is no namespace " + path);
+  return all;
+}
+
+absl::StatusOr<std::vector<v1::Namespace>> FetchNamespacesIfAny(Connection* connection) {
+  absl::StatusOr<std::vector<v1::Namespace>> all = FetchNamespaces(connection, "");
+  // These are the answers of an old server, and of a new one beside an old one.
+  const ServerError& refusal = connection->refusal();
+  if (refusal.code == grpc::StatusCode::UNIMPLEMENTED || refusal.reason == "INVALID_ARGUMENT")
+    all.emplace();
+  return all;
+}
+
+void AddEquals(const std::string& path, v1::CompareSubject subject, int64_t number,
+               v1::TransactRequest* request) {
+  v1::Compare& compare = *request->add_compares();
+  compare.set_path(path);
+  compare.set_subject(subject);
+  compare.set_relation(v1::COMPARE_RELATION_EQUAL);
+  compare.set_number(number);
+}
 
 absl::StatusOr<std::optional<v1::GetResponse>> GetIfThere(Connection* connection,
                                                           const std::string& path,

@@ -5,11 +5,34 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "cli/connection/connection.h"
+#include "model/acl.h"
+#include "pando/v1/namespace.grpc.pb.h"
 
 namespace pando::cli {
+
+struct Caller {
+  std::vector<model::Identity> identities;
+  bool administrator = false;
+};
+
+// Returns who the servers take this client for.
+absl::StatusOr<Caller> FetchCaller(Connection* connection);
+
+absl::StatusOr<model::Acl> FetchAcl(Connection* connection, std::string_view path);
+
+// Returns the namespaces that this client may see, or only the one at `path`.
+absl::StatusOr<std::vector<v1::Namespace>> FetchNamespaces(Connection* connection,
+                                                           const std::string& path);
+// Returns all of them, and none if the ensemble is too old to have namespaces.
+absl::StatusOr<std::vector<v1::Namespace>> FetchNamespacesIfAny(Connection* connection);
+
+// Makes a transaction read a number of a node, and depend on its being `number`.
+void AddEquals(const std::string& path, v1::CompareSubject subject, int64_t number,
+               v1::TransactRequest* request);
 
 // Returns nullopt if there is no such node.
 absl::StatusOr<std::optional<v1::GetResponse>> GetIfThere(Connection* connection,

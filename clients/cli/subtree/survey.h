@@ -9,7 +9,6 @@
 
 #include "absl/status/statusor.h"
 #include "cli/connection/connection.h"
-#include "model/acl.h"
 
 namespace pando::cli {
 
@@ -28,13 +27,6 @@ using SurveyFilter = std::function<absl::StatusOr<bool>(const v1::WalkEntry& nod
 absl::StatusOr<std::vector<SurveyedNode>> SurveyDescendants(Connection* connection,
                                                             const std::string& top,
                                                             const SurveyFilter& filter);
-
-struct Caller {
-  std::vector<model::Identity> identities;
-  bool administrator = false;
-};
-// Returns who the servers take this client for.
-absl::StatusOr<Caller> FetchCaller(Connection* connection);
 
 }  // namespace pando::cli
 

@@ -7,16 +7,21 @@
 namespace pando::cli::subtree {
 
 Node NodeOf(const std::string& top, const v1::WalkEntry& entry) {
-  const v1::Stat& stat = entry.stat();
-  Node node;
+  Node node = NodeOf(entry.stat());
   node.path = RelativePath(top, entry.path());
   node.data = DataOf(entry);
   node.acl = ToModel(entry.acl());
+  node.ttl_ms = entry.ttl_ms();
+  if (node.is_ephemeral()) return node;
   if (entry.kind() == v1::NODE_KIND_PERSISTENT) node.kind = model::NodeKind::kPersistent;
   if (entry.kind() == v1::NODE_KIND_CONTAINER) node.kind = model::NodeKind::kContainer;
   if (entry.kind() == v1::NODE_KIND_TTL) node.kind = model::NodeKind::kTtl;
+  return node;
+}
+
+Node NodeOf(const v1::Stat& stat) {
+  Node node;
   if (stat.ephemeral_owner() != 0) node.kind = model::NodeKind::kEphemeral;
-  node.ttl_ms = entry.ttl_ms();
   node.version = stat.version();
   node.acl_version = stat.acl_version();
   node.next_sequence = CountersOf(stat).next_sequence;

@@ -10,6 +10,7 @@
 namespace pando::cli::subtree {
 
 Node NodeOf(const std::string& top, const v1::WalkEntry& entry);
+Node NodeOf(const v1::Stat& stat);
 // Has the path, the data and the Stat.
 v1::WalkEntry EntryOf(const std::string& top, const Node& node);
 

@@ -1,7 +1,5 @@
 #include "cli/transfer/import.h"
 
-#include <deque>
-#include <optional>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -20,102 +18,76 @@ namespace {
 // unless it is null already. All operations are idempotent.
 class Importer {
  public:
-  Importer(const std::vector<ImportEntry>& entries, Progress* progress, SkippedPaths* skipped)
-      : entries_(entries), progress_(*progress), skipped_(*skipped) {}
+  Importer(Connection* connection, Progress* progress, SkippedPaths* skipped)
+      : pipeline_(connection), progress_(*progress), skipped_(*skipped) {}
 
-  absl::StatusOr<TransferSummary> Run(Connection* connection) {
-    PipelineTraffic traffic;
-    traffic.next = [this] { return Next(); };
-    traffic.on_result = [this](const v1::PipelineOperation& operation,
-                               const v1::PipelineResult& result) {
-      return OnResult(operation, result);
-    };
-    const absl::Status status = RunPipeline(connection, traffic);
-    if (!status.ok()) return status;
+  absl::StatusOr<TransferSummary> Run(const std::vector<ImportEntry>& entries) {
+    auto next = entries.begin();
+    PANDO_RETURN_IF_ERROR(pipeline_.Run([&] {
+      if (next == entries.end()) return false;
+      Create(*next++);
+      return true;
+    }));
     return summary_;
   }
 
  private:
-  std::optional<v1::PipelineOperation> Next() {
-    if (!follow_ups_.empty()) {
-      v1::PipelineOperation operation = std::move(follow_ups_.front());
-      follow_ups_.pop_front();
-      return operation;
-    }
-    while (next_ < entries_.size()) {
-      const ImportEntry& entry = entries_[next_++];
-      // The root always exists, and an import does not change its data.
-      if (entry.node == "/") {
-        progress_.Step(0);
-        continue;
-      }
-      std::optional<v1::PipelineOperation> operation = CreateFor(entry);
-      if (operation) return operation;
-    }
-    return std::nullopt;
+  void Send(const ImportEntry& entry, v1::PipelineOperation operation) {
+    pipeline_.Send(std::move(operation), [this, &entry](const Pipeline::Answer& answer) {
+      return OnResult(entry, answer.operation, answer.result);
+    });
   }
 
-  // Returns nullopt if the file was skipped.
-  std::optional<v1::PipelineOperation> CreateFor(const ImportEntry& entry) {
+  void Skip(const ImportEntry& entry, std::string reason) {
+    skipped_.Add(entry.relative, std::move(reason));
+    progress_.Step(0);
+  }
+
+  void Create(const ImportEntry& entry) {
+    // The root always exists, and an import does not change its data.
+    if (entry.node == "/") return progress_.Step(0);
     v1::PipelineOperation operation;
     v1::CreateRequest& create = *operation.mutable_create();
     create.set_path(entry.node);
     if (entry.is_folder) {
       create.set_if_not_exists(true);
       create.set_create_parents(true);
-      return operation;
+      return Send(entry, std::move(operation));
     }
     absl::StatusOr<std::string> bytes = ReadRegularFile(entry.file, model::kValueBytesHardMax);
     if (!bytes.ok()) {
-      skipped_.Add(entry.relative,
-                   absl::IsOutOfRange(bytes.status())
-                       ? absl::StrCat("more than the ", BytesText(model::kValueBytesHardMax),
-                                      " that a node can hold")
-                       : std::string(bytes.status().message()));
-      progress_.Step(0);
-      return std::nullopt;
+      return Skip(entry, absl::IsOutOfRange(bytes.status())
+                             ? absl::StrCat("more than the ", BytesText(model::kValueBytesHardMax),
+                                            " that a node can hold")
+                             : std::string(bytes.status().message()));
     }
     create.set_data(*std::move(bytes));
-    return operation;
+    Send(entry, std::move(operation));
   }
 
-  absl::Status OnResult(const v1::PipelineOperation& operation, const v1::PipelineResult& result) {
-    if (result.has_error()) return OnError(operation, result.error());
-    const bool was_there = operation.has_create() && result.create().existed();
-    if (was_there) {
-      follow_ups_.push_back(ClearOperation(operation.create().path()));
-      return absl::OkStatus();
-    }
-    if (operation.has_set() || operation.create().has_data()) {
-      const std::string& data =
-          operation.has_set() ? operation.set().data() : operation.create().data();
-      ++summary_.files;
+  absl::Status OnResult(const ImportEntry& entry, const v1::PipelineOperation& operation,
+                        const v1::PipelineResult& result) {
+    const std::string& data =
+        operation.has_set() ? operation.set().data() : operation.create().data();
+    const v1::Reason reason = result.error().reason();
+    if (result.create().existed()) {
+      Send(entry, ClearOperation(entry.node));
+    } else if (!result.has_error()) {
+      ++(entry.is_folder ? summary_.folders : summary_.files);
       summary_.bytes += data.size();
       progress_.Step(data.size());
+    } else if (!entry.is_folder && reason == v1::REASON_NODE_EXISTS) {
+      v1::PipelineOperation set;
+      set.mutable_set()->set_path(entry.node);
+      set.mutable_set()->set_data(data);
+      Send(entry, std::move(set));
+    } else if (!entry.is_folder && reason == v1::REASON_TOO_LARGE) {
+      Skip(entry, "more than --max-value-bytes of the server");
     } else {
-      ++summary_.folders;
-      progress_.Step(0);
+      return base::Annotate(FinalStatus(ErrorOf(result.error()), /*is_write=*/true),
+                            "import stopped");
     }
     return absl::OkStatus();
-  }
-
-  absl::Status OnError(const v1::PipelineOperation& operation, const v1::OperationError& error) {
-    const bool is_file = operation.has_set() || operation.create().has_data();
-    if (error.reason() == v1::REASON_NODE_EXISTS && operation.has_create() && is_file) {
-      v1::PipelineOperation set;
-      set.mutable_set()->set_path(operation.create().path());
-      set.mutable_set()->set_data(operation.create().data());
-      follow_ups_.push_back(std::move(set));
-      return absl::OkStatus();
-    }
-    const std::string& node =
-        operation.has_set() ? operation.set().path() : operation.create().path();
-    if (is_file && error.reason() == v1::REASON_TOO_LARGE) {
-      skipped_.Add(RelativeOf(node), "more than --max-value-bytes of the server");
-      progress_.Step(0);
-      return absl::OkStatus();
-    }
-    return base::Annotate(FinalStatus(ErrorOf(error), /*is_write=*/true), "import stopped");
   }
 
   // Sets null data on an existing node, without a change if it is null already.
@@ -130,16 +102,9 @@ class Importer {
     return operation;
   }
 
-  std::string RelativeOf(const std::string& node) const {
-    const std::string& top = entries_.front().node;
-    return node.substr(top == "/" ? 1 : top.size() + 1);
-  }
-
-  const std::vector<ImportEntry>& entries_;
+  Pipeline pipeline_;
   Progress& progress_;
   SkippedPaths& skipped_;
-  size_t next_ = 0;
-  std::deque<v1::PipelineOperation> follow_ups_;
   TransferSummary summary_;
 };
 
@@ -148,7 +113,7 @@ class Importer {
 absl::StatusOr<TransferSummary> ImportEntries(Connection* connection,
                                               const std::vector<ImportEntry>& entries,
                                               Progress* progress, SkippedPaths* skipped) {
-  return Importer(entries, progress, skipped).Run(connection);
+  return Importer(connection, progress, skipped).Run(entries);
 }
 
 }  // namespace pando::cli

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "base/check.h"
+#include "base/status.h"
 
 namespace pando::cli {
 namespace {
@@ -44,12 +45,11 @@ ZooKeeperClient::ZooKeeperClient(Options options, Doorbell* bell)
 }
 
 ZooKeeperClient::~ZooKeeperClient() {
-  uint64_t session = 0;
   {
     const std::lock_guard lock(mutex_);
-    session = session_;
+    dispatched_session_ = session_;
   }
-  Ask(session, jute::CloseSession{});
+  Send(jute::CloseSession{});
   asio::post(context_, [this] {
     // Sends what it can without blocking. A session that is not closed expires later.
     Write();
@@ -71,9 +71,39 @@ std::vector<ZooKeeperClient::Event> ZooKeeperClient::Take() {
   return taken;
 }
 
-void ZooKeeperClient::Ask(uint64_t session, const jute::Request& request) {
+absl::StatusOr<bool> ZooKeeperClient::Dispatch(const Handlers& handlers) {
+  const std::vector<Event> events = Take();
+  for (const Event& event : events) {
+    if (const auto* reply = std::get_if<Reply>(&event)) {
+      // ZooKeeperSession lets no reply pass that has no request.
+      const OnReply on_reply = std::move(unanswered_.front());
+      unanswered_.pop_front();
+      PANDO_RETURN_IF_ERROR(on_reply(*reply));
+    } else if (const auto* change = std::get_if<jute::Event>(&event)) {
+      handlers.on_change(change->path);
+    } else if (const auto* opened = std::get_if<Opened>(&event)) {
+      dispatched_session_ = opened->session;
+      handlers.on_open(opened->session > 1);
+    } else if (const auto* lost = std::get_if<Lost>(&event)) {
+      dispatched_session_ = 0;
+      unanswered_.clear();
+      PANDO_RETURN_IF_ERROR(handlers.on_loss(lost->reason));
+    } else {
+      return std::get<absl::Status>(event);
+    }
+  }
+  return !events.empty();
+}
+
+void ZooKeeperClient::Ask(const jute::Request& request, OnReply on_reply) {
+  CHECK(is_open());
+  unanswered_.push_back(std::move(on_reply));
+  Send(request);
+}
+
+void ZooKeeperClient::Send(const jute::Request& request) {
   const std::lock_guard lock(mutex_);
-  if (session == 0 || session != session_) return;
+  if (session_ == 0 || session_ != dispatched_session_) return;
   const bool was_empty = !protocol_.has_output();
   protocol_.Ask(request);
   if (was_empty) asio::post(context_, [this] { Write(); });
@@ -209,7 +239,13 @@ void ZooKeeperClient::Fail(absl::Status why) {
   failed_ = true;
   socket_.Close();
   timer_.cancel();
-  Emit(Failed{std::move(why)});
+  Emit(std::move(why));
+}
+
+absl::StatusOr<jute::Record> RecordOf(jute::Opcode type, const ZooKeeperClient::Reply& reply) {
+  jute::Record record;
+  if (jute::DecodeRecord(type, reply.record, &record)) return record;
+  return absl::InternalError("ZooKeeper sent a reply that cannot be read");
 }
 
 }  // namespace pando::cli

@@ -15,6 +15,8 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <deque>
+#include <functional>
 #include <mutex>
 #include <string>
 #include <thread>
@@ -22,6 +24,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "cli/process/doorbell.h"
 #include "cli/tcp/buffered_socket.h"
 #include "cli/zookeeper/session.h"
@@ -41,40 +44,56 @@ class ZooKeeperClient : private BufferedSocket::Reader {
     std::chrono::milliseconds timeout{0};
   };
 
-  // A session was opened. Only requests with its number are answered.
-  struct Opened {
-    uint64_t session = 0;  // counts from 1
-  };
-  struct Lost {
-    std::string reason;
-  };
   struct Reply {
     jute::ErrorCode error = jute::ErrorCode::kOk;
     std::string record;  // the reply without its header
   };
-  // The client has given up. Always the last event.
-  struct Failed {
-    absl::Status why;
-  };
-  using Event = std::variant<Opened, Lost, Reply, jute::Event, Failed>;
+  using OnReply = std::function<absl::Status(const Reply&)>;
 
-  // `bell` rings when Take would return something. It must outlive the client.
+  struct Handlers {
+    // A session was opened; `again` if it is not the first.
+    std::function<void(bool again)> on_open = [](bool) {};
+    // The session is lost, and its unanswered requests are dropped.
+    std::function<absl::Status(const std::string& reason)> on_loss;
+    std::function<void(const std::string& path)> on_change = [](const std::string&) {};
+  };
+
+  // `bell` rings when Dispatch has something to do. It must outlive the client.
   ZooKeeperClient(Options options, Doorbell* bell);
   // Closes the session.
   ~ZooKeeperClient() override;
   ZooKeeperClient(const ZooKeeperClient&) = delete;
   ZooKeeperClient& operator=(const ZooKeeperClient&) = delete;
 
-  // Returns what has happened since the last call, in order.
-  std::vector<Event> Take();
-  // Sends a request. Replies arrive in the order of the requests. Ignored if the session was lost.
-  void Ask(uint64_t session, const jute::Request& request);
+  // Calls the handlers and the callbacks of Ask for what has happened since the last call, in
+  // order. Returns true if there was anything. Fails if one of them does, or if the client has
+  // given up.
+  absl::StatusOr<bool> Dispatch(const Handlers& handlers);
+
+  // Sends a request. Replies arrive in the order of the requests. REQUIRES: is_open().
+  void Ask(const jute::Request& request, OnReply on_reply);
+
+  // These two tell the state as of the last Dispatch.
+  bool is_open() const { return dispatched_session_ != 0; }
+  size_t unanswered() const { return unanswered_.size(); }
 
   const Options& options() const { return options_; }
 
  private:
   using Clock = std::chrono::steady_clock;
   using Millis = std::chrono::milliseconds;
+  struct Opened {
+    uint64_t session = 0;  // counts from 1
+  };
+  struct Lost {
+    std::string reason;
+  };
+  // A Status is the last event, and says why the client has given up.
+  using Event = std::variant<Opened, Lost, Reply, jute::Event, absl::Status>;
+
+  std::vector<Event> Take();
+  // Ignores the request if the session that the caller knows of is lost.
+  void Send(const jute::Request& request);
 
   void Dial();
   void SendConnectRequest();
@@ -96,6 +115,10 @@ class ZooKeeperClient : private BufferedSocket::Reader {
 
   const Options options_;
   Doorbell& bell_;
+
+  // --- Used by the caller's thread only ---
+  uint64_t dispatched_session_ = 0;
+  std::deque<OnReply> unanswered_;
 
   // --- Used by thread_ only ---
   asio::io_context context_;
@@ -122,6 +145,9 @@ class ZooKeeperClient : private BufferedSocket::Reader {
 
   std::thread thread_;
 };
+
+// Decodes a reply without an error to a request of this type.
+absl::StatusOr<jute::Record> RecordOf(jute::Opcode type, const ZooKeeperClient::Reply& reply);
 
 }  // namespace pando::cli
 
