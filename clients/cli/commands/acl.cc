@@ -45,12 +45,9 @@ Json AclJson(const model::Acl& acl) {
 absl::Status ForEach(Connection* connection, const AclOptions& options,
                      const std::function<void(const std::string& path, const model::Acl&)>& take) {
   if (!options.recursive) {
-    v1::GetAclRequest request;
-    request.set_path(options.path);
-    v1::GetAclResponse response;
-    PANDO_RETURN_IF_ERROR(connection->Call(CallKind::kRead, &Stub::GetAcl, request, &response));
-    take(options.path, ToModel(response.acl()));
-    return absl::OkStatus();
+    const absl::StatusOr<model::Acl> acl = FetchAcl(connection, options.path);
+    if (acl.ok()) take(options.path, *acl);
+    return acl.status();
   }
   v1::WalkRequest request;
   request.set_path(options.path);
@@ -97,18 +94,8 @@ absl::Status Get(const Globals& globals, const AclOptions& options) {
 
 // --- set --------------------------------------------------------------------------------------
 
-absl::StatusOr<model::Acl> Parse(const std::vector<std::string>& entries) {
-  model::Acl acl;
-  for (const std::string& text : entries) {
-    absl::StatusOr<model::AclEntry> entry = ParseAclEntry(text);
-    if (!entry.ok()) return entry.status();
-    acl.push_back(*std::move(entry));
-  }
-  return acl;
-}
-
 absl::Status Set(const Globals& globals, const AclOptions& options) {
-  const absl::StatusOr<model::Acl> acl = Parse(options.entries);
+  const absl::StatusOr<model::Acl> acl = ParseAclEntries(options.entries);
   if (!acl.ok()) return acl.status();
   v1::SetAclRequest request;
   request.set_path(options.path);
@@ -133,7 +120,7 @@ absl::Status Set(const Globals& globals, const AclOptions& options) {
 
 // Shows what Set would do with the nodes that the client may read.
 absl::Status SetDry(const Globals& globals, const AclOptions& options) {
-  const absl::StatusOr<model::Acl> asked = Parse(options.entries);
+  const absl::StatusOr<model::Acl> asked = ParseAclEntries(options.entries);
   if (!asked.ok()) return asked.status();
   Connection connection = globals.Connect();
   const absl::StatusOr<Caller> caller = FetchCaller(&connection);
@@ -224,9 +211,8 @@ void AddAcl(CommandLine* line) {
   CLI::App* acl = line->app.add_subcommand("acl", "Access control lists of nodes");
   acl->require_subcommand(1);
 
-  const auto get_options = std::make_shared<AclOptions>();
-  CLI::App* get = AddCommand(line, acl, "get", "Print the ACL of a node, one entry per line",
-                             [line, get_options] { return Get(line->globals, *get_options); });
+  const auto [get, get_options] =
+      AddCommand(line, acl, "get", "Print the ACL of a node, one entry per line", Get);
   AddPath(get, &get_options->path, "The node")->required();
   get->add_flag("-R,--recursive", get_options->recursive, "Include all descendants");
 

@@ -7,7 +7,6 @@
 #include <utility>
 
 #include "base/status.h"
-#include "cli/commands/history.h"
 #include "cli/commands/version.h"
 
 namespace pando::cli {
@@ -180,7 +179,10 @@ Connection Globals::ConnectWithoutRoot() const {
 CLI::App* AddCommand(CommandLine* line, CLI::App* parent, const std::string& name,
                      const std::string& description, std::function<absl::Status()> run) {
   CLI::App* command = parent->add_subcommand(name, description);
-  command->callback([line, run = std::move(run)] { line->run = run; });
+  // A subcommand, such as that of `import zookeeper`, replaces its parent.
+  command->callback([line, command, run = std::move(run)] {
+    if (command->get_subcommands().empty()) line->run = run;
+  });
   return command;
 }
 

@@ -6,8 +6,10 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
+#include <type_traits>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -56,6 +58,22 @@ struct CommandLine {
 CLI::App* AddCommand(CommandLine* line, CLI::App* parent, const std::string& name,
                      const std::string& description, std::function<absl::Status()> run);
 
+// The same for a command whose options fill `arguments`, with which `run` is called.
+template <class Arguments>
+struct Command {
+  CLI::App* command;
+  Arguments* arguments;
+};
+template <class Given, class Arguments = std::remove_cvref_t<Given>>
+Command<Arguments> AddCommand(CommandLine* line, CLI::App* parent, const std::string& name,
+                              const std::string& description,
+                              absl::Status (*run)(const Globals&, Given)) {
+  const auto arguments = std::make_shared<Arguments>();
+  return {AddCommand(line, parent, name, description,
+                     [line, arguments, run] { return run(line->globals, *arguments); }),
+          arguments.get()};
+}
+
 void AddLs(CommandLine* line);
 void AddTree(CommandLine* line);
 void AddGet(CommandLine* line);
@@ -73,6 +91,7 @@ void AddDiff(CommandLine* line);
 void AddDump(CommandLine* line);
 void AddLoad(CommandLine* line);
 void AddWatch(CommandLine* line);
+void AddHistory(CommandLine* line);
 void AddTxn(CommandLine* line);
 void AddImport(CommandLine* line);
 void AddImportZooKeeper(CommandLine* line, CLI::App* parent);

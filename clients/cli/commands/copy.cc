@@ -198,10 +198,8 @@ constexpr char kCopyRules[] =
 }  // namespace
 
 void AddDump(CommandLine* line) {
-  const auto options = std::make_shared<subtree::DumpOptions>();
-  CLI::App* command =
-      AddCommand(line, &line->app, "dump", "Write a subtree as JSON Lines, at one revision",
-                 [line, options] { return RunDump(line->globals, *options); });
+  const auto [command, options] = AddCommand(
+      line, &line->app, "dump", "Write a subtree as JSON Lines, at one revision", RunDump);
   AddPath(command, &options->path, "The topmost node")->required();
   command->add_option("FILE", options->file, "The file to write (default -, the standard output)");
   command->add_flag("--no-acls", options->no_acls, "Leave out the ACLs");
@@ -228,10 +226,8 @@ void AddLoad(CommandLine* line) {
 }
 
 void AddCp(CommandLine* line) {
-  const auto arguments = std::make_shared<CpArguments>();
-  CLI::App* command =
-      AddCommand(line, &line->app, "cp", "Copy a node or a subtree, also between ensembles",
-                 [line, arguments] { return RunCp(line->globals, *arguments); });
+  const auto [command, arguments] =
+      AddCommand(line, &line->app, "cp", "Copy a node or a subtree, also between ensembles", RunCp);
   AddPath(command, &arguments->source, "/PATH, or HOST:PORT,.../PATH in another ensemble", "SOURCE")
       ->required();
   AddPathPrefix(command, &arguments->target,
@@ -246,9 +242,8 @@ void AddCp(CommandLine* line) {
 }
 
 void AddMv(CommandLine* line) {
-  const auto arguments = std::make_shared<MvArguments>();
-  CLI::App* command = AddCommand(line, &line->app, "mv", "Move or rename a node with its subtree",
-                                 [line, arguments] { return RunMv(line->globals, *arguments); });
+  const auto [command, arguments] =
+      AddCommand(line, &line->app, "mv", "Move or rename a node with its subtree", RunMv);
   AddPath(command, &arguments->source, "The topmost node", "SOURCE")->required();
   AddPathPrefix(command, &arguments->target,
                 "Its new path, which must not exist, or an existing PARENT/", "TARGET")

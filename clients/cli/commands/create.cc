@@ -1,4 +1,3 @@
-#include <memory>
 
 #include "absl/strings/str_cat.h"
 #include "base/status.h"
@@ -30,13 +29,9 @@ absl::StatusOr<v1::CreateRequest> RequestOf(const CreateOptions& options) {
   v1::CreateRequest request;
   request.set_path(options.sequential ? options.path : WithoutTrailingSlash(options.path));
   if (*data) request.set_data(**data);
-  model::Acl acl;
-  for (const std::string& text : options.acl) {
-    const absl::StatusOr<model::AclEntry> entry = ParseAclEntry(text);
-    if (!entry.ok()) return entry.status();
-    acl.push_back(*entry);
-  }
-  ToProto(acl, request.mutable_acl());
+  const absl::StatusOr<model::Acl> acl = ParseAclEntries(options.acl);
+  if (!acl.ok()) return acl.status();
+  ToProto(*acl, request.mutable_acl());
   request.set_sequential(options.sequential);
   request.set_create_parents(options.parents);
   request.set_kind(v1::NODE_KIND_PERSISTENT);
@@ -96,9 +91,8 @@ absl::Status Create(const Globals& globals, const CreateOptions& options) {
 }  // namespace
 
 void AddCreate(CommandLine* line) {
-  const auto options = std::make_shared<CreateOptions>();
-  CLI::App* command = AddCommand(line, &line->app, "create", "Create a node, and print its path",
-                                 [line, options] { return Create(line->globals, *options); });
+  const auto [command, options] =
+      AddCommand(line, &line->app, "create", "Create a node, and print its path", Create);
   AddPathPrefix(command, &options->path, "The node")->required();
   options->data.AddTo(line, command,
                       "Data of the node (default: null); - reads the standard input");

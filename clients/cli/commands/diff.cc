@@ -1,7 +1,6 @@
 #include "cli/subtree/diff.h"
 
 #include <filesystem>
-#include <memory>
 #include <system_error>
 
 #include "absl/strings/str_cat.h"
@@ -95,10 +94,8 @@ absl::Status RunDiff(const Globals& globals, const DiffArguments& arguments) {
 }  // namespace
 
 void AddDiff(CommandLine* line) {
-  const auto arguments = std::make_shared<DiffArguments>();
-  CLI::App* command =
-      AddCommand(line, &line->app, "diff", "Compare two subtrees, in ensembles or dumps",
-                 [line, arguments] { return RunDiff(line->globals, *arguments); });
+  const auto [command, arguments] =
+      AddCommand(line, &line->app, "diff", "Compare two subtrees, in ensembles or dumps", RunDiff);
   line->inputs.AddDash(
       command
           ->add_option("A", arguments->a,

@@ -1,7 +1,6 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <memory>
 #include <set>
 #include <string>
 #include <vector>
@@ -74,10 +73,9 @@ absl::Status RunDoctor(const Globals& globals, const Arguments& arguments) {
 }  // namespace doctor
 
 void AddDoctor(CommandLine* line) {
-  const auto arguments = std::make_shared<doctor::Arguments>();
-  CLI::App* command =
+  const auto [command, arguments] =
       AddCommand(line, &line->app, "doctor", "Say what is wrong with the ensemble, and what to do",
-                 [line, arguments] { return doctor::RunDoctor(line->globals, *arguments); });
+                 doctor::RunDoctor);
   command->footer(doctor::kDoctorFooter);
   AddList(command, "--only", &arguments->only, "Run only these checks")->type_name("CHECK,…");
   AddList(command, "--skip", &arguments->skip, "Leave out these checks")->type_name("CHECK,…");

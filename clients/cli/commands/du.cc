@@ -1,5 +1,4 @@
 #include <cstddef>
-#include <memory>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
@@ -86,10 +85,8 @@ absl::Status RunDu(const Globals& globals, const DuArguments& arguments) {
 }  // namespace
 
 void AddDu(CommandLine* line) {
-  const auto arguments = std::make_shared<DuArguments>();
-  CLI::App* command = AddCommand(line, &line->app, "du",
-                                 "Count the nodes and the data of subtrees, at one revision",
-                                 [line, arguments] { return RunDu(line->globals, *arguments); });
+  const auto [command, arguments] = AddCommand(
+      line, &line->app, "du", "Count the nodes and the data of subtrees, at one revision", RunDu);
   AddPath(command, &arguments->path, "The topmost node (default /)");
   command
       ->add_option("-d,--depth", arguments->depth,

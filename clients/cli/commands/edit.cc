@@ -1,7 +1,5 @@
 #include "cli/subtree/edit.h"
 
-#include <memory>
-
 #include "absl/strings/str_cat.h"
 #include "cli/commands/command.h"
 
@@ -28,10 +26,8 @@ absl::Status RunEdit(const Globals& globals, const subtree::EditOptions& options
 }  // namespace
 
 void AddEdit(CommandLine* line) {
-  const auto options = std::make_shared<subtree::EditOptions>();
-  CLI::App* command =
-      AddCommand(line, &line->app, "edit", "Change a node's data in $VISUAL or $EDITOR",
-                 [line, options] { return RunEdit(line->globals, *options); });
+  const auto [command, options] =
+      AddCommand(line, &line->app, "edit", "Change a node's data in $VISUAL or $EDITOR", RunEdit);
   AddPath(command, &options->path, "The node")->required();
   command->add_flag("--exact", options->exact,
                     "Accept data that is not text, and keep a line end that the editor adds");

@@ -1,7 +1,7 @@
-#include <chrono>
 #include <limits>
 #include <memory>
 
+#include "absl/time/clock.h"
 #include "base/status.h"
 #include "cli/commands/command.h"
 #include "cli/commands/moment.h"
@@ -26,9 +26,7 @@ std::string FoundJson(const v1::WalkEntry& entry, const subtree::Node& node) {
 
 absl::Status RunFind(const Globals& globals, const FindArguments& arguments) {
   const subtree::Conditions& conditions = arguments.conditions;
-  const auto now = std::chrono::duration_cast<std::chrono::milliseconds>(
-      std::chrono::system_clock::now().time_since_epoch());
-  const auto filter = subtree::NodeFilter::Create(conditions, now.count());
+  const auto filter = subtree::NodeFilter::Create(conditions, absl::ToUnixMillis(absl::Now()));
   if (!filter.ok()) return filter.status();
   const Format format = globals.FormatOr(Format::kTable);
 

@@ -5,7 +5,6 @@
 #include "absl/strings/str_cat.h"
 #include "base/status.h"
 #include "cli/commands/command.h"
-#include "cli/commands/history.h"
 #include "cli/ensemble/inspection.h"
 #include "cli/subtree/reads.h"
 
@@ -13,15 +12,9 @@ namespace pando::cli {
 namespace {
 
 absl::StatusOr<v1::GetResponse> Read(const Globals& globals, const std::string& path,
-                                     bool without_data) {
+                                     bool without_data, std::optional<int64_t> revision = {}) {
   Connection connection = globals.Connect();
-  v1::GetRequest request;
-  request.set_path(path);
-  request.set_without_data(without_data);
-  v1::GetResponse response;
-  PANDO_RETURN_IF_ERROR(
-      connection.Call(CallKind::kRead, &v1::TreeService::Stub::Get, request, &response));
-  return response;
+  return FetchNode(&connection, path, without_data, revision);
 }
 
 // `owner`, if not empty, follows the number of the session in a table for people.
@@ -50,8 +43,8 @@ void PrintRaw(const v1::GetResponse& response, std::optional<Format> asked) {
 }
 
 absl::Status Get(const Globals& globals, const std::string& path, int64_t revision) {
-  const auto response = revision != 0 ? GetAtRevision(globals, path, revision)
-                                      : Read(globals, path, /*without_data=*/false);
+  const auto response = Read(globals, path, /*without_data=*/false,
+                             revision != 0 ? std::optional(revision) : std::nullopt);
   if (!response.ok()) return response.status();
   switch (globals.FormatOr(Format::kRaw)) {
     case Format::kRaw:
@@ -117,11 +110,9 @@ void AddGet(CommandLine* line) {
 }
 
 void AddStat(CommandLine* line) {
-  const auto path = std::make_shared<std::string>();
-  CLI::App* command =
-      AddCommand(line, &line->app, "stat", "Print a node's version, size, times and other metadata",
-                 [line, path] { return Stat(line->globals, *path); });
-  AddPath(command, path.get(), "The node")->required();
+  const auto [command, path] = AddCommand(
+      line, &line->app, "stat", "Print a node's version, size, times and other metadata", Stat);
+  AddPath(command, path, "The node")->required();
 }
 
 }  // namespace pando::cli

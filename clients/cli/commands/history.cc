@@ -1,9 +1,7 @@
-#include "cli/commands/history.h"
 
 #include <algorithm>
 #include <chrono>
 #include <cstddef>
-#include <memory>
 #include <optional>
 #include <string_view>
 #include <utility>
@@ -11,7 +9,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/time/clock.h"
 #include "base/status.h"
+#include "cli/commands/command.h"
 #include "cli/subtree/changes.h"
 #include "pando/v1/history.grpc.pb.h"
 
@@ -24,12 +24,6 @@ struct HistoryOptions {
   std::optional<std::chrono::milliseconds> since;
   size_t newest = 0;  // 0: all, oldest first
 };
-
-std::string ChangeKindText(v1::EventKind kind) {
-  constexpr std::string_view kPrefix = "EVENT_KIND_";
-  const std::string name = v1::EventKind_Name(kind);
-  return name.empty() ? absl::StrCat(static_cast<int>(kind)) : name.substr(kPrefix.size());
-}
 
 // The client chooses its name, so that comes last and in quotes: it cannot pass for an identity.
 std::string AuthorText(const v1::HistoryEntry& entry) {
@@ -46,7 +40,7 @@ Json HistoryJson(const v1::HistoryEntry& entry) {
   const v1::WatchEvent& event = entry.event();
   Json json = {{"time_ms", entry.time_ms() != 0 ? Json(entry.time_ms()) : Json()},
                {"revision", event.revision()},
-               {"kind", ChangeKindText(event.kind())},
+               {"kind", EnumText(event.kind())},
                {"path", event.path()}};
   if (event.kind() != v1::EVENT_KIND_DELETED) PutData(&json, DataOf(event));
   json["author"] = nullptr;
@@ -70,7 +64,7 @@ class HistoryPrinter {
     if (format_ == Format::kJson) return Print(Line(HistoryJson(entry)) + "\n");
     const v1::WatchEvent& event = entry.event();
     table_.Add({entry.time_ms() != 0 ? TimeText(entry.time_ms()) : "unknown",
-                absl::StrCat(event.revision()), ChangeKindText(event.kind()), event.path(),
+                absl::StrCat(event.revision()), EnumText(event.kind()), event.path(),
                 event.kind() == v1::EVENT_KIND_DELETED ? "-" : Preview(DataOf(event)),
                 AuthorText(entry)});
     if (count_ % kTableRowsMax == 0) Flush();
@@ -98,9 +92,8 @@ absl::Status PrintHistory(const Globals& globals, const HistoryOptions& options)
   request.set_newest_first(options.newest > 0);
   request.set_page_size(static_cast<int32_t>(std::min<size_t>(options.newest, INT32_MAX)));
   if (options.since) {
-    const auto now = std::chrono::duration_cast<std::chrono::milliseconds>(
-        std::chrono::system_clock::now().time_since_epoch());
-    request.set_since_ms(std::max<int64_t>((now - *options.since).count(), 0));
+    request.set_since_ms(
+        std::max<int64_t>(absl::ToUnixMillis(absl::Now()) - options.since->count(), 0));
   }
   Connection connection = globals.Connect();
   const Format format = globals.FormatOr(Format::kTable);
@@ -129,26 +122,10 @@ absl::Status PrintHistory(const Globals& globals, const HistoryOptions& options)
 
 }  // namespace
 
-absl::StatusOr<v1::GetResponse> GetAtRevision(const Globals& globals, const std::string& path,
-                                              int64_t revision) {
-  Connection connection = globals.Connect();
-  v1::GetAtRevisionRequest request;
-  request.set_path(path);
-  request.set_revision(revision);
-  v1::GetAtRevisionResponse past;
-  PANDO_RETURN_IF_ERROR(
-      connection.Call(CallKind::kRead, &v1::HistoryService::Stub::GetAtRevision, request, &past));
-  v1::GetResponse response;
-  if (past.has_data()) response.set_data(std::move(*past.mutable_data()));
-  *response.mutable_stat() = past.stat();
-  return response;
-}
-
 void AddHistory(CommandLine* line) {
-  const auto options = std::make_shared<HistoryOptions>();
-  CLI::App* command = AddCommand(line, &line->app, "history",
-                                 "Print past changes with their time, value and author",
-                                 [line, options] { return PrintHistory(line->globals, *options); });
+  const auto [command, options] =
+      AddCommand(line, &line->app, "history",
+                 "Print past changes with their time, value and author", PrintHistory);
   AddPath(command, &options->path, "The node, which need not exist any more")->required();
   command->add_flag("-r,--recursive", options->recursive, "Include all descendants");
   command

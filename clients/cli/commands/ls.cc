@@ -1,4 +1,3 @@
-#include <memory>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -67,18 +66,16 @@ absl::Status ListChildren(Connection* connection, const LsOptions& options, bool
   request.set_path(options.path);
   request.set_with_stat(with_stat);
   std::optional<Listing> listing;
-  do {
-    v1::ListResponse response;
-    PANDO_RETURN_IF_ERROR(
-        connection->Call(CallKind::kRead, &v1::TreeService::Stub::List, request, &response));
-    // After the first page, so that an error has no output.
-    if (!listing) listing.emplace(format, options.long_form);
-    for (const v1::ListEntry& entry : response.entries()) {
-      listing->Add(entry.name(), model::JoinPath(options.path, entry.name()),
-                   entry.has_stat() ? &entry.stat() : nullptr);
-    }
-    request.set_page_token(response.next_page_token());
-  } while (!request.page_token().empty());
+  PANDO_RETURN_IF_ERROR(connection->ForEachPage(
+      &v1::TreeService::Stub::List, request, [&](const v1::ListResponse& response) {
+        // After the first page, so that an error has no output.
+        if (!listing) listing.emplace(format, options.long_form);
+        for (const v1::ListEntry& entry : response.entries()) {
+          listing->Add(entry.name(), model::JoinPath(options.path, entry.name()),
+                       entry.has_stat() ? &entry.stat() : nullptr);
+        }
+        return absl::OkStatus();
+      }));
   listing->Finish();
   return absl::OkStatus();
 }
@@ -114,10 +111,8 @@ absl::Status Ls(const Globals& globals, const LsOptions& options) {
 }  // namespace
 
 void AddLs(CommandLine* line) {
-  const auto options = std::make_shared<LsOptions>();
-  CLI::App* command =
-      AddCommand(line, &line->app, "ls", "List the children of a node, in the order of their names",
-                 [line, options] { return Ls(line->globals, *options); });
+  const auto [command, options] = AddCommand(
+      line, &line->app, "ls", "List the children of a node, in the order of their names", Ls);
   AddPath(command, &options->path, "The parent (default /)");
   command->add_flag("-l", options->long_form,
                     "Show version, number of children, size, time and owner");

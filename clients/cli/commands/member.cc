@@ -20,17 +20,8 @@ namespace {
 using ClusterStub = v1::ClusterService::Stub;
 using Members = google::protobuf::RepeatedPtrField<v1::Member>;
 
-constexpr std::string_view kMemberRolePrefix = "MEMBER_ROLE_";
-// The limit of pandod's --id.
-constexpr int64_t kIdMax = 65'535;
 // How often `promote` asks whether the server has joined.
 constexpr std::chrono::milliseconds kJoinPause{200};
-
-std::string RoleName(v1::MemberRole role) {
-  const std::string name = v1::MemberRole_Name(role);
-  return name.empty() ? absl::StrCat(static_cast<int>(role))
-                      : name.substr(kMemberRolePrefix.size());
-}
 
 // The id is 0 until the server has connected for the first time.
 std::string StorageText(uint64_t storage) { return storage == 0 ? "-" : ClusterIdText(storage); }
@@ -47,7 +38,7 @@ void PrintMembers(const Members& members, Format format) {
   for (const v1::Member& member : members) {
     const v1::ServerAddresses& addresses = member.addresses();
     json.push_back({{"id", member.id()},
-                    {"role", RoleName(member.role())},
+                    {"role", EnumText(member.role())},
                     {"storage_id", StorageText(member.storage_id())},
                     {"client", addresses.client()},
                     {"peer", addresses.peer()},
@@ -56,23 +47,17 @@ void PrintMembers(const Members& members, Format format) {
                     {"machine_version_min", member.machine_version_min()},
                     {"machine_version_max", member.machine_version_max()},
                     {"becomes_voter", member.becomes_voter()}});
-    table.Add({absl::StrCat(member.id()), RoleName(member.role()), StorageText(member.storage_id()),
+    table.Add({absl::StrCat(member.id()), EnumText(member.role()), StorageText(member.storage_id()),
                addresses.client(), addresses.peer(), addresses.http(),
                member.becomes_voter() ? "yes" : "no"});
   }
   Print(format == Format::kJson ? Line(json) + "\n" : table.Render(format));
 }
 
-absl::Status AskMembers(Connection* connection, v1::ListMembersResponse* response) {
-  return connection->Call(CallKind::kRead, &ClusterStub::ListMembers, v1::ListMembersRequest(),
-                          response);
-}
-
 absl::Status ListMembers(Connection* connection, const Globals& globals) {
-  v1::ListMembersResponse response;
-  PANDO_RETURN_IF_ERROR(AskMembers(connection, &response));
-  PrintMembers(response.members(), globals.FormatOr(Format::kTable));
-  return absl::OkStatus();
+  const auto list = FetchMembers(connection);
+  if (list.ok()) PrintMembers(list->members(), globals.FormatOr(Format::kTable));
+  return list.status();
 }
 
 // How to start the server that was added. Empty if it has connected already.
@@ -120,10 +105,10 @@ absl::Status CheckAllKnowBecomesVoter(const Members& members) {
 
 absl::Status MemberAdd(const Globals& globals, int64_t id, const std::string& peer, bool voter) {
   Connection connection = globals.Connect();
-  v1::ListMembersResponse before;
-  PANDO_RETURN_IF_ERROR(AskMembers(&connection, &before));
-  PANDO_RETURN_IF_ERROR(CheckPeer(before.members(), id, peer));
-  if (voter) PANDO_RETURN_IF_ERROR(CheckAllKnowBecomesVoter(before.members()));
+  const auto before = FetchMembers(&connection);
+  if (!before.ok()) return before.status();
+  PANDO_RETURN_IF_ERROR(CheckPeer(before->members(), id, peer));
+  if (voter) PANDO_RETURN_IF_ERROR(CheckAllKnowBecomesVoter(before->members()));
   v1::AddMemberRequest request;
   request.set_id(id);
   request.mutable_addresses()->set_peer(peer);
@@ -202,10 +187,10 @@ absl::Status MemberCheckRestart(const Globals& globals, int64_t count) {
   Connection connection = globals.Connect();
   const absl::StatusOr<EnsembleStatus> status = FetchEnsembleStatus(&connection);
   if (!status.ok()) return status.status();
-  v1::ListMembersResponse listed;
-  PANDO_RETURN_IF_ERROR(AskMembers(&connection, &listed));
+  const auto listed = FetchMembers(&connection);
+  if (!listed.ok()) return listed.status();
   std::set<int64_t> awaiting_vote;
-  for (const v1::Member& member : listed.members()) {
+  for (const v1::Member& member : listed->members()) {
     if (member.becomes_voter()) awaiting_vote.insert(member.id());
   }
   return CheckRollingRestart(*status, awaiting_vote, count);
@@ -213,10 +198,7 @@ absl::Status MemberCheckRestart(const Globals& globals, int64_t count) {
 
 void AddId(CLI::App* command, int64_t* id, const char* name = "ID",
            const char* help = "Id of the server") {
-  command->add_option(name, *id, help)
-      ->required()
-      ->transform(Decimal())
-      ->check(CLI::Range(int64_t{1}, kIdMax));
+  AddServerNumber(command, name, id, help);
 }
 
 }  // namespace

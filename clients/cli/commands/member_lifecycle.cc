@@ -88,11 +88,8 @@ absl::Status MemberPlanStart(const Globals& globals, const LifecycleArguments& a
 }
 
 absl::StatusOr<v1::ListMembersResponse> FetchMemberList(const Globals& globals) {
-  v1::ListMembersResponse list;
   Connection connection = globals.Connect();
-  PANDO_RETURN_IF_ERROR(connection.Call(CallKind::kRead, &v1::ClusterService::Stub::ListMembers,
-                                        v1::ListMembersRequest(), &list));
-  return list;
+  return FetchMembers(&connection);
 }
 
 absl::Status MemberRole(const Globals& globals, const LifecycleArguments& arguments) {
@@ -109,14 +106,6 @@ absl::Status MemberRole(const Globals& globals, const LifecycleArguments& argume
       });
   if (role.ok()) PrintDecision(globals, "role", *role);
   return role.status();
-}
-
-void AddServerNumber(CLI::App* command, const char* name, int64_t* number, const char* help) {
-  // The limit of pandod's --id.
-  command->add_option(name, *number, help)
-      ->required()
-      ->transform(Decimal())
-      ->check(CLI::Range(int64_t{1}, int64_t{UINT16_MAX}));
 }
 
 }  // namespace

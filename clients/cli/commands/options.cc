@@ -154,6 +154,14 @@ CLI::Option* AddList(CLI::App* command, const std::string& name, std::vector<std
       name, [items](const Strings& lists) { *items = ItemsOf(lists); }, description);
 }
 
+void AddServerNumber(CLI::App* command, const char* name, int64_t* number, const char* help) {
+  // The limit is that of pandod's --id.
+  command->add_option(name, *number, help)
+      ->required()
+      ->transform(Decimal())
+      ->check(CLI::Range(int64_t{1}, int64_t{UINT16_MAX}));
+}
+
 CLI::Option* FromVariable(CLI::Option* option, const std::string& variable, Blanks blanks) {
   return option->envname(variable)->transform([variable, blanks](const std::string& text) {
     const char* const value = std::getenv(variable.c_str());

@@ -43,6 +43,9 @@ CLI::Option* AddWords(CLI::App* command, const std::string& name, std::vector<st
 CLI::Option* AddList(CLI::App* command, const std::string& name, std::vector<std::string>* items,
                      const std::string& description);
 
+// Adds a required id of a server, or number of servers.
+void AddServerNumber(CLI::App* command, const char* name, int64_t* number, const char* help);
+
 enum class Blanks { kTrim, kKeep };
 // Gives `option` the value of `variable` if it is not on the command line. A variable is often
 // filled from a file, so its byte order mark and line ends are removed.

@@ -1,4 +1,3 @@
-#include <memory>
 
 #include "absl/strings/str_cat.h"
 #include "base/status.h"
@@ -88,9 +87,7 @@ absl::Status Rm(const Globals& globals, RmOptions options) {
 }  // namespace
 
 void AddRm(CommandLine* line) {
-  const auto options = std::make_shared<RmOptions>();
-  CLI::App* command = AddCommand(line, &line->app, "rm", "Delete nodes",
-                                 [line, options] { return Rm(line->globals, *options); });
+  const auto [command, options] = AddCommand(line, &line->app, "rm", "Delete nodes", Rm);
   AddPaths(command, &options->paths, "The nodes, in this order. A refusal does not stop the rest")
       ->required();
   command->add_flag("-f,--force", options->force,

@@ -16,14 +16,11 @@ namespace {
 
 absl::StatusOr<std::vector<v1::Session>> ListSessions(Connection* connection) {
   std::vector<v1::Session> sessions;
-  v1::SessionServiceListRequest request;
-  do {
-    v1::SessionServiceListResponse response;
-    PANDO_RETURN_IF_ERROR(
-        connection->Call(CallKind::kRead, &v1::SessionService::Stub::List, request, &response));
-    sessions.insert(sessions.end(), response.sessions().begin(), response.sessions().end());
-    request.set_page_token(response.next_page_token());
-  } while (!request.page_token().empty());
+  PANDO_RETURN_IF_ERROR(connection->ForEachPage(
+      &v1::SessionService::Stub::List, v1::SessionServiceListRequest(), [&](const auto& page) {
+        sessions.insert(sessions.end(), page.sessions().begin(), page.sessions().end());
+        return absl::OkStatus();
+      }));
   return sessions;
 }
 

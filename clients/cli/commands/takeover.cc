@@ -135,11 +135,9 @@ absl::Status FinalizeMove(const Globals& globals, bool enforce_quotas) {
 }  // namespace
 
 void AddCheckZooKeeper(CommandLine* line) {
-  const auto options = std::make_shared<CheckZooKeeperOptions>();
-  CLI::App* command =
+  const auto [command, options] =
       AddCommand(line, &line->app, "check-zookeeper",
-                 "Rehearse the replacement of a ZooKeeper server, while it runs",
-                 [line, options] { return CheckZooKeeper(line->globals, *options); });
+                 "Rehearse the replacement of a ZooKeeper server, while it runs", CheckZooKeeper);
   command->add_option("FILE", options->zoo_cfg, "Its zoo.cfg")->required();
   command->add_option("FLAG", options->pandod_flags,
                       "After --, the other flags that pandod will have");

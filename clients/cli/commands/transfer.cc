@@ -1,5 +1,4 @@
 // import and export: copy a local folder into the tree, and back.
-#include <memory>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
@@ -88,11 +87,11 @@ void AddReport(CLI::App* command, TransferOptions* options) {
 }  // namespace
 
 void AddImport(CommandLine* line) {
-  const auto options = std::make_shared<TransferOptions>();
-  CLI::App* command = line->app.add_subcommand("import", "Copy a local folder into the tree");
+  const auto [command, options] =
+      AddCommand(line, &line->app, "import", "Copy a local folder into the tree", Import);
   command->add_option("DIR", options->folder, "The folder (required)");
   AddPath(command, &options->path, "The node to create or update (required)");
-  AddReport(command, options.get());
+  AddReport(command, options);
   command->footer(
       "Folders become nodes with null data, and files become nodes with data. Existing nodes are"
       "\noverwritten, and other nodes are left alone: run an interrupted import again. Symlinks,"
@@ -101,21 +100,14 @@ void AddImport(CommandLine* line) {
       "\nits ACLs, use `pando export zookeeper`. To import a folder named zookeeper, write"
       "\n./zookeeper.");
   AddImportZooKeeper(line, command);
-  // Called after the callback of the subcommand, if one was given.
-  command->callback([line, options, command] {
-    if (command->get_subcommands().empty()) {
-      line->run = [line, options] { return Import(line->globals, *options); };
-    }
-  });
 }
 
 void AddExport(CommandLine* line) {
-  const auto options = std::make_shared<TransferOptions>();
-  CLI::App* command =
-      line->app.add_subcommand("export", "Copy a subtree into a local folder, at one revision");
+  const auto [command, options] = AddCommand(
+      line, &line->app, "export", "Copy a subtree into a local folder, at one revision", Export);
   AddPath(command, &options->path, "The topmost node (required)");
   command->add_option("DIR", options->folder, "The folder to write to (required)");
-  AddReport(command, options.get());
+  AddReport(command, options);
   command->footer(
       "Nodes with data and without children become files, all others folders. The data of a node"
       "\nthat becomes a folder is skipped. ACLs are not exported: to copy a tree with its ACLs and"
@@ -123,11 +115,6 @@ void AddExport(CommandLine* line) {
       "\nwas skipped. Only you can read the files and new folders of nodes that a namespace or an"
       "\nACL protects.");
   AddExportZooKeeper(line, command);
-  command->callback([line, options, command] {
-    if (command->get_subcommands().empty()) {
-      line->run = [line, options] { return Export(line->globals, *options); };
-    }
-  });
 }
 
 }  // namespace pando::cli

@@ -1,4 +1,3 @@
-#include <memory>
 #include <string_view>
 
 #include "absl/strings/str_cat.h"
@@ -45,9 +44,8 @@ absl::Status Tree(const Globals& globals, const TreeOptions& options) {
 }  // namespace
 
 void AddTree(CommandLine* line) {
-  const auto options = std::make_shared<TreeOptions>();
-  CLI::App* command = AddCommand(line, &line->app, "tree", "Draw a subtree, at one revision",
-                                 [line, options] { return Tree(line->globals, *options); });
+  const auto [command, options] =
+      AddCommand(line, &line->app, "tree", "Draw a subtree, at one revision", Tree);
   AddPath(command, &options->path, "The topmost node (default /)");
   command->add_option("--depth", options->depth, "Number of levels below it (default: all)")
       ->transform(AtLeast(1))

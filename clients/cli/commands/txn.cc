@@ -1,7 +1,5 @@
 #include "cli/txn/txn.h"
 
-#include <memory>
-
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "base/read_file.h"
@@ -136,10 +134,8 @@ absl::Status Txn(const Globals& globals, const std::string& file) {
 }  // namespace
 
 void AddTxn(CommandLine* line) {
-  const auto file = std::make_shared<std::string>();
-  CLI::App* command = AddCommand(line, &line->app, "txn",
-                                 "Run a transaction, which is applied completely or not at all",
-                                 [line, file] { return Txn(line->globals, *file); });
+  const auto [command, file] = AddCommand(
+      line, &line->app, "txn", "Run a transaction, which is applied completely or not at all", Txn);
   line->inputs.AddFile(
       command->add_option("FILE", *file, "File with the transaction; - reads the standard input")
           ->required());

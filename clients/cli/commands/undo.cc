@@ -4,7 +4,6 @@
 #include <array>
 #include <cstdint>
 #include <cstdio>
-#include <memory>
 #include <string>
 
 #include "absl/strings/ascii.h"
@@ -75,10 +74,9 @@ absl::Status RunUndo(const Globals& globals, const UndoArguments& arguments) {
 }  // namespace
 
 void AddUndo(CommandLine* line) {
-  const auto arguments = std::make_shared<UndoArguments>();
-  CLI::App* command = AddCommand(line, &line->app, "undo",
-                                 "Put a subtree back as it was, from the history or a backup",
-                                 [line, arguments] { return RunUndo(line->globals, *arguments); });
+  const auto [command, arguments] =
+      AddCommand(line, &line->app, "undo",
+                 "Put a subtree back as it was, from the history or a backup", RunUndo);
   AddPath(command, &arguments->path, "The topmost node, which need not exist any more")->required();
   AddMoment(line, command, &arguments->moment, "Put it back", "--to");
   command->add_flag("-y,--yes", arguments->yes, "Write without asking");

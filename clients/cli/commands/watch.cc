@@ -1,15 +1,13 @@
-#include <memory>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "base/status.h"
 #include "cli/commands/command.h"
-#include "cli/process/shell.h"
+#include "cli/process/child.h"
+#include "cli/process/exit_code.h"
 
 namespace pando::cli {
 namespace {
-
-constexpr std::string_view kKindPrefix = "EVENT_KIND_";
 
 struct WatchOptions {
   std::string path;
@@ -18,13 +16,8 @@ struct WatchOptions {
   std::string exec;
 };
 
-std::string KindName(v1::EventKind kind) {
-  const std::string name = v1::EventKind_Name(kind);
-  return name.empty() ? absl::StrCat(static_cast<int>(kind)) : name.substr(kKindPrefix.size());
-}
-
 std::string EventLine(const v1::WatchEvent& event, Format format) {
-  const std::string kind = KindName(event.kind());
+  const std::string kind = EnumText(event.kind());
   const bool deleted = event.kind() == v1::EVENT_KIND_DELETED;
   switch (format) {
     case Format::kRaw:
@@ -64,13 +57,12 @@ v1::WatchRequest RequestOf(const WatchOptions& options) {
 absl::Status RunFor(const v1::WatchEvent& event, const std::string& command) {
   const absl::StatusOr<int> status =
       RunShell(command, event.data(),
-               {{"PANDO_EVENT_REVISION", absl::StrCat(event.revision())},
-                {"PANDO_EVENT_KIND", KindName(event.kind())},
-                {"PANDO_EVENT_PATH", event.path()}});
+               {absl::StrCat("PANDO_EVENT_REVISION=", event.revision()),
+                "PANDO_EVENT_KIND=" + EnumText(event.kind()), "PANDO_EVENT_PATH=" + event.path()});
   if (!status.ok()) return status.status();
   if (*status != 0) {
-    Note(absl::StrCat("--exec ended with status ", *status, " for revision ", event.revision(),
-                      " of ", event.path()));
+    Note(absl::StrCat("--exec ended with status ", ExitCodeOf(StatusFromWaitStatus(*status)),
+                      " for revision ", event.revision(), " of ", event.path()));
   }
   return absl::OkStatus();
 }
@@ -101,10 +93,8 @@ absl::Status Watch(const Globals& globals, const WatchOptions& options) {
 }  // namespace
 
 void AddWatch(CommandLine* line) {
-  const auto options = std::make_shared<WatchOptions>();
-  CLI::App* command =
-      AddCommand(line, &line->app, "watch", "Print changes as they happen, until Ctrl-C",
-                 [line, options] { return Watch(line->globals, *options); });
+  const auto [command, options] =
+      AddCommand(line, &line->app, "watch", "Print changes as they happen, until Ctrl-C", Watch);
   AddPath(command, &options->path, "Node to watch, with its direct children")->required();
   command->add_flag("-r,--recursive", options->recursive, "Watch all descendants");
   command->add_option("--from", options->from, "First revision to print (default: from now on)")

@@ -1,5 +1,4 @@
 // watchers: shows who watches a node.
-#include <memory>
 #include <string>
 
 #include "absl/strings/str_cat.h"
@@ -66,12 +65,11 @@ absl::Status ShowWatchers(const Globals& globals, const std::string& path) {
 }  // namespace
 
 void AddWatchers(CommandLine* line) {
-  const auto path = std::make_shared<std::string>();
-  CLI::App* command = AddCommand(
+  const auto [command, path] = AddCommand(
       line, &line->app, "watchers",
       "List the watches on all servers that a change of a node can trigger, with their clients",
-      [line, path] { return ShowWatchers(line->globals, *path); });
-  AddPath(command, path.get(), "The node, which need not exist")->required();
+      ShowWatchers);
+  AddPath(command, path, "The node, which need not exist")->required();
 }
 
 }  // namespace pando::cli

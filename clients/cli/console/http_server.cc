@@ -11,6 +11,7 @@
 #include <thread>
 #include <utility>
 
+#include "absl/time/clock.h"
 #include "base/check.h"
 #include "base/log.h"
 #include "base/status.h"
@@ -28,10 +29,7 @@ constexpr std::chrono::milliseconds kSweepEvery{250};
 
 base::Instant SteadyNow() { return {SteadyClock::now().time_since_epoch()}; }
 
-base::WallTime WallNow() {
-  const auto since = std::chrono::system_clock::now().time_since_epoch();
-  return {std::chrono::duration_cast<std::chrono::milliseconds>(since).count()};
-}
+base::WallTime WallNow() { return {absl::ToUnixMillis(absl::Now())}; }
 
 }  // namespace
 

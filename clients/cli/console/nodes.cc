@@ -12,6 +12,7 @@
 #include "cli/console/write_condition.h"
 #include "cli/output/acl_text.h"
 #include "cli/subtree/batches.h"
+#include "cli/subtree/reads.h"
 #include "cli/txn/txn.h"
 #include "cli/txn/txn_parser.h"
 #include "model/limits.h"
@@ -46,23 +47,14 @@ bool NeedsBatches(const Exchange& exchange, const Failure& failure) {
 }
 
 Failure ReadNode(const Exchange& exchange, v1::GetResponse* node) {
-  const bool with_data = !exchange.Flag("stat");
-  Backend& backend = exchange.shared.backend;
-  if (!exchange.Has("revision")) {
-    v1::GetRequest request;
-    request.set_path(exchange.path);
-    request.set_without_data(!with_data);
-    return backend.Read(exchange.caller, &Tree::Get, request, node);
-  }
-  v1::GetAtRevisionRequest request;
-  request.set_path(exchange.path);
-  request.set_revision(exchange.Number("revision"));
-  v1::GetAtRevisionResponse old;
-  Failure failure = backend.Read(exchange.caller, &History::GetAtRevision, request, &old);
-  *node->mutable_header() = old.header();
-  *node->mutable_stat() = old.stat();
-  if (old.has_data() && with_data) node->set_data(old.data());
-  return failure;
+  const auto revision =
+      exchange.Has("revision") ? std::optional(exchange.Number("revision")) : std::nullopt;
+  return exchange.shared.backend.Use(CallKind::kRead, exchange.caller, [&](Connection* connection) {
+    auto read =
+        FetchNode(connection, exchange.path, /*without_data=*/exchange.Flag("stat"), revision);
+    if (read.ok()) *node = std::move(*read);
+    return read.status();
+  });
 }
 
 int32_t PageSizeOf(const Exchange& exchange) {

@@ -10,6 +10,7 @@
 #include "base/status.h"
 #include "cli/connection/connection.h"
 #include "cli/connection/health.h"
+#include "cli/ensemble/ensemble_status.h"
 
 namespace pando::cli {
 namespace {
@@ -55,15 +56,13 @@ bool DevServers::Serves(int id) const {
 
 bool DevServers::ServesAsVoter(int id) const {
   if (!Runs(id) || !Serves(id)) return false;
-  v1::ListMembersResponse listed;
-  const absl::Status asked = ConnectionTo(options_, id)
-                                 .Call(CallKind::kRead, &v1::ClusterService::Stub::ListMembers,
-                                       v1::ListMembersRequest(), &listed);
-  return asked.ok() && std::any_of(listed.members().begin(), listed.members().end(),
-                                   [&](const v1::Member& member) {
-                                     return member.id() == id &&
-                                            member.role() == v1::MEMBER_ROLE_VOTER;
-                                   });
+  Connection connection = ConnectionTo(options_, id);
+  const auto listed = FetchMembers(&connection);
+  return listed.ok() && std::any_of(listed->members().begin(), listed->members().end(),
+                                    [&](const v1::Member& member) {
+                                      return member.id() == id &&
+                                             member.role() == v1::MEMBER_ROLE_VOTER;
+                                    });
 }
 
 bool DevServers::AnyEnded() {

@@ -32,23 +32,6 @@ class Descriptor {
   int fd_;
 };
 
-// Does not rely on the size from stat: it is 0 for files in /proc, and a file may grow.
-absl::StatusOr<std::string> ReadAll(int fd, const std::string& path, size_t bytes_max) {
-  constexpr size_t kStep = 64 << 10;
-  std::string bytes;
-  for (;;) {
-    const size_t have = bytes.size();
-    bytes.resize(std::min(have + kStep, bytes_max + 1));
-    const ssize_t got = ::read(fd, bytes.data() + have, bytes.size() - have);
-    if (got < 0 && errno != EINTR) return LocalError("cannot read", path, errno);
-    bytes.resize(have + static_cast<size_t>(std::max<ssize_t>(got, 0)));
-    if (got == 0) return bytes;
-    if (bytes.size() > bytes_max) {
-      return absl::OutOfRangeError(absl::StrCat(path, " has more than ", bytes_max, " bytes"));
-    }
-  }
-}
-
 }  // namespace
 
 absl::Status LocalError(std::string_view what, const std::string& path, int error_number) {
@@ -67,7 +50,13 @@ absl::StatusOr<std::string> ReadRegularFile(const std::string& path, size_t byte
   if (!S_ISREG(status.st_mode)) {
     return absl::InternalError(absl::StrCat("cannot read ", path, ": not a regular file"));
   }
-  return ReadAll(file.get(), path, bytes_max);
+  // The size from stat is 0 for files in /proc, and a file may grow.
+  std::string bytes;
+  PANDO_RETURN_IF_ERROR(ReadInParts(file.get(), path, [&](std::string_view part) {
+    if (bytes.append(part).size() <= bytes_max) return absl::OkStatus();
+    return absl::OutOfRangeError(absl::StrCat(path, " has more than ", bytes_max, " bytes"));
+  }));
+  return bytes;
 }
 
 absl::Status ReadInParts(const std::string& path,
@@ -77,10 +66,15 @@ absl::Status ReadInParts(const std::string& path,
                                  : ::open(path.c_str(), O_RDONLY | O_CLOEXEC));
   const std::string name = is_stdin ? "the standard input" : path;
   if (file.get() < 0) return LocalError("cannot read", name, errno);
-  constexpr size_t kPart = 256 << 10;
-  const auto buffer = std::make_unique<char[]>(kPart);
+  return ReadInParts(file.get(), name, take);
+}
+
+absl::Status ReadInParts(int fd, const std::string& name,
+                         const std::function<absl::Status(std::string_view)>& take) {
+  constexpr size_t kPart = 64 << 10;
+  const auto buffer = std::make_unique_for_overwrite<char[]>(kPart);
   for (;;) {
-    const ssize_t got = ::read(file.get(), buffer.get(), kPart);
+    const ssize_t got = ::read(fd, buffer.get(), kPart);
     if (got < 0 && errno == EINTR) continue;
     if (got < 0) return LocalError("cannot read", name, errno);
     if (got == 0) return absl::OkStatus();

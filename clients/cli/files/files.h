@@ -25,6 +25,10 @@ absl::StatusOr<std::string> ReadRegularFile(const std::string& path, size_t byte
 absl::Status ReadInParts(const std::string& path,
                          const std::function<absl::Status(std::string_view)>& take);
 
+// The same for an open file. `name` is for messages.
+absl::Status ReadInParts(int fd, const std::string& name,
+                         const std::function<absl::Status(std::string_view)>& take);
+
 // Writes all bytes to `fd`. `path`: its name for messages.
 absl::Status WriteAll(int fd, const std::string& path, std::string_view bytes);
 

@@ -1,6 +1,7 @@
 #include "cli/process/child.h"
 
 #include <fcntl.h>
+#include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -14,9 +15,11 @@
 #include <string_view>
 #include <system_error>
 
+#include "absl/cleanup/cleanup.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "base/check.h"
+#include "base/status.h"
 #include "cli/files/files.h"
 #include "cli/process/signals.h"
 
@@ -81,11 +84,15 @@ absl::StatusOr<Child> Child::Start(Options options) {
       ::dup2(log, STDOUT_FILENO);
       ::dup2(log, STDERR_FILENO);
     }
-    ::close_range(STDERR_FILENO + 1, ~0U, 0);
-    Signals::Reset();
-    ::prctl(PR_SET_PDEATHSIG, SIGTERM);
-    // The parent may have died before prctl.
-    if (::getppid() != parent) ::_exit(kCannotRun);
+    if (options.input >= 0) ::dup2(options.input, STDIN_FILENO);
+    if (options.output >= 0) ::dup2(options.output, STDOUT_FILENO);
+    if (!options.independent) {
+      ::close_range(STDERR_FILENO + 1, ~0U, 0);
+      Signals::Reset();
+      ::prctl(PR_SET_PDEATHSIG, SIGTERM);
+      // The parent may have died before prctl.
+      if (::getppid() != parent) ::_exit(kCannotRun);
+    }
     ::execve(binary.c_str(), argv.data(), envp.data());
     ::_exit(kCannotRun);
   }
@@ -114,6 +121,24 @@ int Child::WaitForEnd() {
 
 void Child::Send(int signal) {
   if (!End()) ::kill(pid_, signal);
+}
+
+absl::StatusOr<int> RunShell(const std::string& command, std::string_view input,
+                             std::vector<std::string> environment) {
+  // A pipe would need a second thread, because it holds only 64 KiB.
+  const int file = ::memfd_create("pando-event", MFD_CLOEXEC);
+  if (file < 0) return LocalError("cannot run", command, errno);
+  const absl::Cleanup close = [file] { ::close(file); };
+  PANDO_RETURN_IF_ERROR(WriteAll(file, "the input of " + command, input));
+  ::lseek(file, 0, SEEK_SET);
+  absl::StatusOr<Child> shell = Child::Start({.binary = "/bin/sh",
+                                              .arguments = {"-c", command, "sh"},
+                                              .environment = std::move(environment),
+                                              .in_foreground = true,
+                                              .input = file,
+                                              .independent = true});
+  if (!shell.ok()) return shell.status();
+  return shell->WaitForEnd();
 }
 
 std::string FindProgram(const std::string& name) {

@@ -6,6 +6,7 @@
 
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -24,6 +25,11 @@ class Child {
     // True: the child shares stdin and the process group, so Ctrl-C reaches both. False: it has no
     // stdin and its own process group, and gets signals only from this process.
     bool in_foreground = false;
+    // These descriptors replace its stdin and its stdout, unless they are -1.
+    int input = -1;
+    int output = -1;
+    // True: it inherits all descriptors and ignored signals, and may outlive this process.
+    bool independent = false;
   };
   // Starts the program. It inherits only stdin, stdout and stderr, and gets TERM if this process
   // dies. INTERNAL: it cannot be started. REQUIRES: called by the main thread, because the kernel
@@ -44,6 +50,11 @@ class Child {
   pid_t pid_;
   std::optional<int> end_;
 };
+
+// Runs `command` with sh and `input` as its standard input, which it need not read. Returns its
+// wait status. `environment` is as for a Child.
+absl::StatusOr<int> RunShell(const std::string& command, std::string_view input,
+                             std::vector<std::string> environment);
 
 // Searches PATH for a program, as a shell does. Returns `name` itself if it has a slash, and "" if
 // there is no such program.

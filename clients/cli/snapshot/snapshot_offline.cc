@@ -15,45 +15,20 @@
 #include "cli/snapshot/snapshot_output.h"
 
 namespace pando::cli {
-namespace {
-
-constexpr size_t kPipeReadBytes = size_t{64} << 10;
-
-// Starts pandod with `pipe` as its standard output, which a Child inherits from this process.
-absl::StatusOr<Child> StartBackup(const DataDirSource& source, int pipe) {
-  const int own = ::fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 0);
-  if (own < 0 || ::dup2(pipe, STDOUT_FILENO) < 0) return LocalError("cannot run", "pandod", errno);
-  Child::Options options;
-  options.binary = SiblingBinary("pandod");
-  options.arguments = {
-      absl::StrCat(source.without_log ? "--backup-tree=" : "--backup=", source.path)};
-  absl::StatusOr<Child> child = Child::Start(options);
-  ::dup2(own, STDOUT_FILENO);
-  ::close(own);
-  if (child.ok()) return child;
-  return base::Annotate(child.status(), "pandod must be in the same folder as pando");
-}
-
-absl::Status CopyBackup(int pipe, const std::function<absl::Status(std::string_view)>& take) {
-  std::string buffer(kPipeReadBytes, '\0');
-  while (true) {
-    const ssize_t size = ::read(pipe, buffer.data(), buffer.size());
-    if (size == 0) return absl::OkStatus();
-    if (size < 0 && errno == EINTR) continue;
-    if (size < 0) return LocalError("cannot read the output of", "pandod", errno);
-    PANDO_RETURN_IF_ERROR(take({buffer.data(), static_cast<size_t>(size)}));
-  }
-}
-
-}  // namespace
 
 absl::Status ReadDataDir(const DataDirSource& source,
                          const std::function<absl::Status(std::string_view)>& take) {
   int pipe[2];
   if (::pipe2(pipe, O_CLOEXEC) != 0) return LocalError("cannot run", "pandod", errno);
-  absl::StatusOr<Child> child = StartBackup(source, pipe[1]);
+  absl::StatusOr<Child> child =
+      Child::Start({.binary = SiblingBinary("pandod"),
+                    .arguments = {absl::StrCat(source.without_log ? "--backup-tree=" : "--backup=",
+                                               source.path)},
+                    .output = pipe[1]});
   ::close(pipe[1]);
-  const absl::Status copied = child.ok() ? CopyBackup(pipe[0], take) : child.status();
+  const absl::Status copied =
+      child.ok() ? ReadInParts(pipe[0], "the output of pandod", take)
+                 : base::Annotate(child.status(), "pandod must be in the same folder as pando");
   if (child.ok() && !copied.ok()) child->Send(SIGTERM);
   ::close(pipe[0]);
   const int end = child.ok() ? child->WaitForEnd() : 0;

@@ -10,6 +10,7 @@
 #include "cli/output/output.h"
 #include "cli/subtree/changes.h"
 #include "cli/subtree/counters.h"
+#include "cli/subtree/reads.h"
 #include "cli/subtree/walk_entry.h"
 #include "model/path.h"
 #include "pando/v1/history.grpc.pb.h"
@@ -133,13 +134,8 @@ class PastTreeReader {
       return Complete(path, DataOf(event), event.stat());
     }
     // Either an ImportStat has skipped versions, or a change in between is hidden from this client.
-    v1::GetAtRevisionRequest request;
-    request.set_path(event.path());
-    request.set_revision(revision_);
-    v1::GetAtRevisionResponse past;
-    PANDO_RETURN_IF_ERROR(connection_->Call(
-        CallKind::kRead, &v1::HistoryService::Stub::GetAtRevision, request, &past));
-    return Complete(path, DataOf(past), past.stat());
+    const auto past = FetchNode(connection_, event.path(), /*without_data=*/false, revision_);
+    return past.ok() ? Complete(path, DataOf(*past), past->stat()) : past.status();
   }
 
   absl::Status Complete(const std::string& path, model::NodeBytes data, const v1::Stat& stat) {

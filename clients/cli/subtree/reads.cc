@@ -3,6 +3,7 @@
 #include "base/status.h"
 #include "cli/output/acl_text.h"
 #include "model/limits.h"
+#include "pando/v1/history.grpc.pb.h"
 
 namespace pando::cli {
 
@@ -60,21 +61,36 @@ void AddEquals(const std::string& path, v1::CompareSubject subject, int64_t numb
   compare.set_number(number);
 }
 
+absl::StatusOr<v1::GetResponse> FetchNode(Connection* connection, const std::string& path,
+                                          bool without_data, std::optional<int64_t> revision) {
+  v1::GetResponse node;
+  if (!revision) {
+    v1::GetRequest request;
+    request.set_path(path);
+    request.set_without_data(without_data);
+    PANDO_RETURN_IF_ERROR(
+        connection->Call(CallKind::kRead, &v1::TreeService::Stub::Get, request, &node));
+    return node;
+  }
+  v1::GetAtRevisionRequest request;
+  request.set_path(path);
+  request.set_revision(*revision);
+  v1::GetAtRevisionResponse past;
+  PANDO_RETURN_IF_ERROR(
+      connection->Call(CallKind::kRead, &v1::HistoryService::Stub::GetAtRevision, request, &past));
+  *node.mutable_header() = past.header();
+  *node.mutable_stat() = past.stat();
+  if (past.has_data() && !without_data) node.set_data(past.data());
+  return node;
+}
+
 absl::StatusOr<std::optional<v1::GetResponse>> GetIfThere(Connection* connection,
                                                           const std::string& path,
                                                           bool without_data) {
-  v1::GetRequest request;
-  request.set_path(path);
-  request.set_without_data(without_data);
-  std::optional<v1::GetResponse> response(std::in_place);
-  absl::Status read =
-      connection->Call(CallKind::kRead, &v1::TreeService::Stub::Get, request, &*response);
-  if (connection->refusal().reason == "NO_NODE") {
-    response.reset();
-  } else if (!read.ok()) {
-    return read;
-  }
-  return response;
+  absl::StatusOr<v1::GetResponse> node = FetchNode(connection, path, without_data);
+  if (node.ok()) return std::optional(*std::move(node));
+  if (connection->refusal().reason == "NO_NODE") return std::optional<v1::GetResponse>();
+  return node.status();
 }
 
 absl::StatusOr<bool> NodeExists(Connection* connection, const std::string& path) {

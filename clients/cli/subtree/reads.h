@@ -34,6 +34,11 @@ absl::StatusOr<std::vector<v1::Namespace>> FetchNamespacesIfAny(Connection* conn
 void AddEquals(const std::string& path, v1::CompareSubject subject, int64_t number,
                v1::TransactRequest* request);
 
+// With a `revision`, returns the node as it was then, and its Stat has nothing about children.
+absl::StatusOr<v1::GetResponse> FetchNode(Connection* connection, const std::string& path,
+                                          bool without_data = false,
+                                          std::optional<int64_t> revision = {});
+
 // Returns nullopt if there is no such node.
 absl::StatusOr<std::optional<v1::GetResponse>> GetIfThere(Connection* connection,
                                                           const std::string& path,
