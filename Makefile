@@ -10,9 +10,9 @@
 #   make mashup    the example application of examples/mashup
 #   make bench     the benchmarks of Pando alone (ARGS=… go to scripts/bench)
 #   make compare   Pando beside ZooKeeper and etcd, into docs/benchmarks.md; over an hour
-SUITES := check sanitize sim fuzz cluster upgrade-test test-clients client-packages-test compat convert-test kerberos-test \
-  apps mashup-test console-test doctor-test alerts-test backup-test package-test image-test kubernetes-test
-.PHONY: run test test-all examples-test deploy-test package bench compare programs release clients mashup format lint docs clean \
+SUITES := check sanitize sim fuzz cluster upgrade-test examples-test test-clients client-packages-test compat convert-test \
+  kerberos-test apps mashup-test console-test doctor-test alerts-test backup-test package-test image-test kubernetes-test
+.PHONY: run test test-all deploy-test package bench compare programs release clients mashup format lint docs clean \
   $(SUITES)
 
 JOBS ?= $(shell nproc)
@@ -31,7 +31,7 @@ test-all:
 
 upgrade-test: programs
 	@scripts/install-deps tests
-	@scripts/upgrade-test
+	@scripts/upgrade-test $(ARGS)
 
 examples-test: programs
 	@scripts/install-deps tests
@@ -126,8 +126,7 @@ console-test: programs
 	@tests/console/run
 
 doctor-test: programs
-	@test -n "$$FIRST_RELEASE_BIN" || scripts/first-release programs
-	@FIRST_RELEASE_BIN=$${FIRST_RELEASE_BIN:-$(CURDIR)/build/first-release/build/release/bin} \
+	@first=$${FIRST_RELEASE_BIN:-$$(scripts/released programs 0.1.0)} && FIRST_RELEASE_BIN=$$first \
 	  scripts/python tests/doctor/faults_test.py $(ARGS)
 
 sim:

@@ -8,17 +8,26 @@ foreach(name interface stored_data)
     LABELS e2e TIMEOUT 600 RESOURCE_LOCK fixture_ports ENVIRONMENT "${PANDO_TEST_ENVIRONMENT}")
 endforeach()
 
-# The C++ examples of the first release on today's client, for scripts/examples-test, which unpacks them.
-set(folder ${CMAKE_SOURCE_DIR}/build/first-release/examples/cpp)
+add_test(NAME version COMMAND ${CMAKE_SOURCE_DIR}/scripts/version --check)
+set_tests_properties(version PROPERTIES LABELS unit)
+
+# released_examples(VERSION USE...) builds the C++ examples of a release on today's client, for
+# scripts/examples-test, which unpacks them.
+function(released_examples RELEASE)
+  add_custom_target(examples_${RELEASE})
+  foreach(use IN LISTS ARGN)
+    set(source ${CMAKE_SOURCE_DIR}/build/releases/${RELEASE}/examples/cpp/${use}.cc)
+    set(target example_${RELEASE}_${use})
+    set_source_files_properties(${source} PROPERTIES GENERATED ON)
+    add_executable(${target} EXCLUDE_FROM_ALL ${source})
+    target_link_libraries(${target} PRIVATE PandoClient::client)
+    target_compile_options(${target} PRIVATE -O0)
+    set_target_properties(${target} PROPERTIES OUTPUT_NAME ${use} EXPORT_COMPILE_COMMANDS OFF
+      RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/examples-${RELEASE})
+    add_dependencies(examples_${RELEASE} ${target})
+  endforeach()
+endfunction()
+
 set(uses sharing membership monitoring configuration lock failure_detection watching)
-list(TRANSFORM uses REPLACE ".+" "${folder}/\\0.cc" OUTPUT_VARIABLE sources)
-set_source_files_properties(${sources} PROPERTIES GENERATED ON)
-add_custom_target(first_examples)
-foreach(use source IN ZIP_LISTS uses sources)
-  add_executable(first_${use} EXCLUDE_FROM_ALL ${source})
-  target_link_libraries(first_${use} PRIVATE PandoClient::client)
-  target_compile_options(first_${use} PRIVATE -O0)
-  set_target_properties(first_${use} PROPERTIES OUTPUT_NAME ${use} EXPORT_COMPILE_COMMANDS OFF
-    RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/first-examples)
-  add_dependencies(first_examples first_${use})
-endforeach()
+released_examples(0.1.0 ${uses})
+released_examples(0.2.0 ${uses} barrier queue counter)

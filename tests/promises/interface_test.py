@@ -3,6 +3,7 @@
 import json
 import os
 import socket
+import subprocess
 import unittest
 
 import contents
@@ -43,6 +44,17 @@ class Interface(harness.TestCase):
         self.assertFalse(list(missing(released, {"a": [{"b": 1, "new": 2}], "c": True, "d": 3})))
         for changed in ({"a": [{"b": 1}]}, {"a": [{"b": "1"}], "c": True}, {"a": [], "c": True}):
             self.assertEqual(len(list(missing(released, changed))), 1)
+
+    def test_the_programs_have_the_version_of_the_file(self):
+        version = (harness.ROOT / "VERSION").read_text().strip()
+        for program in (harness.PANDO, harness.PANDOD):
+            self.assertEqual(subprocess.check_output([program, "--version"], text=True).split(),
+                             [os.path.basename(program), version])
+
+    def test_each_release_has_its_interface_recorded(self):
+        listed = subprocess.check_output([harness.ROOT / "scripts/released", "list"], text=True)
+        self.assertLessEqual({f"interface-{version}.json" for version in listed.split()},
+                             {file.name for file in interface.FIXTURES.iterdir()})
 
     def test_options_metrics_routes_and_output(self):
         self.assertTrue(RELEASES)

@@ -1,5 +1,5 @@
-"""Upgrades an ensemble from the programs in FIRST_RELEASE_BIN to today's, one server at a time and
-under load. `make upgrade-test` runs it.
+"""Upgrades an ensemble from the programs of RELEASE, in RELEASE_BIN, to today's, one server at a
+time and under load. `make upgrade-test` runs it.
 """
 
 import contextlib
@@ -15,7 +15,7 @@ import contents
 import harness
 from harness import zookeeper_client as zk
 
-OLD = pathlib.Path(os.environ["FIRST_RELEASE_BIN"])
+OLD = pathlib.Path(os.environ["RELEASE_BIN"])
 OLD_PANDOD, NEW_PANDOD = str(OLD / "pandod"), harness.PANDOD
 WRITES_MAX = 100_000
 
@@ -56,6 +56,23 @@ def through_zookeeper(server, path):
 def through_old_cli(server, path):
     subprocess.run([OLD / "pando", "--timeout=1s", "create", path, path], check=True,
                    capture_output=True, env=server.environment())
+
+
+def takes_a_long_multi(server):
+    """True from version 3 of the state machine on."""
+    return server.pando("txn", "-", input="check /\n" * 5_000, check=False).returncode == 0
+
+
+def takes_a_future_voter(server):
+    """True from version 5 on. The new member never runs."""
+    address = f"127.0.0.1:{harness.hold_port()}"
+    return contents.pando(server, "member", "add", 9, address, "--voter",
+                          check=False).returncode == 0
+
+
+# What an ensemble refuses as long as one member runs the release.
+takes_a_newer_request = {"0.1.0": takes_a_long_multi,
+                         "0.2.0": takes_a_future_voter}[os.environ["RELEASE"]]
 
 
 class RollingUpgrade(harness.TestCase):
@@ -118,10 +135,6 @@ class RollingUpgrade(harness.TestCase):
         self.assertGreater(server.metrics()["pando_peer_snapshot_received_bytes_total"], 0)
         return server
 
-    def takes_a_long_multi(self, server):
-        """True from version 3 of the state machine on."""
-        return server.pando("txn", "-", input="check /\n" * 5_000, check=False).returncode == 0
-
     def assert_nothing_is_lost(self):
         for writer in self.writers:
             writer.over.set()
@@ -156,9 +169,9 @@ class RollingUpgrade(harness.TestCase):
         self.join(5, OLD_PANDOD, leader=servers[1])
         self.work()
         self.restart(3, NEW_PANDOD, harness.Server.kill)
-        self.assertFalse(self.takes_a_long_multi(servers[1]))
+        self.assertFalse(takes_a_newer_request(servers[1]))
         self.restart(5, NEW_PANDOD, terminate)
-        harness.wait_until(lambda: self.takes_a_long_multi(servers[1]), 60, "the new version")
+        harness.wait_until(lambda: takes_a_newer_request(servers[1]), 60, "the new version")
         self.assert_nothing_is_lost()
 
 
