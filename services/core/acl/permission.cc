@@ -24,6 +24,9 @@ bool Names(const model::Identity& entry, const model::Identity& identity) {
 // Up to this many identities, each is compared with each entry.
 constexpr size_t kFewIdentities = 8;
 
+// A call of OpenAcl() would cost as much as the rest of the usual check.
+const model::Acl* const kOpenAclAddress = &model::OpenAcl();
+
 }  // namespace
 
 bool IsSuper(const std::vector<model::Identity>& identities) {
@@ -35,7 +38,7 @@ bool IsSuper(const std::vector<model::Identity>& identities) {
 bool Allows(const model::Acl& acl, uint32_t permissions,
             const std::vector<model::Identity>& identities) {
   // Most nodes share this object, and an event is checked for each of its watchers.
-  if (&acl == &model::OpenAcl() && (permissions & acl.front().permissions) != 0) return true;
+  if (&acl == kOpenAclAddress && (permissions & acl.front().permissions) != 0) return true;
   if (identities.size() > kFewIdentities && acl.size() > kFewIdentities) {
     return (Granted(acl, identities) & permissions) != 0;
   }

@@ -35,7 +35,7 @@ TEST(Cause, StoredTextsNeverChange) {
   for (int cause = 1; cause <= kLastCause; ++cause) {
     hash = base::Hash64(StoredDetail(ErrorOf(static_cast<Cause>(cause), {}, "7")), hash);
   }
-  EXPECT_EQ(hash, 0u);
+  EXPECT_EQ(hash, 16825949195418608237u);
 }
 
 }  // namespace
