@@ -113,7 +113,9 @@ ServerError ErrorOf(const absl::Status& status) {
 }
 
 bool IsAboutNamespace(const ServerError& error) {
-  return error.Metadata("about_namespace") == "true";
+  if (error.Metadata("about_namespace") == "true") return true;
+  // Servers of 0.2.0 do not send that key. A copy must not take their refusal for that of an ACL.
+  return error.message.find(" namespace") != std::string::npos;
 }
 
 ErrorClass Classify(const ServerError& error) {

@@ -67,10 +67,11 @@ TEST(ServerError, AnErrorAboutANamespaceGetsNoAdviceAboutNodes) {
   EXPECT_EQ(Describe(error), "/a: any text (NO_NODE)");
 }
 
-TEST(ServerError, TheServersWordingDecidesNothing) {
-  ServerError error = Error(grpc::StatusCode::NOT_FOUND, "NO_NODE", {{"path", "/my namespace"}});
-  error.message = "/my namespace does not exist";
-  EXPECT_EQ(Describe(error), "there is no node /my namespace (NO_NODE)");
+TEST(ServerError, ServersWithoutTheKeyAreUnderstoodAboutNamespaces) {
+  ServerError error = Error(grpc::StatusCode::NOT_FOUND, "NO_NODE", {{"path", "/a"}});
+  EXPECT_FALSE(IsAboutNamespace(error));
+  error.message = "there is no such namespace";
+  EXPECT_TRUE(IsAboutNamespace(error));
 }
 
 TEST(ServerError, MissingLeaderIsRetriedThenUnreachable) {
