@@ -215,7 +215,7 @@ class Flags(harness.TestCase):
         for flags, reason in (
                 (("--super-digest", "root"), "USER:HASH"),
                 (("--super-digest", "root:secret"), "USER:HASH"),
-                (("--admin-identity", "ann"), "no scheme"),
+                (("--admin-identity", "ann"), 'unknown scheme "ann"'),
                 (("--admin-identity", "ip:1.2.3"), "ADDRESS"),
                 (("--admin-identity", "digest:ann:secret"), "USER:HASH"),
                 (("--audit-log", str(self.folder / "no" / "such")), "audit-log")):
