@@ -216,7 +216,7 @@ class Flags(harness.TestCase):
                 (("--super-digest", "root"), "USER:HASH"),
                 (("--super-digest", "root:secret"), "USER:HASH"),
                 (("--admin-identity", "ann"), 'unknown scheme "ann"'),
-                (("--admin-identity", "ip:1.2.3"), "ADDRESS"),
+                (("--admin-identity", "ip:1.2.3"), "not an address or a range"),
                 (("--admin-identity", "digest:ann:secret"), "USER:HASH"),
                 (("--audit-log", str(self.folder / "no" / "such")), "audit-log")):
             status, said = self.server(*flags).run_to_end()
