@@ -92,7 +92,7 @@ absl::StatusOr<Rebuilt> WithLog(io::Disk* disk, const store::DataDir& dir,
     const model::Entry& entry = log->entries.front();
     absl::StatusOr<machine::Applied> applied = ApplyEntry(entry, state->machine.get());
     if (!applied.ok()) return applied.status();
-    state->changed.Add(std::move(applied->delta));
+    state->changed.Add(applied->delta);
     state->mark = {entry.index, entry.term, state->machine->digest()};
   }
   return state;
