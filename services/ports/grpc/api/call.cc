@@ -2,114 +2,257 @@
 
 #include <algorithm>
 #include <chrono>
-#include <optional>
-#include <string_view>
+#include <utility>
 
-#include "absl/strings/str_cat.h"
-#include "acl/describe.h"
-#include "acl/names.h"
-#include "acl/scheme.h"
-#include "api/errors.h"
-#include "api/identity.h"
-#include "base/log.h"
+#include "api/audit.h"
+#include "api/raw.h"
 
 namespace pando::api {
 namespace {
 
-using model::Error;
-using model::Reason;
-
 // Upper bound of the time that a response takes to reach the client.
 constexpr base::Duration kAnswerMax = std::chrono::milliseconds(100);
 
-// The member in a Grant may be a digest, whose hash must not get into the audit log.
-void RemoveSecrets(google::protobuf::Message* message) {
-  if (message->GetDescriptor() == v1::Identity::descriptor()) {
-    auto* const identity = static_cast<v1::Identity*>(message);
-    identity->set_id(acl::WithoutSecret({identity->scheme(), identity->id()}).id);
-    return;
-  }
-  std::vector<const google::protobuf::FieldDescriptor*> fields;
-  message->GetReflection()->ListFields(*message, &fields);
-  for (const google::protobuf::FieldDescriptor* field : fields) {
-    if (field->message_type() == nullptr || field->is_repeated()) continue;
-    RemoveSecrets(message->GetReflection()->MutableMessage(message, field));
-  }
-}
-
-std::string AuditedText(const google::protobuf::Message& request) {
-  const std::unique_ptr<google::protobuf::Message> copy(request.New());
-  copy->CopyFrom(request);
-  RemoveSecrets(copy.get());
-  return copy->ShortDebugString();
+base::Instant DeadlineOf(const CallContext& context, base::Instant now) {
+  const std::optional<base::Duration> left = context.TimeLeft();
+  if (!left) return base::kNever;
+  // gRPC has rounded the client's timeout up, by up to one percent.
+  return now + *left - std::min(*left / 10, kAnswerMax + *left / 100);
 }
 
 }  // namespace
 
-Call::Call(ServerState* server, const Method& method, const CallContext& context,
-           const google::protobuf::Message* request)
-    : server_(server),
-      method_(&method),
-      context_(&context),
-      request_(request),
-      began_(server->options().now()) {}
+Call::Call(CallContext* context, Lifetime lifetime)
+    : server_(context->server()),
+      context_(context),
+      began_(server_->options().now()),
+      lifetime_(lifetime),
+      outages_at_start_(server_->outages()),
+      deadline_(DeadlineOf(*context, began_)),
+      alarm_(server_->loop()) {}
 
-Error Call::Authorize(const v1::RequestHeader& header, Caller* out) const {
-  const Options& options = server_->options();
-  Error error = FromProto(header, options.cluster(), &out->header);
-  std::vector<model::Identity> identities;
-  if (error.ok()) error = IdentitiesOf(*context_, server_, &identities);
-  out->identities = std::move(identities);
-  if (error.ok()) error = CheckRequiredSchemes(options, out->identities);
-  if (error.ok() && server_->connections()->checks_calls())
-    error = CheckConnection(out->identities);
-  if (error.ok() && root() != nullptr) error = CheckRoot();
-  if (!error.ok()) return error;
-  if (out->header.session) out->token_hash = TokenHashOf(*context_);
-  if (method_->access != Access::kAdmin || options.access.IsAdministrator(out->identities))
-    return {};
-  return {.reason = Reason::kPermissionDenied,
-          .detail =
-              "this is for administrators: authenticate as the super user (--super-digest) or as "
-              "one of the server's --admin-identity"};
+// --- Events -----------------------------------------------------------------------------------
+
+void Call::Start(absl::FunctionRef<model::Error()> serve) {
+  context_->Bind(shared_from_this());
+  if (lifetime_ != Lifetime::kUntilAnswered) server_->AddStream(this);
+  FollowServer();
+  if (!ending()) EndIfError(serve());
+  Proceed();
 }
 
-Error Call::ReadLaterHeader(const v1::RequestHeader& in, uint64_t first_cluster,
-                            Header* current) const {
-  Header header;
-  if (Error error = FromProto(in, server_->options().cluster(), &header); !error.ok()) return error;
-  if (in.cluster_id() != 0 && in.cluster_id() != first_cluster) {
+void Call::OnReadDone(Buffer request) {
+  if (ending()) return;
+  may_read_ = request != nullptr;
+  if (may_read_) {
+    EndIfError(OnRequest(std::move(request)));
+  } else {
+    OnRequestsEnd();
+  }
+  Proceed();
+}
+
+void Call::OnWriteDone(bool ok) {
+  writing_ = false;
+  if (!ok) return OnClosed();
+  OnWritten();
+  Proceed();
+}
+
+void Call::OnClosed() {
+  closed_ = true;
+  RunTasks();  // A result that is decided already counts for the metrics and the audit log.
+  response_.reset();
+  if (!ending()) {
+    EndWithStatus(grpc::Status::CANCELLED);
+    OnCancelled();
+  }
+  Proceed();
+}
+
+void Call::OnDone() {
+  alarm_.Cancel();
+  Release();
+  if (lifetime_ != Lifetime::kUntilAnswered) server_->RemoveStream(this);
+  if (counted_as_stream_) server_->stream_quota()->Remove(tenant_, 1);
+  if (counted_as_unread_) CountUnread(0);
+  server_->SubtractResponse(counted_response_bytes_, tenant_);
+  kept_request_.reset();
+  context_ = nullptr;
+}
+
+void Call::Deliver(std::vector<io::Completion> completions) {
+  for (io::Completion& completion : completions) {
+    if (!ending() || takes_replies_after_end_) EndIfError(OnReply(completion));
+  }
+  Proceed();
+}
+
+void Call::Pump() {
+  inbox_full_ = false;
+  Proceed();
+}
+
+void Call::RunOnLoop(std::function<void()> task) {
+  const base::MutexLock lock(&mutex_);
+  if (ending()) return;
+  tasks_.push_back(std::move(task));
+  SchedulePump();
+}
+
+void Call::SchedulePump() {
+  if (!scheduled_.exchange(true)) server_->loop()->Schedule(shared_from_this());
+}
+
+void Call::SetAlarm(base::Duration after, std::function<void()> task) {
+  alarm_.Set(after, [this, task = std::move(task)] {
+    if (!ending()) task();
+    Proceed();
+  });
+}
+
+// --- The life cycle ---------------------------------------------------------------------------
+
+void Call::Proceed() {
+  if (finished_) return;
+  if (!ending()) RunTasks();
+  if (!ending()) FollowServer();
+  if (!ending()) Advance();
+  // A unary call sends its response in one batch with its status.
+  if (!writing_ && !closed_ && !context_->is_unary()) {
+    Buffer response = NextResponse();
+    writing_ = response != nullptr;
+    if (writing_) context_->Write(std::move(response));
+  }
+  if (ending()) {
+    finished_ = !writing_;
+    if (finished_) context_->Finish(std::move(status_), std::move(response_));
+  } else if (may_read_ && WantsRequest()) {
+    may_read_ = false;
+    context_->Read();
+  }
+}
+
+void Call::RunTasks() {
+  if (!scheduled_) return;
+  std::vector<std::function<void()>> tasks;
+  {
+    const base::MutexLock lock(&mutex_);
+    scheduled_ = false;
+    tasks.swap(tasks_);
+  }
+  for (const std::function<void()>& task : tasks) {
+    if (!ending()) task();
+  }
+}
+
+void Call::FollowServer() {
+  if (lifetime_ == Lifetime::kWhileServing && server_->outages() != outages_at_start_) {
+    EndWithStatus(NotServing());
+  } else if (lifetime_ != Lifetime::kUntilAnswered && server_->stopping()) {
+    OnShutdown();
+  }
+}
+
+void Call::EndWith(const model::Error& error) {
+  EndWithStatus(error.ok() ? grpc::Status::OK : ToStatus(error), error);
+}
+
+void Call::EndIfError(const model::Error& error) {
+  if (!error.ok()) EndWith(error);
+}
+
+void Call::EndWithStatus(grpc::Status status, const model::Error& error) {
+  {
+    const base::MutexLock lock(&mutex_);
+    if (ending_.exchange(true)) return;
+  }
+  status_ = std::move(status);
+  if (context_->method() == nullptr) return;
+  const char* outcome = model::ReasonName(error.reason);
+  if (context_->method()->counted != Counted::kByCall) {
+    return Audit(*context_, nullptr, outcome, error);
+  }
+  if (error.ok() && status_.error_code() == grpc::StatusCode::CANCELLED) outcome = "CANCELLED";
+  if (error.ok() && status_.error_code() == grpc::StatusCode::INTERNAL) outcome = "INTERNAL";
+  Count(began_, outcome, error);
+}
+
+// --- Messages ---------------------------------------------------------------------------------
+
+model::Error Call::Parse(Buffer bytes, google::protobuf::Message* out) const {
+  PANDO_RETURN_IF_INVALID(ParseMessage(&bytes, out));
+  return root() == nullptr ? model::Error() : root()->Resolve(out);
+}
+
+void Call::KeepRequest(std::unique_ptr<google::protobuf::Message> request) {
+  request_bytes_ = request->ByteSizeLong();
+  kept_request_ = std::move(request);
+}
+
+Buffer Call::Encode(google::protobuf::Message* response) const {
+  if (root() != nullptr) root()->Strip(response);
+  return MakeBuffer(*response);
+}
+
+model::Error Call::Authorize(const v1::RequestHeader& header) {
+  caller_ = {};
+  return AuthorizeCaller(*context_, header, &caller_);
+}
+
+model::Error Call::AuthorizeInStream(const v1::RequestHeader& header) {
+  if (!first_cluster_) {
+    first_cluster_ = header.cluster_id();
+    return Authorize(header);
+  }
+  Header later;
+  PANDO_RETURN_IF_INVALID(FromProto(header, server_->options().cluster(), &later));
+  if (header.cluster_id() != 0 && header.cluster_id() != *first_cluster_) {
     return InvalidArgument(
         "header.cluster_id is set, but was not in the first message of the stream");
   }
-  if (header.session && header.session != current->session) return SessionChanged();
-  header.session = current->session;
-  *current = header;
+  if (later.session && later.session != caller_.header.session) return SessionChanged();
+  later.session = caller_.header.session;
+  caller_.header = later;
   return {};
 }
 
-// The reason is that of a server that does not serve, so that clients try another.
-Error Call::CheckConnection(const std::vector<model::Identity>& identities) const {
-  const std::string peer = context_->peer();
-  const absl::Status status = server_->connections()->Admit(
-      absl::StrCat("[", AddressOfPeer(peer), "]:", peer.substr(peer.rfind(':') + 1)),
-      server_->options().access.IsExempt(identities), identities);
-  if (status.ok()) return {};
-  return {.reason = Reason::kNoLeader,
-          .detail = absl::StrCat("the server has no room for this connection: ", status.message())};
+// --- Requests to the core ---------------------------------------------------------------------
+
+io::Request Call::CommandOf(model::CommandBody body) const {
+  return MakeCommand(*server_, caller_, deadline_, std::move(body));
 }
 
-// While some servers would ignore a root, no client may come to rely on one. GetRoot asks the core.
-Error Call::CheckRoot() const {
-  if (!root()->error().ok()) return root()->error();
-  if (server_->KnowsRoots() || method_ == &MethodOf("NamespaceService/GetRoot")) return {};
-  if (!server_->serving()) {
-    return {.reason = Reason::kNoLeader,
-            .detail = "the server does not know yet whether its ensemble accepts a root"};
-  }
-  return InvalidArgument(
-      "a root (pando-root-bin) needs a newer pandod on every member of the ensemble: finish "
-      "the upgrade");
+io::Request Call::QueryOf(model::QueryBody body) const {
+  return MakeQuery(caller_, deadline_, std::move(body));
+}
+
+io::Request Call::ReadOf(decltype(io::Request::body) body) const {
+  return {.min_revision = caller_.header.min_revision,
+          .consistency = caller_.header.consistency,
+          .deadline = deadline_,
+          .body = std::move(body)};
+}
+
+io::RequestBatch Call::BatchOf(io::Request&& request) {
+  io::RequestBatch batch{.sink = shared_from_this(), .bytes = request_bytes_};
+  batch.requests.push_back(std::move(request));
+  return batch;
+}
+
+model::Error Call::TryPost(io::Request&& request, bool from_new_connection) {
+  io::RequestBatch batch = BatchOf(std::move(request));
+  batch.from_new_connection = from_new_connection;
+  if (server_->loop()->TryPost(std::move(batch))) return {};
+  return {.reason = model::Reason::kOverloaded,
+          .detail = "the server, or the namespace's share of it, has too many requests waiting"};
+}
+
+bool Call::PostWithBackpressure(io::RequestBatch* batch) {
+  batch->sink = shared_from_this();
+  inbox_full_ = inbox_full_ || !server_->loop()->TryPost(std::move(*batch), weak_from_this());
+  batch->sink = nullptr;  // A batch that this call keeps must not keep the call.
+  return !inbox_full_;
 }
 
 bool Call::IsFirstOfItsConnection() const {
@@ -117,40 +260,46 @@ bool Call::IsFirstOfItsConnection() const {
   return quota->in_use() && quota->connections()->Add(context_->peer());
 }
 
-base::Instant Call::Deadline() const {
-  const std::optional<base::Duration> left = context_->TimeLeft();
-  if (!left) return base::kNever;
-  // gRPC has rounded the client's timeout up, by up to one percent.
-  return server_->options().now() + *left - std::min(*left / 10, kAnswerMax + *left / 100);
+// --- Quotas and metrics -----------------------------------------------------------------------
+
+void Call::SetTenant(std::string_view path) {
+  tenant_ = server_->loop()->inbox_quota()->TenantOf(path, caller_.identities);
 }
 
-void Call::RecordResult(base::Instant began, const Error& error) const {
-  const char* reason = model::ReasonName(error.reason);
-  server_->CountRequest(method_->name, began, reason);
-  Audit(reason, error);
+model::Error Call::CountStream() {
+  if (!tenant_) return {};
+  if (!server_->stream_quota()->HasRoom(tenant_, 1)) {
+    return {.reason = model::Reason::kOverloaded,
+            .detail =
+                "the namespace has used its share of this server's streams: put many watches on "
+                "one stream, or use another server"};
+  }
+  server_->stream_quota()->Add(tenant_, 1);
+  counted_as_stream_ = true;
+  return {};
 }
 
-void Call::RecordOutcome(const char* outcome) const {
-  server_->CountRequest(method_->name, began_, outcome);
-  Audit(outcome, {});
+model::Error Call::CountResponse(size_t bytes, bool is_write) {
+  server_->SubtractResponse(std::exchange(counted_response_bytes_, 0), tenant_);
+  if (!server_->AddResponse(bytes, tenant_)) return TooManyUnreadResponses(is_write);
+  counted_response_bytes_ = bytes;
+  return {};
 }
 
-void Call::Audit(const char* reason, const Error& error) const {
-  const bool denied =
-      error.reason == Reason::kPermissionDenied || error.reason == Reason::kUnauthenticated;
-  const bool administration = IsAdministration(method_->access);
+void Call::CountUnread(size_t bytes) {
+  counted_as_unread_ = true;
+  server_->SetUnread(context_, bytes, tenant_);
+}
+
+void Call::CountOperation(base::Instant began, const model::Error& error) const {
+  Count(began, model::ReasonName(error.reason), error);
+}
+
+void Call::Count(base::Instant began, const char* outcome, const model::Error& error) const {
   const Options& options = server_->options();
-  if ((!denied && !administration) || !options.on_audit) return;
-  std::vector<model::Identity> identities;
-  // An error is ignored: with a bad credential, the other identities are recorded.
-  static_cast<void>(IdentitiesOf(*context_, server_, &identities).ok());
-  const std::string request = administration && request_ != nullptr ? AuditedText(*request_) : "";
-  options.on_audit({.denied = denied,
-                    .method = method_->name,
-                    .caller = acl::NamesOf(identities),
-                    .path = error.path,
-                    .reason = reason,
-                    .request = request});
+  if (options.on_request)
+    options.on_request(context_->method()->name, options.now() - began, outcome);
+  Audit(*context_, kept_request_.get(), outcome, error);
 }
 
 }  // namespace pando::api

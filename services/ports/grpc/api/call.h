@@ -1,93 +1,180 @@
-// Call: the context of one call of a client: its caller, method and start. Counts the call when it
-// ends, and writes an audit entry if it was denied or is administrative.
+// Call is the base of all calls, and has their whole life cycle: reading, writing, cancellation,
+// the status, and what the call counts for in the metrics and the server's quotas.
+//
+//   Start ──► open ── EndWith ──► ending ── nothing is left to write ──► finished ──► OnDone
+//
+// A subclass only reacts to events. After each event, the base starts what can be started. The
+// first status counts. Once there is one, the subclass only hands over the responses that it still
+// has, and gets no events but OnWritten and OnCancelled. So it cannot use what gRPC has freed.
+//
+// A call runs on the loop's thread. Other threads may use only the members that say so. The loop
+// owns the call until OnDone, and the core owns it until it has answered.
 #ifndef PANDO_API_CALL_H_
 #define PANDO_API_CALL_H_
 
 #include <google/protobuf/message.h>
 
+#include <atomic>
 #include <cstddef>
+#include <cstdint>
+#include <functional>
 #include <memory>
-#include <string>
+#include <optional>
+#include <string_view>
 #include <vector>
 
-#include "api/call_context.h"
-#include "api/from_proto.h"
-#include "api/method.h"
-#include "api/reactor.h"
-#include "api/server_state.h"
-#include "base/time.h"
-#include "model/acl.h"
-#include "model/identities.h"
-#include "model/reply.h"
-#include "pando/v1/common.pb.h"
+#include "absl/functional/function_ref.h"
+#include "api/caller.h"
+#include "api/errors.h"
+#include "base/mutex.h"
 
 namespace pando::api {
 
-// What a call's header and metadata say about the caller.
-struct Caller {
-  Header header;
-  model::Identities identities;
-  std::string token_hash;  // set if the header names a session
-};
-
-// Copyable and thread-safe. Must not be used after the call's Finish, because it refers to the
-// call's gRPC context.
-class Call {
+class Call : public io::ReplySink, public Writer, public std::enable_shared_from_this<Call> {
  public:
-  // The pointers must outlive the object. `request` is null if the call does not keep one.
-  Call(ServerState* server, const Method& method, const CallContext& context,
-       const google::protobuf::Message* request);
+  // How long a call stays open if its client does not end it.
+  enum class Lifetime : uint8_t {
+    kUntilAnswered,
+    kUntilShutdown,
+    kWhileServing,  // It also ends when the server stops serving, so that its client moves.
+  };
+
+  // Runs `serve` as the first event. Its error ends the call.
+  void Start(absl::FunctionRef<model::Error()> serve);
+
+  // CallContext and EventLoop report these events.
+  void OnReadDone(Buffer request);
+  void OnWriteDone(bool ok);
+  void OnClosed();
+  void OnDone();
+  void Deliver(std::vector<io::Completion> completions) final;
+  void Pump() final;
+
+  // Has the loop run `task` as an event, unless the call is ending by then. Tasks run in their
+  // order. Any thread may call this, even after the server is gone.
+  void RunOnLoop(std::function<void()> task) PANDO_EXCLUDES(mutex_);
+  // Any thread may call this.
+  bool ending() const { return ending_; }
 
   ServerState* server() const { return server_; }
-  const google::protobuf::Message* request() const { return request_; }
+  const CallContext& context() const { return *context_; }
   const Root* root() const { return context_->root(); }
+  Caller& caller() { return caller_; }
+  // The call has to be answered by then. This is a little before the client's deadline, so that the
+  // client still learns whether its write was sent to a leader.
+  base::Instant deadline() const { return deadline_; }
 
-  // For the messages of streams. They do nothing without a root; see Root.
-  [[nodiscard]] model::Error ResolveRoot(google::protobuf::Message* request) const {
-    return root() == nullptr ? model::Error() : root()->Resolve(request);
-  }
-  void StripRoot(google::protobuf::Message* response) const {
-    if (root() != nullptr) root()->Strip(response);
-  }
+  // Parses a message of the client, and puts the root before its paths.
+  [[nodiscard]] model::Error Parse(Buffer bytes, google::protobuf::Message* out) const;
+  // Keeps the call's only request until OnDone, and counts its size for each request to the core.
+  void KeepRequest(std::unique_ptr<google::protobuf::Message> request);
+  [[nodiscard]] model::Error Authorize(const v1::RequestHeader& header);
+  // Makes the call count for the tenant that `path` belongs to.
+  void SetTenant(std::string_view path);
 
-  // Identifies the caller. Returns an error if the caller may not use the method.
-  [[nodiscard]] model::Error Authorize(const v1::RequestHeader& header, Caller* out) const;
-  // Replaces `*current` by the header of a stream's later message, which must not name another
-  // cluster or session than the first message did.
-  [[nodiscard]] model::Error ReadLaterHeader(const v1::RequestHeader& in, uint64_t first_cluster,
-                                             Header* current) const;
+  // These build the caller's requests to the core. ReadOf is for a read that is not a Query.
+  io::Request CommandOf(model::CommandBody body) const;
+  io::Request QueryOf(model::QueryBody body) const;
+  io::Request ReadOf(decltype(io::Request::body) body) const;
+  // The call gets the core's replies even after it has ended, for work that has to be completed.
+  // OnReply must then not use the context.
+  void TakeRepliesAfterEnd() { takes_replies_after_end_ = true; }
 
-  // For io::RequestBatch; false while there are no namespaces. On the loop's thread only.
+ protected:
+  explicit Call(CallContext* context, Lifetime lifetime = Lifetime::kUntilAnswered);
+
+  // These are the events. An error that one returns ends the call.
+  virtual model::Error OnRequest(Buffer /*request*/) { return {}; }
+  virtual void OnRequestsEnd() { EndWith({}); }
+  virtual model::Error OnReply(io::Completion& /*completion*/) { return {}; }
+  virtual void OnShutdown() { EndWithStatus(GoingAway()); }  // This may be called repeatedly.
+  // The cancellation by the client, its deadline or the server has just ended the call.
+  virtual void OnCancelled() {}
+
+  // After each event, the base calls these three in this order, as far as they apply.
+  virtual void Advance() {}
+  // Returns null if there is nothing to write.
+  virtual Buffer NextResponse() { return std::move(response_); }
+  virtual bool WantsRequest() { return false; }
+
+  // The client's connection has taken the last result of NextResponse.
+  virtual void OnWritten() {}
+  // Frees what the call holds here and in the core, once gRPC has finished with it.
+  virtual void Release() {}
+
+  // Authorizes the first message of a stream. A later one replaces the caller's header, and must
+  // not name another cluster or session.
+  [[nodiscard]] model::Error AuthorizeInStream(const v1::RequestHeader& header);
+  // Counts the call as one of its tenant's streams in the core. Returns OVERLOADED over the quota.
+  [[nodiscard]] model::Error CountStream();
+  // Counts a response in place of the previous one. Returns OVERLOADED if it must not be sent,
+  // because clients leave too much unread.
+  [[nodiscard]] model::Error CountResponse(size_t bytes, bool is_write = false);
+  // Counts the memory of a stream that only waits for its client to read. This may cancel others.
+  void CountUnread(size_t bytes);
+  // Counts one operation of a stream whose method is counted by operations.
+  void CountOperation(base::Instant began, const model::Error& error) const;
+
+  io::RequestBatch BatchOf(io::Request&& request);
+  // Returns OVERLOADED if the core cannot take the request now.
+  [[nodiscard]] model::Error TryPost(io::Request&& request, bool from_new_connection = false);
+  // Returns false, and keeps the requests, if the core cannot take them now. Advance is called when
+  // it can.
+  bool PostWithBackpressure(io::RequestBatch* batch);
+  bool inbox_full() const { return inbox_full_; }
+  // Returns a value for RequestBatch::from_new_connection.
   bool IsFirstOfItsConnection() const;
+  // Runs `task` later as an event, in place of an earlier one.
+  void SetAlarm(base::Duration after, std::function<void()> task);
 
-  // Returns by when the call has to be answered, on the clock of Options.now; kNever if it has no
-  // deadline. A little before the client's deadline, so that the client still learns whether its
-  // write was sent to a leader.
-  base::Instant Deadline() const;
+  // Takes the root off the message's paths, and serialises it.
+  Buffer Encode(google::protobuf::Message* response) const;
+  // Sets what NextResponse returns by default, or the response of a unary call.
+  void SetResponse(Buffer response) { response_ = std::move(response); }
+  bool writing() const { return writing_ || response_ != nullptr; }
+  void EndWith(const model::Error& error) PANDO_EXCLUDES(mutex_);
+  void EndIfError(const model::Error& error) PANDO_EXCLUDES(mutex_);
+  // The metrics and the audit log show `error`.
+  void EndWithStatus(grpc::Status status, const model::Error& error = {}) PANDO_EXCLUDES(mutex_);
+  // Has the loop call Advance and NextResponse. Any thread may call this. REQUIRES: !ending().
+  void SchedulePump() PANDO_REQUIRES(mutex_);
 
-  void SetUnread(size_t bytes, frontend::Tenant tenant = {}) const {
-    server_->SetUnread(context_, bytes, tenant);
-  }
-
-  // Called once for each response.
-  void RecordResult(const model::Error& error) const { RecordResult(began_, error); }
-  // The same for one operation of a stream, which began at `began`.
-  void RecordResult(base::Instant began, const model::Error& error) const;
-  // Called instead for an outcome that is not a Reason.
-  void RecordCancelled() const { RecordOutcome("CANCELLED"); }
-  void RecordInternalError() const { RecordOutcome("INTERNAL"); }
+  ServerState* const server_;
+  CallContext* context_;  // This is null after OnDone.
+  const base::Instant began_;
+  Caller caller_;
+  frontend::Tenant tenant_;
+  std::unique_ptr<google::protobuf::Message> kept_request_;
+  size_t request_bytes_ = 0;
+  // The lock is for what other threads use. The call does not begin to end while one of them has
+  // it.
+  base::Mutex mutex_;
 
  private:
-  model::Error CheckConnection(const std::vector<model::Identity>& identities) const;
-  model::Error CheckRoot() const;
-  void RecordOutcome(const char* outcome) const;
-  void Audit(const char* reason, const model::Error& error) const;
+  void FollowServer();
+  void RunTasks() PANDO_EXCLUDES(mutex_);
+  void Proceed();
+  void Count(base::Instant began, const char* outcome, const model::Error& error) const;
 
-  ServerState* server_;
-  const Method* method_;
-  const CallContext* context_;
-  const google::protobuf::Message* request_;
-  base::Instant began_;
+  const Lifetime lifetime_;
+  const uint64_t outages_at_start_;
+  const base::Instant deadline_;
+  std::optional<uint64_t> first_cluster_;  // This is from the first message of a stream.
+  Alarm alarm_;
+  Buffer response_;
+  grpc::Status status_;
+  size_t counted_response_bytes_ = 0;
+  bool counted_as_stream_ = false;
+  bool counted_as_unread_ = false;
+  bool takes_replies_after_end_ = false;
+  bool inbox_full_ = false;
+  bool may_read_ = true;  // No read is in progress, and the client may send more.
+  bool writing_ = false;
+  bool closed_ = false;  // Nothing more can be written.
+  bool finished_ = false;
+  std::atomic<bool> ending_ = false;
+  std::atomic<bool> scheduled_ = false;  // It changes only under the lock.
+  std::vector<std::function<void()>> tasks_ PANDO_GUARDED_BY(mutex_);
 };
 
 }  // namespace pando::api

@@ -6,17 +6,13 @@
 #include <array>
 #include <utility>
 
+#include "api/call.h"
 #include "api/raw.h"
 #include "base/check.h"
 #include "base/status.h"
 
 namespace pando::api {
 namespace {
-
-// The reactor of a call that has no other.
-struct RefusedCall : Reactor {
-  explicit RefusedCall(grpc::Status status) { Finish(std::move(status)); }
-};
 
 grpc_slice SliceOf(std::string_view text) {
   return grpc_slice_from_copied_buffer(text.data(), text.size());
@@ -45,16 +41,17 @@ class CallContext::Batch {
   size_t count_ = 0;
 };
 
-void CallContext::Await(grpc_server* server, EventLoop* loop, const Routes* routes) {
-  auto* const context = new CallContext(server, loop, routes);
+void CallContext::Await(grpc_server* listener, ServerState* server) {
+  auto* const context = new CallContext(listener, server);
+  grpc_completion_queue* const queue = server->loop()->queue();
   const grpc_call_error error =
-      grpc_server_request_call(server, &context->call_, &context->details_, &context->metadata_,
-                               loop->queue(), loop->queue(), static_cast<Tag*>(&context->arrival_));
+      grpc_server_request_call(listener, &context->call_, &context->details_, &context->metadata_,
+                               queue, queue, static_cast<Tag*>(&context->arrival_));
   CHECK(error == GRPC_CALL_OK);
 }
 
-CallContext::CallContext(grpc_server* server, EventLoop* loop, const Routes* routes)
-    : server_(server), loop_(loop), routes_(routes) {
+CallContext::CallContext(grpc_server* listener, ServerState* server)
+    : listener_(listener), server_(server), loop_(server->loop()) {
   loop_->AddCall();
 }
 
@@ -100,81 +97,54 @@ void CallContext::Step::OnComplete(bool ok) {
 
 void CallContext::OnArrival(bool ok) {
   if (!ok) return;  // the server has been shut down
-  Await(server_, loop_, routes_);
-  const auto found = routes_->find(base::View(TextOf(details_.method)));
-  if (found == routes_->end()) {
-    return Refuse(grpc::StatusCode::UNIMPLEMENTED, "this server has no such method");
+  Await(listener_, server_);
+  const auto found = server_->routes()->find(base::View(TextOf(details_.method)));
+  if (found == server_->routes()->end()) {
+    return Finish({grpc::StatusCode::UNIMPLEMENTED, "this server has no such method"});
   }
   route_ = &found->second;
-  if (route_->has_root) root_ = Root::Of(metadata());
-  if (route_->kind == Route::Kind::kUnary) {
-    PutOff();
+  if (method() != nullptr && HasRoot(method()->access)) root_ = Root::Of(metadata());
+  if (is_unary()) {
+    put_off_.Set(kPutOffMax, [this] { ListenForEnd(); });
   } else {
     ListenForEnd();
   }
-  if (route_->kind == Route::Kind::kBothStreams) return Bind(route_->start(this, nullptr));
-  Read(&only_request_);
+  if (route_->kind == Route::Kind::kBothStreams) return route_->start(this, nullptr);
+  ReadNow();
 }
 
 void CallContext::OnRead(bool ok) {
-  input_->reset(std::exchange(received_, nullptr));
-  ok = ok && *input_ != nullptr;
-  if (reactor_ != nullptr) {
+  Buffer request(std::exchange(received_, nullptr));
+  if (!ok) request.reset();
+  if (handler_ != nullptr) {
     if (!std::exchange(answered_, false)) alternations_ = 0;
     ++alternations_;
-    return reactor_->OnReadDone(ok);
+    return handler_->OnReadDone(std::move(request));
   }
-  if (!ok || (!close_.running && cancelled_ != 0)) {
-    return Refuse(grpc::StatusCode::INVALID_ARGUMENT, "the call ended without a request");
+  if (request == nullptr || (!close_.running && cancelled_ != 0)) {
+    return Finish({grpc::StatusCode::INVALID_ARGUMENT, "the call ended without a request"});
   }
-  Bind(route_->start(this, &only_request_));
-  only_request_.reset();
+  route_->start(this, std::move(request));
 }
 
 void CallContext::OnWritten(bool ok) {
   output_.reset();
-  reactor_->OnWriteDone(ok);
-  StartRequested();  // the status may have waited
+  handler_->OnWriteDone(ok);
 }
 
 void CallContext::OnClosed(bool) {
-  if (reactor_ != nullptr && !reactor_->finished()) reactor_->OnCancel();
+  if (handler_ != nullptr) handler_->OnClosed();
 }
-
-void CallContext::OnStatusSent(bool) { output_.reset(); }
 
 void CallContext::EndIfDone() {
   if (call_ != nullptr) {
     if (!status_started_ || status_.running || read_.running || close_.running) return;
-    reactor_->context_ = nullptr;
-    reactor_->OnDone();
+    if (handler_ != nullptr) handler_->OnDone();
   }
   delete this;
 }
 
 // --- Operations -------------------------------------------------------------------------------
-
-void CallContext::Bind(std::shared_ptr<Reactor> reactor) {
-  reactor_ = std::move(reactor);
-  reactor_->context_ = this;
-  StartRequested();
-}
-
-void CallContext::Refuse(grpc::StatusCode code, const std::string& message) {
-  Bind(std::make_shared<RefusedCall>(grpc::Status(code, message)));
-}
-
-void CallContext::StartRequested() {
-  if (reactor_->listens_ && !close_requested_) ListenForEnd();
-  if (reactor_->next_write_ != nullptr) Write();
-  if (reactor_->finished()) {
-    if (!write_.running && !status_started_) SendStatus();
-  } else if (reactor_->next_read_ != nullptr) {
-    if (!answered_ && alternations_ >= kAlternationsMin) return PutOff();
-    put_off_.Cancel();
-    Read(std::exchange(reactor_->next_read_, nullptr));
-  }
-}
 
 bool CallContext::Start(const Batch& batch, Step* step) {
   CHECK(!step->running);
@@ -182,35 +152,43 @@ bool CallContext::Start(const Batch& batch, Step* step) {
   return loop_->StartBatch(call_, batch.operations(), step);
 }
 
-void CallContext::Read(Buffer* message) {
-  input_ = message;
+void CallContext::Read() {
+  if (answered_ || alternations_ < kAlternationsMin) return ReadNow();
+  put_off_.Set(kPutOffMax, [this] {
+    alternations_ = 0;
+    ReadNow();
+  });
+}
+
+void CallContext::ReadNow() {
   Batch batch;
   batch.Add(GRPC_OP_RECV_MESSAGE)->data.recv_message.recv_message = &received_;
   const bool had_arrived = Start(batch, &read_);
   if (had_arrived) alternations_ = 0;
 }
 
-void CallContext::Write() {
-  output_ = std::move(reactor_->next_write_);
+void CallContext::Write(Buffer response) {
+  output_ = std::move(response);
   answered_ = true;
   Batch batch;
   if (!std::exchange(headers_sent_, true)) batch.Add(GRPC_OP_SEND_INITIAL_METADATA);
   batch.AddMessage(&output_);
   Start(batch, &write_);
+  if (!put_off_.is_set()) return;
+  put_off_.Cancel();
+  ReadNow();
 }
 
-void CallContext::SendStatus() {
+void CallContext::Finish(grpc::Status status, Buffer response) {
+  CHECK(!write_.running);
   status_started_ = true;
-  grpc::Status& status = *reactor_->status_;
+  // A unary call keeps its alarm, so that its deadline also applies to an unread response.
+  if (!is_unary()) put_off_.Cancel();
   if (root_ != nullptr && !status.ok()) status = root_->Strip(status);
   Batch batch;
   if (!headers_sent_) batch.Add(GRPC_OP_SEND_INITIAL_METADATA);
-  if (response_ != nullptr && status.ok()) {
-    if (root_ != nullptr) root_->Strip(response_.get());
-    encoded_response_ = MakeBuffer(*response_);
-    response_.reset();
-  }
-  if (encoded_response_ != nullptr && status.ok()) batch.AddMessage(&encoded_response_);
+  output_ = std::move(response);
+  if (output_ != nullptr) batch.AddMessage(&output_);
   auto& sent = batch.Add(GRPC_OP_SEND_STATUS_FROM_SERVER)->data.send_status_from_server;
   sent.status = static_cast<grpc_status_code>(status.error_code());
   if (!status.ok()) {
@@ -237,15 +215,6 @@ void CallContext::ListenForEnd() {
   Batch batch;
   batch.AddClose(&cancelled_);
   Start(batch, &close_);
-}
-
-void CallContext::PutOff() {
-  if (put_off_.is_set()) return;
-  put_off_.Set(kPutOffMax, [this] {
-    if (route_->kind == Route::Kind::kUnary) return ListenForEnd();
-    alternations_ = 0;
-    StartRequested();
-  });
 }
 
 }  // namespace pando::api

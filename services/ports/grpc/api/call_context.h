@@ -1,5 +1,5 @@
 // CallContext: one call in gRPC's core library, from its arrival until gRPC has sent its status.
-// Finds the call's route, and runs the operations of its reactor.
+// Finds the call's route, and runs the operations that its Call asks for.
 //
 // Two operations are put off, because each costs about as much as the rest of a quick call:
 // - A unary call does not listen for its cancellation and deadline.
@@ -11,7 +11,6 @@
 #ifndef PANDO_API_CALL_CONTEXT_H_
 #define PANDO_API_CALL_CONTEXT_H_
 
-#include <google/protobuf/message.h>
 #include <grpc/grpc.h>
 #include <grpcpp/security/auth_context.h>
 
@@ -23,23 +22,28 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <utility>
 
 #include "absl/container/flat_hash_map.h"
 #include "api/event_loop.h"
+#include "api/method.h"
 #include "api/raw.h"
-#include "api/reactor.h"
 #include "api/root.h"
 #include "base/time.h"
 
 namespace pando::api {
+
+class Call;
+class CallContext;
+class ServerState;
 
 // How the calls of one method are served.
 struct Route {
   enum class Kind : uint8_t { kUnary, kResponseStream, kBothStreams };
   Kind kind = Kind::kUnary;
   // `request` is null for kBothStreams.
-  std::function<std::shared_ptr<Reactor>(CallContext*, Buffer* request)> start;
-  bool has_root = false;  // otherwise a call's root is ignored
+  std::function<void(CallContext*, Buffer request)> start;
+  const Method* method = nullptr;  // The standard services of gRPC have none.
 };
 using Routes = absl::flat_hash_map<std::string, Route>;  // by "/package.Service/Method"
 
@@ -49,35 +53,31 @@ class CallContext {
   // After this many requests with a response between each two, a client is expected to go on so.
   static constexpr size_t kAlternationsMin = 16;
 
-  // Asks `server` for its next call, and for another when that has arrived, until it is shut down.
-  // The arguments must outlive the loop's thread. May be called by any thread.
-  static void Await(grpc_server* server, EventLoop* loop, const Routes* routes);
+  // Asks `listener` for its next call, and for another when that has arrived, until it is shut
+  // down. The arguments must outlive the loop's thread. May be called by any thread.
+  static void Await(grpc_server* listener, ServerState* server);
 
-  // These may be called by any thread, until the reactor's OnDone.
+  ServerState* server() const { return server_; }
+  const Method* method() const { return route_->method; }
+  bool is_unary() const { return route_ != nullptr && route_->kind == Route::Kind::kUnary; }
   std::span<const grpc_metadata> metadata() const { return {metadata_.metadata, metadata_.count}; }
   std::string peer() const;  // "ipv4:10.0.0.1:4711"
   std::shared_ptr<const grpc::AuthContext> auth_context() const;
-  // Null if there is none. The context strips it from the status and from a unary response.
+  // Null if there is none. The context strips it from the status.
   const Root* root() const { return root_.get(); }
   // Until the client's deadline, if it has one.
   std::optional<base::Duration> TimeLeft() const;
   void Cancel() const;
 
-  // Create messages that last as long as the call. Finish sends the response.
-  template <class Message>
-  Message* NewRequest() {
-    return static_cast<Message*>((request_ = std::make_unique<Message>()).get());
-  }
-  template <class Message>
-  Message* NewResponse() {
-    return static_cast<Message*>((response_ = std::make_unique<Message>()).get());
-  }
-
-  // Takes the place of NewResponse for a response that is encoded, and has no root in its paths.
-  void SetResponse(Buffer response) { encoded_response_ = std::move(response); }
-
-  // Starts what the reactor has asked for.
-  void StartRequested();
+  // The context reports to `handler` from now on, but never from within the functions below.
+  void Bind(std::shared_ptr<Call> handler) { handler_ = std::move(handler); }
+  // One read and one write can be in progress.
+  void Read();
+  void Write(Buffer response);
+  // Nothing may be started afterwards. `response` may be null. REQUIRES: no write is in progress.
+  void Finish(grpc::Status status, Buffer response = nullptr);
+  // Without this, a unary call notices its cancellation only after kPutOffMax.
+  void ListenForEnd();
 
  private:
   // A kind of batch, of which one can be in progress.
@@ -91,38 +91,29 @@ class CallContext {
   };
   class Batch;
 
-  CallContext(grpc_server* server, EventLoop* loop, const Routes* routes);
+  CallContext(grpc_server* listener, ServerState* server);
   ~CallContext();
 
   void OnArrival(bool ok);
   void OnRead(bool ok);
   void OnWritten(bool ok);
   void OnClosed(bool ok);
-  void OnStatusSent(bool ok);
+  void OnStatusSent(bool) { output_.reset(); }
   void EndIfDone();
 
-  void Bind(std::shared_ptr<Reactor> reactor);
-  void Refuse(grpc::StatusCode code, const std::string& message);
   bool Start(const Batch& batch, Step* step);
-  void Read(Buffer* message);
-  void Write();
-  void SendStatus();
-  void ListenForEnd();
-  void PutOff();
+  void ReadNow();
 
-  grpc_server* const server_;
+  grpc_server* const listener_;
+  ServerState* const server_;
   EventLoop* const loop_;
-  const Routes* const routes_;
 
   grpc_call* call_ = nullptr;
   grpc_call_details details_{};
   grpc_metadata_array metadata_{};
   const Route* route_ = nullptr;
   std::unique_ptr<const Root> root_;
-  std::unique_ptr<google::protobuf::Message> request_;
-  std::unique_ptr<google::protobuf::Message> response_;
-  Buffer encoded_response_;
-  std::shared_ptr<Reactor> reactor_;
+  std::shared_ptr<Call> handler_;
 
   Step arrival_{this, &CallContext::OnArrival};
   Step read_{this, &CallContext::OnRead};
@@ -133,8 +124,6 @@ class CallContext {
   Alarm deadline_{loop_};
 
   // Memory that gRPC uses while a step runs.
-  Buffer only_request_;
-  Buffer* input_ = nullptr;
   grpc_byte_buffer* received_ = nullptr;
   Buffer output_;
   grpc_slice status_message_{};

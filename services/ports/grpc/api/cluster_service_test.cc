@@ -1,5 +1,3 @@
-#include "api/cluster_service.h"
-
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 

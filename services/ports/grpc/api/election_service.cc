@@ -1,52 +1,36 @@
-#include "api/election_service.h"
-
 #include <vector>
 
 #include "api/observe_call.h"
-#include "api/places_call.h"
-#include "api/release_call.h"
+#include "api/queue_calls.h"
+#include "api/service.h"
 #include "api/wait_call.h"
 
 namespace pando::api {
+namespace {
 
-ElectionService::ElectionService(ServerState* server) : Service(server) {
-  Add(MethodOf("ElectionService/Campaign"), &ElectionService::Campaign);
-  Add(MethodOf("ElectionService/Resign"), &ElectionService::Resign);
-  Add(MethodOf("ElectionService/Leader"), &ElectionService::Leader);
-  Add(MethodOf("ElectionService/Observe"), &ElectionService::Observe);
+model::Error Campaign(WaitCall* call, const v1::CampaignRequest& in) {
+  return call->Serve<v1::CampaignResponse>(in, recipe::Mode());
 }
 
-std::shared_ptr<Reactor> ElectionService::Campaign(CallContext* context,
-                                                   const v1::CampaignRequest* request,
-                                                   v1::CampaignResponse* response) {
-  return WaitCall::Start(Call(server_, MethodOf("ElectionService/Campaign"), *context, request),
-                         *request, recipe::Mode(), response);
+model::Error Resign(UnaryCall* call, const v1::ResignRequest& in, v1::ResignResponse*) {
+  return ReleaseClaim(call, in.ownership_path(), in.name(), in.claim_id());
 }
 
-std::shared_ptr<Reactor> ElectionService::Resign(CallContext* context,
-                                                 const v1::ResignRequest* request,
-                                                 v1::ResignResponse* response) {
-  return ReleaseCall::Start(Call(server_, MethodOf("ElectionService/Resign"), *context, request),
-                            *request, response);
-}
-
-std::shared_ptr<Reactor> ElectionService::Leader(CallContext* context,
-                                                 const v1::LeaderRequest* request,
-                                                 v1::LeaderResponse* response) {
-  const auto write = [server = server_, response](model::Revision revision,
-                                                  const std::vector<recipe::Place>& places) {
-    server->WriteHeader(revision, {}, response->mutable_header());
-    if (!places.empty()) ToProto(places.front(), response->mutable_leader());
-    return response->ByteSizeLong();
+model::Error GetLeader(UnaryCall* call, const v1::LeaderRequest& in, v1::LeaderResponse* out) {
+  const auto write = [out](const std::vector<recipe::Place>& candidates) {
+    if (!candidates.empty()) ToProto(candidates.front(), out->mutable_leader());
   };
-  return PlacesCall::Start(Call(server_, MethodOf("ElectionService/Leader"), *context, request),
-                           request->header(), request->name(), recipe::Listing::Data::kOfHead,
-                           write);
+  return ListQueue(call, in.name(), recipe::Listing::Data::kOfHead, write);
 }
 
-std::shared_ptr<Reactor> ElectionService::Observe(CallContext* context,
-                                                  const v1::ObserveRequest* request) {
-  return ObserveCall::Start(server_, *context, *request);
+}  // namespace
+
+void AddElectionService(ServerState* server) {
+  AddMethod<WaitCall, v1::CampaignRequest>(server, MethodOf("ElectionService/Campaign"),
+                                           Route::Kind::kUnary, Campaign);
+  AddUnary(server, MethodOf("ElectionService/Resign"), Resign);
+  AddUnary(server, MethodOf("ElectionService/Leader"), GetLeader);
+  AddResponseStream(server, MethodOf("ElectionService/Observe"), &ObserveCall::Serve);
 }
 
 }  // namespace pando::api

@@ -10,7 +10,6 @@ grpc::Slice EventCache::Serialize(const model::ChangeBatch& batch,
   static_assert(model::kPathBytesMax <= UINT16_MAX);
   const Key key(batch.revision, selected.change, selected.with_data, selected.owner_only,
                 static_cast<uint16_t>(root == nullptr ? 0 : root->path().size()));
-  base::MutexLock lock(&mutex_);
   if (const auto found = events_.find(key); found != events_.end()) return found->second;
 
   v1::WatchResponse message;

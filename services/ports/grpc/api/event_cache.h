@@ -1,6 +1,6 @@
 // EventCache: the most recently serialised watch events. An event's bytes depend on nothing
 // of its stream but the root, so streams that are about equally far send the same memory.
-// Thread-safe.
+// Not thread-safe.
 #ifndef PANDO_API_EVENT_CACHE_H_
 #define PANDO_API_EVENT_CACHE_H_
 
@@ -13,7 +13,6 @@
 
 #include "absl/container/flat_hash_map.h"
 #include "api/root.h"
-#include "base/mutex.h"
 #include "model/limits.h"
 #include "model/watch.h"
 
@@ -26,16 +25,15 @@ class EventCache {
 
   // Returns a WatchResponse that has only this event. REQUIRES: it is within `root`, if any.
   grpc::Slice Serialize(const model::ChangeBatch& batch, model::StreamBatch::Selected selected,
-                        const Root* root = nullptr) PANDO_EXCLUDES(mutex_);
+                        const Root* root = nullptr);
 
  private:
   // The fields of Selected, and the length of the root: all roots of an event begin its path.
   using Key = std::tuple<model::Revision, uint32_t, bool, bool, uint16_t>;
 
-  base::Mutex mutex_;
-  absl::flat_hash_map<Key, grpc::Slice> events_ PANDO_GUARDED_BY(mutex_);
-  std::deque<Key> oldest_first_ PANDO_GUARDED_BY(mutex_);
-  size_t bytes_ PANDO_GUARDED_BY(mutex_) = 0;
+  absl::flat_hash_map<Key, grpc::Slice> events_;
+  std::deque<Key> oldest_first_;
+  size_t bytes_ = 0;
 };
 
 }  // namespace pando::api

@@ -104,12 +104,12 @@ void EventLoop::Wake::OnComplete(bool) {
 
 // --- For the calls ----------------------------------------------------------------------------
 
-bool EventLoop::TryPost(io::RequestBatch&& batch, std::weak_ptr<Writer> on_room) {
-  if (!inbox_quota_.in_use()) return PostToInbox(std::move(batch), std::move(on_room));
+bool EventLoop::TryPost(io::RequestBatch&& batch, std::weak_ptr<Writer> waiter) {
+  if (!inbox_quota_.in_use()) return PostToInbox(std::move(batch), std::move(waiter));
   const io::ReplySink* const sink = batch.sink.get();
   const InboxQuota::Charge charge = inbox_quota_.ChargeOf(batch);
-  if (!inbox_quota_.HasRoom(charge, on_room)) return false;
-  if (!PostToInbox(std::move(batch), std::move(on_room))) return false;
+  if (!inbox_quota_.HasRoom(charge, waiter)) return false;
+  if (!PostToInbox(std::move(batch), std::move(waiter))) return false;
   inbox_quota_.Add(sink, charge);
   return true;
 }
@@ -120,13 +120,13 @@ void EventLoop::ReleaseQuota(const io::ReplySink* sink, size_t requests) {
   }
 }
 
-bool EventLoop::PostToInbox(io::RequestBatch&& batch, std::weak_ptr<Writer> on_room) {
+bool EventLoop::PostToInbox(io::RequestBatch&& batch, std::weak_ptr<Writer> waiter) {
   posted_ = true;
   constexpr auto kByLoop = io::Inbox::HandledBy::kCaller;
   if (inbox_->TryPost(std::move(batch), nullptr, kByLoop)) return true;
-  if (on_room.expired()) return false;
-  const auto schedule = [this, on_room = std::move(on_room)] {
-    if (auto writer = on_room.lock()) Schedule(std::move(writer));
+  if (waiter.expired()) return false;
+  const auto schedule = [this, waiter = std::move(waiter)] {
+    if (auto writer = waiter.lock()) Schedule(std::move(writer));
   };
   // NOLINTNEXTLINE(bugprone-use-after-move): a full inbox leaves the batch as it is
   return inbox_->TryPost(std::move(batch), schedule, kByLoop);

@@ -84,9 +84,9 @@ class EventLoop : public io::Egress {
   // The rest is for the loop's own thread.
 
   // As Inbox::TryPost, but the loop runs the core itself if that is idle. Also fails if the batch's
-  // namespace has used its share of the inbox. `on_room`, if given, is scheduled once there is
+  // namespace has used its quota of the inbox. `waiter`, if given, is scheduled once there is
   // room.
-  [[nodiscard]] bool TryPost(io::RequestBatch&& batch, std::weak_ptr<Writer> on_room = {});
+  [[nodiscard]] bool TryPost(io::RequestBatch&& batch, std::weak_ptr<Writer> waiter = {});
   // The sink's remaining requests no longer count for their tenant: its lane is closed or paused.
   void Abandon(const io::ReplySink* sink) { ReleaseQuota(sink, SIZE_MAX); }
   InboxQuota* inbox_quota() { return &inbox_quota_; }
@@ -105,7 +105,7 @@ class EventLoop : public io::Egress {
     EventLoop* const loop;
   };
 
-  bool PostToInbox(io::RequestBatch&& batch, std::weak_ptr<Writer> on_room);
+  bool PostToInbox(io::RequestBatch&& batch, std::weak_ptr<Writer> waiter);
   void ReleaseQuota(const io::ReplySink* sink, size_t requests);
   void Run() PANDO_EXCLUDES(mutex_);
   // Waits until there is something to do. Returns false when stopped with nothing left.

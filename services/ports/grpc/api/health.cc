@@ -1,13 +1,12 @@
-#include "api/health.h"
-
+// Serves grpc.health.v1.Health, for the server as a whole and for each of its services by name. All
+// have the same status, ServerState::serving().
 #include <google/protobuf/wrappers.pb.h>
 
 #include <memory>
 #include <optional>
 #include <utility>
 
-#include "api/errors.h"
-#include "api/raw.h"
+#include "api/service.h"
 
 namespace pando::api {
 namespace {
@@ -18,73 +17,59 @@ using HealthResponse = google::protobuf::Int32Value;
 enum HealthStatus : uint8_t { kServing = 1, kNotServing = 2, kServiceUnknown = 3 };
 
 // Serves both methods. Check ends after the first response.
-class HealthCall : public Reactor, public OpenStream {
+class HealthCall : public Call {
  public:
-  static std::shared_ptr<Reactor> Start(ServerState* server, Buffer* bytes, bool watch) {
+  explicit HealthCall(CallContext* context)
+      : Call(context, context->is_unary() ? Lifetime::kUntilAnswered : Lifetime::kUntilShutdown) {}
+
+  model::Error Serve(Buffer bytes) {
     HealthRequest request;
-    const model::Error error = ParseMessage(bytes, &request);
-    const bool known = request.value().empty() || server->Services().contains(request.value());
-    const auto call = std::make_shared<HealthCall>(server, known);
-    if (!error.ok()) {
-      call->Finish(ToStatus(error));
-    } else if (!known && !watch) {
-      call->Finish({grpc::StatusCode::NOT_FOUND,
-                    "this server has no service of that name: name one like pando.v1.TreeService, "
-                    "or none for the whole server"});
-    } else {
-      call->Report();
-      if (watch) {
-        server->AddStream(call);
-      } else {
-        call->Finish(grpc::Status::OK);
-      }
-    }
-    return call;
-  }
-
-  HealthCall(ServerState* server, bool known) : server_(server), known_(known) {}
-
-  void OnWriteDone(bool ok) override {
-    writing_ = false;
-    if (ok) Report();
-  }
-  void OnCancel() override { Finish(grpc::Status::CANCELLED); }
-  void OnDone() override { server_->RemoveStream(this); }
-  void OnServingChanged() override { Report(); }
-  void GoAway() override {
-    if (!finished()) Finish(GoingAway());
+    PANDO_RETURN_IF_INVALID(Parse(std::move(bytes), &request));
+    known_ = request.value().empty() || server_->Services().contains(request.value());
+    if (*known_ || !context_->is_unary()) return {};
+    EndWithStatus({grpc::StatusCode::NOT_FOUND,
+                   "this server has no service of that name: name one like pando.v1.TreeService, "
+                   "or none for the whole server"});
+    return {};
   }
 
  private:
-  void Report() {
-    const HealthStatus status = !known_              ? kServiceUnknown
-                                : server_->serving() ? kServing
-                                                     : kNotServing;
-    if (finished() || writing_ || status == reported_) return;
-    reported_ = status;
-    HealthResponse response;
-    response.set_value(status);
-    writing_ = true;
-    StartWrite(&response);
+  // A watcher still learns that the server does not serve.
+  void OnShutdown() override {
+    if (!known_) return;
+    Report();
+    Call::OnShutdown();
   }
 
-  ServerState* const server_;
-  const bool known_;
+  void Advance() override {
+    if (!writing()) Report();
+  }
+
+  void Report() {
+    const HealthStatus status = !*known_              ? kServiceUnknown
+                                : server_->serving() ? kServing
+                                                     : kNotServing;
+    if (std::exchange(reported_, status) == status) return;
+    HealthResponse response;
+    response.set_value(status);
+    SetResponse(Encode(&response));
+    if (context_->is_unary()) EndWith({});
+  }
+
+  std::optional<bool> known_;  // This is absent until the request is parsed.
   std::optional<HealthStatus> reported_;
-  bool writing_ = false;
 };
 
 }  // namespace
 
-void AddHealthRoutes(ServerState* server) {
-  for (const bool watch : {false, true}) {
-    const auto start = [server, watch](CallContext*, Buffer* request) {
-      return HealthCall::Start(server, request, watch);
-    };
-    server->routes()->emplace(
-        watch ? "/grpc.health.v1.Health/Watch" : "/grpc.health.v1.Health/Check",
-        Route{Route::Kind::kResponseStream, start});
-  }
+void AddHealthService(ServerState* server) {
+  const auto start = [](CallContext* context, Buffer request) {
+    const auto call = std::make_shared<HealthCall>(context);
+    call->Start([&] { return call->Serve(std::move(request)); });
+  };
+  server->routes()->emplace("/grpc.health.v1.Health/Check", Route{Route::Kind::kUnary, start});
+  server->routes()->emplace("/grpc.health.v1.Health/Watch",
+                            Route{Route::Kind::kResponseStream, start});
 }
 
 }  // namespace pando::api

@@ -1,17 +1,18 @@
-#include "api/history_service.h"
-
 #include <algorithm>
 #include <cstdint>
+#include <functional>
+#include <memory>
 #include <optional>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "api/history_call.h"
+#include "api/service.h"
 #include "api/to_proto.h"
 #include "base/utf8.h"
 #include "history/change_page.h"
 #include "history/past_node.h"
+#include "pando/v1/history.pb.h"
 
 namespace pando::api {
 namespace {
@@ -55,132 +56,109 @@ void HistoryEntryToProto(const history::ChangePage::Entry& in, v1::HistoryEntry*
   author->set_name(base::ToUtf8(in.author->name));
 }
 
-class ListChangesCall final : public HistoryCall {
+// A call that a history::PathReader answers, on the thread of the store's scans.
+class HistoryCall : public UnaryCall {
  public:
-  ListChangesCall(const Call& call, const v1::ListChangesRequest& request,
-                  v1::ListChangesResponse* response)
-      : HistoryCall(call), request_(request), response_(response) {}
+  using UnaryCall::UnaryCall;
 
-  void Start() {
-    history::ChangePage::Request request;
-    model::Error error = call_.Authorize(request_.header(), &caller_);
-    if (error.ok()) error = ChangeRequestFromProto(request_, &request);
-    if (!error.ok()) return End(error);
-    // The earlier pages may be from a server that is ahead of this one.
-    caller_.header.min_revision = std::max(
-        caller_.header.min_revision, request.position ? request.position->through : request.end);
-    history::PageLimits limits;
-    if (request_.page_size() > 0) limits.entries_max = static_cast<size_t>(request_.page_size());
-    page_ = std::make_shared<history::ChangePage>(std::move(request), caller_.identities,
-                                                  WhenRead(), limits);
-    StartReader(page_);
+  // Returns the `done` of the reader.
+  std::function<void()> WhenRead() {
+    return [this, weak = weak_from_this()] {
+      if (const auto alive = weak.lock()) RunOnLoop([this] { OnRead(); });
+    };
+  }
+
+  // `write` fills in the response from the reader's result.
+  model::Error Read(std::shared_ptr<history::PathReader> reader, std::function<void()> write) {
+    reader_ = std::move(reader);
+    write_result_ = std::move(write);
+    return Ask(ReadOf(io::ReadHistory{reader_}),
+               [](io::Completion& done) { return done.reply.error; });
   }
 
  private:
-  size_t Respond() override {
-    call_.server()->WriteHeader(page_->through(), {}, response_->mutable_header());
-    for (const history::ChangePage::Entry& entry : page_->entries()) {
-      HistoryEntryToProto(entry, response_->add_entries());
-    }
-    if (const std::optional<history::PagePosition> next = page_->next()) {
-      response_->set_next_page_token(
-          history::EncodePosition(*next, request_.path(), request_.recursive()));
-    }
-    response_->set_newest_first(request_.newest_first());
-    response_->set_oldest_revision(Number(page_->oldest()));
-    response_->set_oldest_time_ms(page_->oldest_time().ms);
-    return response_->ByteSizeLong();
+  void OnRead() {
+    if (!reader_->error().ok()) return EndWith(reader_->error());
+    SetTenant(reader_->path());
+    write_result_();
+    Respond(reader_->through());
+  }
+  void OnCancelled() override {
+    if (reader_ != nullptr) reader_->Cancel();
   }
 
-  const v1::ListChangesRequest& request_;
-  v1::ListChangesResponse* const response_;
-  std::shared_ptr<history::ChangePage> page_;
+  std::shared_ptr<history::PathReader> reader_;
+  std::function<void()> write_result_;
 };
 
-// Gets the node as it is, and then reads the changes between the two revisions.
-class GetAtRevisionCall final : public HistoryCall {
- public:
-  GetAtRevisionCall(const Call& call, const v1::GetAtRevisionRequest& request,
-                    v1::GetAtRevisionResponse* response)
-      : HistoryCall(call), request_(request), response_(response) {}
+model::Error ListChanges(HistoryCall* call, const v1::ListChangesRequest& in,
+                         v1::ListChangesResponse* out) {
+  history::ChangePage::Request request;
+  PANDO_RETURN_IF_INVALID(ChangeRequestFromProto(in, &request));
+  // The earlier pages may be from a server that is ahead of this one.
+  model::Revision& min_revision = call->caller().header.min_revision;
+  min_revision = std::max(min_revision, request.position ? request.position->through : request.end);
+  history::PageLimits limits;
+  if (in.page_size() > 0) limits.entries_max = static_cast<size_t>(in.page_size());
+  const auto page = std::make_shared<history::ChangePage>(
+      std::move(request), call->caller().identities, call->WhenRead(), limits);
+  return call->Read(page, [page, &in, out] {
+    for (const history::ChangePage::Entry& entry : page->entries()) {
+      HistoryEntryToProto(entry, out->add_entries());
+    }
+    if (const std::optional<history::PagePosition> next = page->next()) {
+      out->set_next_page_token(history::EncodePosition(*next, in.path(), in.recursive()));
+    }
+    out->set_newest_first(in.newest_first());
+    out->set_oldest_revision(Number(page->oldest()));
+    out->set_oldest_time_ms(page->oldest_time().ms);
+  });
+}
 
-  void Start() {
-    model::Error error = call_.Authorize(request_.header(), &caller_);
-    if (error.ok()) error = CheckPath(request_.path());
-    if (error.ok() && request_.revision() <= 0)
-      error = InvalidArgument("revision must be positive");
-    if (!error.ok()) return End(error);
-    GetPresent();
-  }
+// Reads the changes between the requested revision and `reply`, which has the node as it is.
+model::Error ReadPastNode(HistoryCall* call, const v1::GetAtRevisionRequest& in,
+                          const model::Reply& reply, v1::GetAtRevisionResponse* out) {
+  model::Reply present{.error = reply.error, .result = ResultOf<model::OperationResult>(reply)};
+  const auto node = std::make_shared<history::PastNode>(
+      in.path(), model::Revision(static_cast<uint64_t>(in.revision())), reply.revision,
+      std::move(present), call->caller().identities, call->WhenRead());
+  call->caller().header.consistency = io::Consistency::kLocal;
+  return call->Read(node, [node, out] {
+    if (node->data()) out->set_data(*node->data());
+    ToProto(node->stat(), out->mutable_stat());
+  });
+}
 
-  void OnReply(io::Completion& completion) override {
-    if (node_ != nullptr || finished()) return HistoryCall::OnReply(completion);
-    const model::Reply& reply = completion.reply;
-    const model::Reason reason = reply.error.reason;
+model::Error GetAtRevision(HistoryCall* call, const v1::GetAtRevisionRequest& in,
+                           v1::GetAtRevisionResponse* out) {
+  PANDO_RETURN_IF_INVALID(CheckPath(in.path()));
+  if (in.revision() <= 0) return InvalidArgument("revision must be positive");
+  const auto on_present = [call, &in, out](io::Completion& done) -> model::Error {
+    const model::Reply& reply = done.reply;
     // The node may have existed, or been readable, earlier.
-    if (!reply.ok() && reason != model::Reason::kNoNode &&
-        reason != model::Reason::kPermissionDenied) {
-      return End(reply.error);
+    if (!reply.ok() && reply.error.reason != model::Reason::kNoNode &&
+        reply.error.reason != model::Reason::kPermissionDenied) {
+      return reply.error;
     }
-    const model::Revision revision(static_cast<uint64_t>(request_.revision()));
-    if (revision > reply.revision) return OnFutureRevision(reply.revision);
-    model::Reply present{.error = reply.error, .result = ResultOf<model::OperationResult>(reply)};
-    node_ = std::make_shared<history::PastNode>(request_.path(), revision, reply.revision,
-                                                std::move(present), caller_.identities, WhenRead());
-    caller_.header.consistency = io::Consistency::kLocal;
-    StartReader(node_);
-  }
-
- private:
-  void GetPresent() { Post(MakeQuery(caller_, call_.Deadline(), model::Get{request_.path()})); }
-
-  // This server may just be behind the one from which the client has the revision.
-  void OnFutureRevision(model::Revision now) {
-    if (std::exchange(caller_.header.consistency, io::Consistency::kLinearizable) ==
+    if (static_cast<uint64_t>(in.revision()) <= reply.revision.value())
+      return ReadPastNode(call, in, reply, out);
+    // This server may just be behind the one from which the client has the revision.
+    if (std::exchange(call->caller().header.consistency, io::Consistency::kLinearizable) ==
         io::Consistency::kLocal) {
-      return GetPresent();
+      return GetAtRevision(call, in, out);
     }
-    End(InvalidArgument(absl::StrCat("revision ", request_.revision(),
-                                     " is in the future: the ensemble is at revision ",
-                                     now.value())));
-  }
-
-  size_t Respond() override {
-    call_.server()->WriteHeader(node_->through(), {}, response_->mutable_header());
-    if (node_->data()) response_->set_data(*node_->data());
-    ToProto(node_->stat(), response_->mutable_stat());
-    return response_->ByteSizeLong();
-  }
-
-  const v1::GetAtRevisionRequest& request_;
-  v1::GetAtRevisionResponse* const response_;
-  std::shared_ptr<history::PastNode> node_;  // null until the node has been got
-};
+    return InvalidArgument(absl::StrCat("revision ", in.revision(),
+                                        " is in the future: the ensemble is at revision ",
+                                        reply.revision.value()));
+  };
+  return call->Ask(call->QueryOf(model::Get{in.path()}), on_present);
+}
 
 }  // namespace
 
-HistoryService::HistoryService(ServerState* server) : Service(server) {
-  Add(MethodOf("HistoryService/ListChanges"), &HistoryService::ListChanges);
-  Add(MethodOf("HistoryService/GetAtRevision"), &HistoryService::GetAtRevision);
-}
-
-std::shared_ptr<Reactor> HistoryService::ListChanges(CallContext* context,
-                                                     const v1::ListChangesRequest* request,
-                                                     v1::ListChangesResponse* response) {
-  const auto call = std::make_shared<ListChangesCall>(
-      Call(server_, MethodOf("HistoryService/ListChanges"), *context, request), *request, response);
-  call->Start();
-  return call;
-}
-
-std::shared_ptr<Reactor> HistoryService::GetAtRevision(CallContext* context,
-                                                       const v1::GetAtRevisionRequest* request,
-                                                       v1::GetAtRevisionResponse* response) {
-  const auto call = std::make_shared<GetAtRevisionCall>(
-      Call(server_, MethodOf("HistoryService/GetAtRevision"), *context, request), *request,
-      response);
-  call->Start();
-  return call;
+void AddHistoryService(ServerState* server) {
+  AddUnary(server, MethodOf("HistoryService/ListChanges"), ListChanges);
+  AddUnary(server, MethodOf("HistoryService/GetAtRevision"), GetAtRevision);
 }
 
 }  // namespace pando::api

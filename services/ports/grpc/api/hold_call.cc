@@ -8,9 +8,6 @@
 #include <variant>
 
 #include "absl/strings/str_cat.h"
-#include "api/errors.h"
-#include "api/from_proto.h"
-#include "api/lock_service.h"
 #include "api/session_service.h"
 #include "base/hash.h"
 #include "model/limits.h"
@@ -25,37 +22,29 @@ constexpr int kClockDriftParts = 10'000;
 
 }  // namespace
 
-model::Error AuthorizeHolder(const Call& call, const v1::RequestHeader& header, Caller* out) {
-  PANDO_RETURN_IF_INVALID(call.Authorize(header, out));
-  if (!out->header.session) return {};
+model::Error CheckHolder(const Caller& caller) {
+  if (!caller.header.session) return {};
   return InvalidArgument("header.session_id must be 0: a hold has a session of its own");
 }
 
-void HoldCall::Start(const CallContext& context) {
-  server_->AddStream(std::static_pointer_cast<HoldCall>(shared_from_this()));
-  const base::MutexLock lock(&mutex_);
-  if (ending()) return;
-  if (const model::Error error = Begin(context); !error.ok()) EndWith(error);
-  Proceed();
-}
-
-model::Error HoldCall::Begin(const CallContext& context) {
-  PANDO_RETURN_IF_INVALID(AuthorizeHolder(call_, request_.header(), &caller_));
+model::Error HoldCall::Serve(const v1::HoldRequest& request) {
+  request_ = &request;
+  client_has_token_ = !request.resume_token().empty();
+  PANDO_RETURN_IF_INVALID(CheckHolder(caller_));
   PANDO_RETURN_IF_INVALID(ReadRequest());
-  PANDO_RETURN_IF_INVALID(CheckStillWriter(*server_, caller_, request_.path()));
-  SetTenant(request_.path(), caller_);
-  PANDO_RETURN_IF_INVALID(server_->CountStream(this, tenant_));
-  const uint64_t subject = base::Hash64(recipe::PlacePath(request_.path(), claim_),
-                                        request_.kind() == v1::HOLD_KIND_NODE ? 1 : 0);
+  PANDO_RETURN_IF_INVALID(CheckStillWriter(*server_, caller_, request_->path()));
+  SetTenant(request_->path());
+  PANDO_RETURN_IF_INVALID(CountStream());
+  const uint64_t subject = base::Hash64(recipe::PlacePath(request_->path(), claim_),
+                                        request_->kind() == v1::HOLD_KIND_NODE ? 1 : 0);
   if (!client_has_token_) {
     token_ = {.secret = server_->options().random_bytes(model::kTokenBytes), .subject = subject};
     io::Request open;
-    PANDO_RETURN_IF_INVALID(
-        MakeOpenSession(call_, context, caller_, request_.timeout_ms(), token_.secret, &open));
+    PANDO_RETURN_IF_INVALID(MakeOpenSession(this, request_->timeout_ms(), token_.secret, &open));
     open.tag = kOpen;
     return TryPost(std::move(open));
   }
-  PANDO_RETURN_IF_INVALID(token_.Decode(request_.resume_token(), server_->options().cluster()));
+  PANDO_RETURN_IF_INVALID(token_.Decode(request_->resume_token(), server_->options().cluster()));
   if (token_.subject != subject) {
     return InvalidArgument("resume_token is from a hold with another path, kind or mode");
   }
@@ -65,38 +54,43 @@ model::Error HoldCall::Begin(const CallContext& context) {
 }
 
 model::Error HoldCall::ReadRequest() {
-  const v1::HoldKind kind = request_.kind();
+  const v1::HoldKind kind = request_->kind();
   if (!v1::HoldKind_IsValid(kind)) {
     return InvalidArgument(absl::StrCat("there is no kind of hold ", static_cast<int>(kind)));
   }
-  PANDO_RETURN_IF_INVALID(CheckPath(request_.path()));
-  PANDO_RETURN_IF_INVALID(FromProto(request_.mode(), request_.permits(), &claim_.mode));
+  PANDO_RETURN_IF_INVALID(CheckPath(request_->path()));
+  PANDO_RETURN_IF_INVALID(FromProto(request_->mode(), request_->permits(), &claim_.mode));
   PANDO_RETURN_IF_INVALID(recipe::CheckClaim(claim_));
   const bool is_lock = kind == v1::HOLD_KIND_UNSPECIFIED || kind == v1::HOLD_KIND_LOCK;
   if (!is_lock && claim_.mode != recipe::Mode()) return InvalidArgument("only a lock has a mode");
-  PANDO_RETURN_IF_INVALID(CheckPlaceData(*server_, request_.path(), request_.data()));
+  PANDO_RETURN_IF_INVALID(CheckClaimData(*server_, request_->path(), request_->data()));
   if (kind != v1::HOLD_KIND_NODE) {
-    if (!request_.acl().empty()) return InvalidArgument("only the kind NODE takes an ACL");
+    if (!request_->acl().empty()) return InvalidArgument("only the kind NODE takes an ACL");
     return {};
   }
   v1::CreateRequest create;
-  create.set_path(request_.path());
-  create.set_data(request_.data());
+  create.set_path(request_->path());
+  create.set_data(request_->data());
   create.set_kind(v1::NODE_KIND_EPHEMERAL);
   create.set_create_parents(true);
-  *create.mutable_acl() = request_.acl();
+  *create.mutable_acl() = request_->acl();
   return FromProto(create, server_->options().value_bytes_max, &node_);
 }
 
-void HoldCall::TakeReply(io::Completion& completion) {
+model::Error HoldCall::OnReply(io::Completion& completion) {
   const model::Reply& reply = completion.reply;
   revision_ = std::max(revision_, reply.revision);
-  if (completion.tag == kRenew) return OnRenewed(reply);
-  if (completion.tag == kStep) return Execute(holder_->OnReply(reply));
-  if (!reply.ok()) return EndWith(reply.error);
-  token_.session = std::get<model::SessionResult>(reply.result).session;
-  token_.ApplyTo(&caller_);
-  Renew();
+  if (completion.tag == kRenew) {
+    OnRenewed(reply);
+  } else if (completion.tag == kStep) {
+    Execute(holder_->OnReply(reply));
+  } else {
+    PANDO_RETURN_IF_INVALID(reply.error);
+    token_.session = std::get<model::SessionResult>(reply.result).session;
+    token_.ApplyTo(&caller_);
+    Renew();
+  }
+  return {};
 }
 
 // The limit on streams bounds these requests, so a full inbox does not refuse them.
@@ -112,10 +106,7 @@ void HoldCall::Renew() {
 }
 
 void HoldCall::RenewAfter(base::Duration delay) {
-  renewal_.Set(delay, [this] {
-    const base::MutexLock lock(&mutex_);
-    if (!ending()) Renew();
-  });
+  SetAlarm(delay, [this] { Renew(); });
 }
 
 void HoldCall::OnRenewed(const model::Reply& reply) {
@@ -140,10 +131,10 @@ void HoldCall::OnRenewed(const model::Reply& reply) {
 
 void HoldCall::StartHolder() {
   std::optional<recipe::Waiter> waiter;
-  if (request_.kind() != v1::HOLD_KIND_NODE) {
+  if (request_->kind() != v1::HOLD_KIND_NODE) {
     claim_.session = token_.session;
-    node_.path = recipe::PlacePath(request_.path(), claim_);
-    waiter.emplace(NewWaiter(server_, caller_, request_.path(), claim_, request_.data()));
+    node_.path = recipe::PlacePath(request_->path(), claim_);
+    waiter.emplace(NewWaiter(server_, caller_, request_->path(), claim_, request_->data()));
   }
   holder_.emplace(token_.session, std::move(node_), std::move(waiter), token_.fencing_token);
   Execute(holder_->Start());
@@ -153,28 +144,20 @@ void HoldCall::Execute(recipe::Waiter::Step step) {
   if (const auto* done = std::get_if<recipe::Waiter::Done>(&step)) return EndWith(done->error);
   auto* const watch = std::get_if<recipe::Waiter::Watch>(&step);
   if (watch == nullptr) return Ask(kStep, std::move(step));
-  watch_.Open(caller_, std::move(*watch));
+  watch_.Open(std::move(*watch));
   if (std::exchange(token_.fencing_token, holder_->token()) != holder_->token())
     response_due_ = true;
 }
 
 void HoldCall::OnWatchFired(model::Error error) {
-  const base::MutexLock lock(&mutex_);
-  if (error.ok()) error = CheckStillWriter(*server_, caller_, request_.path());
-  if (!error.ok()) EndWith(error);
-  if (!ending()) Execute(holder_->OnDeleted());
-  Proceed();
-}
-
-void HoldCall::OnNotServing() {
-  const base::MutexLock lock(&mutex_);
-  EndWithStatus(NotServing());
-  Proceed();
+  if (error.ok()) error = CheckStillWriter(*server_, caller_, request_->path());
+  if (!error.ok()) return EndWith(error);
+  Execute(holder_->OnDeleted());
 }
 
 // The state of the hold is known only while its watch is open.
-bool HoldCall::WriteNext() {
-  if (ending() || !watch_.is_open() || !std::exchange(response_due_, false)) return false;
+Buffer HoldCall::NextResponse() {
+  if (ending() || !watch_.is_open() || !std::exchange(response_due_, false)) return nullptr;
   v1::HoldResponse response;
   server_->WriteHeader(revision_, {}, response.mutable_header());
   response.set_resume_token(token_.Encode(server_->options().cluster()));
@@ -184,16 +167,13 @@ bool HoldCall::WriteNext() {
     response.set_ownership_path(holder_->path());
     response.set_fencing_token(static_cast<int64_t>(token_.fencing_token.value()));
   }
-  call_.StripRoot(&response);
   client_has_token_ = true;
-  StartWrite(&response);
-  return true;
+  return Encode(&response);
 }
 
 // A client with the token may be holding on at another server, so its session has to expire.
 void HoldCall::Release() {
   watch_.Close();
-  renewal_.Cancel();
   if (client_has_token_ || !token_.session) return;
   server_->inbox()->Post(
       BatchOf(MakeCommand(*server_, caller_, base::kNever, model::CloseSession{token_.session})));

@@ -62,9 +62,9 @@ InboxQuota::Charge InboxQuota::ChargeOf(const io::RequestBatch& batch) {
 }
 
 // A tenant without requests in flight is left to the Inbox, because no Release would wake it.
-bool InboxQuota::HasRoom(const Charge& charge, const std::weak_ptr<Writer>& on_room) {
+bool InboxQuota::HasRoom(const Charge& charge, const std::weak_ptr<Writer>& waiter) {
   const size_t held = requests_.held(charge.tenant);
-  const bool waits = !on_room.expired();
+  const bool waits = !waiter.expired();
   const size_t requests =
       charge.requests + (waits ? model::kInboxRequestsMax / kPartLeftToCalls : 0);
   const size_t bytes = charge.bytes + (waits ? model::kInboxRequestBytesMax / kPartLeftToCalls : 0);
@@ -73,7 +73,7 @@ bool InboxQuota::HasRoom(const Charge& charge, const std::weak_ptr<Writer>& on_r
     return true;
   }
   if (waits) {
-    waiting_.try_emplace(*charge.tenant, Waiting{held}).first->second.writers.push_back(on_room);
+    waiting_.try_emplace(*charge.tenant, Waiting{held}).first->second.writers.push_back(waiter);
   }
   return false;
 }

@@ -49,9 +49,9 @@ class InboxQuota {
 
   // A batch counts for the tenant of its first request with a path.
   Charge ChargeOf(const io::RequestBatch& batch);
-  // If not, a later Release returns `on_room`. A stream, which can wait like that, leaves some of
+  // If not, a later Release returns `waiter`. A stream, which can wait like that, leaves some of
   // the quota to the calls that would be refused.
-  bool HasRoom(const Charge& charge, const std::weak_ptr<Writer>& on_room);
+  bool HasRoom(const Charge& charge, const std::weak_ptr<Writer>& waiter);
   void Add(const io::ReplySink* sink, const Charge& charge);
   // The oldest `requests` of the sink are answered, or will never be. Returns the writers that may
   // have room now.

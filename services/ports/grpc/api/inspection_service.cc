@@ -2,17 +2,17 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <functional>
 #include <iterator>
+#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "acl/describe.h"
 #include "acl/scheme.h"
-#include "api/both_ports_call.h"
+#include "api/service.h"
 #include "api/to_proto.h"
-#include "api/unary.h"
-#include "base/check.h"
 #include "model/limits.h"
 #include "model/path.h"
 #include "recipe/claim.h"
@@ -29,13 +29,6 @@ static_assert(static_cast<int>(model::InspectedWatches::Watch::Kind::kSubtree) =
 
 // The id of a session from ZooKeeper may be negative.
 model::SessionId SessionIdOf(int64_t id) { return model::SessionId(static_cast<uint64_t>(id)); }
-
-// Authorizes a request that names the session to look at or to end.
-template <class In>
-model::Error AuthorizeForSession(const Call& call, const In& in, Caller* caller) {
-  PANDO_RETURN_IF_INVALID(call.Authorize(in.header(), caller));
-  return in.session_id() == 0 ? InvalidArgument("session_id is missing") : model::Error();
-}
 
 // For a SessionDetails or a WatchDetails.
 template <class Out>
@@ -89,71 +82,80 @@ void WriteWatch(const model::InspectedWatches::Watch& in, v1::WatchDetails* out)
   WriteClient(in.protocol, in.identities, out);
 }
 
-template <class Result, class Out>
-BothPortsCall::WriteResponse MakeMergingWriter(ServerState* server, Out* out,
-                                               void (*write)(const Result&, const Result&, Out*)) {
-  return [server, out, write](const model::Reply& of_core, const model::Reply& of_zookeeper) {
-    server->WriteHeader(of_core.revision, {}, out->mutable_header());
-    write(ResultOf<Result>(of_core), ResultOf<Result>(of_zookeeper), out);
-    return out->ByteSizeLong();
-  };
+model::Error ListSessionDetails(UnaryCall* call, const v1::ListSessionsRequest& in,
+                                v1::ListSessionsResponse* out) {
+  if (in.page_size() < 0) return InvalidArgument("page_size is negative");
+  const model::InspectSessions page{.after = SessionIdOf(in.after_session_id()),
+                                    .page_size = static_cast<uint32_t>(in.page_size())};
+  return call->Forward(call->QueryOf(page),
+                       [out](const model::Reply& reply) { WriteSessions(reply, out); });
+}
+
+model::Error GetSession(UnaryCall* call, const v1::GetSessionRequest& in,
+                        v1::GetSessionResponse* out) {
+  if (in.session_id() == 0) return InvalidArgument("session_id is missing");
+  return call->Forward(call->QueryOf(model::InspectSessions{.only = SessionIdOf(in.session_id())}),
+                       [out](const model::Reply& reply) { WriteOneSession(reply, out); });
 }
 
 // Looks the session up linearizably before it ends it. By its own state, a server cannot tell a
 // mistyped id from a session that it has not applied yet.
-class KillCall : public Reactor,
-                 public io::ReplySink,
-                 public std::enable_shared_from_this<KillCall> {
- public:
-  KillCall(const Call& call, std::vector<model::Identity> identities, model::SessionId session,
-           v1::KillSessionResponse* response)
-      : call_(call),
-        caller_{.header = {.consistency = io::Consistency::kLinearizable},
-                .identities = std::move(identities)},
-        session_(session),
-        response_(response) {}
+model::Error KillSession(UnaryCall* call, const v1::KillSessionRequest& in,
+                         v1::KillSessionResponse*) {
+  if (in.session_id() == 0) return InvalidArgument("session_id is missing");
+  const model::SessionId session = SessionIdOf(in.session_id());
+  call->caller().ForgetHeader();
+  call->caller().header.consistency = io::Consistency::kLinearizable;
+  const auto expire = [call, session](io::Completion& found) -> model::Error {
+    PANDO_RETURN_IF_INVALID(found.reply.error);
+    return call->Forward(call->CommandOf(model::ExpireSessions{{session}}));
+  };
+  return call->Ask(call->QueryOf(model::InspectSessions{.only = session}), expire);
+}
 
-  void LookUp() {
-    Post(MakeQuery(caller_, call_.Deadline(), model::InspectSessions{.only = session_}));
-  }
-
-  void Deliver(std::vector<io::Completion> completions) override {
-    CHECK(completions.size() == 1);
-    if (finished()) return;
-    const model::Reply& reply = completions.front().reply;
-    if (reply.ok() && !std::exchange(found_, true)) {
-      return Post(MakeCommand(*call_.server(), caller_, call_.Deadline(),
-                              model::ExpireSessions{{session_}}));
+// Asks the core and then the ZooKeeper port, which keeps its watches itself. `ask_zookeeper` is
+// null if the server has no such port.
+template <class Result, class Out>
+model::Error AskBothPorts(UnaryCall* call, io::Request request,
+                          std::function<void(std::function<void(Result)>)> ask_zookeeper,
+                          void (*merge)(const Result&, const Result&, Out*), Out* out) {
+  return call->Ask(std::move(request), [=](io::Completion& done) -> model::Error {
+    PANDO_RETURN_IF_INVALID(done.reply.error);
+    const auto of_core = std::make_shared<model::Reply>(std::move(done.reply));
+    const auto respond = [=, weak = call->weak_from_this()](Result found) {
+      const std::shared_ptr<Call> alive = weak.lock();
+      if (alive == nullptr) return;
+      alive->RunOnLoop([=, of_zookeeper = std::move(found)] {
+        merge(ResultOf<Result>(*of_core), of_zookeeper, out);
+        call->Respond(of_core->revision);
+      });
+    };
+    if (ask_zookeeper) {
+      ask_zookeeper(respond);
+    } else {
+      respond({});
     }
-    call_.server()->WriteHeader(reply.revision, {}, response_->mutable_header());
-    End(reply.error);
-  }
+    return {};
+  });
+}
 
-  void OnCancel() override {
-    call_.RecordCancelled();
-    Finish(grpc::Status::CANCELLED);
+model::Error ListWatches(UnaryCall* call, const v1::ListWatchesRequest& in,
+                         v1::ListWatchesResponse* out) {
+  if (!in.path().empty()) PANDO_RETURN_IF_INVALID(CheckPath(in.path()));
+  const model::WatchFilter filter{.path = in.path(), .session = SessionIdOf(in.session_id())};
+  std::function<void(std::function<void(model::InspectedWatches)>)> ask;
+  if (const auto& inspect = call->server()->options().inspect_zookeeper_watches) {
+    ask = [&inspect, filter](auto done) { inspect(filter, std::move(done)); };
   }
+  return AskBothPorts(call, {.deadline = call->deadline(), .body = io::InspectWatches{filter}}, ask,
+                      WriteWatches, out);
+}
 
- private:
-  void Post(io::Request request) {
-    io::RequestBatch batch;
-    batch.sink = shared_from_this();
-    batch.requests.push_back(std::move(request));
-    if (!call_.server()->loop()->TryPost(std::move(batch)))
-      End({.reason = model::Reason::kOverloaded});
-  }
-
-  void End(const model::Error& error) {
-    call_.RecordResult(error);
-    Finish(ToStatus(error));
-  }
-
-  const Call call_;
-  const Caller caller_;  // without a session of its own
-  const model::SessionId session_;
-  v1::KillSessionResponse* const response_;
-  bool found_ = false;
-};
+model::Error GetActivity(UnaryCall* call, const v1::GetActivityRequest&,
+                         v1::GetActivityResponse* out) {
+  return AskBothPorts(call, {.deadline = call->deadline(), .body = io::InspectActivity{}},
+                      call->server()->options().inspect_zookeeper_activity, WriteActivity, out);
+}
 
 }  // namespace
 
@@ -202,90 +204,12 @@ void WriteActivity(const model::SessionActivity& of_core,
   }
 }
 
-InspectionService::InspectionService(ServerState* server) : Service(server) {
-  Add(MethodOf("InspectionService/ListSessions"), &InspectionService::ListSessions);
-  Add(MethodOf("InspectionService/GetSession"), &InspectionService::GetSession);
-  Add(MethodOf("InspectionService/KillSession"), &InspectionService::KillSession);
-  Add(MethodOf("InspectionService/ListWatches"), &InspectionService::ListWatches);
-  Add(MethodOf("InspectionService/GetActivity"), &InspectionService::GetActivity);
-}
-
-std::shared_ptr<Reactor> InspectionService::ListSessions(CallContext* context,
-                                                         const v1::ListSessionsRequest* request,
-                                                         v1::ListSessionsResponse* response) {
-  const Call call(server_, MethodOf("InspectionService/ListSessions"), *context, request);
-  Caller caller;
-  model::Error error = call.Authorize(request->header(), &caller);
-  if (error.ok() && request->page_size() < 0) error = InvalidArgument("page_size is negative");
-  if (!error.ok()) return UnaryCall::Fail(call, error);
-  const model::InspectSessions page{.after = SessionIdOf(request->after_session_id()),
-                                    .page_size = static_cast<uint32_t>(request->page_size())};
-  return UnaryCall::Post(call, MakeQuery(caller, call.Deadline(), page),
-                         MakeResponseWriter(server_, response, &WriteSessions));
-}
-
-std::shared_ptr<Reactor> InspectionService::GetSession(CallContext* context,
-                                                       const v1::GetSessionRequest* request,
-                                                       v1::GetSessionResponse* response) {
-  const Call call(server_, MethodOf("InspectionService/GetSession"), *context, request);
-  Caller caller;
-  const model::Error error = AuthorizeForSession(call, *request, &caller);
-  if (!error.ok()) return UnaryCall::Fail(call, error);
-  const model::InspectSessions one{.only = SessionIdOf(request->session_id())};
-  return UnaryCall::Post(call, MakeQuery(caller, call.Deadline(), one),
-                         MakeResponseWriter(server_, response, &WriteOneSession));
-}
-
-std::shared_ptr<Reactor> InspectionService::KillSession(CallContext* context,
-                                                        const v1::KillSessionRequest* request,
-                                                        v1::KillSessionResponse* response) {
-  const Call call(server_, MethodOf("InspectionService/KillSession"), *context, request);
-  Caller caller;
-  const model::Error error = AuthorizeForSession(call, *request, &caller);
-  if (!error.ok()) return UnaryCall::Fail(call, error);
-  const auto kill = std::make_shared<KillCall>(call, std::move(caller.identities),
-                                               SessionIdOf(request->session_id()), response);
-  kill->LookUp();
-  return kill;
-}
-
-std::shared_ptr<Reactor> InspectionService::ListWatches(CallContext* context,
-                                                        const v1::ListWatchesRequest* request,
-                                                        v1::ListWatchesResponse* response) {
-  const Call call(server_, MethodOf("InspectionService/ListWatches"), *context, request);
-  Caller caller;
-  model::Error error = call.Authorize(request->header(), &caller);
-  if (error.ok() && !request->path().empty()) error = CheckPath(request->path());
-  if (!error.ok()) return UnaryCall::Fail(call, error);
-  const model::WatchFilter filter{.path = request->path(),
-                                  .session = SessionIdOf(request->session_id())};
-  BothPortsCall::AskZooKeeper ask;
-  if (const auto& inspect = server_->options().inspect_zookeeper_watches) {
-    ask = [&inspect, filter](const BothPortsCall::Done& done) {
-      inspect(filter,
-              [done](model::InspectedWatches found) { done({.result = std::move(found)}); });
-    };
-  }
-  return BothPortsCall::Start(call,
-                              {.deadline = call.Deadline(), .body = io::InspectWatches{filter}},
-                              std::move(ask), MakeMergingWriter(server_, response, &WriteWatches));
-}
-
-std::shared_ptr<Reactor> InspectionService::GetActivity(CallContext* context,
-                                                        const v1::GetActivityRequest* request,
-                                                        v1::GetActivityResponse* response) {
-  const Call call(server_, MethodOf("InspectionService/GetActivity"), *context, request);
-  Caller caller;
-  const model::Error error = call.Authorize(request->header(), &caller);
-  if (!error.ok()) return UnaryCall::Fail(call, error);
-  BothPortsCall::AskZooKeeper ask;
-  if (const auto& inspect = server_->options().inspect_zookeeper_activity) {
-    ask = [&inspect](const BothPortsCall::Done& done) {
-      inspect([done](model::SessionActivity found) { done({.result = std::move(found)}); });
-    };
-  }
-  return BothPortsCall::Start(call, {.deadline = call.Deadline(), .body = io::InspectActivity{}},
-                              std::move(ask), MakeMergingWriter(server_, response, &WriteActivity));
+void AddInspectionService(ServerState* server) {
+  AddUnary(server, MethodOf("InspectionService/ListSessions"), ListSessionDetails);
+  AddUnary(server, MethodOf("InspectionService/GetSession"), GetSession);
+  AddUnary(server, MethodOf("InspectionService/KillSession"), KillSession);
+  AddUnary(server, MethodOf("InspectionService/ListWatches"), ListWatches);
+  AddUnary(server, MethodOf("InspectionService/GetActivity"), GetActivity);
 }
 
 }  // namespace pando::api

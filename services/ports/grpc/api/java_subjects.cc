@@ -23,16 +23,12 @@ std::optional<model::Identity> JavaSubjects::Find(const grpc::AuthContext& conne
 }
 
 std::string JavaSubjects::SubjectOf(absl::string_view pem) {
-  {
-    const base::MutexLock lock(&mutex_);
-    if (const auto found = by_pem_.find(pem); found != by_pem_.end()) return found->second;
-  }
+  if (const auto found = by_pem_.find(pem); found != by_pem_.end()) return found->second;
   const absl::StatusOr<std::vector<tls::X509Certificate>> certificates =
       tls::ReadCertificates({pem.data(), pem.size()});
   if (!certificates.ok()) return {};
   std::string subject = tls::JavaNameText(X509_get_subject_name(certificates->front().get()));
 
-  const base::MutexLock lock(&mutex_);
   if (bytes_ > kJavaSubjectsBytesMax) {
     by_pem_.clear();
     bytes_ = 0;

@@ -2,7 +2,7 @@
 // (tls/subject.h).
 //
 // Keeps recent results, because gRPC has no state for a connection, and parsing a certificate takes
-// longer than a whole call. Thread-safe.
+// longer than a whole call. Not thread-safe.
 #ifndef PANDO_API_JAVA_SUBJECTS_H_
 #define PANDO_API_JAVA_SUBJECTS_H_
 
@@ -14,7 +14,6 @@
 #include <string_view>
 
 #include "absl/container/flat_hash_map.h"
-#include "base/mutex.h"
 #include "model/acl.h"
 
 namespace pando::api {
@@ -26,15 +25,14 @@ class JavaSubjects {
  public:
   // `subject` is the id that CertificateIdentity() returns for `connection`. Returns nothing if
   // Java spells it alike, or with more than kIdentityBytesMax.
-  std::optional<model::Identity> Find(const grpc::AuthContext& connection, std::string_view subject)
-      PANDO_EXCLUDES(mutex_);
+  std::optional<model::Identity> Find(const grpc::AuthContext& connection,
+                                      std::string_view subject);
 
  private:
-  std::string SubjectOf(absl::string_view pem) PANDO_EXCLUDES(mutex_);
+  std::string SubjectOf(absl::string_view pem);
 
-  base::Mutex mutex_;
-  absl::flat_hash_map<std::string, std::string> by_pem_ PANDO_GUARDED_BY(mutex_);
-  size_t bytes_ PANDO_GUARDED_BY(mutex_) = 0;
+  absl::flat_hash_map<std::string, std::string> by_pem_;
+  size_t bytes_ = 0;
 };
 
 }  // namespace pando::api

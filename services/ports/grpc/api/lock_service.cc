@@ -1,15 +1,10 @@
-#include "api/lock_service.h"
-
-#include <optional>
 #include <vector>
 
-#include "absl/strings/str_cat.h"
-#include "api/errors.h"
-#include "api/places_call.h"
-#include "api/release_call.h"
-#include "api/unary.h"
+#include "api/queue_calls.h"
+#include "api/service.h"
 #include "api/wait_call.h"
 #include "model/limits.h"
+#include "pando/v1/lock.pb.h"
 
 namespace pando::api {
 namespace {
@@ -29,61 +24,41 @@ void Write(const recipe::Place& in, v1::LockPlace* out) {
   out->set_permits(in.mode.permits);
 }
 
-}  // namespace
-
-model::Error FromProto(v1::LockMode mode, int32_t permits, recipe::Mode* out) {
-  if (!v1::LockMode_IsValid(mode)) {
-    return InvalidArgument(absl::StrCat("there is no lock mode ", static_cast<int>(mode)));
-  }
-  *out = {.permits = permits};
-  if (mode == v1::LOCK_MODE_SHARED) out->kind = recipe::Mode::Kind::kShared;
-  if (mode == v1::LOCK_MODE_SEMAPHORE) out->kind = recipe::Mode::Kind::kSemaphore;
-  return {};
-}
-
-LockService::LockService(ServerState* server) : Service(server) {
-  Add(MethodOf("LockService/Lock"), &LockService::Lock);
-  Add(MethodOf("LockService/Unlock"), &LockService::Unlock);
-  Add(MethodOf("LockService/Describe"), &LockService::Describe);
-}
-
-std::shared_ptr<Reactor> LockService::Lock(CallContext* context, const v1::LockRequest* request,
-                                           v1::LockResponse* response) {
-  const Call call(server_, MethodOf("LockService/Lock"), *context, request);
+model::Error AcquireLock(WaitCall* call, const v1::LockRequest& in) {
   recipe::Mode mode;
-  const model::Error error = FromProto(request->mode(), request->permits(), &mode);
-  if (!error.ok()) return UnaryCall::Fail(call, error);
-  return WaitCall::Start(call, *request, mode, response);
+  PANDO_RETURN_IF_INVALID(FromProto(in.mode(), in.permits(), &mode));
+  return call->Serve<v1::LockResponse>(in, mode);
 }
 
-std::shared_ptr<Reactor> LockService::Unlock(CallContext* context, const v1::UnlockRequest* request,
-                                             v1::UnlockResponse* response) {
-  return ReleaseCall::Start(Call(server_, MethodOf("LockService/Unlock"), *context, request),
-                            *request, response);
+model::Error Unlock(UnaryCall* call, const v1::UnlockRequest& in, v1::UnlockResponse*) {
+  return ReleaseClaim(call, in.ownership_path(), in.name(), in.claim_id());
 }
 
-std::shared_ptr<Reactor> LockService::Describe(CallContext* context,
-                                               const v1::DescribeRequest* request,
-                                               v1::DescribeResponse* response) {
-  const auto write = [server = server_, response](model::Revision revision,
-                                                  const std::vector<recipe::Place>& places) {
-    server->WriteHeader(revision, {}, response->mutable_header());
-    if (places.empty()) return response->ByteSizeLong();
-    Write(places.front(), response->mutable_holder());
+model::Error DescribeLock(UnaryCall* call, const v1::DescribeRequest& in,
+                          v1::DescribeResponse* out) {
+  const auto write = [out](const std::vector<recipe::Place>& places) {
+    if (places.empty()) return;
+    Write(places.front(), out->mutable_holder());
     const size_t holders = recipe::CountHolders(places);
     size_t bytes = 0;
     for (size_t i = 1; i < places.size() && i <= model::kPlacesShownMax; ++i) {
       bytes += places[i].path.size() + places[i].data_bytes;
       if (bytes > model::kPlacesShownBytesMax) break;
-      Write(places[i], i < holders ? response->add_other_holders() : response->add_waiting());
+      Write(places[i], i < holders ? out->add_other_holders() : out->add_waiting());
     }
-    response->set_waiting_count(static_cast<int64_t>(places.size() - holders));
-    response->set_holders_count(static_cast<int64_t>(holders));
-    return response->ByteSizeLong();
+    out->set_waiting_count(static_cast<int64_t>(places.size() - holders));
+    out->set_holders_count(static_cast<int64_t>(holders));
   };
-  return PlacesCall::Start(Call(server_, MethodOf("LockService/Describe"), *context, request),
-                           request->header(), request->name(), recipe::Listing::Data::kOfFirst,
-                           write);
+  return ListQueue(call, in.name(), recipe::Listing::Data::kOfFirst, write);
+}
+
+}  // namespace
+
+void AddLockService(ServerState* server) {
+  AddMethod<WaitCall, v1::LockRequest>(server, MethodOf("LockService/Lock"), Route::Kind::kUnary,
+                                       AcquireLock);
+  AddUnary(server, MethodOf("LockService/Unlock"), Unlock);
+  AddUnary(server, MethodOf("LockService/Describe"), DescribeLock);
 }
 
 }  // namespace pando::api

@@ -26,9 +26,13 @@ constexpr bool HasRoot(Access access) {
   return !IsAdministration(access) && access != Access::kMember;
 }
 
+// What the metrics and the audit log show of a method.
+enum class Counted : uint8_t { kByCall, kByOperation };
+
 struct Method {
   std::string_view name;
   Access access;
+  Counted counted = Counted::kByCall;
 };
 
 inline constexpr Method kMethods[] = {
@@ -45,9 +49,9 @@ inline constexpr Method kMethods[] = {
     {"TreeService/WatchMany", Access::kNode},
     {"TreeService/Sync", Access::kAnyone},
     {"TreeService/WhoAmI", Access::kAnyone},
-    {"TreeService/Pipeline", Access::kNode},
+    {"TreeService/Pipeline", Access::kNode, Counted::kByOperation},
     {"SessionService/Open", Access::kAnyone},
-    {"SessionService/KeepAlive", Access::kSession},
+    {"SessionService/KeepAlive", Access::kSession, Counted::kByOperation},
     {"SessionService/Attach", Access::kSession},
     {"SessionService/Close", Access::kSession},
     {"SessionService/List", Access::kAdmin},

@@ -1,14 +1,12 @@
-#include "api/namespace_service.h"
-
 #include <cstdint>
 #include <string>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "api/identity.h"
+#include "api/service.h"
 #include "api/to_proto.h"
-#include "api/unary.h"
 #include "model/limits.h"
+#include "pando/v1/namespace.pb.h"
 
 namespace pando::api {
 namespace {
@@ -74,22 +72,17 @@ model::Error ParseChange(const v1::RevokeRequest& in, model::SetNamespaceRole* o
 }
 
 template <class Body, class In, class Out>
-std::shared_ptr<Reactor> StartChange(const Call& call, const In& in, Out* out) {
-  ServerState* const server = call.server();
-  Caller caller;
+model::Error ChangeNamespace(UnaryCall* call, const In& in, Out*) {
   Body body;
-  model::Error error = call.Authorize(in.header(), &caller);
-  if (error.ok()) error = CheckPath(in.path());
-  if (error.ok()) error = ParseChange(in, &body);
-  if (!error.ok()) return UnaryCall::Fail(call, error);
+  PANDO_RETURN_IF_INVALID(CheckPath(in.path()));
+  PANDO_RETURN_IF_INVALID(ParseChange(in, &body));
   body.top = in.path();
   if constexpr (requires { body.by_administrator; }) {
-    body.by_administrator = server->options().access.IsAdministrator(caller.identities);
+    body.by_administrator =
+        call->server()->options().access.IsAdministrator(call->caller().identities);
   }
-  const Caller without_session{.identities = std::move(caller.identities)};
-  return UnaryCall::Post(call,
-                         MakeCommand(*server, without_session, call.Deadline(), std::move(body)),
-                         MakeResponseWriter(server, out, [](const model::Reply&, Out*) {}));
+  call->caller().ForgetHeader();
+  return call->Forward(call->CommandOf(std::move(body)));
 }
 
 void WriteLimits(const model::NamespaceLimits& in, v1::NamespaceLimits* out) {
@@ -118,94 +111,51 @@ void WriteNamespace(const model::NamespacesResult::Row& in, const io::SharedName
   out->set_create_revision(Number(in.space.id));
 }
 
-}  // namespace
-
-NamespaceService::NamespaceService(ServerState* server) : Service(server) {
-  Add(MethodOf("NamespaceService/CreateNamespace"), &NamespaceService::Create);
-  Add(MethodOf("NamespaceService/UpdateNamespace"), &NamespaceService::Update);
-  Add(MethodOf("NamespaceService/DeleteNamespace"), &NamespaceService::Delete);
-  Add(MethodOf("NamespaceService/ListNamespaces"), &NamespaceService::List);
-  Add(MethodOf("NamespaceService/Grant"), &NamespaceService::Grant);
-  Add(MethodOf("NamespaceService/Revoke"), &NamespaceService::Revoke);
-  Add(MethodOf("NamespaceService/GetRoot"), &NamespaceService::GetRoot);
-}
-
-std::shared_ptr<Reactor> NamespaceService::Create(CallContext* context,
-                                                  const v1::CreateNamespaceRequest* request,
-                                                  v1::CreateNamespaceResponse* response) {
-  const Call call(server_, MethodOf("NamespaceService/CreateNamespace"), *context, request);
-  return StartChange<model::CreateNamespace>(call, *request, response);
-}
-
-std::shared_ptr<Reactor> NamespaceService::Update(CallContext* context,
-                                                  const v1::UpdateNamespaceRequest* request,
-                                                  v1::UpdateNamespaceResponse* response) {
-  const Call call(server_, MethodOf("NamespaceService/UpdateNamespace"), *context, request);
-  return StartChange<model::SetNamespaceLimits>(call, *request, response);
-}
-
-std::shared_ptr<Reactor> NamespaceService::Delete(CallContext* context,
-                                                  const v1::DeleteNamespaceRequest* request,
-                                                  v1::DeleteNamespaceResponse* response) {
-  const Call call(server_, MethodOf("NamespaceService/DeleteNamespace"), *context, request);
-  return StartChange<model::RemoveNamespace>(call, *request, response);
-}
-
-std::shared_ptr<Reactor> NamespaceService::Grant(CallContext* context,
-                                                 const v1::GrantRequest* request,
-                                                 v1::GrantResponse* response) {
-  const Call call(server_, MethodOf("NamespaceService/Grant"), *context, request);
-  return StartChange<model::SetNamespaceRole>(call, *request, response);
-}
-
-std::shared_ptr<Reactor> NamespaceService::Revoke(CallContext* context,
-                                                  const v1::RevokeRequest* request,
-                                                  v1::RevokeResponse* response) {
-  const Call call(server_, MethodOf("NamespaceService/Revoke"), *context, request);
-  return StartChange<model::SetNamespaceRole>(call, *request, response);
-}
-
-std::shared_ptr<Reactor> NamespaceService::List(CallContext* context,
-                                                const v1::ListNamespacesRequest* request,
-                                                v1::ListNamespacesResponse* response) {
-  const Call call(server_, MethodOf("NamespaceService/ListNamespaces"), *context, request);
-  Caller caller;
-  model::Error error = call.Authorize(request->header(), &caller);
-  if (error.ok() && !request->path().empty()) error = CheckPath(request->path());
-  if (error.ok() && !request->after().empty()) error = CheckPath(request->after());
-  if (!error.ok()) return UnaryCall::Fail(call, error);
+model::Error ListNamespaces(UnaryCall* call, const v1::ListNamespacesRequest& in,
+                            v1::ListNamespacesResponse* out) {
+  if (!in.path().empty()) PANDO_RETURN_IF_INVALID(CheckPath(in.path()));
+  if (!in.after().empty()) PANDO_RETURN_IF_INVALID(CheckPath(in.after()));
+  const Options& options = call->server()->options();
   model::ListNamespaces list{
-      .top = request->path(),
-      .after = request->after(),
-      .by_administrator = server_->options().access.IsAdministrator(caller.identities)};
-  const auto write = [shared = server_->options().namespaces](const model::Reply& reply,
-                                                              v1::ListNamespacesResponse* out) {
+      .top = in.path(),
+      .after = in.after(),
+      .by_administrator = options.access.IsAdministrator(call->caller().identities)};
+  const auto write = [shared = options.namespaces, out](const model::Reply& reply) {
     const auto& result = ResultOf<model::NamespacesResult>(reply);
     for (const auto& row : result.namespaces) WriteNamespace(row, shared, out->add_namespaces());
     out->set_has_more(result.has_more);
   };
-  return UnaryCall::Post(call, MakeQuery(caller, call.Deadline(), std::move(list)),
-                         MakeResponseWriter(server_, response, write));
+  return call->Forward(call->QueryOf(std::move(list)), write);
 }
 
 // Asks for an empty page of namespaces, which the state machine refuses until it knows them.
-std::shared_ptr<Reactor> NamespaceService::GetRoot(CallContext* context,
-                                                   const v1::GetRootRequest* request,
-                                                   v1::GetRootResponse* response) {
-  const Call call(server_, MethodOf("NamespaceService/GetRoot"), *context, request);
-  Caller caller;
-  const model::Error error = call.Authorize(request->header(), &caller);
-  if (!error.ok()) return UnaryCall::Fail(call, error);
+model::Error GetRoot(UnaryCall* call, const v1::GetRootRequest&, v1::GetRootResponse* out) {
   // A server that lags must not take its own state for an unfinished upgrade.
-  if (!server_->KnowsRoots()) caller.header.consistency = io::Consistency::kLinearizable;
+  if (!call->server()->KnowsRoots())
+    call->caller().header.consistency = io::Consistency::kLinearizable;
   constexpr char kAfterAllPaths[] = {'/' + 1, '\0'};
-  std::string root = call.root() == nullptr ? "/" : call.root()->path();
-  const auto write = [root = std::move(root)](const model::Reply&, v1::GetRootResponse* out) {
-    out->set_root(root);
-  };
-  return UnaryCall::Post(
-      call, MakeQuery(caller, call.Deadline(), model::ListNamespaces{.after = kAfterAllPaths}),
-      MakeResponseWriter(server_, response, write));
+  out->set_root(call->root() == nullptr ? "/" : call->root()->path());
+  return call->Forward(call->QueryOf(model::ListNamespaces{.after = kAfterAllPaths}));
+}
+
+}  // namespace
+
+void AddNamespaceService(ServerState* server) {
+  AddUnary(server, MethodOf("NamespaceService/CreateNamespace"),
+           &ChangeNamespace<model::CreateNamespace, v1::CreateNamespaceRequest,
+                            v1::CreateNamespaceResponse>);
+  AddUnary(server, MethodOf("NamespaceService/UpdateNamespace"),
+           &ChangeNamespace<model::SetNamespaceLimits, v1::UpdateNamespaceRequest,
+                            v1::UpdateNamespaceResponse>);
+  AddUnary(server, MethodOf("NamespaceService/DeleteNamespace"),
+           &ChangeNamespace<model::RemoveNamespace, v1::DeleteNamespaceRequest,
+                            v1::DeleteNamespaceResponse>);
+  AddUnary(server, MethodOf("NamespaceService/Grant"),
+           &ChangeNamespace<model::SetNamespaceRole, v1::GrantRequest, v1::GrantResponse>);
+  AddUnary(server, MethodOf("NamespaceService/Revoke"),
+           &ChangeNamespace<model::SetNamespaceRole, v1::RevokeRequest, v1::RevokeResponse>);
+  AddUnary(server, MethodOf("NamespaceService/ListNamespaces"), ListNamespaces);
+  AddUnary(server, MethodOf("NamespaceService/GetRoot"), GetRoot);
 }
 
 }  // namespace pando::api

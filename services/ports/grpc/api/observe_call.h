@@ -2,18 +2,15 @@
 //
 // A watch reports that the election has changed. All candidates are then listed again, and the
 // client gets a message if the first one differs from the last one reported. Changes that arrive
-// during the listing or a write are handled together. The lock is for the core's calls.
+// during the listing or a write are handled together.
 #ifndef PANDO_API_OBSERVE_CALL_H_
 #define PANDO_API_OBSERVE_CALL_H_
 
-#include <memory>
+#include <atomic>
 #include <optional>
 #include <string>
-#include <vector>
 
-#include "api/stream_call.h"
-#include "base/mutex.h"
-#include "io/client.h"
+#include "api/call.h"
 #include "pando/v1/election.pb.h"
 #include "recipe/queue.h"
 
@@ -21,35 +18,25 @@ namespace pando::api {
 
 void ToProto(const recipe::Place& in, v1::ElectionLeader* out);
 
-class ObserveCall : public StreamCall, public io::Stream {
+class ObserveCall : public Call, public io::Stream {
  public:
-  static std::shared_ptr<Reactor> Start(ServerState* server, const CallContext& context,
-                                        const v1::ObserveRequest& request);
+  explicit ObserveCall(CallContext* context) : Call(context, Lifetime::kWhileServing) {}
 
-  ObserveCall(const Call& call, const std::string& name);
-
-  void TakeReply(io::Completion& completion) override PANDO_REQUIRES(mutex_);
-  bool TryWrite(model::StreamBatch batch) override PANDO_EXCLUDES(mutex_);
-  void End(model::Error error) override PANDO_EXCLUDES(mutex_);
-  void OnNotServing() override PANDO_EXCLUDES(mutex_);
+  model::Error Serve(const v1::ObserveRequest& request);
+  bool TryWrite(model::StreamBatch batch) override;
+  void End(model::Error error) override;
 
  private:
-  bool WriteNext() override PANDO_REQUIRES(mutex_);
-  void Release() override PANDO_REQUIRES(mutex_);
-  void PostPage() PANDO_REQUIRES(mutex_);
-  void SendIfChanged(model::Revision revision, const recipe::Place* leader) PANDO_REQUIRES(mutex_);
+  void Advance() override;
+  model::Error OnReply(io::Completion& completion) override;
+  void Release() override;
+  model::Error PostPage();
 
-  const std::string name_;
-  const model::StreamId stream_;
-
-  Caller caller_ PANDO_GUARDED_BY(mutex_);
-  // Set while the candidates are listed.
-  std::optional<recipe::Listing> listing_ PANDO_GUARDED_BY(mutex_);
-  // Whether there were changes since the listing began.
-  bool changed_ PANDO_GUARDED_BY(mutex_) = true;
-  std::optional<v1::ObserveResponse> last_sent_ PANDO_GUARDED_BY(mutex_);
-  std::optional<v1::ObserveResponse> unsent_ PANDO_GUARDED_BY(mutex_);
-  bool posted_ PANDO_GUARDED_BY(mutex_) = false;
+  std::string name_;
+  model::StreamId stream_;                  // There is none until the watch is open.
+  std::optional<recipe::Listing> listing_;  // Set while the candidates are listed.
+  std::atomic<bool> changed_ = true;        // Whether there were changes since the listing began.
+  std::optional<std::string> last_sent_;    // This is serialised without its header.
 };
 
 }  // namespace pando::api

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "api/errors.h"
 #include "api/raw.h"
 #include "base/check.h"
 #include "base/in_place.h"
@@ -30,109 +29,55 @@ size_t IdentityBytes(const std::vector<model::Identity>& identities) {
 
 }  // namespace
 
-std::shared_ptr<Reactor> PipelineCall::Start(ServerState* server, CallContext* context) {
-  const auto call = std::make_shared<PipelineCall>(
-      Call(server, MethodOf("TreeService/Pipeline"), *context, nullptr));
-  call->Proceed();
-  server->AddStream(call);
-  return call;
+// --- From the client --------------------------------------------------------------------------
+
+bool PipelineCall::WantsRequest() {
+  return !holds_message() && !input_end_ && phase_ != Phase::kAttaching &&
+         response_bytes_ <= kUnreadBytesMax;
 }
 
-PipelineCall::PipelineCall(const Call& call)
-    : server_(call.server()), call_(call), lane_(server_->NextId()) {}
-
-// --- Reactions --------------------------------------------------------------------------------
-
-void PipelineCall::OnReadDone(bool ok) {
-  CHECK(reading_);
-  reading_ = false;
+Error PipelineCall::OnRequest(Buffer bytes) {
+  if (input_end_) return {};
   message_ = std::make_unique<ArenaMessage<v1::PipelineRequest>>();
-  if (!ok) {
-    input_end_ = grpc::Status::OK;
-  } else if (const Error error = ParseMessage(&input_, message_->get()); !error.ok()) {
+  Error error = ParseMessage(&bytes, message_->get());
+  message_bytes_ = (*message_)->ByteSizeLong();
+  if (error.ok() && root() != nullptr) error = root()->Resolve(message_->get());
+  if (!error.ok()) {
     input_end_ = ToStatus(error);
+    message_.reset();
   }
-  message_bytes_ = input_end_ ? 0 : (*message_)->ByteSizeLong();
-  if (!input_end_ && call_.root() != nullptr) {
-    if (const Error error = call_.ResolveRoot(message_->get()); !error.ok())
-      input_end_ = ToStatus(error);
-  }
-  held_ = !input_end_;
-  Proceed();
+  return {};
 }
 
-void PipelineCall::OnWriteDone(bool ok) {
-  CHECK(writing_);
-  writing_ = false;
-  response_bytes_ -= kResponseHeaderBytesMax + responses_.front().results.size();
-  responses_.pop_front();
-  if (!ok) broken_ = true;
-  Proceed();
+// The operations of a held message were not started, so they can be dropped.
+void PipelineCall::OnShutdown() {
+  message_.reset();
+  translated_.reset();
+  if (!input_end_) input_end_ = GoingAway();
 }
 
-void PipelineCall::OnCancel() {
-  broken_ = true;
-  EndWith(grpc::Status::CANCELLED);
-  Proceed();
-}
-
-void PipelineCall::GoAway() {
-  going_away_ = true;
-  Proceed();
-}
-
-// Does not wait for the operations in flight, which this server may never answer.
-void PipelineCall::OnNotServing() {
-  EndWith(NotServing());
-  Proceed();
-}
-
-void PipelineCall::OnDone() {
-  server_->RemoveStream(this);
-  server_->loop()->Abandon(this);
-  server_->inbox()->Post(io::LaneClosed{lane_});
-}
-
-void PipelineCall::Pump() {
-  inbox_full_ = false;
-  Proceed();
-}
-
-void PipelineCall::EndWith(grpc::Status status) {
-  if (!final_status_) final_status_ = std::move(status);
-}
-
-void PipelineCall::Proceed() {
-  if (finished()) return;
-  if (going_away_) held_ = false;  // the operations were not started, so they can be dropped
-  if (held_ && !final_status_) PostHeldMessage();
-  if (!final_status_ && operations_.empty() && !held_ && phase_ != Phase::kAttaching) {
-    if (input_end_) EndWith(*input_end_);
-    if (going_away_) EndWith(GoingAway());
-  }
-  if (!writing_ && !broken_ && !responses_.empty()) WriteFirstResponse();
-  if (broken_) EndWith(grpc::Status::CANCELLED);
-  if (final_status_ && !writing_ && (responses_.empty() || broken_)) {
-    Finish(*final_status_);
-    return;
+void PipelineCall::Advance() {
+  if (holds_message() && phase_ != Phase::kAttaching) PostHeldMessage();
+  if (input_end_ && operations_.empty() && !holds_message() && phase_ != Phase::kAttaching) {
+    EndWithStatus(*input_end_);
   }
   if (lane_full_ && response_bytes_ <= kUnreadBytesMax) {
     lane_full_ = false;
     server_->inbox()->Post(io::LaneDrained{lane_});
   }
-  if (!final_status_ && !held_ && !reading_ && !input_end_ && !going_away_ &&
-      phase_ != Phase::kAttaching && response_bytes_ <= kUnreadBytesMax) {
-    reading_ = true;
-    StartRead(&input_);
-  }
+}
+
+void PipelineCall::Release() {
+  server_->loop()->Abandon(this);
+  server_->inbox()->Post(io::LaneClosed{lane_});
 }
 
 // --- To the core ------------------------------------------------------------------------------
 
 void PipelineCall::PostHeldMessage() {
-  if (inbox_full_ || phase_ == Phase::kAttaching) return;
+  if (inbox_full()) return;
   if (!translated_) {
-    if (Error error = CheckHeader(); !error.ok()) return EndWith(ToStatus(error));
+    if (const Error error = CheckHeader(); !error.ok()) return EndWith(error);
     if (phase_ == Phase::kFirst) {
       if (caller_.header.session) return Attach();
       phase_ = Phase::kOpen;
@@ -141,7 +86,7 @@ void PipelineCall::PostHeldMessage() {
     if (operations_.size() + count > model::kLaneOutstandingMax) return;
     translated_ = Translate();
     if (!std::exchange(has_operations_, true)) {
-      translated_->batch.from_new_connection = call_.IsFirstOfItsConnection();
+      translated_->batch.from_new_connection = IsFirstOfItsConnection();
     }
     message_.reset();
   } else {
@@ -151,8 +96,7 @@ void PipelineCall::PostHeldMessage() {
       if (request.deadline != base::kNever) request.deadline = deadline;
     }
   }
-  if (!translated_->batch.requests.empty() && !Post(&translated_->batch)) return;
-  held_ = false;
+  if (!translated_->batch.requests.empty() && !PostWithBackpressure(&translated_->batch)) return;
   std::move(translated_->operations.begin(), translated_->operations.end(),
             std::back_inserter(operations_));
   translated_.reset();
@@ -162,8 +106,9 @@ void PipelineCall::PostHeldMessage() {
 PipelineCall::Translated PipelineCall::Translate() {
   const auto count = static_cast<size_t>((*message_)->operations_size());
   Translated out;
+  out.batch.lane = lane_;
   // Each request has a copy of the caller's identities.
-  out.batch.bytes = (call_.root() == nullptr ? message_bytes_ : (*message_)->ByteSizeLong()) +
+  out.batch.bytes = (root() == nullptr ? message_bytes_ : (*message_)->ByteSizeLong()) +
                     count * IdentityBytes(caller_.identities);
   out.batch.requests.reserve(count);
   out.operations.reserve(count);
@@ -205,65 +150,42 @@ Error PipelineCall::CheckHeader() {
     return InvalidArgument(
         "header.request_id must be 0 in a Pipeline: set each operation's request_id");
   }
-  if (phase_ == Phase::kFirst) {
-    caller_ = {};
-    first_cluster_ = in.cluster_id();
-    return call_.Authorize(in, &caller_);
-  }
-  return call_.ReadLaterHeader(in, first_cluster_, &caller_.header);
+  return AuthorizeInStream(in);
 }
 
 void PipelineCall::Attach() {
-  io::RequestBatch batch;
-  batch.requests.push_back(
+  io::RequestBatch batch = BatchOf(
       MakeCommand(*server_, caller_, base::kNever, model::AttachSession{caller_.header.session}));
-  if (Post(&batch)) phase_ = Phase::kAttaching;
-}
-
-bool PipelineCall::Post(io::RequestBatch* batch) {
-  batch->sink = shared_from_this();
-  batch->lane = lane_;
-  const bool posted = server_->loop()->TryPost(std::move(*batch), weak_from_this());
-  batch->sink = nullptr;  // a batch that is kept must not keep this call
-  inbox_full_ = !posted;
-  return posted;
+  batch.lane = lane_;
+  if (PostWithBackpressure(&batch)) phase_ = Phase::kAttaching;
 }
 
 // --- From the core ----------------------------------------------------------------------------
 
-void PipelineCall::Deliver(std::vector<io::Completion> completions) {
-  for (const io::Completion& completion : completions) {
-    if (final_status_) break;
-    lane_full_ |= completion.lane_full;
-    // The rest waits in the lane for a client that does not read, which must not block others.
-    if (completion.lane_full) server_->loop()->Abandon(this);
-    if (phase_ == Phase::kAttaching) {
-      OnAttached(completion);
-      continue;
-    }
-    CHECK(!operations_.empty());
-    CHECK(!operations_.front().refused);
-    Answer(operations_.front(), completion);
-    operations_.pop_front();
-    AnswerRefused();
+Error PipelineCall::OnReply(io::Completion& completion) {
+  lane_full_ |= completion.lane_full;
+  // The rest waits in the lane for a client that does not read, which must not block others.
+  if (completion.lane_full) server_->loop()->Abandon(this);
+  if (phase_ == Phase::kAttaching) {
+    if (!completion.reply.ok()) return completion.reply.error;
+    phase_ = Phase::kOpen;
+    attachment_ = std::get<model::SessionResult>(completion.reply.result).attachment;
+    last_revision_ = completion.reply.revision;
+    AddResponse({last_revision_, completion.stream_revision});
+    return {};
   }
-  Proceed();
-}
-
-void PipelineCall::OnAttached(const io::Completion& completion) {
-  const auto* result = std::get_if<model::SessionResult>(&completion.reply.result);
-  if (!completion.reply.ok()) return EndWith(ToStatus(completion.reply));
-  CHECK(result != nullptr);
-  phase_ = Phase::kOpen;
-  attachment_ = result->attachment;
-  last_revision_ = completion.reply.revision;
-  AddResponse({last_revision_, completion.stream_revision});
+  CHECK(!operations_.empty());
+  CHECK(!operations_.front().refused);
+  Answer(operations_.front(), completion);
+  operations_.pop_front();
+  AnswerRefused();
+  return {};
 }
 
 // Answers the operations at the front that were refused here. They keep their place in the order,
 // too.
 void PipelineCall::AnswerRefused() {
-  while (!final_status_ && !operations_.empty() && operations_.front().refused) {
+  while (!ending() && !operations_.empty() && operations_.front().refused) {
     const Operation operation = std::move(operations_.front());
     operations_.pop_front();
     io::Completion completion;
@@ -275,19 +197,19 @@ void PipelineCall::AnswerRefused() {
 
 void PipelineCall::Answer(const Operation& operation, const io::Completion& completion) {
   const Reason reason = completion.reply.error.reason;
-  call_.RecordResult(operation.began, completion.reply.error);
+  CountOperation(operation.began, completion.reply.error);
   const bool session_over = reason == Reason::kSessionMoved || reason == Reason::kSessionExpired;
-  if (caller_.header.session && session_over) return EndWith(ToStatus(completion.reply));
+  if (caller_.header.session && session_over) return EndWithStatus(ToStatus(completion.reply));
 
   last_revision_ = std::max(last_revision_, completion.reply.revision);
   // The first message of a Pipeline with a session has no results.
-  if (responses_.size() == (writing_ ? 1u : 0u) || responses_.back().results.empty()) {
+  if (responses_.empty() || responses_.back().results.empty()) {
     AddResponse({});
     responses_.back().results.reserve(UsualResultBytes(operations_.size()));
   }
   std::string& results = responses_.back().results;
   const size_t before = results.size();
-  AppendResult(completion.reply, operation.shape, call_.root(), &results);
+  AppendResult(completion.reply, operation.shape, root(), &results);
   response_bytes_ += results.size() - before;
   if (before > 0 && kResponseHeaderBytesMax + results.size() > model::kWatchMessageBytesMax) {
     AddResponse({.results = results.substr(before)});
@@ -304,14 +226,17 @@ void PipelineCall::AddResponse(Response response) {
   response_bytes_ += kResponseHeaderBytesMax;
 }
 
-void PipelineCall::WriteFirstResponse() {
+Buffer PipelineCall::NextResponse() {
+  if (responses_.empty()) return nullptr;
   const Response& response = responses_.front();
   v1::ResponseHeader header;
   server_->WriteHeader(response.revision, response.stream_revision, &header);
   std::string head;
   AppendHeader(header, &head);
-  writing_ = true;
-  StartWrite(CopyToBuffer(head, response.results));
+  Buffer bytes = CopyToBuffer(head, response.results);
+  written_bytes_ = kResponseHeaderBytesMax + response.results.size();
+  responses_.pop_front();
+  return bytes;
 }
 
 }  // namespace pando::api

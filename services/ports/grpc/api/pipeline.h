@@ -16,33 +16,14 @@
 
 #include "api/arena_message.h"
 #include "api/call.h"
-#include "api/server_state.h"
-#include "api/to_proto.h"
 #include "api/tree_response.h"
-#include "io/inbox.h"
 #include "pando/v1/tree.pb.h"
 
 namespace pando::api {
 
-class PipelineCall : public Reactor,
-                     public io::ReplySink,
-                     public Writer,
-                     public OpenStream,
-                     public std::enable_shared_from_this<PipelineCall> {
+class PipelineCall : public Call {
  public:
-  static std::shared_ptr<Reactor> Start(ServerState* server, CallContext* context);
-
-  explicit PipelineCall(const Call& call);
-
-  void OnReadDone(bool ok) override;
-  void OnWriteDone(bool ok) override;
-  void OnCancel() override;
-  void OnDone() override;
-
-  void Deliver(std::vector<io::Completion> completions) override;
-  void Pump() override;  // the inbox has room
-  void GoAway() override;
-  void OnNotServing() override;
+  explicit PipelineCall(CallContext* context) : Call(context, Lifetime::kWhileServing) {}
 
  private:
   enum class Phase : uint8_t { kFirst, kAttaching, kOpen };
@@ -62,52 +43,43 @@ class PipelineCall : public Reactor,
     std::string results;  // They are encoded.
   };
 
-  // Starts everything that can be started.
-  void Proceed();
-  void EndWith(grpc::Status status);
+  bool WantsRequest() override;
+  model::Error OnRequest(Buffer bytes) override;
+  void OnRequestsEnd() override { input_end_ = grpc::Status::OK; }
+  void OnShutdown() override;
+  void Advance() override;
+  model::Error OnReply(io::Completion& completion) override;
+  Buffer NextResponse() override;
+  void OnWritten() override { response_bytes_ -= written_bytes_; }
+  void Release() override;
+
+  bool holds_message() const { return message_ != nullptr || translated_; }
   // Translates and posts the held message if there is room for it.
   void PostHeldMessage();
   Translated Translate();
   model::Error CheckHeader();
   void Attach();
-  void OnAttached(const io::Completion& completion);
-  // Returns false, and leaves the requests in `*batch`, if the inbox is full.
-  bool Post(io::RequestBatch* batch);
   void AnswerRefused();
   void Answer(const Operation& operation, const io::Completion& completion);
   void AddResponse(Response response);
-  void WriteFirstResponse();
 
-  ServerState* const server_;
-  const Call call_;
-  const model::LaneId lane_;
+  const model::LaneId lane_{server_->NextId()};
 
-  Buffer input_;                                                // owned by gRPC while reading_
   std::unique_ptr<ArenaMessage<v1::PipelineRequest>> message_;  // until it is translated
   size_t message_bytes_ = 0;              // as the client sent it, without a root
   std::optional<Translated> translated_;  // waits for room in the inbox
   Phase phase_ = Phase::kFirst;
-  // Identities of the first header; other fields of the last.
-  Caller caller_;
-  uint64_t first_cluster_ = 0;
   model::Attachment attachment_;
-  bool reading_ = false;
-  bool held_ = false;
   bool has_operations_ = false;
-  bool inbox_full_ = false;
   // Set when no more messages are read: the status to end with once the earlier ones are answered.
   std::optional<grpc::Status> input_end_;
-  bool going_away_ = false;
   std::deque<Operation> operations_;
   model::Revision last_revision_;
   bool lane_full_ = false;  // the core waits for LaneDrained
 
-  // The first is being written while writing_.
   std::deque<Response> responses_;
-  size_t response_bytes_ = 0;
-  bool writing_ = false;
-  bool broken_ = false;                       // nothing more can be written
-  std::optional<grpc::Status> final_status_;  // sent after responses_
+  size_t response_bytes_ = 0;  // This includes the response that is being written.
+  size_t written_bytes_ = 0;
 };
 
 }  // namespace pando::api

@@ -1,5 +1,5 @@
-#include "api/reflection.h"
-
+// Serves grpc.reflection.v1.ServerReflection and its equal, v1alpha. They describe the API's protos
+// and the standard ones (api/standard_protos.h).
 #include <google/protobuf/descriptor.pb.h>
 #include <google/protobuf/dynamic_message.h>
 
@@ -10,8 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "api/errors.h"
-#include "api/raw.h"
+#include "api/service.h"
 #include "api/standard_protos.h"
 
 namespace pando::api {
@@ -118,51 +117,34 @@ class Catalog {
 };
 
 // Reads a request, writes its response, and then reads the next.
-class ReflectionCall : public Reactor, public OpenStream {
+class ReflectionCall : public Call {
  public:
-  ReflectionCall(ServerState* server, Catalog* catalog) : server_(server), catalog_(catalog) {
-    StartRead(&input_);
-  }
+  ReflectionCall(CallContext* context, Catalog* catalog)
+      : Call(context, Lifetime::kUntilShutdown), catalog_(catalog) {}
 
-  void OnReadDone(bool ok) override {
-    if (finished()) return;
-    if (!ok) return Finish(grpc::Status::OK);
+ private:
+  bool WantsRequest() override { return !writing(); }
+  model::Error OnRequest(Buffer bytes) override {
     const std::unique_ptr<pb::Message> message = catalog_->NewResponse();
     const DynamicFields response(message.get());
     const DynamicFields request = response.Mutable("original_request");
-    const model::Error error = ParseMessage(&input_, request.message());
-    if (!error.ok()) return Finish(ToStatus(error));
+    PANDO_RETURN_IF_INVALID(Parse(std::move(bytes), request.message()));
     catalog_->Answer(request, response);
     // The response repeats the request, which can be large.
-    const size_t bytes = message->ByteSizeLong();
-    if (!server_->AddResponse(bytes)) return Finish(ToStatus(TooManyUnreadResponses(false)));
-    response_bytes_ = bytes;
-    StartWrite(message.get());
+    PANDO_RETURN_IF_INVALID(CountResponse(message->ByteSizeLong()));
+    SetResponse(Encode(message.get()));
+    return {};
   }
-  void OnWriteDone(bool) override {
-    server_->SubtractResponse(response_bytes_);
-    if (!finished()) StartRead(&input_);
-  }
-  void OnCancel() override { Finish(grpc::Status::CANCELLED); }
-  void OnDone() override { server_->RemoveStream(this); }
-  void GoAway() override {
-    if (!finished()) Finish(GoingAway());
-  }
+  void OnWritten() override { EndIfError(CountResponse(0)); }
 
- private:
-  ServerState* const server_;
   Catalog* const catalog_;
-  Buffer input_;
-  size_t response_bytes_ = 0;
 };
 
 }  // namespace
 
-void AddReflectionRoutes(ServerState* server) {
-  const auto start = [server, catalog = std::make_shared<Catalog>(server)](CallContext*, Buffer*) {
-    const auto call = std::make_shared<ReflectionCall>(server, catalog.get());
-    server->AddStream(call);
-    return std::shared_ptr<Reactor>(call);
+void AddReflectionService(ServerState* server) {
+  const auto start = [catalog = std::make_shared<Catalog>(server)](CallContext* context, Buffer) {
+    std::make_shared<ReflectionCall>(context, catalog.get())->Start([] { return model::Error(); });
   };
   for (const std::string version : {"v1", "v1alpha"}) {
     server->routes()->emplace(

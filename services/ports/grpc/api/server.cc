@@ -10,19 +10,9 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "api/cluster_service.h"
 #include "api/decompress.h"
-#include "api/election_service.h"
-#include "api/health.h"
-#include "api/history_service.h"
-#include "api/hold_service.h"
-#include "api/inspection_service.h"
-#include "api/lock_service.h"
-#include "api/namespace_service.h"
-#include "api/reflection.h"
 #include "api/server_state.h"
-#include "api/session_service.h"
-#include "api/tree_service.h"
+#include "api/service.h"
 #include "base/check.h"
 #include "base/status.h"
 #include "model/limits.h"
@@ -54,31 +44,16 @@ constexpr std::chrono::seconds kCancelledCallsWaitMax(10);
 
 class Server::Parts {
  public:
-  Parts(Options options, io::Inbox* inbox)
-      : state(std::move(options), inbox),
-        tree(&state),
-        session(&state),
-        cluster(&state),
-        lock(&state),
-        election(&state),
-        hold(&state),
-        history(&state),
-        namespaces(&state),
-        inspection(&state) {
-    AddHealthRoutes(&state);
-    AddReflectionRoutes(&state);
+  Parts(Options options, io::Inbox* inbox) : state(std::move(options), inbox) {
+    for (const auto add :
+         {AddTreeService, AddSessionService, AddClusterService, AddLockService, AddElectionService,
+          AddHoldService, AddHistoryService, AddNamespaceService, AddInspectionService,
+          AddHealthService, AddReflectionService}) {
+      add(&state);
+    }
   }
 
   ServerState state;
-  TreeService tree;
-  SessionService session;
-  ClusterService cluster;
-  LockService lock;
-  ElectionService election;
-  HoldService hold;
-  HistoryService history;
-  NamespaceService namespaces;
-  InspectionService inspection;
   grpc::AsyncGenericService all_methods;  // without it, gRPC refuses those that it does not know
   std::unique_ptr<grpc::ServerCompletionQueue> queue;
   std::unique_ptr<grpc::Server> server;
@@ -157,10 +132,9 @@ absl::StatusOr<std::unique_ptr<Server>> Server::Start(Options options, io::Inbox
   parts->server = builder.BuildAndStart();
   if (parts->server == nullptr)
     return absl::InternalError("cannot start the gRPC server of the port for clients");
-  EventLoop* const loop = parts->state.loop();
-  loop->Start(parts->queue.get());
+  parts->state.loop()->Start(parts->queue.get());
   for (int i = 0; i < kAwaitedCalls; ++i) {
-    CallContext::Await(parts->server->c_server(), loop, parts->state.routes());
+    CallContext::Await(parts->server->c_server(), &parts->state);
   }
   parts->acceptor->Start();
   return std::unique_ptr<Server>(new Server(std::move(parts)));
@@ -198,7 +172,7 @@ void Server::Shutdown(base::Duration grace) {
   BeginShutdown();
   parts_->acceptor->Stop();
   parts_->state.StopStreams();
-  // Calls that remain then are cancelled, and their OnCancel finishes them.
+  // Calls that remain then are cancelled, and their OnClosed finishes them.
   parts_->server->Shutdown(std::chrono::system_clock::now() +
                            std::chrono::duration_cast<std::chrono::system_clock::duration>(grace));
   parts_->server->Wait();

@@ -6,14 +6,11 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
-#include <functional>
 #include <memory>
 #include <set>
 #include <string>
-#include <string_view>
-#include <vector>
 
-#include "absl/container/flat_hash_map.h"
+#include "absl/container/flat_hash_set.h"
 #include "api/call_context.h"
 #include "api/event_cache.h"
 #include "api/event_loop.h"
@@ -28,18 +25,6 @@
 
 namespace pando::api {
 
-// A stream that stays open until one side ends it. A server that stops asks it to end.
-class OpenStream {
- public:
-  virtual ~OpenStream() = default;
-  virtual void GoAway() = 0;
-  // The server has stopped serving. Overridden by streams that then end, so that their clients
-  // move.
-  virtual void OnNotServing() {}
-  // ServerState::serving() may have changed, also because the server shuts down.
-  virtual void OnServingChanged() {}
-};
-
 class ServerState {
  public:
   ServerState(Options options, io::Inbox* inbox);
@@ -48,8 +33,6 @@ class ServerState {
   io::Inbox* inbox() const { return inbox_; }
   EventLoop* loop() { return &loop_; }
   FanOut* fan_out() { return fan_out_.get(); }
-  EventCache* event_cache() { return &event_cache_; }
-  JavaSubjects* java_subjects() { return &java_subjects_; }
   transport::OpenConnections* connections() const { return connections_; }
 
   // These must not be changed once the loop runs.
@@ -64,8 +47,12 @@ class ServerState {
 
   // False while the server starts or stops, or cannot keep up with its ensemble.
   bool serving() const { return serving_.load(std::memory_order_relaxed); }
-  // Has the loop call OnServingChanged of all streams.
+  // These three have the loop pump all streams, which then look at the new state.
   void SetServing(bool serving);
+  void NotifyNotServing();
+  void StopStreams();
+  // Counts the calls of NotifyNotServing.
+  uint64_t outages() const { return outages_; }
 
   // True once every member of the ensemble knows namespaces and roots.
   bool KnowsRoots() const {
@@ -74,36 +61,33 @@ class ServerState {
 
   void WriteHeader(model::Revision revision, model::Revision stream_revision,
                    v1::ResponseHeader* out) const;
-  void CountRequest(std::string_view method, base::Instant began, const char* reason) const;
+
+  // The rest is for the loop.
+  EventCache* event_cache() { return &event_cache_; }
+  JavaSubjects* java_subjects() { return &java_subjects_; }
 
   // Counts a response of `bytes` that is given to gRPC, until SubtractResponse. Returns false if it
   // must not be sent, because clients leave too much unread: gRPC keeps a response until the client
   // takes it, and a client may never do so. Small responses always pass; they need no more memory
-  // than the call itself. `tenant` is from the loop's inbox_quota(). For the loop.
-  [[nodiscard]] bool AddResponse(size_t bytes, frontend::Tenant tenant = {});
-  void SubtractResponse(size_t bytes, frontend::Tenant tenant = {});
+  // than the call itself. `tenant` is from the loop's inbox_quota().
+  [[nodiscard]] bool AddResponse(size_t bytes, frontend::Tenant tenant);
+  void SubtractResponse(size_t bytes, frontend::Tenant tenant);
 
   // Sets the memory of a stream that has produced its last response, and only waits for its client
   // to read. This may cancel other such streams. The stream's OnDone must set it to zero.
-  void SetUnread(const CallContext* call, size_t bytes, frontend::Tenant tenant)
-      PANDO_EXCLUDES(unread_mutex_);
+  void SetUnread(const CallContext* call, size_t bytes, frontend::Tenant tenant);
 
-  // Asks `stream` to go away when the server stops, or immediately if it has stopped. It must be
-  // removed by its OnDone. For the loop.
-  void AddStream(const std::shared_ptr<OpenStream>& stream);
-  void RemoveStream(OpenStream* stream);
-  // Counts a call that needs a stream of the core for its namespace, until RemoveStream. Returns
-  // OVERLOADED if that has used its share. For the loop.
-  [[nodiscard]] model::Error CountStream(OpenStream* stream, frontend::Tenant tenant);
-  // Has the loop call GoAway of all streams.
-  void StopStreams();
-  // Has the loop call OnNotServing of all streams that are open now.
-  void NotifyNotServing();
+  // These are the calls that stay open until one side ends them. Their OnDone must remove them.
+  void AddStream(Writer* stream) { streams_.insert(stream); }
+  void RemoveStream(Writer* stream) { streams_.erase(stream); }
+  bool stopping() const { return stopping_; }
+  // This counts the calls that need a stream of the core.
+  frontend::TenantQuota* stream_quota() { return &stream_quota_; }
 
  private:
   static constexpr uint64_t kIdsOfApi = uint64_t{1} << 56;
 
-  void RunOnLoop(std::function<void()> task);
+  void PumpStreams(bool stop);
 
   const Options options_;
   io::Inbox* const inbox_;
@@ -111,34 +95,19 @@ class ServerState {
   transport::OpenConnections* connections_ = nullptr;
   std::atomic<uint64_t> next_id_{1};
   std::atomic<bool> serving_{false};
-  std::atomic<uint64_t> outages_{0};  // calls of NotifyNotServing
-  base::Mutex unread_mutex_;
-  frontend::UnreadBudget<const CallContext*> unread_streams_ PANDO_GUARDED_BY(unread_mutex_);
-  EventCache event_cache_;
-  JavaSubjects java_subjects_;
+  std::atomic<uint64_t> outages_{0};
   EventLoop loop_;
   const std::shared_ptr<FanOut> fan_out_ = std::make_shared<FanOut>(&loop_);
 
   // The loop's.
+  EventCache event_cache_;
+  JavaSubjects java_subjects_;
+  frontend::UnreadBudget<const CallContext*> unread_streams_{options_.unread_stream_bytes_max};
   frontend::TenantQuota unread_bytes_{options_.unread_response_bytes_max};
-  absl::flat_hash_map<OpenStream*, uint64_t> streams_;  // with outages_ when each was added
+  absl::flat_hash_set<Writer*> streams_;
   frontend::TenantQuota stream_quota_{options_.streams_max};
-  absl::flat_hash_map<OpenStream*, frontend::Tenant> counted_streams_;
   bool stopping_ = false;
 };
-
-struct Caller;  // call.h
-
-// Deadline of writes whose client gave none.
-inline constexpr base::Duration kWriteDeadline = std::chrono::seconds(10);
-
-// Build requests to the core on behalf of `caller`: a write and a read.
-io::Request MakeCommand(const ServerState& server, const Caller& caller, base::Instant deadline,
-                        model::CommandBody body);
-io::Request MakeQuery(const Caller& caller, base::Instant deadline, model::QueryBody body);
-// Does the same for a request that has the body of its command or query already.
-void FillIn(const ServerState& server, const Caller& caller, base::Instant deadline,
-            io::Request* request);
 
 }  // namespace pando::api
 

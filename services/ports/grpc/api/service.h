@@ -1,80 +1,78 @@
-// Service: the base of the API's services. Adds their methods to the server's routes, and reads
-// their requests with ParseMessage. A call that parses a request itself also resolves its root.
+// The services of the port, and the functions with which they add their methods to its routes.
 #ifndef PANDO_API_SERVICE_H_
 #define PANDO_API_SERVICE_H_
 
+#include <functional>
 #include <memory>
 #include <string>
 #include <utility>
 
 #include "api/call.h"
-#include "api/errors.h"
 #include "api/method.h"
-#include "api/raw.h"
 #include "api/unary.h"
 
 namespace pando::api {
 
-class Service {
- protected:
-  explicit Service(ServerState* server) : server_(server) {}
+// Each of these implements the file of its name in protos/pando/v1.
+void AddClusterService(ServerState* server);
+void AddElectionService(ServerState* server);
+void AddHistoryService(ServerState* server);
+void AddHoldService(ServerState* server);
+void AddInspectionService(ServerState* server);
+void AddLockService(ServerState* server);
+void AddNamespaceService(ServerState* server);
+void AddSessionService(ServerState* server);
+void AddTreeService(ServerState* server);
+// These are standard services of gRPC.
+void AddHealthService(ServerState* server);
+void AddReflectionService(ServerState* server);
 
-  // Each Add makes `start`, a method of the derived class, serve `method`. For a unary call:
-  template <class Self, class In, class Out>
-  void Add(const Method& method,
-           std::shared_ptr<Reactor> (Self::*start)(CallContext*, const In*, Out*)) {
-    AddParsed<In>(method, Route::Kind::kUnary, [this, start](CallContext* context, const In* in) {
-      return (static_cast<Self*>(this)->*start)(context, in, context->NewResponse<Out>());
+inline void AddRoute(ServerState* server, Route route) {
+  std::string path = std::string("/pando.v1.").append(route.method->name);
+  server->routes()->emplace(std::move(path), std::move(route));
+}
+
+// Adds a method with one request. `serve(call, request)` is called once the request is parsed and
+// its caller is authorized. The request lasts until the call ends or drops it.
+template <class CallType, class In, class Serve>
+void AddMethod(ServerState* server, const Method& method, Route::Kind kind, Serve serve) {
+  const auto start = [serve](CallContext* context, Buffer bytes) {
+    const auto call = std::make_shared<CallType>(context);
+    call->Start([&]() -> model::Error {
+      auto request = std::make_unique<In>();
+      const In& in = *request;
+      PANDO_RETURN_IF_INVALID(call->Parse(std::move(bytes), request.get()));
+      call->KeepRequest(std::move(request));
+      PANDO_RETURN_IF_INVALID(call->Authorize(in.header()));
+      return std::invoke(serve, call.get(), in);
     });
-  }
+  };
+  AddRoute(server, {kind, start, &method});
+}
 
-  // For a stream of responses:
-  template <class Self, class In>
-  void Add(const Method& method, std::shared_ptr<Reactor> (Self::*start)(CallContext*, const In*)) {
-    AddParsed<In>(method, Route::Kind::kResponseStream,
-                  [this, start](CallContext* context, const In* in) {
-                    return (static_cast<Self*>(this)->*start)(context, in);
-                  });
-  }
+template <class CallType, class In, class Out>
+void AddUnary(ServerState* server, const Method& method,
+              model::Error (*serve)(CallType*, const In&, Out*)) {
+  AddMethod<CallType, In>(server, method, Route::Kind::kUnary,
+                          [serve](CallType* call, const In& in) {
+                            return serve(call, in, call->template NewResponse<Out>());
+                          });
+}
 
-  // For a stream of responses whose request is not kept. The call parses it.
-  template <class Self>
-  void Add(const Method& method, std::shared_ptr<Reactor> (Self::*start)(CallContext*, Buffer*)) {
-    AddRoute(method,
-             {Route::Kind::kResponseStream, [this, start](CallContext* context, Buffer* in) {
-                return (static_cast<Self*>(this)->*start)(context, in);
-              }});
-  }
+template <class CallType, class In>
+void AddResponseStream(ServerState* server, const Method& method,
+                       model::Error (CallType::*serve)(const In&)) {
+  AddMethod<CallType, In>(server, method, Route::Kind::kResponseStream, serve);
+}
 
-  // For streams in both directions. The call parses the requests.
-  template <class Self>
-  void Add(const Method& method, std::shared_ptr<Reactor> (Self::*start)(CallContext*)) {
-    AddRoute(method, {Route::Kind::kBothStreams, [this, start](CallContext* context, Buffer*) {
-                        return (static_cast<Self*>(this)->*start)(context);
-                      }});
-  }
-
-  template <class In, class Start>
-  void AddParsed(const Method& method, Route::Kind kind, Start start) {
-    AddRoute(method, {kind, [this, &method, start](CallContext* context, Buffer* bytes) {
-                        In* const in = context->NewRequest<In>();
-                        model::Error error = ParseMessage(bytes, in);
-                        if (error.ok() && context->root() != nullptr) {
-                          error = context->root()->Resolve(in);
-                        }
-                        if (error.ok()) return start(context, in);
-                        return UnaryCall::Fail(Call(server_, method, *context, nullptr), error);
-                      }});
-  }
-
-  ServerState* const server_;
-
- private:
-  void AddRoute(const Method& method, Route route) {
-    route.has_root = HasRoot(method.access);
-    server_->routes()->emplace(std::string("/pando.v1.").append(method.name), std::move(route));
-  }
-};
+// The call parses and authorizes its requests itself.
+template <class CallType>
+void AddBothStreams(ServerState* server, const Method& method) {
+  const auto start = [](CallContext* context, Buffer) {
+    std::make_shared<CallType>(context)->Start([] { return model::Error(); });
+  };
+  AddRoute(server, {Route::Kind::kBothStreams, start, &method});
+}
 
 }  // namespace pando::api
 

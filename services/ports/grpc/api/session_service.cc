@@ -7,15 +7,15 @@
 
 #include "absl/strings/str_cat.h"
 #include "acl/digest.h"
-#include "api/errors.h"
 #include "api/identity.h"
 #include "api/keep_alive.h"
+#include "api/service.h"
 #include "api/to_proto.h"
-#include "api/unary.h"
 #include "base/check.h"
 #include "base/utf8.h"
 #include "codec/page_token.h"
 #include "model/limits.h"
+#include "pando/v1/session.pb.h"
 
 namespace pando::api {
 namespace {
@@ -57,26 +57,53 @@ void WritePage(const model::SessionsResult& all, uint64_t after, size_t page_siz
   }
 }
 
-// A command for the session named in the header.
-template <class Body, class In, class Out, class Write>
-std::shared_ptr<Reactor> StartOnSession(const Call& call, const In& in, Out* out, Write write) {
-  Caller caller;
-  model::Error error = call.Authorize(in.header(), &caller);
-  if (error.ok() && !caller.header.session) error = SessionRequired();
-  if (!error.ok()) return UnaryCall::Fail(call, error);
-  return UnaryCall::Post(
-      call, MakeCommand(*call.server(), caller, call.Deadline(), Body{caller.header.session}),
-      MakeResponseWriter(call.server(), out, [write](const model::Reply& reply, Out* response) {
-        write(ResultOf<model::SessionResult>(reply), response);
-      }));
+// The token is generated here and sent to the client only. The replicated log contains its hash.
+model::Error OpenSession(UnaryCall* call, const v1::OpenRequest& in, v1::OpenResponse* out) {
+  if (call->caller().header.session)
+    return InvalidArgument("header.session_id must be 0: Open creates a new session");
+  out->set_token(call->server()->options().random_bytes(model::kTokenBytes));
+  io::Request opening;
+  PANDO_RETURN_IF_INVALID(MakeOpenSession(call, in.timeout_ms(), out->token(), &opening));
+  return call->Forward(std::move(opening), [out](const model::Reply& reply) {
+    const auto& result = ResultOf<model::SessionResult>(reply);
+    out->set_session_id(Number(result.session));
+    out->set_timeout_ms(result.timeout_ms);
+  });
+}
+
+model::Error AttachSession(UnaryCall* call, const v1::AttachRequest&, v1::AttachResponse* out) {
+  const model::SessionId session = call->caller().header.session;
+  if (!session) return SessionRequired();
+  return call->Forward(call->CommandOf(model::AttachSession{session}),
+                       [out](const model::Reply& reply) {
+                         out->set_timeout_ms(ResultOf<model::SessionResult>(reply).timeout_ms);
+                       });
+}
+
+model::Error CloseSession(UnaryCall* call, const v1::CloseRequest&, v1::CloseResponse*) {
+  const model::SessionId session = call->caller().header.session;
+  if (!session) return SessionRequired();
+  return call->Forward(call->CommandOf(model::CloseSession{session}));
+}
+
+model::Error ListSessionPage(UnaryCall* call, const v1::SessionServiceListRequest& in,
+                             v1::SessionServiceListResponse* out) {
+  uint64_t after = 0;
+  PANDO_RETURN_IF_INVALID(ParsePage(in, &after));
+  const size_t page_size = in.page_size() == 0
+                               ? model::kListPageDefault
+                               : std::min(static_cast<size_t>(in.page_size()), model::kListPageMax);
+  return call->Forward(call->QueryOf(model::ListSessions{}), [=](const model::Reply& reply) {
+    WritePage(ResultOf<model::SessionsResult>(reply), after, page_size, out);
+  });
 }
 
 }  // namespace
 
-model::Error MakeOpenSession(const Call& call, const CallContext& context, const Caller& caller,
-                             int64_t timeout_ms, const std::string& token, io::Request* out) {
+model::Error MakeOpenSession(Call* call, int64_t timeout_ms, const std::string& token,
+                             io::Request* out) {
   if (timeout_ms < 0) return InvalidArgument("timeout_ms is negative");
-  const std::string_view name = ClientNameOf(context);
+  const std::string_view name = ClientNameOf(call->context());
   if (name.size() > model::kClientNameBytesMax || !base::IsUtf8(name)) {
     return InvalidArgument(
         absl::StrCat("the client's name (pando-client-name-bin) must be UTF-8 of at most ",
@@ -89,83 +116,18 @@ model::Error MakeOpenSession(const Call& call, const CallContext& context, const
   open.token_hash = acl::Sha256(token);
   open.protocol = model::Protocol::kGrpc;
   open.name = name;
-  if (call.root() != nullptr) open.root = call.root()->path();
-  *out = MakeCommand(*call.server(), caller, call.Deadline(), std::move(open));
-  out->by_administrator = call.server()->options().access.IsExempt(caller.identities);
+  if (call->root() != nullptr) open.root = call->root()->path();
+  *out = call->CommandOf(std::move(open));
+  out->by_administrator = call->server()->options().access.IsExempt(call->caller().identities);
   return {};
 }
 
-SessionService::SessionService(ServerState* server) : Service(server) {
-  Add(MethodOf("SessionService/Open"), &SessionService::Open);
-  Add(MethodOf("SessionService/KeepAlive"), &SessionService::KeepAlive);
-  Add(MethodOf("SessionService/Attach"), &SessionService::Attach);
-  Add(MethodOf("SessionService/Close"), &SessionService::Close);
-  Add(MethodOf("SessionService/List"), &SessionService::List);
-}
-
-// The token is generated here and sent to the client only. The replicated log contains its hash.
-std::shared_ptr<Reactor> SessionService::Open(CallContext* context, const v1::OpenRequest* request,
-                                              v1::OpenResponse* response) {
-  const Call call(server_, MethodOf("SessionService/Open"), *context, request);
-  Caller caller;
-  model::Error error = call.Authorize(request->header(), &caller);
-  if (error.ok() && caller.header.session)
-    error = InvalidArgument("header.session_id must be 0: Open creates a new session");
-  const std::string token = server_->options().random_bytes(model::kTokenBytes);
-  io::Request opening;
-  if (error.ok())
-    error = MakeOpenSession(call, *context, caller, request->timeout_ms(), token, &opening);
-  if (!error.ok()) return UnaryCall::Fail(call, error);
-  const auto write = [token](const model::Reply& reply, v1::OpenResponse* out) {
-    const model::SessionResult& result = ResultOf<model::SessionResult>(reply);
-    out->set_session_id(static_cast<int64_t>(result.session.value()));
-    out->set_token(token);
-    out->set_timeout_ms(result.timeout_ms);
-  };
-  return UnaryCall::Post(call, std::move(opening), MakeResponseWriter(server_, response, write));
-}
-
-std::shared_ptr<Reactor> SessionService::KeepAlive(CallContext* context) {
-  return KeepAliveCall::Start(server_, context);
-}
-
-std::shared_ptr<Reactor> SessionService::Attach(CallContext* context,
-                                                const v1::AttachRequest* request,
-                                                v1::AttachResponse* response) {
-  return StartOnSession<model::AttachSession>(
-      Call(server_, MethodOf("SessionService/Attach"), *context, request), *request, response,
-      [](const model::SessionResult& result, v1::AttachResponse* out) {
-        out->set_timeout_ms(result.timeout_ms);
-      });
-}
-
-std::shared_ptr<Reactor> SessionService::Close(CallContext* context,
-                                               const v1::CloseRequest* request,
-                                               v1::CloseResponse* response) {
-  return StartOnSession<model::CloseSession>(
-      Call(server_, MethodOf("SessionService/Close"), *context, request), *request, response,
-      [](const model::SessionResult&, v1::CloseResponse*) {});
-}
-
-std::shared_ptr<Reactor> SessionService::List(CallContext* context,
-                                              const v1::SessionServiceListRequest* request,
-                                              v1::SessionServiceListResponse* response) {
-  const Call call(server_, MethodOf("SessionService/List"), *context, request);
-  Caller caller;
-  uint64_t after = 0;
-  model::Error error = call.Authorize(request->header(), &caller);
-  if (error.ok()) error = ParsePage(*request, &after);
-  if (!error.ok()) return UnaryCall::Fail(call, error);
-  const size_t page_size =
-      request->page_size() == 0
-          ? model::kListPageDefault
-          : std::min(static_cast<size_t>(request->page_size()), model::kListPageMax);
-  const auto write = [after, page_size](const model::Reply& reply,
-                                        v1::SessionServiceListResponse* out) {
-    WritePage(ResultOf<model::SessionsResult>(reply), after, page_size, out);
-  };
-  return UnaryCall::Post(call, MakeQuery(caller, call.Deadline(), model::ListSessions{}),
-                         MakeResponseWriter(server_, response, write));
+void AddSessionService(ServerState* server) {
+  AddUnary(server, MethodOf("SessionService/Open"), OpenSession);
+  AddBothStreams<KeepAliveCall>(server, MethodOf("SessionService/KeepAlive"));
+  AddUnary(server, MethodOf("SessionService/Attach"), AttachSession);
+  AddUnary(server, MethodOf("SessionService/Close"), CloseSession);
+  AddUnary(server, MethodOf("SessionService/List"), ListSessionPage);
 }
 
 }  // namespace pando::api

@@ -1,34 +1,49 @@
 #include "api/unary.h"
 
-#include "api/errors.h"
-#include "base/check.h"
+#include <utility>
+#include <variant>
 
 namespace pando::api {
 
-UnaryCall::UnaryCall(const Call& call, WriteResponse write, bool is_write)
-    : SingleResponseCall(call), write_(std::move(write)), is_write_(is_write) {}
-
-std::shared_ptr<Reactor> UnaryCall::Post(const Call& call, io::Request request,
-                                         WriteResponse write) {
-  const bool is_write = std::holds_alternative<model::Command>(request.body);
-  const auto unary = std::make_shared<UnaryCall>(call, std::move(write), is_write);
-  InboxQuota* const quota = call.server()->loop()->inbox_quota();
-  if (quota->in_use()) unary->tenant_ = quota->TenantOf(request);
-  unary->SingleResponseCall::Post(std::move(request), call.IsFirstOfItsConnection());
-  return unary;
+model::Error UnaryCall::Forward(io::Request&& request, WriteResponse write) {
+  write_ = std::move(write);
+  is_write_ = std::holds_alternative<model::Command>(request.body);
+  InboxQuota* const quota = server_->loop()->inbox_quota();
+  if (quota->in_use()) tenant_ = quota->TenantOf(request);
+  return TryPost(std::move(request), IsFirstOfItsConnection());
 }
 
-std::shared_ptr<Reactor> UnaryCall::Fail(const Call& call, const model::Error& error) {
-  const auto unary = std::make_shared<UnaryCall>(call, nullptr, false);
-  unary->End(error);
-  return unary;
+model::Error UnaryCall::Ask(io::Request&& request, Continuation then) {
+  then_ = std::move(then);
+  return TryPost(std::move(request));
 }
 
-void UnaryCall::OnReply(io::Completion& completion) {
-  if (finished()) return;
-  if (completion.reply.ok()) return Succeed(write_(completion), is_write_);
-  call_.RecordResult(completion.reply.error);
-  Finish(ToStatus(completion.reply));
+model::Error UnaryCall::OnReply(io::Completion& completion) {
+  if (then_) return std::exchange(then_, nullptr)(completion);
+  if (completion.reply.ok()) {
+    Answer(completion);
+  } else {
+    EndWithStatus(ToStatus(completion.reply), completion.reply.error);
+  }
+  return {};
+}
+
+void UnaryCall::Answer(const io::Completion& completion) {
+  if (write_) write_(completion.reply);
+  Respond(completion.reply.revision, completion.stream_revision);
+}
+
+void UnaryCall::Respond(model::Revision revision, model::Revision stream_revision) {
+  if (ending()) return;
+  server_->WriteHeader(revision, stream_revision, header_);
+  EndWithResponse(Encode(message_.get()));
+  message_.reset();
+}
+
+void UnaryCall::EndWithResponse(Buffer response) {
+  const model::Error error = CountResponse(grpc_byte_buffer_length(response.get()), is_write_);
+  if (error.ok()) SetResponse(std::move(response));
+  EndWith(error);
 }
 
 }  // namespace pando::api

@@ -1,48 +1,54 @@
-// UnaryCall: a call with a single response: one request to the inbox, one completion back.
+// UnaryCall is a call with one response. A function of its service says what to ask the core, and
+// how to fill in the response. The core still executes the request of a call that is cancelled.
 #ifndef PANDO_API_UNARY_H_
 #define PANDO_API_UNARY_H_
 
-#include <cstddef>
 #include <functional>
 #include <memory>
-#include <utility>
-#include <vector>
 
-#include "api/core_call.h"
-#include "api/from_proto.h"
-#include "io/client.h"
+#include "api/call.h"
 
 namespace pando::api {
 
-// Owned by the loop until OnDone, and by the core until it has answered. The call is finished by
-// the answer or by its cancellation, whichever comes first.
-class UnaryCall : public SingleResponseCall {
+class UnaryCall : public Call {
  public:
-  // Fills in the response of a successful call, and returns its size.
-  using WriteResponse = std::function<size_t(const io::Completion&)>;
+  explicit UnaryCall(CallContext* context) : Call(context) {}
 
-  static std::shared_ptr<Reactor> Post(const Call& call, io::Request request, WriteResponse write);
-  static std::shared_ptr<Reactor> Fail(const Call& call, const model::Error& error);
+  // Returns the message that Respond sends. It lasts until the call ends.
+  template <class Response>
+  Response* NewResponse() {
+    auto response = std::make_unique<Response>();
+    Response* const fields = response.get();
+    header_ = fields->mutable_header();
+    message_ = std::move(response);
+    return fields;
+  }
 
-  UnaryCall(const Call& call, WriteResponse write, bool is_write);
+  // Serves a call that needs one request. Its error is that of the call. Otherwise `write`, if
+  // given, fills in the response from the reply.
+  using WriteResponse = std::function<void(const model::Reply&)>;
+  [[nodiscard]] model::Error Forward(io::Request&& request, WriteResponse write = nullptr);
 
-  void OnReply(io::Completion& completion) override;
+  // Takes one step of a call that needs more. `then` has to go on, respond, or return an error.
+  using Continuation = std::function<model::Error(io::Completion&)>;
+  [[nodiscard]] model::Error Ask(io::Request&& request, Continuation then);
+  // Does nothing if the call has ended.
+  void Respond(model::Revision revision, model::Revision stream_revision = {});
+
+ protected:
+  // Responds to the successful request of Forward.
+  virtual void Answer(const io::Completion& completion);
+  void EndWithResponse(Buffer response);
 
  private:
-  const WriteResponse write_;
-  const bool is_write_;
-};
+  model::Error OnReply(io::Completion& completion) final;
 
-// Returns a WriteResponse that fills in the header and calls `write(reply, out)` for the rest.
-template <class Out, class Write>
-UnaryCall::WriteResponse MakeResponseWriter(ServerState* server, Out* out, Write write) {
-  return [server, out, write = std::move(write)](const io::Completion& completion) {
-    server->WriteHeader(completion.reply.revision, completion.stream_revision,
-                        out->mutable_header());
-    write(completion.reply, out);
-    return out->ByteSizeLong();
-  };
-}
+  std::unique_ptr<google::protobuf::Message> message_;
+  v1::ResponseHeader* header_ = nullptr;
+  WriteResponse write_;
+  Continuation then_;
+  bool is_write_ = false;
+};
 
 }  // namespace pando::api
 

@@ -9,80 +9,58 @@
 #define PANDO_API_WAIT_CALL_H_
 
 #include <chrono>
-#include <cstddef>
 #include <cstdint>
 #include <functional>
-#include <memory>
 #include <optional>
 #include <string>
-#include <vector>
 
-#include "api/core_call.h"
+#include "api/call.h"
 #include "api/waiter_steps.h"
 #include "base/time.h"
-#include "io/client.h"
 #include "recipe/waiter.h"
 
 namespace pando::api {
 
-class WaitCall : public CoreCall, public OpenStream {
+class WaitCall : public Call {
  public:
-  using WriteResponse = std::function<void(model::Revision, const recipe::Place&)>;
+  explicit WaitCall(CallContext* context) : Call(context, Lifetime::kWhileServing) {}
 
-  // Starts the call for a LockRequest or a CampaignRequest.
-  template <class Request, class Response>
-  static std::shared_ptr<Reactor> Start(const Call& call, const Request& request, recipe::Mode mode,
-                                        Response* response) {
-    auto write = [server = call.server(), response](model::Revision revision,
-                                                    const recipe::Place& place) {
-      server->WriteHeader(revision, {}, response->mutable_header());
-      response->set_ownership_path(place.path);
-      response->set_fencing_token(static_cast<int64_t>(place.token.value()));
+  // Serves a LockRequest or a CampaignRequest.
+  template <class Response, class Request>
+  model::Error Serve(const Request& request, recipe::Mode mode) {
+    encode_ = [this](const recipe::Place& place) {
+      Response response;
+      server_->WriteHeader(revision_, {}, response.mutable_header());
+      response.set_ownership_path(place.path);
+      response.set_fencing_token(static_cast<int64_t>(place.token.value()));
+      return Encode(&response);
     };
-    return Start(
-        call, request.header(), request.name(), {.id = request.claim_id(), .mode = mode},
+    return Wait(
+        request.name(), {.session = caller_.header.session, .id = request.claim_id(), .mode = mode},
         request.data(),
-        request.has_wait_timeout_ms() ? std::optional(request.wait_timeout_ms()) : std::nullopt,
-        std::move(write));
+        request.has_wait_timeout_ms() ? std::optional(request.wait_timeout_ms()) : std::nullopt);
   }
 
-  WaitCall(const Call& call, WriteResponse write);
-
-  void OnReply(io::Completion& completion) override;
-  void OnCancel() override;
-  void OnDone() override;
-  void GoAway() override;
-  void OnNotServing() override;
-
  private:
-  static std::shared_ptr<Reactor> Start(const Call& call, const v1::RequestHeader& header,
-                                        const std::string& name, recipe::Claim claim,
-                                        const std::string& data,
-                                        std::optional<int64_t> wait_timeout_ms,
-                                        WriteResponse write);
-
+  model::Error Wait(const std::string& name, const recipe::Claim& claim, const std::string& data,
+                    std::optional<int64_t> wait_timeout_ms);
+  model::Error OnReply(io::Completion& completion) override;
+  void OnCancelled() override;
+  void Release() override { watch_.Close(); }
   void OnWatchFired(const model::Error& error);
-  model::Error CheckRole() const { return CheckStillWriter(*server_, caller_, watched_); }
-  void OnRevoked(const model::Error& error);
   void OnTimeout();
-  void SetAlarm(std::optional<int64_t> wait_timeout_ms);
+  model::Error CheckRole() const { return CheckStillWriter(*server_, caller_, watched_); }
+  // Releases the place of a call that has ended.
+  void LeaveQueue(bool is_revoked, bool reply_is_pending);
   void Execute(recipe::Waiter::Step step);
-  void Post(io::Request request);
-  // Ends the call but keeps its place, so that the client can wait on at another server.
-  void Interrupt(const grpc::Status& status);
-  void End(const model::Error& error);
-  void FinishWith(const grpc::Status& status);
+  void EndWait(const model::Error& error);
 
-  const WriteResponse write_;
-
-  Caller caller_;
+  std::function<Buffer(const recipe::Place&)> encode_;
   base::Instant due_;  // when the wait ends
-  // Set from the time the request is accepted until there is nothing left to do.
   std::optional<recipe::Waiter> waiter_;
   std::string watched_;  // a path in the queue
-  WaiterWatch watch_{server_, [this](const model::Error& error) { OnWatchFired(error); }};
+  WaiterWatch watch_{this, [this](const model::Error& error) { OnWatchFired(error); }};
   model::Revision revision_;  // revision of the last reply
-  Alarm alarm_;
 };
 
 // Returns when a wait that begins now ends; kNever if an Instant cannot represent that.

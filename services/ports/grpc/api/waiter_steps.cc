@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cstddef>
 #include <memory>
-#include <optional>
 #include <string>
 #include <utility>
 #include <variant>
@@ -13,10 +12,7 @@
 #include "acl/membership.h"
 #include "acl/place.h"
 #include "acl/scheme.h"
-#include "api/event_loop.h"
-#include "api/server_state.h"
 #include "base/check.h"
-#include "base/mutex.h"
 #include "model/limits.h"
 
 namespace pando::api {
@@ -37,7 +33,17 @@ model::Acl AclOfNewPlace(ServerState* server, const std::string& name, const mod
 
 }  // namespace
 
-Error CheckPlaceData(const ServerState& server, const std::string& name, const std::string& data) {
+model::Error FromProto(v1::LockMode mode, int32_t permits, recipe::Mode* out) {
+  if (!v1::LockMode_IsValid(mode)) {
+    return InvalidArgument(absl::StrCat("there is no lock mode ", static_cast<int>(mode)));
+  }
+  *out = {.permits = permits};
+  if (mode == v1::LOCK_MODE_SHARED) out->kind = recipe::Mode::Kind::kShared;
+  if (mode == v1::LOCK_MODE_SEMAPHORE) out->kind = recipe::Mode::Kind::kSemaphore;
+  return {};
+}
+
+Error CheckClaimData(const ServerState& server, const std::string& name, const std::string& data) {
   const size_t bytes_max = std::min(model::kPlaceDataBytesMax, server.options().value_bytes_max);
   if (data.size() <= bytes_max) return {};
   return {.reason = Reason::kTooLarge,
@@ -78,14 +84,14 @@ io::Request RequestOf(const ServerState& server, const Caller& caller, recipe::W
 }
 
 // Receives the events of one watch. The first that wakes the waiter ends it.
-class WaiterWatch::Outbox : public io::Stream,
-                            public Writer,
-                            public std::enable_shared_from_this<Outbox> {
+// Only the core uses it.
+class WaiterWatch::Outbox : public io::Stream {
  public:
   Outbox(WaiterWatch* owner, recipe::Waiter::Watch watch)
-      : owner_(owner), loop_(owner->server_->loop()), watch_(std::move(watch)) {}
-
-  void Detach() { owner_ = nullptr; }
+      : owner_(owner),
+        call_(owner->call_->weak_from_this()),
+        stream_(*owner->stream_),
+        watch_(std::move(watch)) {}
 
   bool TryWrite(model::StreamBatch batch) override {
     for (const model::StreamBatch::Selected& selected : batch.selected) {
@@ -98,52 +104,40 @@ class WaiterWatch::Outbox : public io::Stream,
     // changed.
     Fire(error.reason == Reason::kCompacted ? Error() : std::move(error));
   }
-  // The methods above are called by the core's thread, which must not do more than schedule this.
-  void Pump() override {
-    Error error;
-    {
-      base::MutexLock lock(&mutex_);
-      error = *result_;
-    }
-    WaiterWatch* const owner = owner_;
-    if (owner == nullptr) return;
-    owner->Close();
-    owner->on_fired_(error);
-  }
 
  private:
   void Fire(Error error) {
-    {
-      base::MutexLock lock(&mutex_);
-      if (result_) return;
-      result_ = std::move(error);
-    }
-    loop_->Schedule(shared_from_this());
+    const std::shared_ptr<Call> call = std::exchange(call_, {}).lock();
+    if (call == nullptr) return;
+    call->RunOnLoop([owner = owner_, stream = stream_, error = std::move(error)] {
+      if (owner->stream_ != stream) return;  // This watch was closed meanwhile.
+      owner->Close();
+      owner->on_fired_(error);
+    });
   }
 
-  WaiterWatch* owner_;  // Only the loop uses this.
-  EventLoop* const loop_;
-  recipe::Waiter::Watch watch_;  // used only by the core
-  base::Mutex mutex_;
-  std::optional<Error> result_ PANDO_GUARDED_BY(mutex_);
+  WaiterWatch* const owner_;
+  std::weak_ptr<Call> call_;  // This is empty once the watch has fired.
+  const model::StreamId stream_;
+  recipe::Waiter::Watch watch_;
 };
 
-void WaiterWatch::Open(const Caller& caller, recipe::Waiter::Watch watch) {
-  stream_ = model::StreamId(server_->NextId());
+void WaiterWatch::Open(recipe::Waiter::Watch watch) {
+  stream_ = model::StreamId(call_->server()->NextId());
   io::WatchOpen open;
-  open.stream = stream_;
-  open.identities = caller.identities;
+  open.stream = *stream_;
+  open.identities = call_->caller().identities;
   open.ignores_acls = true;
   open.targets = watch.targets;
   open.start_revision = watch.from;
-  open.outbox = outbox_ = std::make_shared<Outbox>(this, std::move(watch));
-  server_->inbox()->Post(std::move(open));
+  open.outbox = std::make_shared<Outbox>(this, std::move(watch));
+  call_->server()->inbox()->Post(std::move(open));
 }
 
-void WaiterWatch::Close() {
-  if (!is_open()) return;
-  std::exchange(outbox_, nullptr)->Detach();
-  server_->inbox()->Post(io::WatchClose{stream_});
+bool WaiterWatch::Close() {
+  if (!is_open()) return false;
+  call_->server()->inbox()->Post(io::WatchClose{*std::exchange(stream_, std::nullopt)});
+  return true;
 }
 
 }  // namespace pando::api

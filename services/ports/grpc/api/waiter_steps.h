@@ -3,17 +3,20 @@
 #define PANDO_API_WAITER_STEPS_H_
 
 #include <functional>
-#include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 
 #include "api/call.h"
+#include "pando/v1/lock.pb.h"
 #include "recipe/waiter.h"
 
 namespace pando::api {
 
+model::Error FromProto(v1::LockMode mode, int32_t permits, recipe::Mode* out);
+
 // Returns TOO_LARGE if `data` is too large for a lock or an election.
-model::Error CheckPlaceData(const ServerState& server, const std::string& name,
+model::Error CheckClaimData(const ServerState& server, const std::string& name,
                             const std::string& data);
 
 recipe::Waiter NewWaiter(ServerState* server, const Caller& caller, const std::string& name,
@@ -31,21 +34,21 @@ class WaiterWatch {
  public:
   using OnFired = std::function<void(const model::Error&)>;
 
-  WaiterWatch(ServerState* server, OnFired on_fired)
-      : server_(server), on_fired_(std::move(on_fired)) {}
+  // The watch must be a member of `call`, for which `on_fired` is an event.
+  WaiterWatch(Call* call, OnFired on_fired) : call_(call), on_fired_(std::move(on_fired)) {}
 
   // The watch closes when it fires. Otherwise it must be closed before it is destroyed.
-  void Open(const Caller& caller, recipe::Waiter::Watch watch);
-  void Close();
-  bool is_open() const { return outbox_ != nullptr; }
+  void Open(recipe::Waiter::Watch watch);
+  // Returns false if it was not open.
+  bool Close();
+  bool is_open() const { return stream_.has_value(); }
 
  private:
   class Outbox;
 
-  ServerState* const server_;
+  Call* const call_;
   const OnFired on_fired_;
-  model::StreamId stream_;
-  std::shared_ptr<Outbox> outbox_;
+  std::optional<model::StreamId> stream_;
 };
 
 }  // namespace pando::api

@@ -1,9 +1,9 @@
 #include "api/walk.h"
 
 #include <algorithm>
+#include <memory>
 #include <utility>
 
-#include "api/errors.h"
 #include "api/to_proto.h"
 #include "base/check.h"
 #include "base/log.h"
@@ -79,135 +79,67 @@ bool WalkDecoder::Wants(std::string_view path) const {
 
 // --- WalkCall ---------------------------------------------------------------------------------
 
-std::shared_ptr<Reactor> WalkCall::Start(ServerState* server, const CallContext& context,
-                                         const v1::WalkRequest& request) {
-  Caller caller;
-  model::Walk walk;
-  const Call call(server, MethodOf("TreeService/Walk"), context, &request);
-  model::Error error = call.Authorize(request.header(), &caller);
-  if (error.ok()) error = FromProto(request, &walk);
-  const auto self = std::make_shared<WalkCall>(call, walk, caller.identities);
-  base::MutexLock lock(&self->mutex_);
-  if (!error.ok()) {
-    self->EndWith(error);
-  } else {
-    self->SetTenant(walk.path, caller);
-    const base::Instant deadline = call.Deadline();
-    io::Request request_of_walk{.min_revision = caller.header.min_revision,
-                                .consistency = caller.header.consistency,
-                                .deadline = deadline,
-                                .body = io::LargeWalk{caller.identities, std::move(walk), self}};
-    if (!caller.header.session) {
-      self->Post(std::move(request_of_walk));
-    } else {
-      // A walk does not check the session's token, so a read that does is sent first.
-      self->walk_request_ = std::move(request_of_walk);
-      self->Post(MakeQuery(caller, deadline, model::GetRevision{}));
-    }
-  }
-  self->Proceed();
-  return self;
+model::Error WalkCall::Serve(const v1::WalkRequest& request) {
+  PANDO_RETURN_IF_INVALID(FromProto(request, &walk_.emplace()));
+  decoder_.emplace(*walk_, caller_.identities);
+  SetTenant(walk_->path);
+  // A walk does not check the session's token, so a read that does is sent first.
+  return caller_.header.session ? TryPost(QueryOf(model::GetRevision{})) : PostWalk();
 }
 
-WalkCall::WalkCall(const Call& call, model::Walk walk, std::vector<model::Identity> identities)
-    : StreamCall(call), decoder_(std::move(walk), std::move(identities)) {}
+model::Error WalkCall::PostWalk() {
+  return TryPost(
+      ReadOf(io::LargeWalk{caller_.identities, *std::exchange(walk_, std::nullopt), AsSink()}));
+}
 
-// --- From the core and the scan ---------------------------------------------------------------
-
-void WalkCall::TakeReply(io::Completion& completion) {
-  if (!completion.reply.ok()) {
-    EndWith(completion.reply.error);
-  } else if (walk_request_) {
+model::Error WalkCall::OnReply(io::Completion& completion) {
+  PANDO_RETURN_IF_INVALID(completion.reply.error);
+  if (walk_) {
     stream_revision_ = completion.stream_revision;
-    Post(*std::exchange(walk_request_, std::nullopt));
-  } else if (const auto* small = std::get_if<model::WalkResult>(&completion.reply.result)) {
-    AddNodes(completion.reply.revision, small->nodes);
+    return PostWalk();
+  }
+  if (const auto* small = std::get_if<model::WalkResult>(&completion.reply.result)) {
+    SendNodes(completion.reply.revision, small->nodes);
     Complete({});
   }
+  return {};
 }
 
-io::TakeResult WalkCall::Take(model::Revision revision,
-                              const std::vector<model::RecordWrite>& records) {
-  base::MutexLock lock(&mutex_);
-  if (ending()) return io::TakeResult::kCancelled;
-  if (bytes_ > model::kOutboxBytesMax) return io::TakeResult::kFull;
+bool WalkCall::EncodeRecords(model::Revision revision,
+                             const std::vector<model::RecordWrite>& records) {
   std::vector<model::WalkResult::Node> nodes;
   for (const model::RecordWrite& record : records) {
-    if (!decoder_.Add(record, &nodes)) {
-      EndWithStatus({grpc::StatusCode::INTERNAL,
-                     "a record on this server's disk is damaged: use another server, and run "
-                     "pandod --check on this one"});
-      Complete({});
-      base::Log(base::Severity::kError, "damaged record in a walk", {{"key", record.key}});
-      SchedulePump();
-      return io::TakeResult::kCancelled;
-    }
+    if (decoder_->Add(record, &nodes)) continue;
+    base::Log(base::Severity::kError, "damaged record in a walk", {{"key", record.key}});
+    return false;
   }
-  AddNodes(revision, nodes);
-  SchedulePump();
-  return io::TakeResult::kAccepted;
-}
-
-void WalkCall::Finish(model::Revision revision, absl::Status status) {
-  base::MutexLock lock(&mutex_);
-  if (ending()) return;
-  if (status.ok()) {
-    std::vector<model::WalkResult::Node> nodes;
-    decoder_.Finish(&nodes);
-    AddNodes(revision, nodes);
-    // The node existed when the scan was requested, but not in the scan.
-    const Reason none = decoder_.hid_any() ? Reason::kPermissionDenied : Reason::kNoNode;
-    Complete(any_ ? model::Error() : model::Error{.reason = none});
-  } else {
-    Complete(ErrorOfScan(status));
-  }
-  SchedulePump();
-}
-
-void WalkCall::AddNodes(model::Revision revision,
-                        const std::vector<model::WalkResult::Node>& nodes) {
-  for (const model::WalkResult::Node& node : nodes) {
-    const bool none = messages_.size() == (writing() ? 1u : 0u);
-    if (none || messages_.back().bytes >= kMessageBytesTarget) {
-      v1::WalkResponse* response = &messages_.emplace_back().response;
-      server_->WriteHeader(revision, stream_revision_, response->mutable_header());
-      response->set_revision(static_cast<int64_t>(revision.value()));
-    }
-    v1::WalkEntry* entry = messages_.back().response.add_entries();
-    ToProto(node, entry);
-    const size_t bytes = entry->ByteSizeLong();
-    messages_.back().bytes += bytes;
-    bytes_ += bytes;
-    any_ = true;
-  }
-}
-
-// --- To the client ----------------------------------------------------------------------------
-
-// A part of a walk is of no use, so an error need not wait behind the rest.
-void WalkCall::Complete(const model::Error& error) {
-  EndWith(error);
-  while (failed() && messages_.size() > (writing() ? 1u : 0u)) {
-    bytes_ -= messages_.back().bytes;
-    messages_.pop_back();
-  }
-  // gRPC has a serialised copy of the message that it writes.
-  if (!messages_.empty()) call_.SetUnread(bytes_ + messages_.front().bytes, tenant_);
-}
-
-bool WalkCall::WriteNext() {
-  if (messages_.empty()) return false;
-  call_.StripRoot(&messages_.front().response);
-  StartWrite(&messages_.front().response);
+  found_any_ |= !nodes.empty();
+  SendNodes(revision, nodes);
   return true;
 }
 
-void WalkCall::OnWritten() {
-  bytes_ -= messages_.front().bytes;
-  messages_.pop_front();
+model::Error WalkCall::EncodeEnd(model::Revision revision) {
+  std::vector<model::WalkResult::Node> nodes;
+  decoder_->Finish(&nodes);
+  SendNodes(revision, nodes);
+  if (found_any_ || !nodes.empty()) return {};
+  // The node existed when the scan was requested, but not in the scan.
+  return {.reason = decoder_->hid_any() ? Reason::kPermissionDenied : Reason::kNoNode};
 }
 
-// The request refers to this object.
-void WalkCall::Release() { walk_request_.reset(); }
+void WalkCall::SendNodes(model::Revision revision,
+                         const std::vector<model::WalkResult::Node>& nodes) {
+  for (auto node = nodes.begin(); node != nodes.end();) {
+    const auto message = std::make_shared<v1::WalkResponse>();
+    message->set_revision(Number(revision));
+    size_t bytes = 0;
+    for (; node != nodes.end() && bytes < kMessageBytesTarget; ++node) {
+      v1::WalkEntry* const entry = message->add_entries();
+      ToProto(*node, entry);
+      bytes += entry->ByteSizeLong();
+    }
+    Send({message, message->mutable_header(), revision, bytes});
+  }
+}
 
 }  // namespace pando::api

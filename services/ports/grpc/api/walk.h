@@ -1,24 +1,16 @@
 // WalkCall: one call of Walk. The completion contains a small subtree. For a larger one it is
 // empty, and a scan delivers the records.
-//
-// Holds at most kOutboxBytesMax unwritten bytes. Beyond that the scan has to offer its records
-// again later. The lock is for the scan's thread, which leaves all writing to the loop.
 #ifndef PANDO_API_WALK_H_
 #define PANDO_API_WALK_H_
 
-#include <cstddef>
-#include <deque>
-#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "acl/read_filter.h"
-#include "api/stream_call.h"
-#include "base/mutex.h"
+#include "api/scan_call.h"
 #include "codec/record.h"
-#include "io/store.h"
 #include "pando/v1/tree.pb.h"
 
 namespace pando::api {
@@ -54,41 +46,24 @@ class WalkDecoder {
   std::optional<Pending> pending_;
 };
 
-class WalkCall : public StreamCall, public io::ScanSink {
+class WalkCall : public ScanCall {
  public:
-  static std::shared_ptr<Reactor> Start(ServerState* server, const CallContext& context,
-                                        const v1::WalkRequest& request);
+  explicit WalkCall(CallContext* context) : ScanCall(context) {}
 
-  WalkCall(const Call& call, model::Walk walk, std::vector<model::Identity> identities);
-
-  void TakeReply(io::Completion& completion) override PANDO_REQUIRES(mutex_);
-  io::TakeResult Take(model::Revision revision,
-                      const std::vector<model::RecordWrite>& records) override
-      PANDO_EXCLUDES(mutex_);
-  // Called at the end of the scan.
-  void Finish(model::Revision revision, absl::Status status) override PANDO_EXCLUDES(mutex_);
+  model::Error Serve(const v1::WalkRequest& request);
 
  private:
-  struct Message {
-    v1::WalkResponse response;
-    size_t bytes = 0;
-  };
+  model::Error PostWalk();
+  model::Error OnReply(io::Completion& completion) override;
+  bool EncodeRecords(model::Revision revision,
+                     const std::vector<model::RecordWrite>& records) override;
+  model::Error EncodeEnd(model::Revision revision) override;
+  void SendNodes(model::Revision revision, const std::vector<model::WalkResult::Node>& nodes);
 
-  bool WriteNext() override PANDO_REQUIRES(mutex_);
-  void OnWritten() override PANDO_REQUIRES(mutex_);
-  void Release() override PANDO_REQUIRES(mutex_);
-  // Ends the stream, and counts the messages that wait for the client.
-  void Complete(const model::Error& error) PANDO_REQUIRES(mutex_);
-  void AddNodes(model::Revision revision, const std::vector<model::WalkResult::Node>& nodes)
-      PANDO_REQUIRES(mutex_);
-
-  std::optional<io::Request> walk_request_
-      PANDO_GUARDED_BY(mutex_);  // until the session is checked
-  model::Revision stream_revision_ PANDO_GUARDED_BY(mutex_);
-  WalkDecoder decoder_ PANDO_GUARDED_BY(mutex_);
-  std::deque<Message> messages_ PANDO_GUARDED_BY(mutex_);
-  size_t bytes_ PANDO_GUARDED_BY(mutex_) = 0;
-  bool any_ PANDO_GUARDED_BY(mutex_) = false;
+  std::optional<model::Walk> walk_;  // This is kept until it is posted.
+  // Once the walk is posted, only the scan's thread uses these.
+  std::optional<WalkDecoder> decoder_;
+  bool found_any_ = false;
 };
 
 }  // namespace pando::api

@@ -3,11 +3,9 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
-#include <memory>
 #include <utility>
 #include <variant>
 
-#include "api/errors.h"
 #include "api/raw.h"
 #include "api/to_proto.h"
 #include "api/watch_requests.h"
@@ -25,32 +23,16 @@ static_assert(kBatchedBytesMax * 16 <= model::kWatchMessageBytesMax);
 
 }  // namespace
 
-std::shared_ptr<Reactor> WatchCall::Start(ServerState* server, const CallContext& context,
-                                          Buffer* request_bytes) {
-  v1::WatchRequest request;
-  model::Error error = ParseMessage(request_bytes, &request);
-  const Call call(server, MethodOf("TreeService/Watch"), context, nullptr);
-  const auto self = std::make_shared<WatchCall>(call, request);
-  server->AddStream(self);
-  const base::MutexLock lock(&self->mutex_);
-  if (self->ending()) return self;
-  io::WatchUpdate update;
-  if (error.ok()) error = call.ResolveRoot(&request);
-  if (error.ok()) error = call.Authorize(request.header(), &self->caller_);
-  if (error.ok()) error = FromProto(request, &update);
-  if (error.ok()) error = self->Open(std::move(update), request.ByteSizeLong());
-  if (!error.ok()) self->EndWith(error);
-  self->Proceed();
-  return self;
-}
-
-WatchCall::WatchCall(const Call& call, const v1::WatchRequest& request)
-    : WatchStreamCall(call),
-      batch_revisions_(request.batch_revisions()),
-      send_initial_(request.send_initial()),
-      starts_now_(request.start_revision() == 0) {
+model::Error WatchCall::Serve(const v1::WatchRequest& request) {
+  batch_revisions_ = request.batch_revisions();
+  send_initial_ = request.send_initial();
+  starts_now_ = request.start_revision() == 0;
   may_complete_ = std::all_of(request.targets().begin(), request.targets().end(),
                               [](const v1::WatchTarget& target) { return target.once(); });
+  io::WatchUpdate update;
+  PANDO_RETURN_IF_INVALID(FromProto(request, &update));
+  kept_request_.reset();  // It may be large, and the stream lasts long.
+  return Open(std::move(update));
 }
 
 bool WatchCall::Write(model::WatchOutput output) {
@@ -65,15 +47,24 @@ bool WatchCall::Write(model::WatchOutput output) {
   return WatchStreamCall::Write(std::move(output));
 }
 
+// An incomplete initial state is of no use. The client may be paused, which is one reason why a
+// scan is ended, and then gRPC still holds one message.
 void WatchCall::End(model::Error error) {
+  if (DropInitialState()) {
+    RunOnLoop([this] {
+      if (writing()) CountUnread(model::kOutboxBytesMax);
+    });
+  }
   WatchStreamCall::End(std::move(error));
-  // An incomplete initial state is of no use. The client may be paused, which is one reason why a
-  // scan is ended, and then gRPC still holds one message.
+}
+
+bool WatchCall::DropInitialState() {
   const base::MutexLock lock(&mutex_);
-  if (!send_initial_ || std::exchange(started_, true)) return;
+  if (!send_initial_ || std::exchange(started_, true)) return false;
+  ended_by_core_ = true;
   queue_.Clear();
-  v1::WatchResponse().Swap(&response_);
-  if (writing()) call_.SetUnread(model::kOutboxBytesMax, tenant_);
+  v1::WatchResponse().Swap(&next_);
+  return true;
 }
 
 WatchQueue::Message WatchCall::NextMessage() {
@@ -88,10 +79,10 @@ WatchQueue::Message WatchCall::NextMessage() {
   message.progress = progress_.value_or(model::Revision());
   if (!send) return message;
   message.revision = std::max(message.revision, message.progress);
-  response_.set_progress_revision(static_cast<int64_t>(message.progress.value()));
-  call_.StripRoot(&response_);
-  message.slices.push_back(SerializeMessage(response_));
-  v1::WatchResponse().Swap(&response_);
+  next_.set_progress_revision(static_cast<int64_t>(message.progress.value()));
+  if (root() != nullptr) root()->Strip(&next_);
+  message.slices.push_back(SerializeMessage(next_));
+  v1::WatchResponse().Swap(&next_);
   initial_bytes_ = 0;
   return message;
 }
@@ -105,7 +96,7 @@ bool WatchCall::TakeInitial(const model::WatchInitial& initial) {
     if (initial_bytes_ > 0 && (taken_ == 0 || initial_bytes_ + bytes > kWatchContentBytesMax))
       return true;
     initial_bytes_ += bytes;
-    *response_.add_initial_nodes() = std::move(entry);
+    *next_.add_initial_nodes() = std::move(entry);
   }
   taken_ = 0;
   queue_.PopFront();
@@ -120,10 +111,10 @@ bool WatchCall::TakeEvents(WatchQueue::Message* message) {
     message->revision = batch.revision;
     for (; taken_ < batch.selected.size(); ++taken_, ++message->events) {
       grpc::Slice event =
-          server_->event_cache()->Serialize(*batch.batch, batch.selected[taken_], call_.root());
+          server_->event_cache()->Serialize(*batch.batch, batch.selected[taken_], root());
       bytes += event.size();
       if (message->events > 0 && bytes > kWatchContentBytesMax) {
-        response_.set_partial(true);
+        next_.set_partial(true);
         return true;
       }
       message->slices.push_back(std::move(event));
@@ -144,7 +135,7 @@ bool WatchCall::TakeProgress() {
   queue_.PopFront();
   if (const auto* started = std::get_if<model::WatchStarted>(&output)) {
     progress_ = started->after;
-    response_.set_initial_done(send_initial_);
+    next_.set_initial_done(send_initial_);
     return starts_now_;
   }
   const model::Revision revision = std::get<model::WatchProgress>(output).revision;

@@ -6,7 +6,6 @@
 #define PANDO_API_WATCH_H_
 
 #include <cstddef>
-#include <memory>
 #include <optional>
 
 #include "api/watch_stream_call.h"
@@ -15,30 +14,31 @@ namespace pando::api {
 
 class WatchCall : public WatchStreamCall {
  public:
-  static std::shared_ptr<Reactor> Start(ServerState* server, const CallContext& context,
-                                        Buffer* request_bytes);
+  explicit WatchCall(CallContext* context) : WatchStreamCall(context) {}
 
-  WatchCall(const Call& call, const v1::WatchRequest& request);
-
+  model::Error Serve(const v1::WatchRequest& request);
   bool Write(model::WatchOutput output) override PANDO_EXCLUDES(mutex_);
   void End(model::Error error) override PANDO_EXCLUDES(mutex_);
 
  private:
+  // Returns false if there is no incomplete initial state.
+  bool DropInitialState() PANDO_EXCLUDES(mutex_);
   WatchQueue::Message NextMessage() override PANDO_REQUIRES(mutex_);
   // These take output from the front of the queue, and return true if a message is to be sent.
   bool TakeInitial(const model::WatchInitial& initial) PANDO_REQUIRES(mutex_);
   bool TakeEvents(WatchQueue::Message* message) PANDO_REQUIRES(mutex_);
   bool TakeProgress() PANDO_REQUIRES(mutex_);
 
-  const bool batch_revisions_;
-  const bool send_initial_;
-  const bool starts_now_;
+  // These do not change once the stream is open.
+  bool batch_revisions_ = false;
+  bool send_initial_ = false;
+  bool starts_now_ = false;
   bool started_ PANDO_GUARDED_BY(mutex_) = false;  // The core has reported the start of the watch.
   // This is absent until that report has left the queue.
   std::optional<model::Revision> progress_ PANDO_GUARDED_BY(mutex_);
   // This is the next message, without its events. The last nodes of the initial state wait here, so
   // that a small state and its end are one message.
-  v1::WatchResponse response_ PANDO_GUARDED_BY(mutex_);
+  v1::WatchResponse next_ PANDO_GUARDED_BY(mutex_);
   size_t initial_bytes_ PANDO_GUARDED_BY(mutex_) = 0;
   // So many nodes or events of the first output in the queue have been taken.
   size_t taken_ PANDO_GUARDED_BY(mutex_) = 0;

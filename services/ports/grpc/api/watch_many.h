@@ -5,9 +5,7 @@
 #define PANDO_API_WATCH_MANY_H_
 
 #include <cstddef>
-#include <cstdint>
 #include <deque>
-#include <memory>
 
 #include "api/watch_stream_call.h"
 
@@ -18,25 +16,18 @@ class WatchManyCall : public WatchStreamCall {
   // No request is read while the updates in flight have this much memory, by WatchUpdate::bytes.
   static constexpr size_t kInFlightBytesMax = 16 * model::kKiB;
 
-  static std::shared_ptr<Reactor> Start(ServerState* server, CallContext* context);
+  explicit WatchManyCall(CallContext* context) : WatchStreamCall(context) {}
 
-  explicit WatchManyCall(const Call& call) : WatchStreamCall(call) {}
-
-  void OnReadDone(bool ok) override PANDO_EXCLUDES(mutex_);
-  void UpdateDone() override PANDO_EXCLUDES(mutex_);
+  void UpdateDone() override;
 
  private:
-  void ReadOn() override PANDO_REQUIRES(mutex_);
+  bool WantsRequest() override { return !opening() && in_flight_bytes_ < kInFlightBytesMax; }
+  model::Error OnRequest(Buffer bytes) override;
+  void OnRequestsEnd() override;
   WatchQueue::Message NextMessage() override PANDO_REQUIRES(mutex_) { return queue_.Pop(); }
 
-  model::Error TakeRequest() PANDO_REQUIRES(mutex_);
-  bool MayRead() const PANDO_REQUIRES(mutex_);
-
-  Buffer input_;
-  bool reading_ PANDO_GUARDED_BY(mutex_) = false;
-  uint64_t first_cluster_ PANDO_GUARDED_BY(mutex_) = 0;
-  std::deque<size_t> in_flight_ PANDO_GUARDED_BY(mutex_);  // These are the sizes of the updates.
-  size_t in_flight_bytes_ PANDO_GUARDED_BY(mutex_) = 0;
+  std::deque<size_t> in_flight_;  // These are the sizes of the updates.
+  size_t in_flight_bytes_ = 0;
 };
 
 }  // namespace pando::api

@@ -5,7 +5,6 @@
 #include <memory>
 #include <utility>
 
-#include "api/errors.h"
 #include "api/raw.h"
 
 namespace pando::api {
@@ -18,25 +17,27 @@ constexpr size_t kPacedBytesMax = model::kOutboxBytesMax / 4;
 
 }  // namespace
 
-WatchStreamCall::WatchStreamCall(const Call& call)
-    : StreamCall(call), stream_(server_->NextId()), queue_(server_->event_cache(), call.root()) {}
+WatchStreamCall::WatchStreamCall(CallContext* context)
+    : Call(context, Lifetime::kUntilShutdown),
+      stream_(server_->NextId()),
+      queue_(server_->event_cache(), root()) {}
 
-model::Error WatchStreamCall::Open(io::WatchUpdate update, size_t request_bytes) {
+model::Error WatchStreamCall::Open(io::WatchUpdate update) {
   if (!update.add.empty() && !update.add.front().targets.empty()) {
-    SetTenant(update.add.front().targets.front().path, caller_);
+    SetTenant(update.add.front().targets.front().path);
   } else {
-    SetTenant(call_.root() != nullptr ? call_.root()->path() : "/", caller_);
+    SetTenant(root() != nullptr ? root()->path() : "/");
   }
-  PANDO_RETURN_IF_INVALID(server_->CountStream(this, tenant_));
-  request_bytes_ = request_bytes;
+  PANDO_RETURN_IF_INVALID(CountStream());
   update.stream = stream_;
   first_update_ = std::make_unique<io::WatchUpdate>(std::move(update));
-  return TryPost(MakeQuery(caller_, call_.Deadline(), model::GetRevision{}));
+  return TryPost(QueryOf(model::GetRevision{}));
 }
 
-void WatchStreamCall::TakeReply(io::Completion& completion) {
-  if (!completion.reply.ok()) return EndWith(completion.reply.error);
+model::Error WatchStreamCall::OnReply(io::Completion& completion) {
+  PANDO_RETURN_IF_INVALID(completion.reply.error);
   opened_ = true;
+  const base::MutexLock lock(&mutex_);
   queue_.RaiseRevision(completion.reply.revision);
   const std::unique_ptr<io::WatchUpdate> update = std::move(first_update_);
   // Only the first update of Watch is also the last. That call promises that no reply overtakes its
@@ -48,6 +49,7 @@ void WatchStreamCall::TakeReply(io::Completion& completion) {
       .identities = std::move(caller_.identities),
       .lags_until_started = update->is_last && update->add.front().send_initial});
   server_->inbox()->Post(std::move(*update));
+  return {};
 }
 
 // --- From the core ----------------------------------------------------------------------------
@@ -61,7 +63,7 @@ bool WatchStreamCall::Fits(size_t bytes) {
 bool WatchStreamCall::TryWrite(model::WatchOutput output) {
   const size_t bytes = WatchQueue::BytesOf(output);
   const base::MutexLock lock(&mutex_);
-  if (!ending() && !Fits(bytes)) return false;
+  if (!DropsOutput() && !Fits(bytes)) return false;
   Push(std::move(output), bytes);
   return true;
 }
@@ -74,7 +76,7 @@ bool WatchStreamCall::Write(model::WatchOutput output) {
 }
 
 void WatchStreamCall::Push(model::WatchOutput output, size_t bytes) {
-  if (ending()) return;  // nobody will read it
+  if (DropsOutput()) return;
   base::Instant now;
   bool may_wait = false;
   if (std::holds_alternative<model::WatchEvents>(output)) {
@@ -83,7 +85,7 @@ void WatchStreamCall::Push(model::WatchOutput output, size_t bytes) {
                awaited_ <= written_.progress && queue_.bytes() + bytes < kPacedBytesMax;
   }
   queue_.Push(std::move(output), bytes, now);
-  if (writing()) return;
+  if (sending_) return;
   if (!may_wait) return SchedulePump();
   if (!std::exchange(paced_, true)) server_->fan_out()->Schedule(weak_from_this());
 }
@@ -91,55 +93,53 @@ void WatchStreamCall::Push(model::WatchOutput output, size_t bytes) {
 void WatchStreamCall::Hurry(model::Revision revision) {
   const base::MutexLock lock(&mutex_);
   awaited_ = std::max(awaited_, revision);
-  if (!writing() && !queue_.empty()) SchedulePump();
+  if (!ending() && !sending_ && !queue_.empty()) SchedulePump();
 }
 
 void WatchStreamCall::End(model::Error error) {
-  const base::MutexLock lock(&mutex_);
-  if (ending()) return;
-  if (!error.ok() || (may_complete_ && server_->serving())) {
-    EndWith(error);
-  } else {
-    EndWithStatus(GoingAway());
+  bool serving = false;
+  {
+    const base::MutexLock lock(&mutex_);
+    ended_by_core_ = true;
+    serving = !ending() && server_->serving();
   }
-  SchedulePump();
+  RunOnLoop([this, serving, error = std::move(error)] {
+    if (!error.ok() || (may_complete_ && serving)) return EndWith(error);
+    EndWithStatus(GoingAway());
+  });
 }
 
 // --- To the client ----------------------------------------------------------------------------
 
-void WatchStreamCall::Pump() {
-  {
-    const base::MutexLock lock(&mutex_);
-    paced_ = false;
-  }
-  StreamCall::Pump();
-}
-
-bool WatchStreamCall::WriteNext() {
+Buffer WatchStreamCall::NextResponse() {
+  const base::MutexLock lock(&mutex_);
+  paced_ = false;
   while (written_.slices.empty() && !queue_.empty()) written_ = NextMessage();
   // If the core heard of any free space, a slow stream would switch between lagging and live with
   // every batch.
   if (queue_.bytes() <= model::kOutboxBytesMax / 2 && std::exchange(drain_due_, false)) {
     server_->inbox()->Post(io::StreamDrained{stream_});
   }
-  if (written_.slices.empty()) return false;
+  sending_ = !written_.slices.empty();
+  if (!sending_) return nullptr;
   static_assert(+v1::WatchResponse::kHeaderFieldNumber ==
                 v1::WatchManyResponse::kHeaderFieldNumber);
   v1::WatchResponse head;
   server_->WriteHeader(written_.revision, {}, head.mutable_header());
   written_.slices.push_back(SerializeMessage(head));
-  StartWrite(MakeBuffer(std::exchange(written_.slices, {})));
-  return true;
+  return MakeBuffer(std::exchange(written_.slices, {}));
 }
 
 void WatchStreamCall::OnWritten() {
   const Options& options = server_->options();
+  const base::MutexLock lock(&mutex_);
   if (written_.events > 0 && options.on_watch_delivery) {
     options.on_watch_delivery(options.now() - written_.oldest, written_.events);
   }
 }
 
 void WatchStreamCall::Release() {
+  const base::MutexLock lock(&mutex_);
   queue_.Clear();
   if (opened()) server_->inbox()->Post(io::WatchClose{stream_});
 }

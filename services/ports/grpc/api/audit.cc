@@ -1,0 +1,59 @@
+#include "api/audit.h"
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "acl/describe.h"
+#include "acl/names.h"
+#include "acl/scheme.h"
+#include "api/identity.h"
+#include "pando/v1/common.pb.h"
+
+namespace pando::api {
+namespace {
+
+// The member in a Grant may be a digest, whose hash must not get into the audit log.
+void RemoveSecrets(google::protobuf::Message* message) {
+  if (message->GetDescriptor() == v1::Identity::descriptor()) {
+    auto* const identity = static_cast<v1::Identity*>(message);
+    identity->set_id(acl::WithoutSecret({identity->scheme(), identity->id()}).id);
+    return;
+  }
+  std::vector<const google::protobuf::FieldDescriptor*> fields;
+  message->GetReflection()->ListFields(*message, &fields);
+  for (const google::protobuf::FieldDescriptor* field : fields) {
+    if (field->message_type() == nullptr || field->is_repeated()) continue;
+    RemoveSecrets(message->GetReflection()->MutableMessage(message, field));
+  }
+}
+
+std::string AuditedText(const google::protobuf::Message& request) {
+  const std::unique_ptr<google::protobuf::Message> copy(request.New());
+  copy->CopyFrom(request);
+  RemoveSecrets(copy.get());
+  return copy->ShortDebugString();
+}
+
+}  // namespace
+
+void Audit(const CallContext& context, const google::protobuf::Message* request,
+           const char* outcome, const model::Error& error) {
+  const bool denied = error.reason == model::Reason::kPermissionDenied ||
+                      error.reason == model::Reason::kUnauthenticated;
+  const bool administration = IsAdministration(context.method()->access);
+  const Options& options = context.server()->options();
+  if ((!denied && !administration) || !options.on_audit) return;
+  std::vector<model::Identity> identities;
+  // An error is ignored: with a bad credential, the other identities are recorded.
+  static_cast<void>(IdentitiesOf(context, context.server(), &identities).ok());
+  const std::string text = administration && request != nullptr ? AuditedText(*request) : "";
+  options.on_audit({.denied = denied,
+                    .method = context.method()->name,
+                    .caller = acl::NamesOf(identities),
+                    .path = error.path,
+                    .reason = outcome,
+                    .request = text});
+}
+
+}  // namespace pando::api

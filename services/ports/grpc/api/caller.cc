@@ -1,0 +1,101 @@
+#include "api/caller.h"
+
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "api/errors.h"
+#include "api/identity.h"
+#include "codec/command.h"
+
+namespace pando::api {
+namespace {
+
+// The reason is that of a server that does not serve, so that clients try another.
+model::Error CheckConnection(const CallContext& context, const Caller& caller) {
+  const ServerState& server = *context.server();
+  const std::string peer = context.peer();
+  const absl::Status status = server.connections()->Admit(
+      absl::StrCat("[", AddressOfPeer(peer), "]:", peer.substr(peer.rfind(':') + 1)),
+      server.options().access.IsExempt(caller.identities), caller.identities);
+  if (status.ok()) return {};
+  return {.reason = model::Reason::kNoLeader,
+          .detail = absl::StrCat("the server has no room for this connection: ", status.message())};
+}
+
+// While some servers would ignore a root, no client may come to rely on one. GetRoot asks the core.
+model::Error CheckRoot(const CallContext& context) {
+  const ServerState& server = *context.server();
+  PANDO_RETURN_IF_INVALID(context.root()->error());
+  if (server.KnowsRoots() || context.method() == &MethodOf("NamespaceService/GetRoot")) return {};
+  if (!server.serving()) {
+    return {.reason = model::Reason::kNoLeader,
+            .detail = "the server does not know yet whether its ensemble accepts a root"};
+  }
+  return InvalidArgument(
+      "a root (pando-root-bin) needs a newer pandod on every member of the ensemble: finish "
+      "the upgrade");
+}
+
+void FillIn(const Caller& caller, base::Instant deadline, io::Request* request) {
+  request->token_hash = caller.token_hash;
+  request->deadline = deadline;
+  if (auto* query = std::get_if<model::Query>(&request->body)) {
+    request->min_revision = caller.header.min_revision;
+    request->consistency = caller.header.consistency;
+    query->identities = caller.identities;
+    query->session = caller.header.session;
+    return;
+  }
+  auto& command = std::get<model::Command>(request->body);
+  command.identities = caller.identities;
+  command.session = caller.header.session;
+  command.request = caller.header.request;
+  command.first_outstanding = caller.header.first_outstanding;
+  if (command.session && command.request) command.request_hash = codec::HashBody(command.body);
+}
+
+}  // namespace
+
+model::Error AuthorizeCaller(const CallContext& context, const v1::RequestHeader& header,
+                             Caller* out) {
+  ServerState* const server = context.server();
+  const Options& options = server->options();
+  PANDO_RETURN_IF_INVALID(FromProto(header, options.cluster(), &out->header));
+  std::vector<model::Identity> identities;
+  PANDO_RETURN_IF_INVALID(IdentitiesOf(context, server, &identities));
+  out->identities = std::move(identities);
+  PANDO_RETURN_IF_INVALID(CheckRequiredSchemes(options, out->identities));
+  if (server->connections()->checks_calls())
+    PANDO_RETURN_IF_INVALID(CheckConnection(context, *out));
+  if (context.root() != nullptr) PANDO_RETURN_IF_INVALID(CheckRoot(context));
+  if (out->header.session) out->token_hash = TokenHashOf(context);
+  if (context.method()->access != Access::kAdmin || options.access.IsAdministrator(out->identities))
+    return {};
+  return {.reason = model::Reason::kPermissionDenied,
+          .detail =
+              "this is for administrators: authenticate as the super user (--super-digest) or as "
+              "one of the server's --admin-identity"};
+}
+
+void FillIn(const ServerState& server, const Caller& caller, base::Instant deadline,
+            io::Request* request) {
+  const bool needs_deadline =
+      deadline == base::kNever && std::holds_alternative<model::Command>(request->body);
+  FillIn(caller, needs_deadline ? server.options().now() + kWriteDeadline : deadline, request);
+}
+
+io::Request MakeCommand(const ServerState& server, const Caller& caller, base::Instant deadline,
+                        model::CommandBody body) {
+  io::Request request{.body = model::Command{.body = std::move(body)}};
+  FillIn(server, caller, deadline, &request);
+  return request;
+}
+
+io::Request MakeQuery(const Caller& caller, base::Instant deadline, model::QueryBody body) {
+  io::Request request{.body = model::Query{.body = std::move(body)}};
+  FillIn(caller, deadline, &request);
+  return request;
+}
+
+}  // namespace pando::api

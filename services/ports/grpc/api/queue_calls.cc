@@ -1,0 +1,72 @@
+#include "api/queue_calls.h"
+
+#include <memory>
+#include <utility>
+#include <variant>
+
+#include "acl/permission.h"
+#include "recipe/claim.h"
+#include "recipe/releaser.h"
+
+namespace pando::api {
+namespace {
+
+model::Error AskForPage(UnaryCall* call, const std::shared_ptr<recipe::Listing>& listing,
+                        const WriteQueue& write) {
+  return call->Ask(call->QueryOf(listing->NextPage()), [=](io::Completion& done) -> model::Error {
+    if (recipe::Listing::IsError(done.reply)) return done.reply.error;
+    const model::Revision revision = done.reply.revision;
+    if (!listing->Add(std::move(done.reply))) return AskForPage(call, listing, write);
+    PANDO_RETURN_IF_INVALID(listing->CheckNoContender());
+    write(listing->TakePlaces());
+    call->Respond(revision);
+    return {};
+  });
+}
+
+model::Error ContinueRelease(UnaryCall* call, const std::shared_ptr<recipe::Releaser>& releaser,
+                             recipe::Releaser::Step step, const io::Completion& last) {
+  if (const auto* error = std::get_if<model::Error>(&step)) {
+    if (error->ok()) call->Respond(last.reply.revision, last.stream_revision);
+    return *error;
+  }
+  auto* const list = std::get_if<model::List>(&step);
+  io::Request request =
+      list != nullptr ? MakeQuery({.identities = {acl::kSuper}}, call->deadline(), std::move(*list))
+                      : call->CommandOf(std::get<model::Transaction>(std::move(step)));
+  return call->Ask(std::move(request), [call, releaser](io::Completion& done) {
+    call->caller().header.request = {};  // The first write has used it up.
+    return ContinueRelease(call, releaser, releaser->OnReply(done.reply), done);
+  });
+}
+
+}  // namespace
+
+model::Error ListQueue(UnaryCall* call, const std::string& name, recipe::Listing::Data data,
+                       WriteQueue write) {
+  PANDO_RETURN_IF_INVALID(CheckPath(name));
+  call->SetTenant(name);
+  return AskForPage(call, std::make_shared<recipe::Listing>(name, data), write);
+}
+
+model::Error ReleaseClaim(UnaryCall* call, const std::string& path, const std::string& name,
+                          int64_t claim_id) {
+  const recipe::Claim claim{.session = call->caller().header.session, .id = claim_id};
+  if (!claim.session) return SessionRequired();
+  PANDO_RETURN_IF_INVALID(CheckPath(path.empty() ? name : path));
+  PANDO_RETURN_IF_INVALID(recipe::CheckClaim(claim));
+  std::shared_ptr<recipe::Releaser> releaser;
+  if (!path.empty()) {
+    releaser = std::make_shared<recipe::Releaser>(path, claim.session);
+  } else if (claim_id == 0) {
+    releaser = std::make_shared<recipe::Releaser>(recipe::PlacePath(name, claim), claim.session);
+  } else {
+    // An id stands for one write, and this may take two. A claim is safe to release again anyway.
+    call->caller().header.request = {};
+    releaser = std::make_shared<recipe::Releaser>(name, claim.session, claim_id);
+  }
+  call->TakeRepliesAfterEnd();
+  return ContinueRelease(call, releaser, releaser->Start(), {});
+}
+
+}  // namespace pando::api

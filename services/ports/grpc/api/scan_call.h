@@ -1,0 +1,59 @@
+// ScanCall is the base of the streams whose responses are made from a scan of the store.
+//
+// The scan's thread encodes the records, and the loop writes the responses. While more than
+// kOutboxBytesMax are unwritten, the scan has to offer its records again later.
+#ifndef PANDO_API_SCAN_CALL_H_
+#define PANDO_API_SCAN_CALL_H_
+
+#include <atomic>
+#include <cstddef>
+#include <deque>
+#include <memory>
+#include <vector>
+
+#include "api/call.h"
+#include "io/store.h"
+
+namespace pando::api {
+
+class ScanCall : public Call, public io::ScanSink {
+ public:
+  io::TakeResult Take(model::Revision revision,
+                      const std::vector<model::RecordWrite>& records) final;
+  void Finish(model::Revision revision, absl::Status status) final;
+
+ protected:
+  struct Response {
+    std::shared_ptr<google::protobuf::Message> message;
+    v1::ResponseHeader* header = nullptr;  // This is the message's, which the loop fills in.
+    model::Revision revision;
+    size_t bytes = 0;
+  };
+
+  explicit ScanCall(CallContext* context) : Call(context) {}
+
+  // The scan's thread calls these two. EncodeRecords returns false if a record is damaged.
+  virtual bool EncodeRecords(model::Revision revision,
+                             const std::vector<model::RecordWrite>& records) = 0;
+  virtual model::Error EncodeEnd(model::Revision revision) = 0;
+
+  std::shared_ptr<io::ScanSink> AsSink() { return {shared_from_this(), this}; }
+  // Any thread may call these two.
+  void Send(Response response);
+  void Complete(model::Error error);
+
+  model::Revision stream_revision_;
+
+ private:
+  Buffer NextResponse() final;
+  void OnWritten() final;
+  void DropUnsent();
+  void CountRest();
+
+  std::deque<Response> responses_;  // The first stays until it is written.
+  std::atomic<size_t> unwritten_bytes_ = 0;
+};
+
+}  // namespace pando::api
+
+#endif  // PANDO_API_SCAN_CALL_H_
