@@ -1,12 +1,13 @@
 #include "cli/connection/diagnosis.h"
 
+#include <memory>
 #include <optional>
 #include <string_view>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "cli/connection/probe_socket.h"
+#include "cli/connection/blocking_socket.h"
 #include "cli/connection/tls_diagnosis.h"
 
 namespace pando::cli {
@@ -26,7 +27,7 @@ bool IsFrame(std::string_view answer, char type) {
 class Probes {
  public:
   Probes(const std::string& endpoint, const TlsOptions& options, const tls::Material& material,
-         ProbeSocket::Clock::time_point deadline)
+         BlockingSocket::Clock::time_point deadline)
       : endpoint_(endpoint), options_(options), material_(material), deadline_(deadline) {}
 
   // The client's own protocol goes first: a server logs a connection with any other.
@@ -34,9 +35,9 @@ class Probes {
     if (options_.on()) {
       if (const std::optional<Obstacle> found = TryTls()) return *found;
     }
-    const absl::StatusOr<ProbeSocket> socket = ProbeSocket::Connect(endpoint_, deadline_);
+    const auto socket = Connect();
     if (!socket.ok()) return Temporary(absl::StrCat(socket.status().message()));
-    const std::optional<std::string> answer = socket->Exchange(kHttp2Preface);
+    const std::optional<std::string> answer = (*socket)->Probe(kHttp2Preface);
     if (!answer) return Temporary("the connection is accepted, but the server does not answer");
     if (const std::optional<Obstacle> found = Recognize(*answer)) return *found;
     if (!options_.on()) {
@@ -50,15 +51,23 @@ class Probes {
   }
 
  private:
+  // A probe gets half of the time that is left, so that another one can follow.
+  absl::StatusOr<std::unique_ptr<BlockingSocket>> Connect() const {
+    auto socket = BlockingSocket::Connect(endpoint_, deadline_);
+    if (socket.ok())
+      (*socket)->set_deadline(deadline_ - (deadline_ - BlockingSocket::Clock::now()) / 2);
+    return socket;
+  }
+
   Obstacle Temporary(const std::string& why) const {
     return {Obstacle::Kind::kTemporary, absl::StrCat(endpoint_, ": ", why)};
   }
 
   // nullopt: there is no TLS at the endpoint.
   std::optional<Obstacle> TryTls() const {
-    const absl::StatusOr<ProbeSocket> socket = ProbeSocket::Connect(endpoint_, deadline_);
+    const auto socket = Connect();
     if (!socket.ok()) return Temporary(absl::StrCat(socket.status().message()));
-    return DiagnoseTls(socket->fd(), endpoint_, options_, material_);
+    return DiagnoseTls(socket->get(), endpoint_, options_, material_);
   }
 
   // `answer`: to the preface of HTTP/2, without TLS.
@@ -79,16 +88,16 @@ class Probes {
 
   // ZooKeeper answers this word even if it does not serve, or does not allow the word.
   bool IsZooKeeper() const {
-    const absl::StatusOr<ProbeSocket> socket = ProbeSocket::Connect(endpoint_, deadline_);
+    const auto socket = Connect();
     if (!socket.ok()) return false;
-    const std::string answer = absl::AsciiStrToLower(socket->Exchange("srvr").value_or(""));
+    const std::string answer = absl::AsciiStrToLower((*socket)->Probe("srvr").value_or(""));
     return absl::StrContains(answer, "zookeeper") || absl::StartsWith(answer, "srvr ");
   }
 
   const std::string& endpoint_;
   const TlsOptions& options_;
   const tls::Material& material_;
-  const ProbeSocket::Clock::time_point deadline_;
+  const BlockingSocket::Clock::time_point deadline_;
 };
 
 }  // namespace

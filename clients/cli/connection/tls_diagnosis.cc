@@ -2,9 +2,6 @@
 
 #include <openssl/err.h>
 
-#include <array>
-#include <csignal>
-#include <ctime>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -20,86 +17,56 @@ namespace {
 
 constexpr unsigned char kAlpn[] = {2, 'h', '2'};
 
-// Blocks SIGPIPE: if the server closes the connection, SSL_write must return an error and not end
-// the program.
-class NoPipeSignal {
- public:
-  NoPipeSignal() {
-    sigemptyset(&pipe_);
-    sigaddset(&pipe_, SIGPIPE);
-    pthread_sigmask(SIG_BLOCK, &pipe_, &before_);
-  }
-  ~NoPipeSignal() {
-    const timespec now{};
-    while (sigtimedwait(&pipe_, nullptr, &now) > 0) {
-    }
-    pthread_sigmask(SIG_SETMASK, &before_, nullptr);
-  }
-  NoPipeSignal(const NoPipeSignal&) = delete;
-  NoPipeSignal& operator=(const NoPipeSignal&) = delete;
-
- private:
-  sigset_t pipe_{};
-  sigset_t before_{};
-};
-
 class Diagnosis {
  public:
-  Diagnosis(const std::string& endpoint, const TlsOptions& options, const tls::Material& material)
-      : endpoint_(endpoint),
-        options_(options),
-        material_(material),
-        // The handshake ends even with an invalid certificate, so that this can say what is wrong.
-        ssl_(MakeTlsClient(options, material, endpoint, /*verifies=*/false)) {
+  Diagnosis(BlockingSocket* socket, const std::string& endpoint, const TlsOptions& options,
+            const tls::Material& material)
+      : socket_(*socket), endpoint_(endpoint), options_(options), material_(material) {}
+
+  std::optional<Obstacle> Run() {
+    // The handshake ends even with an invalid certificate, so that this can say what is wrong.
+    tls::Connection ssl = MakeTlsClient(options_, material_, endpoint_, /*verifies=*/false);
     SSL_set_cert_cb(
-        ssl_.get(),
+        ssl.get(),
         [](SSL*, void* asked) {
           *static_cast<bool*>(asked) = true;
           return 1;
         },
         &asked_for_certificate_);
-    CHECK(SSL_set_alpn_protos(ssl_.get(), kAlpn, sizeof kAlpn) == 0);
-  }
-
-  std::optional<Obstacle> Run(int fd) {
-    SSL_set_fd(ssl_.get(), fd);
-    return options_.on() ? WithTls() : WithoutTls();
+    CHECK(SSL_set_alpn_protos(ssl.get(), kAlpn, sizeof kAlpn) == 0);
+    const absl::Status shaken = socket_.Handshake(std::move(ssl));
+    return options_.on() ? WithTls(shaken) : WithoutTls(shaken);
   }
 
  private:
   static Obstacle OfTls(std::string text) { return {Obstacle::Kind::kTls, std::move(text)}; }
 
   // The client does not use TLS. Checks whether the server does.
-  std::optional<Obstacle> WithoutTls() {
-    const bool shaken = SSL_connect(ssl_.get()) == 1;
+  std::optional<Obstacle> WithoutTls(const absl::Status& shaken) {
     ERR_clear_error();
-    if (!shaken) return std::nullopt;
+    if (!shaken.ok()) return std::nullopt;
     return OfTls(absl::StrCat(endpoint_, " speaks TLS: name its CA with --tls-ca"));
   }
 
-  std::optional<Obstacle> WithTls() {
-    ERR_clear_error();
-    const int shaken = SSL_connect(ssl_.get());
-    if (shaken != 1) return WhyNoHandshake(shaken);
-    const long verified = SSL_get_verify_result(ssl_.get());
+  std::optional<Obstacle> WithTls(const absl::Status& shaken) {
+    if (!shaken.ok()) return WhyNoHandshake(shaken);
+    const long verified = SSL_get_verify_result(socket_.tls());
     return verified == X509_V_OK ? WhyTurnedAway() : OfTls(WhyNotTrusted(verified));
   }
 
-  std::optional<Obstacle> WhyNoHandshake(int result) {
-    const int kind = SSL_get_error(ssl_.get(), result);
+  std::optional<Obstacle> WhyNoHandshake(const absl::Status& shaken) {
     const int reason = ERR_GET_REASON(ERR_peek_error());
     const std::string error = tls::TakeError();
-    const bool said_nothing = BIO_number_read(SSL_get_rbio(ssl_.get())) == 0;
+    const bool said_nothing = BIO_number_read(SSL_get_rbio(socket_.tls())) == 0;
     if (said_nothing || reason == SSL_R_WRONG_VERSION_NUMBER) return std::nullopt;
-    const bool slow = kind == SSL_ERROR_WANT_READ || kind == SSL_ERROR_WANT_WRITE;
-    if (slow) return Obstacle();
+    if (absl::IsDeadlineExceeded(shaken)) return Obstacle();
     // TLS has no alert of its own for that.
     if (reason == SSL_R_TLSV1_ALERT_INTERNAL_ERROR) return ServerIsFull(endpoint_);
     return OfTls(absl::StrCat(endpoint_, ": the TLS handshake has failed: ", error));
   }
 
   std::string WhyNotTrusted(long verified) {
-    const tls::X509Certificate shown(SSL_get1_peer_certificate(ssl_.get()));
+    const tls::X509Certificate shown(SSL_get1_peer_certificate(socket_.tls()));
     CHECK(shown != nullptr);
     const tls::Certificate certificate = tls::Describe(shown.get());
     const std::string whose = absl::StrCat(endpoint_, ": the server's certificate ");
@@ -128,19 +95,16 @@ class Diagnosis {
   Obstacle WhyTurnedAway() {
     const unsigned char* protocol = nullptr;
     unsigned int protocol_bytes = 0;
-    SSL_get0_alpn_selected(ssl_.get(), &protocol, &protocol_bytes);
-    std::array<char, 16> answer{};
-    SSL_write(ssl_.get(), kHttp2Preface.data(), static_cast<int>(kHttp2Preface.size()));
-    const int got = SSL_read(ssl_.get(), answer.data(), answer.size());
-    const int kind = SSL_get_error(ssl_.get(), got);
-    const std::string error = tls::TakeError();
-    if (std::string_view(answer.data(), answer.size()).starts_with("HTTP/")) {
+    SSL_get0_alpn_selected(socket_.tls(), &protocol, &protocol_bytes);
+    const std::optional<std::string> answer = socket_.Probe(kHttp2Preface);
+    ERR_clear_error();
+    if (answer && answer->starts_with("HTTP/")) {
       return WrongPort(endpoint_, "an HTTP port");
     }
     // gRPC's servers agree on h2 in the handshake.
     if (protocol_bytes == 0)
       return WrongPort(endpoint_, "not a gRPC port, but perhaps ZooKeeper's");
-    if (got > 0 || kind == SSL_ERROR_WANT_READ || !asked_for_certificate_) return {};
+    if (!answer || !answer->empty() || !asked_for_certificate_) return {};
     return OfTls(WhyCertificateIsRefused());
   }
 
@@ -160,19 +124,18 @@ class Diagnosis {
                         own.issuer, "\", ", until, "): see the server's log");
   }
 
+  BlockingSocket& socket_;
   const std::string& endpoint_;
   const TlsOptions& options_;
   const tls::Material& material_;
   bool asked_for_certificate_ = false;
-  const tls::Connection ssl_;
 };
 
 }  // namespace
 
-std::optional<Obstacle> DiagnoseTls(int fd, const std::string& endpoint, const TlsOptions& options,
-                                    const tls::Material& material) {
-  const NoPipeSignal no_signal;
-  return Diagnosis(endpoint, options, material).Run(fd);
+std::optional<Obstacle> DiagnoseTls(BlockingSocket* socket, const std::string& endpoint,
+                                    const TlsOptions& options, const tls::Material& material) {
+  return Diagnosis(socket, endpoint, options, material).Run();
 }
 
 }  // namespace pando::cli

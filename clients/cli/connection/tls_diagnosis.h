@@ -8,15 +8,16 @@
 #include <optional>
 #include <string>
 
+#include "cli/connection/blocking_socket.h"
 #include "cli/connection/obstacle.h"
 #include "cli/connection/tls_options.h"
 
 namespace pando::cli {
 
-// Shakes hands on the connected, blocking socket `fd`. Returns nullopt if the server does not
-// answer in TLS.
-std::optional<Obstacle> DiagnoseTls(int fd, const std::string& endpoint, const TlsOptions& options,
-                                    const tls::Material& material);
+// Shakes hands on `socket`, which must not be used afterwards. Returns nullopt if the server does
+// not answer in TLS.
+std::optional<Obstacle> DiagnoseTls(BlockingSocket* socket, const std::string& endpoint,
+                                    const TlsOptions& options, const tls::Material& material);
 
 }  // namespace pando::cli
 

@@ -2,7 +2,6 @@
 
 #include <poll.h>
 #include <sys/socket.h>
-#include <unistd.h>
 
 #include <string>
 #include <utility>
@@ -42,7 +41,7 @@ absl::StatusOr<std::string> FormatHead(const Response& response, const http::Hea
 }
 
 // Decides whether the body is read. Returns CANCELLED if the request is to be answered without it.
-absl::Status AdmitBody(const http::Head& head, Request* request, http::Socket* socket) {
+absl::Status AdmitBody(const http::Head& head, Request* request, BlockingSocket* socket) {
   if (head.content_length > kBodyBytesMax) request->body_dropped = Request::Dropped::kTooLarge;
   if (head.is_http_1_0) return absl::OkStatus();
   if (!ValueOf(head.headers, "host"))
@@ -57,37 +56,34 @@ absl::Status AdmitBody(const http::Head& head, Request* request, http::Socket* s
 
 }  // namespace
 
-HttpConnection::~HttpConnection() { ::close(descriptor_); }
-
 void HttpConnection::Serve(tls::Connection tls) {
-  http::Socket socket(descriptor_, std::move(tls));
-  http::Reader reader([&socket](std::span<char> buffer) { return socket.ReadSome(buffer); });
-  RestartTimeout(&socket);
-  if (socket.Handshake().ok()) {
-    while (ServeRequest(&reader, &socket)) RestartTimeout(&socket);
+  http::Reader reader([this](std::span<char> buffer) { return socket_.ReadSome(buffer); });
+  RestartTimeout();
+  if (socket_.Handshake(std::move(tls)).ok()) {
+    while (ServeRequest(&reader)) RestartTimeout();
   }
-  socket.set_deadline(http::Socket::Clock::now() + kLingerMax);
-  socket.Shutdown();
+  socket_.set_deadline(BlockingSocket::Clock::now() + kLingerMax);
+  socket_.Shutdown();
 }
 
 void HttpConnection::Abort() {
-  ::shutdown(descriptor_, SHUT_RDWR);
+  ::shutdown(socket_.descriptor(), SHUT_RDWR);
   CancelStreamIfClientIsGone();
 }
 
 void HttpConnection::CancelStreamIfClientIsGone() {
   const base::MutexLock lock(&mutex_);
-  pollfd state{descriptor_, POLLRDHUP, 0};
+  pollfd state{socket_.descriptor(), POLLRDHUP, 0};
   if (stream_ != nullptr && ::poll(&state, 1, 0) > 0) stream_->Cancel();
 }
 
-bool HttpConnection::ServeRequest(http::Reader* reader, http::Socket* socket) {
+bool HttpConnection::ServeRequest(http::Reader* reader) {
   http::Head head;
   Request request;
   const auto on_head = [&](http::Head parsed) {
     head = std::move(parsed);
     request = {.method = head.method, .target = head.target, .headers = head.headers};
-    return AdmitBody(head, &request, socket);
+    return AdmitBody(head, &request, &socket_);
   };
   const absl::Status read = reader->ReadRequest(on_head, [&](std::string_view part) {
     AddToBody(part, &request);
@@ -103,7 +99,7 @@ bool HttpConnection::ServeRequest(http::Reader* reader, http::Socket* socket) {
   }
   DropBody(&request);
   if (!read.ok() || head.is_http_1_0) head.keep_alive = false;
-  return response && Send(*response, head, socket).ok() && head.keep_alive;
+  return response && Send(*response, head).ok() && head.keep_alive;
 }
 
 void HttpConnection::AddToBody(std::string_view part, Request* request) {
@@ -120,27 +116,26 @@ void HttpConnection::DropBody(Request* request) {
   std::string().swap(request->body);
 }
 
-absl::Status HttpConnection::Send(const Response& response, const http::Head& request,
-                                  http::Socket* socket) {
+absl::Status HttpConnection::Send(const Response& response, const http::Head& request) {
   const absl::StatusOr<std::string> head = FormatHead(response, request);
   if (!head.ok()) return head.status();
-  RestartTimeout(socket);
-  if (request.method == "HEAD" || !MayHaveBody(response.status)) return socket->Write(*head);
-  if (response.stream == nullptr) return socket->Write(*head + response.body);
+  RestartTimeout();
+  if (request.method == "HEAD" || !MayHaveBody(response.status)) return socket_.Write(*head);
+  if (response.stream == nullptr) return socket_.Write(*head + response.body);
   // The stream is set before the write, so that Abort either cancels it or makes the write fail.
   SetStream(response.stream.get());
-  absl::Status sent = socket->Write(*head);
-  if (sent.ok()) sent = SendStream(response.stream.get(), !request.is_http_1_0, socket);
+  absl::Status sent = socket_.Write(*head);
+  if (sent.ok()) sent = SendStream(response.stream.get(), !request.is_http_1_0);
   SetStream(nullptr);
   return sent;
 }
 
-absl::Status HttpConnection::SendStream(Stream* stream, bool chunked, http::Socket* socket) const {
+absl::Status HttpConnection::SendStream(Stream* stream, bool chunked) {
   for (;;) {
     const std::string part = stream->Next();
-    RestartTimeout(socket);
+    RestartTimeout();
     PANDO_RETURN_IF_ERROR(
-        socket->Write(chunked ? absl::StrCat(absl::Hex(part.size()), "\r\n", part, "\r\n") : part));
+        socket_.Write(chunked ? absl::StrCat(absl::Hex(part.size()), "\r\n", part, "\r\n") : part));
     if (part.empty()) return absl::OkStatus();
   }
 }
@@ -150,8 +145,8 @@ void HttpConnection::SetStream(Stream* stream) {
   stream_ = stream;
 }
 
-void HttpConnection::RestartTimeout(http::Socket* socket) const {
-  socket->set_deadline(http::Socket::Clock::now() + context_.timeout);
+void HttpConnection::RestartTimeout() {
+  socket_.set_deadline(BlockingSocket::Clock::now() + context_.timeout);
 }
 
 }  // namespace pando::cli::console

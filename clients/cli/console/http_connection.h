@@ -8,9 +8,9 @@
 #include <memory>
 
 #include "base/mutex.h"
+#include "cli/connection/blocking_socket.h"
 #include "cli/console/http.h"
 #include "cli/http/reader.h"
-#include "cli/http/socket.h"
 
 namespace pando::cli::console {
 
@@ -28,10 +28,7 @@ class HttpConnection {
   };
 
   // Takes ownership of `descriptor`. `context` must outlive this object.
-  HttpConnection(int descriptor, Context* context) : descriptor_(descriptor), context_(*context) {}
-  ~HttpConnection();
-  HttpConnection(const HttpConnection&) = delete;
-  HttpConnection& operator=(const HttpConnection&) = delete;
+  HttpConnection(int descriptor, Context* context) : socket_(descriptor), context_(*context) {}
 
   // Returns when the connection has ended. `tls` is null for plain HTTP.
   void Serve(tls::Connection tls);
@@ -42,15 +39,15 @@ class HttpConnection {
 
  private:
   // Returns true if another request may follow.
-  bool ServeRequest(http::Reader* reader, http::Socket* socket);
+  bool ServeRequest(http::Reader* reader);
   void AddToBody(std::string_view part, Request* request);
   void DropBody(Request* request);
-  absl::Status Send(const Response& response, const http::Head& request, http::Socket* socket);
-  absl::Status SendStream(Stream* stream, bool chunked, http::Socket* socket) const;
+  absl::Status Send(const Response& response, const http::Head& request);
+  absl::Status SendStream(Stream* stream, bool chunked);
   void SetStream(Stream* stream);
-  void RestartTimeout(http::Socket* socket) const;
+  void RestartTimeout();
 
-  const int descriptor_;
+  BlockingSocket socket_;
   Context& context_;
   base::Mutex mutex_;
   Stream* stream_ PANDO_GUARDED_BY(mutex_) = nullptr;  // while it is being sent

@@ -4,9 +4,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/status.h"
-#include "cli/connection/probe_socket.h"
+#include "cli/connection/blocking_socket.h"
 #include "cli/http/reader.h"
-#include "cli/http/socket.h"
 #include "tls/openssl.h"
 
 namespace pando::cli::doctor {
@@ -25,8 +24,9 @@ absl::Status WhyClosed(const SSL* ssl) {
       absl::StrCat("TLS fails: ", error.empty() ? "it closes the connection" : error));
 }
 
-absl::Status SendAndReceive(const std::string& request, http::Socket* socket, HttpAnswer* answer) {
-  PANDO_RETURN_IF_ERROR(socket->Handshake());
+absl::Status SendAndReceive(const std::string& request, tls::Connection tls, BlockingSocket* socket,
+                            HttpAnswer* answer) {
+  PANDO_RETURN_IF_ERROR(socket->Handshake(std::move(tls)));
   answer->sent = std::chrono::system_clock::now();
   const SteadyClock::time_point sent = SteadyClock::now();
   PANDO_RETURN_IF_ERROR(socket->Write(request));
@@ -47,21 +47,18 @@ absl::Status SendAndReceive(const std::string& request, http::Socket* socket, Ht
 
 absl::StatusOr<HttpAnswer> HttpGet(const std::string& address, const std::string& path,
                                    const TlsOptions& tls, std::chrono::milliseconds timeout) {
-  const SteadyClock::time_point deadline = SteadyClock::now() + timeout;
-  const absl::StatusOr<ProbeSocket> connected = ProbeSocket::Connect(address, deadline);
-  if (!connected.ok()) return connected.status();
+  const auto socket = BlockingSocket::Connect(address, SteadyClock::now() + timeout);
+  if (!socket.ok()) return socket.status();
   const absl::StatusOr<tls::Material> material = LoadTlsFiles(tls);
   if (!material.ok()) return material.status();
-  http::Socket socket(
-      connected->fd(),
-      tls.on() ? MakeTlsClient(tls, *material, address, /*verifies=*/true) : nullptr);
-  socket.set_deadline(deadline);
 
   HttpAnswer answer;
-  const absl::Status status = SendAndReceive(
-      absl::StrCat("GET ", path, " HTTP/1.0\r\nHost: ", address, "\r\n\r\n"), &socket, &answer);
+  const absl::Status status =
+      SendAndReceive(absl::StrCat("GET ", path, " HTTP/1.0\r\nHost: ", address, "\r\n\r\n"),
+                     tls.on() ? MakeTlsClient(tls, *material, address, /*verifies=*/true) : nullptr,
+                     socket->get(), &answer);
   if (status.ok()) return answer;
-  if (absl::IsUnavailable(status)) return WhyClosed(socket.tls());
+  if (absl::IsUnavailable(status)) return WhyClosed((*socket)->tls());
   if (!absl::IsInvalidArgument(status)) return absl::UnavailableError(status.message());
   return absl::DataLossError("its answer is not HTTP: is it another port, or does it use TLS?");
 }
