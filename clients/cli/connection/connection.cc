@@ -38,7 +38,8 @@ enum class Fitness {
   kServing,
 };
 
-Fitness FitnessOf(grpc::Channel* connected, Connection::Clock::time_point until) {
+Fitness FitnessOf(const std::shared_ptr<grpc::Channel>& connected,
+                  Connection::Clock::time_point until) {
   grpc::ClientContext context;
   context.set_deadline(WallDeadline(until));
   bool serving = false;
@@ -127,7 +128,7 @@ absl::Status Connection::Call(CallKind kind, const Body& body) {
     if (status.ok()) return absl::OkStatus();
 
     if (status.error_code() == grpc::StatusCode::UNIMPLEMENTED &&
-        FitnessOf(server_->channel.get(), Clock::now() + kConnectMax) == Fitness::kOtherService) {
+        FitnessOf(server_->channel, Clock::now() + kConnectMax) == Fitness::kOtherService) {
       return absl::FailedPreconditionError(
           WrongPort(server_->endpoint, "a server's peer port, or another gRPC service").text);
     }
@@ -170,7 +171,7 @@ bool Connection::IsServerStale() {
     grpc::ClientContext context;
     context.set_deadline(WallDeadline(Clock::now() + kConnectMax));
     bool serving = false;
-    server_->is_stale = AskHealth(server_->channel.get(), &context, &serving).ok() && !serving;
+    server_->is_stale = AskHealth(server_->channel, &context, &serving).ok() && !serving;
     server_->next_health_check = Clock::now() + kHealthCheckEvery;
   }
   return server_->is_stale;
@@ -328,7 +329,7 @@ void Connection::TryEndpoints() {
     const Clock::time_point until =
         now + (count == 1 ? left : std::min<Clock::duration>(left, kConnectMax));
     if (const auto connected = dialer_->Connect(endpoints_.current(), until); connected.ok()) {
-      const Fitness fitness = has_choice ? FitnessOf(connected->get(), until) : Fitness::kServing;
+      const Fitness fitness = has_choice ? FitnessOf(*connected, until) : Fitness::kServing;
       if (fitness > best) {
         best = fitness;
         chosen = endpoints_.current();

@@ -1,14 +1,14 @@
 #include "cli/connection/health.h"
 
-#include <grpcpp/impl/codegen/client_unary_call.h>
+#include <grpcpp/generic/generic_stub.h>
 #include <grpcpp/support/byte_buffer.h>
 
 #include <algorithm>
 #include <chrono>
 #include <string>
-#include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "base/check.h"
 #include "base/status.h"
 #include "cli/connection/server_error.h"
 
@@ -19,16 +19,6 @@ namespace {
 // request asks for the whole server, and `status` is field 1 of the response.
 constexpr char kMethod[] = "/grpc.health.v1.Health/Check";
 constexpr char kServing[] = "\x08\x01";
-
-std::string BytesOf(const grpc::ByteBuffer& buffer) {
-  std::vector<grpc::Slice> slices;
-  std::string bytes;
-  if (!buffer.Dump(&slices).ok()) return bytes;
-  for (const grpc::Slice& slice : slices) {
-    bytes.append(reinterpret_cast<const char*>(slice.begin()), slice.size());
-  }
-  return bytes;
-}
 
 // The health check has no text, but a server that does not serve refuses a Sync with the reason.
 std::string WhyNotServing(const Server& server, std::chrono::system_clock::time_point deadline) {
@@ -46,14 +36,22 @@ std::string WhyNotServing(const Server& server, std::chrono::system_clock::time_
 
 }  // namespace
 
-grpc::Status AskHealth(grpc::Channel* channel, grpc::ClientContext* context, bool* serving) {
-  const grpc::internal::RpcMethod method(kMethod, grpc::internal::RpcMethod::NORMAL_RPC);
+grpc::Status AskHealth(const std::shared_ptr<grpc::Channel>& channel, grpc::ClientContext* context,
+                       bool* serving) {
   const grpc::Slice empty;
-  const grpc::ByteBuffer request(&empty, 1);
+  grpc::CompletionQueue queue;
+  const auto call = grpc::GenericStub(channel).PrepareUnaryCall(
+      context, kMethod, grpc::ByteBuffer(&empty, 1), &queue);
   grpc::ByteBuffer answer;
-  const grpc::Status status = grpc::internal::BlockingUnaryCall<grpc::ByteBuffer, grpc::ByteBuffer>(
-      channel, method, context, request, &answer);
-  if (status.ok()) *serving = BytesOf(answer) == kServing;
+  grpc::Status status;
+  call->StartCall();
+  call->Finish(&answer, &status, /*tag=*/&status);
+  void* tag = nullptr;
+  bool ok = false;
+  CHECK(queue.Next(&tag, &ok));
+  grpc::Slice bytes;
+  *serving = status.ok() && answer.DumpToSingleSlice(&bytes).ok() &&
+             std::string(bytes.begin(), bytes.end()) == kServing;
   return status;
 }
 
@@ -63,7 +61,7 @@ absl::Status CheckHealth(Connection* connection) {
   std::string why;
   PANDO_RETURN_IF_ERROR(
       connection->Call(CallKind::kRead, [&](const Server& server, grpc::ClientContext* context) {
-        const grpc::Status status = AskHealth(server.channel.get(), context, &serving);
+        const grpc::Status status = AskHealth(server.channel, context, &serving);
         endpoint = server.endpoint;
         if (status.ok() && !serving) why = WhyNotServing(server, context->deadline());
         return status;

@@ -8,7 +8,8 @@
 namespace pando::cli {
 
 // Asks one server once. `*serving` is set if the call succeeds.
-grpc::Status AskHealth(grpc::Channel* channel, grpc::ClientContext* context, bool* serving);
+grpc::Status AskHealth(const std::shared_ptr<grpc::Channel>& channel, grpc::ClientContext* context,
+                       bool* serving);
 
 // Returns OK if the server of `connection` can serve. FAILED_PRECONDITION: it cannot.
 absl::Status CheckHealth(Connection* connection);
