@@ -340,7 +340,14 @@ absl::Status ExportZooKeeper(const Globals& globals, const MoveOptions& options)
                .copy = copy});
 }
 
-void AddMoveOptions(CommandLine* line, CLI::App* command, MoveOptions* options) {
+// Adds the subcommand `zookeeper` with the options that both directions have.
+Command<MoveOptions> AddMove(CommandLine* line, CLI::App* parent, const std::string& description,
+                             absl::Status (*run)(const Globals&, const MoveOptions&)) {
+  const auto options = std::make_shared<MoveOptions>();
+  CLI::App* command = AddCommand(line, parent, "zookeeper", description, [line, options, run] {
+    PANDO_RETURN_IF_ERROR(RemoveTrailingSlash(options->delete_extras, &options->path));
+    return run(line->globals, *options);
+  });
   AddEndpoints(command, "SERVERS", &options->servers, "ZooKeeper's servers")->required();
   AddPathPrefix(command, &options->path, "Topmost node, with the same path on both sides")
       ->required();
@@ -378,23 +385,15 @@ void AddMoveOptions(CommandLine* line, CLI::App* command, MoveOptions* options) 
       command, "--recheck", &options->recheck,
       "Check every node for ACL changes, which have no events, within TIME (default 1m; 0s: "
       "never)");
-  command
-      ->add_option("--report", options->report,
-                   "Write the skipped paths to FILE: one a line, with a tab and the reason")
-      ->type_name("FILE");
+  AddReport(command, &options->report);
+  return {command, options.get()};
 }
 
 }  // namespace
 
 void AddImportZooKeeper(CommandLine* line, CLI::App* parent) {
-  const auto options = std::make_shared<MoveOptions>();
-  CLI::App* command = AddCommand(
-      line, parent, "zookeeper", "Copy a tree from ZooKeeper, and follow its changes",
-      [line, options]() -> absl::Status {
-        PANDO_RETURN_IF_ERROR(RemoveTrailingSlash(options->delete_extras, &options->path));
-        return ImportZooKeeper(line->globals, *options);
-      });
-  AddMoveOptions(line, command, options.get());
+  const auto [command, options] =
+      AddMove(line, parent, "Copy a tree from ZooKeeper, and follow its changes", ImportZooKeeper);
   command
       ->add_option("--rate", options->rate,
                    "Read at most N nodes per second from the source (default: no limit)")
@@ -413,15 +412,9 @@ void AddImportZooKeeper(CommandLine* line, CLI::App* parent) {
 }
 
 void AddExportZooKeeper(CommandLine* line, CLI::App* parent) {
-  const auto options = std::make_shared<MoveOptions>();
-  CLI::App* command = AddCommand(
-      line, parent, "zookeeper",
-      "Copy a tree to ZooKeeper or another Pando, and follow its changes",
-      [line, options]() -> absl::Status {
-        PANDO_RETURN_IF_ERROR(RemoveTrailingSlash(options->delete_extras, &options->path));
-        return ExportZooKeeper(line->globals, *options);
-      });
-  AddMoveOptions(line, command, options.get());
+  const auto [command, options] =
+      AddMove(line, parent, "Copy a tree to ZooKeeper or another Pando, and follow its changes",
+              ExportZooKeeper);
   command->add_flag("--no-namespaces", options->no_namespaces,
                     "Copy the nodes of namespaces, although only their ACLs protect the copies");
   options->repeats_max = kRepeatsMax;

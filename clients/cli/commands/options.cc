@@ -154,6 +154,13 @@ CLI::Option* AddList(CLI::App* command, const std::string& name, std::vector<std
       name, [items](const Strings& lists) { *items = ItemsOf(lists); }, description);
 }
 
+void AddReport(CLI::App* command, std::string* file) {
+  command
+      ->add_option("--report", *file,
+                   "Write the skipped paths to FILE: one a line, with a tab and the reason")
+      ->type_name("FILE");
+}
+
 void AddServerNumber(CLI::App* command, const char* name, int64_t* number, const char* help) {
   // The limit is that of pandod's --id.
   command->add_option(name, *number, help)

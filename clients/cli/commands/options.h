@@ -43,6 +43,8 @@ CLI::Option* AddWords(CLI::App* command, const std::string& name, std::vector<st
 CLI::Option* AddList(CLI::App* command, const std::string& name, std::vector<std::string>* items,
                      const std::string& description);
 
+// Adds --report, the file for the paths that an import or export skips.
+void AddReport(CLI::App* command, std::string* file);
 // Adds a required id of a server, or number of servers.
 void AddServerNumber(CLI::App* command, const char* name, int64_t* number, const char* help);
 

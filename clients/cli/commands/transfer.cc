@@ -77,13 +77,6 @@ absl::Status Export(const Globals& globals, const TransferOptions& options) {
       absl::StrCat(skipped.all().size(), " nodes could not be exported as they are"));
 }
 
-void AddReport(CLI::App* command, TransferOptions* options) {
-  command
-      ->add_option("--report", options->report,
-                   "Write the skipped paths to FILE: one a line, with a tab and the reason")
-      ->type_name("FILE");
-}
-
 }  // namespace
 
 void AddImport(CommandLine* line) {
@@ -91,7 +84,7 @@ void AddImport(CommandLine* line) {
       AddCommand(line, &line->app, "import", "Copy a local folder into the tree", Import);
   command->add_option("DIR", options->folder, "The folder (required)");
   AddPath(command, &options->path, "The node to create or update (required)");
-  AddReport(command, options);
+  AddReport(command, &options->report);
   command->footer(
       "Folders become nodes with null data, and files become nodes with data. Existing nodes are"
       "\noverwritten, and other nodes are left alone: run an interrupted import again. Symlinks,"
@@ -107,7 +100,7 @@ void AddExport(CommandLine* line) {
       line, &line->app, "export", "Copy a subtree into a local folder, at one revision", Export);
   AddPath(command, &options->path, "The topmost node (required)");
   command->add_option("DIR", options->folder, "The folder to write to (required)");
-  AddReport(command, options);
+  AddReport(command, &options->report);
   command->footer(
       "Nodes with data and without children become files, all others folders. The data of a node"
       "\nthat becomes a folder is skipped. ACLs are not exported: to copy a tree with its ACLs and"

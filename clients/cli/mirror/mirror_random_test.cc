@@ -11,6 +11,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/rng.h"
+#include "cli/mirror/fake_source.h"
 #include "cli/mirror/mirror.h"
 #include "model/path.h"
 
@@ -22,25 +23,6 @@ constexpr char kTop[] = "/top";
 constexpr char kRefusedName[] = "bad";
 constexpr int kDepthMax = 3;
 constexpr int kStepsMax = 200'000;
-
-struct Node {
-  std::string data;
-  model::Acl acl = model::OpenAcl();
-  bool ephemeral = false;
-  bool denied = false;
-  NodeVersion version;
-  int64_t children_changed = 0;
-  Counters counters;
-};
-using Tree = std::map<std::string, Node, PathOrder>;
-
-std::vector<std::string> ChildrenOf(const Tree& tree, const std::string& path) {
-  std::vector<std::string> names;
-  for (const auto& [at, node] : tree) {
-    if (at != path && model::ParentPath(at) == path) names.emplace_back(model::LastName(at));
-  }
-  return names;
-}
 
 class World {
  public:
@@ -98,9 +80,9 @@ class World {
  private:
   bool Chance(int percent) { return rng_.Below(100) < static_cast<uint64_t>(percent); }
 
-  Node Made() {
+  FakeNode Made() {
     ++zxid_;
-    Node node;
+    FakeNode node;
     node.data = absl::StrCat("v", zxid_);
     node.version = {zxid_, zxid_, 0};
     node.children_changed = zxid_;
@@ -130,7 +112,7 @@ class World {
     if (found == source_.end()) {
       const auto parent = source_.find(std::string(model::ParentPath(path)));
       if (parent == source_.end() || parent->second.ephemeral) return;
-      Node node = Made();
+      FakeNode node = Made();
       node.ephemeral = Chance(20);
       node.denied = denies_ && Chance(5);
       ++parent->second.counters.next_sequence;
@@ -165,35 +147,6 @@ class World {
     Tell(path);
   }
 
-  Answer AnswerTo(const Question& question) {
-    Answer answer;
-    const auto found = source_.find(question.path);
-    if (found == source_.end()) {
-      answer.outcome = Answer::Outcome::kNoNode;
-      return answer;
-    }
-    const Node& node = found->second;
-    if (node.denied) {
-      answer.outcome = Answer::Outcome::kDenied;
-      return answer;
-    }
-    answer.node = {.version = node.counters.version,
-                   .acl_version = node.version.acl,
-                   .next_sequence = node.counters.next_sequence,
-                   .create_revision = node.version.created,
-                   .modify_revision = node.version.modified,
-                   .children_revision = node.children_changed};
-    if (node.ephemeral) answer.node.kind = model::NodeKind::kEphemeral;
-    const std::vector<std::string> names = ChildrenOf(source_, question.path);
-    answer.node.children_count = static_cast<int64_t>(names.size());
-    if (question.kind == Question::Kind::kNode) {
-      answer.node.data = node.data;
-      answer.node.acl = node.acl;
-    }
-    if (question.kind == Question::Kind::kChildren) answer.names = names;
-    return answer;
-  }
-
   void Step(bool changing) {
     switch (rng_.Below(10)) {
       case 0:
@@ -205,7 +158,7 @@ class World {
       case 2:
         if (questions_.empty()) break;
         if (questions_.front().kind == Question::Kind::kSync) synced_ = true;
-        answers_.emplace_back(questions_.front(), AnswerTo(questions_.front()));
+        answers_.emplace_back(questions_.front(), AnswerTo(questions_.front(), source_));
         questions_.pop_front();
         break;
       case 3: {
@@ -274,7 +227,7 @@ class World {
     if (needs_parent) {
       ++target_[std::string(model::ParentPath(write.path))].counters.next_sequence;
     }
-    Node& node = target_[write.path];
+    FakeNode& node = target_[write.path];
     EXPECT_TRUE(refuses_ || node.counters == write.before) << write.path;
     EXPECT_FALSE(AnyAbove(write.Unraised(), write.after)) << write.path;
     node.counters = {
@@ -344,8 +297,8 @@ class World {
   const bool changes_acls_;
   const bool denies_;
   int64_t zxid_ = 0;
-  Tree source_;
-  Tree target_;
+  FakeTree source_;
+  FakeTree target_;
   std::set<std::string> extras_;
   std::optional<Mirror> mirror_;
   bool connected_ = false;

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "cli/mirror/fake_source.h"
 #include "model/path.h"
 
 namespace pando::cli {
@@ -15,16 +16,6 @@ namespace {
 
 using ::testing::ElementsAre;
 using ::testing::IsEmpty;
-
-struct SourceNode {
-  std::string data;
-  NodeVersion version;
-  int64_t children_changed = 0;
-  Counters counters;
-  bool ephemeral = false;
-  bool denied = false;
-  model::Acl acl = model::OpenAcl();
-};
 
 // A mirror whose source answers at once.
 class MirrorTest : public ::testing::Test {
@@ -35,7 +26,7 @@ class MirrorTest : public ::testing::Test {
 
   // These change the source. Tests report the change with Changed, or do not.
   void Make(const std::string& path, const std::string& data) {
-    SourceNode node;
+    FakeNode node;
     node.data = data;
     node.version = {++zxid_, zxid_, 0};
     node.children_changed = zxid_;
@@ -55,39 +46,13 @@ class MirrorTest : public ::testing::Test {
     source_[std::string(model::ParentPath(path))].children_changed = ++zxid_;
   }
 
-  Answer AnswerTo(const Question& question) const {
-    Answer answer;
-    const auto found = source_.find(question.path);
-    if (found == source_.end()) {
-      answer.outcome = Answer::Outcome::kNoNode;
-      return answer;
-    }
-    const SourceNode& node = found->second;
-    if (node.denied) answer.outcome = Answer::Outcome::kDenied;
-    answer.node = {.data = node.data,
-                   .acl = node.acl,
-                   .version = node.counters.version,
-                   .acl_version = node.version.acl,
-                   .next_sequence = node.counters.next_sequence,
-                   .create_revision = node.version.created,
-                   .modify_revision = node.version.modified,
-                   .children_revision = node.children_changed};
-    if (node.ephemeral) answer.node.kind = model::NodeKind::kEphemeral;
-    for (const auto& [path, child] : source_) {
-      if (path == "/" || model::ParentPath(path) != question.path) continue;
-      answer.names.emplace_back(model::LastName(path));
-      ++answer.node.children_count;
-    }
-    return answer;
-  }
-
   // Answers questions and applies writes until none are left. Returns the writes as text.
   std::vector<std::string> Work() {
     std::vector<std::string> lines;
     for (;;) {
       if (const auto question = mirror_->NextQuestion()) {
         ++asked_[question->kind];
-        mirror_->Answered(*question, AnswerTo(*question));
+        mirror_->Answered(*question, AnswerTo(*question, source_));
       } else if (const auto write = mirror_->NextWrite()) {
         lines.push_back(LineOf(*write));
         const auto refused = refused_.find(write->path);
@@ -121,7 +86,7 @@ class MirrorTest : public ::testing::Test {
   }
 
   int64_t zxid_ = 0;
-  std::map<std::string, SourceNode> source_;
+  FakeTree source_;
   std::map<std::string, std::string> refused_;
   std::map<Question::Kind, int> asked_;
   std::optional<Mirror> mirror_;
@@ -151,7 +116,7 @@ TEST_F(MirrorTest, CatchesUpOnlyWithTheLastWrite) {
   std::vector<Write> writes;
   while (writes.size() < 2) {
     if (const auto question = mirror_->NextQuestion())
-      mirror_->Answered(*question, AnswerTo(*question));
+      mirror_->Answered(*question, AnswerTo(*question, source_));
     while (const auto write = mirror_->NextWrite()) {
       writes.push_back(*write);
       EXPECT_FALSE(mirror_->caught_up());
@@ -167,7 +132,7 @@ TEST_F(MirrorTest, ANewNodeStartsWithTheNumbersOfItsDeletedChildren) {
   Make("/a/b", "2");
   Begin({"/a"});
   mirror_->Connected();
-  mirror_->Answered(*mirror_->NextQuestion(), AnswerTo({Question::Kind::kNode, "/a"}));
+  mirror_->Answered(*mirror_->NextQuestion(), AnswerTo({Question::Kind::kNode, "/a"}, source_));
   const auto write = mirror_->NextWrite();
   EXPECT_EQ(write->after, (Counters{7, 0, 1'000}));
   mirror_->Written(*write, "");
@@ -411,7 +376,7 @@ TEST_F(MirrorTest, WritesOneVersionOfANodeAtATime) {
   Make("/a", "1");
   Begin({"/a"});
   mirror_->Connected();
-  mirror_->Answered(*mirror_->NextQuestion(), AnswerTo({Question::Kind::kNode, "/a"}));
+  mirror_->Answered(*mirror_->NextQuestion(), AnswerTo({Question::Kind::kNode, "/a"}, source_));
   const auto write = mirror_->NextWrite();
   ASSERT_TRUE(write);
   Set("/a", "2");
@@ -470,10 +435,10 @@ TEST_F(MirrorTest, LimitsPendingQuestions) {
   for (int i = 0; i < 10; ++i) Make(absl::StrCat("/a/", i), "x");
   Begin({"/a", false, /*questions_max=*/3});
   mirror_->Connected();
-  mirror_->Answered(*mirror_->NextQuestion(), AnswerTo({Question::Kind::kNode, "/a"}));
+  mirror_->Answered(*mirror_->NextQuestion(), AnswerTo({Question::Kind::kNode, "/a"}, source_));
   mirror_->Written(*mirror_->NextWrite(), "");
   EXPECT_FALSE(mirror_->caught_up());
-  mirror_->Answered(*mirror_->NextQuestion(), AnswerTo({Question::Kind::kChildren, "/a"}));
+  mirror_->Answered(*mirror_->NextQuestion(), AnswerTo({Question::Kind::kChildren, "/a"}, source_));
   EXPECT_FALSE(mirror_->caught_up());
   for (int i = 0; i < 3; ++i) EXPECT_TRUE(mirror_->NextQuestion());
   EXPECT_FALSE(mirror_->NextQuestion());

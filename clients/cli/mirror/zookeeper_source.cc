@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "base/status.h"
 #include "jute/decode_reply.h"
 
 namespace pando::cli {
@@ -15,8 +16,6 @@ absl::Status ReadFailure(const std::string& path, jute::ErrorCode error) {
   return absl::FailedPreconditionError(
       absl::StrCat("ZooKeeper failed to read ", path, ": ", ErrorText(error)));
 }
-
-}  // namespace
 
 subtree::Node NodeOfZooKeeper(const model::Stat& stat) {
   const Counters counters = CountersOfZooKeeper(stat);
@@ -31,6 +30,27 @@ subtree::Node NodeOfZooKeeper(const model::Stat& stat) {
           .modify_revision = static_cast<int64_t>(stat.modify_revision.value()),
           .children_revision = static_cast<int64_t>(stat.children_revision.value()),
           .children_count = stat.children_count};
+}
+
+}  // namespace
+
+absl::Status AddToAnswer(jute::Opcode type, const ZooKeeperClient::Reply& reply, Answer* answer) {
+  jute::Record record;
+  if (!jute::DecodeRecord(type, reply.record, &record))
+    return absl::InternalError("ZooKeeper sent a reply that cannot be read");
+  if (auto* data = std::get_if<jute::DataRecord>(&record)) {
+    answer->node = NodeOfZooKeeper(data->stat);
+    answer->node.data = std::move(data->data);
+  } else if (auto* acl = std::get_if<jute::AclRecord>(&record)) {
+    answer->node.acl = std::move(acl->acl);
+    answer->node.acl_version = CountersOfZooKeeper(acl->stat).acl_version;
+  } else if (const auto* stat = std::get_if<jute::StatRecord>(&record)) {
+    answer->node = NodeOfZooKeeper(stat->stat);
+  } else if (auto* names = std::get_if<jute::NamesRecord>(&record)) {
+    answer->node = NodeOfZooKeeper(*names->stat);
+    answer->names = std::move(names->names);
+  }
+  return absl::OkStatus();
 }
 
 ZooKeeperSource::ZooKeeperSource(ZooKeeperClient* client, Options options)
@@ -113,20 +133,9 @@ absl::Status ZooKeeperSource::TakeReply(jute::Opcode type, const Question& quest
     answer.outcome = Answer::Outcome::kDenied;
   } else if (reply.error != jute::ErrorCode::kOk) {
     return ReadFailure(question.path, reply.error);
-  } else if (absl::StatusOr<jute::Record> record = RecordOf(type, reply); !record.ok()) {
-    return record.status();
-  } else if (auto* data = std::get_if<jute::DataRecord>(&*record)) {
-    answer.node = NodeOfZooKeeper(data->stat);
-    answer.node.data = std::move(data->data);
-  } else if (auto* acl = std::get_if<jute::AclRecord>(&*record)) {
-    answer = std::move(node_);
-    answer.node.acl = std::move(acl->acl);
-    answer.node.acl_version = CountersOfZooKeeper(acl->stat).acl_version;
-  } else if (const auto* stat = std::get_if<jute::StatRecord>(&*record)) {
-    answer.node = NodeOfZooKeeper(stat->stat);
-  } else if (auto* names = std::get_if<jute::NamesRecord>(&*record)) {
-    answer.node = NodeOfZooKeeper(*names->stat);
-    answer.names = std::move(names->names);
+  } else {
+    if (type == jute::Opcode::kGetAcl) answer = std::move(node_);
+    PANDO_RETURN_IF_ERROR(AddToAnswer(type, reply, &answer));
   }
   if (type == jute::Opcode::kGetData) {
     node_ = std::move(answer);

@@ -48,8 +48,8 @@ class ZooKeeperSource {
   Clock::time_point counted_;
 };
 
-// Returns what a reply of ZooKeeper says about a node.
-subtree::Node NodeOfZooKeeper(const model::Stat& stat);
+// Adds what a reply without an error says about a node. The ACL must be added after the data.
+absl::Status AddToAnswer(jute::Opcode type, const ZooKeeperClient::Reply& reply, Answer* answer);
 
 // Describes an error: "it has children (-111)".
 std::string ErrorText(jute::ErrorCode error);

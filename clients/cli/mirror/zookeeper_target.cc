@@ -199,13 +199,8 @@ absl::Status ZooKeeperTarget::TakeRead(const Pending& pending,
   } else if (reply.error != jute::ErrorCode::kOk) {
     job.found.outcome = Answer::Outcome::kDenied;
     job.refusal = ErrorText(reply.error);
-  } else if (absl::StatusOr<jute::Record> record = RecordOf(pending.type, reply); !record.ok()) {
-    return record.status();
-  } else if (auto* data = std::get_if<jute::DataRecord>(&*record)) {
-    job.found.node = NodeOfZooKeeper(data->stat);
-    job.found.node.data = std::move(data->data);
-  } else if (auto* acl = std::get_if<jute::AclRecord>(&*record)) {
-    job.found.node.acl = std::move(acl->acl);
+  } else {
+    PANDO_RETURN_IF_ERROR(AddToAnswer(pending.type, reply, &job.found));
   }
   if (job.unanswered > 0) return absl::OkStatus();
   if (job.found.outcome == Answer::Outcome::kDenied) {

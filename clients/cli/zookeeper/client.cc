@@ -242,10 +242,4 @@ void ZooKeeperClient::Fail(absl::Status why) {
   Emit(std::move(why));
 }
 
-absl::StatusOr<jute::Record> RecordOf(jute::Opcode type, const ZooKeeperClient::Reply& reply) {
-  jute::Record record;
-  if (jute::DecodeRecord(type, reply.record, &record)) return record;
-  return absl::InternalError("ZooKeeper sent a reply that cannot be read");
-}
-
 }  // namespace pando::cli

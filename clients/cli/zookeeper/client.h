@@ -146,9 +146,6 @@ class ZooKeeperClient : private BufferedSocket::Reader {
   std::thread thread_;
 };
 
-// Decodes a reply without an error to a request of this type.
-absl::StatusOr<jute::Record> RecordOf(jute::Opcode type, const ZooKeeperClient::Reply& reply);
-
 }  // namespace pando::cli
 
 #endif  // PANDO_CLIENTS_CLI_ZOOKEEPER_CLIENT_H_
