@@ -54,9 +54,7 @@ absl::Status RunDoctor(const Globals& globals, const Arguments& arguments) {
   const absl::StatusOr<std::set<std::string>> wanted = WantedChecks(arguments);
   if (!wanted.ok()) return wanted.status();
   // The ensemble is examined as a whole. A connection with a root would also need a leader.
-  ConnectionOptions options = globals.Connect().options();
-  options.root.clear();
-  Connection connection(options);
+  Connection connection = globals.ConnectWithoutRoot();
   const absl::StatusOr<Examination> examination =
       Examine(&connection, arguments.http, arguments.plain_http);
   if (!examination.ok()) return examination.status();

@@ -9,10 +9,7 @@ namespace pando::cli {
 namespace {
 
 absl::Status Health(const Globals& globals) {
-  ConnectionOptions options = globals.ToConnectionOptions();
-  options.prefer_serving = false;
-  Connection connection(std::move(options));
-  PANDO_RETURN_IF_ERROR(CheckHealth(&connection));
+  PANDO_RETURN_IF_ERROR(CheckHealth(globals.ToConnectionOptions()));
   Print(globals.format == Format::kJson ? Line({{"status", "SERVING"}}) + "\n" : "SERVING\n");
   return absl::OkStatus();
 }

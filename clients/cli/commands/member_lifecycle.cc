@@ -43,13 +43,6 @@ std::string CheckAddressPattern(const std::string& pattern) {
   return CheckEndpoint(AddressFromPattern(pattern, 1));
 }
 
-bool EnsembleServes(const Globals& globals) {
-  ConnectionOptions options = globals.ToConnectionOptions();
-  options.prefer_serving = false;
-  Connection connection(std::move(options));
-  return CheckHealth(&connection).ok();
-}
-
 OtherServer AskOtherServer(Globals globals, const std::string& address) {
   if (!HostResolves(base::SplitHostPort(address).host)) return OtherServer::kAbsent;
   globals.endpoints = {address};
@@ -66,7 +59,7 @@ void PrintDecision(const Globals& globals, const char* key, const std::string& w
 absl::Status MemberPlanStart(const Globals& globals, const LifecycleArguments& arguments) {
   std::string awaited;
   const Surroundings surroundings{
-      .ensemble_serves = [&] { return EnsembleServes(globals); },
+      .ensemble_serves = [&] { return CheckHealth(globals.ToConnectionOptions()).ok(); },
       .dns_responds =
           [&] { return arguments.known_host.empty() || HostResolves(arguments.known_host); },
       .ask =

@@ -22,7 +22,6 @@ struct QuotaArguments {
 
 // The nodes of quotas are outside any root, so these commands apply the root themselves.
 struct QuotaTarget {
-  ConnectionOptions ensemble;  // without a root
   std::string root;
   std::string path;  // in the whole tree
 };
@@ -30,8 +29,7 @@ struct QuotaTarget {
 absl::StatusOr<QuotaTarget> QuotaTargetOf(const Globals& globals, const std::string& path) {
   PANDO_RETURN_IF_ERROR(base::Annotate(model::ValidatePath(path), "PATH"));
   QuotaTarget target;
-  target.ensemble = globals.Connect().options();
-  target.root = std::exchange(target.ensemble.root, "");
+  target.root = globals.Connect().options().root;
   if (target.root.empty()) target.root = "/";
   target.path = subtree::AbsolutePath(target.root, subtree::RelativePath("/", path));
   return target;
@@ -71,7 +69,7 @@ void PrintQuotas(const std::vector<subtree::Quota>& quotas, const std::string& r
 absl::Status QuotaShow(const Globals& globals, const QuotaArguments& arguments) {
   const absl::StatusOr<QuotaTarget> target = QuotaTargetOf(globals, arguments.path);
   if (!target.ok()) return target.status();
-  Connection connection(target->ensemble);
+  Connection connection = globals.ConnectWithoutRoot();
   // A walk leaves out the quotas of a namespace that this client may not enter.
   if (target->path != "/") {
     PANDO_RETURN_IF_ERROR(GetIfThere(&connection, model::kQuotaPath + target->path).status());
@@ -87,7 +85,7 @@ absl::Status QuotaSet(const Globals& globals, const QuotaArguments& arguments) {
   }
   const absl::StatusOr<QuotaTarget> target = QuotaTargetOf(globals, arguments.path);
   if (!target.ok()) return target.status();
-  Connection connection(target->ensemble);
+  Connection connection = globals.ConnectWithoutRoot();
   PANDO_RETURN_IF_ERROR(subtree::SetQuota(&connection, target->path, arguments.change));
   auto quotas = subtree::ReadQuotas(&connection, target->path);
   if (!quotas.ok()) return base::Annotate(quotas.status(), "the quota is set, but cannot be read");
@@ -105,7 +103,7 @@ absl::Status QuotaSet(const Globals& globals, const QuotaArguments& arguments) {
 absl::Status QuotaRm(const Globals& globals, const QuotaArguments& arguments) {
   const absl::StatusOr<QuotaTarget> target = QuotaTargetOf(globals, arguments.path);
   if (!target.ok()) return target.status();
-  Connection connection(target->ensemble);
+  Connection connection = globals.ConnectWithoutRoot();
   return subtree::RemoveQuota(&connection, target->path);
 }
 

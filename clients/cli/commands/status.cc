@@ -1,5 +1,6 @@
 #include "cli/commands/command.h"
 #include "cli/ensemble/ensemble_status.h"
+#include "cli/ensemble/quorum.h"
 
 namespace pando::cli {
 namespace {
@@ -9,9 +10,7 @@ absl::Status Status(const Globals& globals) {
   const absl::StatusOr<EnsembleStatus> status = FetchEnsembleStatus(&connection);
   if (!status.ok()) return status.status();
   Print(EnsembleStatusText(*status, globals.FormatOr(Format::kTable)));
-  if (status->view.leader_id() != 0) return absl::OkStatus();
-  return absl::FailedPreconditionError(
-      "the ensemble has no leader: a majority of its voters must be up and reach one another");
+  return CheckHasLeader(*status);
 }
 
 }  // namespace

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <chrono>
 #include <string>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
@@ -55,12 +56,14 @@ grpc::Status AskHealth(const std::shared_ptr<grpc::Channel>& channel, grpc::Clie
   return status;
 }
 
-absl::Status CheckHealth(Connection* connection) {
+absl::Status CheckHealth(ConnectionOptions options) {
+  options.prefer_serving = false;
+  Connection connection(std::move(options));
   bool serving = false;
   std::string endpoint;
   std::string why;
   PANDO_RETURN_IF_ERROR(
-      connection->Call(CallKind::kRead, [&](const Server& server, grpc::ClientContext* context) {
+      connection.Call(CallKind::kRead, [&](const Server& server, grpc::ClientContext* context) {
         const grpc::Status status = AskHealth(server.channel, context, &serving);
         endpoint = server.endpoint;
         if (status.ok() && !serving) why = WhyNotServing(server, context->deadline());

@@ -11,8 +11,8 @@ namespace pando::cli {
 grpc::Status AskHealth(const std::shared_ptr<grpc::Channel>& channel, grpc::ClientContext* context,
                        bool* serving);
 
-// Returns OK if the server of `connection` can serve. FAILED_PRECONDITION: it cannot.
-absl::Status CheckHealth(Connection* connection);
+// Returns OK if the first server that answers can serve, and FAILED_PRECONDITION if it cannot.
+absl::Status CheckHealth(ConnectionOptions options);
 
 }  // namespace pando::cli
 

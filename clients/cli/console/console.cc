@@ -87,9 +87,7 @@ class WebConsole final : public Console {
       if (auto refusal = RefuseUnknownHost(request, options_.hosts)) return *std::move(refusal);
     }
     const absl::StatusOr<Target> target = ParseTarget(request.target);
-    if (!target.ok()) {
-      return ErrorResponse("INVALID_ARGUMENT", absl::StrCat(target.status().message()));
-    }
+    if (!target.ok()) return Invalid(target.status());
     // Other sites may link to the page. It changes nothing until its user does.
     if (request.method == "GET" || request.method == "HEAD") {
       std::optional<Response> fixed = FixedResponse(target->path);

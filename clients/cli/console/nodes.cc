@@ -27,10 +27,6 @@ using History = v1::HistoryService::Stub;
 // How often a PUT starts again because another client has just created the node.
 constexpr int kPutTriesMax = 10;
 
-Response Invalid(const absl::Status& status) {
-  return ErrorResponse("INVALID_ARGUMENT", absl::StrCat(status.message()));
-}
-
 Response WithETag(const v1::Stat& stat, Response response) {
   response.tag = {stat.version(), stat.create_revision()};
   return response;

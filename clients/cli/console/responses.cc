@@ -3,6 +3,8 @@
 #include <string_view>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
+
 namespace pando::cli::console {
 namespace {
 
@@ -74,6 +76,10 @@ Response ErrorResponse(const ServerError& error) {
   // Not "Basic": a browser would ask for a password, and then send it along by itself.
   if (response.status == 401) response.headers.emplace_back("WWW-Authenticate", "Pando-Auth");
   return response;
+}
+
+Response Invalid(const absl::Status& status) {
+  return ErrorResponse("INVALID_ARGUMENT", absl::StrCat(status.message()));
 }
 
 Response ErrorResponse(std::string reason, std::string message) {

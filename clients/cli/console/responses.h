@@ -18,6 +18,8 @@ Json ErrorJson(const ServerError& error);
 // The status follows from the reason, or else from gRPC's code.
 Response ErrorResponse(const ServerError& error);
 Response ErrorResponse(std::string reason, std::string message);
+// Returns INVALID_ARGUMENT with the message of `status`.
+Response Invalid(const absl::Status& status);
 
 }  // namespace pando::cli::console
 

@@ -184,9 +184,8 @@ Response Answer(const Entry& entry, Exchange exchange) {
   if (request.body_dropped == Request::Dropped::kNoRoom) {
     return ErrorResponse("OVERLOADED", "the console is receiving too much at once; try again");
   }
-  if (const absl::Status checked = CheckQuery(entry, exchange.query); !checked.ok()) {
-    return ErrorResponse("INVALID_ARGUMENT", absl::StrCat(checked.message()));
-  }
+  if (const absl::Status checked = CheckQuery(entry, exchange.query); !checked.ok())
+    return Invalid(checked);
   absl::StatusOr<std::vector<std::string>> credentials = CredentialsOf(request);
   if (!credentials.ok()) {
     return ErrorResponse("UNAUTHENTICATED", absl::StrCat(credentials.status().message()));
@@ -195,9 +194,7 @@ Response Answer(const Entry& entry, Exchange exchange) {
                      .min_revision = exchange.Number("min_revision"),
                      .linearizable = exchange.Flag("linearizable")};
   absl::StatusOr<Preconditions> preconditions = ParsePreconditions(request.headers);
-  if (!preconditions.ok()) {
-    return ErrorResponse("INVALID_ARGUMENT", absl::StrCat(preconditions.status().message()));
-  }
+  if (!preconditions.ok()) return Invalid(preconditions.status());
   exchange.preconditions = *std::move(preconditions);
   Response response = (entry.method == "GET" ? AnswerRead : AnswerWrite)(entry, exchange);
   if (response.tag) {

@@ -20,10 +20,10 @@ using Clock = std::chrono::steady_clock;
 constexpr std::chrono::milliseconds kHealthMax{300};
 constexpr std::chrono::milliseconds kStopMax{10'000};
 
-Connection ConnectionTo(const DevOptions& options, int id) {
-  return Connection({.endpoints = {DevAddress(DevPortsOf(options, id).client)},
-                     .timeout = kHealthMax,
-                     .tls = DevClientTls(options)});
+ConnectionOptions OptionsForServer(const DevOptions& options, int id) {
+  return {.endpoints = {DevAddress(DevPortsOf(options, id).client)},
+          .timeout = kHealthMax,
+          .tls = DevClientTls(options)};
 }
 
 }  // namespace
@@ -49,14 +49,11 @@ void DevServers::Kill(int id) {
   children_.erase(found);
 }
 
-bool DevServers::Serves(int id) const {
-  Connection connection = ConnectionTo(options_, id);
-  return CheckHealth(&connection).ok();
-}
+bool DevServers::Serves(int id) const { return CheckHealth(OptionsForServer(options_, id)).ok(); }
 
 bool DevServers::ServesAsVoter(int id) const {
   if (!Runs(id) || !Serves(id)) return false;
-  Connection connection = ConnectionTo(options_, id);
+  Connection connection(OptionsForServer(options_, id));
   const auto listed = FetchMembers(&connection);
   return listed.ok() && std::any_of(listed->members().begin(), listed->members().end(),
                                     [&](const v1::Member& member) {

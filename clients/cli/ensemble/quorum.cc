@@ -12,13 +12,6 @@
 namespace pando::cli {
 namespace {
 
-// Without a leader, the list of members may be old.
-absl::Status CheckHasLeader(const EnsembleStatus& status) {
-  if (status.view.leader_id() != 0) return absl::OkStatus();
-  return absl::FailedPreconditionError(
-      "the ensemble has no leader: a majority of its voters must be up and reach one another");
-}
-
 // Returns why the ensemble cannot rely on the member, or nothing. Old servers send no verdict.
 std::string WhyNotWorking(const EnsembleStatus& status, const v1::MemberStatus& member) {
   if (!status.answered.contains(member.id())) return "does not respond";
@@ -28,6 +21,12 @@ std::string WhyNotWorking(const EnsembleStatus& status, const v1::MemberStatus& 
 }
 
 }  // namespace
+
+absl::Status CheckHasLeader(const EnsembleStatus& status) {
+  if (status.view.leader_id() != 0) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      "the ensemble has no leader: a majority of its voters must be up and reach one another");
+}
 
 absl::StatusOr<std::vector<int64_t>> PlanShrink(const EnsembleStatus& status, int64_t count) {
   PANDO_RETURN_IF_ERROR(CheckHasLeader(status));

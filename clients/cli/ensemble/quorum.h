@@ -13,6 +13,9 @@
 
 namespace pando::cli {
 
+// Returns FAILED_PRECONDITION if there is no leader. The list of members may then be old.
+absl::Status CheckHasLeader(const EnsembleStatus& status);
+
 // Returns the members above `count`, in the order in which to remove them. Fails if there are any,
 // and no majority of `count` servers would be left that vote and are healthy.
 absl::StatusOr<std::vector<int64_t>> PlanShrink(const EnsembleStatus& status, int64_t count);
