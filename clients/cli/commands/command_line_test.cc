@@ -8,6 +8,7 @@
 #include "cli/commands/command.h"
 #include "cli/commands/completion_scripts.h"
 #include "cli/commands/usage.h"
+#include "cli/doctor/checks.h"
 
 namespace pando::cli {
 namespace {
@@ -55,6 +56,11 @@ TEST_F(CommandLineTest, DefaultsToLocalServers) {
   EXPECT_FALSE(line_.globals.timeout);
   EXPECT_EQ(line_.globals.cluster, 0u);
   EXPECT_EQ(line_.globals.FormatOr(Format::kRaw), Format::kRaw);
+}
+
+TEST_F(CommandLineTest, TheDoctorsHelpNamesEveryCheck) {
+  const std::string footer = line_.app.get_subcommand("doctor")->get_footer();
+  for (const std::string& check : doctor::CheckNames()) EXPECT_THAT(footer, HasSubstr(check + ","));
 }
 
 TEST_F(CommandLineTest, GlobalOptionsMayFollowTheCommand) {
