@@ -204,6 +204,15 @@ TEST_F(Pipeline, RefusedAttachEndsTheStream) {
   EXPECT_TRUE(NothingCame());
 }
 
+TEST_F(Pipeline, DeniedStreamIsAudited) {
+  grpc::ClientContext context;
+  context.AddMetadata("pando-auth", "basic:bob:secret");
+  const auto stream = tree_->Pipeline(&context);
+  stream->Write(Gets({1}));
+  EXPECT_EQ(ReasonIn(stream->Finish()), "UNAUTHENTICATED");
+  EXPECT_THAT(audited(), ElementsAre("denied TreeService/Pipeline ip:127.0.0.1 UNAUTHENTICATED "));
+}
+
 TEST_F(Pipeline, LostSessionEndsStreamAfterCompletedResults) {
   for (const Reason reason : {Reason::kSessionMoved, Reason::kSessionExpired}) {
     grpc::ClientContext context;
