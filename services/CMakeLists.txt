@@ -36,6 +36,7 @@ if(PANDO_SANITIZE MATCHES undefined)
   set_property(SOURCE storage/store/disk_env.cc storage/store/tree_db.cc APPEND PROPERTY COMPILE_OPTIONS -fno-sanitize=vptr)
 endif()
 pando_module(storage/posix THREADS DEPS base model raft io wal)
+set_source_files_properties(storage/posix/thread.cc PROPERTIES COMPILE_OPTIONS -fexceptions)
 
 find_package(prometheus-cpp CONFIG REQUIRED COMPONENTS core)
 find_package(CLI11 CONFIG REQUIRED)

@@ -11,6 +11,8 @@ set(common
   <absl/strings/str_split.h>)
 
 set(plain)
+# The targets without Asio and gRPC catch nothing, and compile a tenth faster without exceptions.
+set(plain_options -fno-exceptions)
 set(asio <asio.hpp>)
 set(grpc <grpcpp/grpcpp.h> <google/protobuf/generated_message_reflection.h>
   <google/protobuf/message.h> <google/protobuf/wire_format.h>)
@@ -25,7 +27,7 @@ function(use_headers TARGET LIBRARIES LEVEL IS_TEST)
   if(NOT TARGET ${name})
     file(CONFIGURE OUTPUT ${name}.cc CONTENT "")
     add_library(${name} OBJECT EXCLUDE_FROM_ALL ${CMAKE_CURRENT_BINARY_DIR}/${name}.cc)
-    target_compile_options(${name} PRIVATE ${LEVEL})
+    target_compile_options(${name} PRIVATE ${LEVEL} ${${LIBRARIES}_options})
     target_precompile_headers(${name} PRIVATE ${common} ${${LIBRARIES}})
     if(IS_TEST)
       target_precompile_headers(${name} PRIVATE <gmock/gmock.h>)
@@ -34,6 +36,7 @@ function(use_headers TARGET LIBRARIES LEVEL IS_TEST)
       target_compile_options(${name} PRIVATE $<TARGET_PROPERTY:GTest::gtest,INTERFACE_COMPILE_OPTIONS>)
     endif()
   endif()
+  target_compile_options(${TARGET} PRIVATE ${${LIBRARIES}_options})
   target_precompile_headers(${TARGET} REUSE_FROM ${name})
 endfunction()
 
