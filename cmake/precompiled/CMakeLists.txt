@@ -11,7 +11,7 @@ set(common
   <absl/strings/str_split.h>)
 
 set(plain)
-# The targets without Asio and gRPC catch nothing, and compile a tenth faster without exceptions.
+# Targets without Asio, gRPC and the CLI catch nothing, and compile a tenth faster without exceptions.
 set(plain_options -fno-exceptions)
 set(asio <asio.hpp>)
 set(grpc <grpcpp/grpcpp.h> <google/protobuf/generated_message_reflection.h>
@@ -96,7 +96,7 @@ function(adjust_target TARGET)
   set(headers plain)
   if(gRPC::grpc++ IN_LIST libraries OR protobuf::libprotobuf IN_LIST libraries)
     set(headers grpc)
-  elseif(pando_net IN_LIST libraries)
+  elseif(pando_net IN_LIST libraries OR SOURCES MATCHES "/clients/cli/")
     set(headers asio)
   endif()
   list(FILTER libraries INCLUDE REGEX "^GTest::")
