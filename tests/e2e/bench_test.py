@@ -3,15 +3,19 @@
 import base64
 import contextlib
 import json
+import pathlib
 import subprocess
 import tempfile
 import unittest
 import urllib.request
 
 import harness
-from harness import servers
+from harness import certs, servers
+from harness.benchmarks import secured
 
 WORKLOADS = ("create", "set", "get", "mixed", "list", "multi", "session", "lock", "watch")
+NOT_FOR_ETCD = ("clickhouse", "reconnect")
+PROTOCOLS = ("pipeline", "unary", "zookeeper")
 # Long enough to test each workload, but not to measure anything.
 SHORT = ("--nodes", 200, "--connections", 4, "--warmup", "0s", "--duration", "300ms")
 
@@ -51,7 +55,7 @@ class BenchTest(Reports):
 
     def test_every_workload_in_every_protocol(self):
         for protocol in ("pipeline", "unary", "zookeeper"):
-            for workload in WORKLOADS:
+            for workload in (*WORKLOADS, *NOT_FOR_ETCD):
                 with self.subTest(protocol=protocol, workload=workload):
                     report = harness.bench(self.endpoint(protocol), workload, *SHORT, "--protocol",
                                            protocol, "--server-pid", self.one.process.pid)
@@ -119,6 +123,17 @@ class BenchTest(Reports):
                  for i in range(20)]
         self.assertIn(7, [stat["stat"]["data_length"] for stat in stats])
 
+    def test_clickhouse_inserts_move_the_log_and_leave_nothing_else(self):
+        for protocol in PROTOCOLS:
+            harness.bench(self.endpoint(protocol), "clickhouse", "--protocol", protocol, "--root",
+                          f"/{protocol}", "--connections", 1, "--operations", 5 * 6,
+                          "--warmup", "0s")
+            table = f"/{protocol}/{self.one.pando('ls', f'/{protocol}').stdout.strip()}/000000"
+            self.assertEqual(self.one.pando("ls", f"{table}/log").stdout.split(),
+                             [f"log-{number:010}" for number in range(5, 1004)])
+            for node in ("blocks", "block_numbers", "replica/queue", "replica/parts"):
+                self.assertEqual(self.one.pando("ls", f"{table}/{node}").stdout, "")
+
     def test_open_loop_keeps_its_rate(self):
         for protocol in ("pipeline", "zookeeper"):
             report = harness.bench(self.endpoint(protocol), "get", "--protocol", protocol, "--rate",
@@ -142,7 +157,12 @@ class BenchTest(Reports):
                       ("get", "--root", "/"),
                       ("get", "--root", "x"), ("get", "--operations", "0"),
                       ("get", "--protocol", "memcached"), ("get", "--server-pid", "x"),
-                      ("get", "--tls"), ("get", "--auth", "digest:a:b"),
+                      ("get", "--creator-acl"), ("lock", "--creator-acl", "--auth", "digest:a:b"),
+                      ("get", "--protocol", "etcd", "--auth", "digest:a:b"),
+                      ("get", "--protocol", "zookeeper", "--auth", "sasl:a:b"),
+                      ("get", "--tls-ca", "/missing"), ("reconnect", "--rate", "5"),
+                      ("reconnect", "--protocol", "etcd"), ("clickhouse", "--prepared"),
+                      ("clickhouse", "--protocol", "unary", "--outstanding", "2"),
                       ("lock", "--connections", "1"), ("lock", "--rate", "5"),
                       ("watch", "--watches", "1"), ("watch", "--one-shot"),
                       ("get", "--listen-only"), ("get", "--idle-watches", "1"),
@@ -189,6 +209,84 @@ class BenchTest(Reports):
         status, why = self.refused("get", "--server-pid", str(1 << 30))
         self.assertEqual(status, 1)
         self.assertIn(str(1 << 30), why)
+
+
+class SecuredTest(Reports):
+    """Tests TLS with client certificates, and credentials."""
+
+    @classmethod
+    def setUpClass(cls):
+        temporary = tempfile.TemporaryDirectory(prefix="pando-e2e-")
+        cls.addClassCleanup(temporary.cleanup)
+        folder = pathlib.Path(temporary.name)
+        cls.pando = secured.Pando(folder, count=1)
+        cls.addClassCleanup(cls.pando.close)
+        cls.pando.start()
+        cls.plain = harness.Server(folder, server_id=2, data_dir=folder / "plain")
+        cls.addClassCleanup(cls.plain.close)
+        cls.plain.start()
+        cls.tls = cls.pando.certs.client_flags()
+        cls.strangers = certs.Certs(folder / "strangers", "127.0.0.1")
+
+    def bench(self, protocol, workload, *flags):
+        return harness.bench(self.pando.endpoints(protocol)[0], workload, "--protocol", protocol,
+                             *self.pando.client_flags, "--server-pid", self.pando.pids()[0], *flags)
+
+    def assert_refused(self, endpoint, protocol, flags, status, text):
+        """The load would last an hour, so an error that waits for its end fails the test."""
+        done = subprocess.run(
+            harness.bench_command(endpoint, "get", "--protocol", protocol, "--duration", "1h",
+                                  "--timeout", "1h", *flags),
+            capture_output=True, text=True, timeout=60, env=harness.clean_environment())
+        self.assertRegex(done.stderr, text)
+        self.assertEqual(done.returncode, status, done.stderr)
+
+    def test_every_workload_in_every_protocol(self):
+        for protocol in PROTOCOLS:
+            for workload in (*WORKLOADS, *NOT_FOR_ETCD):
+                with self.subTest(protocol=protocol, workload=workload):
+                    self.assert_good(workload, self.bench(protocol, workload, *SHORT))
+
+    def test_more_clients_reconnect_than_may_wait_for_a_handshake(self):
+        for protocol in PROTOCOLS:
+            report = self.bench(protocol, "reconnect", "--connections", 400, "--timeout", "60s")
+            self.assertEqual(report["operations"], 400)
+            # A client that had opened a new session would have left its first one behind.
+            sessions = self.pando.ensemble.pando("session", "ls", "-o", "raw", *self.tls)
+            self.assertEqual(sessions.stdout, "")
+
+    def test_creator_acl_denies_a_wrong_password(self):
+        # A client certificate is an identity too, so this server takes none.
+        for protocol in PROTOCOLS:
+            endpoint = f"127.0.0.1:{self.plain.ports[3 if protocol == 'zookeeper' else 0]}"
+            nodes = ("--root", f"/{protocol}", "--nodes", 200)
+            harness.bench(endpoint, "get", "--protocol", protocol, *nodes, *SHORT[2:],
+                          "--creator-acl", "--auth", "digest:ann:sésame")
+            for flags in ((), ("--prepared",)):
+                with self.subTest(protocol=protocol, flags=flags):
+                    self.assert_refused(endpoint, protocol,
+                                        (*nodes, *flags, "--auth", "digest:ann:wrong"), 1,
+                                        "denied an operation; check the credentials")
+
+    def test_refused_credential_is_reported(self):
+        for protocol in PROTOCOLS:
+            with self.subTest(protocol=protocol):
+                self.assert_refused(self.pando.endpoints(protocol)[0], protocol,
+                                    (*self.tls, "--auth", "unknown:a:b"), 1, "credential")
+
+    def test_tls_mistakes_are_explained(self):
+        for protocol in PROTOCOLS:
+            secure = self.pando.endpoints(protocol)[0]
+            plain = f"127.0.0.1:{self.plain.ports[3 if protocol == 'zookeeper' else 0]}"
+            for endpoint, flags, status, text in (
+                    (secure, self.strangers.client_flags(), 1, "none of the trusted CAs"),
+                    (secure, ("--tls",), 1, "none of the trusted CAs"),
+                    (secure, (*self.tls, "--tls-server-name", "other.example"), 1, "for no other"),
+                    (secure, self.pando.certs.client_flags(None), 69, "client certificate"),
+                    (secure, (), 69, "if the port uses TLS"),
+                    (plain, self.tls, 1, "handshake failed.*that the port uses TLS")):
+                with self.subTest(protocol=protocol, text=text):
+                    self.assert_refused(endpoint, protocol, flags, status, f"{endpoint}: .*{text}")
 
 
 class EtcdTest(Reports):

@@ -1,6 +1,6 @@
 # pando_load: the loads and protocols of `pando bench`, without its command line. Like every client,
 # it can use the public protos, and no modules of services/ except base, jute (ZooKeeper's encoding),
-# net (outgoing connections) and rpc (gRPC).
+# net (outgoing connections), tls and rpc (gRPC).
 
 file(GLOB sources CONFIGURE_DEPENDS *.cc)
 file(GLOB tests CONFIGURE_DEPENDS *_test.cc)
@@ -28,7 +28,7 @@ add_library(pando_load STATIC ${sources})
 set_target_properties(pando_load PROPERTIES UNITY_BUILD_BATCH_SIZE 0)
 target_include_directories(pando_load PUBLIC ${include_root} ${CMAKE_BINARY_DIR}/include/cli)
 target_link_libraries(pando_load
-  PUBLIC pando_base pando_jute pando_net pando_rpc pando_protos
+  PUBLIC pando_base pando_jute pando_net pando_tls pando_rpc pando_protos
   PRIVATE pando_etcd_proto Threads::Threads pando_warnings)
 
 if(NOT PANDO_TESTS)

@@ -11,6 +11,7 @@
 #include "bench/lock_load.h"
 #include "bench/process_usage.h"
 #include "bench/pump.h"
+#include "bench/reconnect_load.h"
 #include "bench/watch_load.h"
 
 namespace pando::load {
@@ -35,15 +36,41 @@ Workload::Kind WorkloadOf(Load load) {
       return Workload::Kind::kMulti;
     case Load::kSession:
       return Workload::Kind::kSession;
+    case Load::kClickHouse:
+      return Workload::Kind::kClickHouse;
     case Load::kWatch:
     case Load::kLock:
+    case Load::kReconnect:
       return Workload::Kind::kWatched;
   }
   CHECK(false);
 }
 
 bool WorksOnNodes(Load load) {
-  return load != Load::kSession && load != Load::kLock && load != Load::kWatch;
+  return load != Load::kSession && load != Load::kLock && load != Load::kWatch &&
+         load != Load::kReconnect;
+}
+
+absl::Status CheckSecurity(const BenchOptions& options) {
+  const Security& security = options.security;
+  if (options.protocol == Protocol::kEtcd &&
+      (options.creator_acl || !security.credentials.empty())) {
+    return absl::InvalidArgumentError("--protocol etcd takes no credentials, and no --creator-acl");
+  }
+  for (const std::string& credential : security.credentials) {
+    if (options.protocol == Protocol::kZooKeeper && credential.starts_with("sasl:")) {
+      return absl::InvalidArgumentError("a sasl credential requires --protocol pipeline or unary");
+    }
+  }
+  if (!options.creator_acl) return absl::OkStatus();
+  if (!WorksOnNodes(options.load)) {
+    return absl::InvalidArgumentError(
+        "session, lock, watch and reconnect do not take --creator-acl");
+  }
+  if (security.credentials.empty() && (!security.tls || security.tls->certificate_pem.empty())) {
+    return absl::InvalidArgumentError("--creator-acl requires --auth, --auth-file or --tls-cert");
+  }
+  return absl::OkStatus();
 }
 
 absl::Status Check(const BenchOptions& options) {
@@ -66,7 +93,28 @@ absl::Status Check(const BenchOptions& options) {
     return absl::InvalidArgumentError(
         "--stream-per-watch, --idle-watches and --listen-only require the workload watch");
   }
+  if (options.protocol == Protocol::kEtcd &&
+      (options.load == Load::kClickHouse || options.load == Load::kReconnect)) {
+    return absl::InvalidArgumentError("clickhouse and reconnect do not support --protocol etcd");
+  }
   switch (options.load) {
+    case Load::kClickHouse:
+      if (options.prepared) {
+        return absl::InvalidArgumentError(
+            "clickhouse makes new tables, and does not take --prepared");
+      }
+      if (options.outstanding > 1 && !pipelined && !zookeeper) {
+        return absl::InvalidArgumentError(
+            "clickhouse with --protocol unary requires --outstanding 1, because it may reorder "
+            "requests");
+      }
+      break;
+    case Load::kReconnect:
+      if (options.outstanding > 1 || options.rate > 0) {
+        return absl::InvalidArgumentError(
+            "reconnect requires --outstanding 1, and does not take --rate");
+      }
+      break;
     case Load::kSession:
       if (zookeeper && options.outstanding > 1) {
         return absl::InvalidArgumentError(
@@ -117,13 +165,19 @@ class Bench {
   absl::Status TakeUsage(ProcessUsage* client, ProcessUsage* servers);
 
   Workload::Options WorkloadOptions(std::string root) const {
-    return {std::move(root), options_.run, options_.nodes, options_.data_bytes,
-            std::min<size_t>(options_.multi_writes, options_.nodes)};
+    return {std::move(root),
+            options_.run,
+            options_.nodes,
+            options_.data_bytes,
+            std::min<size_t>(options_.multi_writes, options_.nodes),
+            options_.connections,
+            options_.creator_acl};
   }
-  // Lock and watch use a node below the root, apart from the others.
+  // Lock, watch and clickhouse use a node below the root, apart from the others.
   std::string RootOfLoad() const {
     if (options_.load == Load::kLock) return options_.root + "/lock";
     if (options_.load == Load::kWatch) return options_.root + "/watched";
+    if (options_.load == Load::kClickHouse) return options_.root + "/clickhouse-" + options_.run;
     return options_.root;
   }
 
@@ -134,17 +188,20 @@ class Bench {
 
 absl::StatusOr<BenchReport> Bench::Run() {
   PANDO_RETURN_IF_ERROR(UsageOf(options_.servers).status());
+  const bool reconnects = options_.load == Load::kReconnect;
   ClientsOptions clients{.protocol = options_.protocol,
                          .endpoints = options_.endpoints,
                          .connections = options_.connections,
                          .linearizable = options_.linearizable,
-                         .needs_session = options_.load == Load::kLock,
+                         .needs_session = options_.load == Load::kLock || reconnects,
                          .stream_per_watch = options_.stream_per_watch,
+                         .long_sessions = reconnects,
+                         .security = options_.security,
                          .timeout = options_.timeout};
   if (options_.load == Load::kWatch && !options_.listen_only) ++clients.connections;
   clients_.emplace(&loop_);
   PANDO_RETURN_IF_ERROR(clients_->Connect(clients));
-  if (!options_.prepared && !options_.listen_only) PANDO_RETURN_IF_ERROR(Prepare());
+  if (!options_.prepared && !options_.listen_only && !reconnects) PANDO_RETURN_IF_ERROR(Prepare());
   absl::StatusOr<BenchReport> report = Measure();
   if (report.ok()) PANDO_RETURN_IF_ERROR(clients_->CloseSessions());
   return report;
@@ -153,6 +210,8 @@ absl::StatusOr<BenchReport> Bench::Run() {
 absl::Status Bench::Prepare() {
   PANDO_RETURN_IF_ERROR(PrepareWith(Workload::Kind::kAncestors, RootOfLoad(), 1, 1));
   if (!WorksOnNodes(options_.load)) return absl::OkStatus();
+  if (options_.load == Load::kClickHouse)
+    return PrepareWith(Workload::Kind::kTables, RootOfLoad(), 1, 1);
   const size_t all = clients_->all().size();
   PANDO_RETURN_IF_ERROR(
       PrepareWith(Workload::Kind::kDirectories, options_.root, all, kOutstandingToPrepare));
@@ -184,6 +243,7 @@ absl::StatusOr<BenchReport> Bench::Measure() {
                    .duration = options_.duration,
                    .operations = options_.operations,
                    .silence_max = options_.timeout,
+                   .partitioned = options_.load == Load::kClickHouse,
                    .on_begin = [&] { usage = TakeUsage(&client_before, &servers_before); }};
   const Workload workload(WorkloadOf(options_.load), WorkloadOptions(RootOfLoad()));
   std::optional<BenchReport> report;
@@ -193,6 +253,12 @@ absl::StatusOr<BenchReport> Bench::Measure() {
     auto events = RunListeners(&loop_, clients_->all(), watches, one_node, pump);
     if (!events.ok()) return events.status();
     report.emplace(BenchReport{*std::move(events), std::nullopt});
+  } else if (options_.load == Load::kReconnect) {
+    pump.on_begin();
+    auto reconnects = RunReconnectLoad(&loop_, clients_->all(), options_.timeout);
+    if (!reconnects.ok()) return reconnects.status();
+    report.emplace(
+        BenchReport{std::move(reconnects->resumed), std::nullopt, reconnects->failed_attempts});
   } else if (options_.load == Load::kWatch) {
     Connection* const writer = clients_->all().back();
     auto tallies = RunWatchLoad(&loop_, clients_->First(options_.connections), watches, writer,
@@ -235,6 +301,7 @@ absl::Status Bench::TakeUsage(ProcessUsage* client, ProcessUsage* servers) {
 
 absl::StatusOr<BenchReport> RunBench(const BenchOptions& options) {
   PANDO_RETURN_IF_ERROR(Check(options));
+  PANDO_RETURN_IF_ERROR(CheckSecurity(options));
   return Bench(options).Run();
 }
 

@@ -16,12 +16,32 @@
 #include "base/status.h"
 #include "base/time.h"
 #include "bench/tally.h"
+#include "tls/material.h"
 
 namespace pando::load {
 
 enum class Protocol : uint8_t { kPipeline, kUnary, kZooKeeper, kEtcd };
 
-enum class Load : uint8_t { kCreate, kSet, kGet, kMixed, kList, kMulti, kSession, kLock, kWatch };
+enum class Load : uint8_t {
+  kCreate,
+  kSet,
+  kGet,
+  kMixed,
+  kList,
+  kMulti,
+  kSession,
+  kLock,
+  kWatch,
+  kClickHouse,
+  kReconnect
+};
+
+// How the clients protect their connections, and who they are.
+struct Security {
+  std::optional<tls::Material> tls;  // nullopt: plaintext. With TLS, SIGPIPE must be ignored.
+  std::string server_name;  // expected in the servers' certificates; empty: each endpoint's host
+  std::vector<std::string> credentials;  // SCHEME:CREDENTIAL each
+};
 
 struct BenchOptions {
   Load load = Load::kGet;
@@ -49,13 +69,16 @@ struct BenchOptions {
   std::string run = "1";        // must differ from other runs on the same servers
   bool prepared = false;        // the nodes exist already
   bool linearizable = false;    // for reads
+  Security security;
+  bool creator_acl = false;  // only the clients' identities get access to the new nodes
   base::Duration timeout = std::chrono::seconds(10);  // for servers that do not respond
   std::vector<pid_t> servers;                         // process ids, if they run on this machine
 };
 
 struct BenchReport {
   Tally operations;  // for kLock: hand-overs; with listen_only: events, without latencies
-  std::optional<Tally> events;  // for kWatch only
+  std::optional<Tally> events;   // for kWatch only
+  uint64_t failed_attempts = 0;  // for kReconnect only
   // Of the measurement without the warm-up.
   double client_cpu_seconds = 0;
   double servers_cpu_seconds = 0;           // if `servers` is set
@@ -65,7 +88,8 @@ struct BenchReport {
 
 // INVALID_ARGUMENT: the options contradict each other. UNAVAILABLE: a server cannot be reached,
 // closes the connection, or does not respond within the timeout. NOT_FOUND: a server's process does
-// not exist.
+// not exist. UNAUTHENTICATED: a TLS handshake fails, or the credentials are refused.
+// PERMISSION_DENIED: a server denies an operation.
 absl::StatusOr<BenchReport> RunBench(const BenchOptions& options);
 
 }  // namespace pando::load

@@ -1,6 +1,6 @@
 #include "bench/clients.h"
 
-#include <chrono>
+#include <functional>
 #include <memory>
 #include <utility>
 
@@ -9,27 +9,33 @@
 #include "base/host_port.h"
 #include "bench/etcd_wire.h"
 #include "bench/native_wire.h"
+#include "bench/silence_alarm.h"
 #include "bench/zookeeper_wire.h"
 
 namespace pando::load {
 namespace {
 
-// Less than the shortest session timeout of ZooKeeper's default configuration, 4 s.
-constexpr auto kBeat = std::chrono::seconds(3);
+// A server refuses connections while too many others wait for their TLS handshake.
+constexpr size_t kConnectingMax = 128;
 
-std::unique_ptr<Wire> MakeWire(const ClientsOptions& options, Wire::Listener* listener) {
+std::unique_ptr<Wire> MakeWire(const ClientsOptions& options, Wire::Listener* listener,
+                               const SessionKey& resumed) {
   switch (options.protocol) {
     case Protocol::kPipeline:
     case Protocol::kUnary:
       return std::make_unique<NativeWire>(
-          listener,
-          NativeWire::Options{options.protocol == Protocol::kPipeline, options.linearizable,
-                              options.needs_session, options.stream_per_watch});
+          listener, NativeWire::Options{options.protocol == Protocol::kPipeline,
+                                        options.linearizable, options.needs_session,
+                                        options.stream_per_watch, options.security.tls.has_value(),
+                                        options.security.credentials, resumed});
     case Protocol::kZooKeeper:
-      return std::make_unique<ZooKeeperWire>(listener);
+      return std::make_unique<ZooKeeperWire>(
+          listener,
+          ZooKeeperWire::Options{options.long_sessions, options.security.credentials, resumed});
     case Protocol::kEtcd:
       return std::make_unique<EtcdWire>(
-          listener, EtcdWire::Options{options.linearizable, options.needs_session});
+          listener, EtcdWire::Options{options.linearizable, options.needs_session,
+                                      options.security.tls.has_value()});
   }
   CHECK(false);
 }
@@ -48,8 +54,12 @@ absl::StatusOr<asio::ip::tcp::endpoint> Resolve(Loop* loop, const std::string& e
 // Waits for one response on each connection, then finishes the loop.
 class ResponseBarrier : public Wire::Listener {
  public:
-  ResponseBarrier(Loop* loop, std::vector<Connection*> connections)
-      : loop_(*loop), connections_(std::move(connections)), left_(connections_.size()) {
+  ResponseBarrier(Loop* loop, std::vector<Connection*> connections,
+                  std::function<void()> on_response)
+      : loop_(*loop),
+        connections_(std::move(connections)),
+        on_response_(std::move(on_response)),
+        left_(connections_.size()) {
     for (Connection* connection : connections_) connection->set_listener(this);
   }
   ~ResponseBarrier() override {
@@ -63,11 +73,13 @@ class ResponseBarrier : public Wire::Listener {
 
  private:
   void CountOne() {
+    on_response_();
     if (--left_ == 0) loop_.Finish();
   }
 
   Loop& loop_;
   const std::vector<Connection*> connections_;
+  const std::function<void()> on_response_;
   size_t left_;
 };
 
@@ -76,27 +88,39 @@ class ResponseBarrier : public Wire::Listener {
 absl::Status Clients::Connect(const ClientsOptions& options) {
   CHECK(options.connections > 0);
   timeout_ = options.timeout;
-  std::vector<asio::ip::tcp::endpoint> endpoints;
+  const Security& security = options.security;
+  if (security.tls) tls_.emplace(*security.tls, /*http2=*/options.protocol != Protocol::kZooKeeper);
   for (const std::string& endpoint : options.endpoints) {
     const auto resolved = Resolve(loop_, endpoint);
     if (!resolved.ok()) return resolved.status();
-    endpoints.push_back(*resolved);
+    const std::string host = base::SplitHostPort(endpoint).host;
+    endpoints_.push_back({endpoint, *resolved, tls_ ? &*tls_ : nullptr,
+                          security.server_name.empty() ? host : security.server_name});
   }
+  make_wire_ = [options](Wire::Listener* listener, const SessionKey& resumed) {
+    return MakeWire(options, listener, resumed);
+  };
   for (size_t i = 0; i < options.connections; ++i) {
-    const size_t server = i % endpoints.size();
-    Connection& connection = connections_.emplace_back(
-        loop_, endpoints[server], options.endpoints[server],
-        [&](Wire::Listener* listener) { return MakeWire(options, listener); });
-    all_.push_back(&connection);
+    all_.push_back(
+        &connections_.emplace_back(loop_, &endpoints_[i % endpoints_.size()], &make_wire_));
   }
-  const ResponseBarrier barrier(loop_, all_);
-  for (Connection* connection : all_) connection->Connect();
+  SilenceAlarm silence(loop_, timeout_, "not all connections were established within --timeout");
+  size_t dialed = 0;
+  const auto dial_next = [&] {
+    if (dialed < all_.size()) all_[dialed++]->Connect();
+  };
+  const ResponseBarrier barrier(loop_, all_, [&] {
+    silence.OnAnswer();
+    dial_next();
+  });
+  for (size_t i = 0; i < kConnectingMax; ++i) dial_next();
   ScheduleHeartbeat();
-  return loop_->RunFor(timeout_, "not all connections were established within --timeout");
+  silence.Start([] { return true; });
+  return loop_->Run();
 }
 
 absl::Status Clients::CloseSessions() {
-  const ResponseBarrier barrier(loop_, all_);
+  const ResponseBarrier barrier(loop_, all_, [] {});
   Operation close_session;
   close_session.kind = Operation::Kind::kCloseSession;
   for (Connection* connection : all_) {
@@ -107,7 +131,7 @@ absl::Status Clients::CloseSessions() {
 }
 
 void Clients::ScheduleHeartbeat() {
-  beat_.Set(loop_->now() + kBeat, [this] {
+  beat_.Set(loop_->now() + Wire::kBeat, [this] {
     for (Connection* connection : all_) connection->Beat();
     ScheduleHeartbeat();
   });

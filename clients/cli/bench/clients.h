@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <deque>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -12,6 +13,7 @@
 #include "bench/bench.h"
 #include "bench/connection.h"
 #include "bench/loop.h"
+#include "tls/client_connection.h"
 
 namespace pando::load {
 
@@ -20,8 +22,10 @@ struct ClientsOptions {
   std::vector<std::string> endpoints;  // HOST:PORT each
   size_t connections = 1;              // spread evenly over the endpoints
   bool linearizable = false;           // for reads
-  bool needs_session = false;          // open a session on each connection, for locks
+  bool needs_session = false;          // open a session on each connection
   bool stream_per_watch = false;
+  bool long_sessions = false;  // ask for the longest session timeout
+  Security security = {};
   base::Duration timeout{0};
 };
 
@@ -31,7 +35,7 @@ class Clients {
   explicit Clients(Loop* loop) : loop_(loop), beat_(loop) {}
 
   // Returns when all connections are ready. INVALID_ARGUMENT: an endpoint cannot be resolved.
-  // UNAVAILABLE: not all servers answer in time.
+  // UNAVAILABLE: not all servers answer in time. UNAUTHENTICATED: TLS or the credentials fail.
   absl::Status Connect(const ClientsOptions& options);
   // Closes the sessions of all connections.
   absl::Status CloseSessions();
@@ -46,6 +50,9 @@ class Clients {
 
   Loop* const loop_;
   base::Duration timeout_{0};
+  std::optional<tls::ClientContext> tls_;
+  std::vector<Endpoint> endpoints_;
+  Connection::MakeWire make_wire_;
   std::deque<Connection> connections_;
   std::vector<Connection*> all_;
   Alarm beat_;

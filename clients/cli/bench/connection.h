@@ -1,6 +1,6 @@
-// Connection: a TCP connection to a server, with the Wire that implements the protocol. If it
-// breaks or violates the protocol, the whole load fails, because a measurement with fewer clients
-// would be wrong.
+// Connection: a connection to a server, plain or with TLS, and the Wire that implements the
+// protocol. If it breaks or violates the protocol, the whole load fails, because a measurement with
+// fewer clients would be wrong.
 #ifndef PANDO_CLIENTS_BENCH_CONNECTION_H_
 #define PANDO_CLIENTS_BENCH_CONNECTION_H_
 
@@ -15,30 +15,48 @@
 #include "bench/wire.h"
 #include "cli/tcp/buffered_socket.h"
 #include "net/dialer.h"
+#include "tls/client_connection.h"
 
 namespace pando::load {
 
+// A server as its clients see it.
+struct Endpoint {
+  std::string name;  // for messages
+  asio::ip::tcp::endpoint address;
+  const tls::ClientContext* tls = nullptr;  // null: plaintext
+  std::string tls_host;                     // expected in the server's certificate
+};
+
 class Connection : private Wire::Listener, private cli::BufferedSocket::Reader {
  public:
-  using MakeWire = std::function<std::unique_ptr<Wire>(Wire::Listener*)>;
+  // The wire resumes the session, if there is one.
+  using MakeWire = std::function<std::unique_ptr<Wire>(Wire::Listener*, const SessionKey&)>;
 
-  // `loop` must outlive the connection. `server` is its name for messages.
-  Connection(Loop* loop, asio::ip::tcp::endpoint endpoint, std::string server,
-             const MakeWire& make_wire);
+  // All pointers must outlive the connection.
+  Connection(Loop* loop, const Endpoint* server, const MakeWire* make_wire);
 
   // Sets the listener for all later events. It must outlive the connection, or be replaced.
   void set_listener(Wire::Listener* listener) { listener_ = listener; }
 
   void Connect();
+  // Closes the socket, and leaves the session open.
+  void Disconnect() { socket_.Close(); }
+  // Closes the connection, and resumes its session on a new one. If that cannot be established or
+  // breaks before OnReady, `on_failure` is called, and the load does not fail. Must not be called
+  // by the listener. REQUIRES: the connection has a session, and no pending operations.
+  void Reconnect(std::function<void(const absl::Status&)> on_failure);
   void Ask(const Operation& operation, Tag tag) { wire_->Ask(operation, tag); }
   // Sends the operations passed to Ask. The connection also does this after each call to its
   // listener.
   void Flush();
-  // Must be called every few seconds.
+  // Must be called every Wire::kBeat.
   void Beat();
 
  private:
-  void OnReady() override { listener_->OnReady(); }
+  void OnReady() override {
+    on_failure_ = nullptr;
+    listener_->OnReady();
+  }
   void OnAnswer(Tag tag, Outcome outcome, std::string_view why) override {
     listener_->OnAnswer(tag, outcome, why);
   }
@@ -47,12 +65,19 @@ class Connection : private Wire::Listener, private cli::BufferedSocket::Reader {
 
   void OnInput(std::string_view bytes) override;
   void OnBroken(const absl::Status& why) override;
-  void Fail(std::string_view what);
+  void OnDialed(asio::ip::tcp::socket socket);
+  void OnOpen();
+  // Handles a failure of the transport, which another attempt may not have.
+  void Lose(const absl::Status& why);
+  // Returns what may be wrong with the options if the server has never answered, else "".
+  const char* Advice() const;
 
   Loop* const loop_;
-  const asio::ip::tcp::endpoint endpoint_;
-  const std::string server_;
-  const std::unique_ptr<Wire> wire_;
+  const Endpoint& server_;
+  const MakeWire& make_wire_;
+  std::unique_ptr<Wire> wire_;
+  bool answered_ = false;  // the server has sent something that the wire understood
+  std::function<void(const absl::Status&)> on_failure_;  // set while reconnecting
   Wire::Listener* listener_ = nullptr;
   net::Dialer dialer_;
   cli::BufferedSocket socket_;

@@ -24,10 +24,13 @@ class EtcdWire : public Wire, private rpc::Client::Receiver {
   struct Options {
     bool linearizable = false;   // for reads; etcd calls other reads serializable
     bool needs_session = false;  // for kLock
+    bool tls = false;
   };
 
   EtcdWire(Listener* listener, Options options)
-      : Wire(listener), options_(options), channel_(this) {}
+      : Wire(listener),
+        options_(options),
+        channel_(this, {.scheme = options.tls ? "https" : "http"}) {}
 
   void Open() override;
   void Ask(const Operation& operation, Tag tag) override;

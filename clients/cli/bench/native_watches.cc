@@ -26,7 +26,7 @@ void NativeWatches::Add(const std::string& path, Tag tag) {
 void NativeWatches::Flush() {
   if (request_.add().empty()) return;
   if (stream_ == nullptr)
-    stream_ = channel_.StartStream("/pando.v1.TreeService/WatchMany", cookie_);
+    stream_ = channel_.StartStream("/pando.v1.TreeService/WatchMany", cookie_, metadata_);
   channel_.Send(stream_, request_.SerializeAsString());
   request_.Clear();
 }

@@ -19,8 +19,9 @@ class NativeWatches {
  public:
   // The pointers must outlive the object. The stream, which has `cookie`, starts with the first
   // watch.
-  NativeWatches(Wire::Listener* listener, rpc::Client* channel, uint64_t cookie)
-      : listener_(*listener), channel_(*channel), cookie_(cookie) {}
+  NativeWatches(Wire::Listener* listener, rpc::Client* channel, const rpc::Metadata* metadata,
+                uint64_t cookie)
+      : listener_(*listener), channel_(*channel), metadata_(*metadata), cookie_(cookie) {}
 
   void Add(const std::string& path, Tag tag);
   // Sends the watches that were added.
@@ -31,6 +32,7 @@ class NativeWatches {
  private:
   Wire::Listener& listener_;
   rpc::Client& channel_;
+  const rpc::Metadata& metadata_;
   const uint64_t cookie_;
   rpc::Client::Call* stream_ = nullptr;
   v1::WatchManyRequest request_;

@@ -1,11 +1,14 @@
 #include "bench/native_wire.h"
 
+#include <algorithm>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/status.h"
+#include "model/acl.h"
 #include "pando/v1/lock.pb.h"
 #include "pando/v1/session.pb.h"
 
@@ -17,19 +20,58 @@ constexpr int64_t kSessionTimeoutMs = 600'000;
 // Small enough that a server can start on the first operations while the others arrive.
 constexpr int kOperationsPerMessageMax = 256;
 
+rpc::Metadata MetadataOf(const std::vector<std::string>& credentials) {
+  rpc::Metadata metadata;
+  for (const std::string& credential : credentials) {
+    // A header that is not binary has only ASCII, and HTTP/2 forbids a blank at its end.
+    const bool plain = std::all_of(credential.begin(), credential.end(), [](char c) {
+      return absl::ascii_isgraph(static_cast<unsigned char>(c));
+    });
+    metadata.emplace_back(plain ? "pando-auth" : "pando-auth-bin",
+                          plain ? credential : absl::Base64Escape(credential));
+  }
+  return metadata;
+}
+
+void FillCreate(const Operation& in, const std::string& path, v1::CreateRequest* request) {
+  request->set_path(path);
+  request->set_data(in.data.data(), in.data.size());
+  request->clear_acl();  // the message may be reused
+  if (!in.creator_acl) return;
+  v1::AclEntry* const entry = request->add_acl();
+  entry->set_permissions(model::kAllPermissions);
+  entry->mutable_identity()->set_scheme("auth");
+}
+
+void FillSet(const Operation& in, const std::string& path, v1::SetRequest* request) {
+  request->set_path(path);
+  request->set_data(in.data.data(), in.data.size());
+}
+
+void FillPart(const Operation& in, size_t index, v1::TransactOperation* out) {
+  const std::string& path = in.paths[index];
+  switch (in.actions[index]) {
+    case Operation::Action::kSet:
+      return FillSet(in, path, out->mutable_set());
+    case Operation::Action::kCreateSequential:
+      out->mutable_create()->set_sequential(true);
+      [[fallthrough]];
+    case Operation::Action::kCreate:
+      return FillCreate(in, path, out->mutable_create());
+    case Operation::Action::kCheck:
+      out->mutable_check()->set_expected_version(0);
+      return out->mutable_check()->set_path(path);
+    case Operation::Action::kDelete:
+      return out->mutable_delete_()->set_path(path);
+  }
+}
+
 void Fill(const Operation& in, v1::PipelineOperation* out) {
-  const auto set = [&](const std::string& path, v1::SetRequest* request) {
-    request->set_path(path);
-    request->set_data(in.data.data(), in.data.size());
-  };
   switch (in.kind) {
     case Operation::Kind::kCreate:
-      out->mutable_create()->set_path(in.path());
-      out->mutable_create()->set_data(in.data.data(), in.data.size());
-      return;
+      return FillCreate(in, in.path(), out->mutable_create());
     case Operation::Kind::kSet:
-      set(in.path(), out->mutable_set());
-      return;
+      return FillSet(in, in.path(), out->mutable_set());
     case Operation::Kind::kGet:
       out->mutable_get()->set_path(in.path());
       return;
@@ -38,8 +80,8 @@ void Fill(const Operation& in, v1::PipelineOperation* out) {
       return;
     case Operation::Kind::kMulti:
       out->mutable_transact()->clear_then_operations();
-      for (const std::string& path : in.paths) {
-        set(path, out->mutable_transact()->add_then_operations()->mutable_set());
+      for (size_t i = 0; i < in.paths.size(); ++i) {
+        FillPart(in, i, out->mutable_transact()->add_then_operations());
       }
       return;
     default:
@@ -62,6 +104,9 @@ bool IsOnNodes(Operation::Kind kind) {
 
 Outcome OutcomeOf(absl::StatusCode code) {
   if (code == absl::StatusCode::kOk) return Outcome::kDone;
+  if (code == absl::StatusCode::kPermissionDenied || code == absl::StatusCode::kUnauthenticated) {
+    return Outcome::kDenied;
+  }
   return code == absl::StatusCode::kAlreadyExists ? Outcome::kExists : Outcome::kFailed;
 }
 
@@ -69,11 +114,13 @@ std::string Text(const absl::Status& status) { return status.ok() ? "" : status.
 
 }  // namespace
 
-NativeWire::NativeWire(Listener* listener, Options options)
+NativeWire::NativeWire(Listener* listener, const Options& options)
     : Wire(listener),
       options_(options),
-      channel_(this),
-      watches_(listener, &channel_, Stage{Step::kWatchMany, Tag{}}.cookie()) {
+      credentials_(MetadataOf(options.credentials)),
+      channel_(this, {.scheme = options.tls ? "https" : "http"}),
+      watches_(listener, &channel_, &credentials_, Stage{Step::kWatchMany, Tag{}}.cookie()),
+      own_{options.resumed.id, options.resumed.secret, ""} {
   if (options_.linearizable) {
     pending_.mutable_header()->set_consistency(v1::CONSISTENCY_LINEARIZABLE);
   }
@@ -82,9 +129,13 @@ NativeWire::NativeWire(Listener* listener, Options options)
 void NativeWire::Open() {
   if (options_.pipeline) {
     pipeline_ = channel_.StartStream("/pando.v1.TreeService/Pipeline",
-                                     Stage{Step::kPipeline, Tag{}}.cookie());
+                                     Stage{Step::kPipeline, Tag{}}.cookie(), credentials_);
   }
-  if (options_.needs_session) {
+  if (own_.id != 0) {
+    v1::AttachRequest request;
+    request.mutable_header()->set_session_id(own_.id);
+    Call("/pando.v1.SessionService/Attach", request, {Step::kAttach, Tag{}}, &own_);
+  } else if (options_.needs_session) {
     OpenSession({Step::kGreet, Tag{}});
   } else {
     listener().OnReady();
@@ -203,10 +254,9 @@ void NativeWire::SendUnary(const Operation& operation, Tag tag) {
 void NativeWire::Call(std::string_view method, const google::protobuf::MessageLite& request,
                       Stage stage, const Session* session) {
   CHECK(request.SerializeToString(&bytes_));
-  rpc::Metadata metadata;
-  if (session != nullptr) {
-    metadata.emplace_back("pando-session-token-bin", absl::Base64Escape(session->token));
-  }
+  if (session == nullptr) return channel_.Start(method, bytes_, stage.cookie(), credentials_);
+  rpc::Metadata metadata = credentials_;
+  metadata.emplace_back("pando-session-token-bin", absl::Base64Escape(session->token));
   channel_.Start(method, bytes_, stage.cookie(), metadata);
 }
 
@@ -273,6 +323,7 @@ void NativeWire::OnMessage(uint64_t cookie, std::string_view message) {
       }
       return;
     }
+    case Step::kAttach:
     case Step::kOperation:
     case Step::kEphemeral:
     case Step::kClose:
@@ -287,6 +338,7 @@ void NativeWire::OnEnd(uint64_t cookie, const absl::Status& status) {
       failure_ = status.ok() ? absl::UnavailableError("the server ended the Pipeline") : status;
       return;
     case Step::kGreet:
+    case Step::kAttach:
       if (status.ok()) {
         listener().OnReady();
       } else {

@@ -22,21 +22,26 @@ class NativeWire : public Wire, private rpc::Client::Receiver {
   struct Options {
     bool pipeline = true;
     bool linearizable = false;   // for reads
-    bool needs_session = false;  // for kLock
+    bool needs_session = false;  // for kLock, or to resume it later
     bool stream_per_watch = false;
+    bool tls = false;
+    std::vector<std::string> credentials = {};  // SCHEME:CREDENTIAL each
+    SessionKey resumed = {};                    // attached instead of a new session
   };
 
-  NativeWire(Listener* listener, Options options);
+  NativeWire(Listener* listener, const Options& options);
 
   void Open() override;
   void Ask(const Operation& operation, Tag tag) override;
   void Write(std::string* out) override;
   [[nodiscard]] absl::Status Read(std::string_view bytes) override;
+  SessionKey session() const override { return {own_.id, own_.token}; }
 
  private:
   enum class Step : uint8_t {
     kPipeline,
-    kGreet,  // opens the session of the connection
+    kGreet,   // opens the session of the connection
+    kAttach,  // resumes it
     kOperation,
     kOpen,  // the three steps of a kSession
     kEphemeral,
@@ -67,6 +72,7 @@ class NativeWire : public Wire, private rpc::Client::Receiver {
   Session& SessionOf(Tag tag);
 
   const Options options_;
+  const rpc::Metadata credentials_;  // sent with every call
   rpc::Client channel_;
   NativeWatches watches_;
   rpc::Client::Call* pipeline_ = nullptr;

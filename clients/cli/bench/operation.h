@@ -15,7 +15,7 @@ struct Operation {
     kSet,           // sets a node's data
     kGet,           // reads a node's data; it must exist
     kList,          // reads the names of a node's children
-    kMulti,         // sets the data of all `paths` in one transaction
+    kMulti,         // applies `actions` to `paths` in one transaction
     kSession,       // opens a session, creates an ephemeral node, closes the session
     kLock,          // acquires the lock `path` with the connection's session
     kUnlock,        // releases it
@@ -25,9 +25,20 @@ struct Operation {
     kCloseSession,  // closes the connection's session, if it has one; needs no path
   };
 
+  // One part of a kMulti. Creates and sets write `data`.
+  enum class Action : uint8_t {
+    kSet,
+    kCreate,
+    kCreateSequential,  // the server appends a number to the path
+    kCheck,             // the node must have version 0
+    kDelete,
+  };
+
   Kind kind = Kind::kGet;
-  std::vector<std::string> paths;  // more than one only for kMulti
-  std::string_view data;           // must outlive the operation
+  std::vector<std::string> paths;    // more than one only for kMulti
+  std::string_view data;             // must outlive the operation
+  std::vector<Action> actions = {};  // for kMulti: one for each path
+  bool creator_acl = false;  // only the caller's identities get access to the nodes that it creates
 
   const std::string& path() const { return paths.front(); }
 };
@@ -39,6 +50,7 @@ enum class Tag : uint32_t {};
 enum class Outcome : uint8_t {
   kDone,
   kExists,  // for kCreate: the node exists
+  kDenied,  // the caller lacks a permission, or its credentials are refused
   kFailed,
 };
 

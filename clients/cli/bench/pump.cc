@@ -3,14 +3,15 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "base/check.h"
 
 namespace pando::load {
 
 class Pump::Lane : public Wire::Listener {
  public:
-  Lane(Pump* pump, Connection* connection)
-      : pump_(*pump), connection_(*connection), slots_(pump->options_.outstanding) {
+  Lane(Pump* pump, Connection* connection, size_t index)
+      : pump_(*pump), connection_(*connection), next_(index), slots_(pump->options_.outstanding) {
     for (size_t i = slots_.size(); i > 0; --i) free_.push_back(Tag{static_cast<uint32_t>(i - 1)});
     connection_.set_listener(this);
   }
@@ -20,6 +21,8 @@ class Pump::Lane : public Wire::Listener {
 
   bool has_room() const { return !free_.empty(); }
   void Flush() { connection_.Flush(); }
+  // Returns the number of the lane's next operation in a partitioned load.
+  uint64_t TakeNumber() { return std::exchange(next_, next_ + pump_.lanes_.size()); }
 
   // REQUIRES: has_room().
   void Send(const Operation& operation, uint64_t number, base::Instant started) {
@@ -31,6 +34,10 @@ class Pump::Lane : public Wire::Listener {
 
   void OnReady() override {}
   void OnAnswer(Tag tag, Outcome outcome, std::string_view why) override {
+    if (outcome == Outcome::kDenied) {
+      return pump_.loop_->Fail(absl::PermissionDeniedError(
+          absl::StrCat("a server denied an operation; check the credentials: ", base::View(why))));
+    }
     Slot& slot = slots_[static_cast<size_t>(tag)];
     if (outcome == Outcome::kExists && pump_.options_.overwrite_existing && !slot.sets) {
       slot.sets = true;
@@ -59,6 +66,7 @@ class Pump::Lane : public Wire::Listener {
 
   Pump& pump_;
   Connection& connection_;
+  uint64_t next_;
   std::vector<Slot> slots_;  // indexed by tag
   std::vector<Tag> free_;
 };
@@ -81,7 +89,7 @@ Pump::Pump(Loop* loop, const std::vector<Connection*>& connections, const Worklo
     schedule_.emplace(started_, options_.rate);
     operations_ = std::min(operations_, schedule_->DueBy(tally_.end() - base::Duration(1)));
   }
-  for (Connection* connection : connections) lanes_.emplace_back(this, connection);
+  for (size_t i = 0; i < connections.size(); ++i) lanes_.emplace_back(this, connections[i], i);
 }
 
 Pump::~Pump() = default;
@@ -110,12 +118,13 @@ bool Pump::due(base::Instant now) const {
 }
 
 void Pump::SendNext(Lane* lane, base::Instant now) {
-  workload_.Make(next_, &scratch_);
-  if (options_.on_sent) options_.on_sent(next_, now);
+  const uint64_t number = options_.partitioned ? lane->TakeNumber() : next_;
+  workload_.Make(number, &scratch_);
+  if (options_.on_sent) options_.on_sent(number, now);
   const base::Instant started = schedule_ ? schedule_->DueAt(next_) : now;
   ++in_flight_;
   // Incremented first, because Send may call back with the answer.
-  const uint64_t number = next_++;
+  ++next_;
   lane->Send(scratch_, number, started);
 }
 

@@ -35,6 +35,8 @@ struct PumpOptions {
   uint64_t operations = std::numeric_limits<uint64_t>::max();
   base::Duration silence_max{0};    // maximum time between two answers while operations are pending
   bool overwrite_existing = false;  // repeat a create of an existing node as a set
+  // Connection I of N sends the operations I, I + N, I + 2N, …, instead of whichever is next.
+  bool partitioned = false;
   // Called at the end of the warm-up.
   std::function<void()> on_begin = [] {};
   // Called when operation `number` is sent.
@@ -51,6 +53,7 @@ class Pump {
   // Returns an empty tally for the same period, for events that the operations cause.
   Tally EmptyTally() const { return {tally_.begin(), tally_.end()}; }
   // Returns when all operations were answered. UNAVAILABLE: the servers stopped responding.
+  // PERMISSION_DENIED: they denied an operation, which ends the load at once.
   absl::StatusOr<Tally> Run();
 
  private:

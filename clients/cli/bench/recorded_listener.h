@@ -22,6 +22,7 @@ class RecordedListener : public Wire::Listener {
   void OnAnswer(Tag tag, Outcome outcome, std::string_view why) override {
     const char* const name = outcome == Outcome::kDone     ? "done"
                              : outcome == Outcome::kExists ? "exists"
+                             : outcome == Outcome::kDenied ? "denied"
                                                            : "failed";
     told_.push_back(absl::StrCat(static_cast<uint32_t>(tag), " ", name, why.empty() ? "" : ": ",
                                  base::View(why)));

@@ -3,7 +3,9 @@
 #ifndef PANDO_CLIENTS_BENCH_WIRE_H_
 #define PANDO_CLIENTS_BENCH_WIRE_H_
 
+#include <chrono>
 #include <cstddef>
+#include <cstdint>
 #include <string>
 #include <string_view>
 
@@ -11,6 +13,12 @@
 #include "bench/operation.h"
 
 namespace pando::load {
+
+// What a client needs to continue its session on another connection.
+struct SessionKey {
+  int64_t id = 0;  // 0: no session
+  std::string secret;
+};
 
 class Wire {
  public:
@@ -34,6 +42,9 @@ class Wire {
     kNeedsReconnect,  // the same, but pending operations need another one
   };
 
+  // Less than the shortest session timeout of ZooKeeper's default configuration, 4 s.
+  static constexpr std::chrono::seconds kBeat{3};
+
   // `listener` must outlive the wire.
   explicit Wire(Listener* listener) : listener_(listener) {}
   virtual ~Wire() = default;
@@ -47,9 +58,11 @@ class Wire {
   // Processes received bytes, in pieces of any size. Returns an error if they violate the protocol;
   // then the wire cannot be used any more.
   [[nodiscard]] virtual absl::Status Read(std::string_view bytes) = 0;
-  // Must be called every few seconds, to keep sessions alive.
+  // Must be called every kBeat, to keep sessions alive.
   virtual void Beat() {}
   virtual State state() const { return State::kOpen; }
+  // Returns the connection's session, if another wire can resume it.
+  virtual SessionKey session() const { return {}; }
 
  protected:
   Listener& listener() { return *listener_; }

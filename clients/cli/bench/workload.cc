@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/rng.h"
+#include "bench/clickhouse_requests.h"
 
 namespace pando::load {
 namespace {
@@ -42,6 +43,7 @@ Workload::Workload(Kind kind, Options options)
       options_(std::move(options)),
       data_(RandomData(options_.data_bytes + kSpareBytes)) {
   CHECK(options_.multi_writes > 0);
+  CHECK(options_.tables > 0);
   CHECK(options_.nodes >= options_.multi_writes);
   CHECK(options_.nodes <= kNodesMax);
   CHECK(options_.root.size() > 1);
@@ -65,6 +67,8 @@ uint64_t Workload::size() const {
       return (options_.nodes + kNodesPerDirectory - 1) / kNodesPerDirectory;
     case Kind::kCreate:
       return options_.nodes;
+    case Kind::kTables:
+      return options_.tables;
     default:
       return kWithoutEnd;
   }
@@ -80,6 +84,7 @@ void Workload::Make(uint64_t number, Operation* operation) const {
     return &operation->paths[0];
   };
   operation->data = std::string_view(data_).substr(rng.Below(kSpareBytes), options_.data_bytes);
+  operation->creator_acl = options_.creator_acl && kind_ != Kind::kAncestors;
   const uint64_t node = rng.Below(options_.nodes);
   switch (kind_) {
     case Kind::kAncestors: {
@@ -104,6 +109,7 @@ void Workload::Make(uint64_t number, Operation* operation) const {
       // Neighbours are distinct: etcd refuses a transaction that sets a key twice.
       operation->kind = OperationKind::kMulti;
       operation->paths.resize(options_.multi_writes);
+      operation->actions.assign(options_.multi_writes, Operation::Action::kSet);
       for (size_t i = 0; i < options_.multi_writes; ++i) {
         operation->paths[i].clear();
         AppendNode((node + i) % options_.nodes, &operation->paths[i]);
@@ -116,6 +122,13 @@ void Workload::Make(uint64_t number, Operation* operation) const {
     case Kind::kWatched:
       one(OperationKind::kSet)->append(options_.root);
       return;
+    case Kind::kTables:
+    case Kind::kClickHouse: {
+      std::string table;
+      AppendDirectory(number % options_.tables, &table);
+      if (kind_ == Kind::kTables) return MakeClickHouseTable(table, operation);
+      return MakeClickHouseRequest(table, number / options_.tables, operation);
+    }
   }
 }
 

@@ -26,6 +26,8 @@ class Workload {
     kMulti,        // sets several neighbouring nodes in one transaction
     kSession,      // ROOT/session-RUN-N, unique to this run
     kWatched,      // sets ROOT
+    kTables,       // the tables of kClickHouse, each once (clickhouse_requests.h)
+    kClickHouse,   // request N / tables of table N % tables; those of a table must run in order
   };
   struct Options {
     std::string root = "/bench";
@@ -33,6 +35,8 @@ class Workload {
     uint64_t nodes = 10'000;   // from multi_writes to kNodesMax
     size_t data_bytes = 100;   // per node
     size_t multi_writes = 10;  // per transaction; at least 1
+    size_t tables = 1;         // for kTables and kClickHouse; at least 1
+    bool creator_acl = false;  // for all new nodes, except those of kAncestors
   };
   static constexpr uint64_t kNodesPerDirectory = 100;
   static constexpr uint64_t kNodesMax = 100'000'000;

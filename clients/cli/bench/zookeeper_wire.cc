@@ -17,10 +17,38 @@ namespace {
 
 constexpr int32_t kAnyVersion = -1;
 constexpr int32_t kEphemeral = 1;
+constexpr int32_t kSequential = 2;
 constexpr int32_t kEphemeralSequential = 3;
 
-jute::Create MakeCreate(std::string path, std::string_view data, int32_t flags) {
-  return {jute::Opcode::kCreate, std::move(path), std::string(data), model::OpenAcl(), flags, 0};
+jute::Create MakeCreate(std::string path, std::string_view data, int32_t flags,
+                        bool creator_acl = false) {
+  model::Acl acl =
+      creator_acl ? model::Acl{{model::kAllPermissions, {"auth", ""}}} : model::OpenAcl();
+  return {jute::Opcode::kCreate, std::move(path), std::string(data), std::move(acl), flags, 0};
+}
+
+jute::Multi::Part MakePart(const Operation& operation, size_t index) {
+  const std::string& path = operation.paths[index];
+  switch (operation.actions[index]) {
+    case Operation::Action::kSet:
+      return jute::SetData{path, std::string(operation.data), kAnyVersion};
+    case Operation::Action::kCreate:
+      return MakeCreate(path, operation.data, 0, operation.creator_acl);
+    case Operation::Action::kCreateSequential:
+      return MakeCreate(path, operation.data, kSequential, operation.creator_acl);
+    case Operation::Action::kCheck:
+      return jute::Check{path, 0};
+    case Operation::Action::kDelete:
+      return jute::Delete{path, kAnyVersion};
+  }
+  CHECK(false);
+}
+
+Outcome OutcomeOfError(jute::ErrorCode error) {
+  if (error == jute::ErrorCode::kNoAuth || error == jute::ErrorCode::kAuthenticationRequired) {
+    return Outcome::kDenied;
+  }
+  return error == jute::ErrorCode::kNodeExists ? Outcome::kExists : Outcome::kFailed;
 }
 
 std::string Text(jute::ErrorCode error) {
@@ -33,13 +61,24 @@ std::string_view LastOf(std::string_view path) { return path.substr(path.rfind('
 
 void ZooKeeperWire::Open() {
   state_ = State::kOpen;
-  session_.Open(std::chrono::seconds(30));
+  const std::chrono::seconds timeout(options_.long_session ? 600 : 30);
+  const SessionKey& resumed = options_.resumed;
+  if (resumed.id == 0) return session_.Open(timeout, 0, options_.credentials);
+  session_.Resume(resumed.id, resumed.secret, timeout, 0, options_.credentials);
+}
+
+SessionKey ZooKeeperWire::session() const {
+  return session_.granted() ? SessionKey{session_.id(), session_.password()} : options_.resumed;
 }
 
 void ZooKeeperWire::Write(std::string* out) { session_.Write(out); }
 
 void ZooKeeperWire::Beat() {
-  if (state_ == State::kOpen) session_.Ping();
+  // Like ZooKeeper's own clients, the wire pings at least three times in a session's timeout.
+  since_ping_ += kBeat;
+  if (state_ != State::kOpen || since_ping_ + kBeat <= session_.timeout() / 3) return;
+  since_ping_ = std::chrono::seconds(0);
+  session_.Ping();
 }
 
 void ZooKeeperWire::Request(const jute::Request& request, Step step, Tag tag) {
@@ -50,7 +89,8 @@ void ZooKeeperWire::Request(const jute::Request& request, Step step, Tag tag) {
 void ZooKeeperWire::Ask(const Operation& operation, Tag tag) {
   switch (operation.kind) {
     case Operation::Kind::kCreate:
-      return Request(MakeCreate(operation.path(), operation.data, 0), Step::kOperation, tag);
+      return Request(MakeCreate(operation.path(), operation.data, 0, operation.creator_acl),
+                     Step::kOperation, tag);
     case Operation::Kind::kSet:
       return Request(jute::SetData{operation.path(), std::string(operation.data), kAnyVersion},
                      Step::kOperation, tag);
@@ -62,8 +102,8 @@ void ZooKeeperWire::Ask(const Operation& operation, Tag tag) {
                      Step::kOperation, tag);
     case Operation::Kind::kMulti: {
       jute::Multi multi;
-      for (const std::string& path : operation.paths) {
-        multi.parts.emplace_back(jute::SetData{path, std::string(operation.data), kAnyVersion});
+      for (size_t i = 0; i < operation.paths.size(); ++i) {
+        multi.parts.push_back(MakePart(operation, i));
       }
       return Request(multi, Step::kMulti, tag);
     }
@@ -115,6 +155,8 @@ absl::Status ZooKeeperWire::Read(std::string_view bytes) {
     return absl::OkStatus();
   });
   if (read.ok()) return read;
+  if (absl::IsUnauthenticated(read))
+    return absl::UnauthenticatedError("the server refused the credentials");
   return absl::UnavailableError(absl::IsUnavailable(read)
                                     ? "the server refused a session"
                                     : "the server does not speak ZooKeeper's protocol");
@@ -137,8 +179,7 @@ void ZooKeeperWire::OnReply(jute::ErrorCode error, std::string_view record) {
   } else if (asked.step == Step::kAhead && error == jute::ErrorCode::kNoNode) {
     ReadQueue();  // the node ahead has been deleted meanwhile
   } else {
-    const bool exists = error == jute::ErrorCode::kNodeExists;
-    listener().OnAnswer(asked.tag, exists ? Outcome::kExists : Outcome::kFailed, Text(error));
+    listener().OnAnswer(asked.tag, OutcomeOfError(error), Text(error));
   }
 }
 
@@ -164,7 +205,7 @@ void ZooKeeperWire::Continue(const Asked& asked, std::string_view record) {
       }
       for (const jute::PartResult& result : results) {
         if (result.error != jute::ErrorCode::kOk) {
-          return listener().OnAnswer(asked.tag, Outcome::kFailed, Text(result.error));
+          return listener().OnAnswer(asked.tag, OutcomeOfError(result.error), Text(result.error));
         }
       }
       return listener().OnAnswer(asked.tag, Outcome::kDone, "");

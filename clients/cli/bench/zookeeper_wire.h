@@ -4,11 +4,14 @@
 #ifndef PANDO_CLIENTS_BENCH_ZOOKEEPER_WIRE_H_
 #define PANDO_CLIENTS_BENCH_ZOOKEEPER_WIRE_H_
 
+#include <chrono>
 #include <cstdint>
 #include <deque>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
+#include <vector>
 
 #include "bench/wire.h"
 #include "cli/zookeeper/session.h"
@@ -18,7 +21,14 @@ namespace pando::load {
 
 class ZooKeeperWire : public Wire {
  public:
-  using Wire::Wire;
+  struct Options {
+    bool long_session = false;                  // ask for a timeout of ten minutes instead of 30 s
+    std::vector<std::string> credentials = {};  // SCHEME:CREDENTIAL each
+    SessionKey resumed = {};                    // continued instead of a new session
+  };
+
+  ZooKeeperWire(Listener* listener, Options options)
+      : Wire(listener), options_(std::move(options)) {}
 
   void Open() override;
   void Ask(const Operation& operation, Tag tag) override;
@@ -26,6 +36,7 @@ class ZooKeeperWire : public Wire {
   [[nodiscard]] absl::Status Read(std::string_view bytes) override;
   void Beat() override;
   State state() const override { return state_; }
+  SessionKey session() const override;
 
  private:
   // Identifies the step that a reply completes.
@@ -66,7 +77,9 @@ class ZooKeeperWire : public Wire {
   void OnQueue(std::string_view record);
   void OnOneShotWatchSet(std::string_view record);
 
+  const Options options_;
   cli::ZooKeeperSession session_;
+  std::chrono::seconds since_ping_{0};
   bool was_ready_ = false;
   State state_ = State::kOpen;
   std::deque<Asked> asked_;

@@ -94,7 +94,7 @@ class ZooKeeperWireTest : public ::testing::Test {
   }
 
   RecordedListener told_;
-  ZooKeeperWire wire_{&told_};
+  ZooKeeperWire wire_{&told_, {}};
   jute::RequestHeader header_;
 };
 
@@ -139,6 +139,7 @@ TEST_F(ZooKeeperWireTest, MultiFailsIfOnePartFails) {
     Operation operation;
     operation.kind = Operation::Kind::kMulti;
     operation.paths = {"/a", "/b"};
+    operation.actions.assign(2, Operation::Action::kSet);
     wire_.Ask(operation, Tag{1});
     EXPECT_EQ(SentRequest<jute::Multi>().parts.size(), 2u);
     std::string frame;
@@ -273,6 +274,25 @@ TEST_F(ZooKeeperWireTest, HeartbeatIsNotAnOperation) {
   EXPECT_EQ(header_.xid, jute::kPingXid);
   Receive(Reply());
   EXPECT_THAT(told_.Take(), IsEmpty());
+}
+
+TEST_F(ZooKeeperWireTest, PingsThreeTimesInALongTimeout) {
+  std::string frame;
+  jute::AppendConnectResponse({90'000, 77, std::string(jute::kPasswordBytes, 'p'), false}, &frame);
+  Receive(frame);
+  for (int beat = 0; beat < 90 / Wire::kBeat.count(); ++beat) wire_.Beat();
+  EXPECT_EQ(Sent().size(), 3u);
+}
+
+TEST_F(ZooKeeperWireTest, AnotherWireResumesTheSession) {
+  Greet();
+  ZooKeeperWire next(&told_, {.resumed = wire_.session()});
+  next.Open();
+  std::string sent;
+  next.Write(&sent);
+  EXPECT_THAT(sent, ::testing::HasSubstr(std::string(jute::kPasswordBytes, 'p')));
+  // The attempt may fail before the server answers, and the next one needs the session too.
+  EXPECT_EQ(next.session().id, 77);
 }
 
 TEST_F(ZooKeeperWireTest, LeavingClosesTheSession) {

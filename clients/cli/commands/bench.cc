@@ -1,7 +1,10 @@
 
 #include "bench/bench.h"
 
+#include <sys/resource.h>
+
 #include <algorithm>
+#include <csignal>
 #include <map>
 #include <memory>
 #include <utility>
@@ -18,10 +21,17 @@ namespace {
 
 using std::chrono::milliseconds;
 
-const std::map<std::string, load::Load> kLoads = {
-    {"create", load::Load::kCreate},   {"set", load::Load::kSet},   {"get", load::Load::kGet},
-    {"mixed", load::Load::kMixed},     {"list", load::Load::kList}, {"multi", load::Load::kMulti},
-    {"session", load::Load::kSession}, {"lock", load::Load::kLock}, {"watch", load::Load::kWatch}};
+const std::map<std::string, load::Load> kLoads = {{"create", load::Load::kCreate},
+                                                  {"set", load::Load::kSet},
+                                                  {"get", load::Load::kGet},
+                                                  {"mixed", load::Load::kMixed},
+                                                  {"list", load::Load::kList},
+                                                  {"multi", load::Load::kMulti},
+                                                  {"session", load::Load::kSession},
+                                                  {"lock", load::Load::kLock},
+                                                  {"watch", load::Load::kWatch},
+                                                  {"clickhouse", load::Load::kClickHouse},
+                                                  {"reconnect", load::Load::kReconnect}};
 const std::map<std::string, load::Protocol> kProtocols = {{"pipeline", load::Protocol::kPipeline},
                                                           {"unary", load::Protocol::kUnary},
                                                           {"zookeeper", load::Protocol::kZooKeeper},
@@ -40,13 +50,20 @@ Workloads:
            until the next client has the lock
   watch    all connections watch one node, and another one sets it; the latency of an event is the
            time since the write was sent
+  clickhouse
+           each connection inserts into a table of its own as ClickHouse does, with six operations:
+           four transactions of creates, checks and deletes, a list of 1,000 names, and a get
+  reconnect
+           all connections are closed at once, and resume their sessions on new ones. This happens
+           once, whatever --warmup and --duration say; "seconds" is the time until all are back
 To measure the latency of a single client, use --connections 1 --outstanding 1.
 
 With --rate, operations are due at a constant rate, and their latency counts from that time, even if
 they are sent later. So the result includes operations that would have arrived while a server
 stalled. Without --rate, each connection always has --outstanding operations pending.
 
-Nodes are created below --root, and are not deleted. TLS and credentials are not supported.)";
+Nodes are created below --root, and are not deleted. The TLS options apply to all protocols.
+Credentials apply to all but etcd; with --protocol zookeeper they cannot be sasl.)";
 
 // The arguments of the command line.
 struct BenchArguments {
@@ -68,6 +85,8 @@ size_t OutstandingOf(load::Load load) {
     case load::Load::kSession:
     case load::Load::kLock:
     case load::Load::kWatch:
+    case load::Load::kClickHouse:
+    case load::Load::kReconnect:
       return 1;
     default:
       return kOutstanding;
@@ -89,9 +108,6 @@ std::vector<std::string> EndpointsOf(const Globals& globals, load::Protocol prot
 
 absl::StatusOr<load::BenchOptions> OptionsOf(const CommandLine& line, BenchArguments arguments) {
   const Globals& globals = line.globals;
-  if (globals.tls.on() || !globals.credentials.empty()) {
-    return absl::InvalidArgumentError("bench does not support TLS and credentials");
-  }
   if (globals.endpoints.back().find('/') != std::string::npos) {
     return absl::InvalidArgumentError("bench does not support a root in --endpoints");
   }
@@ -99,6 +115,13 @@ absl::StatusOr<load::BenchOptions> OptionsOf(const CommandLine& line, BenchArgum
   options.load = kLoads.at(arguments.workload);
   options.protocol = kProtocols.at(arguments.protocol);
   options.endpoints = EndpointsOf(globals, options.protocol);
+  if (globals.tls.on()) {
+    absl::StatusOr<tls::Material> material = LoadTlsFiles(globals.tls);
+    if (!material.ok()) return material.status();
+    options.security.tls = *std::move(material);
+  }
+  options.security.server_name = globals.tls.server_name;
+  options.security.credentials = globals.credentials;
   options.linearizable = globals.linearizable;
   options.timeout = globals.timeout.value_or(Globals::kTimeout);
   options.outstanding = arguments.outstanding.value_or(OutstandingOf(options.load));
@@ -157,6 +180,7 @@ Json ReportJson(const BenchArguments& arguments, const load::BenchOptions& optio
   json["lowest_second"] = tally.lowest_second();
   json["failed"] = tally.failed();
   if (options.rate > 0) json["unsent"] = tally.unsent();
+  if (options.load == load::Load::kReconnect) json["failed_attempts"] = report.failed_attempts;
   if (report.events) PutTally("event", *report.events, &json);
   const double operations = std::max<double>(1, static_cast<double>(tally.answered()));
   json["client_cpu_us_per_operation"] = report.client_cpu_seconds * 1e6 / operations;
@@ -176,10 +200,22 @@ std::string Cell(const Json& value) {
                                  : value.dump();
 }
 
+// Each connection takes a file descriptor, and the soft limit is often 1,024.
+void RaiseLimitOnOpenFiles() {
+  rlimit limit{};
+  if (::getrlimit(RLIMIT_NOFILE, &limit) != 0) return;
+  limit.rlim_cur = limit.rlim_max;
+  ::setrlimit(RLIMIT_NOFILE, &limit);
+}
+
 absl::Status Bench(const CommandLine& line, const BenchArguments& arguments) {
   const auto options = OptionsOf(line, arguments);
   if (!options.ok()) return options.status();
+  RaiseLimitOnOpenFiles();
+  // OpenSSL may write to a connection that the server has closed.
+  const auto on_broken_pipe = std::signal(SIGPIPE, SIG_IGN);
   const auto report = load::RunBench(*options);
+  std::signal(SIGPIPE, on_broken_pipe);
   if (!report.ok()) return report.status();
   const Json json = ReportJson(arguments, *options, *report);
   const Format format = line.globals.FormatOr(Format::kTable);
@@ -241,7 +277,7 @@ void AddBench(CommandLine* line) {
   command
       ->add_option("--outstanding", arguments->outstanding,
                    "Maximum number of pending operations per connection (default 16; for session, "
-                   "lock and watch 1)")
+                   "lock, watch, clickhouse and reconnect 1)")
       ->transform(Decimal())
       ->check(CLI::Range(size_t{1}, kOutstandingMax));
   command->add_option("--rate", options.rate, "Operations per second (default: no limit)")
@@ -291,6 +327,9 @@ void AddBench(CommandLine* line) {
                    "Parent of all nodes (default /bench; for create a new node below it)")
       ->transform(WithoutTrailingSlash)
       ->check(CheckRoot, "PATH");
+  command->add_flag("--creator-acl", options.creator_acl,
+                    "Give new nodes below --root an ACL that admits only the identities of --auth "
+                    "and --tls-cert");
   command->add_flag("--prepared", options.prepared,
                     "The nodes exist already, from a run with the same --root and --nodes");
   command

@@ -11,6 +11,17 @@ void BufferedSocket::Open(asio::ip::tcp::socket socket) {
   open_ = true;
 }
 
+void BufferedSocket::OpenTls(asio::ip::tcp::socket socket, tls::Connection connection,
+                             std::function<void(const absl::Status&)> done) {
+  Close();
+  socket_.Open(std::move(socket));
+  socket_.StartTls(std::move(connection),
+                   [this, then = std::move(done)](const absl::Status& status) {
+                     open_ = status.ok();
+                     then(status);
+                   });
+}
+
 void BufferedSocket::Close() {
   socket_.Close();
   output_.clear();

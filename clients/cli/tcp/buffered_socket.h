@@ -7,6 +7,7 @@
 
 #include <asio.hpp>
 #include <cstdint>
+#include <functional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -30,8 +31,11 @@ class BufferedSocket {
   BufferedSocket(asio::io_context* context, std::span<char> input, Reader* reader)
       : socket_(context), input_(input), reader_(*reader) {}
 
-  // Both drop the output that has not been sent.
+  // These three drop the output that has not been sent.
   void Open(asio::ip::tcp::socket socket);
+  // The socket is open once `done` gets OK; see net::ClientSocket::StartTls.
+  void OpenTls(asio::ip::tcp::socket socket, tls::Connection connection,
+               std::function<void(const absl::Status&)> done);
   void Close();
 
   // Calls the reader once, when bytes arrive or the connection breaks. It does nothing if the

@@ -25,13 +25,20 @@ absl::Status OtherProtocol() {
 
 void ZooKeeperSession::Open(std::chrono::milliseconds timeout, int64_t last_zxid,
                             const std::vector<std::string>& credentials) {
+  Resume(0, std::string(jute::kPasswordBytes, '\0'), timeout, last_zxid, credentials);
+}
+
+void ZooKeeperSession::Resume(int64_t id, const std::string& password,
+                              std::chrono::milliseconds timeout, int64_t last_zxid,
+                              const std::vector<std::string>& credentials) {
   *this = {};
   last_zxid_ = last_zxid;
   credentials_left_ = credentials.size();
   jute::ConnectRequest request;
   request.last_zxid_seen = last_zxid;
   request.timeout_ms = static_cast<int32_t>(timeout.count());
-  request.password.assign(jute::kPasswordBytes, '\0');
+  request.session_id = id;
+  request.password = password;
   request.read_only = false;
   jute::AppendConnectRequest(request, &output_);
   for (const std::string& credential : credentials) {
@@ -76,6 +83,8 @@ absl::Status ZooKeeperSession::ReadConnectResponse(std::string_view frame, OnMes
   if (!jute::DecodeConnectResponse(frame, &response)) return OtherProtocol();
   if (response.timeout_ms <= 0) return absl::UnavailableError("it refuses the session");
   timeout_ = std::chrono::milliseconds(response.timeout_ms);
+  id_ = response.session_id;
+  password_ = response.password;
   return credentials_left_ == 0 ? on_message({Message::Kind::kOpened}) : absl::OkStatus();
 }
 

@@ -35,6 +35,9 @@ class ZooKeeperSession {
   // Each credential is SCHEME:CREDENTIAL.
   void Open(std::chrono::milliseconds timeout, int64_t last_zxid = 0,
             const std::vector<std::string>& credentials = {});
+  // Like Open, but continues the session that had this id() and password() on another connection.
+  void Resume(int64_t id, const std::string& password, std::chrono::milliseconds timeout,
+              int64_t last_zxid, const std::vector<std::string>& credentials);
   void Ask(const jute::Request& request);
   void Ping();
   // Moves the bytes that have to be sent to the end of `out`.
@@ -46,9 +49,12 @@ class ZooKeeperSession {
   absl::Status Read(std::string_view bytes, OnMessage on_message);
 
   bool has_output() const { return !output_.empty(); }
-  // Returns true once the server has granted the session, and with it timeout().
+  // Returns true once the server has granted the session, and with it timeout(), id() and
+  // password().
   bool granted() const { return timeout_.count() > 0; }
   std::chrono::milliseconds timeout() const { return timeout_; }
+  int64_t id() const { return id_; }
+  const std::string& password() const { return password_; }
   int64_t last_zxid() const { return last_zxid_; }
 
  private:
@@ -58,6 +64,8 @@ class ZooKeeperSession {
   std::string output_;
   std::string input_;  // an incomplete frame
   std::chrono::milliseconds timeout_{0};
+  int64_t id_ = 0;
+  std::string password_;
   size_t credentials_left_ = 0;  // not yet accepted by the server
   int32_t asked_xid_ = 0;
   int32_t answered_xid_ = 0;

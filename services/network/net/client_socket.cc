@@ -43,7 +43,12 @@ void ClientSocket::Abort() {
 
 void ClientSocket::StartTls(const tls::Material& material, const std::string& host,
                             std::function<void(const absl::Status&)> done) {
-  tls_ = tls::MakeClientConnection(material, host);
+  StartTls(tls::MakeClientConnection(material, host), std::move(done));
+}
+
+void ClientSocket::StartTls(tls::Connection connection,
+                            std::function<void(const absl::Status&)> done) {
+  tls_ = std::move(connection);
   CHECK(SSL_set_fd(tls_.get(), socket_.native_handle()) == 1);
   Handshake(std::move(done));
 }

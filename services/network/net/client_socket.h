@@ -32,6 +32,8 @@ class ClientSocket {
   // Close. This object must live until then. REQUIRES: open.
   void StartTls(const tls::Material& material, const std::string& host,
                 std::function<void(const absl::Status&)> done);
+  // The same with a connection from a tls::ClientContext.
+  void StartTls(tls::Connection connection, std::function<void(const absl::Status&)> done);
   void Close();
   // Like Close, but the kernel discards what it has not sent yet, and resets the connection.
   void Abort();

@@ -138,10 +138,11 @@ void Client::Start(std::string_view method, std::string_view message, uint64_t c
   Submit(method, call, metadata);
 }
 
-Client::Call* Client::StartStream(std::string_view method, uint64_t cookie) {
+Client::Call* Client::StartStream(std::string_view method, uint64_t cookie,
+                                  const Metadata& metadata) {
   Call* const call = NewCall(cookie);
   call->last = false;
-  Submit(method, call, {});
+  Submit(method, call, metadata);
   return call;
 }
 

@@ -55,7 +55,7 @@ class Client {
   void Start(std::string_view method, std::string_view message, uint64_t cookie,
              const Metadata& metadata = {});
   // Starts a call whose messages are sent by Send. The result is valid until OnEnd.
-  Call* StartStream(std::string_view method, uint64_t cookie);
+  Call* StartStream(std::string_view method, uint64_t cookie, const Metadata& metadata = {});
   void Send(Call* call, std::string_view message);
   // Sends a piece of the call's stream of messages, which the caller has framed by AppendMessage.
   void SendBytes(Call* call, std::string_view bytes);

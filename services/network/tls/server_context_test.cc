@@ -18,10 +18,10 @@ using testing::HasSubstr;
 // A server that trusts `ca`, and a client, connected in memory.
 class ServerContextTest : public testing::Test {
  protected:
-  void Serve(const std::string& ca) {
+  void Serve(const std::string& ca, const std::string& name = "service") {
     Material material;
-    material.certificate_pem = Pem("service.crt");
-    material.key_pem = Pem("service.key");
+    material.certificate_pem = Pem(name + ".crt");
+    material.key_pem = Pem(name + ".key");
     material.ca_pem = ca;
     context_ = MakeServerContext(material);
     client_context_.reset(SSL_CTX_new(TLS_client_method()));
@@ -62,6 +62,15 @@ TEST_F(ServerContextTest, AcceptsClientWithTrustedCertificate) {
   EXPECT_TRUE(Handshake());
   EXPECT_EQ(Describe(SSL_get0_peer_certificate(server_.get())).subject, "CN=alice,O=Test");
   EXPECT_EQ(VerifyErrorOf(server_.get()), "");
+}
+
+TEST_F(ServerContextTest, SendsItsIssuersFromTheTrustedCasWithoutTheRoot) {
+  Serve(Pem("root.crt") + Pem("issuing.crt"), "alice");
+  UseClientCertificate("alice");
+  ASSERT_TRUE(Handshake());
+  STACK_OF(X509)* const chain = SSL_get_peer_cert_chain(client_.get());
+  ASSERT_EQ(sk_X509_num(chain), 2);
+  EXPECT_EQ(Describe(sk_X509_value(chain, 1)).subject, "CN=issuing,O=Test");
 }
 
 TEST_F(ServerContextTest, RequestsNoCertificateWithoutCa) {
