@@ -33,7 +33,7 @@ class Pipeline : public io::Egress,
     io::RequestBatch batch;
     batch.sink = shared_from_this();
     batch.lane = kLane;
-    batch.bytes = (*message)->ByteSizeLong();
+    batch.bytes = request.size();
     batch.requests.reserve(kRequestsInTurn);
     for (v1::PipelineOperation& operation : *(*message)->mutable_operations()) {
       shapes_.push_back(api::ShapeOf(operation));

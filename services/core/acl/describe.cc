@@ -20,7 +20,7 @@ model::Identity WithoutSecret(model::Identity identity) {
   return identity;
 }
 
-std::string Describe(const std::vector<model::Identity>& identities) {
+[[gnu::flatten]] std::string Describe(const std::vector<model::Identity>& identities) {
   std::string text;
   for (const model::Identity& identity : identities) {
     if (identity.scheme == kAnyone.scheme) continue;

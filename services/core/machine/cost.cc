@@ -21,7 +21,7 @@ uint64_t CostOfSubtree(const model::Usage& usage, int64_t bytes_max) {
 
 int64_t DataBytesAt(const State& state, std::string_view path) {
   const tree::Node* node = state.tree().Find(path);
-  return node == nullptr ? 0 : static_cast<int64_t>(model::DataBytes(node->record().data));
+  return node == nullptr ? 0 : static_cast<int64_t>(node->data_bytes());
 }
 
 // The cost of operations that run one after the other.

@@ -63,7 +63,7 @@ class OperationsGrowth {
 
   // `node` is null if it does not exist.
   static size_t DataGrowth(const tree::Node* node, const model::NodeBytes& data) {
-    const size_t before = node == nullptr ? 0 : model::DataBytes(node->record().data);
+    const size_t before = node == nullptr ? 0 : node->data_bytes();
     const size_t after = model::DataBytes(data);
     if (after <= before) return 0;
     const size_t rest = node == nullptr ? 0 : node->name().size() + node->value().size() - before;

@@ -17,7 +17,7 @@ bool Execution::JoinsQueue(const model::Create& create) const {
          !model::IsWithin(create.path, model::kZooKeeperPath);
 }
 
-void Execution::MakeExplicit(std::string_view path) {
+[[gnu::noinline]] void Execution::MakeExplicit(std::string_view path) {
   for (;; path = model::ParentPath(path)) {
     codec::NodeRecord record = state_->tree().Find(path)->record();
     if (!record.implicit) return;

@@ -80,7 +80,7 @@ Applied Machine::ApplyWithKeyReferences(model::Revision revision, const model::C
   return applied;
 }
 
-void Machine::NameAuthor(const model::Command& command) {
+[[gnu::flatten]] void Machine::NameAuthor(const model::Command& command) {
   model::Author& author = changes_->author;
   author.identities = acl::Describe(command.identities);
   if (!command.session) return;

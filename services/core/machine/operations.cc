@@ -195,8 +195,7 @@ Error Execution::CountRewritten(const std::string& path, int64_t bytes) {
 
 model::Change& Execution::AddChange(ChangeKind kind, std::string&& path, const tree::Node& node,
                                     const codec::NodeRecord& record) {
-  const codec::AclId parent_acl =
-      path.size() == 1 ? record.acl : state_->tree().Find(model::ParentPath(path))->acl();
+  const codec::AclId parent_acl = state_->tree().ParentOf(path).acl();
   const model::NamespaceId space = NamespaceIdOf(path);
   model::Change& change = changes_->emplace_back(base::InPlace([&] {
     return model::Change{.revision = revision_,
@@ -426,7 +425,7 @@ void Execution::CreateNode(const std::string& path, const model::Create& create,
 
 // --- Set --------------------------------------------------------------------------------------
 
-Error Execution::CheckSystemSet(const std::string& path) const {
+[[gnu::noinline]] Error Execution::CheckSystemSet(const std::string& path) const {
   if (!HasParity() || !state_->MaintainsDataOf(path)) return PermitQuota(path);
   return {
       .reason = Reason::kInvalidArgument,
@@ -436,7 +435,7 @@ Error Execution::CheckSystemSet(const std::string& path) const {
                     : "the node shows the usage of a quota and cannot be set"};
 }
 
-Error Execution::Apply(const model::Set& set, OperationResult* result) {
+[[gnu::flatten]] Error Execution::Apply(const model::Set& set, OperationResult* result) {
   const tree::Node* node = state_->tree().Find(set.path);
   if (node == nullptr) {
     if (Error error = CheckPath(set.path); !error.ok()) return error;

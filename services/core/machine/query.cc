@@ -82,7 +82,7 @@ std::string VisitPage(const tree::Children& children, const model::List& list, c
     const tree::Node& node = *child->node;
     if (!list.prefix.empty() && !node.name().starts_with(list.prefix)) break;
     bytes += node.name().size() + (list.with_stat ? sizeof(model::Stat) : 0) +
-             (list.with_data ? codec::DataOfNode(node.value()).size() : 0);
+             (list.with_data ? node.data_bytes() : 0);
     if (count == page || (count > 0 && bytes > model::kListPageBytesMax)) return std::string(last);
     add(node);
     last = node.name();
@@ -99,9 +99,10 @@ Reply Answer(const State& state, const Permissions& permissions, const model::Li
     model::NamesResult result{.parent = found.node->stat()};
     if (directory == nullptr) return {.result = std::move(result)};
     const tree::Children& children = directory->children();
-    if (children.size() <= PageSizeOf(list) && list.prefix.empty()) {
-      result.names.Reserve(children.size(),
-                           std::min(children.name_bytes(), model::kListPageBytesMax));
+    if (!children.empty() && list.prefix.empty()) {
+      const size_t count = std::min(children.size(), PageSizeOf(list));
+      const size_t bytes = children.name_bytes() * count / children.size();
+      result.names.Reserve(count, std::min(bytes, model::kListPageBytesMax));
     }
     result.next_after =
         VisitPage(children, list, [&](const tree::Node& node) { result.names.Add(node.name()); });

@@ -69,6 +69,12 @@ std::string WithoutData(const tree::Node& node) {
   return codec::EncodeNode(record);
 }
 
+// Returns true if no index has to change when `node` replaces `old`.
+bool KeepsIndexes(std::string_view path, const tree::Node& old, const codec::NodeRecord& node) {
+  return node.kind == NodeKind::kPersistent && codec::KindOfNode(old.value()) == node.kind &&
+         old.acl() == node.acl && !path.starts_with(model::kZooKeeperPath);
+}
+
 }  // namespace
 
 // --- Reading ----------------------------------------------------------------------------------
@@ -164,10 +170,15 @@ const tree::Node* State::RecordNode(std::string_view path, const tree::Node* old
     codec::PutNodeKey(path, key);
     digest_ += codec::DigestOfWrite({key, key_bytes}, before, after);
   }
+  if (old != nullptr && node != nullptr && replaced == nullptr && KeepsIndexes(path, *old, *node) &&
+      tree_.TryOverwrite(*old, *after, model::DataBytes(node->data))) {
+    return old;
+  }
   return SetNode(path, old, after, replaced);
 }
 
-const tree::Node& State::PutNode(std::string_view path, const codec::NodeRecord& node) {
+[[gnu::noinline]] const tree::Node& State::PutNode(std::string_view path,
+                                                   const codec::NodeRecord& node) {
   const std::optional<std::string> kept =
       path.starts_with(model::kZooKeeperPath) ? KeptData(path, node) : std::nullopt;
   codec::NodeRecord with = node;
@@ -275,13 +286,13 @@ void State::EraseKeptReply(model::SessionId id, model::RequestId request) {
 
 void State::PutSource(model::StorageId storage, const codec::SourceRecord& source) {
   CHECK(!in_transaction_);
-  const std::string key = codec::SourceKey(storage);
-  const std::string value = codec::EncodeSource(source);
   Source& stored = sources_[storage];
-  digest_ -= stored.digest;
-  stored = {source, codec::RecordDigest(key, value)};
-  digest_ += stored.digest;
-  delta_->Add(key, value);
+  if (stored.key.empty()) stored.key = codec::SourceKey(storage);
+  const std::string value = codec::EncodeSource(source);
+  const uint64_t digest = codec::RecordDigest(stored.key, value);
+  digest_ += digest - std::exchange(stored.digest, digest);
+  stored.record = source;
+  delta_->Add(stored.key, value);
 }
 
 void State::PutCluster(model::ClusterId cluster) {

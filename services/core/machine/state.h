@@ -172,7 +172,9 @@ class State {
   };
   struct Source {
     codec::SourceRecord record;
-    uint64_t digest = 0;  // Every command replaces the record, and so needs its hash.
+    // Every command replaces the record, and so needs its key and its hash.
+    std::string key;
+    uint64_t digest = 0;
   };
   // The previous value of a record is in `node` if that is set, else in `before`. A node is moved
   // here from the tree, and back, because a small transaction can delete gigabytes.
@@ -243,7 +245,7 @@ class State {
   session::SessionTable sessions_;
   absl::btree_map<codec::AclId, SharedAcl> acls_;
   absl::btree_map<model::Acl, codec::AclId> acl_ids_;
-  absl::btree_map<model::StorageId, Source> sources_;
+  std::map<model::StorageId, Source> sources_;
   // Encoded; the members below hold the decoded values.
   std::map<std::string, std::string, std::less<>> scalars_;
   ReapIndex childless_ttl_nodes_;

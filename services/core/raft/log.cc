@@ -23,6 +23,7 @@ void Log::Push(EntryRef entry) {
   CHECK(entry->index == last() + 1);
   CHECK(entry->term >= last_term());
   bytes_ += entry->bytes();
+  ++last_;
   entries_.push_back(std::move(entry));
 }
 
@@ -31,13 +32,14 @@ void Log::TruncateFrom(model::Revision first) {
   while (last() >= first) {
     bytes_ -= entries_.back()->bytes();
     entries_.pop_back();
+    last_ = last_ - 1;
   }
 }
 
 void Log::Reset(model::Revision previous, model::Term previous_term) {
   entries_.clear();
   bytes_ = 0;
-  previous_ = previous;
+  previous_ = last_ = previous;
   previous_term_ = previous_term;
 }
 

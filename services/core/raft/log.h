@@ -22,11 +22,11 @@ class Log {
  public:
   // Creates a log that starts after (`previous`, `previous_term`).
   Log(model::Revision previous, model::Term previous_term)
-      : previous_(previous), previous_term_(previous_term) {}
+      : previous_(previous), previous_term_(previous_term), last_(previous) {}
 
   model::Revision previous() const { return previous_; }
   model::Revision first() const { return previous_ + 1; }
-  model::Revision last() const { return previous_ + entries_.size(); }
+  model::Revision last() const { return last_; }
   model::Term last_term() const {
     return entries_.empty() ? previous_term_ : entries_.back()->term;
   }
@@ -53,6 +53,7 @@ class Log {
  private:
   model::Revision previous_;
   model::Term previous_term_;
+  model::Revision last_;  // A deque takes long to compute its size.
   std::deque<EntryRef> entries_;
   size_t bytes_ = 0;
 };

@@ -349,6 +349,8 @@ Append& Raft::PendingAppend() {
   if (!output_.append) {
     ++last_append_;
     output_.append = Append{.id = last_append_};
+    constexpr size_t kUsualEntries = 32;
+    output_.append->entries.reserve(kUsualEntries);
     unpersisted_.push_back({last_append_, log_.last()});
   }
   return *output_.append;
@@ -383,6 +385,7 @@ void Raft::CommitUpTo(model::Revision index) {
 void Raft::Deliver() {
   const bool unsynced = Is(model::Mutant::kApplyBeforeSync);
   const model::Revision last = unsynced ? committed_ : std::min(committed_, persisted_);
+  if (output_.committed.empty() && delivered_ < last) output_.committed.reserve(last - delivered_);
   while (delivered_ < last) {
     ++delivered_;
     output_.committed.push_back(log_.At(delivered_));

@@ -68,8 +68,8 @@ void Lanes::Answer(const Responder& responder, model::Reply&& reply,
   if (lane.closed && lane.slots.empty()) lanes_.erase(found);
 }
 
-void Lanes::AnswerFront(Lane* lane, uint64_t tag, model::Revision stream_revision,
-                        model::Reply&& reply) {
+[[gnu::flatten]] void Lanes::AnswerFront(Lane* lane, uint64_t tag, model::Revision stream_revision,
+                                         model::Reply&& reply) {
   if (!lane->closed) {
     lane->unread_bytes += model::BytesOf(reply);
     io::Completion& completion = CompletionsOf(lane->sink, lane->batch_size)

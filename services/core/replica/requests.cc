@@ -188,8 +188,8 @@ inline Error Requests::CheckDisk(const model::CommandBody& body) const {
 
 // Refuses what exceeds this server's own limits, before the command gets a number. This includes
 // commands that could be committed but not be accepted or applied here, and so would get no reply.
-Error Requests::CheckCommand(const model::Command& command, Arrival arrival,
-                             uint64_t* growth) const {
+[[gnu::flatten]] Error Requests::CheckCommand(const model::Command& command, Arrival arrival,
+                                              uint64_t* growth) const {
   if (Error error = CheckDisk(command.body); !error.ok()) return error;
   if (Error error = CheckRoom(); !error.ok()) return error;
   // An administrator needs a session in order to make room.

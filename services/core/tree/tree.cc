@@ -12,8 +12,8 @@ namespace pando::tree {
 namespace {
 
 // Usage of one node, without its children.
-model::Usage OwnUsage(std::string_view value) {
-  return {.nodes = 1, .bytes = static_cast<int64_t>(codec::DataOfNode(value).size())};
+model::Usage OwnUsage(const Node& node) {
+  return {.nodes = 1, .bytes = static_cast<int64_t>(node.data_bytes())};
 }
 
 }  // namespace
@@ -23,7 +23,8 @@ model::Usage OwnUsage(std::string_view value) {
 Node* Node::Make(std::string_view name, std::string_view value) {
   void* block = ::operator new(sizeof(Node) + name.size() + value.size());
   Node* node = new (block) Node();
-  node->name_bytes_ = static_cast<uint32_t>(name.size());
+  node->name_bytes_ = name.size() & 0xff'ffff;
+  node->head_bytes_ = static_cast<uint8_t>(value.size() - codec::DataOfNode(value).size());
   node->value_bytes_ = static_cast<uint32_t>(value.size());
   std::memcpy(node->bytes(), name.data(), name.size());
   std::memcpy(node->bytes() + name.size(), value.data(), value.size());
@@ -47,7 +48,7 @@ model::Stat Node::stat(const codec::NodeRecord& record) const {
 }
 
 model::Usage Node::usage() const {
-  model::Usage usage = OwnUsage(value());
+  model::Usage usage = OwnUsage(*this);
   if (directory_) usage += directory_->descendant_usage();
   return usage;
 }
@@ -144,7 +145,7 @@ Tree::~Tree() {
   if (root_ != nullptr) Node::Free(root_);
 }
 
-Tree::Trail Tree::Descend(std::string_view path) const {
+Tree::Trail Tree::Search(std::string_view path) const {
   if (root_ == nullptr || !path.starts_with('/')) return {};
   if (path.size() == 1) return {std::span(finger_).first(1), true};
   const auto is_on_path = [&](const Link& link) {
@@ -181,6 +182,12 @@ Tree::Trail Tree::Descend(std::string_view path) const {
 Node* Tree::FindMutable(std::string_view path) const {
   const Trail trail = Descend(path);
   return trail.complete ? trail.last() : nullptr;
+}
+
+const Node& Tree::ParentOf(std::string_view path) const {
+  const Trail trail = Descend(path);
+  CHECK(trail.complete);
+  return trail.links.size() == 1 ? *root_ : *trail.above_last().back().node();
 }
 
 std::string_view Tree::ExistingPrefix(std::string_view path) const {
@@ -231,19 +238,16 @@ void Tree::Count(std::span<const Link> ancestors, const model::Usage& change) {
 }
 
 const Node* Tree::PutNode(std::string_view path, std::string_view value, DetachedNode* replaced) {
-  const Trail trail = Descend(path);
-  if (trail.complete && trail.last()->value_bytes_ == value.size() && replaced == nullptr) {
-    Node* node = trail.last();
-    model::Usage change = OwnUsage(value);
-    change -= OwnUsage(node->value());
-    if (change.bytes != 0) Count(trail.above_last(), change);
-    std::memcpy(node->bytes() + node->name_bytes_, value.data(), value.size());
-    return node;
-  }
   Node* node = Node::Make(model::LastName(path), value);
-  DetachedNode old = Attach(trail, path, node);
+  DetachedNode old = Attach(Descend(path), path, node);
   if (replaced != nullptr) *replaced = std::move(old);
   return node;
+}
+
+bool Tree::TryOverwrite(const Node& node, std::string_view value, size_t data_bytes) {
+  if (node.value_bytes_ != value.size() || node.data_bytes() != data_bytes) return false;
+  value.copy(const_cast<Node&>(node).bytes() + node.name_bytes_, value.size());
+  return true;
 }
 
 void Tree::Restore(std::string_view path, DetachedNode node) {
@@ -253,10 +257,10 @@ void Tree::Restore(std::string_view path, DetachedNode node) {
 
 DetachedNode Tree::Attach(const Trail& trail, std::string_view path, Node* node) {
   heap_bytes_ += NodeHeapBytes(node->name().size() + node->value().size());
-  model::Usage change = OwnUsage(node->value());
+  model::Usage change = OwnUsage(*node);
   if (trail.complete) {
     Node* old = trail.last();
-    change -= OwnUsage(old->value());
+    change -= OwnUsage(*old);
     Count(trail.above_last(), change);
     node->directory_ = std::move(old->directory_);
     *trail.links.back().slot = node;
@@ -280,7 +284,7 @@ DetachedNode Tree::EraseNode(std::string_view path) {
   Node* node = trail.last();
   CHECK(node->directory_ == nullptr);
   model::Usage change;
-  change -= OwnUsage(node->value());
+  change -= OwnUsage(*node);
   Count(trail.above_last(), change);
   if (node == root_) {
     root_ = nullptr;

@@ -4,7 +4,7 @@
 // Designed for a million nodes: a node is one block of memory with its name and encoded record
 // behind it, and only a node that has had a child has a directory.
 //
-//   Node       [directory *][value bytes][name bytes][name …][record …]
+//   Node       [directory *][sizes][name …][record …]
 //   Directory  counters, usage of everything below, and the children by name
 //
 // The usage of a subtree is updated with each change, in every directory on the way to the root, so
@@ -44,6 +44,7 @@ class Node {
   // The record, as encoded by codec::EncodeNode.
   std::string_view value() const { return {bytes() + name_bytes_, value_bytes_}; }
   codec::NodeRecord record() const;
+  size_t data_bytes() const { return value_bytes_ - head_bytes_; }
   codec::AclId acl() const { return codec::AclOfNode(value()); }
   // Null if the node has never had a child.
   const Directory* directory() const { return directory_.get(); }
@@ -66,7 +67,8 @@ class Node {
 
   std::unique_ptr<Directory> directory_;
   uint32_t value_bytes_ = 0;
-  uint32_t name_bytes_ = 0;
+  uint32_t name_bytes_ : 24 = 0;
+  uint32_t head_bytes_ : 8 = 0;  // This is the part of the record before the data.
 };
 
 // A node that was taken out of the tree. It has no directory.
@@ -175,6 +177,9 @@ class Tree {
   // Returns null if there is no such node. `path` may be malformed.
   const Node* Find(std::string_view path) const { return FindMutable(path); }
 
+  // Returns the node's parent, and the root for the root. REQUIRES: the node exists.
+  const Node& ParentOf(std::string_view path) const;
+
   // Returns the longest part of `path` that is the path of a node; empty if there is none.
   std::string_view ExistingPrefix(std::string_view path) const;
 
@@ -182,7 +187,10 @@ class Tree {
   // `*replaced`, unless that is null. Returns the new node. REQUIRES: its parent exists.
   const Node* PutNode(std::string_view path, std::string_view value,
                       DetachedNode* replaced = nullptr);
-  // The same with a node that was taken from `path`, without copying it.
+  // Replaces the record of `node` without a lookup. Returns false, and does nothing, if that would
+  // change the size of the record or of the data, which has `data_bytes` in `value`.
+  bool TryOverwrite(const Node& node, std::string_view value, size_t data_bytes);
+  // The same as PutNode with a node that was taken from `path`, without copying it.
   void Restore(std::string_view path, DetachedNode node);
   // REQUIRES: the node exists and has neither children nor a directory record.
   DetachedNode EraseNode(std::string_view path);
@@ -233,7 +241,13 @@ class Tree {
 
   class DeferredUsage;
 
-  Trail Descend(std::string_view path) const;
+  Trail Descend(std::string_view path) const {
+    if (path.size() == finger_.back().path_bytes && !path.empty() && path == finger_path_) {
+      return {finger_, true};
+    }
+    return Search(path);
+  }
+  Trail Search(std::string_view path) const;
   Node* FindMutable(std::string_view path) const;
   // Puts `node` at `path`, to which `trail` leads. Returns the node that was there, or null.
   DetachedNode Attach(const Trail& trail, std::string_view path, Node* node);

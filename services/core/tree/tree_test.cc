@@ -39,6 +39,25 @@ TEST(Tree, FindsOnlyExistingNodes) {
   EXPECT_EQ(tree.UsageOf("/"), (model::Usage{3, 3}));
 }
 
+TEST(Tree, FindsParents) {
+  Tree tree;
+  for (const char* path : {"/", "/a", "/a/b"}) tree.PutNode(path, Value(path));
+  EXPECT_EQ(tree.ParentOf("/a/b").record().data, "/a");
+  EXPECT_EQ(tree.ParentOf("/a").record().data, "/");
+  EXPECT_EQ(tree.ParentOf("/").record().data, "/");
+}
+
+TEST(Tree, OverwritesOnlyIfNoSizeChanges) {
+  Tree tree;
+  const Node& node = *tree.PutNode("/", Value("ab"));
+  EXPECT_FALSE(tree.TryOverwrite(node, Value("ab", /*owner=*/1), 2));
+  ASSERT_EQ(Value("a", /*owner=*/1).size(), node.value().size());
+  EXPECT_FALSE(tree.TryOverwrite(node, Value("a", /*owner=*/1), 1));
+  EXPECT_EQ(node.value(), Value("ab"));
+  EXPECT_TRUE(tree.TryOverwrite(node, Value("cd"), 2));
+  EXPECT_EQ(node.value(), Value("cd"));
+}
+
 TEST(Tree, LookupDoesNotDependOnThePreviousOne) {
   const std::set<std::string> present = {"/", "/a", "/a/b", "/a/b/c", "/a/bc", "/ab", "/b", "/b/b"};
   std::set<std::string> all = {"", "//", "/a/", "/a//b", "/a/c", "/a/b/c/d", "/axb", "/b/b/c"};

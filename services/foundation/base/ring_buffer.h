@@ -22,7 +22,7 @@ class RingBuffer {
   const T& operator[](size_t index) const { return *slots_[SlotOf(index)]; }
 
   template <class Argument>
-  T& emplace_back(Argument&& argument) {
+  [[gnu::flatten]] T& emplace_back(Argument&& argument) {
     if (size_ == slots_.size()) Grow();
     return slots_[SlotOf(size_++)].emplace(std::forward<Argument>(argument));
   }
@@ -41,7 +41,7 @@ class RingBuffer {
   static constexpr size_t kKeptSlotsMax = 1'024;
 
   size_t SlotOf(size_t index) const { return (first_ + index) & (slots_.size() - 1); }
-  void Grow() {
+  [[gnu::noinline]] void Grow() {
     Slots larger(std::max<size_t>(2 * size_, 4));
     for (size_t i = 0; i < size_; ++i) larger[i].emplace(std::move((*this)[i]));
     slots_ = std::move(larger);

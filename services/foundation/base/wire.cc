@@ -22,11 +22,6 @@ void Writer::Fixed64(uint64_t value) {
   out_->append(bytes, sizeof value);
 }
 
-void Writer::Bytes(std::string_view value) {
-  Varint(value.size());
-  out_->append(value);
-}
-
 bool Reader::Bool() {
   const uint8_t value = Byte();
   if (value > 1) Fail();
@@ -75,25 +70,6 @@ uint64_t Reader::Fixed64() {
   uint64_t value = 0;
   if (ok_) std::memcpy(&value, bytes.data(), sizeof value);
   return value;
-}
-
-std::string_view Reader::Bytes() {
-  const uint64_t size = Varint();
-  if (size > rest_.size()) {
-    Fail();
-    return {};
-  }
-  return Raw(static_cast<size_t>(size));
-}
-
-std::string_view Reader::Raw(size_t size) {
-  if (size > rest_.size()) {
-    Fail();
-    return {};
-  }
-  const std::string_view bytes = rest_.substr(0, size);
-  rest_.remove_prefix(size);
-  return bytes;
 }
 
 size_t Reader::Count(size_t bytes_each) {

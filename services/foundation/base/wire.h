@@ -51,7 +51,10 @@ class Writer {
   }
   void Fixed32(uint32_t value);
   void Fixed64(uint64_t value);
-  void Bytes(std::string_view value);
+  void Bytes(std::string_view value) {
+    Varint(value.size());
+    Raw(value);
+  }
   // Without a length: for the last field of a record.
   void Raw(std::string_view value) { out_->append(value); }
 
@@ -85,8 +88,16 @@ class Reader {
   }
   uint32_t Fixed32();
   uint64_t Fixed64();
-  std::string_view Bytes();
-  std::string_view Raw(size_t size);
+  std::string_view Bytes() { return Raw(Varint()); }
+  std::string_view Raw(uint64_t size) {
+    if (size > rest_.size()) {
+      Fail();
+      return {};
+    }
+    const std::string_view bytes(rest_.data(), size);
+    rest_.remove_prefix(size);
+    return bytes;
+  }
   // All remaining bytes.
   std::string_view Rest() {
     const std::string_view bytes = rest_;

@@ -71,13 +71,13 @@ void Read(Reader* r, model::Create* create) {
   create->if_not_exists = r->Bool();
 }
 
-void Write(Writer* w, const model::Set& set) {
+[[gnu::flatten]] void Write(Writer* w, const model::Set& set) {
   w->Bytes(set.path);
   codec::Write(w, set.data);
   codec::Write(w, set.expected_version);
 }
-void Read(Reader* r, model::Set* set) {
-  set->path = r->Bytes();
+[[gnu::flatten]] void Read(Reader* r, model::Set* set) {
+  Overwrite(&set->path, r->Bytes());
   codec::Read(r, &set->data);
   codec::Read(r, &set->expected_version);
 }
@@ -345,7 +345,8 @@ template <class T>
 void ReadAll(Reader* r, size_t bytes_each, std::vector<T>* items) {
   items->clear();
   const size_t count = r->Count(bytes_each);
-  // One by one: an item of a few bytes in the encoding takes hundreds of bytes in memory.
+  // Only few are reserved: an item of a few bytes in the encoding takes hundreds in memory.
+  items->reserve(std::min<size_t>(count, 16));
   for (size_t i = 0; i < count && r->ok(); ++i) Read(r, &items->emplace_back());
 }
 
@@ -365,7 +366,7 @@ void Read(Reader* r, model::Reap* reap) { ReadAll(r, 3, &reap->nodes); }
 
 // Returns the fields before the body. Every write has them, so they are written without checks of
 // the string's capacity.
-std::string EncodeHead(uint8_t format, const model::Command& command) {
+[[gnu::flatten]] std::string EncodeHead(uint8_t format, const model::Command& command) {
   size_t bytes_max = 1 + 9 * base::kVarintBytesMax + sizeof command.request_hash;
   for (const model::Identity& identity : command.identities) {
     bytes_max += 2 * base::kVarintBytesMax + identity.scheme.size() + identity.id.size();
@@ -390,6 +391,21 @@ std::string EncodeHead(uint8_t format, const model::Command& command) {
   return bytes;
 }
 
+[[gnu::flatten]] void DecodeHead(Reader* r, model::Command* command) {
+  codec::Read(r, &command->source.storage);
+  codec::Read(r, &command->source.start);
+  codec::Read(r, &command->number);
+  command->stamp.ms = r->Signed();
+  model::Identities::List& identities = *command->identities.Overwrite();
+  identities.resize(r->Count(2));
+  for (model::Identity& identity : identities) codec::Read(r, &identity);
+  codec::Read(r, &command->session);
+  codec::Read(r, &command->attachment);
+  codec::Read(r, &command->request);
+  codec::Read(r, &command->first_outstanding);
+  command->request_hash = r->Fixed64();
+}
+
 }  // namespace
 
 std::string EncodeCommand(const model::Command& command) {
@@ -409,18 +425,7 @@ bool DecodeCommand(std::string_view bytes, model::Command* command) {
   Reader r(bytes);
   const uint8_t format = r.Byte();
   if (format != kFormat && format != kFormatWithClient) return false;
-  codec::Read(&r, &command->source.storage);
-  codec::Read(&r, &command->source.start);
-  codec::Read(&r, &command->number);
-  command->stamp.ms = r.Signed();
-  model::Identities::List& identities = *command->identities.Overwrite();
-  identities.resize(r.Count(2));
-  for (model::Identity& identity : identities) codec::Read(&r, &identity);
-  codec::Read(&r, &command->session);
-  codec::Read(&r, &command->attachment);
-  codec::Read(&r, &command->request);
-  codec::Read(&r, &command->first_outstanding);
-  command->request_hash = r.Fixed64();
+  DecodeHead(&r, command);
   ReadVariant(&r, &command->body);
   if (format == kFormat) return r.done();
   if (auto* open = std::get_if<model::OpenSession>(&command->body)) {

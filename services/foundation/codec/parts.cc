@@ -21,8 +21,8 @@ void Write(Writer* writer, const model::Identity& identity) {
 }
 
 void Read(Reader* reader, model::Identity* identity) {
-  identity->scheme = reader->Bytes();
-  identity->id = reader->Bytes();
+  Overwrite(&identity->scheme, reader->Bytes());
+  Overwrite(&identity->id, reader->Bytes());
 }
 
 void Write(Writer* writer, const model::Acl& acl) {

@@ -34,7 +34,19 @@ inline std::optional<std::string_view> ReadData(base::Reader* reader) {
   return reader->Raw(static_cast<size_t>(size - 1));
 }
 inline void Write(base::Writer* writer, const model::NodeBytes& data) { WriteData(writer, data); }
-inline void Read(base::Reader* reader, model::NodeBytes* data) { *data = ReadData(reader); }
+// Commands are decoded into one object, whose strings often have the right length already.
+inline void Overwrite(std::string* text, std::string_view with) {
+  if (text->size() == with.size()) {
+    with.copy(text->data(), with.size());
+  } else {
+    *text = with;
+  }
+}
+inline void Read(base::Reader* reader, model::NodeBytes* data) {
+  const std::optional<std::string_view> read = ReadData(reader);
+  if (read && *data) return Overwrite(&**data, *read);
+  *data = read;
+}
 
 void Write(base::Writer* writer, const std::optional<int64_t>& number);
 void Read(base::Reader* reader, std::optional<int64_t>* number);

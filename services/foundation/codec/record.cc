@@ -223,7 +223,7 @@ std::string EncodeNode(const NodeRecord& node) {
   return bytes;
 }
 
-bool DecodeNode(std::string_view bytes, NodeRecord* node) {
+[[gnu::flatten]] bool DecodeNode(std::string_view bytes, NodeRecord* node) {
   *node = NodeRecord();
   Reader reader(bytes);
   const uint8_t flags = reader.Byte();
@@ -353,7 +353,7 @@ bool DecodeKeptReply(std::string_view bytes, KeptReplyRecord* kept) {
   return reader.done();
 }
 
-std::string EncodeSource(const SourceRecord& source) {
+[[gnu::flatten]] std::string EncodeSource(const SourceRecord& source) {
   std::string bytes;
   Writer(&bytes).Varints(source.start.value(), source.number.value());
   return bytes;

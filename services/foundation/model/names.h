@@ -22,7 +22,7 @@ class Names {
     ends_.reserve(count);
     text_.reserve(bytes);
   }
-  void Add(std::string_view name) { ends_.push_back(text_.append(name).size()); }
+  [[gnu::flatten]] void Add(std::string_view name) { ends_.push_back(text_.append(name).size()); }
 
   size_t size() const { return ends_.size(); }
   // The length of all names together.

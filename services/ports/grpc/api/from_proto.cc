@@ -144,7 +144,7 @@ Error CheckResponseBytes(const google::protobuf::RepeatedPtrField<v1::TransactOp
                                  " bytes, and the limit is ", kResponseBytesMax, ": split it")};
 }
 
-Error ParseFrequent(auto& in, size_t value_bytes_max, model::Set* out) {
+[[gnu::flatten]] Error ParseFrequent(auto& in, size_t value_bytes_max, model::Set* out) {
   PANDO_RETURN_IF_INVALID(CheckPath(in.path()));
   out->path = PathOf(in);
   out->data = DataOf(in);
@@ -155,7 +155,7 @@ Error ParseFrequent(auto& in, size_t value_bytes_max, model::Set* out) {
   return CheckData(out->path, out->data, value_bytes_max);
 }
 
-Error ParseFrequent(auto& in, size_t, model::Get* out) {
+[[gnu::flatten]] Error ParseFrequent(auto& in, size_t, model::Get* out) {
   out->path = PathOf(in);
   out->without_data = in.without_data();
   return CheckPath(out->path);

@@ -39,8 +39,7 @@ bool PipelineCall::WantsRequest() {
 Error PipelineCall::OnRequest(Buffer bytes) {
   if (input_end_) return {};
   message_ = std::make_unique<ArenaMessage<v1::PipelineRequest>>();
-  Error error = ParseMessage(&bytes, message_->get());
-  message_bytes_ = (*message_)->ByteSizeLong();
+  Error error = ParseMessage(&bytes, message_->get(), &message_bytes_);
   if (error.ok() && root() != nullptr) error = root()->Resolve(message_->get());
   if (!error.ok()) {
     input_end_ = ToStatus(error);

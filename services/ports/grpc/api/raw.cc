@@ -20,7 +20,7 @@ Buffer MakeBuffer(std::span<const grpc::Slice> slices) {
   return buffer;
 }
 
-model::Error ParseMessage(Buffer* bytes, google::protobuf::Message* out) {
+model::Error ParseMessage(Buffer* bytes, google::protobuf::Message* out, size_t* size) {
   const Buffer buffer = std::move(*bytes);
   const auto& [compression, slices] = buffer->data.raw;
   std::string joined;
@@ -35,6 +35,7 @@ model::Error ParseMessage(Buffer* bytes, google::protobuf::Message* out) {
     if (!error.ok()) return error;
     text = inflated;
   }
+  if (size != nullptr) *size = text.size();
   if (out->ParseFromArray(text.data(), static_cast<int>(text.size()))) return {};
   return InvalidArgument("the message is malformed, or has a string that is not UTF-8");
 }

@@ -25,8 +25,9 @@ using Buffer = std::unique_ptr<grpc_byte_buffer, DestroyBuffer>;
 Buffer MakeBuffer(std::span<const grpc::Slice> slices);
 
 // Reads a client's message, and clears `*bytes`. Returns an error of Decompress, or
-// INVALID_ARGUMENT if they are no such message.
-[[nodiscard]] model::Error ParseMessage(Buffer* bytes, google::protobuf::Message* out);
+// INVALID_ARGUMENT if they are no such message. `*size` gets its length without compression.
+[[nodiscard]] model::Error ParseMessage(Buffer* bytes, google::protobuf::Message* out,
+                                        size_t* size = nullptr);
 
 grpc::Slice SerializeMessage(const google::protobuf::Message& message);
 Buffer MakeBuffer(const google::protobuf::Message& message);
