@@ -55,8 +55,8 @@ def running(kind, *flags, count=3):
 def load(system, protocol, workload, *flags, skip=0):
     """The report of `pando bench` on the servers after the first `skip`. The leader is first."""
     pids = [word for pid in system.pids() for word in ("--server-pid", pid)]
-    return harness.bench(",".join(system.endpoints(protocol)[skip:]), workload,
-                         "--protocol", protocol, *flags, *pids)
+    return harness.bench(",".join(system.endpoints(protocol)[skip:]), workload, "--protocol",
+                         protocol, *getattr(system, "client_flags", ()), *flags, *pids)
 
 
 @contextlib.contextmanager
