@@ -46,7 +46,7 @@ class HealthCall : public Call {
   }
 
   void Report() {
-    const HealthStatus status = !*known_              ? kServiceUnknown
+    const HealthStatus status = !*known_             ? kServiceUnknown
                                 : server_->serving() ? kServing
                                                      : kNotServing;
     if (std::exchange(reported_, status) == status) return;
