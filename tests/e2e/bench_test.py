@@ -126,9 +126,9 @@ class BenchTest(Reports):
     def test_clickhouse_inserts_move_the_log_and_leave_nothing_else(self):
         for protocol in PROTOCOLS:
             harness.bench(self.endpoint(protocol), "clickhouse", "--protocol", protocol, "--root",
-                          f"/{protocol}", "--connections", 1, "--operations", 5 * 6,
+                          f"/t-{protocol}", "--connections", 1, "--operations", 5 * 6,
                           "--warmup", "0s")
-            table = f"/{protocol}/{self.one.pando('ls', f'/{protocol}').stdout.strip()}/000000"
+            table = f"/t-{protocol}/{self.one.pando('ls', f'/t-{protocol}').stdout.strip()}/000000"
             self.assertEqual(self.one.pando("ls", f"{table}/log").stdout.split(),
                              [f"log-{number:010}" for number in range(5, 1004)])
             for node in ("blocks", "block_numbers", "replica/queue", "replica/parts"):
