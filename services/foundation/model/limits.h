@@ -1,4 +1,4 @@
-// All limits of Pando that are not flags. Each has a test at the limit and one beyond it.
+// The fixed limits that several modules share. Each has a test at the limit and one beyond it.
 #ifndef PANDO_MODEL_LIMITS_H_
 #define PANDO_MODEL_LIMITS_H_
 
