@@ -104,6 +104,19 @@ TEST_F(ZooKeeperWireTest, IsReadyAfterTheHandshake) {
   EXPECT_THAT(told_.Take(), ElementsAre("ready"));
 }
 
+TEST(ZooKeeperSession, SendsCredentialsOnlyAfterTheHandshakeIsAnswered) {
+  cli::ZooKeeperSession session;
+  session.Open(std::chrono::seconds(10), 0, {"digest:ann:secret"});
+  std::string sent;
+  session.Write(&sent);
+  EXPECT_THAT(sent, testing::Not(testing::HasSubstr("ann:secret")));
+  std::string frame;
+  jute::AppendConnectResponse({10'000, 77, std::string(jute::kPasswordBytes, 'p'), false}, &frame);
+  ASSERT_TRUE(session.Read(frame, [](const auto&) { return absl::OkStatus(); }).ok());
+  session.Write(&sent);
+  EXPECT_THAT(sent, testing::HasSubstr("ann:secret"));
+}
+
 TEST_F(ZooKeeperWireTest, RefusedSessionIsAnError) {
   std::string frame;
   jute::AppendConnectResponse({0, 0, std::string(jute::kPasswordBytes, '\0'), false}, &frame);

@@ -40,7 +40,7 @@ void ZooKeeperSession::Resume(int64_t id, const std::string& password,
   request.session_id = id;
   request.password = password;
   request.read_only = false;
-  jute::AppendConnectRequest(request, &output_);
+  jute::AppendConnectRequest(request, &handshake_);
   for (const std::string& credential : credentials) {
     const size_t colon = credential.find(':');
     jute::AppendRequest(jute::kAuthXid,
@@ -59,6 +59,10 @@ void ZooKeeperSession::Ping() {
 }
 
 void ZooKeeperSession::Write(std::string* out) {
+  out->append(handshake_);
+  handshake_.clear();
+  // A ZooKeeper with Netty would answer a credential before it answers the handshake.
+  if (!granted()) return;
   out->append(output_);
   output_.clear();
 }

@@ -48,7 +48,7 @@ class ZooKeeperSession {
   //   DATA_LOSS         the server violates the protocol
   absl::Status Read(std::string_view bytes, OnMessage on_message);
 
-  bool has_output() const { return !output_.empty(); }
+  bool has_output() const { return !(granted() ? output_ : handshake_).empty(); }
   // Returns true once the server has granted the session, and with it timeout(), id() and
   // password().
   bool granted() const { return timeout_.count() > 0; }
@@ -61,8 +61,9 @@ class ZooKeeperSession {
   absl::Status ReadConnectResponse(std::string_view frame, OnMessage on_message);
   absl::Status ReadReply(std::string_view frame, OnMessage on_message);
 
-  std::string output_;
-  std::string input_;  // an incomplete frame
+  std::string handshake_;
+  std::string output_;  // It is sent once the session is granted.
+  std::string input_;   // an incomplete frame
   std::chrono::milliseconds timeout_{0};
   int64_t id_ = 0;
   std::string password_;
