@@ -1,5 +1,7 @@
 #include "bench/native_watches.h"
 
+#include <google/protobuf/arena.h>
+
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -36,18 +38,22 @@ absl::Status NativeWatches::OnMessage(std::string_view message) {
   const auto is_known = [this](int64_t id) {
     return id > 0 && static_cast<size_t>(id) <= events_.size();
   };
-  if (!response_.ParseFromArray(message.data(), static_cast<int>(message.size()))) {
+  // All connections parse into this memory, which therefore stays in the processor's cache.
+  alignas(std::max_align_t) char block[64 * 1'024];
+  google::protobuf::Arena arena(block, sizeof block);
+  auto& response = *google::protobuf::Arena::CreateMessage<v1::WatchManyResponse>(&arena);
+  if (!response.ParseFromArray(message.data(), static_cast<int>(message.size()))) {
     return malformed();
   }
-  if (!response_.ended().empty()) {
+  if (!response.ended().empty()) {
     return absl::UnavailableError(
-        absl::StrCat("the server ended a watch: ", response_.ended(0).error().message()));
+        absl::StrCat("the server ended a watch: ", response.ended(0).error().message()));
   }
-  for (const v1::WatchStarted& started : response_.started()) {
+  for (const v1::WatchStarted& started : response.started()) {
     if (!is_known(started.watch_id())) return malformed();
     listener_.OnAnswer(Tag{static_cast<uint32_t>(started.watch_id() - 1)}, Outcome::kDone, "");
   }
-  for (const v1::WatchMatch& match : response_.matches()) {
+  for (const v1::WatchMatch& match : response.matches()) {
     for (const int64_t id : match.watch_ids()) {
       if (!is_known(id)) return malformed();
       const auto index = static_cast<size_t>(id - 1);

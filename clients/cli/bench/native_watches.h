@@ -36,7 +36,6 @@ class NativeWatches {
   const uint64_t cookie_;
   rpc::Client::Call* stream_ = nullptr;
   v1::WatchManyRequest request_;
-  v1::WatchManyResponse response_;
   std::vector<size_t> events_;   // by tag: of the current message
   std::vector<size_t> matched_;  // the tags that have some
 };

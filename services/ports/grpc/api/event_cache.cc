@@ -1,12 +1,14 @@
 #include "api/event_cache.h"
 
+#include <utility>
+
 #include "api/raw.h"
 #include "api/to_proto.h"
 
 namespace pando::api {
 
-grpc::Slice EventCache::Serialize(const model::ChangeBatch& batch,
-                                  model::StreamBatch::Selected selected, const Root* root) {
+const grpc::Slice& EventCache::Serialize(const model::ChangeBatch& batch,
+                                         model::StreamBatch::Selected selected, const Root* root) {
   static_assert(model::kPathBytesMax <= UINT16_MAX);
   const Key key(batch.revision, selected.change, selected.with_data, selected.owner_only,
                 static_cast<uint16_t>(root == nullptr ? 0 : root->path().size()));
@@ -21,13 +23,13 @@ grpc::Slice EventCache::Serialize(const model::ChangeBatch& batch,
   }
   if (root != nullptr) root->Strip(&message);
   grpc::Slice event = SerializeMessage(message);
-  events_.emplace(key, event);
-  oldest_first_.push_back(key);
   bytes_ += event.size();
-  for (; events_.size() > kEventsMax || bytes_ > kBytesMax; oldest_first_.pop_front()) {
+  for (; !events_.empty() && (events_.size() >= kEventsMax || bytes_ > kBytesMax);
+       oldest_first_.pop_front()) {
     bytes_ -= events_.extract(oldest_first_.front()).mapped().size();
   }
-  return event;
+  oldest_first_.push_back(key);
+  return events_.emplace(key, std::move(event)).first->second;
 }
 
 }  // namespace pando::api

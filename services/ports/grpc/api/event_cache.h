@@ -24,8 +24,9 @@ class EventCache {
   static constexpr size_t kBytesMax = 8 * model::kMiB;
 
   // Returns a WatchResponse that has only this event. REQUIRES: it is within `root`, if any.
-  grpc::Slice Serialize(const model::ChangeBatch& batch, model::StreamBatch::Selected selected,
-                        const Root* root = nullptr);
+  // The reference is valid until the next call.
+  const grpc::Slice& Serialize(const model::ChangeBatch& batch,
+                               model::StreamBatch::Selected selected, const Root* root = nullptr);
 
  private:
   // The fields of Selected, and the length of the root: all roots of an event begin its path.

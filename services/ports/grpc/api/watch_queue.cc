@@ -2,12 +2,13 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <span>
 #include <string>
 #include <utility>
 #include <variant>
 
 #include "api/errors.h"
-#include "api/raw.h"
+#include "api/field_writer.h"
 #include "api/to_proto.h"
 #include "base/check.h"
 #include "base/overloaded.h"
@@ -37,7 +38,7 @@ int64_t WireId(model::WatchId id) { return static_cast<int64_t>(id.value()); }
 }  // namespace
 
 // One message in the making. Protobuf lets fields come in any order, so the events, whose bytes are
-// shared, come first, and then all the rest.
+// shared, come first with their matches, and then all the rest.
 class WatchQueue::Builder {
  public:
   // The order in which a client processes a message. The initial state of one watch may overtake
@@ -55,22 +56,29 @@ class WatchQueue::Builder {
   void AddEvent(const grpc::Slice& event) {
     copied_.push_back(kEventsTag);
     if (event.size() < kSharedEventBytesMin) {
-      copied_.append(event.begin() + 1, event.end());
+      copied_.append(reinterpret_cast<const char*>(event.begin()) + 1, event.size() - 1);
       return;
     }
     FlushCopied();
     message_.slices.push_back(event.sub(1, event.size()));
   }
 
-  void CountEvents(size_t events, base::Instant pushed) {
+  void AddMatch(std::span<const model::WatchId> ids, base::Instant pushed) {
     if (message_.events == 0) message_.oldest = pushed;
-    message_.events += events;
+    message_.events += ids.size();
+    FieldWriter fields(&copied_);
+    fields.Nested(ManyResponse::kMatchesFieldNumber, [&] {
+      fields.Nested(v1::WatchMatch::kWatchIdsFieldNumber, [&] {
+        base::Writer packed(&copied_);
+        for (const model::WatchId id : ids) packed.Varint(id.value());
+      });
+    });
   }
 
   Message Finish(model::Revision progress, model::Revision highest) {
-    FlushCopied();
     rest_.set_progress_revision(static_cast<int64_t>(progress.value()));
-    message_.slices.push_back(SerializeMessage(rest_));
+    rest_.AppendToString(&copied_);
+    message_.slices.emplace_back(copied_);
     message_.revision = highest;
     message_.progress = progress;
     return std::move(message_);
@@ -111,9 +119,9 @@ size_t WatchQueue::BytesOf(const model::WatchOutput& output) {
              output);
 }
 
-void WatchQueue::Push(model::WatchOutput output, size_t bytes, base::Instant now) {
+void WatchQueue::Push(model::WatchOutput&& output, size_t bytes, base::Instant now) {
   bytes_ += bytes;
-  items_.push_back({std::move(output), bytes, now});
+  items_.emplace_back(std::move(output), bytes, now);
 }
 
 void WatchQueue::PopFront() {
@@ -187,7 +195,7 @@ bool WatchQueue::Add(const model::WatchEvents& events, Builder* message) {
 
 // An event with more watches than a message holds is repeated for the rest of them.
 bool WatchQueue::AddNextEvent(const model::WatchEvents& events, Builder* message) {
-  const grpc::Slice event =
+  const grpc::Slice& event =
       cache_->Serialize(*events.batch.batch, events.batch.selected[sent_.element], root_);
   const model::WatchEvents::Match match = events.matches[sent_.element];
   const size_t begin = match.begin + sent_.id;
@@ -197,10 +205,7 @@ bool WatchQueue::AddNextEvent(const model::WatchEvents& events, Builder* message
   if (!message->Admit(Builder::Stage::kEvents, bytes)) return false;
   highest_ = std::max(highest_, events.batch.revision);
   message->AddEvent(event);
-  message->CountEvents(count, items_.front().pushed);
-  auto* ids = message->rest().add_matches()->mutable_watch_ids();
-  ids->Reserve(static_cast<int>(count));
-  for (size_t i = begin; i < begin + count; ++i) ids->AddAlreadyReserved(WireId(events.ids[i]));
+  message->AddMatch(std::span(events.ids).subspan(begin, count), items_.front().pushed);
   sent_.id += count;
   if (begin + count == match.end) sent_ = {.element = sent_.element + 1};
   return true;

@@ -11,6 +11,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <deque>
+#include <utility>
 #include <vector>
 
 #include "api/event_cache.h"
@@ -23,6 +24,9 @@ namespace pando::api {
 class WatchQueue {
  public:
   struct Item {
+    Item(model::WatchOutput&& what, size_t size, base::Instant now)
+        : output(std::move(what)), bytes(size), pushed(now) {}
+
     model::WatchOutput output;
     size_t bytes = 0;
     base::Instant pushed;
@@ -41,7 +45,7 @@ class WatchQueue {
   // Returns the memory that `output` is charged with.
   static size_t BytesOf(const model::WatchOutput& output);
 
-  void Push(model::WatchOutput output, size_t bytes, base::Instant now);
+  void Push(model::WatchOutput&& output, size_t bytes, base::Instant now);
   // Removes the next message's output. The message has at most kWatchMessageBytesMax, with room
   // for a header. REQUIRES: !empty().
   Message Pop();

@@ -75,7 +75,7 @@ bool WatchStreamCall::Write(model::WatchOutput output) {
   return Fits(0);
 }
 
-void WatchStreamCall::Push(model::WatchOutput output, size_t bytes) {
+void WatchStreamCall::Push(model::WatchOutput&& output, size_t bytes) {
   if (DropsOutput()) return;
   base::Instant now;
   bool may_wait = false;

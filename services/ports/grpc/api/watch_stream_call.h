@@ -54,7 +54,7 @@ class WatchStreamCall : public Call, public io::MultiplexedStream {
   bool DropsOutput() const PANDO_REQUIRES(mutex_) { return ended_by_core_ || ending(); }
   // Returns whether `bytes` more fit the queue. If not, StreamDrained is due.
   bool Fits(size_t bytes) PANDO_REQUIRES(mutex_);
-  void Push(model::WatchOutput output, size_t bytes) PANDO_REQUIRES(mutex_);
+  void Push(model::WatchOutput&& output, size_t bytes) PANDO_REQUIRES(mutex_);
 
   std::unique_ptr<io::WatchUpdate> first_update_;
   bool opened_ = false;
