@@ -17,6 +17,8 @@ namespace {
 
 // Delay before a full sink is offered its chunk again. A scan can still move 50 MB/s.
 constexpr base::Duration kFullSinkRetryDelay = std::chrono::milliseconds(5);
+// A snapshot reads so much at a time, so that it never keeps a processor for long.
+constexpr size_t kSnapshotChunkBytes = 32 * model::kKiB;
 // How often the growth of the WAL is checked while nothing else happens.
 constexpr base::Duration kIdleTimeout = std::chrono::seconds(1);
 constexpr base::Duration kStallMax = std::chrono::milliseconds(model::kScanMsMax);
@@ -73,10 +75,11 @@ class ScanThread::SnapshotSink final : public io::ScanSink {
   io::TakeResult Take(model::Revision revision,
                       const std::vector<model::RecordWrite>& records) override {
     CHECK(revision == header_.mark.revision);
-    const double seconds = std::chrono::duration<double>(taken()).count();
-    const auto allowed =
-        static_cast<uint64_t>(seconds * static_cast<double>(options_.bytes_per_second));
-    if (writer_->bytes() > allowed + model::kScanChunkBytesMax) return io::TakeResult::kFull;
+    const base::Instant now = options_.clock();
+    const std::chrono::duration<double> passed = now - std::exchange(allowed_at_, now);
+    const uint64_t rate = urgent_ ? options_.bytes_per_second : options_.routine_bytes_per_second;
+    allowed_bytes_ += static_cast<uint64_t>(passed.count() * static_cast<double>(rate));
+    if (writer_->bytes() > allowed_bytes_) return io::TakeResult::kFull;
     for (const model::RecordWrite& record : records) {
       if (options_.digest) digest_ += options_.digest(record.key, *record.value);
       status_ = writer_->Add(record.key, *record.value);
@@ -97,6 +100,7 @@ class ScanThread::SnapshotSink final : public io::ScanSink {
     if (status_.ok()) status_ = DeleteOldSnapshots(disk_);
   }
 
+  void set_urgent(bool urgent) { urgent_ = urgent; }
   const absl::Status& status() const { return status_; }
   uint64_t bytes() const { return writer_->bytes(); }
   uint64_t wal_bytes() const { return wal_bytes_; }
@@ -108,6 +112,9 @@ class ScanThread::SnapshotSink final : public io::ScanSink {
   const uint64_t wal_bytes_;
   const SnapshotOptions& options_;
   const base::Instant started_;
+  base::Instant allowed_at_ = started_;
+  uint64_t allowed_bytes_ = model::kScanChunkBytesMax;
+  bool urgent_ = false;
   std::unique_ptr<SnapshotWriter> writer_;
   uint64_t digest_ = 0;
   absl::Status status_;
@@ -119,8 +126,9 @@ ScanThread::ScanThread(io::Disk* disk, const State& state, model::Revision newes
       options_(std::move(options)),
       post_(std::move(post)),
       source_{state.tree.get(), state.changes.get()},
-      snapshot_at_(options_.at_once ? Now() - options_.interval : Now()),
+      snapshot_at_(Now()),
       snapshot_not_before_(snapshot_at_),
+      wal_has_gap_(options_.at_once),
       snapshot_wal_bytes_(options_.wal_bytes_written ? options_.wal_bytes_written() : 0),
       stored_(state.tree->mark().revision),
       newest_snapshot_(newest_snapshot),
@@ -219,7 +227,10 @@ void ScanThread::Run() {
     StartSnapshotIfDue();
     bool progress = history_.Step(source_.changes, source_.changes->last(), Now());
     for (const auto& job : running_) progress = Step(job.get()) || progress;
-    if (snapshot_) progress = Step(snapshot_.get()) || progress;
+    if (snapshot_) {
+      static_cast<SnapshotSink&>(*snapshot_->scan.sink).set_urgent(SnapshotIsUrgent());
+      progress = Step(snapshot_.get()) || progress;
+    }
     EndStalledScans();
     std::erase_if(running_, [](const auto& job) { return job->ended; });
     if (snapshot_ && snapshot_->ended) snapshot_.reset();
@@ -316,7 +327,7 @@ void ScanThread::SwitchIfAsked() {
   waiting.erase(old, waiting.end());
   source_ = next;
   // The WAL begins after this state, so until a snapshot is taken nothing could rebuild it.
-  snapshot_at_ = Now() - options_.interval;
+  wal_has_gap_ = true;
 
   const base::MutexLock lock(&mutex_);
   waiting_.insert(waiting_.begin(), std::make_move_iterator(waiting.begin()),
@@ -333,18 +344,23 @@ void ScanThread::Answer(const ChangesRequest& request) {
                         found.kept});
 }
 
+bool ScanThread::SnapshotIsUrgent() const {
+  const uint64_t wal_bytes = options_.wal_bytes_written ? options_.wal_bytes_written() : 0;
+  const model::Revision wanted = options_.wanted ? options_.wanted() : model::Revision();
+  const base::MutexLock lock(&mutex_);
+  return wal_has_gap_ || wal_bytes >= snapshot_wal_bytes_ + options_.wal_bytes ||
+         !damaged_snapshots_.empty() || newest_snapshot_ < wanted;
+}
+
 void ScanThread::StartSnapshotIfDue() {
   if (snapshot_) return;
   const base::Instant now = Now();
   const uint64_t wal_bytes = options_.wal_bytes_written ? options_.wal_bytes_written() : 0;
-  const model::Revision wanted = options_.wanted ? options_.wanted() : model::Revision();
-  bool due = now >= snapshot_at_ + options_.interval ||
-             wal_bytes >= snapshot_wal_bytes_ + options_.wal_bytes;
+  const bool due = SnapshotIsUrgent() || now >= snapshot_at_ + options_.interval;
   {
     const base::MutexLock lock(&mutex_);
     const bool replaces = !damaged_snapshots_.empty();
     if (stored_ < newest_snapshot_ || (stored_ == newest_snapshot_ && !replaces)) return;
-    due = due || replaces || newest_snapshot_ < wanted;
   }
   if (!due || now < snapshot_not_before_) return;
   const model::ClusterId cluster = options_.cluster ? options_.cluster() : model::ClusterId();
@@ -409,6 +425,7 @@ bool ScanThread::Step(Job* job) {
 // Reads the next chunk of the ranges, unless the last one has yet to be accepted.
 absl::Status ScanThread::FillOffer(Job* job) {
   if (!job->offered.empty()) return absl::OkStatus();
+  const size_t bytes_max = job == snapshot_.get() ? kSnapshotChunkBytes : model::kScanChunkBytesMax;
   size_t bytes = 0;
   while (job->reading || job->range < job->scan.ranges.size()) {
     if (!job->reading) {
@@ -416,8 +433,7 @@ absl::Status ScanThread::FillOffer(Job* job) {
       job->view->Seek(range.begin, range.end);
       job->reading = true;
     }
-    const absl::StatusOr<bool> through =
-        job->view->Next(model::kScanChunkBytesMax, &bytes, &job->offered);
+    const absl::StatusOr<bool> through = job->view->Next(bytes_max, &bytes, &job->offered);
     if (!through.ok()) return through.status();
     if (!*through) return absl::OkStatus();
     job->reading = false;
@@ -451,6 +467,7 @@ void ScanThread::End(Job* job, const absl::Status& status) {
   }
   AdoptSnapshot(revision);
   snapshot_at_ = Now();
+  wal_has_gap_ = false;
   snapshot_wal_bytes_ = sink.wal_bytes();
   post_(io::SnapshotTaken{revision});
   if (options_.on_snapshot) options_.on_snapshot(sink.taken(), sink.bytes());

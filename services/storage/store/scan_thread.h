@@ -47,6 +47,8 @@ struct SnapshotOptions {
   base::Duration interval = std::chrono::hours(1);
   uint64_t wal_bytes = uint64_t{1} << 30;
   uint64_t bytes_per_second = uint64_t{32} << 20;
+  // A snapshot that is due only by `interval` is written at this rate, which delays writes less.
+  uint64_t routine_bytes_per_second = uint64_t{8} << 20;
   // Take one right after the start. Set if the WAL does not reach back to the newest snapshot:
   // until there is a newer one, the state could not be rebuilt.
   bool at_once = false;
@@ -139,6 +141,8 @@ class ScanThread {
   void EndStalledScans() PANDO_EXCLUDES(mutex_);
   void Answer(const ChangesRequest& request);
   void SwitchIfAsked() PANDO_EXCLUDES(mutex_);
+  // Returns whether more than the passing of time calls for a snapshot.
+  bool SnapshotIsUrgent() const PANDO_EXCLUDES(mutex_);
   void StartSnapshotIfDue() PANDO_EXCLUDES(mutex_);
   // Does one chunk of work. Returns true if the scan made progress.
   bool Step(Job* job);
@@ -159,6 +163,7 @@ class ScanThread {
   std::unique_ptr<Job> snapshot_;
   base::Instant snapshot_at_;  // when the last one was taken, or this thread started
   base::Instant snapshot_not_before_;
+  bool wal_has_gap_;  // The WAL does not reach back to the newest snapshot.
   uint64_t snapshot_wal_bytes_ = 0;
 
   mutable base::Mutex mutex_;

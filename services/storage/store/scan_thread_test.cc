@@ -252,6 +252,27 @@ TEST_F(StalledScans, DoNotDelayABackup) {
   EXPECT_EQ(CountEnded(), 0u);
 }
 
+TEST_F(ScanThreadTest, RoutineSnapshotIsSlowUntilTheWalHasGrown) {
+  int rounds = 0;
+  uint64_t wal_bytes = 0;
+  options_.interval = base::Duration(0);
+  options_.routine_bytes_per_second = 1;
+  options_.cluster = [] { return model::ClusterId(3); };
+  options_.wal_bytes_written = [&] {
+    const base::MutexLock lock(&mutex_);
+    ++rounds;
+    return wal_bytes;
+  };
+  Start();
+  Await([&] { return rounds > 40 || snapshots_ > 0; });
+  Change([&] {
+    EXPECT_EQ(snapshots_, 0);
+    wal_bytes = options_.wal_bytes;
+  });
+  Await([this] { return snapshots_ == 1; });
+  scans_.reset();
+}
+
 TEST_F(ScanThreadTest, FailedSnapshotLeavesNoFile) {
   disk_.SetFreeBytes(300'000);
   StartWithSnapshots();
