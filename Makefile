@@ -86,7 +86,9 @@ bench: release
 
 compare: release
 	@scripts/install-deps java
-	@for suite in compare clients watchers growth large-tree; do scripts/bench $$suite --save || exit; done
+	@scripts/optimize
+	@for suite in compare clients watchers growth large-tree; do \
+	  PANDO_BIN=$(CURDIR)/build/optimized/bin scripts/bench $$suite --save || exit; done
 
 check:
 	@.ci/run

@@ -24,6 +24,14 @@ add_custom_command(OUTPUT ${completion} ${zsh_completion}
 add_custom_target(manual ALL DEPENDS ${completion})
 
 install(TARGETS pandod pando RUNTIME)
+# scripts/package names the server of scripts/optimize, which replaces the one of this build.
+install(CODE "set(strip \"${CMAKE_STRIP}\")\nset(server \"${CMAKE_INSTALL_BINDIR}/pandod\")")
+install(CODE [[
+  if(DEFINED ENV{PANDO_PACKAGED_SERVER})
+    execute_process(COMMAND "${strip}" -o "$ENV{DESTDIR}${CMAKE_INSTALL_PREFIX}/${server}"
+      "$ENV{PANDO_PACKAGED_SERVER}" COMMAND_ERROR_IS_FATAL ANY)
+  endif()
+]])
 install(DIRECTORY ${PANDO_MANUAL}/man/ DESTINATION ${CMAKE_INSTALL_MANDIR})
 install(DIRECTORY ${PANDO_MANUAL}/bash-completion ${PANDO_MANUAL}/zsh DESTINATION ${CMAKE_INSTALL_DATADIR})
 install(FILES deploy/systemd/pandod.service DESTINATION lib/systemd/system)
