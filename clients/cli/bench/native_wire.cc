@@ -1,6 +1,7 @@
 #include "bench/native_wire.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "absl/strings/ascii.h"
@@ -8,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/status.h"
+#include "base/wire.h"
 #include "model/acl.h"
 #include "pando/v1/lock.pb.h"
 #include "pando/v1/session.pb.h"
@@ -31,6 +33,22 @@ rpc::Metadata MetadataOf(const std::vector<std::string>& credentials) {
                           plain ? credential : absl::Base64Escape(credential));
   }
   return metadata;
+}
+
+// Calls `take(field, number, bytes)` for each field of a protobuf message. Returns false if the
+// message is malformed, or has a field of a fixed size.
+bool ForEachField(std::string_view message, const auto& take) {
+  constexpr uint64_t kVarint = 0;
+  constexpr uint64_t kHasLength = 2;
+  for (base::Reader reader(message); !reader.at_end();) {
+    const uint64_t tag = reader.Varint();
+    const uint64_t type = tag & 7;
+    const uint64_t number = reader.Varint();
+    const std::string_view bytes = reader.Raw(type == kHasLength ? number : 0);
+    if (!reader.ok() || (type != kVarint && type != kHasLength)) return false;
+    take(static_cast<int>(tag >> 3), number, bytes);
+  }
+  return true;
 }
 
 void FillCreate(const Operation& in, const std::string& path, v1::CreateRequest* request) {
@@ -363,19 +381,27 @@ void NativeWire::OnEnd(uint64_t cookie, const absl::Status& status) {
   listener().OnAnswer(stage.tag, OutcomeOf(status.code()), Text(status));
 }
 
+// As with the other protocols, the load reads whether an operation succeeded, and not its result.
 void NativeWire::OnResults(std::string_view message) {
-  alignas(std::max_align_t) char block[16'384];
-  google::protobuf::Arena arena(block, sizeof block);
-  auto* const response = google::protobuf::Arena::CreateMessage<v1::PipelineResponse>(&arena);
-  (void)response->ParseFromArray(message.data(), static_cast<int>(message.size()));
-  for (const v1::PipelineResult& result : response->results()) {
-    const Tag tag{static_cast<uint32_t>(result.request_id())};
-    if (result.has_error()) {
-      listener().OnAnswer(tag, OutcomeOf(static_cast<absl::StatusCode>(result.error().code())),
-                          result.error().message());
-    } else {
-      listener().OnAnswer(tag, Outcome::kDone, "");
-    }
+  bool valid = true;
+  const auto take_result = [&](int outer, uint64_t, std::string_view result) {
+    if (outer != v1::PipelineResponse::kResultsFieldNumber) return;
+    Tag tag{0};
+    std::optional<v1::OperationError> error;
+    valid &= ForEachField(result, [&](int field, uint64_t number, std::string_view bytes) {
+      if (field == v1::PipelineResult::kRequestIdFieldNumber) {
+        tag = Tag{static_cast<uint32_t>(number)};
+      } else if (field == v1::PipelineResult::kErrorFieldNumber) {
+        valid &= error.emplace().ParseFromArray(bytes.data(), static_cast<int>(bytes.size()));
+      }
+    });
+    if (!valid) return;
+    if (!error) return listener().OnAnswer(tag, Outcome::kDone, "");
+    listener().OnAnswer(tag, OutcomeOf(static_cast<absl::StatusCode>(error->code())),
+                        error->message());
+  };
+  if (!ForEachField(message, take_result) || !valid) {
+    failure_ = absl::DataLossError("the server sent a malformed response on a Pipeline");
   }
 }
 
