@@ -5,7 +5,8 @@ import io
 import unittest
 
 import harness
-from harness.benchmarks import growth, page, plan, results
+from harness.benchmarks import __main__ as command
+from harness.benchmarks import compare, growth, page, plan, results
 from harness.benchmarks.results import RATE, Row
 
 
@@ -29,6 +30,44 @@ class ResultsTest(harness.TestCase):
             results.replace(suite, measured(suite, value), f"setup of {value}", path)
         self.assertEqual(results.read(path), measured("compare", 0.25) + measured("growth", 12_345))
         self.assertEqual(path.read_text().count("setup of"), 2)
+
+    def test_partial_run_keeps_other_rows_and_their_multiples(self):
+        def rates(what, **by_who):
+            return [Row("compare", what, who, RATE, *[rate] * 3) for who, rate in by_who.items()]
+
+        path = self.folder / "results.csv"
+        path.write_text("")
+        results.replace("compare", rates("set", Pando=20, ZooKeeper=10, etcd=5) +
+                        rates("get", Pando=300, ZooKeeper=100), "first setup", path)
+        results.update("compare", rates("set", Pando=60, ZooKeeper=20), "second setup", path)
+        results.update("compare", rates("set", Pando=160, ZooKeeper=40), "third setup", path)
+        saved = results.Saved(results.read(path))
+        self.assertEqual([saved.multiple("compare", what, who, RATE) for what, who in
+                          (("set", "Pando"), ("set", "etcd"), ("get", "Pando"))], [4, 0.5, 3])
+        self.assertEqual([line[7] for line in results.lines_of(path) if line[1] == "setup"],
+                         ["first setup", "third setup"])
+
+
+class SelectionTest(unittest.TestCase):
+    def selected(self, *words):
+        chosen = compare.selected(command.parse(["compare", *words]))
+        return [(one.name, contender.system) for one in chosen for contender in chosen[one]]
+
+    def test_selects_rows_and_systems(self):
+        self.assertEqual(len(self.selected("--only", "basic", "--systems", "Pando")), 15)
+        self.assertEqual(self.selected("--only", "reconnect", "--systems", "ZooKeeper", "etcd"),
+                         [(plan.RECONNECT.name, "ZooKeeper")])
+
+    def test_unknown_word_is_named(self):
+        with self.assertRaisesRegex(SystemExit, "'nothing'"):
+            self.selected("--only", "basic", "nothing")
+
+    def test_saving_requires_the_baseline_and_the_default_times(self):
+        with self.assertRaisesRegex(SystemExit, "must include ZooKeeper"):
+            self.selected("--save", "--systems", "Pando")
+        with self.assertRaises(SystemExit), contextlib.redirect_stderr(io.StringIO()) as said:
+            self.selected("--save", "--only", "basic", "--quick")
+        self.assertIn("does not take --quick", said.getvalue())
 
 
 class PagesTest(unittest.TestCase):

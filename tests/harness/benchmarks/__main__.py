@@ -31,8 +31,13 @@ def parse(arguments):
                          help="replace the suite's rows in docs/benchmarks.csv, and make the pages")
         suite.add_options(own)
     options = parser.parse_args(arguments)
-    if getattr(options, "save", False) and len(arguments) > 2:
-        parser.error("--save takes no other option: the pages describe runs with the defaults")
+    if getattr(options, "save", False):
+        defaults = vars(parser.parse_args([options.suite, "--save"]))
+        changed = {name for name, value in vars(options).items() if value != defaults[name]}
+        for name in changed - set(getattr(SUITES[options.suite], "SELECTORS", ())):
+            parser.error(f"--save does not take --{name.replace('_', '-')}: the pages describe "
+                         "runs with the defaults")
+        options.partial = bool(changed)
     return options
 
 
@@ -46,9 +51,11 @@ def main():
             print(results.table(measured.rows()))
         if not options.save:
             return
-        versions = (kind.version() for kind in getattr(suite, "SYSTEMS", (systems.Pando,)))
+        rows = measured.rows()
+        versions = (kind.version() for kind in getattr(suite, "SYSTEMS", (systems.Pando,))
+                    if not options.partial or any(row.who.startswith(kind.name) for row in rows))
         setup = "; ".join([str(datetime.date.today()), *versions, systems.machine()])
-        results.replace(options.suite, measured.rows(), setup)
+        (results.update if options.partial else results.replace)(options.suite, rows, setup)
     from . import plots  # needs matplotlib, which scripts/bench installs only for this
     saved = results.Saved(results.read())
     page.write(saved)

@@ -7,7 +7,7 @@ import re
 
 from ..system import ROOT
 from . import clients, floor, isolation, plan
-from .results import EVENTS, P99, RATE, cell, markdown, number
+from .results import ALL_BACK, EVENTS, P99, RATE, cell, markdown, number
 
 PAGES = (ROOT / "docs" / "benchmarks.md", ROOT / "docs" / "performance.md")
 TABLE = re.compile(r"(<!-- scripts/bench page: ([\w-]+) -->\n).*?(<!-- end -->)", re.DOTALL)
@@ -20,6 +20,7 @@ PANDO = (PORT, PIPELINE, "Pando, unary")
 HEADLINE = (
     *((f"{workload}, 30 x {outstanding}", RATE)
       for workload in ("set", "get") for outstanding in (1, 16)),
+    (plan.LIST.name, RATE),
     ("create, 30 x 16", RATE),
     ("multi of 10 sets, 30 x 4", RATE),
     ("session with an ephemeral node, 30 x 1", RATE),
@@ -32,14 +33,27 @@ LARGE_TREE = (("a server's memory", "MiB"), ("restart of a follower", "s"),
               ("1,000 sets/s", P99), ("1,000 sets/s during snapshots", P99))
 
 
+def multiples(saved, what, figure, *contenders):
+    """Returns a cell for each contender, which is empty if it does not take the load."""
+    found = (saved.multiple("compare", what, who, figure) for who in contenders)
+    return [f"{multiple:.2g}" if multiple else "" for multiple in found]
+
+
 def comparison(saved):
     def line(what, figure):
         base = saved.median("compare", what, "ZooKeeper", figure)
-        return (what, f"{number(base)} {figure}",
-                *(f"{saved.median('compare', what, who, figure) / base:.2g}"
-                  for who in (*PANDO, "etcd")))
+        return (what, f"{number(base)} {figure}", *multiples(saved, what, figure, *PANDO, "etcd"))
 
     return markdown(("", "ZooKeeper", *PANDO, "etcd"), (line(*one) for one in HEADLINE))
+
+
+def production(saved):
+    def line(what, figure):
+        base = saved.median("compare", what, "ZooKeeper", figure)
+        return (what, f"{number(base)} {figure}", *multiples(saved, what, RATE, *PANDO))
+
+    return markdown(("", "ZooKeeper", *PANDO), (
+        line(one.name, ALL_BACK if one is plan.RECONNECT else RATE) for one in plan.PRODUCTION))
 
 
 def large_tree(saved):
@@ -54,8 +68,8 @@ def slower(saved):
     lines = []
     for what in (measurement.name for measurement in plan.MEASUREMENTS):
         figure = EVENTS if what.startswith("watch") else RATE
-        rates = {one.name: saved.median("compare", what, one.name, figure)
-                 for one in plan.CONTENDERS}
+        rates = {one.name: saved.multiple("compare", what, one.name, figure)
+                 or saved.median("compare", what, one.name, figure) for one in plan.CONTENDERS}
         rival = max(RIVALS, key=lambda who: rates[who] or 0)
         behind = [f"{who.removeprefix('Pando, ')} {rate / rates[rival]:.2f}"
                   for who, rate in rates.items()
@@ -101,9 +115,9 @@ def stock_clients(saved):
         for what in loads))
 
 
-TABLES = {"comparison": comparison, "large-tree": large_tree, "slower": slower,
-          "failover": failover, "long-requests": long_requests, "floor": lower_bounds,
-          "isolation": floods, "clients": stock_clients}
+TABLES = {"comparison": comparison, "production": production, "large-tree": large_tree,
+          "slower": slower, "failover": failover, "long-requests": long_requests,
+          "floor": lower_bounds, "isolation": floods, "clients": stock_clients}
 
 
 def updated(text, saved):

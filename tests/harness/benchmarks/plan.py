@@ -25,6 +25,7 @@ CONTENDERS = (
 )
 ALL = ("pipeline", "unary", "zookeeper", "etcd")
 GRPC = ("pipeline", "unary", "etcd")
+WITHOUT_ETCD = ("pipeline", "unary", "zookeeper")
 
 
 class Times(NamedTuple):
@@ -41,6 +42,7 @@ FULL = Times("300ms", "1500ms")
 GROWTH = Times("1s", "3s")
 # With a --duration that includes snapshots and compactions, this also reports the store's lag.
 SUSTAINED = "set, 30 x 16"
+ON_PREPARED_NODES = ("set", "get", "list", "multi")
 
 
 class Measurement(NamedTuple):
@@ -52,6 +54,8 @@ class Measurement(NamedTuple):
     protocols: tuple = ALL
     skip: int = 0  # so many of the endpoints, of which the first is the leader's
     servers: int = SERVERS
+    tls: bool = False  # on servers of their own, with client certificates and ACLs
+    warms_jvm: bool = False  # it uses code of ZooKeeper that JVM_WARM_UP does not reach
 
     def flags_for(self, times):
         return (*self.load_flags(), "--warmup", times.warmup, "--duration", times.duration)
@@ -59,8 +63,8 @@ class Measurement(NamedTuple):
     def load_flags(self):
         """What they say of the load; the same for all."""
         return ("--connections", self.connections, "--outstanding", self.outstanding,
-                *(() if self.workload in ("create", "session", "lock", "watch")
-                  else ("--nodes", NODES, "--prepared")), *self.flags)
+                *(("--nodes", NODES, "--prepared") if self.workload in ON_PREPARED_NODES else ()),
+                *self.flags)
 
 
 def prepare_flags(contender, times):
@@ -76,10 +80,23 @@ def sweep(workload):
 
 
 JVM_WARM_UP = (sweep("get")[1], sweep("set")[0])
+LIST = Measurement("list of 100 names, 30 x 1", "list", 30, 1, protocols=WITHOUT_ETCD,
+                   warms_jvm=True)
+WITH_ACLS = tuple(one._replace(name=f"TLS with ACLs: {one.name}", protocols=WITHOUT_ETCD, tls=True)
+                  for workload in ("set", "get") for one in sweep(workload)[:2])
+CLICKHOUSE = Measurement("ClickHouse's inserts, 30 x 1", "clickhouse", 30, 1,
+                         protocols=WITHOUT_ETCD, warms_jvm=True)
+# Unary clients would resume their sessions by the same call as those with a Pipeline.
+RECONNECT = Measurement("10,000 TLS clients reconnect", "reconnect", 10_000, 1, ("--timeout", "2m"),
+                        protocols=("pipeline", "zookeeper"), tls=True)
+PRODUCTION = (*WITH_ACLS, CLICKHOUSE, RECONNECT)
+# Names that --only takes for several measurements.
+GROUPS = {"basic": (*sweep("set")[:2], *sweep("get")[:2], LIST), "production": PRODUCTION}
 MEASUREMENTS = (
     *sweep("set"),
     *sweep("get"),
     Measurement("get, linearizable, 30 x 16", "get", 30, 16, ("--linearizable",), protocols=GRPC),
+    LIST,
     Measurement("list of 100 names, 30 x 4", "list", 30, 4),
     Measurement("multi of 10 sets, 30 x 4", "multi", 30, 4),
     Measurement("session with an ephemeral node, 30 x 1", "session", 30, 1),
@@ -90,7 +107,10 @@ MEASUREMENTS = (
     Measurement("set, one client at the leader", "set", 1, 1),
     Measurement("set, one client at a follower", "set", 1, 1, skip=1),
     Measurement("get, one client", "get", 1, 1),
-    # Last on these servers, because its nodes stay.
+    # Last on these servers, because their nodes stay.
+    CLICKHOUSE,
     Measurement("create, 30 x 16", "create", 30, 16),
     Measurement("one server alone: set, 30 x 16", "set", 30, 16, servers=1),
+    *WITH_ACLS,
+    RECONNECT,
 )
