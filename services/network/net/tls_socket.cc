@@ -6,11 +6,13 @@
 
 #include <array>
 #include <cstddef>
+#include <optional>
 #include <string>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
+#include "net/first_byte.h"
 #include "tls/verify_error.h"
 
 namespace pando::net {
@@ -43,7 +45,9 @@ class TlsSocket : public Socket {
   void Start(Events events) override {
     state_->events = std::move(events);
     state_->reading = true;
-    state_->WhenReady(tcp::socket::wait_read, &State::CheckFirstByte);
+    PeekFirstByte(&state_->socket, [state = state_](std::optional<unsigned char> first) {
+      if (!state->closed) state->CheckFirstByte(first);
+    });
   }
   std::string* input() override { return &state_->input; }
   bool reading() const override { return state_->reading; }
@@ -91,11 +95,8 @@ class TlsSocket : public Socket {
 
     // --- Steps, each called by the io_context ---------------------------------------------------
 
-    // Peeks at the first byte and leaves it for OpenSSL to read.
-    void CheckFirstByte() {
-      unsigned char first = 0;
-      const ssize_t got = recv(socket.native_handle(), &first, 1, MSG_PEEK | MSG_DONTWAIT);
-      if (got <= 0) return Ended({});  // closed before it sent anything
+    void CheckFirstByte(std::optional<unsigned char> first) {
+      if (!first) return Ended({});  // closed before it sent anything
       if (first != SSL3_RT_HANDSHAKE) {
         return Refuse(Reason::kPlaintext,
                       "the caller does not speak TLS, but this port requires it");

@@ -78,6 +78,39 @@ TEST_F(TlsSocketTest, HandshakesRunOnAnotherThread) {
   EXPECT_NE(handshake_thread, std::this_thread::get_id());
 }
 
+TEST_F(TlsSocketTest, EventOfAClosedSocketDoesNotEndANewOne) {
+  tcp::acceptor acceptor(context_, {asio::ip::address_v4::loopback(), 0});
+  const auto connect = [&](tcp::socket& client) {
+    client.connect(acceptor.local_endpoint());
+    return acceptor.accept();
+  };
+  tcp::socket first_client(context_);
+  tcp::socket second_client(context_);
+  tcp::socket first = connect(first_client);
+  tcp::socket second = connect(second_client);
+  client_.connect(acceptor.local_endpoint());
+
+  // One poll finds both sockets readable, and the handler of the first replaces the second.
+  std::unique_ptr<Socket> server;
+  bool ended = false;
+  first.async_wait(tcp::socket::wait_read, [&](const asio::error_code&) {
+    second.close();
+    server = sockets_.Make(acceptor.accept());
+    server->Start({.on_end = [&](const std::string&) { ended = true; }});
+  });
+  context_.poll();
+  first_client.close();
+  first.wait(tcp::socket::wait_read);
+  second_client.close();
+  second.wait(tcp::socket::wait_read);
+  context_.poll();
+  ASSERT_NE(server, nullptr);
+  EXPECT_FALSE(ended);
+
+  client_.close();
+  while (!ended) context_.run_one();
+}
+
 // The handshake thread may use the socket at that time.
 TEST_F(TlsSocketTest, CanBeClosedDuringHandshake) {
   std::unique_ptr<Socket> server = Accept();

@@ -9,6 +9,7 @@
 #include <array>
 #include <asio.hpp>
 #include <chrono>
+#include <optional>
 #include <thread>
 #include <utility>
 #include <vector>
@@ -16,6 +17,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/log.h"
+#include "net/first_byte.h"
 #include "net/listener.h"
 #include "tls/openssl.h"
 #include "transport/close_hook.h"
@@ -125,14 +127,12 @@ class Acceptor::Core {
     listener_->Hold(pause);
     const std::shared_ptr<Pending> pending(
         new Pending{open_.get(), id, std::move(caller), std::move(socket)});
-    pending->socket.async_wait(tcp::socket::wait_read,
-                               [this, pending](const Error&) { CheckFirstByte(pending); });
+    net::PeekFirstByte(&pending->socket, [this, pending](std::optional<unsigned char> first) {
+      if (first) CheckFirstByte(pending, *first);
+    });
   }
 
-  // Peeks at the first byte and leaves it for gRPC to read.
-  void CheckFirstByte(const std::shared_ptr<Pending>& pending) {
-    unsigned char first = 0;
-    if (recv(pending->socket.native_handle(), &first, 1, MSG_PEEK | MSG_DONTWAIT) <= 0) return;
+  void CheckFirstByte(const std::shared_ptr<Pending>& pending, unsigned char first) {
     const bool speaks_tls = first == SSL3_RT_HANDSHAKE;
     if (!open_->OnFirstByte(pending->id)) {
       // The send buffer is empty, so this does not block.
