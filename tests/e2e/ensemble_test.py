@@ -363,6 +363,8 @@ class UnusableServers(EnsembleTest):
                                 env=environment)
         self.addCleanup(watch.stop)
         harness.wait_until(lambda: ours.metrics().get("pando_watch_streams") == 1, 10, "watching")
+        # The server counts a stream before its client has a revision to continue from.
+        watch.wait_for(self.json("create", "/before")["stat"]["create_revision"], 20)
         ours.kill()
         harness.wait_until(lambda: any(count for name, count in alien.metrics().items()
                                        if 'reason="WRONG_CLUSTER"' in name),
@@ -372,7 +374,7 @@ class UnusableServers(EnsembleTest):
         ours.start()
         revision = self.json("create", "/ours")["stat"]["create_revision"]
         watch.wait_for(revision, 20)
-        self.assertEqual([event["path"] for event in watch.events()], ["/ours"])
+        self.assertEqual([event["path"] for event in watch.events()], ["/before", "/ours"])
 
     def freeze(self, server):
         server.process.send_signal(signal.SIGSTOP)
