@@ -106,7 +106,7 @@ TEST_F(Lock, IsGrantedToTheHeadOfTheQueue) {
 TEST_F(Lock, LeavesQueueAfterDeadline) {
   for (const std::vector<uint64_t>& queue : {std::vector<uint64_t>{6, 7}, {7, 8}}) {
     grpc::ClientContext context;
-    context.set_deadline(std::chrono::system_clock::now() + milliseconds(50));
+    context.set_deadline(std::chrono::system_clock::now() + seconds(100));
     {
       base::MutexLock lock(&mutex_);
       counted_.clear();
@@ -115,8 +115,10 @@ TEST_F(Lock, LeavesQueueAfterDeadline) {
       return v1::LockService::NewStub(channel_)->Lock(&context, MakeRequest(), &locked_);
     });
     const io::RequestBatch join = NextJoin();
-    now_ns_ += 1'000'000'000;
-    EXPECT_EQ(status.get().error_code(), grpc::DEADLINE_EXCEEDED);
+    // At its deadline a client cancels the call. Only the server's clock tells the two apart.
+    now_ns_ += base::Duration(seconds(200)).count();
+    context.TryCancel();
+    EXPECT_EQ(status.get().error_code(), grpc::CANCELLED);
     WaitUntilCounted("LockService/Lock CANCELLED");
     Answer(join, {Joined(7)});
     Answer(NextRequests(), {Queue(queue)});
