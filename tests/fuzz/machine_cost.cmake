@@ -7,8 +7,9 @@ list(FILTER counted EXCLUDE REGEX "_(test|bench)\\.cc$")
 add_library(machine_counted OBJECT ${counted} ${core}/admission/checks.cc)
 set_target_properties(machine_counted PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 0)
 target_link_libraries(machine_counted PRIVATE pando_admission)
-# The same level in every build type, so that one bound fits them all.
-target_compile_options(machine_counted PRIVATE -O1 -g0 -fsanitize-coverage=trace-pc)
+# The same level in every build type, so that one bound fits them all. UBSan is off here, because its
+# checks would count as blocks; machine_fuzz runs the same code with it.
+target_compile_options(machine_counted PRIVATE -O1 -g0 -fno-sanitize=undefined -fsanitize-coverage=trace-pc)
 target_link_libraries(machine_cost_fuzz PRIVATE machine_counted pando_admission)
 target_link_options(machine_cost_fuzz PRIVATE
   LINKER:--wrap=__sanitizer_cov_trace_pc,--wrap=memcmp,--wrap=bcmp)
