@@ -27,6 +27,8 @@ constexpr size_t kFewIdentities = 8;
 // A call of OpenAcl() would cost as much as the rest of the usual check.
 const model::Acl* const kOpenAclAddress = &model::OpenAcl();
 
+constexpr auto kLess = [](const model::Identity* a, const model::Identity* b) { return *a < *b; };
+
 }  // namespace
 
 bool IsSuper(const std::vector<model::Identity>& identities) {
@@ -52,20 +54,22 @@ bool Allows(const model::Acl& acl, uint32_t permissions,
   return IsSuper(identities);
 }
 
-uint32_t Granted(const model::Acl& acl, const std::vector<model::Identity>& identities) {
-  if (IsSuper(identities)) return ~uint32_t{0};
-  std::vector<const model::Identity*> patterns;  // these match entries other than themselves
-  std::vector<const model::Identity*> names = {&kAnyone};
+Grantee::Grantee(const std::vector<model::Identity>& identities)
+    : is_super_(IsSuper(identities)), names_{&kAnyone} {
   for (const model::Identity& identity : identities) {
-    (identity.scheme == kIpScheme || IsSaslSuper(identity) ? patterns : names).push_back(&identity);
+    (identity.scheme == kIpScheme || IsSaslSuper(identity) ? patterns_ : names_)
+        .push_back(&identity);
   }
-  const auto less = [](const model::Identity* a, const model::Identity* b) { return *a < *b; };
-  std::sort(names.begin(), names.end(), less);
+  std::sort(names_.begin(), names_.end(), kLess);
+}
+
+uint32_t Grantee::GrantedBy(const model::Acl& acl) const {
+  if (is_super_) return ~uint32_t{0};
   uint32_t granted = 0;
   for (const model::AclEntry& entry : acl) {
     const auto is_named = [&](const model::Identity* own) { return Names(entry.identity, *own); };
-    if (std::binary_search(names.begin(), names.end(), &entry.identity, less) ||
-        std::any_of(patterns.begin(), patterns.end(), is_named)) {
+    if (std::binary_search(names_.begin(), names_.end(), &entry.identity, kLess) ||
+        std::any_of(patterns_.begin(), patterns_.end(), is_named)) {
       granted |= entry.permissions;
     }
   }

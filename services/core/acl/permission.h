@@ -21,8 +21,25 @@ bool IsSuper(const std::vector<model::Identity>& identities);
 bool Allows(const model::Acl& acl, uint32_t permissions,
             const std::vector<model::Identity>& identities);
 
+// A caller's identities, sorted once for the evaluation of many ACLs.
+class Grantee {
+ public:
+  // `identities` must outlive this object.
+  explicit Grantee(const std::vector<model::Identity>& identities);
+
+  // Returns all permissions that `acl` gives to the caller.
+  uint32_t GrantedBy(const model::Acl& acl) const;
+
+ private:
+  bool is_super_;
+  std::vector<const model::Identity*> names_;
+  std::vector<const model::Identity*> patterns_;  // These match entries other than themselves.
+};
+
 // Returns all permissions that `acl` grants to `identities` or to world:anyone.
-uint32_t Granted(const model::Acl& acl, const std::vector<model::Identity>& identities);
+inline uint32_t Granted(const model::Acl& acl, const std::vector<model::Identity>& identities) {
+  return Grantee(identities).GrantedBy(acl);
+}
 
 // Returns the ACL as a client may see it: without ADMIN, the hashes of digests are masked.
 model::Acl RedactAcl(const std::vector<model::Identity>& identities, model::Acl acl);

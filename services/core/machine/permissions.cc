@@ -19,8 +19,9 @@ bool Permissions::Allow(uint32_t permissions, const tree::Node& node) const {
   const codec::AclId id = node.acl();
   if (id == 0) return true;
   if (std::exchange(first_, false)) return acl::Allows(*state_.AclOf(id), permissions, identities_);
+  if (!grantee_) grantee_.emplace(identities_);
   const auto [granted, added] = granted_.try_emplace(id);
-  if (added) granted->second = acl::Granted(*state_.AclOf(id), identities_);
+  if (added) granted->second = grantee_->GrantedBy(*state_.AclOf(id));
   return (granted->second & permissions) != 0;
 }
 

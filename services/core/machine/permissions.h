@@ -6,11 +6,13 @@
 #define PANDO_MACHINE_PERMISSIONS_H_
 
 #include <cstdint>
+#include <optional>
 #include <string_view>
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
 #include "acl/needs.h"
+#include "acl/permission.h"
 #include "codec/record.h"
 #include "machine/state.h"
 #include "model/acl.h"
@@ -45,6 +47,7 @@ class Permissions {
   const std::vector<model::Identity>& identities_;
   mutable const model::Namespace* entered_ = nullptr;  // the last one that let the caller in
   mutable bool first_ = true;  // most requests check one node, and need no table
+  mutable std::optional<acl::Grantee> grantee_;
   mutable absl::flat_hash_map<codec::AclId, uint32_t> granted_;
 };
 
