@@ -11,7 +11,9 @@
 namespace pando::wal {
 namespace {
 
-void AppendView(const EntriesView& view, std::string* body) {
+using wal::AppendRecord;
+
+void AppendRecord(const EntriesView& view, std::string* body) {
   std::vector<raft::EntryRef> entries;
   model::Revision index = view.previous.index;
   for (const EntriesView::Item& item : view.items) {
@@ -31,15 +33,7 @@ void FuzzBody(std::string_view body) {
   if (!records) return;
   std::string written;
   for (const Record& record : *records) {
-    if (const auto* view = std::get_if<EntriesView>(&record)) {
-      AppendView(*view, &written);
-    } else if (const auto* head = std::get_if<Head>(&record)) {
-      AppendRecord(*head, &written);
-    } else if (const auto* state = std::get_if<HardState>(&record)) {
-      AppendRecord(*state, &written);
-    } else {
-      AppendRecord(std::get<ResetTo>(record), &written);
-    }
+    std::visit([&](const auto& each) { AppendRecord(each, &written); }, record);
   }
   CHECK(written == body);
 }
