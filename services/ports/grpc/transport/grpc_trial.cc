@@ -1,12 +1,13 @@
 #include "transport/grpc_trial.h"
 
-#include <fcntl.h>
+#include <grpcpp/completion_queue.h>
 #include <grpcpp/generic/async_generic_service.h>
 #include <grpcpp/security/server_credentials.h>
 #include <grpcpp/security/tls_certificate_provider.h>
 #include <grpcpp/security/tls_credentials_options.h>
 #include <grpcpp/server.h>
 #include <grpcpp/server_builder.h>
+#include <openssl/err.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -23,6 +24,9 @@
 namespace pando::transport {
 namespace {
 
+constexpr std::chrono::milliseconds kTurn{1};
+constexpr int kTurnsMax = 30'000;
+
 std::shared_ptr<grpc::ServerCredentials> TrialCredentials(const tls::Material& material) {
   const std::vector<grpc::experimental::IdentityKeyCertPair> pairs = {
       {.private_key = material.key_pem, .certificate_chain = material.certificate_pem}};
@@ -32,9 +36,16 @@ std::shared_ptr<grpc::ServerCredentials> TrialCredentials(const tls::Material& m
   return grpc::experimental::TlsServerCredentials(options);
 }
 
-absl::Status ConnectAsClient(int socket) {
-  const timeval timeout{.tv_sec = 30, .tv_usec = 0};
-  CHECK(setsockopt(socket, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout) == 0);
+// Lets gRPC work for one turn. Returns false once the queue has been shut down.
+bool Poll(grpc::CompletionQueue* queue) {
+  void* tag = nullptr;
+  bool ok = false;
+  return queue->AsyncNext(&tag, &ok, std::chrono::system_clock::now() + kTurn) !=
+         grpc::CompletionQueue::SHUTDOWN;
+}
+
+// The client and the server take turns on the calling thread.
+absl::Status ConnectAsClient(int socket, grpc::CompletionQueue* server_queue) {
   const tls::Context context(SSL_CTX_new(TLS_client_method()));
   CHECK(context != nullptr);
   const tls::Connection client(SSL_new(context.get()));
@@ -45,12 +56,15 @@ absl::Status ConnectAsClient(int socket) {
   // shut down before that.
   SSL_set_connect_state(client.get());
   char byte = 0;
-  int result = 0;
-  do {
-    errno = 0;
-    result = SSL_read(client.get(), &byte, 1);
-  } while (result != 1 && errno == EINTR);  // with a timeout, SIGSTOP interrupts a read
-  if (result == 1) return absl::OkStatus();
+  // Turns are counted instead of time, so that a pause of the process does not fail the trial.
+  for (int turn = 0; turn < kTurnsMax; ++turn) {
+    ERR_clear_error();  // gRPC shares this thread's errors.
+    const int result = SSL_read(client.get(), &byte, 1);
+    if (result == 1) return absl::OkStatus();
+    const int error = SSL_get_error(client.get(), result);
+    if (error != SSL_ERROR_WANT_READ && error != SSL_ERROR_WANT_WRITE) break;
+    Poll(server_queue);
+  }
   return absl::InvalidArgumentError(absl::StrCat(
       "gRPC cannot use this certificate, and its handshake fails (", tls::TakeError(), ")"));
 }
@@ -63,23 +77,26 @@ absl::Status TryGrpcHandshake(const tls::Material& material) {
       builder.experimental().AddExternalConnectionAcceptor(
           grpc::ServerBuilder::experimental_type::ExternalConnectionType::FROM_FD,
           TrialCredentials(material));
-  // gRPC polls its sockets only if it has a service.
-  grpc::CallbackGenericService service;
-  builder.RegisterCallbackGenericService(&service);
+  // Without a service, gRPC would queue requests of its own, to refuse calls.
+  grpc::AsyncGenericService service;
+  builder.RegisterAsyncGenericService(&service);
+  const std::unique_ptr<grpc::ServerCompletionQueue> queue = builder.AddCompletionQueue();
   const std::unique_ptr<grpc::Server> server = builder.BuildAndStart();
   if (server == nullptr) return absl::InvalidArgumentError("gRPC cannot use this certificate");
   std::array<int, 2> sockets{};
-  if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, sockets.data()) != 0) {
+  if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0, sockets.data()) != 0) {
     return absl::ErrnoToStatus(errno, "cannot open sockets to try the certificate");
   }
-  CHECK(fcntl(sockets[1], F_SETFL, O_NONBLOCK) == 0);
   grpc::experimental::ExternalConnectionAcceptor::NewConnectionParameters connection;
   connection.listener_fd = sockets[1];  // newer versions of gRPC insist on one
   connection.fd = sockets[1];           // gRPC closes it
   acceptor->HandleNewConnection(&connection);
-  absl::Status shaken = ConnectAsClient(sockets[0]);
+  absl::Status shaken = ConnectAsClient(sockets[0], queue.get());
   close(sockets[0]);
   server->Shutdown(std::chrono::system_clock::now());
+  queue->Shutdown();
+  while (Poll(queue.get())) {
+  }
   return shaken;
 }
 
