@@ -55,6 +55,9 @@ class Connect(harness.TestCase):
                 one = held.enter_context(socket.create_connection(("127.0.0.1", server.ports[0])))
                 one.sendall(http2.PREFACE + b"\0\0\0\4\0\0\0\0\0")
                 one.recv(1)
+            with socket.create_connection(("127.0.0.1", server.ports[0]), 20) as refused:
+                refused.sendall(http2.PREFACE)
+                self.assertTrue(refused.recv(1))
             for flags in ((), ("--tls",)):
                 self.assert_says(server, server.endpoint, UNREACHABLE, "full.*--max-connections",
                                  *flags, timeout="300ms")

@@ -571,10 +571,10 @@ class General(CliTest):
         variables = {**harness.clean_environment(), "PANDO_ENDPOINTS": nowhere,
                      "PANDO_TIMEOUT": "100ms"}
         self.assert_ends(UNREACHABLE, ["health"], nowhere, env=variables)
+        variables["PANDO_TIMEOUT"] = "5s"
         self.assertEqual(self.out("--endpoints", self.pandod.endpoint, "health", env=variables),
                          "SERVING\n")
         variables["PANDO_ENDPOINTS"] = f"{nowhere},{self.pandod.endpoint}"
-        variables["PANDO_TIMEOUT"] = "5s"
         self.assertEqual(self.out("health", env=variables), "SERVING\n")
         variables["PANDO_ENDPOINTS"] = "nonsense"
         self.assert_ends(USAGE, ["health"], "nonsense", env=variables)

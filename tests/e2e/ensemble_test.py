@@ -199,6 +199,7 @@ class Failover(EnsembleTest):
         two.kill()
         harness.wait_until(lambda: survivor.metrics()["pando_raft_leader_id"] == 0, 10,
                            "it steps down")
+        harness.wait_until(lambda: survivor.http("/readyz")[0] == 503, 10, "it stops serving")
         done = survivor.pando("create", "/lost", "--timeout", "2s", check=False)
         self.assertEqual(done.returncode, UNREACHABLE, done.stderr)
         self.assertIn("(NO_LEADER)", done.stderr)

@@ -42,10 +42,22 @@ class Readme(harness.TestCase):
         """Returns the output up to the line that matches."""
         shown = ""
         while not re.search(pattern, shown):
-            line = lines.next(60)
+            try:
+                line = lines.next(60)
+            except AssertionError as silence:
+                self.fail(f"{silence}, while waiting for {pattern}:\n{shown}")
             self.assertTrue(line, f"it ended without {pattern}:\n{shown}")
             shown += line
         return shown
+
+    def wait_for_leader_without(self, cut_off):
+        """A reader takes longer to type the next command than the servers to elect a leader."""
+        others = {n: harness.Server(self.folder,
+                                    ports=[self.base_port + 10 * (n - 1) + i for i in range(4)])
+                  for n in (1, 2, 3) if n != cut_off}
+        harness.wait_until(lambda: all(
+            one.metrics()["pando_raft_leader_id"] in others and one.http("/readyz")[0] == 200
+            for one in others.values()), 20, "a leader among the other servers")
 
     def watch(self, block):
         """Starts a block that does not end by itself. Returns a function that reads its output."""
@@ -98,6 +110,8 @@ class Readme(harness.TestCase):
                               "wipe": "votes again"}
                     self.wait_for(lines, answer[command.split()[0]])
                     typed.append(command.split()[0])
+                    if typed[-1] == "partition":
+                        self.wait_for_leader_without(int(command.split()[1]))
         self.assertEqual(set(typed), faults)
         for change in ("CREATED      /still-here", "DELETED      /still-here"):
             harness.wait_until(lambda: change in watched(), 20, change)
