@@ -12,6 +12,7 @@ import socket
 import ssl
 import subprocess
 import termios
+import threading
 import unittest
 import urllib.request
 
@@ -244,6 +245,18 @@ class Ensemble(harness.TestCase):
         dev.say("partition 1", "is cut off")
         dev.say("wipe 1", "`heal 1` first")
         dev.say("wipe 2", "a repair needs 2 other voters that work")
+
+    def test_a_voter_that_answers_late_counts_for_a_wipe(self):
+        dev = self.dev()
+        dev.started()
+        slow, wiped = sorted({1, 2, 3} - {dev.leader()})
+        children = pathlib.Path(f"/proc/{dev.process.pid}/task/{dev.process.pid}/children")
+        pid, = (int(child) for child in children.read_text().split()
+                if re.search(f"--id[=\0]{slow}\0",
+                             pathlib.Path(f"/proc/{child}/cmdline").read_text()))
+        os.kill(pid, signal.SIGSTOP)
+        threading.Timer(0.6, os.kill, (pid, signal.SIGCONT)).start()
+        dev.say(f"wipe {wiped}", "is deleted")
 
     def test_the_server_that_began_alone_can_be_wiped(self):
         alone = self.dev(servers=1)
