@@ -14,7 +14,7 @@ import {
   TimedOutError,
 } from "../src/index.js";
 import { LockServiceService } from "../src/v1.js";
-import { failure, lock, until, World } from "./world.js";
+import { eventually, failure, lock, until, World } from "./world.js";
 
 const world = new World();
 
@@ -22,9 +22,10 @@ test("a lock call that times out leaves the queue", async () => {
   const [holder, waiter] = [await world.connect(), await world.connect()];
   await lock(holder, world.root);
   await failure(TimedOutError, lock(waiter, world.root, 2000));
-  const queue = await holder.call(LockServiceService.describe, { name: world.root });
-  assert.equal(queue.holder?.sessionId, holder.id);
-  assert.deepEqual(queue.waiting, []);
+  // The client's clock may end the call before the server has deleted the place.
+  const queue = () => holder.call(LockServiceService.describe, { name: world.root });
+  await eventually("nobody waits", async () => (await queue()).waiting.length === 0);
+  assert.equal((await queue()).holder?.sessionId, holder.id);
 });
 
 test("a too large request fails without affecting others", async () => {

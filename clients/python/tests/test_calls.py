@@ -10,7 +10,7 @@ from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 import pytest
-from conftest import Connect, describe, lock
+from conftest import Connect, describe, eventually, lock
 from ensemble import Ensemble
 
 import pando
@@ -24,9 +24,9 @@ def test_a_lock_call_that_times_out_leaves_the_queue(connect: Connect, root: str
     lock(holder, root)
     with pytest.raises(pando.TimedOutError):
         lock(waiter, root, timeout=2)
-    queue = describe(holder, root)
-    assert queue.holder.session_id == holder.id
-    assert list(queue.waiting) == []
+    # The client's clock may end the call before the server has deleted the place.
+    eventually(lambda: not describe(holder, root).waiting)
+    assert describe(holder, root).holder.session_id == holder.id
 
 
 def test_a_too_large_request_fails_without_affecting_others(connect: Connect, root: str) -> None:
