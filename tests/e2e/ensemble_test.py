@@ -9,6 +9,7 @@ import time
 import unittest
 
 import harness
+from harness import proxies
 
 OK, REFUSED, USAGE, UNREACHABLE, MAYBE_APPLIED = 0, 1, 2, 69, 75
 
@@ -207,6 +208,19 @@ class Failover(EnsembleTest):
         one.start()
         self.ensemble.leader()
         self.assertEqual(survivor.pando("ls", "--linearizable", "/").stdout, "")
+
+    def test_a_refused_write_is_not_retried_into_its_timeout(self):
+        survivor = self.ensemble.leader()
+        for server in self.ensemble.followers():
+            server.kill()
+        harness.wait_until(lambda: survivor.http("/readyz")[0] == 503, 10, "it stops serving")
+        survivor.pando("create", "/lost", "--timeout", "1s", check=False)
+        slow = proxies.Front(survivor.ports[0], bytes_per_second=4_000)
+        self.addCleanup(slow.close)
+        for timeout_ms in (2_300, 2_350):  # These end just after a retry is due.
+            done = survivor.pando("create", "/lost", "--endpoints", slow.endpoint,
+                                  "--timeout", f"{timeout_ms}ms", check=False)
+            self.assertEqual(done.returncode, UNREACHABLE, done.stderr)
 
 
 class DiskSpace(EnsembleTest):

@@ -28,6 +28,8 @@ using std::chrono::milliseconds;
 constexpr milliseconds kConnectMax{1'000};
 // Time beyond the timeout, for each endpoint, to find out why it did not answer.
 constexpr milliseconds kDiagnosisMax{300};
+// The time that must be left to retry a refused write, unless the timeout is short.
+constexpr milliseconds kRetryTimeMin{500};
 constexpr milliseconds kHealthCheckEvery{1'000};
 
 // From worst to best.
@@ -113,6 +115,11 @@ absl::Status Connection::Call(CallKind kind, const Body& body) {
   for (;;) {
     if (const absl::Status connected = Connect(); !connected.ok()) return said.value_or(connected);
     const Clock::time_point started = Clock::now();
+    const bool writes = kind == CallKind::kWrite || kind == CallKind::kRepeatableWrite;
+    // A retry that runs into the timeout would turn a certain refusal into an unknown outcome.
+    if (said && writes && deadline() - started < std::min(options_.timeout / 4, kRetryTimeMin)) {
+      return *said;
+    }
     grpc::Status status;
     if (options_.checks_root && !server_->knows_roots)
       status = dialer_->CheckRoot(server_->channel, AttemptDeadline());
@@ -144,8 +151,7 @@ absl::Status Connection::Call(CallKind kind, const Body& body) {
     const ServerError& error = last_error_ = ErrorOf(status);
     const ErrorClass error_class = Classify(error);
     if (error_class == ErrorClass::kRefused) refusal_ = error;
-    const bool is_write =
-        was_sent && (kind == CallKind::kWrite || kind == CallKind::kRepeatableWrite);
+    const bool is_write = was_sent && writes;
     // A stream's call has no deadline, so the server's TIMEOUT refers to a limit that holds for the
     // next try, too: the time to wait for a lock, or the longest duration of a backup.
     const bool timed_out = kind == CallKind::kStream && error_class == ErrorClass::kTryAgain &&
