@@ -10,7 +10,10 @@ size_t SendWindow::Size(base::Instant now) {
     recent_bytes_ -= acks_.front().bytes;
     acks_.pop_front();
   }
-  return std::max(kBytesMin + recent_bytes_, quiet_bytes_);
+  const auto burst = static_cast<int64_t>(std::min(recent_bytes_, kBurstBytes));
+  const auto unproven = static_cast<size_t>(burst * (kQueueDelay - kBurstQueueDelay) /
+                                            std::max(horizon_, kQueueDelay));
+  return std::max(kBytesMin + recent_bytes_ - unproven, quiet_bytes_);
 }
 
 size_t SendWindow::Room(base::Instant now) {
@@ -19,7 +22,7 @@ size_t SendWindow::Room(base::Instant now) {
 }
 
 size_t SendWindow::BytesUntilPing(base::Instant now) {
-  const size_t interval = std::max(Size(now) / 4, kBytesMin / 2);
+  const size_t interval = std::clamp(Size(now) / 4, kBytesMin / 2, model::kMiB);
   return interval - std::min<size_t>(interval, sent_ - pinged_);
 }
 
@@ -44,8 +47,10 @@ void SendWindow::OnPingAck(base::Instant now, uint64_t id) {
   }
   if (bytes > 0) acks_.push_back({.at = now, .bytes = bytes});
   recent_bytes_ += bytes;
-  if (late) quiet_bytes_ = 0;
-  quiet_bytes_ = std::min(Size(now), kQuietBytesMax);
+  if (late) quiet_bytes_ = waited_bytes_ = 0;
+  const size_t size = Size(now);
+  const size_t carried = kBytesMin + std::min(recent_bytes_, waited_bytes_);
+  quiet_bytes_ = std::min(std::max(size, carried), kQuietBytesMax);
 }
 
 void SendWindow::RecordRoundTrip(base::Instant now, base::Duration round_trip) {
@@ -57,7 +62,7 @@ void SendWindow::RecordRoundTrip(base::Instant now, base::Duration round_trip) {
   round_trip_min_ = std::min(round_trip_min_, round_trip);
   this_period_min_ = std::min(this_period_min_, round_trip);
   const base::Duration recent = std::min(last_period_min_, this_period_min_);
-  horizon_ = std::min(2 * recent + kQueueDelay, round_trip_min_ + queue_delay_max_);
+  horizon_ = std::min(round_trip_min_ + recent + kQueueDelay, round_trip_min_ + queue_delay_max_);
 }
 
 }  // namespace pando::peer

@@ -125,6 +125,21 @@ TEST_F(SendWindowTest, LinkThatDeliversInBurstsDoesNotLookFast) {
   EXPECT_LE(Run(4s).queue_max, 110ms);
 }
 
+TEST_F(SendWindowTest, BurstThroughAShaperDoesNotLookFast) {
+  window_.OnSent(16 * model::kKiB);
+  Ping();
+  SetLink(256'000, 1ms);
+  EXPECT_LE(Run(2s).queue_max, 110ms);
+}
+
+TEST_F(SendWindowTest, KeepsRoomForASmallMessageThatArrivedInTime) {
+  window_.OnQueued(10'000);
+  window_.OnSent(10'000);
+  Ping();
+  Pause(1s);
+  EXPECT_GE(window_.Room(now_), 10'000u);
+}
+
 TEST_F(SendWindowTest, ShrinksWhenTheLinkNarrows) {
   SetLink(100'000'000, 1ms);
   Ping();
@@ -162,7 +177,7 @@ TEST_F(SendWindowTest, IsSmallAfterAQuietTime) {
 TEST_F(SendWindowTest, AsksForAPingAfterHalfOfTheSmallestWindowOrAQuarterOfALargeOne) {
   window_.OnSent(SendWindow::kBytesMin / 2 - 1);
   EXPECT_EQ(window_.BytesUntilPing(now_), 1u);
-  window_.OnSent(7 * SendWindow::kBytesMin);
+  window_.OnSent(2 * SendWindow::kBurstBytes);
   EXPECT_EQ(window_.BytesUntilPing(now_), 0u);
   window_.OnPingAck(now_, window_.OnPing(now_));
   EXPECT_EQ(window_.BytesUntilPing(now_), window_.Size(now_) / 4);
