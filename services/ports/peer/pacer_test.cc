@@ -57,12 +57,16 @@ class PacerTest : public testing::Test,
   rpc::Server server_{this, {}};
 };
 
-TEST_F(PacerTest, SendsAMessageOfASnapshotInWindowsThatDouble) {
+TEST_F(PacerTest, SendsAMessageOfASnapshotInWindowsThatDoubleAfterTheFirstBurst) {
   Start(Pacer::Pieces::kBytes);
   const std::string message(60'000, 'm');
   pacer_->Queue(message);
-  for (const size_t kib : {1u, 2u, 4u, 8u, 16u}) EXPECT_EQ(RoundTrip() / model::kKiB, kib);
+  for (int i = 0; i < 15; ++i) EXPECT_LT(RoundTrip(), 6 * model::kKiB);
+  EXPECT_GE(pacer_->window().acknowledged(), SendWindow::kBurstBytes);
+  const size_t first = RoundTrip();
   EXPECT_TRUE(received_.empty());
+  SendWindow window = pacer_->window();
+  EXPECT_GT(window.Size(now_), 19 * first / 10);
   RoundTrip();
   EXPECT_EQ(received_, std::vector{message});
   EXPECT_EQ(pacer_->queued_bytes(), 0u);

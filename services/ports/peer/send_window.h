@@ -7,8 +7,9 @@
 //   window  = kBytesMin + the bytes acknowledged within the horizon, the first ones only in part
 //   horizon = the shortest round trip + the shortest recent one + kQueueDelay
 //
-// While answers come sooner than the horizon, the window about doubles with each round trip. After
-// a quiet time it is small again, because the link may have changed. Has no clock. Not thread-safe.
+// While answers come sooner than the horizon, the window about doubles with each round trip beyond
+// kBurstBytes. After a quiet time it is small again, because the link may have changed. Has no
+// clock. Not thread-safe.
 #ifndef PANDO_PEER_SEND_WINDOW_H_
 #define PANDO_PEER_SEND_WINDOW_H_
 
