@@ -1,7 +1,6 @@
 """Tests that a burst of ZooKeeper clients' writes is slowed, and not refused."""
 
 import concurrent.futures
-import os
 import struct
 import threading
 import unittest
@@ -35,8 +34,6 @@ class Bursts(Case):
     def test_pipelined_writes_are_slowed_and_all_succeed(self):
         self.run_bursts(self.ensemble().start().running(), clients=20, count=500, size=10_000)
 
-    @unittest.skipIf(os.environ.get("SANITIZER") == "tsan-server",
-                     "Under TSan, the processors are the bottleneck instead of the network.")
     def test_burst_over_a_network_of_100_megabits_costs_no_election(self):
         ensemble = self.ensemble()
         network = proxies.Network(ensemble, bytes_per_second=100_000_000 // 8)
