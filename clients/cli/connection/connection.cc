@@ -117,7 +117,9 @@ absl::Status Connection::Call(CallKind kind, const Body& body) {
     const Clock::time_point started = Clock::now();
     const bool writes = kind == CallKind::kWrite || kind == CallKind::kRepeatableWrite;
     // A retry that runs into the timeout would turn a certain refusal into an unknown outcome.
-    if (said && writes && deadline() - started < std::min(options_.timeout / 4, kRetryTimeMin)) {
+    const bool was_refused = !last_error_.reason.empty();
+    if (said && was_refused && writes &&
+        deadline() - started < std::min(options_.timeout / 4, kRetryTimeMin)) {
       return *said;
     }
     grpc::Status status;
