@@ -10,6 +10,13 @@
 #include "raft/raft.h"
 
 namespace pando::raft {
+namespace {
+
+// A follower that has been sent this much gets no further append until the next Tick. Encoding its
+// whole window at once would keep a slow leader from its heartbeats.
+constexpr size_t kBytesPerTickMax = model::kAppendBytesMax / 2;
+
+}  // namespace
 
 // --- Followers --------------------------------------------------------------------------------
 
@@ -284,6 +291,10 @@ void Raft::SendAppendsTo(model::ServerId to, Progress& follower) {
   const bool takes = follower.HasRoom() || (leader_no_space_ && !follower.stalled);
   while (follower.MaySend() && takes && !follower.waits_for_disk) {
     if (!probe && follower.next() > log_.last()) return;
+    if (follower.bytes_since_tick >= kBytesPerTickMax) {
+      leader.appends_wait_for_tick = true;
+      return;
+    }
     const model::Revision previous = follower.next() - 1;
     const std::optional<model::Term> previous_term = log_.TermAt(previous);
     if (!previous_term) {
@@ -313,6 +324,11 @@ void Raft::SendAppendsTo(model::ServerId to, Progress& follower) {
   }
 }
 
+bool Raft::AppendsWaitForTick() const {
+  const auto* leader = std::get_if<Leader>(&state_);
+  return leader != nullptr && leader->appends_wait_for_tick;
+}
+
 bool Raft::FitsAppend(size_t entries, size_t bytes) const {
   return entries < model::kAppendEntriesMax && bytes <= config_.append_bytes_max;
 }
@@ -325,6 +341,7 @@ void Raft::SendEntries(model::ServerId to, Progress& follower, model::Revision p
   follower.Sent(previous_term, {previous + entries.size(), last_term}, bytes,
                 std::get<Leader>(state_).last_round);
   follower.sent_committed = committed_;
+  follower.bytes_since_tick += bytes;
   Send(to, AppendRequest{.term = term_,
                          .previous = previous,
                          .previous_term = previous_term,

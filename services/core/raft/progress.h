@@ -80,6 +80,7 @@ class Progress {
   bool no_space = false;           // reported by the follower: its disk is full
   bool stalled = false;            // reported by the follower: it accepts no entries at all
   bool waits_for_disk = false;     // the entries that it needs are being read
+  size_t bytes_since_tick = 0;     // of the entries sent to it
 
  private:
   struct InFlight {

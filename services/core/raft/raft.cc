@@ -92,7 +92,9 @@ void Raft::Tick(base::Instant now) {
       StartRound();
     }
     if (leader->transfer && now_ >= leader->transfer->until) leader->transfer.reset();
+    leader->appends_wait_for_tick = false;
     for (auto& [id, follower] : leader->followers) {
+      follower.bytes_since_tick = 0;
       if (now_ >= follower.snapshot_deadline()) follower.Restart(log_.last() + 1);
     }
     return;
@@ -423,6 +425,7 @@ Output Raft::Take(base::Instant now) {
 }
 
 base::Instant Raft::NextDeadline() const {
+  if (AppendsWaitForTick()) return now_;
   if (const auto* leader = std::get_if<Leader>(&state_)) return leader->heartbeat_at;
   if (const auto* candidate = std::get_if<Candidate>(&state_)) return candidate->again_at;
   if (CanCampaign()) return std::get<Follower>(state_).election_at;

@@ -181,6 +181,8 @@ class Raft {
   bool transferring() const;
   // Returns true if this server leads and accepts commands.
   bool MayPropose() const;
+  // Returns true if this server leads and will send more entries after the next Tick.
+  bool AppendsWaitForTick() const;
   // Returns true if this server leads, and need not step down at `now`.
   bool HasQuorumAt(base::Instant now) const;
   const Capacity& capacity() const { return capacity_; }
@@ -253,6 +255,7 @@ class Raft {
     std::deque<PendingRead> unconfirmed_reads;  // in the order of their rounds
     std::optional<Transfer> transfer;
     std::optional<model::Revision> disk_read;  // the first entry of the disk read in progress
+    bool appends_wait_for_tick = false;
   };
   struct Unpersisted {
     AppendId id;

@@ -95,9 +95,12 @@ void Leadership::ProposePending(Pending* pending) {
     return;
   }
   const model::Revision before = ctx_.raft.last_index();
-  for (const Forwarded& one : forwarded_) ProposeForwarded(one.source, one.forward);
-  forwarded_.clear();
-  forwarded_commands_ = forwarded_bytes_ = 0;
+  for (; !forwarded_.empty() && !forwarded_budget_.spent(); forwarded_.pop_front()) {
+    const Forwarded& oldest = forwarded_.front();
+    ProposeForwarded(oldest.source, oldest.forward);
+    forwarded_commands_ -= oldest.forward.commands.size();
+    forwarded_bytes_ -= oldest.bytes;
+  }
   while (PendingCommand* next = pending->NextToSend()) {
     if (!Propose(&next->command)) break;
     pending->Sent();
@@ -108,8 +111,10 @@ void Leadership::ProposePending(Pending* pending) {
 void Leadership::On(const io::PeerHello& from, io::Forward forward) {
   if (forward.commands.empty()) return;
   forwarded_commands_ += forward.commands.size();
-  for (const std::string& command : forward.commands) forwarded_bytes_ += command.size();
-  forwarded_.push_back({{from.storage, from.start}, std::move(forward)});
+  size_t bytes = 0;
+  for (const std::string& command : forward.commands) bytes += command.size();
+  forwarded_bytes_ += bytes;
+  forwarded_.push_back({{from.storage, from.start}, std::move(forward), bytes});
 }
 
 // Accepts commands in the order of their numbers, without gaps or repetitions. The machine checks
@@ -138,6 +143,7 @@ void Leadership::ProposeForwarded(const model::Source& from, const io::Forward& 
         command.body = model::Refuse{model::Reason::kTooLarge};
       }
       if (!Propose(&command)) return;
+      forwarded_budget_.Spend(bytes.size());
       ++next;
     }
     ++number;

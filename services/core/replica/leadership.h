@@ -8,8 +8,8 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <utility>
-#include <vector>
 
 #include "absl/container/btree_map.h"
 #include "base/time.h"
@@ -26,6 +26,7 @@
 #include "replica/pending.h"
 #include "replica/slow_leader.h"
 #include "replica/storage.h"
+#include "replica/turn_budget.h"
 #include "session/leases.h"
 
 namespace pando::replica {
@@ -46,7 +47,10 @@ class Leadership {
   base::Instant NextDeadline() const;
 
   // Proposes the forwarded commands and this server's own, unless they wait for a larger batch.
+  // Each of the two kinds has its own budget, so that neither starves the other.
   void ProposePending(Pending* pending);
+  void BeginTurn() { forwarded_budget_.Renew(); }
+  bool WaitsForNextTurn() const { return forwarded_budget_.spent() && !forwarded_.empty(); }
   void On(const io::PeerHello& from, io::Forward forward);
   void OnExpiryRead() { expiry_confirmed_ = std::exchange(expiry_round_, false); }
 
@@ -57,6 +61,7 @@ class Leadership {
   struct Forwarded {
     model::Source source;
     io::Forward forward;
+    size_t bytes = 0;
   };
 
   void ProposeForwarded(const model::Source& from, const io::Forward& forward);
@@ -78,9 +83,11 @@ class Leadership {
   absl::btree_map<model::StorageId, std::pair<model::StartCount, model::SourceNumber>> taken_;
   GroupCommit group_commit_;
   SlowLeader slow_leader_;
-  std::vector<Forwarded> forwarded_;  // not proposed yet
-  size_t forwarded_commands_ = 0;     // in forwarded_
+  // Not proposed yet. The window of each follower, kForwardWindowBytesMax, limits them.
+  std::deque<Forwarded> forwarded_;
+  size_t forwarded_commands_ = 0;  // in forwarded_
   size_t forwarded_bytes_ = 0;
+  SendBudget forwarded_budget_;
   uint32_t proposed_version_ = 0;
   base::Instant next_reap_;
   ContainerHorizon container_horizon_;

@@ -43,13 +43,14 @@ void Pending::CapDeadlines(base::Instant deadline) {
 
 PendingCommand* Pending::NextToSend() {
   const auto place = static_cast<size_t>(next_ - first_);
-  return place < commands_.size() ? &commands_[place] : nullptr;
+  return place < commands_.size() && !budget_.spent() ? &commands_[place] : nullptr;
 }
 
 void Pending::Sent() {
   PendingCommand* pending = NextToSend();
   pending->sent = true;
   sent_bytes_ += pending->bytes;
+  budget_.Spend(pending->bytes);
   ++next_;
 }
 

@@ -19,6 +19,7 @@
 #include "model/command.h"
 #include "model/ids.h"
 #include "replica/lanes.h"
+#include "replica/turn_budget.h"
 
 namespace pando::replica {
 
@@ -49,9 +50,12 @@ class Pending {
   // pointers are valid until any other method is called.
   std::vector<PendingCommand*> TakeExpired(base::Instant now);
 
-  // Returns the next command to send; null if there is none. Sent() advances to the one after it.
+  // Returns the next command to send; null if there is none, or this turn has sent enough. Sent()
+  // advances to the one after it.
   PendingCommand* NextToSend();
   void Sent();
+  void BeginTurn() { budget_.Renew(); }
+  bool WaitsForNextTurn() const { return budget_.spent() && unsent() > 0; }
   // All commands must be sent again: the leader has changed, or some may be lost.
   void SendAgain();
   // The size of the commands that were sent, and must not be sent again so far.
@@ -81,6 +85,7 @@ class Pending {
   model::SourceNumber first_{1};  // the number of commands_[0]
   model::SourceNumber next_{1};   // the first that was not sent; at least first_
   absl::btree_set<std::pair<base::Instant, model::SourceNumber>> deadlines_;
+  SendBudget budget_;
 };
 
 }  // namespace pando::replica

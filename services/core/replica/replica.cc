@@ -245,6 +245,8 @@ void Replica::Flush(base::Instant now, base::WallTime wall) {
   ctx_.budget.Renew();
   applier_.ApplyCommitted();
   reads_.StartRound();
+  forwarding_.pending().BeginTurn();
+  if (leadership_ != nullptr) leadership_->BeginTurn();
   // Applied entries may cause proposals and reads (the first commands of a new leader), and reads
   // may release commands that they held back. Repeats until nothing is left.
   do {

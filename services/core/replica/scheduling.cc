@@ -4,6 +4,7 @@
 // and is done only while the turn's budget lasts; the rest waits for the next turn. A command or a
 // query that is long by itself is run by the worker, which borrows the state for it. Such a job
 // starts only at the end of a turn, so all that waits gets its share between two jobs.
+// Proposing, forwarding and replicating need no state, and are limited by their bytes in a turn.
 #include <utility>
 #include <variant>
 
@@ -60,6 +61,8 @@ void Replica::WorkOffBacklog() {
 }
 
 bool Replica::HasWorkLeft() const {
+  if (forwarding_.pending().WaitsForNextTurn() || ctx_.raft.AppendsWaitForTick()) return true;
+  if (leadership_ != nullptr && leadership_->WaitsForNextTurn()) return true;
   if (ctx_.state.lent()) return false;
   return ctx_.lanes.has_output() || !postponed_.empty() ||
          (requests_.has_waiters() && requests_.NextDeadline() <= ctx_.now) ||

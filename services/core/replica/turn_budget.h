@@ -6,6 +6,7 @@
 #ifndef PANDO_REPLICA_TURN_BUDGET_H_
 #define PANDO_REPLICA_TURN_BUDGET_H_
 
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <utility>
@@ -45,6 +46,20 @@ class TurnBudget {
   uint64_t unmeasured_ = 0;
   base::Instant until_ = base::kNever;
   bool spent_ = false;
+};
+
+// The budget of one turn for the commands that it takes from a queue, to propose or forward them.
+// It counts bytes, because most of the work follows later, when the turn's messages are sent.
+class SendBudget {
+ public:
+  static constexpr size_t kBytesMax = size_t{128} << 10;
+
+  void Renew() { bytes_ = 0; }
+  void Spend(size_t bytes) { bytes_ += bytes; }
+  bool spent() const { return bytes_ >= kBytesMax; }
+
+ private:
+  size_t bytes_ = 0;
 };
 
 }  // namespace pando::replica
