@@ -109,6 +109,7 @@ class Ensemble {
   }
 
   void Replicate() {
+    leader_->raft().Tick(now_);
     model::Revision last;
     for (size_t i = 0; i < kEntries; ++i) {
       ++command_.number;

@@ -270,6 +270,7 @@ TEST_F(OneOfThree, AppendRequestsStayWithinByteLimit) {
     for (auto sent = Sent<AppendRequest>(2); !sent.empty(); sent = Sent<AppendRequest>(2)) {
       all.insert(all.end(), sent.begin(), sent.end());
       Acknowledge(2, sent.back().previous + sent.back().entries.size());
+      Wait(0);
     }
     return all;
   };

@@ -127,7 +127,11 @@ void Ensemble::Reconnect(uint64_t one, uint64_t other) {
 void Ensemble::ProcessOutput(Server* server) {
   for (;;) {
     Output output = server->raft->Take(Clock(*server));
-    if (output.empty()) break;
+    if (output.empty()) {
+      if (!server->raft->AppendsWaitForTick()) break;
+      server->raft->Tick(Clock(*server));
+      continue;
+    }
     if (observer) observer(*server, output);
     if (output.append) server->unsynced.push_back(std::move(*output.append));
     for (auto& [to, message] : output.messages) {
