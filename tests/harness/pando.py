@@ -186,8 +186,13 @@ class Ensemble:
     def start(self):
         for server in self.servers.values():
             server.spawn()
-        for server in self.servers.values():
-            server.wait_ready()
+        try:
+            for server in self.servers.values():
+                server.wait_ready()
+        except AssertionError as error:
+            # A server may only be waiting for another one, whose log has the cause.
+            others = [one.log() for one in self.servers.values() if one is not server]
+            raise AssertionError("\n".join([str(error), *others])) from None
         return self
 
     def close(self):

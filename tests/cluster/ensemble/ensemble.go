@@ -179,6 +179,7 @@ func (e *Ensemble) Close() error {
 		e.LAN.Close()
 	}
 	e.pool.Close()
+	e.ports.Close()
 	return failed
 }
 
