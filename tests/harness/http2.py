@@ -60,6 +60,7 @@ class Call:
 
     def send_raw(self, payload):
         """Sends part of a message. Discards received data while it waits for the window."""
+        payload = memoryview(payload)  # Its slices are not copies.
         while payload:
             room = min(*self.windows.values(), FRAME_BYTES_MAX)
             if room <= 0:
