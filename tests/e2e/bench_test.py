@@ -4,13 +4,15 @@ import base64
 import contextlib
 import json
 import pathlib
+import socket
 import subprocess
 import tempfile
+import threading
 import unittest
 import urllib.request
 
 import harness
-from harness import certs, servers
+from harness import certs, http2, proxies, servers
 from harness.benchmarks import secured
 
 WORKLOADS = ("create", "set", "get", "mixed", "list", "multi", "session", "lock", "watch")
@@ -209,6 +211,32 @@ class BenchTest(Reports):
         status, why = self.refused("get", "--server-pid", str(1 << 30))
         self.assertEqual(status, 1)
         self.assertIn(str(1 << 30), why)
+
+
+class ReconnectTest(harness.TestCase):
+    def test_a_goaway_costs_one_attempt(self):
+        server = self.server().start()
+        refuser = socket.create_server(("127.0.0.1", 0))
+        self.addCleanup(refuser.close)
+        detours = [refuser.getsockname()[1]]
+
+        def refuse():
+            with refuser.accept()[0] as caller:
+                caller.sendall(http2.frame(http2.SETTINGS, 0, 0) +
+                               http2.frame(http2.GOAWAY, 0, 0, bytes(8)))
+                while caller.recv(4096):
+                    pass
+
+        def link(_):
+            resumes = detours and server.pando("session", "ls", "-o", "raw").stdout
+            front.redirect(detours.pop() if resumes else server.ports[0])
+            return lambda: True
+
+        threading.Thread(target=refuse, daemon=True).start()
+        front = proxies.Front(server.ports[0], link)
+        self.addCleanup(front.close)
+        report = harness.bench(front.endpoint, "reconnect", "--connections", 1)
+        self.assertEqual((report["operations"], report["failed_attempts"]), (1, 1))
 
 
 class SecuredTest(Reports):

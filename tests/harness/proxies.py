@@ -42,6 +42,10 @@ class Front:
         self._replies_pass.set()
         threading.Thread(target=self._accept, daemon=True).start()
 
+    def redirect(self, port):
+        """Forwards new connections to this port. `link` may call it for the one at hand."""
+        self._target = ("127.0.0.1", port)
+
     def mute(self):
         """Drops replies. Requests still reach the server."""
         self._replies_pass.clear()

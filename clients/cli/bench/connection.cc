@@ -96,6 +96,7 @@ void Connection::OnInput(std::string_view bytes) {
     const bool refused = absl::IsUnauthenticated(read) || absl::IsPermissionDenied(read);
     const absl::Status why =
         refused ? read : absl::UnavailableError(absl::StrCat(read.message(), Advice()));
+    if (absl::IsUnavailable(read)) return Lose(why);
     return loop_->Fail(base::Annotate(why, server_.name));
   }
   answered_ = true;

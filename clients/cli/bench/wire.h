@@ -56,7 +56,7 @@ class Wire {
   // Appends the bytes to send. Must not be called by the listener.
   virtual void Write(std::string* out) = 0;
   // Processes received bytes, in pieces of any size. Returns an error if they violate the protocol;
-  // then the wire cannot be used any more.
+  // then the wire cannot be used any more. With UNAVAILABLE, a new connection may succeed.
   [[nodiscard]] virtual absl::Status Read(std::string_view bytes) = 0;
   // Must be called every kBeat, to keep sessions alive.
   virtual void Beat() {}

@@ -157,9 +157,9 @@ absl::Status ZooKeeperWire::Read(std::string_view bytes) {
   if (read.ok()) return read;
   if (absl::IsUnauthenticated(read))
     return absl::UnauthenticatedError("the server refused the credentials");
-  return absl::UnavailableError(absl::IsUnavailable(read)
-                                    ? "the server refused a session"
-                                    : "the server does not speak ZooKeeper's protocol");
+  return absl::FailedPreconditionError(absl::IsUnavailable(read)
+                                           ? "the server refused a session"
+                                           : "the server does not speak ZooKeeper's protocol");
 }
 
 void ZooKeeperWire::OnOpened() {
