@@ -48,5 +48,6 @@ func (p *Ports) reserve() (int, error) {
 	if err != nil {
 		return 0, err
 	}
-	return address.(*syscall.SockaddrInet4).Port, syscall.SetsockoptInt(socket, syscall.SOL_SOCKET, syscall.SO_REUSEADDR, 1)
+	err = syscall.SetsockoptInt(socket, syscall.SOL_SOCKET, syscall.SO_REUSEADDR, 1)
+	return address.(*syscall.SockaddrInet4).Port, err
 }
