@@ -65,6 +65,21 @@ class Basics(EnsembleTest):
             self.assertEqual(done.returncode, status, done.stderr)
             self.assertIn(f"({reason})", done.stderr)
 
+    def test_a_read_whose_retry_times_out_names_the_refusal(self):
+        follower = self.ensemble.followers()[0]
+        lifetimes_s = [60]  # Only the first connection lasts until the server answers.
+
+        def link(_):
+            until = time.monotonic() + (lifetimes_s.pop() if lifetimes_s else 0.5)
+            return lambda: time.monotonic() < until
+
+        front = proxies.Front(follower.ports[0], link)
+        self.addCleanup(front.close)
+        done = follower.pando("ls", "/", "--min-revision", 1 << 40, "--endpoints", front.endpoint,
+                              "--timeout", "8s", check=False)
+        self.assertEqual(done.returncode, UNREACHABLE, done.stderr)
+        self.assertIn("(BEHIND)", done.stderr)
+
     def test_status_is_the_same_on_every_server(self):
         leader = self.ensemble.leader()
         for server in self.ensemble.servers.values():

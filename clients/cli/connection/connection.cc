@@ -168,7 +168,12 @@ absl::Status Connection::Call(CallKind kind, const Body& body) {
       pause_ = milliseconds(0);
     }
     if (!ends) AbandonServer();
-    if (ends || !Pause()) return FinalStatus(error, is_write);
+    if (ends || !Pause()) {
+      // A read whose retry has run into the timeout failed for the reason of the attempt before.
+      const bool unanswered =
+          error.reason.empty() && error.code == grpc::StatusCode::DEADLINE_EXCEEDED;
+      return said && unanswered && !writes ? *said : FinalStatus(error, is_write);
+    }
     if (!error.reason.empty()) said = FinalStatus(error, is_write);
   }
 }
