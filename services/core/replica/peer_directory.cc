@@ -61,8 +61,14 @@ void PeerDirectory::UpdatePeers() {
   const bool placeless = ctx_.KnownMembers().members.empty();
   const model::Membership& members =
       placeless ? ctx_.options.initial_membership : ctx_.KnownMembers();
+  // A server that catches up passes through old memberships. It would never get to the one with the
+  // leader's present address if it sent its acknowledgements to an earlier one.
+  const io::PeerHello* leader = channels_.Of(ctx_.raft.leader());
   for (const model::Member& member : members.members) {
-    if (member.id != ctx_.options.id) peers.push_back({member.id, member.peer_address});
+    if (member.id == ctx_.options.id) continue;
+    const bool moved = leader != nullptr && leader->id == member.id &&
+                       !base::SameAddress(leader->self.peer_address, member.peer_address);
+    peers.push_back({member.id, moved ? leader->self.peer_address : member.peer_address});
   }
   for (const auto& [id, channel] : channels_.all()) {
     const std::string& address = channel.hello.self.peer_address;

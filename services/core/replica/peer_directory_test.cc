@@ -29,6 +29,18 @@ TEST_F(PeerDirectoryTest, ConnectsToTheMembersAndToThoseWhoCall) {
   EXPECT_EQ(network_.wanted.size(), 1u);
 }
 
+TEST_F(PeerDirectoryTest, ConnectsToAMovedLeaderBeforeTheLogHasItsAddress) {
+  io::PeerHello hello = HelloOf(2);
+  hello.self.peer_address = "moved:7401";
+  peers_.OnOpened({io::ChannelId(1), hello});
+  peers_.UpdatePeers();
+  EXPECT_EQ(network_.wanted.at(0).address, "host2:7401");
+  Follow(2);
+  peers_.Invalidate();
+  peers_.UpdatePeers();
+  EXPECT_EQ(network_.wanted.at(0).address, "moved:7401");
+}
+
 TEST_F(PeerDirectoryTest, NewLeaderRefusesEveryChannelOfAStranger) {
   peers_.OnOpened({io::ChannelId(1), HelloOf(7)});
   peers_.OnOpened({io::ChannelId(2), HelloOf(7)});

@@ -348,6 +348,7 @@ void Replica::OnRole(const raft::RoleChange& role) {
   // What was on its way to the last leader goes to the next one, or back to its caller.
   forwarding_.OnRoleChange();
   sessions_.FailAll();
+  peers_.Invalidate();
   peers_.health().OnRoleChange();
   peers_.reports().SendSoon();
   if (role.role == raft::Role::kLeader) {
