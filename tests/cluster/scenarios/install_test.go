@@ -31,9 +31,21 @@ func (r *run) installs() {
 	}
 	r.inject("start server %d", victim.ID)
 	r.must(victim.Start())
-	r.awaitLog(victim, installed)
 	r.writes()
 	r.withoutAsManyAsMayFailBut(victim)
+
+	// A kill can fall between an install and its line in the log. One more install then shows that
+	// moveOn writes enough to need a snapshot.
+	logged, err := victim.Logged(installed)
+	r.must(err)
+	if !logged {
+		r.inject("kill -9 of server %d", victim.ID)
+		r.must(victim.Kill())
+		r.moveOn()
+		r.inject("start server %d", victim.ID)
+		r.must(victim.Start())
+	}
+	r.awaitLog(victim, installed)
 }
 
 func (r *run) installFromDyingLeader() {
