@@ -7,10 +7,10 @@ import subprocess
 import unittest
 
 import harness
-from harness import http2
+from harness import http2, proxies
 from harness.certs import Certs
 
-REFUSED, UNREACHABLE = 1, 69
+REFUSED, UNREACHABLE, IN_DOUBT = 1, 69, 75
 
 
 class Connect(harness.TestCase):
@@ -61,6 +61,23 @@ class Connect(harness.TestCase):
             for flags in ((), ("--tls",)):
                 self.assert_says(server, server.endpoint, UNREACHABLE, "full.*--max-connections",
                                  *flags, timeout="300ms")
+
+    def test_a_lost_write_stays_in_doubt_if_its_retry_finds_no_server(self):
+        server = self.server().start()
+        server.pando("namespace", "create", "/team")
+
+        def passes():
+            applied = "ann" in server.pando("namespace", "show", "/team").stdout
+            if applied:
+                front.close()
+            return not applied
+
+        front = proxies.Front(server.ports[0], lambda _: passes)
+        self.addCleanup(front.close)
+        done = server.pando("namespace", "grant", "/team", "sasl:ann", "read", "--endpoints",
+                            front.endpoint, "--timeout", "8s", check=False)
+        self.assertEqual(done.returncode, IN_DOUBT, done.stderr)
+        self.assertIn("may have been applied", done.stderr)
 
     def test_a_server_that_does_not_serve_is_the_last_choice(self):
         ports = harness.free_ports(4)

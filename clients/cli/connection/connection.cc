@@ -111,6 +111,8 @@ absl::Status Connection::Call(CallKind kind, const Body& body) {
   refusal_ = last_error_ = {};
   // The last error from a server, which is more helpful than a later failure to connect.
   std::optional<absl::Status> said;
+  // Once a write may have been applied, only a final answer replaces that in `said`.
+  bool is_in_doubt = false;
   std::set<std::string> too_old;  // the addresses that know no roots
   for (;;) {
     if (const absl::Status connected = Connect(); !connected.ok()) return said.value_or(connected);
@@ -142,9 +144,11 @@ absl::Status Connection::Call(CallKind kind, const Body& body) {
           WrongPort(server_->endpoint, "a server's peer port, or another gRPC service").text);
     }
     if (status.error_code() == grpc::StatusCode::UNIMPLEMENTED && !was_sent) {
-      said = absl::FailedPreconditionError(
-          absl::StrCat("the server at ", server_->endpoint,
-                       " is too old for a root: upgrade the servers first"));
+      if (!is_in_doubt) {
+        said = absl::FailedPreconditionError(
+            absl::StrCat("the server at ", server_->endpoint,
+                         " is too old for a root: upgrade the servers first"));
+      }
       // An endpoint that comes again is the best of those that answer.
       if (!too_old.insert(endpoints_.current().Text()).second) return *said;
       AbandonServer();
@@ -169,12 +173,15 @@ absl::Status Connection::Call(CallKind kind, const Body& body) {
     }
     if (!ends) AbandonServer();
     if (ends || !Pause()) {
+      if (said && is_in_doubt && !ends) return *said;
       // A read whose retry has run into the timeout failed for the reason of the attempt before.
       const bool unanswered =
           error.reason.empty() && error.code == grpc::StatusCode::DEADLINE_EXCEEDED;
       return said && unanswered && !writes ? *said : FinalStatus(error, is_write);
     }
-    if (!error.reason.empty()) said = FinalStatus(error, is_write);
+    if (is_in_doubt) continue;
+    is_in_doubt = is_write && error_class == ErrorClass::kLost;
+    if (is_in_doubt || !error.reason.empty()) said = FinalStatus(error, is_write);
   }
 }
 
