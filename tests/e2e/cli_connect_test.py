@@ -62,6 +62,15 @@ class Connect(harness.TestCase):
                 self.assert_says(server, server.endpoint, UNREACHABLE, "full.*--max-connections",
                                  *flags, timeout="300ms")
 
+    def test_many_system_cas_leave_time_for_the_diagnosis(self):
+        server = self.server().start()
+        certs = Certs(self.folder / "certs")
+        bundle = self.folder / "system.pem"
+        bundle.write_text((certs.folder / "ca.crt").read_text() * 2000)
+        done = server.pando("ls", "--tls", "--timeout", "1ms", check=False,
+                            env={**server.environment(), "SSL_CERT_FILE": str(bundle)})
+        self.assertIn("does not speak TLS", done.stderr)
+
     def test_a_lost_write_stays_in_doubt_if_its_retry_finds_no_server(self):
         server = self.server().start()
         server.pando("namespace", "create", "/team")

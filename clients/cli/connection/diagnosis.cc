@@ -3,6 +3,7 @@
 #include <memory>
 #include <optional>
 #include <string_view>
+#include <utility>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
@@ -31,7 +32,7 @@ class Probes {
       : endpoint_(endpoint), options_(options), material_(material), deadline_(deadline) {}
 
   // The client's own protocol goes first: a server logs a connection with any other.
-  Obstacle Run() const {
+  Obstacle Run() {
     if (options_.on()) {
       if (const std::optional<Obstacle> found = TryTls()) return *found;
     }
@@ -64,10 +65,14 @@ class Probes {
   }
 
   // nullopt: there is no TLS at the endpoint.
-  std::optional<Obstacle> TryTls() const {
+  std::optional<Obstacle> TryTls() {
+    // Loading the system's CAs can take longer than all probes, and is no fault of the server.
+    const auto started = BlockingSocket::Clock::now();
+    tls::Connection ssl = MakeTlsClient(options_, material_, endpoint_, /*verifies=*/false);
+    deadline_ += BlockingSocket::Clock::now() - started;
     const auto socket = Connect();
     if (!socket.ok()) return Temporary(absl::StrCat(socket.status().message()));
-    return DiagnoseTls(socket->get(), endpoint_, options_, material_);
+    return DiagnoseTls(socket->get(), std::move(ssl), endpoint_, options_, material_);
   }
 
   // `answer`: to the preface of HTTP/2, without TLS.
@@ -97,7 +102,7 @@ class Probes {
   const std::string& endpoint_;
   const TlsOptions& options_;
   const tls::Material& material_;
-  const BlockingSocket::Clock::time_point deadline_;
+  BlockingSocket::Clock::time_point deadline_;
 };
 
 }  // namespace

@@ -23,9 +23,7 @@ class Diagnosis {
             const tls::Material& material)
       : socket_(*socket), endpoint_(endpoint), options_(options), material_(material) {}
 
-  std::optional<Obstacle> Run() {
-    // The handshake ends even with an invalid certificate, so that this can say what is wrong.
-    tls::Connection ssl = MakeTlsClient(options_, material_, endpoint_, /*verifies=*/false);
+  std::optional<Obstacle> Run(tls::Connection ssl) {
     SSL_set_cert_cb(
         ssl.get(),
         [](SSL*, void* asked) {
@@ -133,9 +131,10 @@ class Diagnosis {
 
 }  // namespace
 
-std::optional<Obstacle> DiagnoseTls(BlockingSocket* socket, const std::string& endpoint,
-                                    const TlsOptions& options, const tls::Material& material) {
-  return Diagnosis(socket, endpoint, options, material).Run();
+std::optional<Obstacle> DiagnoseTls(BlockingSocket* socket, tls::Connection ssl,
+                                    const std::string& endpoint, const TlsOptions& options,
+                                    const tls::Material& material) {
+  return Diagnosis(socket, endpoint, options, material).Run(std::move(ssl));
 }
 
 }  // namespace pando::cli

@@ -15,9 +15,11 @@
 namespace pando::cli {
 
 // Shakes hands on `socket`, which must not be used afterwards. Returns nullopt if the server does
-// not answer in TLS.
-std::optional<Obstacle> DiagnoseTls(BlockingSocket* socket, const std::string& endpoint,
-                                    const TlsOptions& options, const tls::Material& material);
+// not answer in TLS. `ssl` must not verify the server, so that the handshake ends even with an
+// invalid certificate and this can say what is wrong.
+std::optional<Obstacle> DiagnoseTls(BlockingSocket* socket, tls::Connection ssl,
+                                    const std::string& endpoint, const TlsOptions& options,
+                                    const tls::Material& material);
 
 }  // namespace pando::cli
 
