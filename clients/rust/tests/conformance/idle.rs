@@ -2,7 +2,7 @@ use std::fs;
 use std::io::{stdin, BufRead, BufReader, Read};
 use std::process::{Command, Stdio};
 use std::thread::sleep;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use crate::world::World;
 use pando::v1::WatchRequest;
@@ -40,11 +40,11 @@ fn waits(process: u32) -> u64 {
         .sum()
 }
 
-/// Counts the 20 ms intervals in which any thread of the process ran. All the work that one
-/// KeepAlive causes, on several threads, fits into one interval.
+/// Counts the 20 ms intervals in which any thread of the process ran. Tokio's timer wheel wakes
+/// up shortly before each KeepAlive and every 4 s, so the count needs many of both periods.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn idle_session() {
-    const SECONDS: u32 = 10;
+    const SECONDS: u32 = 60;
     const MOMENTS: u32 = 50;
     let world = World::new().await;
     let mut holder = Command::new(std::env::current_exe().unwrap())
@@ -58,7 +58,8 @@ async fn idle_session() {
     assert!(said.any(|line| line.unwrap().contains(SAYS)));
     sleep(Duration::from_secs(1));
     let (mut wake_ups, mut before) = (0, waits(holder.id()));
-    for _ in 0..SECONDS * MOMENTS {
+    let end = Instant::now() + Duration::from_secs(SECONDS.into());
+    while Instant::now() < end {
         sleep(Duration::from_secs(1) / MOMENTS);
         let now = waits(holder.id());
         wake_ups += u32::from(now != before);
