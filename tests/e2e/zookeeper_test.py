@@ -336,7 +336,8 @@ class ZooKeeper(harness.TestCase):
 
     def test_a_multi_read_over_the_limit_needs_little_memory(self):
         server = self.server().start("--zookeeper-reply-bytes=1MiB")
-        client = self.client(server)
+        # This client sends no pings, so its session must outlast its wait for the reply.
+        client = self.client(server, timeout_ms=30_000)
         client.create("/big", b"x" * 1_000_000)
         part = struct.pack(">ibi", zk.GET_DATA, 0, -1) + zk.text("/big") + b"\0"
         with server.grows_at_most(UNREAD_BYTES_MAX):
