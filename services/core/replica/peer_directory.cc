@@ -61,14 +61,8 @@ void PeerDirectory::UpdatePeers() {
   const bool placeless = ctx_.KnownMembers().members.empty();
   const model::Membership& members =
       placeless ? ctx_.options.initial_membership : ctx_.KnownMembers();
-  // A server that catches up passes through old memberships. It would never get to the one with the
-  // leader's present address if it sent its acknowledgements to an earlier one.
-  const io::PeerHello* leader = channels_.Of(ctx_.raft.leader());
   for (const model::Member& member : members.members) {
-    if (member.id == ctx_.options.id) continue;
-    const bool moved = leader != nullptr && leader->id == member.id &&
-                       !base::SameAddress(leader->self.peer_address, member.peer_address);
-    peers.push_back({member.id, moved ? leader->self.peer_address : member.peer_address});
+    if (member.id != ctx_.options.id) peers.push_back({member.id, AddressOf(member)});
   }
   for (const auto& [id, channel] : channels_.all()) {
     const std::string& address = channel.hello.self.peer_address;
@@ -81,6 +75,21 @@ void PeerDirectory::UpdatePeers() {
   if (next == last_set_peers_) return;
   last_set_peers_ = std::move(next);
   ctx_.adapters.peers->SetPeers(last_set_peers_.first, last_set_peers_.second);
+}
+
+// A new address reaches this server's membership only through a leader. There would never be one
+// if this server sent its votes and acknowledgements to the old address until then.
+const std::string& PeerDirectory::AddressOf(const model::Member& member) const {
+  const io::PeerHello* caller = channels_.Of(member.id);
+  if (caller == nullptr || base::SameAddress(caller->self.peer_address, member.peer_address)) {
+    return member.peer_address;
+  }
+  // A caller with other data may be the member by a newer membership, if it has been part of the
+  // ensemble. A leader has the newest one, and must find out who answers at the member's address.
+  const bool may_be_successor =
+      !ctx_.IsLeader() && (caller->cluster || caller->id == ctx_.raft.leader());
+  return ctx_.IsMember(*caller) || may_be_successor ? caller->self.peer_address
+                                                    : member.peer_address;
 }
 
 void PeerDirectory::OnRefused(const io::PeerRefused& refused) {

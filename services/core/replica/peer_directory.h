@@ -91,6 +91,8 @@ class PeerDirectory {
     std::string detail;
   };
 
+  // Returns the address at which to call `member`, which may have moved.
+  const std::string& AddressOf(const model::Member& member) const;
   std::optional<Rejection> CheckHello(const io::PeerHello& hello);
   bool IsInvited(model::ServerId id) const;
   bool AsksToJoin(const io::PeerHello& hello) const;

@@ -1,5 +1,6 @@
 #include "replica/peer_directory.h"
 
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -12,6 +13,18 @@ namespace {
 class PeerDirectoryTest : public PartTest {
  protected:
   PeerDirectoryTest() : PartTest(1, 1) {}
+
+  static io::PeerHello MovedHello() {
+    io::PeerHello hello = HelloOf(2);
+    hello.self.peer_address = "moved:7401";
+    return hello;
+  }
+  // Returns the address at which server 2 is called.
+  std::string CalledAddress() {
+    peers_.Invalidate();
+    peers_.UpdatePeers();
+    return network_.wanted.at(0).address;
+  }
 
   PeerDirectory peers_{*ctx_, {}};
 };
@@ -29,16 +42,32 @@ TEST_F(PeerDirectoryTest, ConnectsToTheMembersAndToThoseWhoCall) {
   EXPECT_EQ(network_.wanted.size(), 1u);
 }
 
-TEST_F(PeerDirectoryTest, ConnectsToAMovedLeaderBeforeTheLogHasItsAddress) {
-  io::PeerHello hello = HelloOf(2);
-  hello.self.peer_address = "moved:7401";
+TEST_F(PeerDirectoryTest, ConnectsToAMovedMemberBeforeTheLogHasItsAddress) {
+  peers_.OnOpened({io::ChannelId(1), MovedHello()});
+  EXPECT_EQ(CalledAddress(), "moved:7401");
+  Lead();
+  EXPECT_EQ(CalledAddress(), "moved:7401");
+  peers_.OnClosed({io::ChannelId(1)});
+  EXPECT_EQ(CalledAddress(), "host2:7401");
+}
+
+TEST_F(PeerDirectoryTest, ConnectsToANewServerWithAMembersIdOnlyIfItLeads) {
+  io::PeerHello hello = MovedHello();
+  hello.storage = model::StorageId(999);
   peers_.OnOpened({io::ChannelId(1), hello});
-  peers_.UpdatePeers();
-  EXPECT_EQ(network_.wanted.at(0).address, "host2:7401");
+  EXPECT_EQ(CalledAddress(), "host2:7401");
   Follow(2);
-  peers_.Invalidate();
-  peers_.UpdatePeers();
-  EXPECT_EQ(network_.wanted.at(0).address, "moved:7401");
+  EXPECT_EQ(CalledAddress(), "moved:7401");
+}
+
+TEST_F(PeerDirectoryTest, OnlyAFollowerConnectsToWhatMayBeAMembersSuccessor) {
+  io::PeerHello hello = MovedHello();
+  hello.storage = model::StorageId(999);
+  hello.cluster = model::ClusterId(7);
+  peers_.OnOpened({io::ChannelId(1), hello});
+  EXPECT_EQ(CalledAddress(), "moved:7401");
+  Lead();
+  EXPECT_EQ(CalledAddress(), "host2:7401");
 }
 
 TEST_F(PeerDirectoryTest, NewLeaderRefusesEveryChannelOfAStranger) {
