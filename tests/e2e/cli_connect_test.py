@@ -88,6 +88,25 @@ class Connect(harness.TestCase):
         self.assertEqual(done.returncode, IN_DOUBT, done.stderr)
         self.assertIn("may have been applied", done.stderr)
 
+    def test_a_lost_write_stays_in_doubt_if_its_retry_is_refused(self):
+        server = self.server().start()
+        server.pando("namespace", "create", "/team")
+
+        def passes():
+            applied = "ann" in server.pando("namespace", "show", "/team", check=False).stdout
+            if applied:
+                server.pando("namespace", "rm", "/team")
+                front.cut()
+            return not applied
+
+        links = iter([passes])
+        front = proxies.Front(server.ports[0], lambda _: next(links, lambda: True))
+        self.addCleanup(front.close)
+        done = server.pando("namespace", "grant", "/team", "sasl:ann", "read", "--endpoints",
+                            front.endpoint, "--timeout", "30s", check=False)
+        self.assertEqual(done.returncode, IN_DOUBT, done.stderr)
+        self.assertRegex(done.stderr, "may have been applied.*its retry was refused: .*/team")
+
     def test_a_server_that_does_not_serve_is_the_last_choice(self):
         ports = harness.free_ports(4)
         waiting = self.server(

@@ -111,7 +111,7 @@ absl::Status Connection::Call(CallKind kind, const Body& body) {
   refusal_ = last_error_ = {};
   // The last error from a server, which is more helpful than a later failure to connect.
   std::optional<absl::Status> said;
-  // Once a write may have been applied, only a final answer replaces that in `said`.
+  // Once a write may have been applied, only the success of a retry ends the doubt.
   bool is_in_doubt = false;
   std::set<std::string> too_old;  // the addresses that know no roots
   for (;;) {
@@ -173,7 +173,12 @@ absl::Status Connection::Call(CallKind kind, const Body& body) {
     }
     if (!ends) AbandonServer();
     if (ends || !Pause()) {
-      if (said && is_in_doubt && !ends) return *said;
+      // A retry may even be refused because the first attempt was applied.
+      if (said && is_in_doubt && ends) {
+        return absl::AbortedError(
+            absl::StrCat(said->message(), "; its retry was refused: ", Describe(error)));
+      }
+      if (said && is_in_doubt) return *said;
       // A read whose retry has run into the timeout failed for the reason of the attempt before.
       const bool unanswered =
           error.reason.empty() && error.code == grpc::StatusCode::DEADLINE_EXCEEDED;
