@@ -1,6 +1,7 @@
 """Tests `pando doctor` with faults that are quick to cause. tests/doctor has the others."""
 
 import json
+import os
 import re
 import subprocess
 import unittest
@@ -187,6 +188,20 @@ class OneServer(DoctorCase):
                                                       report["unchecked"][0]["reason"]),
                 server, "--only=clocks", f"--http=127.0.0.1:{other.ports[2]}",
                 *certs.client_flags())
+
+    def test_slow_system_cas_do_not_count_against_the_http_port(self):
+        certs = Certs(self.folder / "certs")
+        server = self.server(*certs.server_flags(mutual=False))
+        server.https = certs.https()
+        server.start()
+        slow = self.folder / "system.pem"
+        os.mkfifo(slow)
+        # The delay starts when the pipe is opened, and is longer than a member has to answer.
+        self.popen(["sh", "-c", 'exec >"$0"; sleep 4; cat "$1"', slow, certs.path("ca.crt")])
+        done = server.pando("doctor", "--only=clocks", "--tls", "-o", "json", check=False, env={
+            **server.environment(), "SSL_CERT_FILE": str(slow),
+            "GRPC_DEFAULT_SSL_ROOTS_FILE_PATH": certs.path("ca.crt")})
+        self.assertEqual(json.loads(done.stdout)["unchecked"], [], done.stderr)
 
     def test_a_tree_that_fills_up(self):
         server = self.server("--max-tree-bytes=1MiB").start()

@@ -47,16 +47,18 @@ absl::Status SendAndReceive(const std::string& request, tls::Connection tls, Blo
 
 absl::StatusOr<HttpAnswer> HttpGet(const std::string& address, const std::string& path,
                                    const TlsOptions& tls, std::chrono::milliseconds timeout) {
-  const auto socket = BlockingSocket::Connect(address, SteadyClock::now() + timeout);
-  if (!socket.ok()) return socket.status();
+  // This comes first, so that loading the system's CAs takes none of the server's time.
   const absl::StatusOr<tls::Material> material = LoadTlsFiles(tls);
   if (!material.ok()) return material.status();
+  tls::Connection ssl =
+      tls.on() ? MakeTlsClient(tls, *material, address, /*verifies=*/true) : nullptr;
+  const auto socket = BlockingSocket::Connect(address, SteadyClock::now() + timeout);
+  if (!socket.ok()) return socket.status();
 
   HttpAnswer answer;
   const absl::Status status =
       SendAndReceive(absl::StrCat("GET ", path, " HTTP/1.0\r\nHost: ", address, "\r\n\r\n"),
-                     tls.on() ? MakeTlsClient(tls, *material, address, /*verifies=*/true) : nullptr,
-                     socket->get(), &answer);
+                     std::move(ssl), socket->get(), &answer);
   if (status.ok()) return answer;
   if (absl::IsUnavailable(status)) return WhyClosed((*socket)->tls());
   if (!absl::IsInvalidArgument(status)) return absl::UnavailableError(status.message());
