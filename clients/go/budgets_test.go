@@ -121,7 +121,7 @@ func TestIdleSession(t *testing.T) {
 	const seconds, moments = 10, 50
 	time.Sleep(time.Second)
 	wakeUps, before := 0, waits(t, command.Process.Pid)
-	for range seconds * moments {
+	for end := time.Now().Add(seconds * time.Second); time.Now().Before(end); {
 		time.Sleep(time.Second / moments)
 		if now := waits(t, command.Process.Pid); now != before {
 			before = now

@@ -126,7 +126,8 @@ TEST_F(Budgets, IdleSession) {
   int wake_ups = 0;
   int64_t before = Waits(process);
   EXPECT_GT(before, 0);
-  for (int moment = 0; moment < kSeconds * kMoments; ++moment) {
+  const Clock::time_point end = Clock::now() + seconds(kSeconds);
+  while (Clock::now() < end) {
     std::this_thread::sleep_for(milliseconds(1000) / kMoments);
     const int64_t now = Waits(process);
     if (std::exchange(before, now) != now) ++wake_ups;

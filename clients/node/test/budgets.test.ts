@@ -75,7 +75,8 @@ test("idle_session", async (t) => {
   await sleep(1000);
   let wakeUps = 0;
   let before = waits(idle.pid as number);
-  for (let moment = 0; moment < seconds * moments; moment++) {
+  const end = performance.now() + seconds * 1000;
+  while (performance.now() < end) {
     await sleep(1000 / moments);
     const now = waits(idle.pid as number);
     wakeUps += now === before ? 0 : 1;

@@ -27,8 +27,7 @@ import pando.v1.TreeServiceGrpc;
 /** The budgets for an idle session and for the throughput. Prints the results. */
 class BudgetsTest {
   // Both kinds of call are measured in turns, and their best rounds count, because other work on
-  // the
-  // machine slows them down.
+  // the machine slows them down.
   private static final int ROUNDS = 4;
   private static final long ROUND_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -145,7 +144,8 @@ class BudgetsTest {
     int wakeUps = 0;
     long before = waits(idle.pid());
     assertTrue(before > 0, "there are no such threads");
-    for (int moment = 0; moment < seconds * moments; moment++) {
+    long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
+    while (System.nanoTime() < end) {
       Thread.sleep(1000 / moments);
       long now = waits(idle.pid());
       wakeUps += now == before ? 0 : 1;
