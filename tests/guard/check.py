@@ -76,7 +76,7 @@ def main():
         print(f"\nAn operation has become more expensive. If that is justified, record the new "
               f"budget with\n"
               f"  tests/guard/check.py {arguments.guard} --record\n"
-              f"and explain it in the commit. docs/performance.md describes how to find the cause.")
+              f"and explain it in the commit. tests/guard/README.md tells how to find the cause.")
         sys.exit(1)
 
 
