@@ -15,7 +15,8 @@ theme:
 extra_css: [site.css]
 plugins:
   - search:
-      separator: '[\s,.:;?()/-]+'
+      # Every word of a query is a prefix, so the "a" of a question would match "applications".
+      separator: '(?:[\s,.:;?()/-]|\b(?:an?|the|[Hh]ow|[Ww]hat|[Cc]an|do|is|I|my|to|in|on|of|for)\b)+'
 markdown_extensions:
   - pymdownx.superfences
   - toc: {permalink: true, toc_depth: 3}
