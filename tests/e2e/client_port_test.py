@@ -110,7 +110,7 @@ class Descriptors(ClientPortTest):
                                                      server_hostname="localhost")
 
     def test_accept_is_retried_without_spinning(self):
-        server = self.server().start()
+        server = self.server().start_to_lose_descriptors()
         pid = server.process.pid
         limit = resource.prlimit(pid, resource.RLIMIT_NOFILE)
 

@@ -135,8 +135,8 @@ class MissingFiles(DataDirTest):
 
 class NoDescriptors(DataDirTest):
     def test_writes_wait_for_a_descriptor(self):
-        server = self.server("--wal-segment-bytes=64KiB", "--store-interval=5ms").start()
-        client = self.client(server)
+        server = self.server("--wal-segment-bytes=64KiB", "--store-interval=5ms")
+        client = self.client(server.start_to_lose_descriptors())
         limit = resource.prlimit(server.process.pid, resource.RLIMIT_NOFILE)
         resource.prlimit(server.process.pid, resource.RLIMIT_NOFILE, (3, limit[1]))
         asked = [client.ask_create(f"/n{i}", bytes(20_000)) for i in range(8)]

@@ -16,7 +16,7 @@ import unittest
 import urllib.error
 import urllib.request
 
-from .system import BIN, clean_environment, free_ports, resident_bytes, wait_until
+from .system import BIN, ROOT, clean_environment, free_ports, resident_bytes, wait_until
 
 PANDOD = str(BIN / "pandod")
 PANDO = str(BIN / "pando")
@@ -62,6 +62,13 @@ class Server:
         self.spawn(*more, **popen)
         self.wait_ready()
         return self
+
+    def start_to_lose_descriptors(self):
+        """Starts a process from which the test will take all file descriptors."""
+        environment = clean_environment()
+        suppressions = f":suppressions={ROOT}/tests/ubsan-without-descriptors.supp"
+        environment["UBSAN_OPTIONS"] = environment.get("UBSAN_OPTIONS", "") + suppressions
+        return self.start(env=environment)
 
     def wait_ready(self, timeout_s=START_S):
         def ready():
