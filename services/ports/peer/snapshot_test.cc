@@ -199,12 +199,11 @@ TEST_F(Snapshot, SlowTransferDoesNotDelayMessages) {
   received_.Pause();
   const auto sink = from_.peers().SendSnapshot(ServerId(2));
   sink->Begin(kMark);
-  // Fill the connection's buffers.
-  size_t full_in_a_row = 0;
-  for (int i = 0; full_in_a_row < 100'000;) {
-    const bool taken = sink->Take(kMark.revision, Chunk(i)) == io::TakeResult::kAccepted;
-    full_in_a_row = taken ? 0 : full_in_a_row + 1;
-    if (taken) ++i;
+  // The connection's buffers are full once it has taken nothing for half a second.
+  const std::vector<model::RecordWrite> chunk = Chunk(0);
+  base::Instant last_taken = SteadyNow();
+  while (SteadyNow() < last_taken + std::chrono::milliseconds(500)) {
+    if (sink->Take(kMark.revision, chunk) == io::TakeResult::kAccepted) last_taken = SteadyNow();
   }
   for (uint64_t i = 0; i < 100; ++i) {
     from_.Send(to_, {Numbered(i)});
