@@ -43,7 +43,7 @@ class NarrowLink(Case):
                     self.write(server, f"/{name}-transaction", [MIB, MIB, MIB, MIB - 1_000])
             finally:
                 done.set()
-            pings.result()
+            self.assertIsNone(pings.exception(), f"\n{follower.log()}\n{leader.log()}")
         self.assertEqual(client.get("/alive")[2], client.opened[1])
         self.assertEqual(terms(servers), before)
 
