@@ -23,6 +23,8 @@ are those of PANDO_BIN (build/release/bin).
   abandon ENDPOINT       {}                     stops that
   calm ENDPOINT          {}                     fails if clients keep sending through the front
   enclose PATH           {}                     makes the node a namespace without members
+  grant PATH USER:PASSWORD   {}                 lets that digest credential write in the namespace
+  revoke PATH USER:PASSWORD  {}                 takes that back
   ration PATH            {}                     makes it a namespace for all, with one watch
   watches ID             {"streams": 1, "targets": 3}   the open watch streams of the server
   balancer               {"endpoint": ...}      HAProxy, which sends each call to the next server
@@ -30,6 +32,8 @@ are those of PANDO_BIN (build/release/bin).
                          streams to a follower and all other calls to the other follower
   balancer rootless      {"endpoint": ...}      HAProxy, which hides roots and the rpc GetRoot: the
                          ensemble answers like servers that are older than roots
+  nginx                  {"endpoint": ...}      nginx, which sends each call to the next server
+  sluggish ID SECONDS    {"endpoint": ...}      a TCP proxy that holds up each new connection
   forgetful              {"endpoint": ..., "direct": ...}   a server of another ensemble that keeps
                          few changes: a front for it, and its own endpoint
   compact ENDPOINT       {}                     writes to /filler of the server behind that front,
@@ -45,13 +49,20 @@ are those of PANDO_BIN (build/release/bin).
   tls [expired]          {"endpoint": ...}      a server of another ensemble that requires client
                          certificates. Its own certificate is valid, or has expired. The answer has
                          PEM texts to connect with: ca, certificate, key, other_ca
+  renewable              {"endpoint": ...}      such a server, with the paths of the files to
+                         connect with: ca_file, certificate_file, key_file. These take its endpoint:
+  renew ENDPOINT SECONDS {}                     writes a new key to these files, and a certificate
+                         that expires after so many seconds; if they are negative, it has expired
+  restart ENDPOINT       {}                     stops and starts it; also for a stranger
   keys                   {"endpoint": ...}      such a server, with the lists usable and unusable of
                          key_forms.py: name, ca, certificate, key, and what an error says
 
 A command that fails is answered by {"error": "..."}.
 """
 
+import base64
 import ctypes
+import hashlib
 import json
 import pathlib
 import shutil
@@ -67,8 +78,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent))
 
 import harness  # noqa: E402
 import key_forms  # noqa: E402
-from balancer import Balancer  # noqa: E402
-from harness import api, certs  # noqa: E402
+from harness import api, certs, proxies, reverse_proxies  # noqa: E402
 from session_front import SessionFront  # noqa: E402
 
 _PR_SET_PDEATHSIG = 1
@@ -101,6 +111,7 @@ class Commands:
         self._others = []
         self._forgetful = {}
         self._strangers = {}
+        self._authorities = {}
 
     def begin(self):
         self._ensemble.start().leader()
@@ -176,6 +187,13 @@ class Commands:
         self._administer("Grant", path=path, member={
             "identity": {"scheme": "world", "id": "anyone"}, "role": "NAMESPACE_ROLE_WRITE"})
 
+    def grant(self, path, user):
+        self._administer("Grant", path=path, member={
+            "identity": _digest_identity(user), "role": "NAMESPACE_ROLE_WRITE"})
+
+    def revoke(self, path, user):
+        self._administer("Revoke", path=path, identity=_digest_identity(user))
+
     def watches(self, server):
         metrics = self._server(server).metrics()
         return {name: int(metrics[f"pando_watch_{name}"]) for name in ("streams", "targets")}
@@ -187,9 +205,19 @@ class Commands:
         turns = [servers[i:] + servers[:i] for i in range(3)]
         ways = {"each": turns, "apart": [turn[:1] for turn in turns], "rootless": [servers[:1]] * 3}
         pipelines, watches, others = ways[how]
-        self._others.append(Balancer(self._folder, pipelines=pipelines, watches=watches,
-                                     others=others, hides_roots=how == "rootless",
-                                     preexec_fn=die_with_parent))
+        self._others.append(reverse_proxies.HaProxy(
+            self._folder, pipelines=pipelines, watches=watches, others=others,
+            hides_roots=how == "rootless", preexec_fn=die_with_parent))
+        return {"endpoint": self._others[-1].endpoint}
+
+    def nginx(self):
+        endpoints = [server.endpoint for server in self._ensemble.servers.values()]
+        self._others.append(reverse_proxies.Nginx(self._folder, endpoints, die_with_parent))
+        return {"endpoint": self._others[-1].endpoint}
+
+    def sluggish(self, server, seconds):
+        self._others.append(proxies.Front(self._server(server).ports[0],
+                                          connect_delay_s=float(seconds)))
         return {"endpoint": self._others[-1].endpoint}
 
     def forgetful(self):
@@ -245,6 +273,29 @@ class Commands:
         texts = {name: pathlib.Path(path).read_text() for name, path in files.items()}
         return {"endpoint": server.endpoint, **texts}
 
+    def renewable(self):
+        server = self._other_server()
+        authority = certs.Certs(server.folder / "certs")
+        server.flags += authority.server_flags()
+        server.https = ssl._create_unverified_context()
+        self._strangers[server.endpoint] = server.start()
+        self._authorities[server.endpoint] = authority
+        return {"endpoint": server.endpoint, "ca_file": authority.path("ca.crt"),
+                "certificate_file": authority.path("client.crt"),
+                "key_file": authority.path("client.key")}
+
+    def renew(self, endpoint, seconds):
+        authority = self._authorities[endpoint]
+        if int(seconds) < 0:
+            authority.sign("client", -1)
+        else:
+            authority.sign("client", 1)
+            authority.expire_in("client", int(seconds))
+
+    def restart(self, endpoint):
+        self._strangers[endpoint].stop()
+        self._strangers[endpoint].start()
+
     def keys(self):
         endpoint = self.tls()["endpoint"]
         return {"endpoint": endpoint, **key_forms.make(self._others[-1].folder / "certs")}
@@ -277,6 +328,12 @@ class Commands:
 
     def _server(self, server):
         return self._ensemble.servers[int(server)]
+
+
+def _digest_identity(user):
+    """Returns the identity of a caller who has the credential digest:USER."""
+    digest = base64.b64encode(hashlib.sha1(user.encode()).digest()).decode()
+    return {"scheme": "digest", "id": f"{user.partition(':')[0]}:{digest}"}
 
 
 def answer(commands, words):

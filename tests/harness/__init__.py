@@ -4,6 +4,7 @@
     from harness import servers         Pando, ZooKeeper and etcd behind one interface
     from harness import replacement     machines on which ZooKeeper and Pando replace each other
     from harness import proxies         TCP proxies that inject faults
+    from harness import reverse_proxies HAProxy and nginx
     from harness import certs           a certificate authority
     from harness import zookeeper_client, http2, protobuf
                                         clients that share no code with the server's codecs

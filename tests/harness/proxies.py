@@ -26,9 +26,12 @@ class Front:
     """Forwards bytes in both directions, with a thread for each direction of a connection.
 
     `link` is called with the local port of each caller. It returns a function that says whether
-    that connection's bytes pass at the moment. `bytes_per_second` limits each direction."""
+    that connection's bytes pass at the moment. `bytes_per_second` limits each direction. The
+    first bytes of a connection wait for `connect_delay_s`."""
 
-    def __init__(self, port, link=lambda port: lambda: True, bytes_per_second=None):
+    def __init__(self, port, link=lambda port: lambda: True, bytes_per_second=None,
+                 connect_delay_s=0):
+        self._connect_delay_s = connect_delay_s
         self._bytes_per_second = bytes_per_second
         self._link = link
         self._target = ("127.0.0.1", port)
@@ -93,6 +96,7 @@ class Front:
                 threading.Thread(target=self._pump, args=direction, daemon=True).start()
 
     def _pump(self, source, sink, passes, is_up):
+        time.sleep(self._connect_delay_s)
         try:
             while chunk := source.recv(_CHUNK):
                 if passes.is_set() and is_up():
