@@ -13,12 +13,13 @@ import (
 // so it never shows half of a transaction. When a call of the session returns, the copy has the
 // changes that precede its response. After Compacted or a lost session, the cache reads the subtree
 // again and reports the differences. So it does after a time in which its server had no room for
-// its watch. Nodes that the session may not read are left out.
+// its watch, or in which it was denied access. Nodes that the session may not read are left out.
 type TreeCache struct {
 	lineage *lineage
 	root    string
 	ctx     context.Context // ends with the cache
 	cancel  context.CancelCauseFunc
+	denial  *denial
 
 	mutex     sync.Mutex
 	session   *core // that of the watch
@@ -31,7 +32,7 @@ type TreeCache struct {
 // Cache returns a copy of the subtree at `path`, once it has been read. The node need not exist.
 func (s *Session) Cache(ctx context.Context, path string) (*TreeCache, error) {
 	c := &TreeCache{lineage: s.lineage, root: path, tree: newSnapshot(0),
-		listeners: map[*listener]struct{}{}}
+		listeners: map[*listener]struct{}{}, denial: s.lineage.newDenial("a cache", path)}
 	ctx, cancel := s.bound(ctx)
 	defer cancel()
 	watch, err := c.load(ctx)
@@ -84,8 +85,9 @@ func (c *TreeCache) Listen(call func(Change)) (stop func()) { return c.listen(ca
 // Follow is like Listen, but first reports each node that exists as Created.
 func (c *TreeCache) Follow(call func(Change)) (stop func()) { return c.listen(call, true) }
 
-// Stale reports whether the copy may be out of date: while the session is suspended or lost, until
-// the cache has caught up after that, and once the cache has ended. It can still be read.
+// Stale reports whether the copy may be out of date: while the session is suspended or lost or the
+// cache is denied access, until it has caught up after that, and once it has ended. It can still be
+// read.
 func (c *TreeCache) Stale() bool {
 	c.mutex.Lock()
 	defer c.mutex.Unlock()
@@ -97,12 +99,17 @@ func (c *TreeCache) Stale() bool {
 // session was closed, or it has failed. It keeps its last state.
 func (c *TreeCache) Done() <-chan struct{} { return c.ctx.Done() }
 
-// Err returns the error with which the cache has failed, such as PermissionDenied, or nil.
+// Err returns the PermissionDenied or Unauthenticated that shuts the cache out while it keeps
+// trying, or the error with which it has ended, such as WrongCluster. Otherwise it returns nil.
 func (c *TreeCache) Err() error {
-	if err := context.Cause(c.ctx); err != context.Canceled {
+	switch err := context.Cause(c.ctx); err {
+	case nil:
+		return c.denial.err()
+	case context.Canceled:
+		return nil
+	default:
 		return err
 	}
-	return nil
 }
 
 // Close ends the cache and its listeners.
@@ -135,7 +142,7 @@ func (c *TreeCache) follow(watch *Watch) error {
 			continue
 		}
 		watch.Close()
-		for backOff(c.ctx, err) {
+		for c.denial.note(err); c.lineage.outwait(c.ctx, err); c.denial.note(err) {
 			watch, err = c.load(c.ctx)
 		}
 		if c.ctx.Err() != nil || errors.Is(err, io.EOF) {

@@ -251,11 +251,12 @@ func (s *core) retry(ctx context.Context, body func(ctx context.Context,
 				return notAnswered(ctx, last)
 			}
 		}
-		err := body(s.sign(ctx), link.connection, s.header())
+		err := body(link.sign(ctx), link.connection, s.header())
 		if err == nil {
 			return nil
 		}
 		failed := callFailure(err)
+		s.noticeDenial(failed)
 		if failed == errTooManyWaiting {
 			return failed
 		}
@@ -305,6 +306,7 @@ func (s *Session) ask(ctx context.Context, field protowire.Number, request proto
 	}
 	result, err := o.result, o.err
 	session.noticeExpiry(err)
+	session.noticeDenial(err)
 	// After an error the backlog may still have the operation, and so may a timer that has fired.
 	if (bounded || o.late.Stop()) && err == nil {
 		o.recycle()

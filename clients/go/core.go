@@ -43,28 +43,33 @@ type core struct {
 	cancel    context.CancelCauseFunc // ends the session
 	opened    chan struct{}
 	ended     chan struct{}
-	lease     *time.Timer  // ends the session when no server has confirmed it in time
-	claims    atomic.Int64 // the last claim_id
-	queued    atomic.Int64 // the number of Lock and Campaign rpcs in flight
-	upToDate  atomic.Bool  // it is not suspended, and its watches have made up for the last outage
+	lease     *time.Timer   // ends the session when no server has confirmed it in time
+	claims    atomic.Int64  // the last claim_id
+	queued    atomic.Int64  // the number of Lock and Campaign rpcs in flight
+	upToDate  atomic.Bool   // it is not suspended, and its watches have made up for the last outage
+	asking    atomic.Bool   // an attempt waits for its credentials
+	denials   chan struct{} // signalled when a server has denied a request
 
 	// Only run changes these, with the mutex held, and only until the session is open.
 	id      int64
 	token   string
 	timeout time.Duration
 
-	mutex     sync.Mutex
-	clusterID uint64
-	revision  int64
-	leaseEnd  time.Time     // until when a server has guaranteed the session
-	link      *link         // nil while there is none
-	linked    chan struct{} // closed while there is a link
-	closing   bool
-	end       *Error
-	state     Event // empty until the session is open
+	mutex      sync.Mutex
+	clusterID  uint64
+	revision   int64
+	leaseEnd   time.Time     // until when a server has guaranteed the session
+	link       *link         // nil while there is none
+	linked     chan struct{} // closed while there is a link
+	closing    bool
+	end        *Error
+	state      Event    // empty until the session is open
+	identities []string // those of the newest link
 
-	// Used by run only: when a successor next decides whether to keep trying.
-	reviewAt time.Time
+	// Used only by run, and by renewIdentities while run waits for that.
+	reviewAt time.Time // when a successor next decides whether to keep trying
+	askedAt  time.Time // when a denial last made the session ask for its identities
+	warned   string    // the problem of the credentials that was logged last
 }
 
 // startCore begins to open a session.
@@ -74,7 +79,7 @@ func startCore(l *lineage, endpoints *endpoints, clusterID uint64, successor boo
 		options: &l.options, successor: successor, endpoints: endpoints, backlog: newBacklog(),
 		watches: newWatches(), cancel: cancel, opened: make(chan struct{}), ended: make(chan struct{}),
 		timeout: l.options.SessionTimeout, clusterID: clusterID, linked: make(chan struct{}),
-		reviewAt: time.Now().Add(l.options.ConnectTimeout),
+		reviewAt: time.Now().Add(l.options.ConnectTimeout), denials: make(chan struct{}, 1),
 	}
 	s.Session = &Session{lineage: l, pinned: s}
 	limit := s.options.ConnectTimeout
@@ -119,8 +124,10 @@ func (s *core) noticeExpiry(err error) {
 // run connects the session and keeps it connected. It returns the error that ends the session.
 func (s *core) run(ctx context.Context) error {
 	s.endpoints.resolve(ctx)
+	var moving *move
 	for {
-		link, err := s.attach(ctx)
+		link, err := s.attach(ctx, moving)
+		moving = nil
 		if link != nil {
 			err = s.serve(link)
 		}
@@ -129,7 +136,8 @@ func (s *core) run(ctx context.Context) error {
 		}
 		if to, moves := err.(move); moves {
 			s.endpoints.choose(to.endpoint)
-			s.log(slog.LevelDebug, "the session moves to the server that it prefers", nil)
+			s.log(slog.LevelDebug, to.Error(), nil)
+			moving = &to
 		} else if err := s.leave(ctx, callFailure(err), link != nil); err != nil {
 			return err
 		}
@@ -145,24 +153,34 @@ func (s *core) serve(link *link) error {
 	if time.Since(began) > linkGood {
 		s.endpoints.wasGood()
 	}
-	return err
+	if _, moves := err.(move); moves {
+		return err
+	}
+	return link.blameCertificate(err, true)
 }
 
-func (s *core) attach(ctx context.Context) (*link, error) {
-	connection, err := s.options.dial(s.endpoints.get())
-	if err != nil {
+// attach makes one attempt at the current endpoint. `moving` is nil unless a move has led to it.
+func (s *core) attach(ctx context.Context, moving *move) (_ *link, err error) {
+	link := &link{session: s}
+	if moving != nil {
+		link.credentials = moving.credentials
+	} else if link.credentials, err = s.askForCredentials(ctx); err != nil {
+		return nil, err
+	}
+	if link.connection, err = s.options.dial(s.endpoints.get(), link.credentials.tls); err != nil {
 		return nil, noServer("%v", err)
 	}
-	link := &link{session: s, connection: connection, tree: pandov1.NewTreeServiceClient(connection)}
+	link.tree = pandov1.NewTreeServiceClient(link.connection)
 	link.ctx, link.cancel = context.WithCancelCause(ctx)
-	silent := time.AfterFunc(s.options.AttemptTimeout, func() {
-		link.cancel(noServer("took the connection, and did not answer within %v",
-			s.options.AttemptTimeout))
+	limit := s.endpoints.attemptTimeout()
+	silent := time.AfterFunc(limit, func() {
+		s.endpoints.markTimedOut()
+		link.cancel(noServer("took the connection, and did not answer within %v", limit))
 	})
 	defer silent.Stop()
-	err = s.checkRoot(link.ctx, connection)
+	err = s.checkRoot(link.ctx, link)
 	if err == nil && s.id == 0 {
-		err = s.open(link.ctx, connection)
+		err = s.open(link.ctx, link)
 	}
 	sent := time.Now()
 	if err == nil {
@@ -171,17 +189,19 @@ func (s *core) attach(ctx context.Context) (*link, error) {
 	if err != nil {
 		err = link.why(err)
 		link.close()
-		return nil, err
+		return nil, link.blameCertificate(err, false)
 	}
 	s.renew(sent.Add(s.timeout))
+	s.endpoints.attached()
+	s.warned = ""
 	return link, nil
 }
 
-func (s *core) open(ctx context.Context, connection *grpc.ClientConn) error {
+func (s *core) open(ctx context.Context, on *link) error {
 	if s.options.Name != "" {
 		ctx = metadata.AppendToOutgoingContext(ctx, "pando-client-name-bin", s.options.Name)
 	}
-	opened, err := pandov1.NewSessionServiceClient(connection).Open(s.sign(ctx),
+	opened, err := pandov1.NewSessionServiceClient(on.connection).Open(on.sign(ctx),
 		&pandov1.OpenRequest{
 			Header: s.header(), TimeoutMs: s.options.SessionTimeout.Milliseconds()})
 	if err != nil {
@@ -200,11 +220,16 @@ func (s *core) open(ctx context.Context, connection *grpc.ClientConn) error {
 func (s *core) leave(ctx context.Context, failed *Error, served bool) error {
 	reopening := s.successor && s.lastEvent() == ""
 	final := failed.isFinal() || s.id == 0 && s.endpoints.allTooOld()
-	if final && (!reopening || fatal(failed)) {
+	// The identities of an open session may be renewed before its lease runs out.
+	renewable := denied(failed) && s.options.GetIdentities != nil && s.lastEvent() != ""
+	if final && !renewable && (!reopening || denied(failed)) {
 		return failed
 	}
 	s.suspend(failed)
 	pause := s.endpoints.leave(failed)
+	if renewable {
+		pause = deniedPause
+	}
 	if reopening {
 		if final {
 			pause = refusedPause
@@ -257,6 +282,9 @@ func (s *core) finish(cause error) {
 	s.mutex.Lock()
 	s.lease.Stop()
 	wasOpen, explained := s.state != "", s.endpoints.explain()
+	if s.asking.Load() {
+		explained += "; the client is waiting for GetTLS or GetIdentities"
+	}
 	var end *Error
 	switch {
 	case s.closing:
@@ -277,7 +305,9 @@ func (s *core) finish(cause error) {
 		if wasOpen {
 			s.emit(Lost, end)
 		} else if s.successor {
-			s.log(slog.LevelWarn, "no new session can be opened", end)
+			if repeated := s.lineage.shutOut.Swap(denied(end)); !repeated || !denied(end) {
+				s.log(slog.LevelWarn, "no new session can be opened", end)
+			}
 			s.lineage.events.finish(end)
 		}
 	}
@@ -300,8 +330,10 @@ func (s *core) setLink(link *link) {
 		return
 	}
 	close(s.linked)
+	s.identities = link.credentials.identities
 	if s.end == nil && s.state == "" {
 		s.upToDate.Store(true)
+		s.lineage.shutOut.Store(false)
 		s.emit(Connected, nil)
 		close(s.opened)
 	} else if s.end == nil && s.state == Suspended {
@@ -398,9 +430,9 @@ func (s *core) renew(until time.Time) {
 	}
 }
 
-// sign adds the session's credentials and root to the metadata of the context's calls.
-func (s *core) sign(ctx context.Context) context.Context {
-	for _, identity := range s.options.Identities {
+// sign adds the identities, the session's token and its root to the metadata of a context's calls.
+func (s *core) sign(ctx context.Context, with credentials) context.Context {
+	for _, identity := range with.identities {
 		key := "pando-auth"
 		if !isHeaderText(identity) {
 			key += "-bin"

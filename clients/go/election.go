@@ -3,6 +3,7 @@ package pando
 import (
 	"cmp"
 	"context"
+	"errors"
 	"iter"
 
 	"google.golang.org/grpc"
@@ -17,25 +18,27 @@ type Leadership struct{ *Lock }
 // Campaign enters the election at `path`, and waits as Lock does until it is the leader. Others see
 // `data`, such as the leader's address.
 func (s *Session) Campaign(ctx context.Context, path string, data []byte) (*Leadership, error) {
-	return s.campaign(ctx, &pandov1.CampaignRequest{Name: path, Data: data})
+	return s.campaign(ctx, path, data, false)
 }
 
-// TryCampaign is like Campaign, but fails with Timeout instead of waiting for another leader.
+// TryCampaign is like Campaign, but does not wait for another leader. It fails as TryLock does.
 func (s *Session) TryCampaign(ctx context.Context, path string, data []byte) (*Leadership, error) {
-	ctx, cancel := s.bound(ctx)
+	limited, cancel := s.bound(ctx)
 	defer cancel()
-	return s.campaign(ctx, &pandov1.CampaignRequest{Name: path, Data: data, WaitTimeoutMs: new(int64)})
+	leadership, err := s.campaign(limited, path, data, true)
+	return leadership, outage(ctx, err)
 }
 
-func (s *Session) campaign(ctx context.Context, request *pandov1.CampaignRequest) (
+func (s *Session) campaign(ctx context.Context, path string, data []byte, tries bool) (
 	*Leadership, error) {
+	request := &pandov1.CampaignRequest{Name: path, Data: data}
 	if _, err := encode(request); err != nil {
 		return nil, err
 	}
-	lock, err := s.current().acquire(ctx, claim{name: request.Name, election: true},
+	lock, err := s.current().acquire(ctx, claim{name: path, election: true, tries: tries},
 		func(ctx context.Context, on grpc.ClientConnInterface, header *pandov1.RequestHeader,
-			id int64) (grant, error) {
-			request.Header, request.ClaimId = header, id
+			id int64, waitMs *int64) (grant, error) {
+			request.Header, request.ClaimId, request.WaitTimeoutMs = header, id, waitMs
 			return pandov1.NewElectionServiceClient(on).Campaign(ctx, request)
 		})
 	if err != nil {
@@ -47,12 +50,24 @@ func (s *Session) campaign(ctx context.Context, request *pandov1.CampaignRequest
 // Leaderships campaigns again and again, also after a lost session, and yields each leadership that
 // it wins. The body of the loop works until the leadership's Context ends, which it also does when
 // `ctx` ends. The leader resigns when the body returns. The loop ends when the session is closed,
-// and with an error when `ctx` ends or a campaign cannot succeed.
+// and with an error when `ctx` ends or a campaign cannot succeed. Once it has been in the queue, it
+// outlasts a denial of access, which ElectionErr shows.
 func (s *Session) Leaderships(ctx context.Context, path string, data []byte) iter.Seq2[
 	*Leadership, error] {
 	return func(yield func(*Leadership, error) bool) {
-		for {
-			leadership, err := s.lineage.current().Campaign(ctx, path, data)
+		denial := s.lineage.newDenial("a candidate", path)
+		s.lineage.elections.Store(denial, nil)
+		defer s.lineage.elections.Delete(denial)
+		for entered := false; ; {
+			// A campaign that waits does not tell that it has been let into the queue, but a try does.
+			tries := !entered || denial.err() != nil
+			leadership, err := s.lineage.current().campaign(ctx, path, data, tries)
+			if err == nil || errors.Is(err, LockBusy) {
+				entered = true
+				denial.note(nil)
+			} else if entered {
+				denial.note(err)
+			}
 			switch {
 			case s.lineage.ctx.Err() != nil:
 				return
@@ -60,12 +75,27 @@ func (s *Session) Leaderships(ctx context.Context, path string, data []byte) ite
 				if !leadership.lead(ctx, yield) {
 					return
 				}
-			case !backOff(ctx, err):
+			case tries && errors.Is(err, LockBusy):
+				// The next campaign waits in the queue.
+			case denied(err) && !entered || !s.lineage.outwait(ctx, err):
 				yield(nil, cmp.Or(ctx.Err(), err))
 				return
 			}
 		}
 	}
+}
+
+// ElectionErr returns the PermissionDenied or Unauthenticated that shuts a loop over Leaderships or
+// Observe at `path` out while it keeps trying, or nil.
+func (s *Session) ElectionErr(path string) error {
+	for loop := range s.lineage.elections.Range {
+		if denial := loop.(*denial); denial.path == path {
+			if err := denial.err(); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
 }
 
 // lead runs the body of a loop over Leaderships.
@@ -115,11 +145,15 @@ func (s *Session) Leader(ctx context.Context, path string) (*pandov1.ElectionLea
 // Observe yields the leader of the election at `path`, and then each change of the leader or its
 // data. Nil means that there is none. Observe continues after a failover and after a lost session,
 // with the leader at that time. It ends with an error when the context ends or the session is
-// closed. It counts as one of the session's 500 waiting calls.
+// closed. Once it has yielded, it outlasts a denial of access, which ElectionErr shows. It counts
+// as one of the session's 500 waiting calls.
 func (s *Session) Observe(ctx context.Context, path string) iter.Seq2[
 	*pandov1.ElectionLeader, error] {
 	return func(yield func(*pandov1.ElectionLeader, error) bool) {
-		o := observer{request: &pandov1.ObserveRequest{Name: path}, yield: yield}
+		o := observer{request: &pandov1.ObserveRequest{Name: path}, yield: yield,
+			denial: s.lineage.newDenial("an observer", path)}
+		s.lineage.elections.Store(o.denial, nil)
+		defer s.lineage.elections.Delete(o.denial)
 		if err := o.run(ctx, s); err != nil {
 			yield(nil, err)
 		}
@@ -130,6 +164,7 @@ type observer struct {
 	request *pandov1.ObserveRequest
 	yield   func(*pandov1.ElectionLeader, error) bool
 	last    *pandov1.ObserveResponse
+	denial  *denial
 }
 
 // run returns nil when the caller has left its loop.
@@ -146,13 +181,16 @@ func (o *observer) run(ctx context.Context, origin *Session) error {
 		if err == nil {
 			err = o.follow(ctx, session)
 		}
-		if (o.last != nil || !refused(err)) && backOff(ctx, err) {
+		if o.last != nil {
+			o.denial.note(err)
+		}
+		if (o.last != nil || !refused(err) && !denied(err)) && origin.lineage.outwait(ctx, err) {
 			continue
 		}
 		if err != nil && ctx.Err() != nil {
 			return ctx.Err()
 		}
-		if fatal(err) && o.last != nil {
+		if errors.Is(err, WrongCluster) && o.last != nil {
 			origin.lineage.log.ended("an observer", o.request.Name, err)
 		}
 		return err
@@ -187,6 +225,7 @@ func (o *observer) read(ctx context.Context, session *core, on grpc.ClientConnIn
 			return wentAway(err)
 		}
 		session.heard(response.Header)
+		o.denial.note(nil)
 		if response.GetHeader().GetRevision() < o.last.GetHeader().GetRevision() {
 			continue
 		}

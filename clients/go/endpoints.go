@@ -3,6 +3,7 @@ package pando
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"hash/maphash"
 	"maps"
@@ -50,12 +51,15 @@ type endpoints struct {
 	current   endpoint
 	tried     int // in this round
 	pause     time.Duration
+	attempt   time.Duration     // the present timeout of an attempt
+	timedOut  bool              // an attempt of this round has
 	failures  map[string]*Error // by key
 	tooOld    map[string]bool   // the keys of the endpoints that know no roots
 }
 
 func newEndpoints(options *Options, names []string) *endpoints {
 	return &endpoints{options: options, names: names, seed: maphash.MakeSeed(), pause: pauseMin,
+		attempt:   options.AttemptTimeout,
 		addresses: map[string][]string{}, failures: map[string]*Error{}, tooOld: map[string]bool{}}
 }
 
@@ -92,7 +96,7 @@ func (e *endpoints) refresh(ctx context.Context) {
 	found, errs := make([][]string, len(e.names)), make([]error, len(e.names))
 	var lookups sync.WaitGroup
 	for i, name := range e.names {
-		lookups.Go(func() { found[i], errs[i] = e.options.lookUp(ctx, name) })
+		lookups.Go(func() { found[i], errs[i] = e.options.lookUp(ctx, name, e.lookUpTimeout(name)) })
 	}
 	lookups.Wait()
 	e.mutex.Lock()
@@ -103,6 +107,7 @@ func (e *endpoints) refresh(ctx context.Context) {
 			e.addresses[name] = slices.Clone(found[i])
 		} else if e.addresses[name] == nil {
 			e.add(endpoint{name: name, problem: "cannot resolve the name: " + errs[i].Error()})
+			e.timedOut = e.timedOut || errors.As(errs[i], new(tooSlow))
 		}
 		for _, address := range e.addresses[name] {
 			e.add(endpoint{name: name, address: address})
@@ -116,6 +121,16 @@ func (e *endpoints) refresh(ctx context.Context) {
 	maps.DeleteFunc(e.failures, func(key string, _ *Error) bool {
 		return !slices.ContainsFunc(e.all, func(one endpoint) bool { return one.key() == key })
 	})
+}
+
+// lookUpTimeout grows with the timeout of attempts only while there is no address to fall back on.
+func (e *endpoints) lookUpTimeout(name string) time.Duration {
+	e.mutex.Lock()
+	defer e.mutex.Unlock()
+	if e.addresses[name] == nil {
+		return e.attempt
+	}
+	return e.options.AttemptTimeout
 }
 
 func (e *endpoints) add(one endpoint) {
@@ -149,9 +164,46 @@ func (e *endpoints) leave(why *Error) time.Duration {
 	if e.tried++; e.tried < len(e.all) {
 		return 0
 	}
+	if e.timedOut {
+		e.doubleAttempt()
+	}
 	pause := e.pause
 	e.tried, e.pause = 0, min(2*pause, pauseMax)
 	return pause
+}
+
+func (e *endpoints) attemptTimeout() time.Duration {
+	e.mutex.Lock()
+	defer e.mutex.Unlock()
+	return e.attempt
+}
+
+// markTimedOut gives the attempts of the next round more time, unless one of this round succeeds.
+func (e *endpoints) markTimedOut() {
+	e.mutex.Lock()
+	defer e.mutex.Unlock()
+	e.timedOut = true
+}
+
+// slowDown gives the next attempt more time.
+func (e *endpoints) slowDown() {
+	e.mutex.Lock()
+	defer e.mutex.Unlock()
+	e.doubleAttempt()
+}
+
+// doubleAttempt needs the mutex. Its limit is for successors: any other session ends in the middle
+// of an attempt when its connect timeout or its lease runs out.
+func (e *endpoints) doubleAttempt() {
+	limit := max(e.options.AttemptTimeout, e.options.ConnectTimeout)
+	e.attempt, e.timedOut = min(2*e.attempt, limit), false
+}
+
+// attached resets the timeout of attempts after one has succeeded.
+func (e *endpoints) attached() {
+	e.mutex.Lock()
+	defer e.mutex.Unlock()
+	e.attempt, e.timedOut = e.options.AttemptTimeout, false
 }
 
 // wasGood forgets the failures, and resets the backoff.

@@ -48,7 +48,7 @@ func TestConnectNamesTheProblemOfEachName(t *testing.T) {
 			}
 			return map[string][]string{"down.test:1": {nobody}}[name], nil
 		}})
-	for _, part := range []string{"down.test:1 (" + nobody, "no address", "no answer within 300ms"} {
+	for _, part := range []string{"down.test:1 (" + nobody, "no address", "no answer within 600ms"} {
 		if !strings.Contains(failed(t, err, pando.NoServer).Message, part) {
 			t.Errorf("%v does not say %q", err, part)
 		}
@@ -105,4 +105,20 @@ func TestAMoveHasNoEventsAndKeepsLocksAndWatches(t *testing.T) {
 	}
 	same(t, lock.Held(), true)
 	same(t, must(session.Events().Next(ctx))(t), pando.Connected)
+}
+
+func TestSlowStart(t *testing.T) {
+	w, ctx := newWorld(t), within(t, patience)
+	options := pando.Options{AttemptTimeout: 200 * time.Millisecond}
+	for server := 1; server <= 3; server++ {
+		options.Endpoints = append(options.Endpoints, w.ask("sluggish %d 0.5", server).Endpoint)
+	}
+	check(t, w.connect(options).Sync(ctx))
+
+	options.Endpoints = []string{"slow.test:7400"}
+	options.Resolver = func(context.Context, string) ([]string, error) {
+		time.Sleep(500 * time.Millisecond)
+		return w.endpoints, nil
+	}
+	check(t, w.connect(options).Sync(ctx))
 }

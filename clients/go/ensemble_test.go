@@ -38,6 +38,10 @@ type answer struct {
 	CA, Certificate, Key string
 	OtherCA              string `json:"other_ca"`
 	Usable, Unusable     []keyForm
+	// The paths of PEM files that can be renewed.
+	CAFile          string `json:"ca_file"`
+	CertificateFile string `json:"certificate_file"`
+	KeyFile         string `json:"key_file"`
 }
 
 // All tests share one ensemble. newWorld restarts the servers that the previous test has killed.

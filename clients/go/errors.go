@@ -19,7 +19,7 @@ import (
 // which explains them.
 type Reason string
 
-// The most common reasons. The last five are not in common.proto.
+// The most common reasons. The last six are not in common.proto.
 const (
 	NoNode           Reason = "NO_NODE"
 	NodeExists       Reason = "NODE_EXISTS"
@@ -47,6 +47,7 @@ const (
 	Canceled         Reason = "CANCELED"       // by the call's context; see Error.Is
 	Unimplemented    Reason = "UNIMPLEMENTED"  // the server is older than the client
 	CompareFailed    Reason = "COMPARE_FAILED" // see Txn.CommitOrFail
+	LockBusy         Reason = "LOCK_BUSY"      // others hold it; only for errors.Is, see Error.Is
 )
 
 // Error makes Reason an error, so that errors.Is accepts it as a target.
@@ -69,11 +70,14 @@ func (e *Error) endedBy(ctx context.Context) *Error {
 func (e *Error) Error() string { return fmt.Sprintf("%s (%s)", e.Message, e.Reason) }
 
 // Is reports whether target is the error's Reason. Canceled is also context.Canceled, and Timeout
-// context.DeadlineExceeded. A call whose context was cancelled is Canceled besides its Reason.
+// context.DeadlineExceeded. A call whose context was cancelled is Canceled besides its Reason. A
+// Timeout is also LockBusy if a server has said that others hold the lock or the leadership.
 func (e *Error) Is(target error) bool {
 	switch target {
 	case Canceled, context.Canceled:
 		return e.Reason == Canceled || e.Metadata["context"] == context.Canceled.Error()
+	case LockBusy:
+		return e.Metadata["busy"] == "true"
 	case context.DeadlineExceeded:
 		return e.Reason == Timeout || e.Metadata["context"] == target.Error()
 	}

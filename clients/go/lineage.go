@@ -30,6 +30,9 @@ type lineage struct {
 	events     events
 	shown      atomic.Pointer[core] // the session that the last of the events was about
 	first      *core
+	began      time.Time
+	shutOut    atomic.Bool // the last successor was denied, which has been logged
+	elections  sync.Map    // its keys are the *denial of each loop over Leaderships or Observe
 
 	mutex  sync.Mutex
 	newest *core                    // perhaps not open yet
@@ -37,7 +40,7 @@ type lineage struct {
 }
 
 func newLineage(options Options, names []string, root string, acl []*pandov1.AclEntry) *lineage {
-	l := &lineage{options: options, root: root, defaultACL: acl,
+	l := &lineage{options: options, root: root, defaultACL: acl, began: time.Now(),
 		waiting: make(chan struct{}, waitingCallsMax), log: asyncLog{logger: options.Logger}}
 	l.ctx, l.cancel = context.WithCancel(context.Background())
 	l.mutex.Lock()
@@ -100,12 +103,6 @@ func refused(err error) bool {
 	return errors.As(err, &failed) && (failed.Reason == QuotaExceeded || failed.Retriable())
 }
 
-// fatal reports whether the caller lacks a right, or its ensemble is gone. That ends every object.
-func fatal(err error) bool {
-	return errors.Is(err, PermissionDenied) || errors.Is(err, Unauthenticated) ||
-		errors.Is(err, WrongCluster)
-}
-
 // backOff pauses before a step is repeated. It returns false if the error will not pass, or the
 // context has ended.
 func backOff(ctx context.Context, err error) bool {
@@ -113,4 +110,17 @@ func backOff(ctx context.Context, err error) bool {
 		return sleep(ctx, refusedPause) == nil
 	}
 	return temporary(err) && sleep(ctx, callPause) == nil
+}
+
+// outwait is backOff for an object that has been made, which also outlasts a denial.
+func (l *lineage) outwait(ctx context.Context, err error) bool {
+	if !denied(err) {
+		return backOff(ctx, err)
+	}
+	select {
+	case <-time.After(l.pauseAfterDenial()):
+	case <-l.ctx.Done(): // The next step fails with Closed.
+	case <-ctx.Done():
+	}
+	return ctx.Err() == nil
 }

@@ -28,9 +28,10 @@ const (
 // WatchMany stream. It ends when the first of them fails. The session then connects to the next
 // server.
 type link struct {
-	session    *core
-	connection *grpc.ClientConn
-	tree       pandov1.TreeServiceClient
+	session     *core
+	credentials credentials
+	connection  *grpc.ClientConn
+	tree        pandov1.TreeServiceClient
 	// Context of the streams. If its cause is an *Error, that is why the link has ended.
 	ctx      context.Context
 	cancel   context.CancelCauseFunc
@@ -41,7 +42,7 @@ type link struct {
 // attach opens the Pipeline, which moves the session to this server: from then on, nothing that the
 // session has sent to other servers takes effect.
 func (l *link) attach() (err error) {
-	if l.pipeline, err = l.tree.Pipeline(l.session.sign(l.ctx)); err != nil {
+	if l.pipeline, err = l.tree.Pipeline(l.sign(l.ctx)); err != nil {
 		return err
 	}
 	// If Send fails, Recv returns the error.
@@ -53,6 +54,10 @@ func (l *link) attach() (err error) {
 	l.session.heard(attached.Header)
 	l.attached = attached.Header
 	return nil
+}
+
+func (l *link) sign(ctx context.Context) context.Context {
+	return l.session.sign(ctx, l.credentials)
 }
 
 func (l *link) close() {
@@ -76,6 +81,9 @@ func (l *link) serve() error {
 	parts := []func() error{l.send, l.receive, l.outlast(l.beat), l.outlast(l.watch)}
 	if !l.session.options.OrderedEndpoints {
 		parts = append(parts, l.rebalance)
+	}
+	if l.session.options.GetIdentities != nil {
+		parts = append(parts, l.renewIdentities)
 	}
 	ends := make(chan error, len(parts))
 	for _, part := range parts {
@@ -156,7 +164,7 @@ func (l *link) outlast(stream func() error) func() error {
 }
 
 func (l *link) beat() error {
-	stream, err := pandov1.NewSessionServiceClient(l.connection).KeepAlive(l.session.sign(l.ctx))
+	stream, err := pandov1.NewSessionServiceClient(l.connection).KeepAlive(l.sign(l.ctx))
 	if err != nil {
 		return err
 	}
@@ -217,7 +225,7 @@ func (l *link) watchMany(request *pandov1.WatchManyRequest) error {
 	defer sender.Wait()
 	ctx, cancel := context.WithCancel(l.ctx)
 	defer cancel()
-	stream, err := l.tree.WatchMany(l.session.sign(ctx))
+	stream, err := l.tree.WatchMany(l.sign(ctx))
 	if err != nil {
 		return err
 	}
@@ -234,6 +242,9 @@ func (l *link) watchMany(request *pandov1.WatchManyRequest) error {
 		}
 		l.session.heard(response.Header)
 		l.session.watches.take(response)
+		for _, ended := range response.Ended {
+			l.session.noticeDenial(operationFailure(ended.Error))
+		}
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"math"
 	"regexp"
+	"slices"
 	"sync"
 	"time"
 
@@ -49,21 +50,25 @@ type Lock struct {
 // others, so a lock is not reentrant. A call that fails never holds the lock.
 //
 // The context limits only the wait. The call fails with Timeout or Canceled when it ends, and with
-// Overloaded if 500 calls of the session wait already.
+// Overloaded if 500 calls of the session wait already. The Timeout is also LockBusy if a server has
+// said, just before the deadline, that others hold the lock.
 func (s *Session) Lock(ctx context.Context, path string, options LockOptions) (*Lock, error) {
-	return s.lock(ctx, path, options, nil)
+	return s.lock(ctx, path, options, false)
 }
 
-// TryLock is like Lock, but fails with Timeout instead of waiting for another holder.
+// TryLock is like Lock, but fails with LockBusy, which is also a Timeout, instead of waiting for
+// another holder. If the context has no deadline and no server answers within the OperationTimeout,
+// it fails with NoServer.
 func (s *Session) TryLock(ctx context.Context, path string, options LockOptions) (*Lock, error) {
-	ctx, cancel := s.bound(ctx)
+	limited, cancel := s.bound(ctx)
 	defer cancel()
-	return s.lock(ctx, path, options, new(int64))
+	lock, err := s.lock(limited, path, options, true)
+	return lock, outage(ctx, err)
 }
 
-func (s *Session) lock(ctx context.Context, path string, options LockOptions, waitMs *int64) (
+func (s *Session) lock(ctx context.Context, path string, options LockOptions, tries bool) (
 	*Lock, error) {
-	request := &pandov1.LockRequest{Name: path, Data: options.Data, WaitTimeoutMs: waitMs}
+	request := &pandov1.LockRequest{Name: path, Data: options.Data}
 	switch {
 	case options.Shared && options.Permits != 0:
 		return nil, failure(InvalidArgument, codes.InvalidArgument,
@@ -77,10 +82,10 @@ func (s *Session) lock(ctx context.Context, path string, options LockOptions, wa
 	if _, err := encode(request); err != nil {
 		return nil, err
 	}
-	return s.current().acquire(ctx, claim{name: path},
+	return s.current().acquire(ctx, claim{name: path, tries: tries},
 		func(ctx context.Context, on grpc.ClientConnInterface, header *pandov1.RequestHeader,
-			id int64) (grant, error) {
-			request.Header, request.ClaimId = header, id
+			id int64, waitMs *int64) (grant, error) {
+			request.Header, request.ClaimId, request.WaitTimeoutMs = header, id, waitMs
 			return pandov1.NewLockServiceClient(on).Lock(ctx, request)
 		})
 }
@@ -133,7 +138,11 @@ func (l *Lock) end(loss error) {
 		}
 		go func() {
 			defer close(l.left)
-			l.leave = l.claim.leave()
+			// Heartbeats would keep the place, so the holder tries until its identities are accepted.
+			for l.leave = l.claim.leave(); errors.Is(l.leave, Unauthenticated); {
+				time.Sleep(deniedPause)
+				l.leave = l.claim.leave()
+			}
 		}()
 	})
 }
@@ -207,6 +216,7 @@ type claim struct {
 	session  *core
 	name     string
 	election bool
+	tries    bool // it does not wait for another holder
 	id       int64
 	place    string // empty until it is granted
 }
@@ -220,7 +230,7 @@ type grant interface {
 
 // enter makes the call that waits in a queue.
 type enter func(ctx context.Context, on grpc.ClientConnInterface, header *pandov1.RequestHeader,
-	claimID int64) (grant, error)
+	claimID int64, waitMs *int64) (grant, error)
 
 // acquire waits until a claim is granted. If that fails in any way, the claim leaves the queue.
 func (s *core) acquire(ctx context.Context, c claim, call enter) (*Lock, error) {
@@ -231,13 +241,15 @@ func (s *core) acquire(ctx context.Context, c claim, call enter) (*Lock, error) 
 	s.queued.Add(1)
 	defer s.queued.Add(-1)
 	c.session = s
+	var busy error // set once a server has said that others hold the lock
 	for {
 		c.id, c.place = s.claims.Add(1), ""
+		identities := s.lastIdentities()
 		var granted grant
 		err := s.retry(ctx, func(ctx context.Context, on grpc.ClientConnInterface,
 			header *pandov1.RequestHeader) (err error) {
-			granted, err = call(ctx, on, header, c.id)
-			return err
+			granted, err = call(ctx, on, header, c.id, c.waitMs(ctx, busy != nil))
+			return c.noticeBusy(err)
 		})
 		var lock *Lock
 		if err == nil {
@@ -250,16 +262,26 @@ func (s *core) acquire(ctx context.Context, c claim, call enter) (*Lock, error) 
 		}
 		s.noticeExpiry(err)
 		go c.leave()
-		if errors.Is(err, NoNode) {
-			continue // its place was deleted while it waited, or as soon as it was granted
+		if errors.Is(err, LockBusy) {
+			busy = err
 		}
-		if errors.Is(ctx.Err(), context.Canceled) {
+		switch {
+		case errors.Is(err, NoNode):
+			// Its place was deleted while it waited, or as soon as it was granted.
+		case errors.Is(ctx.Err(), context.Canceled):
 			return nil, failure(Canceled, codes.Canceled, "the wait for %s was cancelled", c.name)
+		case denied(err) && !slices.Equal(identities, s.lastIdentities()):
+			// The ACL of its place names the earlier identities, so it takes a new place.
+		case busy != nil && (c.tries || ctx.Err() != nil):
+			return nil, busy
+		case err == busy:
+			// The lock may still become free before the deadline.
+		case ctx.Err() != nil:
+			return nil, failure(Timeout, codes.DeadlineExceeded, "%s was not granted in time: %s",
+				c.name, s.explain(err))
+		default:
+			return nil, err
 		}
-		if ctx.Err() != nil {
-			return nil, failure(Timeout, codes.DeadlineExceeded, "%s was not granted in time", c.name)
-		}
-		return nil, err
 	}
 }
 

@@ -3,6 +3,7 @@ package pando
 import (
 	"context"
 	"errors"
+	"maps"
 	"time"
 
 	"google.golang.org/grpc/codes"
@@ -121,6 +122,26 @@ func (s *Session) SetDataIfVersion(ctx context.Context, path string, data []byte
 	version int64) error {
 	_, err := s.Set(ctx, &pandov1.SetRequest{Path: path, Data: data, ExpectedVersion: &version})
 	return err
+}
+
+// Put replaces a node's data, or creates it as a persistent node, with its missing parents and the
+// DefaultACL. It is one atomic request, and returns the node's Stat. Besides the permission to
+// write or create, it needs that to read the node if it exists.
+func (s *Session) Put(ctx context.Context, path string, data []byte) (*pandov1.Stat, error) {
+	response, err := s.Txn().If(IfExists(path)).Then(OpSet(path, data)).
+		Else(Op(&pandov1.CreateRequest{Path: path, Data: data, CreateParents: true})).Commit(ctx)
+	if err != nil {
+		// The caller has made no transaction, so its error names no operation of one.
+		failed := *callFailure(err)
+		failed.Metadata = maps.Clone(failed.Metadata)
+		delete(failed.Metadata, "branch")
+		delete(failed.Metadata, "failed_operation")
+		return nil, &failed
+	}
+	if response.ComparedTrue {
+		return response.Results[0].GetSet().GetStat(), nil
+	}
+	return response.Results[0].GetCreate().GetStat(), nil
 }
 
 // DeleteNode deletes a node that has no children, whatever its version.

@@ -3,10 +3,12 @@ package pando_test
 import (
 	"context"
 	"fmt"
+	"reflect"
 	"testing"
 	"time"
 
 	pando "pando.test/client"
+	pandov1 "pando.test/client/gen/pando/v1"
 	"pando.test/client/pandotest"
 )
 
@@ -59,4 +61,39 @@ func TestCommitOrFail(t *testing.T) {
 	_, err := session.Txn().If(lock.Guard()).Then(pando.OpDelete("/a")).CommitOrFail(ctx)
 	failed(t, err, pando.CompareFailed)
 	same(t, must(session.Exists(ctx, "/a"))(t), true)
+}
+
+func TestPut(t *testing.T) {
+	w, ctx := newWorld(t), within(t, patience)
+	front, path := w.front(1), w.root+"/a/b"
+	session := w.connect(pando.Options{
+		Endpoints: []string{front}, DefaultACL: []string{"world:anyone:rwc"}})
+	created := must(session.Put(ctx, path, []byte("1")))(t)
+	same(t, created.Version == 0 && created.EphemeralOwner == 0 && created.CreateRevision > 0, true)
+	acl := must(session.GetAcl(ctx, &pandov1.GetAclRequest{Path: path}))(t).Acl
+	same(t, acl[0].Permissions, 7)
+	same(t, must(session.Put(ctx, path, make([]byte, 1<<20)))(t).Version, 1)
+
+	// A put whose reply is lost is applied once.
+	other, versions := w.connect(pando.Options{}), make(chan int64, 1)
+	w.ask("mute %s", front)
+	go func() {
+		stat, _ := session.Put(ctx, path, []byte("3"))
+		versions <- stat.GetVersion()
+	}()
+	check(t, other.Sync(ctx))
+	eventually(t, "it is applied", func() bool {
+		return string(must(other.GetNode(ctx, path))(t).Data) == "3"
+	})
+	w.ask("cut %s", front)
+	same(t, receive(t, versions), 2)
+
+	must(session.CreateNode(ctx, w.root+"/fixed", nil, pando.WithACL("world:anyone:r")))(t)
+	for _, path := range []string{w.root + "/fixed", "no-slash"} {
+		put, set := second(session.Put(ctx, path, nil)), session.SetData(ctx, path, nil)
+		if put == nil || !reflect.DeepEqual(put, set) {
+			t.Errorf("%#v, and not %#v", put, set)
+		}
+	}
+	failed(t, second(session.Put(ctx, path, make([]byte, 1<<20+1))), pando.TooLarge)
 }

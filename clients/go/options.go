@@ -13,7 +13,7 @@ import (
 	"unicode"
 
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/credentials"
+	grpccredentials "google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/credentials/insecure"
 
 	pandov1 "pando.test/client/gen/pando/v1"
@@ -41,11 +41,12 @@ type Options struct {
 	ConnectTimeout time.Duration
 	// Timeout of calls whose context has no deadline. Default: 10 s.
 	OperationTimeout time.Duration
-	// Time for a server to answer a connection attempt before the next one is tried. Default: 1 s.
+	// Time for a server to answer a connection attempt before the next one is tried. It doubles after
+	// each round of failed attempts in which one has timed out, until one succeeds. Default: 1 s.
 	AttemptTimeout time.Duration
 	// Id of the ensemble to connect to. Default: that of the first server that answers.
 	ClusterID uint64
-	// Default: no TLS. See TLSFromPEM.
+	// Default: no TLS. See TLSFromPEM, and GetTLS for certificates that are renewed.
 	TLS *tls.Config
 	// Credentials as SCHEME:CREDENTIAL, such as "digest:user:password".
 	Identities []string
@@ -69,6 +70,14 @@ type Options struct {
 	// are messages of the stream Pipeline.
 	UnaryInterceptors  []grpc.UnaryClientInterceptor
 	StreamInterceptors []grpc.StreamClientInterceptor
+	// Returns the TLS configuration for each new connection, in place of TLS. See TLSFromFiles. It
+	// may block, and be called concurrently. If it fails, or takes longer than an attempt may, the
+	// attempt has failed.
+	GetTLS func(ctx context.Context) (*tls.Config, error)
+	// Returns credentials to send besides Identities. See IdentitiesFromFile. It is called like
+	// GetTLS, and also after PermissionDenied or Unauthenticated, at most once a second. If they have
+	// changed then, the session reconnects with them, without an event.
+	GetIdentities func(ctx context.Context) ([]string, error)
 }
 
 func splitEndpoints(lists []string) ([]string, error) {
@@ -94,6 +103,9 @@ func (o Options) complete() (Options, error) {
 	var err error
 	if o.Endpoints, err = splitEndpoints(o.Endpoints); err != nil {
 		return o, err
+	}
+	if o.TLS != nil && o.GetTLS != nil {
+		return o, errors.New("pando: only one of the options TLS and GetTLS can be set")
 	}
 	for _, timeout := range []struct {
 		value     *time.Duration
@@ -126,7 +138,7 @@ func exceptHeartbeats(intercept grpc.StreamClientInterceptor) grpc.StreamClientI
 }
 
 // dial connects to an endpoint's address. TLS checks the certificate against its name.
-func (o Options) dial(to endpoint) (*grpc.ClientConn, error) {
+func (o Options) dial(to endpoint, config *tls.Config) (*grpc.ClientConn, error) {
 	if to.problem != "" {
 		return nil, errors.New(to.problem)
 	}
@@ -135,8 +147,8 @@ func (o Options) dial(to endpoint) (*grpc.ClientConn, error) {
 		streams = append(streams, exceptHeartbeats(intercept))
 	}
 	transport := insecure.NewCredentials()
-	if o.TLS != nil {
-		transport = credentials.NewTLS(o.TLS)
+	if config != nil {
+		transport = grpccredentials.NewTLS(config)
 	}
 	return grpc.NewClient("passthrough:///"+url.PathEscape(to.name),
 		grpc.WithContextDialer(func(ctx context.Context, _ string) (net.Conn, error) {

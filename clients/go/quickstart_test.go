@@ -9,6 +9,9 @@ import (
 	"strings"
 	"testing"
 
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/credentials/insecure"
+
 	pando "pando.test/client"
 	"pando.test/client/pandotest"
 )
@@ -72,6 +75,13 @@ func objects(ctx context.Context, session *pando.Session) error {
 	return nil
 }
 
+func dialWeb(session *pando.Session) (*grpc.ClientConn, error) {
+	return grpc.NewClient("pando:///services/web",
+		grpc.WithResolvers(session.NameResolver()),
+		grpc.WithDefaultServiceConfig(`{"loadBalancingConfig": [{"round_robin": {}}]}`),
+		grpc.WithTransportCredentials(insecure.NewCredentials()))
+}
+
 func TestTheLeaderComesBack(t *testing.T) {
 	server := pandotest.NewServer(t)
 	session := server.Connect(pando.Options{Reopen: true})
@@ -94,8 +104,11 @@ func TestQuickstart(t *testing.T) {
 	readme := string(must(os.ReadFile("README.md"))(t))
 	blocks := regexp.MustCompile("(?s)```go\n(.*?)```").FindAllStringSubmatch(readme, -1)
 	own := string(must(os.ReadFile("quickstart_test.go"))(t))
-	if len(blocks) != 3 || !strings.Contains(own, blocks[0][1]+"\n"+blocks[1][1]+"\n"+blocks[2][1]) {
-		t.Fatal("this is not what README.md prints")
+	same(t, len(blocks), 4)
+	for _, block := range blocks {
+		if !strings.Contains(own, block[1]) {
+			t.Fatal("this is not what README.md prints")
+		}
 	}
 	out := must(os.CreateTemp(t.TempDir(), "out"))(t)
 	stdout := os.Stdout

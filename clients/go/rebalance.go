@@ -7,10 +7,15 @@ import (
 	pandov1 "pando.test/client/gen/pando/v1"
 )
 
-// move ends a link because the session prefers another endpoint.
-type move struct{ endpoint endpoint }
+// move ends a link that works, for one to another endpoint or with other identities. It brings the
+// credentials along, so that the session does not wait for a callback while it has no server.
+type move struct {
+	endpoint    endpoint
+	credentials credentials
+	purpose     string
+}
 
-func (m move) Error() string { return "the session moves to " + m.endpoint.String() }
+func (m move) Error() string { return "the session reconnects " + m.purpose }
 
 // rebalance returns a move once a server that the session prefers serves again. Without that, the
 // last server of a rolling restart would stay without clients.
@@ -21,22 +26,23 @@ func (l *link) rebalance() error {
 			return err
 		}
 		for _, better := range s.endpoints.preferred(l.ctx) {
+			current, err := s.options.credentials(l.ctx, s.timeout)
 			// A move could cost a call that waits for a lock its place in the queue.
-			if s.probe(l.ctx, better) == nil && s.queued.Load() == 0 {
-				return move{better}
+			if err == nil && s.probe(l.ctx, better, current) == nil && s.queued.Load() == 0 {
+				return move{better, current, "to the server that it prefers"}
 			}
 		}
 	}
 }
 
 // probe returns nil if a server of the session's ensemble serves at the endpoint.
-func (s *core) probe(ctx context.Context, at endpoint) error {
-	connection, err := s.options.dial(at)
+func (s *core) probe(ctx context.Context, at endpoint, with credentials) error {
+	connection, err := s.options.dial(at, with.tls)
 	if err != nil {
 		return err
 	}
 	defer connection.Close()
-	ctx, cancel := context.WithTimeout(s.sign(ctx), s.options.AttemptTimeout)
+	ctx, cancel := context.WithTimeout(s.sign(ctx, with), s.options.AttemptTimeout)
 	defer cancel()
 	_, err = pandov1.NewTreeServiceClient(connection).Sync(ctx,
 		&pandov1.SyncRequest{Header: &pandov1.RequestHeader{ClusterId: s.header().ClusterId}})

@@ -171,3 +171,37 @@ func TestRegisterWaits(t *testing.T) {
 	check(t, receive(t, registered))
 	same(t, string(must(session.GetNode(ctx, "/a"))(t).Data), "new")
 }
+
+func TestLockLostAtRestore(t *testing.T) {
+	w, ctx := newWorld(t), within(t, patience)
+	server := w.ask("stranger").Endpoint
+	session := w.connect(pando.Options{Endpoints: []string{server}, SessionTimeout: 30 * time.Second})
+	w.ask("backup %s", server)
+	lock := must(session.Lock(ctx, "/lock", exclusive))(t)
+	w.ask("restore %s", server)
+	takes(t, 0, time.Second, func() { receive(t, lock.Lost()) })
+	same(t, lock.Held(), false)
+	until(t, session.Events(), pando.Lost, patience)
+}
+
+func TestLockBehindNginx(t *testing.T) {
+	w, ctx := newWorld(t), within(t, 2*patience)
+	options := pando.Options{
+		Endpoints: []string{w.ask("nginx").Endpoint}, SessionTimeout: 20 * time.Second}
+	holder, waiter, log := w.connect(options), w.connect(options), w.root+"-log"
+	must(holder.CreateNode(ctx, log, nil))(t)
+	check(t, waiter.Sync(ctx))
+	changes := must(waiter.WatchChan(ctx, pando.WatchNode(log)))(t)
+	held := must(holder.Lock(ctx, w.root, exclusive))(t)
+	waiting := w.enqueue(ctx, waiter, exclusive)
+	for server := 1; server <= 3; server++ {
+		w.kill(server)
+		check(t, holder.SetData(ctx, log, nil))
+		w.heal()
+		same(t, receive(t, changes).Version, int64(server))
+		same(t, held.Held() && guarded(t, holder, held), true)
+		same(t, len(waiting), 0)
+	}
+	check(t, held.Release(ctx))
+	same(t, guarded(t, waiter, w.granted(waiting)), true)
+}

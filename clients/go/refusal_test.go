@@ -76,16 +76,20 @@ func TestFirstWatchRefused(t *testing.T) {
 	receive(t, leadership.Lost())
 }
 
-func TestRegistrationEndsWhenItsNodeIsDenied(t *testing.T) {
+func TestRegistrationWaitsWhileItsNodeIsDenied(t *testing.T) {
 	w, ctx := newWorld(t), within(t, patience)
 	session, path := w.connect(pando.Options{}), w.root+"/ann"
 	registration := must(session.Register(ctx, path, nil))(t)
 	must(session.SetAcl(ctx, &pandov1.SetAclRequest{
-		Path: w.root, Acl: must(pando.ParseACL("world:anyone:rd"))(t)}))(t)
+		Path: w.root, Acl: must(pando.ParseACL("world:anyone:rda"))(t)}))(t)
 	w.commit(session, pando.OpDelete(path))
 	eventually(t, "it is denied", func() bool { return registration.Err() != nil })
-	failsWith(t, registration.SetData(ctx, nil), pando.PermissionDenied)
+	failsWith(t, registration.SetData(ctx, []byte("new")), pando.PermissionDenied)
 	failsWith(t, registration.Err(), pando.PermissionDenied)
+	must(session.SetAcl(ctx, &pandov1.SetAclRequest{
+		Path: w.root, Acl: must(pando.ParseACL("world:anyone:cdrwa"))(t)}))(t)
+	eventually(t, "it is back", registration.Registered)
+	same(t, string(must(session.GetNode(ctx, path))(t).Data), "new")
 	check(t, registration.Close(ctx))
 }
 

@@ -14,23 +14,26 @@ import (
 
 // Registration is an ephemeral node that comes back by itself: after it was deleted, and after its
 // session was lost. If another client has taken the path meanwhile, it waits until that has left.
+// While it is denied access, it removes its node, so that nobody relies on it, and keeps trying.
 type Registration struct {
 	lineage *lineage
 	path    string
 	acl     []*pandov1.AclEntry
 	waits   bool            // NodeExists does not fail the first attempt
-	ctx     context.Context // ends when the registration or the session is closed, or it is denied
+	ctx     context.Context // ends when the registration or the session is closed, or it has failed
 	cancel  context.CancelFunc
 	first   chan error    // gets the outcome of the first attempt
 	done    chan struct{} // closed when the node is removed
 	removal error         // the outcome of that
+	denial  *denial
 
-	turn    chan struct{} // has an item while someone changes the node; guards the fields below
-	data    []byte
-	stale   bool           // the node may not have the data
-	created int64          // create_revision of the last node that it made; 0: none so far
-	unsure  map[int64]bool // sessions in which a create may have been applied
-	watch   *Watch         // nil while the server has no room for it
+	turn      chan struct{} // has an item while someone changes the node; guards the fields below
+	data      []byte
+	stale     bool           // the node may not have the data
+	created   int64          // create_revision of the last node that it made; 0: none so far
+	unsure    map[int64]bool // sessions in which a create may have been applied
+	watch     *Watch         // nil while the server has no room for it
+	withdrawn bool           // it has removed its node after a denial, and has made none since
 
 	mutex   sync.Mutex
 	session *core // in which the node exists, or nil
@@ -65,7 +68,7 @@ func (s *Session) register(ctx context.Context, path string, data []byte, acl []
 	}
 	r := &Registration{lineage: s.lineage, path: path, acl: entries, data: bytes.Clone(data),
 		first: make(chan error, 1), done: make(chan struct{}), turn: make(chan struct{}, 1),
-		unsure: map[int64]bool{}, waits: waits}
+		unsure: map[int64]bool{}, waits: waits, denial: s.lineage.newDenial("a registration", path)}
 	r.ctx, r.cancel = context.WithCancel(s.lineage.ctx)
 	go r.run()
 	select {
@@ -86,8 +89,8 @@ func (r *Registration) Path() string { return r.path }
 // Registered reports whether the node exists, as far as the client knows.
 func (r *Registration) Registered() bool { return r.owner() != nil }
 
-// Err returns what keeps the node from coming back, such as NodeExists, or nil. PermissionDenied,
-// Unauthenticated and WrongCluster end the registration; after all others, it keeps trying.
+// Err returns what keeps the node from coming back, such as NodeExists or PermissionDenied, or nil.
+// WrongCluster ends the registration; after all others, it keeps trying.
 func (r *Registration) Err() error {
 	r.mutex.Lock()
 	defer r.mutex.Unlock()
@@ -98,7 +101,8 @@ func (r *Registration) Err() error {
 // closed, or it has failed with Err.
 func (r *Registration) Done() <-chan struct{} { return r.ctx.Done() }
 
-// SetData replaces the node's data, and keeps it for the next time that the node is created.
+// SetData replaces the node's data, and keeps it for the next time that the node is created. While
+// the registration is denied access, SetData keeps the data and returns the denial.
 func (r *Registration) SetData(ctx context.Context, data []byte) error {
 	ctx, cancel := r.lineage.first.bound(ctx)
 	defer cancel()
@@ -108,8 +112,9 @@ func (r *Registration) SetData(ctx context.Context, data []byte) error {
 	case <-ctx.Done():
 		return notAnswered(ctx, nil)
 	}
-	if err := r.Err(); fatal(err) {
-		return err
+	problem := r.Err()
+	if errors.Is(problem, WrongCluster) {
+		return problem
 	}
 	if r.ctx.Err() != nil {
 		return failure(Closed, codes.Canceled, "the registration of %s was closed", r.path)
@@ -117,6 +122,9 @@ func (r *Registration) SetData(ctx context.Context, data []byte) error {
 	session := r.owner()
 	if session == nil {
 		r.data, r.stale = bytes.Clone(data), true
+		if denied(problem) {
+			return problem
+		}
 		return nil
 	}
 	err := r.set(ctx, session, data)
@@ -175,16 +183,23 @@ func (r *Registration) run() {
 		if errors.Is(err, io.EOF) || r.ctx.Err() != nil {
 			continue
 		}
-		if fatal(err) || r.owner() == nil { // the end of a watch says nothing about the node
+		foreign := errors.Is(err, WrongCluster)
+		// Any other end of a watch says nothing about the node.
+		if foreign || denied(err) || r.owner() == nil {
 			r.report(nil, err)
 		}
-		if fatal(err) || r.created == 0 && (refused(err) || !temporary(err)) {
+		if foreign || r.created == 0 && (refused(err) || !temporary(err)) {
 			if r.created != 0 {
 				r.lineage.log.ended("a registration", r.path, err)
 			}
 			r.answer(err)
 			r.cancel()
-		} else if !backOff(r.ctx, err) {
+			continue
+		}
+		if denied(err) {
+			r.withdraw(err)
+		}
+		if !r.lineage.outwait(r.ctx, err) {
 			_ = sleep(r.ctx, refusedPause)
 		}
 	}
@@ -196,6 +211,18 @@ func (r *Registration) run() {
 	}
 	if r.lineage.ctx.Err() != nil {
 		r.removal = nil // the node ends with the session
+	}
+}
+
+// withdraw removes the node after a denial. If the identities can change, it waits for the second
+// denial in a row: a new password must not take all servers of a service out of discovery at once.
+func (r *Registration) withdraw(cause error) {
+	again := r.denial.err() != nil
+	r.denial.note(cause)
+	r.turn <- struct{}{}
+	defer func() { <-r.turn }()
+	if !r.withdrawn && (again || r.lineage.options.GetIdentities == nil) {
+		r.withdrawn = r.remove() == nil
 	}
 }
 
@@ -239,6 +266,8 @@ func (r *Registration) attempt(session *core, watch *Watch) error {
 		r.report(nil, err)
 		return err
 	}
+	r.withdrawn = false
+	r.denial.note(nil)
 	r.report(session, nil)
 	return nil
 }
@@ -272,7 +301,7 @@ func (r *Registration) awaitDeletion(watch *Watch, taken bool) error {
 // restore makes sure that the node exists in this session, with the data.
 func (r *Registration) restore(session *core) error {
 	own, err := r.own(session)
-	if err != nil {
+	if err != nil && !errors.Is(err, PermissionDenied) { // A session may create what it may not read.
 		return err
 	}
 	if own != nil && own.EphemeralOwner == session.id {
@@ -295,7 +324,7 @@ func (r *Registration) restore(session *core) error {
 		r.created = response.Results[len(response.Results)-1].GetCreate().GetStat().GetCreateRevision()
 		r.stale = false
 	} else if callFailure(err).MaybeApplied() {
-		r.unsure[session.id] = true
+		r.unsure[session.id], r.withdrawn = true, false
 	}
 	return err
 }
@@ -311,7 +340,7 @@ func (r *Registration) own(session *core) (*pandov1.Stat, error) {
 		(node.Stat.CreateRevision == r.created || r.unsure[owner] || r.lineage.hasLost(owner)) {
 		return node.Stat, nil
 	}
-	if errors.Is(err, NoNode) || errors.Is(err, PermissionDenied) {
+	if errors.Is(err, NoNode) {
 		return nil, nil
 	}
 	return nil, err
@@ -323,6 +352,7 @@ func (r *Registration) set(ctx context.Context, session *core, data []byte) erro
 	return err
 }
 
+// remove deletes the node if it is the registration's own.
 func (r *Registration) remove() error {
 	if r.created == 0 && len(r.unsure) == 0 || errors.Is(r.Err(), WrongCluster) {
 		return nil
@@ -332,9 +362,22 @@ func (r *Registration) remove() error {
 		return err
 	}
 	own, err := r.own(session)
-	if own != nil {
-		_, err = session.Txn().If(IfCreateRevision(r.path, own.CreateRevision)).
-			Then(OpDelete(r.path)).Commit(r.lineage.ctx)
+	var isOwn *pandov1.Compare
+	switch {
+	case own != nil:
+		isOwn = IfCreateRevision(r.path, own.CreateRevision)
+	case !errors.Is(err, PermissionDenied):
+		return err
+	case r.unsure[session.id]:
+		isOwn = equal(r.path, pandov1.CompareSubject_COMPARE_SUBJECT_EPHEMERAL_OWNER, session.id)
+	default:
+		isOwn = IfCreateRevision(r.path, r.created)
+	}
+	// A session may compare and delete its own ephemeral node even if it may not read it. So after a
+	// denial it has no node there, and the node of a lost session expires by itself.
+	_, err = session.Txn().If(isOwn).Then(OpDelete(r.path)).Commit(r.lineage.ctx)
+	if errors.Is(err, PermissionDenied) {
+		return nil
 	}
 	return err
 }

@@ -4,14 +4,14 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"net"
 	"net/netip"
 	"strings"
+	"time"
 )
 
-// lookUp returns the addresses of an endpoint as IP:PORT, within the AttemptTimeout.
-func (o *Options) lookUp(ctx context.Context, name string) ([]string, error) {
+// lookUp returns the addresses of an endpoint as IP:PORT, within `limit`.
+func (o *Options) lookUp(ctx context.Context, name string, limit time.Duration) ([]string, error) {
 	if _, err := netip.ParseAddrPort(name); err == nil {
 		return []string{name}, nil
 	}
@@ -19,24 +19,13 @@ func (o *Options) lookUp(ctx context.Context, name string) ([]string, error) {
 	if resolver == nil {
 		resolver = resolveWithSystem
 	}
-	ctx, cancel := context.WithTimeout(ctx, o.AttemptTimeout)
-	defer cancel()
-	var addresses []string
-	done := make(chan error, 1)
-	go func() { // a program's resolver may ignore its context
-		var err error
-		addresses, err = resolver(ctx, name)
-		done <- err
-	}()
-	select {
-	case err := <-done:
-		if err == nil && len(addresses) == 0 {
-			err = errors.New("it has no address")
-		}
-		return addresses, err
-	case <-ctx.Done():
-		return nil, fmt.Errorf("no answer within %v", o.AttemptTimeout)
+	addresses, err := callWithin(ctx, limit, func(ctx context.Context) ([]string, error) {
+		return resolver(ctx, name)
+	})
+	if err == nil && len(addresses) == 0 {
+		err = errors.New("it has no address")
 	}
+	return addresses, err
 }
 
 // resolveWithSystem has the defaults of gRPC: the host localhost, and the port 443.

@@ -8,8 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"google.golang.org/grpc"
-
 	pandov1 "pando.test/client/gen/pando/v1"
 )
 
@@ -48,11 +46,11 @@ func splitRoot(endpoints []string) (addresses []string, root string, err error) 
 }
 
 // checkRoot fails for an older server, which would ignore the root.
-func (s *core) checkRoot(ctx context.Context, connection *grpc.ClientConn) error {
+func (s *core) checkRoot(ctx context.Context, on *link) error {
 	if s.lineage.root == "" {
 		return nil
 	}
-	_, err := pandov1.NewNamespaceServiceClient(connection).GetRoot(s.sign(ctx),
+	_, err := pandov1.NewNamespaceServiceClient(on.connection).GetRoot(on.sign(ctx),
 		&pandov1.GetRootRequest{})
 	if err != nil && callFailure(err).Reason == Unimplemented {
 		s.endpoints.markTooOld()

@@ -37,7 +37,8 @@ type Session struct {
 
 // Connect opens a session on the first endpoint that answers. It fails with NoServer if none does
 // within ConnectTimeout; the message lists the problem with each endpoint. It fails with
-// Unauthenticated if a server rejects one of the Identities.
+// Unauthenticated if a server rejects one of the Identities, and with InvalidArgument if a file of
+// TLSFromFiles or IdentitiesFromFile cannot be used.
 func Connect(ctx context.Context, options Options) (*Session, error) {
 	options, err := options.complete()
 	if err != nil {

@@ -102,11 +102,15 @@ func TestShutOut(t *testing.T) {
 	_, err := watch.Next(ctx)
 	failsWith(t, err, pando.PermissionDenied)
 	receive(t, lock.Lost())
-	receive(t, cache.Done())
-	failsWith(t, cache.Err(), pando.PermissionDenied)
-	eventually(t, "the registration is refused", func() bool {
-		return errors.Is(registration.Err(), pando.PermissionDenied)
+	eventually(t, "the cache and the registration are refused", func() bool {
+		return errors.Is(cache.Err(), pando.PermissionDenied) &&
+			errors.Is(registration.Err(), pando.PermissionDenied)
 	})
+	same(t, cache.Stale() && !registration.Registered(), true)
+	failsWith(t, second(session.Cache(ctx, closed)), pando.PermissionDenied)
+	failsWith(t, second(session.Register(ctx, closed+"/late", nil)), pando.PermissionDenied)
+	failsWith(t, second(pull(t, session.Observe(ctx, closed))()), pando.PermissionDenied)
+	failsWith(t, second(pull(t, session.Leaderships(ctx, closed, nil))()), pando.PermissionDenied)
 	w.ask("ration %s", full)
 	check(t, session.Sync(ctx))
 	must(session.Watch(ctx, watchOf(pando.WatchNode(full))))(t)
@@ -114,4 +118,6 @@ func TestShutOut(t *testing.T) {
 	failsWith(t, err, pando.QuotaExceeded)
 	w.ask("calm %s", front)
 	must(session.Get(ctx, &pandov1.GetRequest{Path: w.root}))(t)
+	same(t, ended(cache.Done()) || ended(registration.Done()), false)
+	check(t, registration.Close(ctx))
 }

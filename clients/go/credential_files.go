@@ -1,0 +1,136 @@
+package pando
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"regexp"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+
+	encodings "golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
+)
+
+const (
+	identitiesBytesMax = 64 << 10 // as for the command line's --auth-file
+	pemBytesMax        = 4 << 20  // a system's whole bundle of CAs has about 200 KiB
+)
+
+var (
+	lineEnd          = regexp.MustCompile(`\r\n|\r|\n`)
+	beginsWithScheme = regexp.MustCompile(`^[A-Za-z0-9._-]+:`)
+)
+
+// fileError says why a file of credentials cannot be used. Connect does not wait for that to pass.
+type fileError struct {
+	path  string
+	cause error
+}
+
+func (e fileError) Error() string {
+	return e.path + ": " + strings.TrimPrefix(e.cause.Error(), "pando: ")
+}
+
+func (e fileError) Unwrap() error { return e.cause }
+
+// TLSFromFiles returns a function for Options.GetTLS that reads the PEM files at these paths anew
+// for each connection. TLSFromPEM says what they contain, and which of them may be left out, as "".
+func TLSFromFiles(ca, certificate, key string) func(context.Context) (*tls.Config, error) {
+	return func(context.Context) (*tls.Config, error) {
+		var texts [3][]byte
+		for i, path := range []string{ca, certificate, key} {
+			if path == "" {
+				continue
+			}
+			var err error
+			if texts[i], err = readCredentials(path, pemBytesMax); err != nil {
+				return nil, fileError{path, err}
+			}
+		}
+		trusted, err := TLSFromPEM(texts[0], nil, nil)
+		if err != nil {
+			return nil, fileError{ca, err}
+		}
+		config, err := TLSFromPEM(nil, texts[1], texts[2])
+		if err != nil {
+			return nil, fileError{fmt.Sprintf("certificate %q, key %q", certificate, key), err}
+		}
+		config.RootCAs = trusted.RootCAs
+		return config, nil
+	}
+}
+
+// IdentitiesFromFile returns a function for Options.GetIdentities that reads the file at this path
+// anew each time. Like the command line's --auth-file, it has one SCHEME:CREDENTIAL per line.
+// Blanks around that, empty lines and lines with a leading # are ignored.
+func IdentitiesFromFile(path string) func(context.Context) ([]string, error) {
+	return func(context.Context) ([]string, error) {
+		content, err := readCredentials(path, identitiesBytesMax)
+		if err != nil {
+			return nil, fileError{path, err}
+		}
+		identities, err := parseIdentities(content)
+		if err != nil {
+			return nil, fileError{path, err}
+		}
+		return identities, nil
+	}
+}
+
+// readCredentials returns the content of a file that is neither empty nor too large.
+func readCredentials(path string, bytesMax int) ([]byte, error) {
+	file, err := os.Open(path)
+	if err != nil {
+		return nil, errors.Unwrap(err) // The caller names the path.
+	}
+	defer file.Close()
+	content, err := io.ReadAll(io.LimitReader(file, int64(bytesMax)+1))
+	switch {
+	case err != nil:
+		return nil, errors.Unwrap(err)
+	case len(content) == 0:
+		return nil, errors.New("the file is empty")
+	case len(content) > bytesMax:
+		return nil, fmt.Errorf("the file has more than %d bytes", bytesMax)
+	}
+	return content, nil
+}
+
+// parseIdentities never quotes a line in its errors, because that may be a password.
+func parseIdentities(content []byte) ([]string, error) {
+	// A byte order mark selects UTF-16, which Windows PowerShell writes.
+	text, _, err := transform.Bytes(encodings.BOMOverride(transform.Nop), content)
+	if err != nil {
+		return nil, err
+	}
+	var identities []string
+	for i, line := range lineEnd.Split(string(text), -1) {
+		switch line = trimBlanks(line); {
+		case line == "" || line[0] == '#':
+		case !utf8.ValidString(line) || strings.ContainsFunc(line, isASCIIControl):
+			return nil, fmt.Errorf("line %d: a credential must be UTF-8 without control characters", i+1)
+		case !beginsWithScheme.MatchString(line):
+			return nil, fmt.Errorf("line %d: a credential has the form SCHEME:CREDENTIAL, "+
+				"without quotes, like digest:user:password", i+1)
+		default:
+			identities = append(identities, line)
+		}
+	}
+	if len(identities) == 0 {
+		return nil, errors.New(
+			"there is no credential in it; write one per line, like digest:user:password")
+	}
+	return identities, nil
+}
+
+// trimBlanks removes the same blanks as the command line does, among them a byte order mark.
+func trimBlanks(text string) string {
+	return strings.Trim(text, " \t\n\r\v\f\u00a0\u200b\u202f\u3000\ufeff")
+}
+
+func isASCIIControl(r rune) bool { return r <= unicode.MaxASCII && unicode.IsControl(r) }
