@@ -1,6 +1,7 @@
 import { inspect } from "node:util";
 import type { Core } from "./core.js";
 import { closed, type PandoError, SessionClosedError, timedOut } from "./errors.js";
+import type { Standing } from "./standing.js";
 import { statOf } from "./stat.js";
 import { type CachedNode, type Change, Subtree } from "./subtree.js";
 import type { Successors } from "./successors.js";
@@ -9,9 +10,9 @@ import { subtree, type Watch } from "./watch.js";
 
 /**
  * A local copy of a subtree, always at one revision. When a call of the session returns, the copy has
- * the changes that precede its response. After COMPACTED, a lost session, or a time in which its
- * server had no room for its watch, it reads the subtree again and reports the differences. Until
- * then, and after its end, it keeps the last state.
+ * the changes that precede its response. After COMPACTED, a lost session, or a time in which it was
+ * shut out or its server had no room for its watch, it reads the subtree again and reports the
+ * differences. Until then, and after its end, it keeps the last state.
  */
 export class TreeCache {
   readonly path: string;
@@ -19,6 +20,7 @@ export class TreeCache {
   readonly ended: Promise<PandoError | undefined>;
 
   readonly #life: AbortController;
+  readonly #standing: Standing;
   readonly #tree = new Subtree();
   readonly #listeners = new Set<(change: Change) => unknown>();
   /** Undefined until the subtree has been read. */
@@ -28,15 +30,12 @@ export class TreeCache {
   private constructor(successors: Successors, path: string, loaded: () => void) {
     this.path = path;
     this.#life = successors.join();
+    this.#standing = successors.standing(`the cache of ${path}`);
     this.ended = successors
-      .run(
-        this.#life.signal,
-        (core) => this.#follow(core, loaded),
-        () => this.#watch !== undefined,
-      )
+      .run(this.#life.signal, (core) => this.#follow(core, loaded), this.#standing)
       .catch((why) => {
-        if (this.#watch !== undefined) {
-          successors.report(`the cache of ${path}`, why);
+        if (this.#standing.isOpen) {
+          this.#standing.reportEnd(why);
         }
         this.#life.abort(why);
         return why instanceof SessionClosedError ? undefined : why;
@@ -63,9 +62,14 @@ export class TreeCache {
     });
   }
 
-  /** Whether changes may be missing: it has no server, is catching up, or has ended. */
+  /** Whether changes may be missing: it has no server or access, is catching up, or has ended. */
   get stale(): boolean {
     return !(this.#watch?.isCurrent && this.#core?.isGuaranteed);
+  }
+
+  /** The denial, while the cache is shut out. It catches up when access is back. */
+  get error(): PandoError | undefined {
+    return this.#standing.error;
   }
 
   /** The revision of the last change or full read. */
@@ -120,6 +124,7 @@ export class TreeCache {
       this.#watch = watch;
       this.#core = core;
       this.#tell(this.#tree.replace(watch.initial, watch.startRevision - 1n));
+      this.#standing.markWorking();
       loaded();
       while (await watch.wait()) {
         signal.throwIfAborted();

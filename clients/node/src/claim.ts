@@ -4,13 +4,16 @@ import type { Core } from "./core.js";
 import {
   CompactedError,
   closed,
+  isDenial,
   isRefusal,
+  lockBusy,
   NoNodeError,
   noNode,
   outdated,
   SessionLostError,
   TimedOutError,
   timedOut,
+  unavailable,
 } from "./errors.js";
 import type { RequestHeader, ResponseHeader } from "./gen/pando/v1/common.js";
 import type { LockRequest, LockResponse, UnlockRequest } from "./gen/pando/v1/lock.js";
@@ -18,7 +21,15 @@ import { type Compare, CompareSubject, EventKind } from "./gen/pando/v1/tree.js"
 import type { CallOptions } from "./requests.js";
 import { statOf } from "./stat.js";
 import type { Method } from "./stream.js";
-import { abortable, after, FOREVER, isEndless, onAbort, REFUSED_PAUSE_MS } from "./timers.js";
+import {
+  abortable,
+  after,
+  deniedPauseMs,
+  FOREVER,
+  isEndless,
+  onAbort,
+  REFUSED_PAUSE_MS,
+} from "./timers.js";
 import { equals } from "./transaction.js";
 import { CALL, checkOptions } from "./validation.js";
 import { node, type Watch } from "./watch.js";
@@ -30,7 +41,10 @@ const SESSION_PLACE = /\/session-[0-9a-f]{16}$/;
 
 /** Options of a call that waits for other clients. The operation timeout does not apply. */
 export interface WaitOptions {
-  /** Throws TimedOutError after this long. 0: tries once. Default: no limit. */
+  /**
+   * After this long, the call throws LockBusyError if others hold the lock, and UnavailableError if
+   * no server has said so. 0: tries once. Default: no limit.
+   */
   timeoutMs?: number;
   /** Cancels the wait, which then throws the signal's reason. A lock that is held stays held. */
   signal?: AbortSignal;
@@ -75,7 +89,8 @@ export async function claim(
     try {
       const answers = await core.call(
         leftMs() + graceMs,
-        (link, given) => link.call(rpcs.enter, message(core.header()), given),
+        (link, given) =>
+          link.call(rpcs.enter, message(core.header()), given).catch(classifyTimeout),
         { signal, waits: "place" },
       );
       place = answers[0] as LockResponse;
@@ -85,13 +100,44 @@ export async function claim(
       return { core, rpcs, place, watch: await watchPlace(core, place, signal) };
     } catch (thrown) {
       const which = { ownershipPath: "", name: request.name, claimId };
-      leave(core, rpcs, place ? { ownershipPath: place.ownershipPath } : which).catch(() => {});
+      const left = place ? leavePlace(core, rpcs, place.ownershipPath) : leave(core, rpcs, which);
+      left.catch(() => {});
       const endless = isEndless(timeoutMs) && thrown instanceof TimedOutError;
       // NO_NODE: the place was deleted while it waited, or as soon as it was granted.
       if (signal?.aborted || !(thrown instanceof NoNodeError || endless)) {
         throw thrown;
       }
     }
+  }
+}
+
+/**
+ * Throws the error of Lock or Campaign. A server's TIMEOUT that is not retriable says that others
+ * hold the lock. A retriable one says nothing of the lock, and the call is repeated.
+ */
+function classifyTimeout(thrown: unknown): never {
+  if (thrown instanceof TimedOutError) {
+    throw thrown.retriable ? unavailable(thrown.message) : lockBusy(thrown);
+  }
+  throw thrown;
+}
+
+/**
+ * Leaves a place that was granted. After a denial it throws, and keeps trying in the background:
+ * the session's heartbeats would otherwise keep a place that nobody uses at the head of the queue.
+ */
+async function leavePlace(core: Core, rpcs: QueueRpcs, ownershipPath: string): Promise<void> {
+  try {
+    await leave(core, rpcs, { ownershipPath });
+  } catch (thrown) {
+    if (isDenial(thrown)) {
+      const again = () => leavePlace(core, rpcs, ownershipPath);
+      core
+        .pause(deniedPauseMs())
+        .then(again)
+        .catch(() => {});
+    }
+    throw thrown;
   }
 }
 
@@ -172,8 +218,8 @@ export class Claim {
   }
 
   /**
-   * Aborts when the node is deleted, or the session is lost or closed; not on release(). Its reason
-   * is a PandoError that says which.
+   * Aborts when the node is deleted, the holder is shut out, or the session is lost or closed; not
+   * on release(). Its reason is a PandoError that says which.
    */
   get lost(): AbortSignal {
     return this.#lost.signal;
@@ -185,8 +231,8 @@ export class Claim {
   }
 
   /**
-   * Gives the place up. May be repeated, and does nothing after a loss. After TimedOutError, the
-   * release continues in the background.
+   * Gives the place up. May be repeated, and does nothing after a loss. After TimedOutError or a
+   * denial, the release continues in the background.
    */
   async release(options: CallOptions = {}): Promise<void> {
     checkOptions(options, CALL);
@@ -215,7 +261,7 @@ export class Claim {
     const { core, rpcs, watch } = this.#grant;
     watch?.close();
     try {
-      await leave(core, rpcs, { ownershipPath: this.ownershipPath });
+      await leavePlace(core, rpcs, this.ownershipPath);
     } catch (thrown) {
       // The end of the session deletes the place.
       if (!core.isOver && !(thrown instanceof SessionLostError)) {

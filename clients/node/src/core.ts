@@ -1,13 +1,16 @@
 import { setMaxListeners } from "node:events";
 import { applyDefaultAcl } from "./acl.js";
-import { type Address, describe } from "./addresses.js";
+import { describe } from "./addresses.js";
 import { Backlog } from "./backlog.js";
 import { StreamBudget, type Wait } from "./budget.js";
+import type { Credentials } from "./credentials.js";
 import { Endpoints } from "./endpoints.js";
 import {
   asPandoError,
   closed,
+  isDenial,
   isFinal,
+  lateAnswer,
   lost,
   outdated,
   PandoError,
@@ -17,6 +20,7 @@ import {
   timedOut,
   UnavailableError,
   unavailable,
+  withCause,
   wrongCluster,
 } from "./errors.js";
 import { RequestHeader, type ResponseHeader } from "./gen/pando/v1/common.js";
@@ -28,7 +32,7 @@ import { Link } from "./link.js";
 import { type Answer, type Body, Operation } from "./operation.js";
 import { positive, type Settings } from "./options.js";
 import type { ReadOptions } from "./requests.js";
-import { findPreferred } from "./spreading.js";
+import { findPreferred, type Move } from "./spreading.js";
 import { Connection } from "./stream.js";
 import { abortable, after, FOREVER, isEndless, onAbort, pause } from "./timers.js";
 import type { Watch } from "./watch.js";
@@ -75,6 +79,7 @@ export class Core implements Lease {
   #lease: NodeJS.Timeout | undefined; // ends the session
   #leaseEnd = FOREVER; // by performance.now()
   #link: Link | undefined;
+  #credentials: Credentials | undefined; // of the latest connection
   #clusterId: bigint;
   #revision: bigint;
   #lastClaim = 0n;
@@ -128,6 +133,12 @@ export class Core implements Lease {
     return !this.isOver && performance.now() < this.#leaseEnd;
   }
 
+  /** Says why a call has no answer: the problem of each endpoint, or which server has the call. */
+  get problem(): string {
+    const server = describe(this.#endpoints.current);
+    return this.#link ? `the session's server is ${server}` : this.#failures;
+  }
+
   /** Waits, but throws the reason as soon as the session ends. */
   pause(ms: number): Promise<void> {
     return pause(ms, this.#over.signal);
@@ -153,8 +164,8 @@ export class Core implements Lease {
 
   /** Runs the session until it ends, and throws the reason. */
   async #live(opened: () => void): Promise<never> {
-    for (;;) {
-      const link = await this.#connect();
+    for (let move: Move | undefined; ; ) {
+      const link = await this.#connect(move?.credentials);
       const since = performance.now();
       this.#backlog.rewind();
       this.#link = link;
@@ -164,70 +175,105 @@ export class Core implements Lease {
       opened();
       link.serve();
       this.#tellWaiting();
-      const move = await this.#awaitMove(link);
+      move = await this.#awaitMove(link);
       const why = await link.ended;
       this.#link = undefined;
       this.#over.signal.throwIfAborted();
       if (performance.now() - since > LINK_GOOD_MS) {
         this.#endpoints.wasGood();
       }
-      if (isFinal(why)) {
+      if (this.#isFinal(why)) {
         throw why instanceof SessionLostError ? why : lost(why.message);
       }
       if (move === undefined) {
         this.#leave(why);
       } else {
-        this.settings.log("info", `session ${this.id} moves to ${describe(move)}`);
-        this.#endpoints.goTo(move);
+        this.#endpoints.goTo(move.address);
       }
     }
   }
 
-  /** Ends the link once the session can move to a server that it prefers, and returns that one. */
-  async #awaitMove(link: Link): Promise<Address | undefined> {
+  /** Ends the link once the session has a better connection to make, and returns that one. */
+  async #awaitMove(link: Link): Promise<Move | undefined> {
     const ended = new AbortController();
     void link.ended.then((why) => ended.abort(why));
+    const moves = [this.#moveAfterDenial(link, ended.signal)];
+    if (!this.settings.orderedEndpoints) {
+      moves.push(this.#moveToPreferred(link, ended.signal));
+    }
     try {
-      while (!this.settings.orderedEndpoints) {
-        const address = await findPreferred(this.#endpoints, this.settings, this, ended.signal);
-        // A call that waits for a lock would lose its place with the connection.
-        if (!this.#streams.hasPlaces && !this.#closing) {
-          link.fail(unavailable("the session moves to another server"));
-          return address;
-        }
-      }
+      return await Promise.race(moves);
     } catch (thrown) {
       link.fail(asPandoError(thrown));
+      return undefined;
     }
-    return undefined;
   }
 
-  /** Returns a link to the first endpoint that works. */
-  async #connect(): Promise<Link> {
+  async #moveToPreferred(link: Link, ended: AbortSignal): Promise<Move> {
     for (;;) {
-      const { settings } = this;
+      const move = await findPreferred(this.#endpoints, this.settings, this, ended);
+      // A call that waits for a lock would lose its place with the connection.
+      if (!this.#streams.hasPlaces && !this.#closing) {
+        link.fail(unavailable("the session moves to another server"));
+        this.settings.log("info", `session ${this.id} moves to ${describe(move.address)}`);
+        return move;
+      }
+    }
+  }
+
+  async #moveAfterDenial(link: Link, ended: AbortSignal): Promise<Move> {
+    for (let denial = link.nextDenial(); ; ) {
+      await abortable(denial, ended);
+      denial = link.nextDenial(); // One that comes while the source is asked counts, too.
+      const credentials = await this.settings.credentials.renew(link.credentials, ended);
+      if (credentials !== undefined && !this.#closing) {
+        link.fail(unavailable("the session reconnects with new identities"));
+        this.settings.log("info", `session ${this.id} reconnects with new identities`);
+        return { address: this.#endpoints.current, credentials };
+      }
+    }
+  }
+
+  /** Returns a link to the first endpoint that works. The first attempt uses `ready`, if given. */
+  async #connect(ready: Credentials | undefined): Promise<Link> {
+    for (let credentials = ready; ; credentials = undefined) {
       await this.#endpoints.advance(this.#over.signal);
       this.#over.signal.throwIfAborted();
-      const connection = new Connection(this.#endpoints.current, settings, () => this.#token);
-      const link = new Link(connection, this, this.#watches);
-      const give = () => link.fail(this.#end as PandoError);
-      this.#over.signal.addEventListener("abort", give);
-      link.ended.then(() => this.#over.signal.removeEventListener("abort", give));
-      const why = await this.#attach(link);
-      if (why === undefined) {
-        return link;
+      const outcome = await this.#attempt(credentials);
+      if (outcome instanceof Link) {
+        this.#endpoints.succeed();
+        return outcome;
       }
       this.#over.signal.throwIfAborted();
-      this.#leave(why);
+      this.#leave(outcome);
     }
+  }
+
+  /** Returns a link to the current endpoint, or why there is none. */
+  async #attempt(ready: Credentials | undefined): Promise<Link | PandoError> {
+    const { settings } = this;
+    const { signal } = this.#over;
+    const { current, attemptTimeoutMs } = this.#endpoints;
+    try {
+      this.#credentials = ready ?? (await settings.credentials.load(signal, attemptTimeoutMs));
+      signal.throwIfAborted();
+    } catch (thrown) {
+      return asPandoError(thrown);
+    }
+    const connection = new Connection(current, settings, this.#credentials, () => this.#token);
+    const link = new Link(connection, this, this.#watches);
+    const give = () => link.fail(this.#end as PandoError);
+    signal.addEventListener("abort", give);
+    link.ended.then(() => signal.removeEventListener("abort", give));
+    return (await this.#attach(link)) ?? link;
   }
 
   /** Attaches the session. Returns undefined, or why the link has ended. */
   async #attach(link: Link): Promise<PandoError | undefined> {
-    const { attemptTimeoutMs } = this.settings;
+    const { attemptTimeoutMs } = this.#endpoints;
     const silent = setTimeout(() => {
       link.fail(
-        unavailable(`took the connection, and did not answer within ${attemptTimeoutMs} ms`),
+        lateAnswer(`took the connection, and did not answer within ${attemptTimeoutMs} ms`),
       );
     }, attemptTimeoutMs);
     try {
@@ -281,11 +327,14 @@ export class Core implements Lease {
   #leave(why: PandoError): void {
     const endpoints = this.#endpoints;
     endpoints.fail(why);
-    if (isFinal(why) || (this.id === 0n && this.settings.root !== "" && endpoints.allTooOld)) {
+    if (
+      this.#isFinal(why) ||
+      (this.id === 0n && this.settings.root !== "" && endpoints.allTooOld)
+    ) {
       throw why;
     }
     if (this.state === "CONNECTED" || this.state === "RECONNECTED") {
-      this.#emit("SUSPENDED", why);
+      this.#emit("SUSPENDED", withCause(why, this.#invalidity));
     }
     const mayFollow = this.id === 0n && !this.settings.clusterId;
     if (mayFollow && endpoints.isRoundOver && endpoints.restoredClusterId !== 0n) {
@@ -300,8 +349,23 @@ export class Core implements Lease {
     }
   }
 
+  /** An open session outlasts a denial of its connection if its credentials may be renewed. */
+  #isFinal(why: PandoError): boolean {
+    const mayRecover = this.state !== undefined && this.settings.credentials.mayChange;
+    return isFinal(why) && !(mayRecover && isDenial(why));
+  }
+
+  get #invalidity(): string | undefined {
+    return this.#credentials?.security.invalidity;
+  }
+
+  /** The problem of each endpoint, after that of the client's own certificate if it has one. */
+  get #failures(): string {
+    return [this.#invalidity, this.#endpoints.failures].filter(Boolean).join("; ");
+  }
+
   #unheard(): void {
-    const why = this.#endpoints.failures;
+    const why = this.#failures;
     if (this.state !== undefined) {
       this.#finish(lost(`no server confirmed the session within ${this.timeoutMs} ms: ${why}`));
     } else if (this.#isSuccessor && this.#endpoints.areOfAnotherCluster) {

@@ -28,6 +28,11 @@ export class Discovery {
     return this.#cache.stale;
   }
 
+  /** See TreeCache.error. */
+  get error(): PandoError | undefined {
+    return this.#cache.error;
+  }
+
   /** Returns the data of each member by its name, in the order of the names. */
   members(): Map<string, Buffer | undefined> {
     const cache = this.#cache;

@@ -1,28 +1,21 @@
 import { Claim, claim, type Grant, type WaitOptions } from "./claim.js";
 import type { Core } from "./core.js";
 import {
-  closed,
+  isDenial,
+  LockBusyError,
   noNode,
   type PandoError,
   SessionClosedError,
   TimedOutError,
-  unavailable,
 } from "./errors.js";
-import { Feed } from "./feed.js";
-import {
-  type ElectionLeader,
-  ElectionServiceService,
-  type ObserveResponse,
-} from "./gen/pando/v1/election.js";
+import { ElectionServiceService } from "./gen/pando/v1/election.js";
 import { LockRequest } from "./gen/pando/v1/lock.js";
-import type { Link } from "./link.js";
 import { bytes, type CallOptions, type Data } from "./requests.js";
+import type { Standing } from "./standing.js";
 import type { Successors } from "./successors.js";
-import { FOREVER, onAbort } from "./timers.js";
+import { onAbort } from "./timers.js";
 import { Transaction } from "./transaction.js";
 
-// Beyond these, an observer forgets the oldest.
-const UNREAD_LEADERS_MAX = 256;
 const RPCS = { enter: ElectionServiceService.campaign, leave: ElectionServiceService.resign };
 
 /** The leadership of an election. */
@@ -60,8 +53,26 @@ export async function campaign(
   return new Leadership(await claim(core, RPCS, request, options));
 }
 
-export async function* leaderships(
+/** The terms of a candidate that stays in an election. See Session.leaderships(). */
+export interface Leaderships extends AsyncGenerator<Leadership, void> {
+  /** The denial, while the candidate is shut out. It queues again when access is back. */
+  readonly error: PandoError | undefined;
+}
+
+export function leaderships(
   successors: Successors,
+  name: string,
+  data: Data | undefined,
+  signal: AbortSignal | undefined,
+): Leaderships {
+  const standing = successors.standing(`the candidate in ${name}`);
+  const generator = terms(successors, standing, name, data, signal);
+  return Object.defineProperty(generator, "error", { get: () => standing.error }) as Leaderships;
+}
+
+async function* terms(
+  successors: Successors,
+  standing: Standing,
   name: string,
   data: Data | undefined,
   signal: AbortSignal | undefined,
@@ -72,17 +83,28 @@ export async function* leaderships(
   const stop = (reason: unknown) => waiting.abort(reason);
   const forget = onAbort(signal, stop);
   onAbort(life.signal, stop);
-  const enter = (core: Core) => campaign(core, name, data, { signal: waiting.signal });
+  const enter = async (core: Core) => {
+    const { signal } = waiting;
+    // A call that waits does not tell whether it has entered the queue. One that tries once does.
+    if (!standing.isOpen || standing.error !== undefined) {
+      const won = await campaign(core, name, data, { signal, timeoutMs: 0 }).catch(ignoreBusy);
+      standing.markWorking();
+      if (won !== undefined) {
+        return won;
+      }
+    }
+    return campaign(core, name, data, { signal });
+  };
   try {
     for (;;) {
-      const leadership = await successors.run(waiting.signal, enter, () => true);
+      const leadership = await successors.run(waiting.signal, enter, standing, true);
       try {
         yield leadership;
       } finally {
-        // After a timeout, the release goes on in the background.
+        // After a timeout or a denial, the release goes on in the background.
         await leadership
           .resign()
-          .catch((why) => why instanceof TimedOutError || Promise.reject(why));
+          .catch((why) => why instanceof TimedOutError || isDenial(why) || Promise.reject(why));
       }
     }
   } catch (thrown) {
@@ -95,51 +117,8 @@ export async function* leaderships(
   }
 }
 
-export function observe(successors: Successors, name: string): Feed<ElectionLeader | null> {
-  const life = successors.join();
-  const feed = new Feed<ElectionLeader | null>(() => life.abort(closed("the observer was closed")));
-  let last: ObserveResponse | undefined;
-  const take = (response: ObserveResponse) => {
-    if ((response.header?.revision ?? 0n) >= (last?.header?.revision ?? 0n)) {
-      if (last === undefined || !isSame(last.leader, response.leader)) {
-        feed.put([response.leader ?? null]);
-        if (feed.length > UNREAD_LEADERS_MAX) {
-          void feed.take();
-        }
-      }
-      last = response;
-    }
-  };
-  const read = async (core: Core, link: Link, signal: AbortSignal) => {
-    // Without the session, because no reply waits for this stream.
-    const request = { header: { ...core.header(), sessionId: 0n }, name };
-    const message = (response: ObserveResponse) => {
-      core.heard(response.header);
-      take(response);
-    };
-    await link.read(ElectionServiceService.observe, request, message, signal);
-    throw unavailable("the server is going away");
-  };
-  const end = (why: unknown) => {
-    successors.report(`the observer of ${name}`, why);
-    feed.end(why instanceof SessionClosedError ? undefined : (why as Error));
-    life.abort();
-  };
-  const follow = async (core: Core) => {
-    const how = { signal: life.signal, waits: "observer" } as const;
-    // As a result, because call() would ask an overloaded server again almost at once.
-    const overloaded = (why: PandoError) =>
-      why.reason === "OVERLOADED" ? why : Promise.reject(why);
-    throw await core.call(
-      FOREVER,
-      (link, signal) => read(core, link, signal).catch(overloaded),
-      how,
-    );
-  };
-  successors.run(life.signal, follow, () => last !== undefined).catch(end);
-  return feed;
-}
-
-function isSame(a: ElectionLeader | undefined, b: ElectionLeader | undefined): boolean {
-  return a && b ? a.fencingToken === b.fencingToken && a.data.equals(b.data) : a === b;
+function ignoreBusy(thrown: unknown): undefined {
+  if (!(thrown instanceof LockBusyError)) {
+    throw thrown;
+  }
 }

@@ -1,5 +1,5 @@
 import { type Address, Addresses, describe, isSame } from "./addresses.js";
-import type { PandoError } from "./errors.js";
+import { LateAnswerError, type PandoError } from "./errors.js";
 import type { Settings } from "./options.js";
 import { pause } from "./timers.js";
 
@@ -10,15 +10,21 @@ const PAUSE_MAX_MS = 500;
 /** Which endpoint to try next, and why the others failed. */
 export class Endpoints {
   current: Address = { target: "", endpoint: "" };
+  /** Doubles after a round in which an attempt timed out and none worked. */
+  attemptTimeoutMs: number;
 
   readonly #addresses: Addresses;
+  readonly #settings: Settings;
   /** By the description of the address. */
   readonly #failures = new Map<string, PandoError>();
   #untried: Address[] = [];
   #pauseMs = 0;
+  #hasTimedOut = false;
 
   constructor(settings: Settings, predecessor?: Endpoints) {
     this.#addresses = predecessor ? predecessor.#addresses : new Addresses(settings);
+    this.#settings = settings;
+    this.attemptTimeoutMs = settings.attemptTimeoutMs;
   }
 
   get isRoundOver(): boolean {
@@ -28,6 +34,8 @@ export class Endpoints {
   /** Sets `current` to the next address. Between rounds, it pauses and resolves the names. */
   async advance(signal: AbortSignal): Promise<void> {
     while (this.isRoundOver) {
+      this.attemptTimeoutMs *= this.#hasTimedOut ? 2 : 1;
+      this.#hasTimedOut = false;
       await pause(this.#pauseMs, signal);
       this.#pauseMs = Math.min(Math.max(this.#pauseMs * 2, PAUSE_MIN_MS), PAUSE_MAX_MS);
       await this.#addresses.resolve(signal);
@@ -38,6 +46,13 @@ export class Endpoints {
 
   fail(why: PandoError): void {
     this.#failures.set(describe(this.current), why);
+    this.#hasTimedOut ||= why instanceof LateAnswerError;
+  }
+
+  /** Resets the attempt timeout, because the session has attached to `current`. */
+  succeed(): void {
+    this.attemptTimeoutMs = this.#settings.attemptTimeoutMs;
+    this.#hasTimedOut = false;
   }
 
   /** Resets the pause, and begins a round of the addresses other than `current`. */
@@ -50,7 +65,8 @@ export class Endpoints {
   /** Makes an address the next one, and `current` the one to fall back on. */
   goTo(address: Address): void {
     const others = this.#untried.filter((one) => !isSame(one, address));
-    this.#untried = [address, this.current, ...others];
+    const fallback = isSame(address, this.current) ? [] : [this.current];
+    this.#untried = [address, ...fallback, ...others];
   }
 
   /** Resolves the names, and returns the addresses that rank before `current`. */

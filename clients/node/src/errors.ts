@@ -65,10 +65,14 @@ export class UnauthenticatedError extends PandoError {}
 export class NoSpaceError extends PandoError {}
 /** The call was not answered in time. See `maybeApplied` for what this means for a write. */
 export class TimedOutError extends PandoError {}
+/** The time of a wait has run out because others hold the lock or the leadership. */
+export class LockBusyError extends TimedOutError {}
 /** The server belongs to another ensemble. */
 export class WrongClusterError extends PandoError {}
 /** No server answered. */
 export class UnavailableError extends PandoError {}
+/** An attempt to connect has run out of time. It might succeed with more. */
+export class LateAnswerError extends UnavailableError {}
 /** Changes since the start revision have been discarded. Read the state again. */
 export class CompactedError extends PandoError {
   /** The lowest revision from which a watch can start. */
@@ -108,6 +112,15 @@ function make(text: string, reason: string, code: status, metadata?: Record<stri
 
 export function unavailable(text: string): PandoError {
   return make(text, "NO_SERVER", status.UNAVAILABLE);
+}
+
+export function lateAnswer(text: string): PandoError {
+  return new LateAnswerError(text, "NO_SERVER", status.UNAVAILABLE);
+}
+
+/** Returns the error for a server's TIMEOUT that says that others hold a lock. */
+export function lockBusy({ text, reason, code, metadata }: PandoError): PandoError {
+  return new LockBusyError(text, reason, code, { ...metadata, busy: "true" });
 }
 
 export function lost(text: string): PandoError {
@@ -198,13 +211,21 @@ export function isRefusal(thrown: unknown): boolean {
   return thrown instanceof PandoError && (thrown.reason === "QUOTA_EXCEEDED" || thrown.retriable);
 }
 
-/** Whether the caller lacks a right, or its ensemble is gone. That ends every object. */
+/** Whether the caller lacks a right. Another credential or a grant can mend that. */
 export function isDenial(thrown: unknown): boolean {
-  return (
-    thrown instanceof PermissionDeniedError ||
-    thrown instanceof UnauthenticatedError ||
-    thrown instanceof WrongClusterError
-  );
+  return thrown instanceof PermissionDeniedError || thrown instanceof UnauthenticatedError;
+}
+
+/** Returns the same error with a cause before its text, or as it is if there is none. */
+export function withCause(error: PandoError, cause: string | undefined): PandoError {
+  const { text, reason, code, metadata } = error;
+  return cause === undefined ? error : make(`${cause}; ${text}`, reason, code, metadata);
+}
+
+/** Returns the same error without these keys of its metadata. */
+export function withoutMetadata(error: PandoError, ...keys: string[]): PandoError {
+  const kept = Object.entries(error.metadata).filter(([key]) => !keys.includes(key));
+  return make(error.text, error.reason, error.code, Object.fromEntries(kept));
 }
 
 /** Returns the same error with `maybeApplied`. */

@@ -1,11 +1,18 @@
+import type { WaitOptions } from "./claim.js";
 import { Core, type SessionEvent } from "./core.js";
-import { SessionClosedError, timedOut } from "./errors.js";
+import {
+  LockBusyError,
+  SessionClosedError,
+  TimedOutError,
+  timedOut,
+  unavailable,
+} from "./errors.js";
 import { Feed } from "./feed.js";
 import type { Answer, Body } from "./operation.js";
 import type { Settings } from "./options.js";
 import type { ReadOptions } from "./requests.js";
 import { Successors } from "./successors.js";
-import { after, onAbort } from "./timers.js";
+import { after, FOREVER, onAbort } from "./timers.js";
 
 /**
  * The session that the program's calls use, and whose events it sees: the first one or, with
@@ -78,6 +85,23 @@ export class Handle {
     });
   }
 
+  /** As use(), for a wait in a queue. A timeout that no server has declared is an outage. */
+  async wait<T>(
+    { timeoutMs, signal }: WaitOptions,
+    body: (core: Core, leftMs: number) => Promise<T>,
+  ): Promise<T> {
+    try {
+      return await this.use(timeoutMs ?? FOREVER, signal, body);
+    } catch (thrown) {
+      const isLate = thrown instanceof TimedOutError && !(thrown instanceof LockBusyError);
+      if (!isLate || thrown === signal?.reason) {
+        throw thrown;
+      }
+      const { problem } = this.successors;
+      throw unavailable(`no server has said whether the lock is free: ${thrown.text}; ${problem}`);
+    }
+  }
+
   /** See Core.ask(). */
   ask<K extends Body["$case"]>(
     body: Extract<Body, { $case: K }>,
@@ -117,16 +141,19 @@ export class Handle {
       return;
     }
     this.#isReopening = true;
-    this.successors.current(life).then(
+    const failCalls = (why: unknown) => {
+      for (const call of this.#waiting) {
+        call.fail(why);
+      }
+    };
+    this.successors.current(life, failCalls).then(
       () => {
         this.#isReopening = false;
       },
       (why) => {
         this.#isReopening = false;
         this.#endEvents(why instanceof SessionClosedError ? undefined : why);
-        for (const call of this.#waiting) {
-          call.fail(why);
-        }
+        failCalls(why);
       },
     );
   }

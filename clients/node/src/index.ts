@@ -5,12 +5,13 @@ export { TreeCache } from "./cache.js";
 export { Claim, type WaitOptions } from "./claim.js";
 export type { SessionEvent } from "./core.js";
 export { Discovery, type MemberChange } from "./discovery.js";
-export { Leadership } from "./election.js";
+export { Leadership, type Leaderships } from "./election.js";
 export {
   BadVersionError,
   CompactedError,
   CompareFailedError,
   InvalidError,
+  LockBusyError,
   NodeExistsError,
   NoNodeError,
   NoParentError,
@@ -28,7 +29,8 @@ export {
 export { Feed } from "./feed.js";
 export { Lock, type LockOptions } from "./lock.js";
 export type { Logger } from "./log.js";
-export type { Options, Tls } from "./options.js";
+export { Observer } from "./observer.js";
+export type { Options, Tls, TlsFiles } from "./options.js";
 export { type RegisterOptions, Registration } from "./registration.js";
 export type { CallOptions, CreateOptions, Data, ReadOptions } from "./requests.js";
 export { connect, Session } from "./session.js";

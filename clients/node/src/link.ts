@@ -1,6 +1,7 @@
 import type { Backlog } from "./backlog.js";
 import { Beat } from "./beat.js";
-import { outdated, type PandoError, unavailable } from "./errors.js";
+import type { Credentials } from "./credentials.js";
+import { isDenial, operationFailure, outdated, type PandoError, unavailable } from "./errors.js";
 import type { ResponseHeader } from "./gen/pando/v1/common.js";
 import {
   TreeServiceService,
@@ -39,6 +40,7 @@ export class Link {
   #watch: Stream<WatchManyRequest, WatchManyResponse> | undefined;
   /** Set during the pause before the next WatchMany stream. */
   #reopen: NodeJS.Timeout | undefined;
+  #denied: (() => void) | undefined;
 
   constructor(connection: Connection, lease: Lease, watches: Watches) {
     this.#connection = connection;
@@ -47,6 +49,24 @@ export class Link {
     this.ended = new Promise((resolve) => {
       this.#end = resolve;
     });
+  }
+
+  get credentials(): Credentials {
+    return this.#connection.credentials;
+  }
+
+  /** Resolves when the server next denies a call, an operation or a watch. For one caller. */
+  nextDenial(): Promise<void> {
+    return new Promise((resolve) => {
+      this.#denied = resolve;
+    });
+  }
+
+  /** Must be called with each error that the server sends without ending the link. */
+  noteError(error: unknown): void {
+    if (isDenial(error)) {
+      this.#denied?.();
+    }
   }
 
   /** Attaches the session. Requests sent to earlier servers no longer take effect. */
@@ -93,6 +113,7 @@ export class Link {
         stream.cancel();
         this.#onEnd.delete(end);
         forget();
+        this.noteError(why);
         why === undefined ? resolve() : reject(why);
       };
       const stream = new Stream(this.#connection, method, message, end, deadline);
@@ -179,6 +200,9 @@ export class Link {
       (response) => {
         this.#lease.heard(response.header);
         this.#watches.take(response);
+        for (const { error } of response.ended) {
+          this.noteError(error && operationFailure(error));
+        }
       },
       (error) => {
         if (shouldReopen(error)) {
@@ -191,6 +215,11 @@ export class Link {
         } else if (error?.reason === "UNIMPLEMENTED") {
           this.#watch = undefined;
           this.#watches.end(outdated("the watches"));
+        } else if (error !== undefined && isDenial(error)) {
+          // The other streams were accepted earlier, and keep the session alive.
+          this.#watch = undefined;
+          this.#watches.end(error);
+          this.noteError(error);
         } else {
           this.fail(error ?? unavailable("the server is going away"));
         }

@@ -1,13 +1,8 @@
-import {
-  type ChannelCredentials,
-  type ClientOptions,
-  credentials,
-  type Interceptor,
-} from "@grpc/grpc-js";
+import type { ClientOptions, Interceptor } from "@grpc/grpc-js";
 import { type Acl, aclEntries } from "./acl.js";
+import { CredentialSources } from "./credentials.js";
 import type { AclEntry } from "./gen/pando/v1/common.js";
 import { type Log, type Logger, logTo } from "./log.js";
-import { checkPair, cleanPem } from "./pem.js";
 import { checkOptions, type Schema } from "./validation.js";
 
 /** TLS options. Certificates and the key are PEM texts. */
@@ -21,6 +16,14 @@ export interface Tls {
   serverName?: string;
 }
 
+/** As Tls, with the paths of PEM files in place of the texts. */
+export interface TlsFiles {
+  ca?: string;
+  certificate?: string;
+  key?: string;
+  serverName?: string;
+}
+
 /** The options of connect(). */
 export interface Options {
   /**
@@ -31,14 +34,28 @@ export interface Options {
   connectTimeoutMs?: number;
   /** The timeout of calls that do not specify one. Default: 10 s. */
   operationTimeoutMs?: number;
-  /** A server that does not answer a connection attempt for this long is skipped. Default: 1 s. */
+  /**
+   * A server that does not answer a connection attempt for this long is skipped. The time doubles
+   * after each round in which that happened and no server worked. Default: 1 s.
+   */
   attemptTimeoutMs?: number;
   /** The id of the ensemble. Servers of other ensembles are skipped. Default: accept any. */
   clusterId?: bigint;
   /** Default: plaintext. */
   tls?: Tls;
+  /** In place of `tls`: files that are read again for each connection. */
+  tlsFiles?: TlsFiles;
+  /** In place of `tls`: is asked for each connection. If it is slow, it must return a promise. */
+  tlsCallback?: () => Tls | Promise<Tls>;
   /** Credentials, such as "digest:user:password". */
   identities?: readonly string[];
+  /**
+   * In place of `identities`: a file with one on each line, as for `pando --auth-file`. It is read
+   * again for each connection and after a denial. The session reconnects if they have changed.
+   */
+  identitiesFile?: string;
+  /** In place of `identities`: is asked whenever `identitiesFile` would be read. */
+  identitiesCallback?: () => readonly string[] | Promise<readonly string[]>;
   /** The ACL of nodes that are created without one. Default: all permissions for everyone. */
   defaultAcl?: Acl;
   /** What `pando session ls` shows for the session, such as "billing on host-7". */
@@ -62,7 +79,11 @@ const OPTIONS: Record<keyof Options, Schema[string]> = {
   attemptTimeoutMs: "number",
   clusterId: "bigint",
   tls: "any",
+  tlsFiles: "object",
+  tlsCallback: "function",
   identities: "object",
+  identitiesFile: "string",
+  identitiesCallback: "function",
   defaultAcl: "any",
   name: "string",
   orderedEndpoints: "boolean",
@@ -71,7 +92,6 @@ const OPTIONS: Record<keyof Options, Schema[string]> = {
   interceptors: "object",
   logger: "any",
 };
-const TLS_OPTIONS: Schema = { ca: "any", certificate: "any", key: "any", serverName: "string" };
 
 // The largest message of the API has 4 MiB.
 const MESSAGE_BYTES_MAX = 8 << 20;
@@ -79,6 +99,14 @@ const MESSAGE_BYTES_MAX = 8 << 20;
 const ROOT_BYTES_MAX = 4096;
 // Other text with a colon and a slash is one of gRPC's own targets, such as dns:///host:7400.
 const ROOTED = /^([^/]*:[0-9]+)(\/.*)$/;
+const CHANNEL_OPTIONS: ClientOptions = {
+  // A new channel must not inherit the backoff of an earlier one that failed.
+  "grpc.use_local_subchannel_pool": 1,
+  "grpc.enable_http_proxy": 0,
+  "grpc.enable_retries": 0,
+  "grpc.service_config_disable_resolution": 1,
+  "grpc.max_receive_message_length": MESSAGE_BYTES_MAX,
+};
 
 /** Checked options with all defaults applied. */
 export class Settings {
@@ -92,9 +120,8 @@ export class Settings {
   readonly operationTimeoutMs: number;
   readonly attemptTimeoutMs: number;
   readonly clusterId: bigint;
-  readonly identities: readonly string[];
   readonly defaultAcl: AclEntry[];
-  readonly credentials: ChannelCredentials;
+  readonly credentials: CredentialSources;
   readonly channel: ClientOptions;
   readonly orderedEndpoints: boolean;
   readonly resolver: Options["resolver"];
@@ -103,10 +130,6 @@ export class Settings {
 
   constructor(endpoints: string | readonly string[], options: Options) {
     checkOptions(options, OPTIONS);
-    // JavaScript programs also pass `tls: true`, which means the defaults.
-    if (typeof options.tls === "object") {
-      checkOptions(options.tls ?? {}, TLS_OPTIONS);
-    }
     [this.endpoints, this.root] = splitRoot(splitEndpoints(endpoints));
     this.name = options.name ?? "";
     this.sessionTimeoutMs = positive(options.sessionTimeoutMs ?? 10_000);
@@ -114,17 +137,16 @@ export class Settings {
     this.operationTimeoutMs = positive(options.operationTimeoutMs ?? 10_000);
     this.attemptTimeoutMs = positive(options.attemptTimeoutMs ?? 1_000);
     this.clusterId = options.clusterId ?? 0n;
-    this.identities = [...(options.identities ?? [])];
     this.defaultAcl = aclEntries(options.defaultAcl);
-    this.credentials = credentialsOf(options.tls);
     this.channel = {
-      ...channelOptions(options.tls),
+      ...CHANNEL_OPTIONS,
       interceptors: [...(options.interceptors ?? [])],
     };
     this.orderedEndpoints = options.orderedEndpoints ?? false;
     this.resolver = options.resolver;
     this.reopen = options.reopen ?? false;
     this.log = logTo(options.logger);
+    this.credentials = new CredentialSources(options, this.connectTimeoutMs, this.log);
   }
 }
 
@@ -171,33 +193,4 @@ function splitRoot(endpoints: readonly string[]): [string[], string] {
     );
   }
   return [endpoints.map((endpoint) => ROOTED.exec(endpoint)?.[1] ?? endpoint), root];
-}
-
-function credentialsOf(tls: Tls | undefined): ChannelCredentials {
-  if (tls === undefined) {
-    return credentials.createInsecure();
-  }
-  const ca = tls.ca?.length ? cleanPem("ca", tls.ca, "CERTIFICATE") : null;
-  if (!tls.certificate?.length && !tls.key?.length) {
-    return credentials.createSsl(ca);
-  }
-  const certificate = cleanPem("certificate", tls.certificate ?? "", "CERTIFICATE");
-  const key = cleanPem("key", tls.key ?? "", "PRIVATE KEY");
-  checkPair(certificate, key);
-  return credentials.createSsl(ca, key, certificate);
-}
-
-function channelOptions(tls: Tls | undefined): ClientOptions {
-  return {
-    // A new channel must not inherit the backoff of an earlier one that failed.
-    "grpc.use_local_subchannel_pool": 1,
-    "grpc.enable_http_proxy": 0,
-    "grpc.enable_retries": 0,
-    "grpc.service_config_disable_resolution": 1,
-    "grpc.max_receive_message_length": MESSAGE_BYTES_MAX,
-    ...(tls?.serverName !== undefined && {
-      "grpc.ssl_target_name_override": tls.serverName,
-      "grpc.default_authority": tls.serverName,
-    }),
-  };
 }

@@ -41,6 +41,7 @@ interface Host {
   /** See Link. */
   hold(header: ResponseHeader | undefined, told: () => void, lost: (why: PandoError) => void): void;
   fail(why: PandoError): void;
+  noteError(error: PandoError): void;
 }
 
 /**
@@ -147,6 +148,7 @@ export class Pipeline {
       return error;
     }
     operation.fail(error);
+    this.#host.noteError(error);
     return error.reason === "SESSION_EXPIRED" ? error : undefined;
   }
 }

@@ -9,10 +9,12 @@ import {
   type PandoError,
   PermissionDeniedError,
   timedOut,
+  WrongClusterError,
 } from "./errors.js";
 import { type AclEntry, NodeKind, type Stat } from "./gen/pando/v1/common.js";
 import { CompareSubject, EventKind } from "./gen/pando/v1/tree.js";
 import { bytes, type CallOptions, type Data } from "./requests.js";
+import type { Standing } from "./standing.js";
 import { statOf } from "./stat.js";
 import type { Successors } from "./successors.js";
 import { after, FOREVER, onAbort, pause, REFUSED_PAUSE_MS } from "./timers.js";
@@ -32,7 +34,8 @@ export interface RegisterOptions extends CallOptions {
 
 /**
  * An ephemeral node that comes back by itself after it is deleted or its session is lost. If another
- * client has taken the path meanwhile, it waits until that node is gone.
+ * client has taken the path meanwhile, it waits until that node is gone. While it is shut out, it
+ * has no node.
  */
 export class Registration {
   readonly path: string;
@@ -41,11 +44,13 @@ export class Registration {
   readonly #acl: AclEntry[];
   readonly #waits: boolean;
   readonly #successors: Successors;
-  /** Whether it has ever had its node. */
-  #isOpen = false;
+  /** It is open once it has had its node. */
+  readonly #standing: Standing;
   #data: Buffer | undefined;
+  /** The node that it has created last. That may exist although the session cannot see it. */
   #node: { core: Core; createRevision: bigint } | undefined;
-  #error: PandoError | undefined;
+  /** Whether #node is known to exist. */
+  #isPresent = false;
   /** Settles after the last write. Each write waits for the one before it. */
   #writes: Promise<unknown> = Promise.resolve();
   #closed: Promise<void> | undefined;
@@ -61,6 +66,7 @@ export class Registration {
     this.#data = bytes(data);
     this.#acl = aclEntries(acl);
     this.#successors = successors;
+    this.#standing = successors.standing(`the registration of ${path}`);
     this.#life = successors.join();
   }
 
@@ -83,13 +89,13 @@ export class Registration {
         successors
           .run(
             signal,
-            (core) => made.#keep(core, opened),
-            () => made.#isOpen,
+            (core) => made.#keep(core, opened).catch((why) => made.#withdrawIfDenied(why)),
+            made.#standing,
           )
           .catch((why) => {
             failed(why);
-            if (made.#isOpen) {
-              successors.report(`the registration of ${path}`, why);
+            if (made.#standing.isOpen) {
+              made.#standing.reportEnd(why);
             }
             made.#end(why);
           });
@@ -106,15 +112,15 @@ export class Registration {
 
   /** Whether the node exists in a session that is alive, as far as this client knows. */
   get registered(): boolean {
-    return this.#closed === undefined && this.#node?.core.isGuaranteed === true;
+    return this.#closed === undefined && this.#isPresent && this.#node?.core.isGuaranteed === true;
   }
 
   /**
-   * Why the last attempt to bring the node back has failed, if it has. PermissionDeniedError,
-   * UnauthenticatedError and WrongClusterError end the registration; after others, it keeps trying.
+   * Why the last attempt to bring the node back has failed, if it has. WrongClusterError ends the
+   * registration. After any other error, also a denial, it keeps trying.
    */
   get error(): PandoError | undefined {
-    return this.#error;
+    return this.#standing.error;
   }
 
   /** Replaces the data: of the node if it is registered, and of each later one. */
@@ -122,14 +128,16 @@ export class Registration {
     const copy = bytes(data);
     return this.#write(async () => {
       this.#mustBeOpen();
-      await this.#ifOwn((transaction) => transaction.set(this.path, copy ?? null));
+      if (this.#isPresent) {
+        await this.#ifOwn((transaction) => transaction.set(this.path, copy ?? null));
+      }
       this.#data = copy;
     });
   }
 
   /** Deletes the node if it is this registration's own. */
   close(): Promise<void> {
-    this.#closed ??= this.#write(() => this.#ifOwn((it) => it.delete(this.path))).finally(() =>
+    this.#closed ??= this.#remove().finally(() =>
       this.#life.abort(closed("the registration was closed")),
     );
     return this.#closed;
@@ -141,9 +149,34 @@ export class Registration {
 
   #end(why: PandoError): void {
     if (this.#closed === undefined) {
-      this.#error = this.#life.signal.aborted ? undefined : why;
+      this.#standing.error = this.#life.signal.aborted ? undefined : why;
       this.#closed = this.close().catch(() => {});
     }
+  }
+
+  /** Throws `why`. After a denial it first removes the node, which it can no longer look after. */
+  async #withdrawIfDenied(why: unknown): Promise<never> {
+    if (isDenial(why)) {
+      this.#isPresent = false;
+      this.#standing.markDenied(why as PandoError);
+      await this.#remove().catch(() => {}); // The next denial repeats a removal that has failed.
+    }
+    throw why;
+  }
+
+  #remove(): Promise<void> {
+    return this.#write(async () => {
+      try {
+        await this.#ifOwn((transaction) => transaction.delete(this.path));
+        this.#node = undefined;
+      } catch (thrown) {
+        // A session that is shut out is denied if its node is gone already. An older server denies
+        // it in any case, so the node is remembered.
+        if (!(thrown instanceof PermissionDeniedError)) {
+          throw thrown;
+        }
+      }
+    });
   }
 
   /** Keeps the node in existence for as long as the session and the watch last. */
@@ -152,7 +185,7 @@ export class Registration {
     const watch = await core
       .watchState({ ...node(this.path), withData: false }, signal)
       .catch(async (thrown) => {
-        if (this.#isOpen && isRefusal(thrown)) {
+        if (this.#standing.isOpen && isRefusal(thrown)) {
           await this.#mend(
             core,
             await statOf(core, this.path, signal).catch((why) => this.#unread(why)),
@@ -164,11 +197,11 @@ export class Registration {
     try {
       for (let stat = watch.initial[0]?.stat; ; ) {
         await this.#mend(core, stat);
-        if (this.#isOpen) {
+        if (this.#standing.isOpen) {
           opened();
         }
         // Another client's node may have an ACL that hides its deletion.
-        const last = (await watch.takeAll(this.#node ? FOREVER : REFUSED_PAUSE_MS)).at(-1);
+        const last = (await watch.takeAll(this.#isPresent ? FOREVER : REFUSED_PAUSE_MS)).at(-1);
         signal.throwIfAborted();
         stat = last?.kind === EventKind.DELETED ? undefined : last?.stat;
       }
@@ -181,20 +214,22 @@ export class Registration {
   /** Treats a node that may not be read as a watch does. The attempt to create it tells more. */
   #unread(thrown: PandoError): undefined {
     if (!(thrown instanceof PermissionDeniedError)) {
-      this.#error = isRefusal(thrown) && !this.registered ? thrown : this.#error;
+      if (isRefusal(thrown) && !this.registered) {
+        this.#standing.error = thrown;
+      }
       throw thrown;
     }
   }
 
   /** Restores the node unless `stat` shows it, or that of another client who must go first. */
   async #mend(core: Core, stat: Stat | undefined): Promise<void> {
-    if (stat?.createRevision !== this.#node?.createRevision) {
-      this.#node = undefined;
-    }
+    this.#isPresent = stat !== undefined && stat.createRevision === this.#node?.createRevision;
     if (stat !== undefined && this.#successors.hasEnded(stat.ephemeralOwner)) {
       await this.#restore(core, stat.ephemeralOwner);
-    } else if (stat === undefined || !this.#isOpen) {
+    } else if (stat === undefined || !this.#standing.isOpen) {
       await this.#restore(core, undefined);
+    } else if (this.#isPresent) {
+      this.#standing.markWorking();
     }
   }
 
@@ -205,11 +240,12 @@ export class Registration {
         return await this.#create(core, owner);
       } catch (thrown) {
         const isOver = this.#closed !== undefined || core.isOver;
-        const mayWait = this.#isOpen || (this.#waits && thrown instanceof NodeExistsError);
-        if (!mayWait || isOver || isRecoverable(thrown) || isDenial(thrown)) {
+        const mayWait = this.#standing.isOpen || (this.#waits && thrown instanceof NodeExistsError);
+        const isLasting = isDenial(thrown) || thrown instanceof WrongClusterError;
+        if (!mayWait || isOver || isRecoverable(thrown) || isLasting) {
           throw thrown;
         }
-        this.#error = thrown as PandoError;
+        this.#standing.error = thrown as PandoError;
         if (thrown instanceof NodeExistsError) {
           return;
         }
@@ -231,8 +267,8 @@ export class Registration {
       }
       const { header } = await transaction.create(path, this.#data, how).commit(UNTIL_ANSWERED);
       this.#node = { core, createRevision: header?.revision ?? 0n };
-      this.#error = undefined;
-      this.#isOpen = true;
+      this.#isPresent = true;
+      this.#standing.markWorking();
     });
   }
 
@@ -259,8 +295,8 @@ export class Registration {
   }
 
   #mustBeOpen(): void {
-    if (isDenial(this.#error)) {
-      throw this.#error;
+    if (this.error instanceof WrongClusterError) {
+      throw this.error;
     }
     this.#life.signal.throwIfAborted();
     if (this.#closed !== undefined) {

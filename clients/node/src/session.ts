@@ -3,7 +3,7 @@ import { TreeCache } from "./cache.js";
 import type { WaitOptions } from "./claim.js";
 import type { Core, SessionEvent } from "./core.js";
 import { Discovery } from "./discovery.js";
-import { campaign, type Leadership, leaderships, observe } from "./election.js";
+import { campaign, type Leadership, type Leaderships, leaderships } from "./election.js";
 import { invalid, NoNodeError } from "./errors.js";
 import type { Feed } from "./feed.js";
 import { Consistency, type RequestHeader, type ResponseHeader } from "./gen/pando/v1/common.js";
@@ -34,8 +34,10 @@ import {
 } from "./gen/pando/v1/tree.js";
 import { Handle } from "./handle.js";
 import { acquire, type Lock, type LockOptions } from "./lock.js";
+import { Observer } from "./observer.js";
 import type { Answer, Body } from "./operation.js";
 import { type Options, Settings } from "./options.js";
+import { put } from "./put.js";
 import { type RegisterOptions, Registration } from "./registration.js";
 import {
   bytes,
@@ -76,13 +78,16 @@ const SET_ACL = schemaOf(SetAclRequest.fromPartial({}), "acl");
  * Opens a session on one of the endpoints, which are HOST:PORT. Each address of a HOST is a server.
  *
  * Throws UnavailableError if none answers in time, with the problem of each endpoint in the
- * message, and UnauthenticatedError if a credential is not accepted.
+ * message, and UnauthenticatedError if a credential is not accepted. Throws a RangeError at once if
+ * a file of credentials cannot be used.
  */
 export async function connect(
   endpoints: string | readonly string[],
   options: Options = {},
 ): Promise<Session> {
-  const handle = new Handle(new Settings(endpoints, options));
+  const settings = new Settings(endpoints, options);
+  await settings.credentials.checkFiles();
+  const handle = new Handle(settings);
   await handle.core.open();
   return new Session(handle);
 }
@@ -184,6 +189,14 @@ export class Session {
     checkOptions(options, VERSIONED, CALL);
     const value = SetRequest.fromPartial({ ...options, path, data: bytes(data) });
     return this.#ask({ $case: "set", value }, options);
+  }
+
+  /**
+   * Replaces a node's data, or creates it as a persistent node with its missing parents and the
+   * default ACL, in one atomic request. Unlike set(), it needs the right to read an existing node.
+   */
+  async put(path: string, data: Data, options: CallOptions = {}): Promise<SetResponse> {
+    return put(this.transaction(), path, data, options);
   }
 
   /** Deletes a node, if it has the expected version; with `recursive`, its subtree. */
@@ -311,7 +324,7 @@ export class Session {
    */
   async lock(path: string, options: LockOptions = {}): Promise<Lock> {
     checkOptions(options, { shared: "boolean", permits: "number", data: "any" }, WAIT);
-    return this.#handle.use(options.timeoutMs ?? FOREVER, options.signal, (core, timeoutMs) =>
+    return this.#handle.wait(options, (core, timeoutMs) =>
       acquire(core, path, { ...options, timeoutMs }),
     );
   }
@@ -319,7 +332,7 @@ export class Session {
   /** Enters an election, and returns when this candidate is the leader. Waits as lock() does. */
   async campaign(path: string, data?: Data, options: WaitOptions = {}): Promise<Leadership> {
     checkOptions(options, WAIT);
-    return this.#handle.use(options.timeoutMs ?? FOREVER, options.signal, (core, timeoutMs) =>
+    return this.#handle.wait(options, (core, timeoutMs) =>
       campaign(core, path, data, { ...options, timeoutMs }),
     );
   }
@@ -328,11 +341,7 @@ export class Session {
    * Stays in an election, also after a lost session, and yields each time it is elected. Each step
    * of `for await` resigns and queues again. Leaving the loop resigns. Closing the session ends it.
    */
-  leaderships(
-    path: string,
-    data?: Data,
-    options: Pick<WaitOptions, "signal"> = {},
-  ): AsyncGenerator<Leadership, void> {
+  leaderships(path: string, data?: Data, options: Pick<WaitOptions, "signal"> = {}): Leaderships {
     checkOptions(options, { signal: "object" });
     return leaderships(this.#handle.successors, path, data, options.signal);
   }
@@ -347,8 +356,8 @@ export class Session {
    * or null for no leader. It continues after the session is lost, until either is closed. It keeps
    * the latest 256 unread changes.
    */
-  observe(path: string): Feed<ElectionLeader | null> {
-    return observe(this.#handle.successors, path);
+  observe(path: string): Observer {
+    return new Observer(this.#handle.successors, path);
   }
 
   /**

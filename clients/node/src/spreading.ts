@@ -1,6 +1,7 @@
 /** Finds out when a session can move to a server that it prefers, such as one that has restarted. */
 
 import type { Address } from "./addresses.js";
+import type { Credentials } from "./credentials.js";
 import type { Endpoints } from "./endpoints.js";
 import { SyncRequest, TreeServiceService } from "./gen/pando/v1/tree.js";
 import type { Lease } from "./lease.js";
@@ -8,20 +9,32 @@ import type { Settings } from "./options.js";
 import { Connection, Stream } from "./stream.js";
 import { abortable, pause } from "./timers.js";
 
+/**
+ * The next connection of a session that leaves a working one. It has its credentials already,
+ * because a wait for them between the two connections would delay the heartbeats.
+ */
+export interface Move {
+  readonly address: Address;
+  readonly credentials: Credentials;
+}
+
 /** Returns once an address that ranks before the current one serves. */
 export async function findPreferred(
   endpoints: Endpoints,
   settings: Settings,
   lease: Lease,
   signal: AbortSignal,
-): Promise<Address> {
+): Promise<Move> {
   for (;;) {
     await pause(lease.timeoutMs * (1 + Math.random()), signal);
     for (const address of await endpoints.preferred(signal)) {
-      const isServing = await serves(address, settings, lease.header().clusterId, signal);
+      // A failure has been logged, and the next probe asks again.
+      const credentials = await settings.credentials.load(signal).catch(() => undefined);
+      const move = credentials && { address, credentials };
+      const isServing = move && (await serves(move, settings, lease.header().clusterId, signal));
       signal.throwIfAborted();
       if (isServing) {
-        return address;
+        return move;
       }
     }
   }
@@ -29,12 +42,12 @@ export async function findPreferred(
 
 /** Sync succeeds only on a server that has a leader and has caught up with it. */
 function serves(
-  address: Address,
+  { address, credentials }: Move,
   settings: Settings,
   clusterId: bigint,
   signal: AbortSignal,
 ): Promise<boolean> {
-  const connection = new Connection(address, settings, () => undefined);
+  const connection = new Connection(address, settings, credentials, () => undefined);
   const deadline = new Date(Date.now() + settings.attemptTimeoutMs);
   let stream: Stream<SyncRequest, unknown> | undefined;
   const answer = new Promise<boolean>((resolve) => {

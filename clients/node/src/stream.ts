@@ -6,6 +6,7 @@ import {
   status,
 } from "@grpc/grpc-js";
 import type { Address } from "./addresses.js";
+import type { Credentials } from "./credentials.js";
 import { asPandoError, callFailure, type PandoError } from "./errors.js";
 import { SessionServiceService } from "./gen/pando/v1/session.js";
 import type { Settings } from "./options.js";
@@ -32,26 +33,39 @@ export function shouldReopen(error: PandoError | undefined): boolean {
 
 /** A connection to one endpoint. Adds the credentials, the root and the session's token to its calls. */
 export class Connection {
+  readonly credentials: Credentials;
+
   readonly #client: Client;
   readonly #sockets: SocketKeeper;
   readonly #settings: Settings;
   readonly #token: () => Buffer | undefined;
 
-  constructor({ target, endpoint }: Address, settings: Settings, token: () => Buffer | undefined) {
-    this.#sockets = new SocketKeeper(settings.credentials);
+  constructor(
+    { target, endpoint }: Address,
+    settings: Settings,
+    credentials: Credentials,
+    token: () => Buffer | undefined,
+  ) {
+    const { security } = credentials;
+    this.credentials = credentials;
+    this.#sockets = new SocketKeeper(security.credentials);
     const named = target !== endpoint && {
       "grpc.default_authority": endpoint,
       "grpc.ssl_target_name_override": endpoint.split(":")[0],
     };
-    this.#client = new Client(target, this.#sockets, { ...named, ...settings.channel });
+    this.#client = new Client(target, this.#sockets, {
+      ...named,
+      ...settings.channel,
+      ...security.channel,
+    });
     this.#settings = settings;
     this.#token = token;
   }
 
   call<Q, A>(method: Method<Q, A>, deadline?: Date): ClientDuplexStream<Q, A> {
     const metadata = new Metadata();
-    const { identities, root, name } = this.#settings;
-    for (const identity of identities) {
+    const { root, name } = this.#settings;
+    for (const identity of this.credentials.identities) {
       // gRPC's text metadata is printable ASCII, and does not end with a blank.
       if (/^[ -~]*[!-~]$/.test(identity)) {
         metadata.add("pando-auth", identity);

@@ -1,6 +1,15 @@
 import type { Core } from "./core.js";
-import { closed, isDenial, isRecoverable, isRefusal, SessionClosedError } from "./errors.js";
-import { abortable, onAbort, pause, REFUSED_PAUSE_MS } from "./timers.js";
+import {
+  closed,
+  isDenial,
+  isRecoverable,
+  isRefusal,
+  type PandoError,
+  SessionClosedError,
+  WrongClusterError,
+} from "./errors.js";
+import { Standing } from "./standing.js";
+import { abortable, deniedPauseMs, onAbort, pause, REFUSED_PAUSE_MS } from "./timers.js";
 
 /**
  * The sessions of the objects that outlive a lost session: first the program's own, then one after
@@ -38,6 +47,16 @@ export class Successors {
     return user;
   }
 
+  /** Returns the standing of a new object, which logs under `name` through the session's logger. */
+  standing(name: string): Standing {
+    return new Standing(name, this.#first.settings.log);
+  }
+
+  /** See Core.problem. */
+  get problem(): string {
+    return this.#latest.problem;
+  }
+
   /** Whether a session was one of these before the latest. The servers may still have its nodes. */
   hasEnded(id: bigint): boolean {
     return id !== 0n && this.#endedIds.has(id);
@@ -45,25 +64,28 @@ export class Successors {
 
   /**
    * Runs `body` on the current session. After an error that a new attempt or a new session can mend,
-   * runs it again; after a refusal, only if the object `isOpen`. Throws any other error, or the
-   * reason of the signal.
+   * runs it again; after a refusal or a denial, only if the object is open. With `waitsForRoom`,
+   * it repeats a refusal before that, too. Throws any other error, or the reason of the signal.
    */
   async run<T>(
     signal: AbortSignal,
     body: (core: Core) => Promise<T>,
-    isOpen: () => boolean,
+    standing: Standing,
+    waitsForRoom = false,
   ): Promise<T> {
     for (;;) {
-      const core = await this.current(signal);
+      const core = await this.current(signal, (denial) => standing.markDenied(denial));
       try {
         return await body(core);
       } catch (thrown) {
         signal.throwIfAborted();
-        if (!(isRefusal(thrown) ? isOpen() : isRecoverable(thrown))) {
+        if (isDenial(thrown)) {
+          standing.markDenied(thrown as PandoError);
+        } else if (!(isRefusal(thrown) ? standing.isOpen || waitsForRoom : isRecoverable(thrown))) {
           throw thrown;
         }
         if (!core.isOver) {
-          await pause(REFUSED_PAUSE_MS, signal);
+          await pauseAfter(thrown, signal);
         }
       }
     }
@@ -78,22 +100,20 @@ export class Successors {
     return this.#closeSuccessor();
   }
 
-  /** Logs the error that has ended an object, unless the program has closed it. */
-  report(object: string, why: unknown): void {
-    if (!(why instanceof SessionClosedError)) {
-      this.#first.settings.log("error", `${object} has ended: ${why}`);
-    }
-  }
-
-  /** Returns the session that has not ended, once there is one. Throws if it is refused for good. */
-  async current(signal: AbortSignal): Promise<Core> {
+  /**
+   * Returns the session that has not ended, once there is one. Calls `denied` whenever a successor
+   * is denied, and goes on unless that throws. Throws if the ensemble has been replaced.
+   */
+  async current(signal: AbortSignal, denied: (denial: PandoError) => void): Promise<Core> {
     for (;;) {
       signal.throwIfAborted();
       if (this.#latest.isOver) {
         this.#endedIds.add(this.#latest.id);
         this.#latest = this.#create(this.#latest);
-        this.#opened = this.#latest.open().catch((why) => {
-          if (!(why instanceof SessionClosedError)) {
+        const opened = this.#opened;
+        this.#opened = this.#latest.open().catch(async (why) => {
+          const previous = await opened; // Of denials in a row, only the first is logged.
+          if (!(why instanceof SessionClosedError) && !(isDenial(why) && isDenial(previous))) {
             this.#first.settings.log("warn", `cannot replace the lost session: ${why.message}`);
           }
           return why;
@@ -104,10 +124,13 @@ export class Successors {
       if (!core.isOver) {
         return core;
       }
-      if (isDenial(why)) {
+      if (why instanceof WrongClusterError) {
         throw why;
       }
-      await pause(REFUSED_PAUSE_MS, signal);
+      if (isDenial(why)) {
+        denied(why as PandoError);
+      }
+      await pauseAfter(why, signal);
     }
   }
 
@@ -116,4 +139,8 @@ export class Successors {
       await this.#latest.close();
     }
   }
+}
+
+function pauseAfter(failure: unknown, signal: AbortSignal): Promise<void> {
+  return pause(isDenial(failure) ? deniedPauseMs() : REFUSED_PAUSE_MS, signal);
 }

@@ -6,6 +6,17 @@ const DELAY_MAX_MS = 2 ** 31 - 1;
 export const FOREVER = Number.POSITIVE_INFINITY;
 /** Pause before a step is repeated that a server has refused. */
 export const REFUSED_PAUSE_MS = 500;
+const DENIED_PERIOD_MS = 1000;
+
+/**
+ * Returns the pause before a step is repeated that a server has denied: about a second. It ends at
+ * a whole second of the process's clock, so that all objects wake together and share one attempt to
+ * open a session.
+ */
+export function deniedPauseMs(): number {
+  const half = DENIED_PERIOD_MS / 2;
+  return DENIED_PERIOD_MS + half - ((performance.now() + half) % DENIED_PERIOD_MS);
+}
 
 /** Whether a timeout is so long (over 24 days) that it counts as none. */
 export function isEndless(timeoutMs: number): boolean {

@@ -13,6 +13,9 @@ interface Answer {
   counts: number[];
   streams: number;
   targets: number;
+  ca_file: string;
+  certificate_file: string;
+  key_file: string;
 }
 
 /** A client's PEM texts, and a word of the error if they cannot be used. */
@@ -103,6 +106,7 @@ export class Ensemble {
       | "backup"
       | "restore"
       | "replace"
+      | "restart"
       | "latch",
     front: string,
   ): Promise<void> {
@@ -127,9 +131,39 @@ export class Ensemble {
     await this.#ask(`${how} ${path}`);
   }
 
+  /** Lets the credential digest:USER:PASSWORD write in a namespace, or takes that back. */
+  async access(how: "grant" | "revoke", path: string, userAndPassword: string): Promise<void> {
+    await this.#ask(`${how} ${path} ${userAndPassword}`);
+  }
+
+  /** Returns a proxy for the server that holds up each new connection. */
+  async sluggish(server: number, seconds: number): Promise<string> {
+    return (await this.#ask(`sluggish ${server} ${seconds}`)).endpoint;
+  }
+
+  /** Returns a server that requires client certificates, and the files to connect with. */
+  async renewable(): Promise<{
+    endpoint: string;
+    files: Record<"ca" | "certificate" | "key", string>;
+  }> {
+    const { endpoint, ca_file, certificate_file, key_file } = await this.#ask("renewable");
+    return { endpoint, files: { ca: ca_file, certificate: certificate_file, key: key_file } };
+  }
+
+  /** Writes a new key and certificate to those files. With negative seconds, it has expired. */
+  async renew(endpoint: string, seconds: number): Promise<void> {
+    await this.#ask(`renew ${endpoint} ${seconds}`);
+  }
+
   /** Returns an endpoint outside the ensemble. */
   async other(
-    kind: "silent" | "nobody" | "stranger" | "http" | `balancer${"" | " apart" | " rootless"}`,
+    kind:
+      | "silent"
+      | "nobody"
+      | "stranger"
+      | "http"
+      | "nginx"
+      | `balancer${"" | " apart" | " rootless"}`,
   ): Promise<string> {
     return (await this.#ask(kind)).endpoint;
   }

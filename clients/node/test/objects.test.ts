@@ -233,3 +233,26 @@ test("default_acl", async () => {
     assert.doesNotMatch(refused.message, /secret/);
   }
 });
+
+test("put", async () => {
+  const session = await world.connect(undefined, { defaultAcl: "world:anyone:cdrw" });
+  const path = `${world.root}/a/b`;
+  const { stat, header } = await session.put(path, "1");
+  assert.deepEqual(
+    [stat?.version, stat?.ephemeralOwner, stat?.createRevision],
+    [0n, 0n, header?.revision],
+  );
+  assert.equal((await session.getAcl(path)).acl[0]?.permissions, 0b01111);
+  assert.equal((await session.put(path, "2")).stat?.version, 1n);
+  assert.equal(`${(await session.get(path)).data}`, "2");
+
+  const racing = [session, await world.connect()].map((one) => one.put(`${world.root}/c`, "x"));
+  assert.deepEqual((await Promise.all(racing)).map((put) => put.stat?.version).sort(), [0n, 1n]);
+
+  const fixed = (await session.create(`${world.root}/fixed`, "", { acl: "world:anyone:r" })).path;
+  const denied = (call: Promise<unknown>) => failure(PermissionDeniedError, call);
+  assert.deepEqual(await denied(session.put(fixed, "x")), await denied(session.set(fixed, "x")));
+  const child = `${fixed}/child`;
+  assert.deepEqual(await denied(session.put(child, "x")), await denied(session.create(child)));
+  await failure(InvalidError, session.put("no-slash", "x"));
+});

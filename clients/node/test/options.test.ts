@@ -26,6 +26,8 @@ test("key forms", async () => {
   }
 });
 
-test("tls: true means TLS with the defaults", () => {
-  assert.ok(new Settings("127.0.0.1:1", { tls: true as never }).credentials._isSecure());
+test("tls: true means TLS with the defaults", async () => {
+  const { credentials } = new Settings("127.0.0.1:1", { tls: true as never });
+  const { security } = await credentials.load(new AbortController().signal);
+  assert.ok(security.credentials._isSecure());
 });

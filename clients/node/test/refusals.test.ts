@@ -74,14 +74,16 @@ test("a refusal of the first watch fails a registration, and no lock", async () 
   await eventually("the end", () => leadership.lost.reason instanceof SessionClosedError);
 });
 
-test("a registration ends when its node is denied", async () => {
+test("a registration comes back when it may create its node again", async () => {
   const session = await world.connect(undefined, PATIENT);
   const registration = await session.register(`${world.root}/ann`);
-  await session.setAcl(world.root, "world:anyone:rd");
+  await session.setAcl(world.root, "world:anyone:rda");
   await session.delete(registration.path);
   await eventually("the refusal", () => registration.error instanceof PermissionDeniedError);
-  await failure(PermissionDeniedError, registration.setData("late"));
-  await registration.close();
+  await registration.setData("late");
+  await session.setAcl(world.root, "world:anyone:cdrwa");
+  await eventually("the node", () => registration.registered && registration.error === undefined);
+  assert.equal(`${(await session.get(registration.path)).data}`, "late");
 });
 
 test("objects wait until the namespace has room for the successor", async () => {

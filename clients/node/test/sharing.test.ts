@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { setTimeout } from "node:timers/promises";
 import {
   connect,
   NoNodeError,
@@ -14,7 +15,7 @@ import {
 } from "../src/index.js";
 import { Settings } from "../src/options.js";
 import { InspectionServiceService } from "../src/v1.js";
-import { eventually, failure, PATIENCE_MS, PATIENT, World } from "./world.js";
+import { eventually, failure, Lines, PATIENCE_MS, PATIENT, takes, until, World } from "./world.js";
 
 const world = new World();
 const linearizable = { linearizable: true };
@@ -82,7 +83,8 @@ test("shut_out", async () => {
   await world.ensemble.namespace("enclose", closed);
   await failure(PermissionDeniedError, watch.take(PATIENCE_MS));
   await eventually("the loss of the lock", () => lock.lost.reason instanceof PermissionDeniedError);
-  assert.ok((await cache.ended) instanceof PermissionDeniedError);
+  await eventually("the denial", () => cache.error instanceof PermissionDeniedError);
+  assert.ok(cache.stale);
   await eventually("the refusal", () => registration.error instanceof PermissionDeniedError);
   await world.ensemble.namespace("ration", full);
   await session.sync();
@@ -90,4 +92,67 @@ test("shut_out", async () => {
   await failure(NoSpaceError, session.cache(full));
   await world.ensemble.fault("calm", front);
   assert.ok(await session.exists(world.root));
+});
+
+test("access_revoked", async () => {
+  const { ensemble, root } = world;
+  await ensemble.namespace("enclose", root);
+  await ensemble.access("grant", root, "shop:one");
+  await ensemble.access("grant", root, "shop:two");
+  const [front, logger] = [await ensemble.front(1), new Lines()];
+  const as = (password: string) => ({ ...PATIENT, identities: [`digest:shop:${password}`] });
+  const other = await world.connect(ensemble.endpoint(1) + root, as("two"));
+  await other.sync();
+  const session = await world.connect(front + root, { ...as("one"), logger, reopen: true });
+  const events = session.events();
+  const registration = await session.register("/web/old");
+  const [cache, discovery] = [await session.cache("/"), await session.discover("/web")];
+  const [leading, queued] = [session.leaderships("/boss", "old"), session.leaderships("/second")];
+  const term = (await leading.next()).value ?? assert.fail("not elected");
+  const observer = session.observe("/boss");
+  const observed = async () => `${(await observer.take(PATIENCE_MS))?.data}`;
+  assert.equal(await observed(), "old");
+  const second = await other.campaign("/second");
+  const rival = other.campaign("/boss", "new", { timeoutMs: PATIENCE_MS });
+  const queuedTerm = queued.next();
+  await setTimeout(500); // Both have entered their queues by then.
+  assert.equal((await other.children("/second")).length, 2);
+
+  await ensemble.access("revoke", root, "shop:one");
+  const successor = await takes(0, 5000, () => rival);
+  assert.ok(term.lost.reason instanceof PermissionDeniedError);
+  const nextTerm = leading.next();
+  const objects = [registration, cache, discovery, observer, leading, queued];
+  await eventually("denials", () =>
+    objects.every((it) => it.error instanceof PermissionDeniedError),
+  );
+  await eventually("no node", async () => !(await other.exists("/web/old")));
+  assert.deepEqual([registration.registered, cache.stale, discovery.stale], [false, true, true]);
+  await failure(PermissionDeniedError, session.cache("/"));
+  await failure(PermissionDeniedError, session.register("/web/late"));
+  await failure(PermissionDeniedError, session.observe("/boss").take(PATIENCE_MS));
+  await failure(PermissionDeniedError, session.leaderships("/boss").next());
+  await ensemble.fault("calm", front);
+  await ensemble.expire(session.id);
+  await until("LOST", events, PATIENCE_MS);
+  await failure(PermissionDeniedError, session.get("/"));
+  await ensemble.fault("calm", front);
+  assert.equal(logger.matching(/^warn .* is denied/).length, objects.length);
+
+  await ensemble.access("grant", root, "shop:one");
+  await until("CONNECTED", events, PATIENCE_MS);
+  await eventually("no denial", () => objects.every((it) => it.error === undefined));
+  await eventually("the member", () => discovery.members().has("old") && !cache.stale);
+  assert.ok(registration.registered);
+  assert.equal(await observed(), "new");
+  await Promise.all([successor.resign(), second.resign()]);
+  assert.ok((await nextTerm).value?.held && (await queuedTerm).value?.held);
+  assert.deepEqual(logger.matching(/^error/), []);
+});
+
+test("closing a registration removes a node that its session may not read", async () => {
+  const session = await world.connect(undefined, PATIENT);
+  const registration = await session.register(`${world.root}/a`, "", { acl: "world:anyone:w" });
+  await registration.close();
+  assert.deepEqual(await world.names(session), []);
 });

@@ -67,7 +67,7 @@ test("every call warns of an unknown option, once", async (t) => {
   for (const name of ["get", "exists", "delete", "children", "walk", "lock", "cache"] as const) {
     slips.push((typo) => session[name]("invalid", typo));
   }
-  for (const name of ["create", "set", "setAcl", "campaign", "register"] as const) {
+  for (const name of ["create", "set", "put", "setAcl", "campaign", "register"] as const) {
     slips.push((typo) => session[name]("invalid", "", typo));
   }
   for (const [i, slip] of slips.entries()) {

@@ -65,6 +65,18 @@ export class World {
   }
 }
 
+/** A logger that keeps its lines, each with its level in front. */
+export class Lines {
+  readonly #lines: string[] = [];
+  readonly info = (message: string) => this.#lines.push(`info ${message}`);
+  readonly warn = (message: string) => this.#lines.push(`warn ${message}`);
+  readonly error = (message: string) => this.#lines.push(`error ${message}`);
+
+  matching(pattern: RegExp): string[] {
+    return this.#lines.filter((line) => pattern.test(line));
+  }
+}
+
 export function lock(session: Session, name: string, timeoutMs = 30_000) {
   return session.call(LockServiceService.lock, { name, data: Buffer.alloc(0) }, { timeoutMs });
 }

@@ -1,0 +1,23 @@
+import { PandoError, withoutMetadata } from "./errors.js";
+import type { SetResponse } from "./gen/pando/v1/tree.js";
+import type { CallOptions, Data } from "./requests.js";
+import type { Transaction } from "./transaction.js";
+
+/** Sets or creates a node with an empty transaction, and answers as a plain Set does. */
+export async function put(
+  transaction: Transaction,
+  path: string,
+  data: Data,
+  options: CallOptions,
+): Promise<SetResponse> {
+  transaction.ifExists(path).set(path, data).else().create(path, data, { createParents: true });
+  try {
+    const { header, results } = await transaction.commit(options);
+    const result = results[0]?.result;
+    const isWrite = result?.$case === "set" || result?.$case === "create";
+    return { header, stat: isWrite ? result.value.stat : undefined };
+  } catch (thrown) {
+    const isOfOperation = thrown instanceof PandoError && "failed_operation" in thrown.metadata;
+    throw isOfOperation ? withoutMetadata(thrown, "branch", "failed_operation") : thrown;
+  }
+}

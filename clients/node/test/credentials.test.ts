@@ -1,0 +1,201 @@
+/** Certificates and passwords that change while a program runs. */
+
+import assert from "node:assert/strict";
+import { mkdtempSync, readFileSync, renameSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { after, test } from "node:test";
+import { setTimeout } from "node:timers/promises";
+import { readIdentitiesFile } from "../src/files.js";
+import {
+  type Options,
+  PermissionDeniedError,
+  type Tls,
+  type TlsFiles,
+  UnauthenticatedError,
+  UnavailableError,
+} from "../src/index.js";
+import { eventually, failure, Lines, PATIENCE_MS, PATIENT, takes, until, World } from "./world.js";
+
+const world = new World();
+const folder = mkdtempSync(join(tmpdir(), "pando-credentials-"));
+after(() => rmSync(folder, { recursive: true }));
+const EXPIRED = /the client certificate has expired on \d{4}-\d\d-\d\d/;
+
+let filesCount = 0;
+
+function newFile(contents: string | Buffer): string {
+  const path = join(folder, `file-${++filesCount}`);
+  writeFileSync(path, contents);
+  return path;
+}
+
+function textsOf({ ca, certificate, key }: Required<Omit<TlsFiles, "serverName">>): Tls {
+  return { ca: readFileSync(ca), certificate: readFileSync(certificate), key: readFileSync(key) };
+}
+
+const never = () => new Promise<never>(() => {});
+
+test("certificate_renewed", async () => {
+  const { ensemble } = world;
+  const { endpoint, files } = await ensemble.renewable();
+  await ensemble.renew(endpoint, 5);
+  const expiry = setTimeout(6000);
+  const sessions = [
+    await world.connect(endpoint, { ...PATIENT, tlsFiles: files }),
+    await world.connect(endpoint, { ...PATIENT, tlsCallback: async () => textsOf(files) }),
+  ];
+  await ensemble.renew(endpoint, 3600);
+  await expiry;
+  await ensemble.fault("restart", endpoint);
+  for (const session of sessions) {
+    await until("RECONNECTED", session.events(), PATIENCE_MS);
+    assert.ok(await session.exists("/"));
+  }
+});
+
+test("a lineage outlasts an expired and a half-written certificate", async () => {
+  const { ensemble } = world;
+  const { endpoint, files } = await ensemble.renewable();
+  const logger = new Lines();
+  const brief = { sessionTimeoutMs: 4000, connectTimeoutMs: 2000 };
+  const session = await world.connect(endpoint, { ...brief, tlsFiles: files, logger });
+  const registration = await session.register("/web/a");
+  const oldKey = readFileSync(files.key);
+  await ensemble.renew(endpoint, -1);
+  await ensemble.fault("restart", endpoint);
+  await eventually("LOST", () => logger.matching(/is LOST/).length > 0);
+  assert.match(`${logger.matching(/is LOST/)}`, EXPIRED);
+  writeFileSync(files.key, oldKey);
+  await eventually("a warning", () => logger.matching(/client\.key.*not the key/).length > 0);
+  await ensemble.renew(endpoint, 3600);
+  await eventually("the node", () => registration.registered);
+});
+
+test("password_renewed", async () => {
+  const { ensemble, root } = world;
+  const link = join(folder, "identities");
+  // Kubernetes renews a secret by swapping a symbolic link.
+  const publish = (password: string) => {
+    symlinkSync(newFile(`digest:shop:${password}\n`), `${link}.new`);
+    renameSync(`${link}.new`, link);
+  };
+  let askedCount = 0;
+  const identitiesCallback = () => {
+    askedCount++;
+    return [readFileSync(link, "utf8").trim()];
+  };
+  const shop = `${root}/shop`;
+  await ensemble.namespace("enclose", shop);
+  await ensemble.access("grant", shop, "shop:one");
+  publish("one");
+  const byFile = await world.connect(undefined, { ...PATIENT, identitiesFile: link });
+  const byCallback = await world.connect(undefined, { ...PATIENT, identitiesCallback });
+  await byFile.sync();
+  const cache = await byFile.cache(shop);
+  await byFile.create(`${root}/lock`); // A queue that lock() creates admits only that password.
+  const held = await byFile.lock(`${root}/lock`);
+  const waiting = byCallback.lock(`${root}/lock`);
+  await ensemble.access("grant", shop, "shop:two");
+  publish("two");
+  await setTimeout(1500);
+  assert.equal(askedCount, 1);
+
+  await ensemble.access("revoke", shop, "shop:one");
+  await failure(PermissionDeniedError, byCallback.set(shop, "denied"));
+  await eventually("a write", () => byCallback.set(shop, "new").catch(() => false));
+  await eventually("the cache", () => `${cache.get(shop)?.data}` === "new" && !cache.stale);
+  assert.deepEqual([byFile.state, byCallback.state, held.held], ["CONNECTED", "CONNECTED", true]);
+  await held.release();
+  assert.ok((await waiting).held);
+});
+
+test("denials ask for the identities at most once a second", async () => {
+  await world.ensemble.namespace("enclose", world.root);
+  const times: number[] = [];
+  const identitiesCallback = () => {
+    times.push(performance.now());
+    return ["digest:ann:secret"];
+  };
+  const session = await world.connect(undefined, { ...PATIENT, identitiesCallback });
+  await eventually("three renewals", async () => {
+    await failure(PermissionDeniedError, session.set(world.root, "x"));
+    return times.length > 3;
+  });
+  const [, first = 0, , third = 0] = times;
+  assert.ok(third - first > 1900, `${times}`);
+});
+
+test("a callback that hangs after a denial delays no heartbeat", async () => {
+  await world.ensemble.namespace("enclose", `${world.root}/closed`);
+  let askedCount = 0;
+  const identitiesCallback = () => (++askedCount === 1 ? ["digest:ann:secret"] : never());
+  const session = await world.connect(undefined, { sessionTimeoutMs: 3000, identitiesCallback });
+  const lock = await session.lock(`${world.root}/lock`);
+  await failure(PermissionDeniedError, session.set(`${world.root}/closed`, "x"));
+  await setTimeout(3500);
+  assert.deepEqual([askedCount, lock.held, session.state], [2, true, "CONNECTED"]);
+});
+
+test("a session outlasts identities that are refused at a reconnect", async () => {
+  const front = await world.ensemble.front(1);
+  const identitiesFile = newFile("digest:ann:secret");
+  const session = await world.connect(front, { ...PATIENT, identitiesFile });
+  writeFileSync(identitiesFile, "digest:ann");
+  await failure(UnauthenticatedError, world.connect(front, { identitiesFile }));
+  await world.ensemble.fault("cut", front);
+  await setTimeout(1000);
+  assert.equal(session.state, "SUSPENDED");
+  writeFileSync(identitiesFile, "digest:ann:secret");
+  await until("RECONNECTED", session.events(), PATIENCE_MS);
+});
+
+test("credentials_refused", async () => {
+  const { endpoint, files } = await world.ensemble.renewable();
+  const oldKey = newFile(readFileSync(files.key));
+  await world.ensemble.renew(endpoint, -1);
+  const attempts: [Options, RegExp][] = [
+    [{ tlsFiles: files }, EXPIRED],
+    [{ tls: textsOf(files) }, EXPIRED],
+    [{ tlsCallback: () => Promise.reject(new Error("sealed")) }, /tlsCallback failed: sealed/],
+    [{ tlsCallback: () => undefined as never }, /tlsCallback failed: it must return/],
+    [{ identitiesCallback: never }, /identitiesCallback did not finish within 200 ms/],
+  ];
+  for (const [options, says] of attempts) {
+    const brief = { ...options, attemptTimeoutMs: 200, connectTimeoutMs: 500 };
+    assert.match((await failure(UnavailableError, world.connect(endpoint, brief))).message, says);
+  }
+
+  const [missing, empty] = [join(folder, "missing"), newFile("")];
+  const half = newFile(readFileSync(files.ca).subarray(0, 200));
+  const malformed = newFile("# a comment\nhunter2\n");
+  const unusable: [Options, string][] = [
+    ...[missing, empty, half, folder].flatMap((path): [Options, string][] => [
+      [{ tlsFiles: { ...files, ca: path } }, path],
+      [{ tlsFiles: { ...files, certificate: path } }, path],
+      [{ tlsFiles: { ...files, key: path } }, path],
+      [{ identitiesFile: path }, path],
+    ]),
+    [{ tlsFiles: { ...files, key: oldKey } }, oldKey],
+    [{ tlsFiles: { certificate: files.certificate } }, "both the certificate and the key"],
+    [{ identitiesFile: malformed }, `${malformed}: line 2`],
+    [{ identities: [], identitiesFile: empty }, "exclude each other"],
+    [{ tls: (() => ({})) as never }, "tlsCallback"],
+  ];
+  for (const [options, says] of unusable) {
+    const refused = () => failure(RangeError, world.connect(endpoint, options));
+    const { message } = await takes(0, 1000, refused);
+    assert.ok(message.includes(says) && !message.includes("hunter2"), message);
+  }
+});
+
+test("a file of identities reads the same however it was saved", async () => {
+  const text = "# Zoë's\n\n  digest:zoë:a #b \t\nsasl:bob:c";
+  const utf16 = Buffer.from(`\ufeff${text}`, "utf16le");
+  const forms = [text, `${text}\n`, `\ufeff${text}`, text.replaceAll("\n", "\r\n"), utf16];
+  for (const form of [...forms, Buffer.from(utf16).swap16()]) {
+    assert.deepEqual(await readIdentitiesFile(newFile(form)), ["digest:zoë:a #b", "sasl:bob:c"]);
+  }
+  const latin1 = newFile(Buffer.from(text, "latin1"));
+  await assert.rejects(readIdentitiesFile(latin1), /line 3: a credential must be UTF-8/);
+});
