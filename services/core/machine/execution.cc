@@ -141,6 +141,11 @@ Reply Execution::Execute(const model::SetClockOffset& set) {
   return {};
 }
 
+Reply Execution::Execute(const model::SetLeaseGrace& set) {
+  if (state_->version() >= model::kLeaseGraceVersion) state_->PutLeaseGrace(set.grace_ms);
+  return {};
+}
+
 Reply Execution::Execute(const model::FinalizeMove& finalize) {
   std::optional<model::Move> move = state_->move();
   if (!move) return {};

@@ -62,6 +62,7 @@ class Execution {
   model::Reply Execute(const model::Bootstrap& bootstrap);
   model::Reply Execute(const model::SetMachineVersion& set);
   model::Reply Execute(const model::SetClockOffset& set);
+  model::Reply Execute(const model::SetLeaseGrace& set);
   model::Reply Execute(const model::FinalizeMove& finalize);
   model::Reply Execute(const model::Create& create) { return PerformAlone(create); }
   model::Reply Execute(const model::Set& set) { return PerformAlone(set); }
@@ -119,6 +120,10 @@ class Execution {
   // session_client.cc
   model::Reply Execute(const model::IdentifySession& identify);
   model::Reply Execute(const model::JoinNamespace& join);
+  // Returns true if the node is an ephemeral one of the command's session, and that session may
+  // remove it whatever ACLs and namespaces say. Otherwise a holder whose password was revoked would
+  // block its lock for as long as it lives. ZooKeeper's clients get ZooKeeper's answer.
+  bool MayAlwaysRemove(std::string_view path) const;
   model::Error CheckClient(const model::OpenSession& open) const;
   void RecordNewClient(model::SessionId id, const model::OpenSession& open);
   // Records the command's identities and server as the session's.

@@ -128,6 +128,8 @@ class Machine {
   model::ClusterId cluster() const { return state_.cluster(); }
   // Identifies the backup that the ensemble began with; 0 if it began empty.
   uint64_t origin() const { return state_.origin(); }
+  // As in model::SetLeaseGrace.
+  uint32_t lease_grace_ms() const { return state_.lease_grace_ms(); }
   // None unless the ensemble's data has come from ZooKeeper.
   const std::optional<model::Move>& move() const { return state_.move(); }
   // At most kHighSequencesListedMax, the highest first.

@@ -35,6 +35,14 @@ model::Error Execution::CheckClient(const model::OpenSession& open) const {
   return error.ok() ? CheckRoomForSession(*state_, *space) : error;
 }
 
+bool Execution::MayAlwaysRemove(std::string_view path) const {
+  if (!command_.session || state_->version() < model::kLeaseGraceVersion) return false;
+  const tree::Node* node = state_->tree().Find(path);
+  if (node == nullptr || node->record().owner != command_.session) return false;
+  const auto& client = state_->FindSession(command_.session)->client;
+  return client != nullptr && client->protocol == model::Protocol::kGrpc;
+}
+
 void Execution::RecordNewClient(model::SessionId id, const model::OpenSession& open) {
   model::SessionClient client{
       .protocol = open.protocol, .name = open.name, .opened = state_->time()};

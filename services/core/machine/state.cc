@@ -301,6 +301,9 @@ void State::PutCluster(model::ClusterId cluster) {
 void State::PutOrigin(uint64_t origin) {
   PutScalar(codec::kOriginScalar, codec::EncodeNumber(origin));
 }
+void State::PutLeaseGrace(uint32_t grace_ms) {
+  PutScalar(codec::kLeaseGraceScalar, codec::EncodeNumber(grace_ms));
+}
 void State::PutMove(const model::Move& move) {
   PutScalar(codec::kMoveScalar, codec::EncodeMove(move));
 }
@@ -610,6 +613,8 @@ bool State::ApplyScalar(std::string_view name, std::optional<std::string_view> v
       cluster_ = model::ClusterId(number);
     } else if (name == codec::kOriginScalar) {
       origin_ = number;
+    } else if (name == codec::kLeaseGraceScalar) {
+      lease_grace_ms_ = value ? static_cast<uint32_t>(number) : model::SetLeaseGrace::kInitialMs;
     } else if (name == codec::kStampScalar) {
       stamp_.ms = static_cast<int64_t>(number);
     } else if (name == codec::kVersionScalar) {

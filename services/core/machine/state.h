@@ -31,6 +31,7 @@
 #include "codec/record.h"
 #include "machine/clock_offsets.h"
 #include "model/acl.h"
+#include "model/command.h"
 #include "model/delta.h"
 #include "model/ids.h"
 #include "model/last_backup.h"
@@ -62,6 +63,7 @@ class State {
   codec::SourceRecord SourceOf(model::StorageId storage) const;
   model::ClusterId cluster() const { return cluster_; }
   uint64_t origin() const { return origin_; }
+  uint32_t lease_grace_ms() const { return lease_grace_ms_; }
   const std::optional<model::Move>& move() const { return move_; }
   const model::LastBackup& last_backup() const { return last_backup_; }
   base::WallTime stamp() const { return stamp_; }
@@ -134,6 +136,7 @@ class State {
   void PutSource(model::StorageId storage, const codec::SourceRecord& source);
   void PutCluster(model::ClusterId cluster);
   void PutOrigin(uint64_t origin);
+  void PutLeaseGrace(uint32_t grace_ms);
   void PutMove(const model::Move& move);
   void PutStamp(base::WallTime stamp);
   void PutClockOffset(codec::ClockOffset offset);
@@ -265,6 +268,7 @@ class State {
 
   model::ClusterId cluster_;
   uint64_t origin_ = 0;
+  uint32_t lease_grace_ms_ = model::SetLeaseGrace::kInitialMs;
   std::optional<model::Move> move_;
   model::LastBackup last_backup_;
   base::WallTime stamp_;

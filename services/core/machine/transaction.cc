@@ -54,9 +54,12 @@ int64_t NumberOf(Compare::Subject subject, const tree::Node& node) {
 // A missing node has no ACL to check: that it is missing may be known to everybody.
 Error Execution::CheckCompare(const Compare& compare) const {
   if (Error error = CheckPath(compare.path); !error.ok()) return error;
-  if (Error error = CheckGate(compare); !error.ok()) return error;
+  Error denied = CheckGate(compare);
   const tree::Node* node = state_->tree().Find(compare.path);
-  return node == nullptr ? Error() : Permit(acl::Needs(compare), compare.path, *node);
+  if (denied.ok() && node != nullptr) denied = Permit(acl::Needs(compare), compare.path, *node);
+  if (denied.ok() || compare.subject == Compare::Subject::kData) return denied;
+  // A client guards the removal of its own node with compares of the node's Stat.
+  return MayAlwaysRemove(compare.path) ? Error() : denied;
 }
 
 bool Execution::Holds(const Compare& compare) const {

@@ -232,11 +232,10 @@ void Raft::ConfirmRounds() {
   }
 }
 
-bool Raft::HasQuorumAt(base::Instant now) const {
+bool Raft::HasQuorumWithin(base::Duration span, base::Instant now) const {
   const auto* leader = std::get_if<Leader>(&state_);
   if (leader == nullptr) return false;
-  return IsOnlyVoter() || Is(model::Mutant::kQuorumUnchecked) ||
-         now < leader->confirmed_at + config_.election_max;
+  return IsOnlyVoter() || Is(model::Mutant::kQuorumUnchecked) || now < leader->confirmed_at + span;
 }
 
 // --- Reads ------------------------------------------------------------------------------------

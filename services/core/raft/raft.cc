@@ -81,7 +81,7 @@ void Raft::AdvanceClock(base::Instant now) {
   CHECK(now >= now_);
   now_ = now;
   const auto* leader = std::get_if<Leader>(&state_);
-  if (leader != nullptr && !HasQuorumAt(now_)) BecomeFollower(term_, {});
+  if (leader != nullptr && !HasQuorumWithin(config_.election_max, now_)) BecomeFollower(term_, {});
 }
 
 void Raft::Tick(base::Instant now) {

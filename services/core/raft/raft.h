@@ -165,6 +165,7 @@ class Raft {
   // None: unknown.
   model::ServerId leader() const { return leader_; }
   model::Term term() const { return term_; }
+  model::Term last_term() const { return log_.last_term(); }
   // The server it voted for in this term; none: it has not voted.
   model::ServerId vote() const { return vote_; }
   model::Revision committed() const { return committed_; }
@@ -183,8 +184,9 @@ class Raft {
   bool MayPropose() const;
   // Returns true if this server leads and will send more entries after the next Tick.
   bool AppendsWaitForTick() const;
-  // Returns true if this server leads, and need not step down at `now`.
-  bool HasQuorumAt(base::Instant now) const;
+  // Returns true if this server leads, and a majority has confirmed that within `span` before
+  // `now`.
+  bool HasQuorumWithin(base::Duration span, base::Instant now) const;
   const Capacity& capacity() const { return capacity_; }
   // The size of a leader's uncommitted entries.
   size_t uncommitted_bytes() const { return uncommitted_bytes_; }

@@ -36,6 +36,7 @@ Leadership::Leadership(Context& ctx, Storage& storage, PeerDirectory& peers,
       storage_(storage),
       peers_(peers),
       membership_changes_(ctx, peers, std::move(reply_to_self)),
+      lease_grace_(ctx.options.raft.election_max, ctx.now),
       leases_(ctx.options.raft.election_max / 2),
       next_reap_(ctx.now + ctx.options.reap_interval) {}
 
@@ -46,8 +47,11 @@ void Leadership::Begin() {
   peers_.IntroducePeers();
   if (ctx_.raft.role() != raft::Role::kLeader) return;  // a peer knows a newer term
   peers_.RecheckChannels();
-  if (ctx_.raft.membership_index() == model::Revision()) {
-    // The first membership in the log is the one that the ensemble was founded with.
+  // The first membership in the log is the one that the ensemble was founded with. The log of a
+  // restored ensemble begins after a state that has no members.
+  const model::Revision before_log =
+      ctx_.state.summary().just_restored ? ctx_.state.applied() : model::Revision();
+  if (ctx_.raft.membership_index() <= before_log) {
     const auto founded = ctx_.raft.Propose(ctx_.now, model::EntryKind::kMembership,
                                            codec::EncodeMembership(ctx_.raft.membership()));
     CHECK(founded.ok());
@@ -65,7 +69,13 @@ void Leadership::StartLeases() {
   for (const auto& [id, session] : ctx_.state.sessions()) {
     sessions.push_back({id, std::chrono::milliseconds(session.timeout_ms)});
   }
-  leases_.Start(sessions, ctx_.options.raft.election_max, ctx_.now);
+  leases_.Start(sessions, lease_grace_.BeforeExpiry(ctx_.state.summary()), ctx_.now);
+  leases_cover_earlier_terms_ = ctx_.IsLeaderReady();
+}
+
+bool Leadership::MayPromiseLeases() const {
+  return ctx_.IsLeaderReady() &&
+         ctx_.raft.HasQuorumWithin(lease_grace_.ForRenewals(ctx_.state.summary()), ctx_.now);
 }
 
 void Leadership::Tick() {
@@ -76,13 +86,18 @@ void Leadership::Tick() {
   if (!ctx_.raft.MayPropose() || ctx_.state.lent()) return;
   RaiseVersion();
   FollowWallClock();
-  ExpireSessions();
+  if (ctx_.IsLeaderReady()) {
+    if (!leases_cover_earlier_terms_) StartLeases();
+    ChangeLeaseGrace();
+    ExpireSessions();
+  }
   ReapNodes();
 }
 
 base::Instant Leadership::NextDeadline() const {
   if (!ctx_.raft.MayPropose() || ctx_.state.lent()) return base::kNever;
-  return expiry_round_ ? next_reap_ : std::min(next_reap_, leases_.NextDeadline());
+  return expiry_round_ || !ctx_.IsLeaderReady() ? next_reap_
+                                                : std::min(next_reap_, leases_.NextDeadline());
 }
 
 // --- Proposing --------------------------------------------------------------------------------
@@ -188,6 +203,12 @@ void Leadership::FollowWallClock() {
   ctx_.LogEvent(absl::StrCat(
       "the wall clock has stepped, or differs from the last leader's; its offset is now ",
       *offset_ms, " ms: the times of new nodes follow it, and TTLs are not affected"));
+}
+
+void Leadership::ChangeLeaseGrace() {
+  if (const auto change = lease_grace_.TakeChange(ctx_.state.summary(), ctx_.now)) {
+    ProposeOwn(*change);
+  }
 }
 
 // Only a leader that a quorum has confirmed since the leases ran out may expire sessions: one that

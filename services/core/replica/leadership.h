@@ -21,6 +21,7 @@
 #include "replica/container_horizon.h"
 #include "replica/context.h"
 #include "replica/group_commit.h"
+#include "replica/lease_grace.h"
 #include "replica/membership_changes.h"
 #include "replica/peer_directory.h"
 #include "replica/pending.h"
@@ -54,6 +55,8 @@ class Leadership {
   void On(const io::PeerHello& from, io::Forward forward);
   void OnExpiryRead() { expiry_confirmed_ = std::exchange(expiry_round_, false); }
 
+  // A leader that was suspended sees requests before it notices that it has lost its majority.
+  bool MayPromiseLeases() const;
   session::Leases& leases() { return leases_; }
   MembershipChanges& membership_changes() { return membership_changes_; }
 
@@ -69,6 +72,7 @@ class Leadership {
   bool Propose(model::Command* command);
   void RaiseVersion();
   void FollowWallClock();
+  void ChangeLeaseGrace();
   void ExpireSessions();
   void ReapNodes();
 
@@ -76,7 +80,10 @@ class Leadership {
   Storage& storage_;
   PeerDirectory& peers_;
   MembershipChanges membership_changes_;
+  LeaseGrace lease_grace_;
   session::Leases leases_;
+  // The leases were started with the sessions and the grace that all earlier terms have left.
+  bool leases_cover_earlier_terms_ = false;
   bool expiry_round_ = false;      // kExpiryRead is in flight
   bool expiry_confirmed_ = false;  // kExpiryRead was granted
   // The next number that is accepted from each source.

@@ -33,7 +33,10 @@ LendableState::Summary LendableState::summary() const {
   return {.applied = machine.applied(),
           .cluster = machine.cluster(),
           .origin = machine.origin(),
+          .just_restored =
+              machine.origin() != 0 && !machine.cluster() && machine.membership().members.empty(),
           .version = machine.version(),
+          .lease_grace_ms = machine.lease_grace_ms(),
           .move = machine.move(),
           .counts = machine.counts(),
           .streams = contents_->streams.size(),

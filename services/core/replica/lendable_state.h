@@ -40,7 +40,10 @@ class LendableState {
     model::Revision applied;
     model::ClusterId cluster;
     uint64_t origin = 0;
+    // The state is from a backup, and has neither a cluster id nor members yet.
+    bool just_restored = false;
     uint32_t version = 0;
+    uint32_t lease_grace_ms = 0;
     std::optional<model::Move> move;
     machine::Machine::Counts counts;
     size_t streams = 0;

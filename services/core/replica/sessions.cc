@@ -59,7 +59,7 @@ model::Error Sessions::Renew(const io::Request& request, Count count) {
 
 void Sessions::KeepAlive(model::SessionId session, Responder responder) {
   if (!ctx_.IsLeader()) return renewals_.Ask(session, std::move(responder));
-  if (!MayPromiseLeases()) {
+  if (!leadership_->MayPromiseLeases()) {
     return ctx_.Refuse(responder, {.reason = model::Reason::kNoLeader,
                                    .detail = "no majority has confirmed the leader yet"});
   }
@@ -118,7 +118,7 @@ void Sessions::On(const io::PeerHello& from, const io::RenewRequest& request) {
   if (ctx_.IsLeader() && ctx_.IsMember(from)) {
     for (const model::SessionId session : request.sessions) {
       leadership_->leases().Renew(session, ctx_.now);
-      if (!MayPromiseLeases()) continue;
+      if (!leadership_->MayPromiseLeases()) continue;
       reply.time_left_ms.push_back(std::chrono::duration_cast<std::chrono::milliseconds>(
                                        leadership_->leases().TimeLeft(session, ctx_.now))
                                        .count());

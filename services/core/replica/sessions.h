@@ -43,8 +43,6 @@ class Sessions {
   base::Instant next_deadline() const { return renewals_.next_deadline(); }
 
  private:
-  // A leader that was suspended sees requests before it notices that it has lost its majority.
-  bool MayPromiseLeases() const { return ctx_.IsLeaderReady() && ctx_.raft.HasQuorumAt(ctx_.now); }
   void AnswerKeepAlive(const Responder& responder, model::SessionId id, base::Duration time_left);
   void OnEnded(model::SessionId id);
   void Fail(const std::vector<Renewals::Waiting>& waiting);

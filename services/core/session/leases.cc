@@ -62,7 +62,7 @@ base::Duration Leases::TimeLeft(model::SessionId session, base::Instant now) con
   const auto found = leases_.find(session);
   if (found == leases_.end() || found->second.expiring) return base::Duration(0);
   const base::Duration clock = clock_ + std::min(now - advanced_at_, step_max_);
-  return std::max(found->second.due - clock, base::Duration(0));
+  return std::clamp(found->second.due - clock, base::Duration(0), found->second.timeout);
 }
 
 bool Leases::AnyDue(base::Instant now) {

@@ -39,7 +39,8 @@ class Leases {
   void Change(model::SessionId session, base::Duration timeout, base::Instant now);
   void Drop(model::SessionId session);
 
-  // Returns zero if the session is unknown or its expiry is in progress.
+  // Returns zero if the session is unknown or its expiry is in progress. The result is at most the
+  // session's timeout, because the next leader does not know of this one's grace.
   base::Duration TimeLeft(model::SessionId session, base::Instant now) const;
   bool AnyDue(base::Instant now);
   std::vector<model::SessionId> TakeDue(base::Instant now, size_t max);

@@ -257,6 +257,13 @@ void Read(Reader*, model::IdentifySession*) {}
 void Write(Writer* w, const model::FinalizeMove& finalize) { w->Bool(finalize.enforce_quotas); }
 void Read(Reader* r, model::FinalizeMove* finalize) { finalize->enforce_quotas = r->Bool(); }
 
+void Write(Writer* w, const model::SetLeaseGrace& set) { w->Varint(set.grace_ms); }
+void Read(Reader* r, model::SetLeaseGrace* set) {
+  const uint64_t grace_ms = r->Varint();
+  if (grace_ms > ~uint32_t{0}) r->Fail();
+  set->grace_ms = static_cast<uint32_t>(grace_ms);
+}
+
 // --- Namespaces -------------------------------------------------------------------------------
 
 void Write(Writer* w, const model::JoinNamespace& join) { codec::Write(w, join.space); }

@@ -99,6 +99,7 @@ std::optional<model::StorageId> ParseSourceKey(std::string_view key);
 
 // The scalars of the ensemble.
 inline constexpr std::string_view kClusterScalar = "cluster";
+inline constexpr std::string_view kLeaseGraceScalar = "lease-grace";
 inline constexpr std::string_view kMembershipScalar = "membership";
 inline constexpr std::string_view kOriginScalar = "origin";
 inline constexpr std::string_view kStampScalar = "stamp";

@@ -226,6 +226,13 @@ struct SetClockOffset {
   static constexpr uint32_t kMachineVersion = 2;
   int64_t offset_ms = 0;
 };
+// Records how long a leader that has lost its majority may go on renewing sessions, and so how long
+// its successor must wait (replica/lease_grace.h). Has no effect below kLeaseGraceVersion.
+struct SetLeaseGrace {
+  // This is in force until the first such command. It is that of the default election timeout.
+  static constexpr uint32_t kInitialMs = 800;
+  uint32_t grace_ms = kInitialMs;
+};
 // Replaces a numbered command that the leader's limits refuse. Uses up its number, does nothing.
 struct Refuse {
   Reason reason = Reason::kOverloaded;
@@ -238,7 +245,8 @@ using CommandBody =
     std::variant<Noop, Refuse, Bootstrap, SetMachineVersion, Create, Set, Delete, SetAcl,
                  Transaction, OpenSession, AttachSession, CloseSession, ExpireSessions, Reap,
                  ReattachSession, SetClockOffset, IdentifySession, JoinNamespace, CreateNamespace,
-                 SetNamespaceLimits, RemoveNamespace, SetNamespaceRole, FinalizeMove>;
+                 SetNamespaceLimits, RemoveNamespace, SetNamespaceRole, FinalizeMove,
+                 SetLeaseGrace>;
 
 // One start of one server: the sender of numbered commands.
 struct Source {

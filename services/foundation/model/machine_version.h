@@ -26,7 +26,10 @@ inline constexpr uint32_t kMoveVersion = 6;
 // Makes the missing parents of a lock's node implicit containers (codec::NodeRecord::implicit).
 inline constexpr uint32_t kImplicitParentsVersion = 7;
 
-inline constexpr uint32_t kNewestVersion = kImplicitParentsVersion;
+// Adds SetLeaseGrace, and lets a gRPC session remove its own ephemeral nodes without permissions.
+inline constexpr uint32_t kLeaseGraceVersion = 8;
+
+inline constexpr uint32_t kNewestVersion = kLeaseGraceVersion;
 
 }  // namespace pando::model
 

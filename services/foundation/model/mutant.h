@@ -47,6 +47,7 @@ enum class Mutant : uint8_t {
   kMinRevisionIgnored,
   // Sessions, commands and watches.
   kLeasesCutShort,
+  kLeaseGraceNotLogged,
   kExpiryUnconfirmed,
   kLocalClockApplied,
   kMovedSessionWrites,

@@ -95,7 +95,8 @@ inline std::vector<model::CommandBody> SampleBodies() {
           model::FinalizeMove{true},
           model::Transaction{
               .then_operations = {model::Delete{.path = "/t", .if_possible = true},
-                                  model::Check{"/s", 2, {1, -1, 3, 4, 5, 6, 7, 8, 9, 10, 11}}}}};
+                                  model::Check{"/s", 2, {1, -1, 3, 4, 5, 6, 7, 8, 9, 10, 11}}}},
+          model::SetLeaseGrace{6'000}};
 }
 
 inline model::Stat SampleStat() {
