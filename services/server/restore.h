@@ -14,7 +14,7 @@ namespace pando::server {
 
 // Runs pandod --restore. Returns the exit status: 0, or 1 after printing the reason and deleting
 // everything it created. Each server of the new ensemble restores the same file and gets the same
-// state.
+// state, at a revision that follows from the time of its restore (replica/founding.h).
 int RestoreDataDir(const Config& config);
 
 // The same for an ensemble whose members are agreed already, so that it need not form. Prints

@@ -10,6 +10,7 @@ import threading
 import unittest
 
 import harness
+from harness import api
 
 REFUSED = 1
 GAP = 10**12  # between the revisions of a backup and of the restored ensemble
@@ -242,6 +243,28 @@ class RestoreOne(SnapshotTest):
         twice = self.restored(path, "--above", last, server_id=3).start()
         made = json.loads(twice.pando("create", "/new", "-o", "json").stdout)["stat"]
         self.assertGreater(made["create_revision"], last + GAP)
+
+    def test_two_restores_of_one_backup_give_out_different_tokens(self):
+        path = self.saved(self.filled())
+        last = 0
+        for server_id in (1, 2):
+            server = self.restored(path, server_id=server_id).start()
+            lock = api.Caller(server.ports[0]).with_session().ask("LockService/Lock", name="/lock")
+            self.assertGreater(lock["fencing_token"], last)
+            last = lock["fencing_token"]
+
+    def test_a_session_of_the_old_ensemble_is_told_that_it_has_ended(self):
+        old = self.filled()
+        path = self.saved(old)
+        caller = api.Caller(old.ports[0]).with_session()
+        cluster = int(self.cluster(old), 16)
+        caller = caller.but(port=self.restored(path).start().ports[0])
+        for method in ("SessionService/KeepAlive", "SessionService/Attach", "TreeService/Pipeline"):
+            outcome = caller.call(method, header={"cluster_id": cluster,
+                                                  "session_id": caller.session})
+            self.assertEqual(outcome.reason, "SESSION_EXPIRED", method)
+        outcome = caller.call("SessionService/Open", header={"cluster_id": cluster})
+        self.assertEqual(outcome.reason, "WRONG_CLUSTER")
 
     def test_snapshots_in_the_data_dir_can_be_restored(self):
         server = self.filled("--snapshot-interval=1s")

@@ -51,6 +51,8 @@ def encode(message, fields):
                 out += field(encode(kind, value), number)
             elif kind in ("string", "bytes"):
                 out += field(value.encode() if kind == "string" else value, number)
+            elif kind == "fixed64":
+                out += varint(number << 3 | 1) + struct.pack("<Q", value)
             else:
                 integer = ENUMS[kind][value] if kind in ENUMS else int(value)
                 out += varint(number << 3) + varint(integer % (1 << 64))
@@ -130,8 +132,9 @@ class Rpc:
             kind, flags, stream, payload = frame
             if stream == 1 and kind == http2.DATA:
                 self.data += payload
-            self.ended = stream == 1 and (
-                kind == http2.RST_STREAM or (kind == http2.HEADERS and flags & http2.END_STREAM))
+            # HAProxy ends a call with its data if it has lost the server.
+            is_last = kind in (http2.HEADERS, http2.DATA) and flags & http2.END_STREAM
+            self.ended = stream == 1 and (kind == http2.RST_STREAM or is_last)
         end = 5 + int.from_bytes(self.data[1:5], "big")
         response, self.data = self.data[5:end], self.data[end:]
         return decode(self.response_type, response)

@@ -2,8 +2,10 @@
 
 #include <algorithm>
 #include <chrono>
+#include <optional>
 #include <string>
 #include <variant>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "base/host_name.h"
@@ -190,6 +192,9 @@ void Founding::FormIfComplete() {
 // formation, because a member that has not recorded it may be gone for good. It learns the
 // membership from the log, and stands for election only if that has its storage id.
 bool Founding::Admits(const raft::Message& message) {
+  if (!ctx_.state.cluster() && ctx_.state.summary().just_restored && !AdmitsAfterRestore(message)) {
+    return false;
+  }
   if (!ctx_.forming) return true;
   const bool led = std::holds_alternative<raft::AppendRequest>(message) ||
                    std::holds_alternative<raft::Heartbeat>(message);
@@ -197,6 +202,41 @@ bool Founding::Admits(const raft::Message& message) {
   ctx_.forming.reset();
   peers_.Invalidate();
   return true;
+}
+
+bool Founding::AdmitsAfterRestore(const raft::Message& message) {
+  if (const auto* request = std::get_if<raft::VoteRequest>(&message)) {
+    // Entries come from a leader, whose first revision has passed this check.
+    const bool has_had_leader =
+        ctx_.raft.last_index() > ctx_.state.applied() || request->last_term > ctx_.raft.last_term();
+    return has_had_leader || IsAboveAllFounders(request->last);
+  }
+  // A server that has completed the formation was counted in that check.
+  if (!ctx_.raft.membership().members.empty()) return true;
+  std::optional<model::Revision> committed;
+  if (const auto* beat = std::get_if<raft::Heartbeat>(&message)) committed = beat->committed;
+  if (const auto* append = std::get_if<raft::AppendRequest>(&message))
+    committed = append->committed;
+  if (!committed || *committed >= ctx_.state.applied()) return true;
+  const std::string why =
+      "this server was restored after its ensemble had formed, so it begins at a revision that the "
+      "ensemble has not reached: it needs an empty data directory, and gets the data from the "
+      "others";
+  if (ctx_.options.self_repair) {
+    ctx_.StopToRepair(why);
+  } else {
+    ctx_.Stop(base::ExitStatus::kWrongData, why);
+  }
+  return false;
+}
+
+bool Founding::IsAboveAllFounders(model::Revision last) const {
+  const std::vector<model::Member>& founders = ctx_.KnownMembers().members;
+  return std::all_of(founders.begin(), founders.end(), [&](const model::Member& founder) {
+    if (founder.id == ctx_.options.id) return true;  // Raft compares this server's own log.
+    const io::PeerHello* hello = peers_.channels().Of(founder.id);
+    return hello != nullptr && hello->last <= last;
+  });
 }
 
 }  // namespace pando::replica

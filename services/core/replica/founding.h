@@ -5,6 +5,10 @@
 // know better, it founds nothing, and waits for their leader to take it back
 // (membership_changes.h); without Options::self_repair it stops.
 //
+// Servers that were restored from one backup have the same state, but each begins at a revision
+// that follows from the time of its restore (model/lineage.h). The one with the highest becomes the
+// first leader, and the others get its state as a snapshot.
+//
 // Owned by the replica; core thread only.
 #ifndef PANDO_REPLICA_FOUNDING_H_
 #define PANDO_REPLICA_FOUNDING_H_
@@ -27,7 +31,8 @@ class Founding {
 
   void On(const io::PeerHello& from, const io::Announce& announce);
   void On(const io::PeerHello& from, const io::AnnounceReply& reply);
-  // Returns false if Raft must not get the message, because the ensemble is still forming.
+  // Returns false if Raft must not get the message, because the ensemble is still forming, or its
+  // restored servers have yet to agree on their first revision.
   bool Admits(const raft::Message& message);
   void OnRefused(const io::PeerRefused& refused);
   void OnPersisted(raft::AppendId id);
@@ -53,6 +58,9 @@ class Founding {
     io::AnnounceReply reply;
   };
 
+  bool AdmitsAfterRestore(const raft::Message& message);
+  // Returns true if no founder can have been restored with a higher revision than `last`.
+  bool IsAboveAllFounders(model::Revision last) const;
   void OnDataLost(const std::string& witness);
   void WarnOfOtherList(model::ServerId other, const model::Membership& list);
 

@@ -85,7 +85,10 @@ void Snapshots::OnInstalled(const io::Installed& installed) {
   CHECK(machine.applied() == mark.revision);
   ctx_.ensemble_time.Observe(machine.stamp(), machine.clock_offset_ms(), ctx_.now, false);
   ctx_.forming.reset();
-  ctx_.raft.Installed(ctx_.now, mark.revision, mark.term, machine.membership());
+  // The first state of a restored ensemble has no members. They are those that have formed it.
+  const bool has_members = !machine.membership().members.empty();
+  ctx_.raft.Installed(ctx_.now, mark.revision, mark.term,
+                      has_members ? machine.membership() : ctx_.raft.membership());
   ctx_.adapters.log->Reset(mark.revision, mark.term);
   storage_.OnInstalled(mark.revision);
   ctx_.state.streams().Restart(mark.revision);

@@ -1,10 +1,16 @@
-// The id of a restored ensemble shows which one it was restored from, so that clients can follow.
+// How a restored ensemble relates to the earlier ones. Its id shows which one it was restored from,
+// so that clients can follow, and its revisions begin above theirs.
 #ifndef PANDO_MODEL_LINEAGE_H_
 #define PANDO_MODEL_LINEAGE_H_
 
+#include <algorithm>
+#include <chrono>
 #include <cstdint>
+#include <string>
 
+#include "base/time.h"
 #include "model/ids.h"
+#include "model/reply.h"
 
 namespace pando::model {
 
@@ -30,6 +36,36 @@ constexpr bool IsRestoredFrom(ClusterId ensemble, ClusterId earlier) {
   constexpr uint64_t kRestoresMax = 255;
   const uint64_t distance = (ensemble.value() & ~kOwnIdMask) - (earlier.value() & ~kOwnIdMask);
   return ensemble != earlier && distance >> kOwnIdBits <= kRestoresMax;
+}
+
+// Returns the error for a request to `ensemble` that names the cluster `named` and the `session`.
+// Each of the three may be none.
+//
+// A client takes WRONG_CLUSTER for a wrong address, and relies on its locks until its lease ends. A
+// restored ensemble has the sessions of no earlier one, and may grant those locks at once. So it
+// tells such a client that its session has ended.
+inline Error CheckCluster(ClusterId ensemble, ClusterId named, SessionId session) {
+  if (!named || named == ensemble) return {};
+  if (!ensemble) {
+    return {.reason = Reason::kNoLeader,
+            .detail = "the server does not know its ensemble yet: it has just started"};
+  }
+  const ClusterId restored = IsRestoredFrom(ensemble, named) ? ensemble : ClusterId();
+  if (restored && session) {
+    return {.reason = Reason::kSessionExpired,
+            .detail = "the ensemble was restored from a backup, which has ended all its sessions",
+            .restored_cluster = restored};
+  }
+  return {.reason = Reason::kWrongCluster,
+          .detail = "header.cluster_id is that of another ensemble: this server's is " +
+                    std::to_string(ensemble.value()),
+          .restored_cluster = restored};
+}
+
+// A restore skips one revision for each microsecond of the backup's age. No ensemble uses revisions
+// that fast, so a later restore of the same backup begins above all revisions of an earlier one.
+constexpr uint64_t RevisionsSkippedFor(base::Duration backup_age) {
+  return static_cast<uint64_t>(std::max<int64_t>(backup_age / std::chrono::microseconds(1), 0));
 }
 
 }  // namespace pando::model

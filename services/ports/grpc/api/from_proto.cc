@@ -217,18 +217,10 @@ Error CheckPath(const std::string& path) {
 }
 
 Error FromProto(const v1::RequestHeader& in, model::ClusterId cluster, Header* out) {
-  if (in.cluster_id() != 0 && !cluster) {
-    return {.reason = Reason::kNoLeader,
-            .detail = "the server does not know its ensemble yet: it has just started"};
-  }
-  if (in.cluster_id() != 0 && in.cluster_id() != cluster.value()) {
-    return {
-        .reason = Reason::kWrongCluster,
-        .detail = absl::StrCat("header.cluster_id is that of another ensemble: this server's is ",
-                               cluster.value()),
-        .restored_cluster = model::IsRestoredFrom(cluster, model::ClusterId(in.cluster_id()))
-                                ? cluster
-                                : model::ClusterId()};
+  if (in.cluster_id() != 0) {
+    PANDO_RETURN_IF_INVALID(
+        model::CheckCluster(cluster, model::ClusterId(in.cluster_id()),
+                            model::SessionId(static_cast<uint64_t>(in.session_id()))));
   }
   PANDO_RETURN_IF_INVALID(CheckNotNegative("session_id", in.session_id()));
   PANDO_RETURN_IF_INVALID(CheckNotNegative("request_id", in.request_id()));
