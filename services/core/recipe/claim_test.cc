@@ -145,7 +145,7 @@ TEST_F(ClaimTest, CancelledCallSparesANewPlaceOfItsRetry) {
 
 TEST_F(ClaimTest, ReleaseFindsAPlaceThatItsServerHadNotApplied) {
   Releaser releaser(kName, session_, 1);
-  const model::Reply stale = Ask(std::get<model::List>(releaser.Start()));
+  const model::Reply stale = Ask(std::get<Releaser::Read>(releaser.Start()).query);
   const auto reader = Lock(kShared);
   EXPECT_TRUE(Finish(&releaser, releaser.OnReply(stale), session_).ok());
   EXPECT_TRUE(Places().empty());

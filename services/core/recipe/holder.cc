@@ -12,6 +12,8 @@ Waiter::Step Holder::Start() {
   return Waiter::Write{.transaction = {.then_operations = {node_}}};
 }
 
+Waiter::Step Holder::Resume() { return is_queuing() ? Follow(waiter_->Resume()) : ReadNode(); }
+
 Waiter::Step Holder::OnReply(const model::Reply& reply) {
   if (is_queuing()) return Follow(waiter_->OnReply(reply));
   if (!std::exchange(creating_, false)) return OnNodeRead(reply);

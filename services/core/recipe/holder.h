@@ -22,6 +22,9 @@ class Holder {
   // The steps are executed like those of a Waiter, but Done always has an error. During a Watch,
   // the node is held if there is a token, and waited for if there is none.
   Waiter::Step Start();
+  // Starts a call that continues an earlier one. It writes nothing while the session has its node
+  // or its place, or while another session has the node.
+  Waiter::Step Resume();
   Waiter::Step OnReply(const model::Reply& reply);
   Waiter::Step OnDeleted();
 

@@ -26,6 +26,14 @@ Compare OwnedBy(const std::string& path, model::SessionId session) {
           .number = static_cast<int64_t>(session.value())};
 }
 
+std::vector<Compare> IsUnchanged(const Place& place) {
+  return {OwnedBy(place.path, place.session),
+          {.path = place.path,
+           .subject = Compare::Subject::kCreateRevision,
+           .number = static_cast<int64_t>(place.token.value())},
+          {.path = place.path, .subject = Compare::Subject::kVersion, .number = place.version}};
+}
+
 }  // namespace
 
 size_t CountHolders(const std::vector<Place>& places) {
@@ -44,7 +52,6 @@ model::Transaction Join(std::string_view name, const Claim& claim, const model::
   const std::string path = PlacePath(name, claim);
   model::Transaction join;
   join.compares = {OwnedBy(path, claim.session)};
-  join.then_operations = {model::Set{.path = path, .data = data}};
   join.else_operations = {model::Create{.path = path,
                                         .data = data,
                                         .kind = model::NodeKind::kEphemeral,
@@ -53,21 +60,13 @@ model::Transaction Join(std::string_view name, const Claim& claim, const model::
   return join;
 }
 
-model::Stat JoinedStat(const model::TransactionResult& result) {
-  CHECK(result.results.size() == 1);
-  return result.results[0].stat;
+model::Transaction Keep(const Place& place, const model::NodeBytes& data) {
+  return {.compares = IsUnchanged(place),
+          .then_operations = {model::Set{.path = place.path, .data = data}}};
 }
 
-model::Transaction Leave(const std::string& path, model::SessionId session, model::Revision token,
-                         int64_t version) {
-  model::Transaction leave;
-  leave.compares = {OwnedBy(path, session),
-                    {.path = path,
-                     .subject = Compare::Subject::kCreateRevision,
-                     .number = static_cast<int64_t>(token.value())},
-                    {.path = path, .subject = Compare::Subject::kVersion, .number = version}};
-  leave.then_operations = {model::Delete{.path = path}};
-  return leave;
+model::Transaction Leave(const Place& place) {
+  return {.compares = IsUnchanged(place), .then_operations = {model::Delete{.path = place.path}}};
 }
 
 model::Transaction Release(const std::string& path, model::SessionId session) {
@@ -186,6 +185,7 @@ void Listing::AddPlaces(model::ListResult* page) {
     places_.push_back({.session = child.stat->ephemeral_owner,
                        .path = model::JoinPath(name_, child.name),
                        .token = child.stat->create_revision,
+                       .version = child.stat->version,
                        .since = child.stat->ctime,
                        .data_bytes = static_cast<size_t>(child.stat->data_length),
                        .data = std::move(child.data),

@@ -4,8 +4,9 @@
 //   /name/session-00000000000000ab   a place (claim.h): an ephemeral node of session 0xab
 //
 // The revision that created a place is both its order in the queue and its fencing token. A claim
-// has at most one place in a queue. Each call that takes or keeps the place raises its version, so
-// that a call that gives up cannot remove the place that a later call relies on.
+// has at most one place in a queue, which all calls with that claim share. A call that finds the
+// place raises its version before it relies on it. A call gives the place up only at the version
+// that it has written itself, so it cannot remove a place that another call has kept since.
 #ifndef PANDO_RECIPE_QUEUE_H_
 #define PANDO_RECIPE_QUEUE_H_
 
@@ -31,6 +32,7 @@ struct Place {
   model::SessionId session;
   std::string path;
   model::Revision token;  // the fencing token
+  int64_t version = 0;    // how often it was kept, or its data was set
   base::WallTime since;   // by the clock of the leader at the time
   size_t data_bytes = 0;  // the size of its data, whether that was read or not
   model::NodeBytes data;
@@ -40,15 +42,15 @@ struct Place {
 // How many of `places`, from the head on, hold the lock.
 size_t CountHolders(const std::vector<Place>& places);
 
-// Takes a place for the claim, or keeps the one it has. `acl` is the place's ACL; empty means
-// open.
+// Creates the claim's place. If that exists, the transaction's compare is true, and nothing
+// changes. `acl` is the place's ACL; empty means open.
 model::Transaction Join(std::string_view name, const Claim& claim, const model::NodeBytes& data,
                         const model::Acl& acl);
-// The stat of the place, from the result of Join().
-model::Stat JoinedStat(const model::TransactionResult& result);
-// Gives the place up unless a later Join() has kept it. Succeeds if the place does not exist.
-model::Transaction Leave(const std::string& path, model::SessionId session, model::Revision token,
-                         int64_t version);
+// Sets the data of the place, which raises its version. The compare is false if the place is gone
+// or has another version.
+model::Transaction Keep(const Place& place, const model::NodeBytes& data);
+// Gives the place up, unless it is gone or has another version.
+model::Transaction Leave(const Place& place);
 // Gives the place up, whichever call took it.
 model::Transaction Release(const std::string& path, model::SessionId session);
 // The error of a Release(): OK also if the place did not exist; PERMISSION_DENIED if it belongs to

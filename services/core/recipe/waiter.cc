@@ -77,7 +77,15 @@ Waiter::Waiter(std::string name, const Claim& claim, model::NodeBytes data, AclO
 // the session is attached.
 Waiter::Step Waiter::Start() {
   phase_ = Phase::kReadingAcl;
+  is_resumed_ = false;
+  place_ = {};
+  written_version_.reset();
   return Read{model::GetAcl{name_}, /*linearizable=*/true};
+}
+
+Waiter::Step Waiter::Resume() {
+  is_resumed_ = true;
+  return List();
 }
 
 Waiter::Step Waiter::OnReply(const model::Reply& reply) {
@@ -87,13 +95,15 @@ Waiter::Step Waiter::OnReply(const model::Reply& reply) {
     case Phase::kReadingAcl:
       return OnAcl(reply);
     case Phase::kReadingAttachment:
-      if (cancelled_) return Done{.place = {}, .error = TimedOut()};
       return Join(std::get<model::SessionResult>(reply.result).attachment);
     case Phase::kJoining:
       return OnJoined(reply);
     case Phase::kListing:
       if (!listed_at_) listed_at_ = reply.revision;
+      listed_at_once_ = listed_at_ == reply.revision;
       return listing_.Add(reply) ? Decide() : Read{listing_.NextPage()};
+    case Phase::kKeeping:
+      return OnKept(reply);
     case Phase::kLeaving:
       return Done{.place = {}, .error = left_with_};
     case Phase::kCheckingSession:
@@ -116,20 +126,18 @@ Waiter::Step Waiter::OnAcl(const model::Reply& reply) {
 }
 
 Waiter::Step Waiter::Join(model::Attachment attachment) {
+  if (cancelled_) return Done{.place = {}, .error = TimedOut()};
   phase_ = Phase::kJoining;
   return Write{recipe::Join(name_, claim_, data_, acl_), attachment};
 }
 
 Waiter::Step Waiter::OnJoined(const model::Reply& reply) {
   const auto& result = std::get<model::TransactionResult>(reply.result);
-  const model::Stat stat = JoinedStat(result);
-  token_ = stat.create_revision;
-  version_ = stat.version;
-  may_have_contenders_ = true;
-  // A retry may have overtaken this call's join, and may hold the lock by now.
-  if (cancelled_ && claim_.id != 0 && result.compared_true) {
-    return Done{.place = {}, .error = TimedOut()};
+  if (!result.compared_true) {
+    place_.token = result.results.at(0).stat.create_revision;
+    written_version_ = 0;
   }
+  may_have_contenders_ = true;
   return List();
 }
 
@@ -141,43 +149,71 @@ Waiter::Step Waiter::List() {
 }
 
 Waiter::Step Waiter::Decide() {
-  if (cancelled_) return Leave(TimedOut());
   const std::vector<Place> places = listing_.TakePlaces();
-  const auto own = std::find_if(places.begin(), places.end(),
-                                [this](const Place& place) { return place.token == token_; });
-  if (own == places.end()) {
-    // If the place is gone because the session has ended, a join or a renewal fails with that.
-    if (claim_.id == 0) return Start();
-    phase_ = Phase::kCheckingSession;
-    return Renew{};
-  }
-  if (model::Error error = CheckPermits(name_, places.begin(), own); !error.ok()) {
-    return Leave(std::move(error));
-  }
+  const auto own = std::find_if(places.begin(), places.end(), [this](const Place& place) {
+    return place_.token ? place.token == place_.token
+                        : place.session == claim_.session && place.path == path_;
+  });
+  if (own == places.end()) return OnPlaceGone();
+  place_ = *own;
   const bool holds = static_cast<size_t>(own - places.begin()) < CountHolders(places);
-  const std::optional<Listing::Contender>& contender = listing_.oldest_contender();
-  may_have_contenders_ = contender && contender->created <= token_;
-  // A contender behind the head is about to withdraw, which a waiter can wait for.
-  if (contender && contender->created <= (holds ? token_ : places.front().token)) {
-    return Leave(listing_.CheckNoContender());
+  if (cancelled_) {
+    if (written_version_ == 0 || (written_version_ && !holds)) {
+      return Leave(*written_version_, TimedOut());
+    }
+    return Done{.place = {}, .error = TimedOut()};
   }
-  if (holds) return Done{.place = *own, .error = {}};
-  if (timed_out_) return Leave(TimedOut());
+  // Each of these two refusals applies to every call with this claim, so none was granted the
+  // place.
+  if (model::Error error = CheckPermits(name_, places.begin(), own); !error.ok()) {
+    return Leave(place_.version, std::move(error));
+  }
+  const std::optional<Listing::Contender>& contender = listing_.oldest_contender();
+  may_have_contenders_ = contender && contender->created <= place_.token;
+  // A contender behind the head is about to withdraw, which a waiter can wait for.
+  if (contender && contender->created <= (holds ? place_.token : places.front().token)) {
+    return Leave(place_.version, listing_.CheckNoContender());
+  }
+  const bool is_last_writer = written_version_ == place_.version && listed_at_once_;
+  if (holds) return is_last_writer || is_resumed_ ? Done{.place = place_} : Keep(holds);
+  if (!written_version_ && !is_resumed_) return Keep(holds);
+  if (timed_out_) return Leave(written_version_.value_or(place_.version), TimedOut());
   phase_ = Phase::kWatching;
   Watch watch = WatchFor(name_, places.begin(), own);
   watch.from = listed_at_ + 1;
   return watch;
 }
 
+// If the place is gone because the session has ended, a join or a renewal fails with that.
+Waiter::Step Waiter::OnPlaceGone() {
+  if (cancelled_) return Done{.place = {}, .error = TimedOut()};
+  if (claim_.id == 0 || (is_resumed_ && !place_.token)) return Start();
+  phase_ = Phase::kCheckingSession;
+  return Renew{};
+}
+
+Waiter::Step Waiter::Keep(bool holds) {
+  phase_ = Phase::kKeeping;
+  holds_once_kept_ = holds;
+  return Write{recipe::Keep(place_, data_), {}};
+}
+
+Waiter::Step Waiter::OnKept(const model::Reply& reply) {
+  if (!std::get<model::TransactionResult>(reply.result).compared_true) return List();
+  written_version_ = ++place_.version;
+  return holds_once_kept_ && !cancelled_ ? Done{.place = place_} : List();
+}
+
 Waiter::Step Waiter::OnDeleted() {
-  CHECK(phase_ == Phase::kWatching);
+  CHECK(phase_ == Phase::kWatching || cancelled_);
   return List();
 }
 
-Waiter::Step Waiter::Leave(model::Error error) {
+Waiter::Step Waiter::Leave(int64_t version, model::Error error) {
   phase_ = Phase::kLeaving;
   left_with_ = std::move(error);
-  return Write{recipe::Leave(path_, claim_.session, token_, version_), {}};
+  place_.version = version;
+  return Write{recipe::Leave(place_), {}};
 }
 
 model::Error Waiter::TimedOut() const {

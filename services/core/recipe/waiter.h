@@ -6,8 +6,19 @@
 //              │ own place is gone           └── deleted ────┤
 //              └─────────────────────────────────────────────┘ timed out: leave ──► TIMEOUT
 //
-// TIMEOUT always means that the place is given up. If the ensemble does not execute a step in time,
-// the error is NO_LEADER, and the place may exist.
+// TIMEOUT means that the place is given up, unless another call with the same claim has kept it. If
+// the ensemble does not execute a step in time, the error is NO_LEADER, and the place may exist.
+//
+// A client's retries are such other calls, and the steps of an older attempt can take effect after
+// those of its retry. Three rules ensure that no call removes a place that another was granted:
+//
+//   1. A join changes nothing if the place exists. The call then keeps the place (queue.h), but
+//      only if its caller is still there, and only at the version that it has just listed.
+//   2. A call leaves only at the version that it has written. If that is not the place's first
+//      version, it must also have seen afterwards that the place does not hold the lock.
+//   3. A call reports the grant only if the version is its own when the place holds the lock.
+//      Otherwise it keeps the place once more, which defeats any leave that is under way. A call
+//      that keeps the place later sees that it holds the lock, because that never changes back.
 //
 // A claim with an id joins only once: if its place is gone, the error is NO_NODE. Its join is valid
 // only for the session's attachment of that time. So a join that a server sends late, after the
@@ -21,6 +32,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <variant>
 #include <vector>
@@ -75,13 +87,17 @@ class Waiter {
   Waiter(std::string name, const Claim& claim, model::NodeBytes data, AclOfPlace acl_of_place);
 
   Step Start();
+  // Starts a call that continues in the claim's place without a write, if that place exists.
+  // REQUIRES: no call with this claim ever times out or is cancelled.
+  Step Resume();
   Step OnReply(const model::Reply& reply);
   Step OnDeleted();
   // Stops waiting: the waiter is done at once if it holds the lock, and leaves the queue otherwise.
   // Takes effect at the next OnReply() or OnDeleted(); if the last step was a Watch, call
   // OnDeleted().
   void OnTimeout() { timed_out_ = true; }
-  // The same for a caller that has gone: also leaves the queue from its head.
+  // The same for a caller that has gone. It also leaves the queue from its head, if no other call
+  // has used the place. If the waiter was done with the grant already, call OnDeleted().
   void Cancel() { timed_out_ = cancelled_ = true; }
 
   const Claim& claim() const { return claim_; }
@@ -92,6 +108,7 @@ class Waiter {
     kReadingAttachment,
     kJoining,
     kListing,
+    kKeeping,
     kWatching,
     kLeaving,
     kCheckingSession
@@ -102,8 +119,11 @@ class Waiter {
   Step OnJoined(const model::Reply& reply);
   Step List();
   Step Decide();
-  // Gives the place up, and ends with `error`.
-  Step Leave(model::Error error);
+  Step OnPlaceGone();
+  Step Keep(bool holds);
+  Step OnKept(const model::Reply& reply);
+  // Gives the place up if it has this version, and ends with `error`.
+  Step Leave(int64_t version, model::Error error);
   model::Error TimedOut() const;
 
   const std::string name_;
@@ -114,11 +134,14 @@ class Waiter {
   bool timed_out_ = false;
   bool cancelled_ = false;
   Phase phase_ = Phase::kReadingAcl;
-  model::Acl acl_;  // of the place
-  model::Revision token_;
-  int64_t version_ = 0;
+  model::Acl acl_;           // of the place
+  bool is_resumed_ = false;  // The call has begun with Resume(), and has not joined since.
+  Place place_;              // As it was last listed. It has no token until the call knows one.
+  std::optional<int64_t> written_version_;  // None if this call has not written the place.
+  bool holds_once_kept_ = false;            // Valid in the phase kKeeping.
   Listing listing_;
-  model::Revision listed_at_;  // the revision of the listing's first page
+  model::Revision listed_at_;   // the revision of the listing's first page
+  bool listed_at_once_ = true;  // All pages of the listing are from that revision.
   // Contenders that are older than the place can only go, so once there is none, that is final.
   bool may_have_contenders_ = true;
   model::Error left_with_;

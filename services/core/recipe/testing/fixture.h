@@ -115,8 +115,8 @@ class RecipeTest : public testing::Test {
   }
   model::Error Finish(Releaser* releaser, Releaser::Step step, model::SessionId session) {
     while (!std::holds_alternative<model::Error>(step)) {
-      const auto* list = std::get_if<model::List>(&step);
-      step = releaser->OnReply(list != nullptr ? Ask(*list)
+      const auto* read = std::get_if<Releaser::Read>(&step);
+      step = releaser->OnReply(read != nullptr ? Ask(read->query)
                                                : Do(std::get<model::Transaction>(step), session));
     }
     return std::get<model::Error>(step);

@@ -30,12 +30,16 @@ model::Error ContinueRelease(UnaryCall* call, const std::shared_ptr<recipe::Rele
     if (error->ok()) call->Respond(last.reply.revision, last.stream_revision);
     return *error;
   }
-  auto* const list = std::get_if<model::List>(&step);
-  io::Request request =
-      list != nullptr ? MakeQuery({.identities = {acl::kSuper}}, call->deadline(), std::move(*list))
-                      : call->CommandOf(std::get<model::Transaction>(std::move(step)));
+  io::Request request;
+  if (auto* const read = std::get_if<recipe::Releaser::Read>(&step)) {
+    request = MakeQuery({.identities = {acl::kSuper}}, call->deadline(), std::move(read->query));
+    if (read->linearizable) request.consistency = io::Consistency::kLinearizable;
+  } else {
+    request = call->CommandOf(std::get<model::Transaction>(std::move(step)));
+  }
   return call->Ask(std::move(request), [call, releaser](io::Completion& done) {
     call->caller().header.request = {};  // The first write has used it up.
+    if (call->ending() || call->server()->options().now() >= call->deadline()) releaser->Cancel();
     return ContinueRelease(call, releaser, releaser->OnReply(done.reply), done);
   });
 }
@@ -56,10 +60,10 @@ model::Error ReleaseClaim(UnaryCall* call, const std::string& path, const std::s
   PANDO_RETURN_IF_INVALID(CheckPath(path.empty() ? name : path));
   PANDO_RETURN_IF_INVALID(recipe::CheckClaim(claim));
   std::shared_ptr<recipe::Releaser> releaser;
-  if (!path.empty()) {
-    releaser = std::make_shared<recipe::Releaser>(path, claim.session);
-  } else if (claim_id == 0) {
-    releaser = std::make_shared<recipe::Releaser>(recipe::PlacePath(name, claim), claim.session);
+  if (!path.empty() || claim_id == 0) {
+    releaser =
+        std::make_shared<recipe::Releaser>(path.empty() ? recipe::PlacePath(name, claim) : path,
+                                           claim.session, call->caller().header.request);
   } else {
     // An id stands for one write, and this may take two. A claim is safe to release again anyway.
     call->caller().header.request = {};
