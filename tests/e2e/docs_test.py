@@ -23,7 +23,8 @@ class Docs(harness.TestCase):
     def environment(self, server):
         """Returns variables that set the server for pando, and its addresses for a new pandod."""
         names = ("CLIENT", "PEER", "HTTP", "ZOOKEEPER")
-        return {**server.environment(), "PATH": f"{harness.BIN}:{os.environ['PATH']}",
+        return {**server.environment(), "SERVER": server.endpoint,
+                "PATH": f"{harness.BIN}:{harness.ROOT / 'build/tools'}:{os.environ['PATH']}",
                 **{f"PANDO_LISTEN_{name}": f"127.0.0.1:{port}"
                    for name, port in zip(names, server.ports)}}
 

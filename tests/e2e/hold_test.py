@@ -50,6 +50,16 @@ class Holds(SharedServerTest):
             time.sleep(0.02)
         self.assertEqual(holds[-1][0].read_until("ownership_path"), "/crowded")
 
+    def test_resuming_writes_nothing(self):
+        for kind in KINDS:
+            firsts = [self.hold(f"/idle/{kind}", kind=kind)[1] for _ in ("holder", "waiter")]
+            before = self.nobody.ask("TreeService/Sync")
+            for first in firsts * 5:
+                self.hold(f"/idle/{kind}", kind=kind, resume_token=first["resume_token"])
+            written = self.nobody.ask("TreeService/Sync")["header"]["revision"]
+            # The sessions of earlier tests may expire meanwhile.
+            self.assertLess(written - before["header"]["revision"], 5)
+
     def test_a_hold_whose_node_was_deleted_stays_lost(self):
         for kind in KINDS:
             call, held = self.hold(f"/lost/{kind}", kind=kind)

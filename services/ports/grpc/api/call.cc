@@ -83,7 +83,12 @@ void Call::OnDone() {
 
 void Call::Deliver(std::vector<io::Completion> completions) {
   for (io::Completion& completion : completions) {
-    if (!ending() || takes_replies_after_end_) EndIfError(OnReply(completion));
+    if (completion.tag == kStreamRevisionTag) {
+      // If the request has failed, the session has ended or is not the caller's: it has no streams.
+      stream_revision_ = completion.stream_revision;
+    } else if (!ending() || takes_replies_after_end_) {
+      EndIfError(OnReply(completion));
+    }
   }
   Proceed();
 }
@@ -125,7 +130,7 @@ void Call::Proceed() {
     if (writing_) context_->Write(std::move(response));
   }
   if (ending()) {
-    finished_ = !writing_;
+    finished_ = !writing_ && (closed_ || stream_revision_.has_value());
     if (finished_) context_->Finish(std::move(status_), std::move(response_));
   } else if (may_read_ && WantsRequest()) {
     may_read_ = false;
@@ -188,6 +193,36 @@ model::Error Call::Parse(Buffer bytes, google::protobuf::Message* out) const {
 void Call::KeepRequest(std::unique_ptr<google::protobuf::Message> request) {
   request_bytes_ = request->ByteSizeLong();
   kept_request_ = std::move(request);
+}
+
+// A server that does not serve has ended all watch streams, and might not answer a query.
+bool Call::TryWriteHeader(model::Revision revision, v1::ResponseHeader* out) {
+  if (!stream_revision_) return false;
+  const model::SessionId session =
+      caller_.header.session ? caller_.header.session : caller_.forgotten_session;
+  if (session && revision > ordered_through_ && server_->serving()) {
+    ordered_through_ = revision;
+    stream_revision_.reset();
+    const model::Query query{.session = session, .body = model::GetRevision{}};
+    io::RequestBatch batch{.sink = shared_from_this()};
+    batch.requests.push_back(
+        {.tag = kStreamRevisionTag, .token_hash = caller_.token_hash, .body = query});
+    // Each call has at most one such request, so a full inbox does not refuse it.
+    server_->inbox()->Post(std::move(batch));
+    return false;
+  }
+  WriteHeader(revision, std::min(*stream_revision_, revision), out);
+  return true;
+}
+
+void Call::WriteHeader(model::Revision revision, model::Revision stream_revision,
+                       v1::ResponseHeader* out) const {
+  const Options& options = server_->options();
+  out->set_cluster_id(options.cluster().value());
+  out->set_server_id(static_cast<int64_t>(options.server.value()));
+  out->set_revision(static_cast<int64_t>(revision.value()));
+  out->set_term(static_cast<int64_t>(options.term().value()));
+  out->set_stream_revision(static_cast<int64_t>(stream_revision.value()));
 }
 
 Buffer Call::Encode(google::protobuf::Message* response) const {

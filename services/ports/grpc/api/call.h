@@ -127,6 +127,15 @@ class Call : public io::ReplySink, public Writer, public std::enable_shared_from
   // Runs `task` later as an event, in place of an earlier one.
   void SetAlarm(base::Duration after, std::function<void()> task);
 
+  // Fills in the header of a response that shows the state at `revision`. If the caller has a
+  // session, its stream_revision must come from the core, at that revision or later. If there is
+  // none yet, this asks the core and returns false. The base then keeps the call open, and calls
+  // Advance and NextResponse again once the answer is there.
+  [[nodiscard]] bool TryWriteHeader(model::Revision revision, v1::ResponseHeader* out);
+  // Does the same without asking, for the reply to a command, query or KeepAlive of the caller's
+  // session, which comes with its stream_revision.
+  void WriteHeader(model::Revision revision, model::Revision stream_revision,
+                   v1::ResponseHeader* out) const;
   // Takes the root off the message's paths, and serialises it.
   Buffer Encode(google::protobuf::Message* response) const;
   // Sets what NextResponse returns by default, or the response of a unary call.
@@ -151,6 +160,9 @@ class Call : public io::ReplySink, public Writer, public std::enable_shared_from
   base::Mutex mutex_;
 
  private:
+  // This is the tag of the request of TryWriteHeader. No subclass uses it.
+  static constexpr uint64_t kStreamRevisionTag = ~uint64_t{0};
+
   void FollowServer();
   void RunTasks() PANDO_EXCLUDES(mutex_);
   void Proceed();
@@ -160,6 +172,10 @@ class Call : public io::ReplySink, public Writer, public std::enable_shared_from
   const uint64_t outages_at_start_;
   const base::Instant deadline_;
   std::optional<uint64_t> first_cluster_;  // This is from the first message of a stream.
+  // TryWriteHeader has asked the core for the revisions up to this one. While it waits for the
+  // answer, there is no stream_revision_.
+  model::Revision ordered_through_;
+  std::optional<model::Revision> stream_revision_ = model::Revision();
   Alarm alarm_;
   Buffer response_;
   grpc::Status status_;

@@ -18,9 +18,14 @@ struct Caller {
   Header header;
   model::Identities identities;
   std::string token_hash;  // This is set if the header names a session.
+  // The header named this session before ForgetHeader. Its events still come before the response.
+  model::SessionId forgotten_session = {};
 
   // Later requests belong to no session.
-  void ForgetHeader() { *this = {.identities = identities}; }
+  void ForgetHeader() {
+    forgotten_session = header.session;
+    header = {};
+  }
 };
 
 // Identifies the caller. Returns an error if the caller may not use the call's method.

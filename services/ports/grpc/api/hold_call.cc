@@ -19,6 +19,9 @@ constexpr int kRenewalsPerTimeout = 5;
 constexpr base::Duration kRenewalRetryDelay = std::chrono::milliseconds(100);
 // The clocks of the client and the server may drift apart by one part in so many.
 constexpr int kClockDriftParts = 10'000;
+// Only a new call proves that the client is alive. An open connection does not, because a proxy
+// answers the pings for a client that has stopped.
+constexpr base::Duration kHoldCallAgeMax = std::chrono::seconds(30);
 
 }  // namespace
 
@@ -81,6 +84,10 @@ model::Error HoldCall::OnReply(io::Completion& completion) {
   const model::Reply& reply = completion.reply;
   revision_ = std::max(revision_, reply.revision);
   if (completion.tag == kRenew) {
+    if (reply.ok()) {
+      renewal_revision_ = reply.revision;
+      renewal_stream_revision_ = completion.stream_revision;
+    }
     OnRenewed(reply);
   } else if (completion.tag == kStep) {
     Execute(holder_->OnReply(reply));
@@ -106,7 +113,12 @@ void HoldCall::Renew() {
 }
 
 void HoldCall::RenewAfter(base::Duration delay) {
-  SetAlarm(delay, [this] { Renew(); });
+  const base::Duration left = began_ + kHoldCallAgeMax - server_->options().now();
+  if (delay < left) return SetAlarm(delay, [this] { Renew(); });
+  SetAlarm(std::max(left, base::Duration(0)), [this] {
+    EndWithStatus({grpc::StatusCode::UNAVAILABLE,
+                   "a call of Hold lasts 30 s at most: repeat it with the resume_token"});
+  });
 }
 
 void HoldCall::OnRenewed(const model::Reply& reply) {
@@ -118,12 +130,7 @@ void HoldCall::OnRenewed(const model::Reply& reply) {
   const auto& session = std::get<model::SessionResult>(reply.result);
   const base::Duration timeout = std::chrono::milliseconds(session.timeout_ms);
   const base::Duration end = age_at_renewal_ + std::chrono::milliseconds(session.time_left_ms);
-  const base::Duration drift = end / kClockDriftParts;
-  if (drift > timeout / 10) {
-    return EndWithStatus({grpc::StatusCode::UNAVAILABLE,
-                          "the clocks may have drifted apart during this long call: resume it"});
-  }
-  certain_ = end - drift;
+  certain_ = end - end / kClockDriftParts;
   response_due_ = true;
   RenewAfter(timeout / kRenewalsPerTimeout);
   if (!holder_) StartHolder();
@@ -137,7 +144,7 @@ void HoldCall::StartHolder() {
     waiter.emplace(NewWaiter(server_, caller_, request_->path(), claim_, request_->data()));
   }
   holder_.emplace(token_.session, std::move(node_), std::move(waiter), token_.fencing_token);
-  Execute(holder_->Start());
+  Execute(request_->resume_token().empty() ? holder_->Start() : holder_->Resume());
 }
 
 void HoldCall::Execute(recipe::Waiter::Step step) {
@@ -157,9 +164,15 @@ void HoldCall::OnWatchFired(model::Error error) {
 
 // The state of the hold is known only while its watch is open.
 Buffer HoldCall::NextResponse() {
-  if (ending() || !watch_.is_open() || !std::exchange(response_due_, false)) return nullptr;
+  if (ending() || !watch_.is_open() || !response_due_) return nullptr;
   v1::HoldResponse response;
-  server_->WriteHeader(revision_, {}, response.mutable_header());
+  // A renewal is answered even while a long command runs, and a query is not.
+  if (revision_ == renewal_revision_) {
+    WriteHeader(revision_, renewal_stream_revision_, response.mutable_header());
+  } else if (!TryWriteHeader(revision_, response.mutable_header())) {
+    return nullptr;
+  }
+  response_due_ = false;
   response.set_resume_token(token_.Encode(server_->options().cluster()));
   if (token_.fencing_token) {
     response.set_held(true);

@@ -44,7 +44,10 @@ class HoldCall : public Call {
   WaiterWatch watch_{this, [this](const model::Error& error) { OnWatchFired(error); }};
   base::Duration age_at_renewal_{0};
   base::Duration certain_{0};  // This counts from began_.
-  model::Revision revision_;
+  model::Revision revision_;   // This is the newest of all replies.
+  // These two are from the reply to the last successful renewal.
+  model::Revision renewal_revision_;
+  model::Revision renewal_stream_revision_;
   bool response_due_ = false;
 };
 

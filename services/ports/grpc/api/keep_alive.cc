@@ -50,7 +50,7 @@ model::Error KeepAliveCall::OnReply(io::Completion& completion) {
   phase_ = Phase::kIdle;
   CountOperation(received_, reply.error);
   v1::KeepAliveResponse response;
-  server_->WriteHeader(reply.revision, completion.stream_revision, response.mutable_header());
+  WriteHeader(reply.revision, completion.stream_revision, response.mutable_header());
   if (const auto* result = std::get_if<model::SessionResult>(&reply.result);
       reply.ok() && result != nullptr) {
     response.set_state(v1::SESSION_STATE_OK);

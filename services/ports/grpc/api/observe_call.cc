@@ -43,6 +43,11 @@ void ObserveCall::End(model::Error error) {
 }
 
 void ObserveCall::Advance() {
+  if (due_) {
+    if (!TryWriteHeader(due_revision_, due_->mutable_header())) return;
+    SetResponse(Encode(&*due_));
+    due_.reset();
+  }
   if (writing() || listing_ || !changed_.exchange(false)) return;
   listing_.emplace(name_, recipe::Listing::Data::kOfHead);
   EndIfError(PostPage());
@@ -67,8 +72,8 @@ model::Error ObserveCall::OnReply(io::Completion& completion) {
   if (!candidates.empty()) ToProto(candidates.front(), response.mutable_leader());
   const std::string bytes = response.SerializeAsString();
   if (std::exchange(last_sent_, bytes) == bytes) return {};
-  server_->WriteHeader(revision, {}, response.mutable_header());
-  SetResponse(Encode(&response));
+  due_ = std::move(response);
+  due_revision_ = revision;
   return {};
 }
 

@@ -37,6 +37,8 @@ class ObserveCall : public Call, public io::Stream {
   std::optional<recipe::Listing> listing_;  // Set while the candidates are listed.
   std::atomic<bool> changed_ = true;        // Whether there were changes since the listing began.
   std::optional<std::string> last_sent_;    // This is serialised without its header.
+  std::optional<v1::ObserveResponse> due_;  // This response awaits its header.
+  model::Revision due_revision_;
 };
 
 }  // namespace pando::api

@@ -229,7 +229,7 @@ Buffer PipelineCall::NextResponse() {
   if (responses_.empty()) return nullptr;
   const Response& response = responses_.front();
   v1::ResponseHeader header;
-  server_->WriteHeader(response.revision, response.stream_revision, &header);
+  WriteHeader(response.revision, response.stream_revision, &header);
   std::string head;
   AppendHeader(header, &head);
   Buffer bytes = CopyToBuffer(head, response.results);

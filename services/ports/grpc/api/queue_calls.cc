@@ -27,7 +27,7 @@ model::Error AskForPage(UnaryCall* call, const std::shared_ptr<recipe::Listing>&
 model::Error ContinueRelease(UnaryCall* call, const std::shared_ptr<recipe::Releaser>& releaser,
                              recipe::Releaser::Step step, const io::Completion& last) {
   if (const auto* error = std::get_if<model::Error>(&step)) {
-    if (error->ok()) call->Respond(last.reply.revision, last.stream_revision);
+    if (error->ok()) call->Respond(last.reply.revision);
     return *error;
   }
   io::Request request;

@@ -55,8 +55,7 @@ void ScanCall::CountRest() {
 Buffer ScanCall::NextResponse() {
   if (responses_.empty()) return nullptr;
   const Response& first = responses_.front();
-  server_->WriteHeader(first.revision, stream_revision_, first.header);
-  return Encode(first.message.get());
+  return TryWriteHeader(first.revision, first.header) ? Encode(first.message.get()) : nullptr;
 }
 
 void ScanCall::OnWritten() {

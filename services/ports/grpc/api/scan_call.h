@@ -42,8 +42,6 @@ class ScanCall : public Call, public io::ScanSink {
   void Send(Response response);
   void Complete(model::Error error);
 
-  model::Revision stream_revision_;
-
  private:
   Buffer NextResponse() final;
   void OnWritten() final;

@@ -13,15 +13,6 @@ std::set<std::string> ServerState::Services() const {
   return names;
 }
 
-void ServerState::WriteHeader(model::Revision revision, model::Revision stream_revision,
-                              v1::ResponseHeader* out) const {
-  out->set_cluster_id(options_.cluster().value());
-  out->set_server_id(static_cast<int64_t>(options_.server.value()));
-  out->set_revision(static_cast<int64_t>(revision.value()));
-  out->set_term(static_cast<int64_t>(options_.term().value()));
-  out->set_stream_revision(static_cast<int64_t>(stream_revision.value()));
-}
-
 bool ServerState::AddResponse(size_t bytes, frontend::Tenant tenant) {
   if (bytes < model::kLargeResponseBytes) return true;
   if (!unread_bytes_.HasRoom(tenant, bytes)) return false;

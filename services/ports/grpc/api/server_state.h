@@ -59,9 +59,6 @@ class ServerState {
     return options_.namespaces == nullptr || options_.namespaces->enabled();
   }
 
-  void WriteHeader(model::Revision revision, model::Revision stream_revision,
-                   v1::ResponseHeader* out) const;
-
   // The rest is for the loop.
   EventCache* event_cache() { return &event_cache_; }
   JavaSubjects* java_subjects() { return &java_subjects_; }

@@ -36,7 +36,7 @@ class OperationCall : public UnaryCall {
   void Answer(const io::Completion& done) override {
     constexpr size_t kUsualBytes = 256;
     v1::ResponseHeader header;
-    server_->WriteHeader(done.reply.revision, done.stream_revision, &header);
+    WriteHeader(done.reply.revision, done.stream_revision, &header);
     std::string bytes;
     bytes.reserve(kUsualBytes + model::BytesOf(done.reply));
     AppendHeader(header, &bytes);

@@ -30,12 +30,18 @@ model::Error UnaryCall::OnReply(io::Completion& completion) {
 
 void UnaryCall::Answer(const io::Completion& completion) {
   if (write_) write_(completion.reply);
-  Respond(completion.reply.revision, completion.stream_revision);
+  if (!is_write_ || !caller_.header.session) return Respond(completion.reply.revision);
+  WriteHeader(completion.reply.revision, completion.stream_revision, header_);
+  SendMessage();
 }
 
-void UnaryCall::Respond(model::Revision revision, model::Revision stream_revision) {
-  if (ending()) return;
-  server_->WriteHeader(revision, stream_revision, header_);
+void UnaryCall::Respond(model::Revision revision) { due_ = revision; }
+
+void UnaryCall::Advance() {
+  if (due_ && TryWriteHeader(*due_, header_)) SendMessage();
+}
+
+void UnaryCall::SendMessage() {
   EndWithResponse(Encode(message_.get()));
   message_.reset();
 }

@@ -5,6 +5,7 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 
 #include "api/call.h"
 
@@ -33,7 +34,7 @@ class UnaryCall : public Call {
   using Continuation = std::function<model::Error(io::Completion&)>;
   [[nodiscard]] model::Error Ask(io::Request&& request, Continuation then);
   // Does nothing if the call has ended.
-  void Respond(model::Revision revision, model::Revision stream_revision = {});
+  void Respond(model::Revision revision);
 
  protected:
   // Responds to the successful request of Forward.
@@ -42,11 +43,14 @@ class UnaryCall : public Call {
 
  private:
   model::Error OnReply(io::Completion& completion) final;
+  void Advance() final;
+  void SendMessage();
 
   std::unique_ptr<google::protobuf::Message> message_;
   v1::ResponseHeader* header_ = nullptr;
   WriteResponse write_;
   Continuation then_;
+  std::optional<model::Revision> due_;  // The response has this revision, and awaits its header.
   bool is_write_ = false;
 };
 

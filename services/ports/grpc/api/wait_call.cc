@@ -46,6 +46,13 @@ model::Error WaitCall::OnReply(io::Completion& completion) {
   return {};
 }
 
+void WaitCall::Advance() {
+  v1::ResponseHeader header;
+  if (!granted_ || !TryWriteHeader(revision_, &header)) return;
+  SetResponse(encode_(*granted_, header));
+  EndWith({});
+}
+
 void WaitCall::OnWatchFired(const model::Error& error) {
   const model::Error denied =
       error.reason == model::Reason::kPermissionDenied ? error : CheckRole();
@@ -65,7 +72,7 @@ void WaitCall::OnTimeout() {
 void WaitCall::OnCancelled() {
   // If the client's own clock ended the call, that is a timeout, too.
   if (waiter_->claim().id == 0 && server_->options().now() < due_) return;
-  LeaveQueue(/*is_revoked=*/!CheckRole().ok(), /*reply_is_pending=*/!watch_.Close());
+  LeaveQueue(/*is_revoked=*/!CheckRole().ok(), /*reply_is_pending=*/!watch_.Close() && !granted_);
 }
 
 // A revoked caller cannot release its place, which would block the queue until its session ends.
@@ -83,8 +90,9 @@ void WaitCall::Execute(recipe::Waiter::Step step) {
   }
   if (const auto* done = std::get_if<recipe::Waiter::Done>(&step)) {
     CHECK(!ending() || !done->error.ok());
-    if (done->error.ok()) SetResponse(encode_(done->place));
-    return EndWait(done->error);
+    if (!done->error.ok()) return EndWait(done->error);
+    granted_ = done->place;
+    return;
   }
   io::Request request = RequestOf(*server_, caller_, std::move(step));
   // No client would repeat the request of a call that has ended.

@@ -28,9 +28,9 @@ class WaitCall : public Call {
   // Serves a LockRequest or a CampaignRequest.
   template <class Response, class Request>
   model::Error Serve(const Request& request, recipe::Mode mode) {
-    encode_ = [this](const recipe::Place& place) {
+    encode_ = [this](const recipe::Place& place, const v1::ResponseHeader& header) {
       Response response;
-      server_->WriteHeader(revision_, {}, response.mutable_header());
+      *response.mutable_header() = header;
       response.set_ownership_path(place.path);
       response.set_fencing_token(static_cast<int64_t>(place.token.value()));
       return Encode(&response);
@@ -45,6 +45,7 @@ class WaitCall : public Call {
   model::Error Wait(const std::string& name, const recipe::Claim& claim, const std::string& data,
                     std::optional<int64_t> wait_timeout_ms);
   model::Error OnReply(io::Completion& completion) override;
+  void Advance() override;
   void OnCancelled() override;
   void Release() override { watch_.Close(); }
   void OnWatchFired(const model::Error& error);
@@ -55,8 +56,9 @@ class WaitCall : public Call {
   void Execute(recipe::Waiter::Step step);
   void EndWait(const model::Error& error);
 
-  std::function<Buffer(const recipe::Place&)> encode_;
-  base::Instant due_;  // when the wait ends
+  std::function<Buffer(const recipe::Place&, const v1::ResponseHeader&)> encode_;
+  std::optional<recipe::Place> granted_;  // There is one once the waiter holds the lock.
+  base::Instant due_;                     // when the wait ends
   std::optional<recipe::Waiter> waiter_;
   std::string watched_;  // a path in the queue
   WaiterWatch watch_{this, [this](const model::Error& error) { OnWatchFired(error); }};

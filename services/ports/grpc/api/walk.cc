@@ -94,10 +94,7 @@ model::Error WalkCall::PostWalk() {
 
 model::Error WalkCall::OnReply(io::Completion& completion) {
   PANDO_RETURN_IF_INVALID(completion.reply.error);
-  if (walk_) {
-    stream_revision_ = completion.stream_revision;
-    return PostWalk();
-  }
+  if (walk_) return PostWalk();
   if (const auto* small = std::get_if<model::WalkResult>(&completion.reply.result)) {
     SendNodes(completion.reply.revision, small->nodes);
     Complete({});

@@ -125,7 +125,8 @@ Buffer WatchStreamCall::NextResponse() {
   static_assert(+v1::WatchResponse::kHeaderFieldNumber ==
                 v1::WatchManyResponse::kHeaderFieldNumber);
   v1::WatchResponse head;
-  server_->WriteHeader(written_.revision, {}, head.mutable_header());
+  // These responses are the events, so they wait for none.
+  WriteHeader(written_.revision, {}, head.mutable_header());
   written_.slices.push_back(SerializeMessage(head));
   return MakeBuffer(std::exchange(written_.slices, {}));
 }
