@@ -1,5 +1,5 @@
 # Simulated ensembles (docs/simulation.md). scripts/sim runs many more seeds.
-pando_module(../sim DEPS base model codec raft machine watch io wal replica)
+pando_module(../sim DEPS base model codec raft machine recipe watch io wal replica)
 add_executable(sim_seeds main.cc)
 target_link_libraries(sim_seeds PRIVATE pando_sim pando_warnings)
 # pandod's allocator: a seed takes a sixth less time.

@@ -18,6 +18,8 @@ constexpr base::Duration kLivenessPhase = seconds(60);
 constexpr uint64_t kHistoryTriesMax = 200'000;
 constexpr size_t kCallsMin = 300;
 constexpr size_t kFaultsMin = 10;
+// If the servers' timings differ, the slow ones have this many times the default election timeout.
+constexpr int kSlowTimingFactor = 4;
 
 }  // namespace
 
@@ -54,6 +56,9 @@ Cluster::Cluster(uint64_t seed, TraceLine trace)
   // In some runs every request is a job for the worker, in others those that touch several nodes.
   if (rng_.Chance(500)) common_.long_job_cost = rng_.Between(1, 3);
   common_.stall_timeout = milliseconds(rng_.Between(2'000, 10'000));
+  // An older version of the machine does not record what a new leader must wait for.
+  timings_differ_ = common_.machine_version_max == kNewVersion && rng_.Chance(500);
+  if (timings_differ_) common_.stall_timeout += kSlowTimingFactor * common_.raft.election_max;
   voter_crash_chance_ = rng_.Chance(300) ? rng_.Between(20, 200) : 0;
   for (uint64_t& weight : weights_) weight = rng_.Chance(700) ? rng_.Between(1, 10) : 0;
   weights_[static_cast<size_t>(Fault::kKill)] += 3;
@@ -83,6 +88,15 @@ void Cluster::Trace(const std::string& line) {
   }
 }
 
+raft::Config Cluster::ChooseTiming() {
+  raft::Config config = common_.raft;
+  if (timings_differ_ && rng_.Chance(500)) {
+    config.election_min *= kSlowTimingFactor;
+    config.election_max *= kSlowTimingFactor;
+  }
+  return config;
+}
+
 Cluster::Server& Cluster::AddServer(Joins joins) {
   const model::ServerId id(servers_.size() + 1);
   SimServerOptions options = common_;
@@ -95,6 +109,7 @@ Cluster::Server& Cluster::AddServer(Joins joins) {
   } else {
     options.initial = initial_;
   }
+  options.raft = ChooseTiming();
   options.wall_offset = milliseconds(rng_.Below(2'000));
   options.on_applied = [this](model::ServerId server, const io::StoreWrite& write) {
     truth_.Applied(server, write);
@@ -209,6 +224,8 @@ void Cluster::Check() {
       FailInvariant(absl::StrCat("the machine is too new for server ", id.value()));
     }
   }
+  CheckOneHolder(lock_clients_);
+  if (committed_before_ != truth_.last()) CheckHoldersHavePlaces(lock_clients_, truth_);
   committed_before_ = truth_.last();
 }
 
@@ -327,7 +344,7 @@ void Cluster::CheckLeaderStepsDown() {
   SimServer* const leader = Leader();
   const model::Term term = leader->replica().raft().term();
   for (const model::ServerId id : Ids()) network_.Block(id, leader->id());
-  Step(schedule_.now() + seconds(3));
+  Step(schedule_.now() + seconds(3) * (timings_differ_ ? kSlowTimingFactor : 1));
   network_.UnblockAll();
   if (Leader() != nullptr && Leader()->replica().raft().term() > term) return;
   FailInvariant(
@@ -379,6 +396,17 @@ void Cluster::StartTenants() {
   for (const auto& watcher : tenant_watchers_) watcher->Start();
 }
 
+void Cluster::StartLockClients() {
+  for (int i = 0; i < 3; ++i) {
+    const LockClient::Habits habits{.uses_claims = rng_.Chance(300),
+                                    .stays_at_its_server = rng_.Chance(500),
+                                    .session_timeout = milliseconds(rng_.Between(1'500, 4'000))};
+    lock_clients_.push_back(
+        std::make_shared<LockClient>(&context_, base::Rng(rng_.Next()), habits));
+    lock_clients_.back()->Start();
+  }
+}
+
 ClusterTotals Cluster::Run() {
   Trace(absl::StrCat(initial_.size(), " servers"));
   const uint64_t clients = rng_.Between(3, 6);
@@ -403,6 +431,7 @@ ClusterTotals Cluster::Run() {
   mover_ = std::make_shared<SessionMover>(&context_, base::Rng(rng_.Next()));
   mover_->Start();
   if (seed_ % 3 == 0) StartTenants();
+  StartLockClients();
   schedule_.After(seconds(2), [this] { Nemesis(); });
   ReplaceLostMembers();
   const auto faults = [this] {
@@ -421,7 +450,13 @@ ClusterTotals Cluster::Run() {
   std::vector<uint64_t> done;
   for (const auto& client : clients_) done.push_back(client->done());
   const base::Instant deadline = schedule_.now() + kLivenessPhase;
-  const auto served = [&] {
+  const auto grants = [this] {
+    uint64_t sum = 0;
+    for (const auto& client : lock_clients_) sum += client->grants();
+    return sum;
+  };
+  const auto served = [&, granted = grants()] {
+    if (grants() == granted) return false;
     for (size_t i = 0; i < clients_.size(); ++i) {
       if (clients_[i]->done() < done[i] + 3) return false;
     }
@@ -435,6 +470,7 @@ ClusterTotals Cluster::Run() {
   for (const auto& client : clients_) client->Stop();
   for (const auto& lane : lanes_) lane->Stop();
   mover_->Stop();
+  for (const auto& client : lock_clients_) client->Stop();
   for (const auto& tenant : tenants_) tenant->Stop();
   while (!Converged()) {
     if (schedule_.now() >= deadline + kLivenessPhase) {

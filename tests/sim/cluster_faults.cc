@@ -37,6 +37,7 @@ void Cluster::Restart(Server& server, base::Duration after) {
   schedule_.After(after, [this, &server] {
     SimServer* const one = server.server.get();
     if (server.removed || one->running() || !one->stop_reason().empty()) return;
+    one->SetTiming(ChooseTiming());
     one->Start();
     Trace(absl::StrCat("server ", one->id().value(), " starts",
                        one->running() ? "" : " not: ", one->stop_reason()));

@@ -14,6 +14,7 @@
 #include "sim/cluster.h"
 #include "sim/cluster_client.h"
 #include "sim/lane_writer.h"
+#include "sim/lock_client.h"
 #include "sim/multiplexed_watcher.h"
 #include "sim/network.h"
 #include "sim/operator.h"
@@ -69,6 +70,8 @@ class Cluster {
   void Step(base::Instant until);
   void Check();
   void StartTenants();
+  void StartLockClients();
+  raft::Config ChooseTiming();
   void OnMessageSent(model::ServerId from, model::ServerId to, const raft::Message& message);
 
   // cluster_faults.cc
@@ -131,6 +134,7 @@ class Cluster {
   std::unique_ptr<MultiplexedWatcher> multiplexed_;
   std::vector<std::shared_ptr<LaneWriter>> lanes_;
   std::shared_ptr<SessionMover> mover_;
+  std::vector<std::shared_ptr<LockClient>> lock_clients_;
   std::vector<std::shared_ptr<Tenant>> tenants_;
   std::vector<std::unique_ptr<TenantWatcher>> tenant_watchers_;
   std::shared_ptr<Operator> operator_;
@@ -138,6 +142,8 @@ class Cluster {
   std::shared_ptr<Operator> hasty_[2];
   uint64_t weights_[kFaults];
   base::Duration fault_pause_max_;
+  // Each start of a server has its own election timeout, as while an operator changes the flag.
+  bool timings_differ_ = false;
   bool healing_ = false;
   ClusterTotals totals_;
 };

@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "codec/key_reference.h"
 #include "machine/machine.h"
+#include "model/lineage.h"
 #include "model/machine_version.h"
 #include "model/zookeeper.h"
 #include "replica/machine_builder.h"
@@ -327,6 +328,32 @@ void SimServer::StartFrom(const Image& image) {
   history_.clear();
   written_ = {};
   Start();
+}
+
+// The steps are those of server/restore.cc.
+void SimServer::Restore(const Image& image, base::Duration backup_age) {
+  Wipe();
+  stored_ = {.records = image.stored.records,
+             .revision = image.stored.revision,
+             .term = image.stored.term,
+             .digest = image.stored.digest};
+  const std::unique_ptr<machine::Machine> machine = LoadTree();
+  const uint64_t origin = model::OriginOf(machine->cluster(), stored_.digest);
+  const machine::Applied reset = machine->ResetForNewEnsemble(
+      stored_.revision + model::kRestoreRevisionGap, origin, /*keep_sessions=*/false);
+  for (const model::RecordWrite& record : reset.delta.Copy()) {
+    if (record.value) {
+      stored_.records[record.key] = *record.value;
+    } else {
+      stored_.records.erase(record.key);
+    }
+  }
+  stored_.revision = machine->applied() + model::RevisionsSkippedFor(backup_age);
+  stored_.changes_after = stored_.revision;
+  stored_.digest = machine->digest();
+  stored_.wal_reset = {stored_.revision, stored_.term};
+  stored_.snapshot = std::make_shared<const StoredState>(stored_);
+  CHECK(disk_->MakeDir("wal").ok());
 }
 
 bool SimServer::KnowsToBeOld(const Image& image) const {

@@ -110,6 +110,9 @@ class SimServer {
   Image TakeImage() const;
   // Replaces the data dir. REQUIRES: the server is not running.
   void StartFrom(const Image& image);
+  // Replaces the data dir by one that is restored from a backup of `image`, for a new ensemble.
+  // `backup_age` is by this server's clock. REQUIRES: the server is not running.
+  void Restore(const Image& image, base::Duration backup_age);
   // Returns true if this server has saved that the one of `image` has more than that.
   bool KnowsToBeOld(const Image& image) const;
   // Flips a bit in a batch of the log other than the last, whose damage would look like a torn
@@ -140,6 +143,8 @@ class SimServer {
 
   // Sets the highest machine version that the binary of the next start supports.
   void SetMachineVersion(uint32_t version_max) { options_.machine_version_max = version_max; }
+  // Sets the heartbeat interval and the election timeout of the next start.
+  void SetTiming(const raft::Config& config) { options_.raft = config; }
   void CorrectInitialList() { options_.mistyped.clear(); }
   uint32_t machine_version_max() const { return options_.machine_version_max; }
   uint64_t incarnation() const { return incarnation_; }

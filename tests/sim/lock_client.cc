@@ -1,0 +1,182 @@
+#include "sim/lock_client.h"
+
+#include <algorithm>
+#include <chrono>
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "model/lineage.h"
+#include "sim/lock_calls.h"
+
+namespace pando::sim {
+namespace {
+
+constexpr base::Duration kLockClientPatience = std::chrono::milliseconds(700);
+
+}  // namespace
+
+void LockClient::Start() {
+  Plan({}, &LockClient::OpenSession);
+  SendKeepAlive();
+}
+
+// The callback gets TIMEOUT if the server does not answer.
+void LockClient::Send(io::Request request, Callback callback) {
+  const uint64_t tag = request.tag = ++last_tag_;
+  request.deadline = context_->schedule->now() + kLockClientPatience;
+  waiting_[tag] = std::move(callback);
+  context_->schedule->After(kLockClientPatience, [self = shared_from_this(), tag] {
+    self->Deliver({{.tag = tag, .reply = {.error = {.reason = model::Reason::kTimeout}}}});
+  });
+  if (!server_->running()) return;
+  const model::Error refusal =
+      model::CheckCluster(server_->replica().machine().cluster(), cluster_, claim_.session);
+  if (!refusal.ok()) return Deliver({{.tag = tag, .reply = {.error = refusal}}});
+  io::RequestBatch batch{.sink = shared_from_this()};
+  batch.requests.push_back(std::move(request));
+  server_->Post(std::move(batch));
+}
+
+void LockClient::Deliver(std::vector<io::Completion> completions) {
+  for (const io::Completion& completion : completions) {
+    if (auto waiting = waiting_.extract(completion.tag)) waiting.mapped()(completion.reply);
+  }
+}
+
+void LockClient::Plan(base::Duration delay, void (LockClient::*step)()) {
+  context_->schedule->After(delay, [self = shared_from_this(), step, number = ++step_number_] {
+    if (self->step_number_ == number && !self->stopping_) (self.get()->*step)();
+  });
+}
+
+base::Duration LockClient::RetryPause() { return std::chrono::milliseconds(rng_.Between(20, 300)); }
+
+// --- The session --------------------------------------------------------------------------------
+
+void LockClient::OpenSession() {
+  server_ = context_->pick();
+  const int64_t timeout_ms = habits_.session_timeout / std::chrono::milliseconds(1);
+  const auto on_reply = [this, sent = context_->schedule->now()](const model::Reply& reply) {
+    if (!reply.ok()) return Plan(RetryPause(), &LockClient::OpenSession);
+    claim_.session = std::get<model::SessionResult>(reply.result).session;
+    cluster_ = server_->replica().machine().cluster();
+    lease_end_ = sent + habits_.session_timeout;
+    Plan({}, &LockClient::CreateQueue);
+  };
+  Send(CommandOfSession({}, model::OpenSession{timeout_ms, std::string(32, 't')}), on_reply);
+}
+
+// The queue's node gets data, because the checks of the watches know no node without any.
+void LockClient::CreateQueue() {
+  const model::Create create{.path = kLockName, .data = "", .if_not_exists = true};
+  Send(CommandOfSession({}, create), [this, number = step_number_](const model::Reply& reply) {
+    if (number != step_number_) return;
+    Plan(RetryPause(), reply.ok() ? &LockClient::Acquire : &LockClient::CreateQueue);
+  });
+}
+
+void LockClient::SendKeepAlive() {
+  const base::Instant sent = context_->schedule->now();
+  if (claim_.session && sent >= lease_end_) LoseSession();
+  const auto on_reply = [this, sent, session = claim_.session](const model::Reply& reply) {
+    if (session != claim_.session) return;
+    if (reply.ok()) {
+      const int64_t left_ms = std::get<model::SessionResult>(reply.result).time_left_ms;
+      lease_end_ = std::max(lease_end_, sent + std::chrono::milliseconds(left_ms));
+    } else if (reply.error.reason == model::Reason::kSessionExpired) {
+      LoseSession();
+    } else if (!habits_.stays_at_its_server) {
+      server_ = context_->pick();
+    }
+  };
+  if (claim_.session) Send(KeepAliveOf(claim_.session), on_reply);
+  context_->schedule->After(std::chrono::milliseconds(rng_.Between(200, 600)),
+                            [self = shared_from_this()] {
+                              if (!self->stopping_) self->SendKeepAlive();
+                            });
+}
+
+void LockClient::LoseSession() {
+  claim_.session = {};
+  cluster_ = {};
+  token_ = {};
+  Plan(RetryPause(), &LockClient::OpenSession);
+}
+
+// --- The lock -----------------------------------------------------------------------------------
+
+void LockClient::Acquire() {
+  if (habits_.uses_claims) ++claim_.id;
+  TryLock();
+}
+
+// The retry is planned at once, for the deadline. An answer before that replaces the plan.
+void LockClient::TryLock() {
+  const base::Duration timeout = std::chrono::milliseconds(rng_.Between(100, 2'000));
+  const base::Duration wait = rng_.Chance(200) ? base::Duration(0) : timeout;
+  const base::Duration on_its_way =
+      rng_.Chance(150) ? std::chrono::milliseconds(rng_.Below(3'000)) : base::Duration(0);
+  Plan(timeout, &LockClient::TryLock);
+  const auto on_done = [self = shared_from_this(),
+                        number = step_number_](const recipe::Waiter::Done& done) {
+    if (number != self->step_number_) return;
+    if (done.error.reason == model::Reason::kNoNode) {
+      return self->Plan(self->RetryPause(), &LockClient::Unlock);
+    }
+    if (!done.error.ok()) return self->Plan(self->RetryPause(), &LockClient::TryLock);
+    self->token_ = done.place.token;
+    ++self->grants_;
+    const Habits& habits = self->habits_;
+    const auto range = static_cast<uint64_t>((habits.holds_for_max - habits.holds_for_min).count());
+    self->Plan(habits.holds_for_min + base::Duration(self->rng_.Between(0, range)),
+               &LockClient::Unlock);
+  };
+  // A claim that arrives after its release would take a place that nobody gives up again.
+  context_->schedule->After(
+      habits_.uses_claims ? base::Duration(0) : on_its_way,
+      [context = context_, server = context_->pick(), claim = claim_, on_done, timeout, wait] {
+        std::make_shared<LockCall>(context, server, claim, on_done)->Start(timeout, wait);
+      });
+}
+
+void LockClient::Unlock() {
+  token_ = {};
+  const base::Duration timeout = std::chrono::milliseconds(rng_.Between(50, 1'000));
+  Plan(timeout, &LockClient::Unlock);
+  const auto on_done = [self = shared_from_this(),
+                        number = step_number_](const model::Error& error) {
+    if (number != self->step_number_) return;
+    self->Plan(self->RetryPause(), error.ok() ? &LockClient::Acquire : &LockClient::Unlock);
+  };
+  std::make_shared<UnlockCall>(context_, context_->pick(), claim_, on_done)->Start(timeout);
+}
+
+// --- Checks -------------------------------------------------------------------------------------
+
+void CheckOneHolder(const std::vector<std::shared_ptr<LockClient>>& clients) {
+  const LockClient* holder = nullptr;
+  for (const auto& client : clients) {
+    if (!client->BelievesItHolds()) continue;
+    if (holder != nullptr) {
+      FailInvariant(absl::StrCat("the sessions ", holder->claim().session.value(), " and ",
+                                 client->claim().session.value(),
+                                 " both believe that they hold the lock"));
+    }
+    holder = client.get();
+  }
+}
+
+void CheckHoldersHavePlaces(const std::vector<std::shared_ptr<LockClient>>& clients,
+                            const Truth& truth) {
+  for (const auto& client : clients) {
+    if (!client->BelievesItHolds()) continue;
+    const std::string path = recipe::PlacePath(kLockName, client->claim());
+    if (!truth.At(path, truth.last())) {
+      FailInvariant(absl::StrCat(path, " is gone at revision ", truth.last().value(),
+                                 ", and its client believes that it holds the lock"));
+    }
+  }
+}
+
+}  // namespace pando::sim

@@ -1,0 +1,87 @@
+// LockClient: a program that takes one lock again and again, with nothing but the stubs. It does
+// what lock.proto and session.proto allow, and no more: it need not use claims, it retries a call
+// on another server once its deadline has passed, and some of its calls of Lock arrive only after
+// their retries. It believes that it holds the lock from the grant until it sends Unlock, as long
+// as the time that its heartbeats were promised has not run out. Single-threaded.
+#ifndef PANDO_SIM_LOCK_CLIENT_H_
+#define PANDO_SIM_LOCK_CLIENT_H_
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <vector>
+
+#include "base/rng.h"
+#include "base/time.h"
+#include "io/client.h"
+#include "recipe/claim.h"
+#include "sim/client_context.h"
+
+namespace pando::sim {
+
+class LockClient : public io::ReplySink, public std::enable_shared_from_this<LockClient> {
+ public:
+  struct Habits {
+    bool uses_claims = false;
+    // Such a client sends the heartbeats of a session to one server only, as if it could reach no
+    // other. So it outlasts a deposed leader's promises.
+    bool stays_at_its_server = false;
+    base::Duration session_timeout = std::chrono::seconds(3);
+    base::Duration holds_for_min{0};
+    base::Duration holds_for_max = std::chrono::seconds(3);
+  };
+
+  LockClient(ClientContext* context, base::Rng rng, Habits habits)
+      : context_(context), rng_(rng), habits_(habits) {}
+
+  void Start();
+  // Makes the client begin no further call.
+  void Stop() { stopping_ = true; }
+
+  bool BelievesItHolds() const { return token_ && context_->schedule->now() < lease_end_; }
+  const recipe::Claim& claim() const { return claim_; }
+  uint64_t grants() const { return grants_; }
+
+  void Deliver(std::vector<io::Completion> completions) override;
+
+ private:
+  using Callback = std::function<void(const model::Reply&)>;
+
+  void Send(io::Request request, Callback callback);
+  // Begins the next step of the program, which makes the answers to earlier calls obsolete.
+  // `step` runs after `delay`, unless another step is planned meanwhile.
+  void Plan(base::Duration delay, void (LockClient::*step)());
+  base::Duration RetryPause();
+  void OpenSession();
+  void CreateQueue();
+  void SendKeepAlive();
+  void LoseSession();
+  void Acquire();
+  void TryLock();
+  void Unlock();
+
+  ClientContext* const context_;
+  base::Rng rng_;
+  const Habits habits_;
+  bool stopping_ = false;
+  SimServer* server_ = nullptr;  // It gets all requests but Lock and Unlock.
+  uint64_t last_tag_ = 0;
+  std::map<uint64_t, Callback> waiting_;
+  uint64_t step_number_ = 0;
+  model::ClusterId cluster_;  // It is that of the session, and goes with each request.
+  recipe::Claim claim_;
+  base::Instant lease_end_;
+  model::Revision token_;  // There is one from a grant until the first attempt to unlock.
+  uint64_t grants_ = 0;
+};
+
+// Fails the run if two clients believe that they hold the lock.
+void CheckOneHolder(const std::vector<std::shared_ptr<LockClient>>& clients);
+// Fails the run if a client believes that it holds the lock, although its place is gone.
+void CheckHoldersHavePlaces(const std::vector<std::shared_ptr<LockClient>>& clients,
+                            const Truth& truth);
+
+}  // namespace pando::sim
+
+#endif  // PANDO_SIM_LOCK_CLIENT_H_
