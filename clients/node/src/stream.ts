@@ -94,7 +94,7 @@ export class Connection {
 
   /** REQUIRES: all calls have ended or are cancelled. */
   close(): void {
-    this.#client.close();
+    setImmediate(() => this.#client.close()); // This follows the resets of Stream.cancel().
     this.#sockets.release();
   }
 }
@@ -151,7 +151,9 @@ export class Stream<Q, A> {
   cancel(): void {
     if (!this.#over) {
       this.#over = true;
-      this.#call.cancel();
+      // This often runs inside Node's HTTP/2 callback for another stream, which a proxy has reset.
+      // A reset from there can send Node 20 into an endless loop that takes all memory.
+      setImmediate(() => this.#call.cancel());
     }
   }
 }
