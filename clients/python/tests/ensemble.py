@@ -101,12 +101,28 @@ class Ensemble:
         return answer["endpoint"], answer["direct"]
 
     def other(self, kind: str) -> str:
-        """Returns an endpoint outside the ensemble: silent, nobody, stranger or http."""
+        """Returns an endpoint outside the ensemble: silent, nobody, stranger, http or nginx."""
         return str(self._ask(kind)["endpoint"])
 
     def tls(self, certificate: str) -> dict[str, Any]:
         """Starts a server that requires client certificates. Its own is "server" or "expired"."""
         return self._ask(f"tls {certificate}")
+
+    def renewable(self) -> dict[str, Any]:
+        """Starts such a server, and returns its endpoint and the files to connect with."""
+        return self._ask("renewable")
+
+    def renew(self, endpoint: str, seconds: int) -> None:
+        self._ask(f"renew {endpoint} {seconds}")
+
+    def grant(self, path: str, user: str) -> None:
+        self._ask(f"grant {path} {user}")
+
+    def revoke(self, path: str, user: str) -> None:
+        self._ask(f"revoke {path} {user}")
+
+    def sluggish(self, server: int, seconds: float) -> str:
+        return str(self._ask(f"sluggish {server} {seconds}")["endpoint"])
 
     def _ask(self, command: str) -> dict[str, Any]:
         assert self._process.stdin is not None

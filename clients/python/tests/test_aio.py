@@ -26,7 +26,9 @@ def test_it_has_all_that_the_blocking_api_has(name: str) -> None:
     if inspect.isfunction(blocking):
         assert parameters(awaited) == parameters(blocking)
     for member, value in inspect.getmembers(blocking):
-        if not member.startswith("_"):
+        if member in ("send", "throw", "close") and name == "Leaderships":
+            assert hasattr(awaited, f"a{member}")
+        elif not member.startswith("_"):
             twin = getattr(awaited, member)
             assert not callable(value) or parameters(twin) == parameters(value), member
 
@@ -47,8 +49,11 @@ def test_calls_and_objects(ensemble: Ensemble, root: str) -> None:
                 async with session.observe(f"{root}/election") as leaders:
                     assert await leaders.get(0) == await session.leader(f"{root}/election")
             assert await session.leader(f"{root}/election") is None
+            assert [(await session.put(f"{root}/a/b", "x")).stat.version for _ in "12"] == [0, 1]
 
             lock = await session.lock(f"{root}/lock")
+            with pytest.raises(pando.LockBusyError):
+                await session.lock(f"{root}/lock", timeout=0)
             await session.delete(lock.ownership_path)
             await asyncio.wait_for(lock.lost.wait(), PATIENCE)
 

@@ -131,9 +131,12 @@ def test_a_cache_reports_that_it_may_not_read(
     with pytest.raises(pando.PermissionDeniedError):
         other.cache(root)
     ensemble.fault("cut", front)
-    with pytest.raises(pando.PermissionDeniedError):
-        changes.get(PATIENCE)
     assert eventually(lambda: cache.error).path == root
+    assert cache.stale
+    other.set_acl(root, "world:anyone:cdrwa")
+    other.set(root, "readable")
+    assert changes.get(PATIENCE).path == root
+    eventually(lambda: cache.error is None and not cache.stale)
 
 
 def test_a_reader_far_behind_gets_merged_changes_that_lead_to_the_same_tree() -> None:

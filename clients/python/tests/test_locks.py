@@ -108,6 +108,48 @@ def test_lock_waits(ensemble: Ensemble, connect: Connect, root: str) -> None:
             waiter.close()
 
 
+@pytest.mark.parametrize("fault", ["no server", "silent", "no leader"])
+def test_lock_busy(ensemble: Ensemble, connect: Connect, root: str, fault: str) -> None:
+    front = ensemble.front(1)
+    session = connect(front, session_timeout=30, operation_timeout=2)
+    attempts = [
+        (take, timeout) for take in (session.lock, session.campaign) for timeout in (0, 0.3)
+    ]
+    with connect().lock(root):
+        for take, timeout in attempts:
+            with pytest.raises(pando.LockBusyError, match=root) as busy:
+                take(root, timeout=timeout)
+            assert isinstance(busy.value, pando.TimedOutError)
+            assert (busy.value.reason, busy.value.metadata["busy"]) == ("TIMEOUT", "true")
+    if fault == "silent":
+        ensemble.fault("silence", front)
+    for server in {"no server": [1], "silent": [], "no leader": [2, 3]}[fault]:
+        ensemble.kill(server)
+    for take, timeout in attempts:
+        with pytest.raises(pando.UnavailableError, match=front) as outage:
+            take(root, timeout=timeout)
+        assert not isinstance(outage.value, TimeoutError)
+
+
+def test_lock_behind_nginx(ensemble: Ensemble, connect: Connect, root: str) -> None:
+    proxy = ensemble.other("nginx")
+    holder, waiter = (connect(proxy, session_timeout=30) for _ in range(2))
+    held, watch = holder.lock(f"{root}/lock"), waiter.watch(pando.watch_node(root))
+    with ThreadPoolExecutor(1) as pool, waiter:
+        waiting = pool.submit(waiter.lock, f"{root}/lock")
+        wait_for_queue(holder, f"{root}/lock", 1)
+        for server in (1, 2, 3):
+            ensemble.kill(server)
+            holder.set(root, str(server), timeout=PATIENCE)
+            ensemble.start(server)
+            assert held.held
+            assert not waiting.done()
+        held.release()
+        assert waiting.result(PATIENCE).fencing_token > held.fencing_token
+        assert [watch.get(PATIENCE).data for _ in range(3)] == [b"1", b"2", b"3"]
+        assert not held.lost.is_set()
+
+
 def test_a_wait_whose_place_is_deleted_takes_a_new_one(connect: Connect, root: str) -> None:
     session = connect()
     held = session.lock(root)

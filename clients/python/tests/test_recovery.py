@@ -67,6 +67,34 @@ def test_restore_refused(ensemble: Ensemble, connect: Connect, fault: str) -> No
     assert cache.stale
 
 
+def test_lock_lost_at_restore(ensemble: Ensemble, connect: Connect) -> None:
+    server = ensemble.other("stranger")
+    session = connect(server, session_timeout=30)
+    lock = session.lock("/job")
+    ensemble.fault("backup", server)
+    ensemble.fault("restore", server)
+    assert lock.lost.wait(1)
+    assert not lock.held
+    assert session.state is SessionEvent.LOST
+
+
+def test_slow_start(ensemble: Ensemble, connect: Connect) -> None:
+    sluggish = [ensemble.sluggish(server, 0.7) for server in (1, 2, 3)]
+    assert connect(sluggish, attempt_timeout=0.2).exists("/")
+
+
+def test_a_connection_resets_the_attempt_timeout(ensemble: Ensemble, connect: Connect) -> None:
+    addresses, front = [ensemble.other("silent")], ensemble.front(1)
+    rounds = iter([addresses] * 4 + [[front]])
+    later = [*addresses, ensemble.endpoint(2)]
+    # Four rounds time out, so the attempt that works has 1.6 s.
+    session = connect("a.test:1", resolver=lambda _: next(rounds, later), attempt_timeout=0.1)
+    events, began = session.events(), time.monotonic()
+    ensemble.fault("cut", front)
+    until(SessionEvent.RECONNECTED, events, PATIENCE)
+    assert time.monotonic() - began < 1.5
+
+
 def test_name_with_addresses(ensemble: Ensemble, connect: Connect) -> None:
     addresses = first, second = [ensemble.front(1), ensemble.front(2)]
     session = connect("ensemble.test:7400", resolver=lambda _: addresses)
@@ -209,7 +237,7 @@ def test_calls_between_two_sessions_wait(ensemble: Ensemble, connect: Connect, r
     with pytest.raises(pando.TimedOutError) as late:
         session.set(root, "3", timeout=0.05)
     assert not late.value.maybe_applied
-    with pytest.raises(pando.TimedOutError):
+    with pytest.raises(pando.UnavailableError, match="no session has replaced the lost one"):
         session.lock(root, timeout=0.05)
     ensemble.fault("cut", front)
     assert session.lock(root).held

@@ -88,13 +88,23 @@ def test_refused_data_is_not_kept(connect: Connect, root: str) -> None:
         session.register("no-slash")
 
 
-def test_a_registration_reports_what_ends_it(connect: Connect, root: str) -> None:
+def test_a_registration_shows_a_denial_and_comes_back(connect: Connect, root: str) -> None:
     session = connect()
     registration = session.register(f"{root}/a")
-    session.set_acl(root, "world:anyone:rd")
+    session.set_acl(root, "world:anyone:rda")
     session.delete(registration.path)
     assert isinstance(eventually(lambda: registration.error), pando.PermissionDeniedError)
     assert not registration.registered
+    session.set_acl(root, "world:anyone:cdrwa")
+    eventually(lambda: registration.registered and registration.error is None)
+
+
+def test_closing_deletes_a_node_that_the_session_may_not_read(connect: Connect, root: str) -> None:
+    session = connect()
+    registration = session.register(f"{root}/a", acl="world:anyone:w")
+    assert len(session.children(root)) == 1
+    registration.close()
+    assert not session.children(root)
 
 
 def test_closing_a_lost_session_ends_its_registrations(

@@ -8,11 +8,11 @@ import itertools
 import pathlib
 import threading
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor, as_completed
 
 import pytest
-from conftest import PATIENCE, Connect, lock
+from conftest import PATIENCE, Connect, eventually, lock
 from ensemble import Ensemble
 
 import pando
@@ -67,6 +67,40 @@ def test_typed_errors(connect: Connect, root: str) -> None:
         session.create("no-slash")
     with pytest.raises(pando.InvalidError, match="INVALID_PATH"):
         session.watch(pando.watch_node("no-slash"))
+
+
+def test_put(ensemble: Ensemble, connect: Connect, root: str) -> None:
+    front, path = ensemble.front(1), f"{root}/a/b"
+    session = connect(front, identities="digest:ann:secret", default_acl="auth::cdrwa")
+    created = session.put(path, "1")
+    assert created.stat == session.get(path).stat
+    assert (created.stat.version, created.stat.ephemeral_owner) == (0, 0)
+    assert session.put(path, bytes(1_000_000)).stat.version == 1
+
+    other = connect(identities="digest:ann:secret")
+    ensemble.fault("mute", front)
+    with ThreadPoolExecutor(1) as pool:
+        unanswered = pool.submit(session.put, path, "3")
+        eventually(lambda: other.get(path, linearizable=True).data == b"3")
+        ensemble.fault("cut", front)
+        assert unanswered.result().stat.version == session.get(path).stat.version == 2
+
+    def failure(call: Callable[[str, bytes], object], path: str, data: bytes) -> object:
+        with pytest.raises(pando.PandoError) as raised:
+            call(path, data)
+        return type(raised.value), str(raised.value), raised.value.metadata
+
+    anybody = connect()
+    anybody.sync()
+    anybody.create(f"{root}/mine", ephemeral=True)
+    for plain, wrong, data in (
+        (anybody.set, path, b""),
+        (anybody.set, root, bytes(1_500_000)),
+        (anybody.create, f"{path}/c", b""),
+        (anybody.create, f"{root}/mine/c", b""),
+        (anybody.create, "no-slash", b""),
+    ):
+        assert failure(anybody.put, wrong, data) == failure(plain, wrong, data)
 
 
 def test_no_endpoint_up(ensemble: Ensemble, connect: Connect) -> None:

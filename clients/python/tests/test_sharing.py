@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+import asyncio
+from concurrent.futures import ThreadPoolExecutor
+
 import pytest
-from conftest import PATIENCE, Connect, eventually
+from conftest import PATIENCE, Connect, describe, eventually
 from ensemble import Ensemble
 
 import pando
@@ -91,6 +94,94 @@ def test_shut_out(ensemble: Ensemble, connect: Connect, root: str) -> None:
         session.cache(full)
     ensemble.fault("calm", front)
     assert session.exists(root)
+    assert cache.stale
+    assert not registration.registered
+    registration.close()
+    lock.release()
+    ensemble.grant(closed, "ann:secret")
+    member = connect(identities="digest:ann:secret")
+    eventually(lambda: not member.exists(lock.ownership_path, linearizable=True))
+    assert not member.exists(registration.path)
+
+
+@pytest.mark.parametrize("loses_session", [False, True])
+def test_access_revoked(
+    ensemble: Ensemble,
+    connect: Connect,
+    root: str,
+    caplog: pytest.LogCaptureFixture,
+    loses_session: bool,
+) -> None:
+    ensemble.fault("enclose", root)
+    ensemble.grant(root, "ann:one")
+    ensemble.grant(root, "bob:two")
+    front = ensemble.front(ensemble.leader())
+    with ThreadPoolExecutor() as pool:
+        ann = connect(front + root, identities="digest:ann:one", session_timeout=30)
+        bob = connect(ensemble.front(ensemble.leader()) + root, identities="digest:bob:two")
+        with ann, bob:
+            registration, members = ann.register("/web/ann"), ann.discover("/web")
+            leaders, terms = ann.observe("/boss"), ann.leaderships("/boss", "ann")
+            first, rival = next(terms), pool.submit(bob.campaign, "/boss", "bob")
+            eventually(lambda: describe(bob, "/boss").waiting)
+
+            ensemble.revoke(root, "ann:one")
+            following = rival.result(5)
+            assert first.lost.is_set()
+            second = pool.submit(next, terms)
+            eventually(lambda: not bob.exists(registration.path))
+
+            def denials() -> list[bool]:
+                errors = registration.error, members.error, leaders.error, terms.error
+                return [isinstance(error, pando.PermissionDeniedError) for error in errors]
+
+            eventually(lambda: all(denials()))
+            assert members.stale
+            for make in (ann.register, ann.cache, ann.observe, lambda p: next(ann.leaderships(p))):
+                with pytest.raises(pando.PermissionDeniedError):
+                    make("/new")
+            if loses_session:
+                ensemble.expire(ann.id)
+                eventually(lambda: ann.state is pando.SessionEvent.LOST)
+            bob.create("/web/bob")
+            ensemble.fault("calm", front)
+            assert caplog.text.count("is denied access") == 4
+
+            ensemble.grant(root, "ann:one")
+            eventually(lambda: not any(denials()))
+            eventually(lambda: list(members.members()) == ["ann", "bob"] and not members.stale)
+            assert registration.registered
+            eventually(lambda: (leader := leaders.get(PATIENCE)) and leader.data == b"bob")
+            following.resign()
+            assert second.result(PATIENCE).held
+
+
+def test_an_asyncio_candidate_that_waits_outlasts_a_denial(
+    ensemble: Ensemble, connect: Connect, root: str
+) -> None:
+    ensemble.fault("enclose", root)
+    ensemble.grant(root, "ann:one")
+    ensemble.grant(root, "bob:two")
+    server = ensemble.endpoint(ensemble.leader())
+    bob = connect(server, identities="digest:bob:two")
+    rival = bob.campaign(f"{root}/boss")
+
+    async def main() -> None:
+        async with pando.aio.connect(server, identities=lambda: ["digest:ann:one"]) as ann:
+            terms, leaders = ann.leaderships(f"{root}/boss"), await ann.observe(f"{root}/boss")
+            waiting = asyncio.ensure_future(anext(terms))
+            await asyncio.sleep(0.5)
+            await asyncio.to_thread(eventually, lambda: describe(bob, f"{root}/boss").waiting)
+            ensemble.revoke(root, "ann:one")
+            await asyncio.to_thread(eventually, lambda: terms.error and leaders.error)
+            ensemble.grant(root, "ann:one")
+            rival.resign()
+            assert (await waiting).held
+            assert terms.error is None
+            await terms.aclose()
+            assert bob.leader(f"{root}/boss", linearizable=True) is None
+
+    asyncio.run(asyncio.wait_for(main(), PATIENCE))
 
 
 def test_watch_refused_after_failover(ensemble: Ensemble, connect: Connect, root: str) -> None:

@@ -4,12 +4,14 @@ from pando import aio
 from pando._core import SessionEvent
 from pando.cache import Discovery, TreeCache
 from pando.changes import Change, ChangeKind, Changes, Node, Snapshot
+from pando.elections import Leaders, Leaderships
 from pando.errors import (
     BadVersionError,
     BehindError,
     CompactedError,
     CompareFailedError,
     InvalidError,
+    LockBusyError,
     NodeExistsError,
     NoLeaderError,
     NoNodeError,
@@ -29,7 +31,7 @@ from pando.errors import (
 )
 from pando.feed import ClosableFeed, Feed
 from pando.lock import Leadership, Lock
-from pando.options import Options, Tls
+from pando.options import Options, Tls, identities_file
 from pando.registration import Registration
 from pando.session import Session, connect
 from pando.transaction import Transaction
@@ -47,8 +49,11 @@ __all__ = [
     "Discovery",
     "Feed",
     "InvalidError",
+    "Leaders",
     "Leadership",
+    "Leaderships",
     "Lock",
+    "LockBusyError",
     "NoLeaderError",
     "NoNodeError",
     "NoParentError",
@@ -77,6 +82,7 @@ __all__ = [
     "WrongClusterError",
     "aio",
     "connect",
+    "identities_file",
     "watch_children",
     "watch_node",
     "watch_subtree",

@@ -10,8 +10,11 @@ from collections.abc import Callable, Coroutine, Sequence
 from concurrent.futures import Future
 from typing import Any, TypeVar
 
+import grpc
+
 from pando._bridge import wait_async
-from pando._claim import Claim, campaign_until_elected
+from pando._candidate import Candidate
+from pando._claim import Claim
 from pando._client import Client
 from pando._core import SessionEvent
 from pando._mirror import Mirror
@@ -19,7 +22,15 @@ from pando._observer import Observer
 from pando._operation import Request
 from pando._registrar import Registrar
 from pando._values import Acl, Data, to_acl, to_bytes, to_kind
-from pando.errors import NoNodeError, SessionClosedError, TimedOutError
+from pando.errors import (
+    LockBusyError,
+    NoNodeError,
+    PandoError,
+    SessionClosedError,
+    TimedOutError,
+    UnavailableError,
+)
+from pando.transaction import BaseTransaction
 from pando.v1 import common_pb2 as common
 from pando.v1 import election_pb2, lock_pb2
 from pando.v1 import tree_pb2 as tree
@@ -106,6 +117,23 @@ class Calls:
         """Replaces a node's data, if it has the expected version."""
         request = tree.SetRequest(path=path, data=to_bytes(data), expected_version=expected_version)
         return await self._ask(request, timeout)
+
+    async def put(self, path: str, data: Data, *, timeout: float | None = None) -> tree.SetResponse:
+        """Replaces a node's data, or creates it as a persistent node with its missing parents.
+
+        It is one atomic request. The version in the response's Stat is 0 if the node was created.
+        """
+        transaction = BaseTransaction(self._client).when_exists(path).set(path, data)
+        transaction.otherwise().create(path, data, create_parents=True)
+        try:
+            response = await self._wait(transaction._commit(timeout))
+        except PandoError as error:
+            for detail_of_transaction in ("branch", "failed_operation"):
+                error.metadata.pop(detail_of_transaction, None)
+            raise
+        (result,) = response.results
+        stat = result.set.stat if response.compared_true else result.create.stat
+        return tree.SetResponse(header=response.header, stat=stat)
 
     async def delete(
         self,
@@ -269,13 +297,21 @@ class Calls:
         async def acquire(client: Client, left: float | None) -> Claim:
             return await Claim(client, request).acquire(left)
 
-        return await self._run(self._client.on_newest(acquire, timeout))
+        try:
+            return await self._run(self._client.on_newest(acquire, timeout))
+        except LockBusyError:
+            raise
+        except TimedOutError as error:
+            message = f"no server has said whether {request.name} is free: {error.message}"
+            raise UnavailableError(message, "", grpc.StatusCode.UNAVAILABLE) from None
 
-    async def _begin_term(self, path: str, data: Data) -> Claim | None:
+    def _candidate(self, path: str, data: Data) -> Candidate:
+        return Candidate(self._client, election_pb2.CampaignRequest(name=path, data=to_bytes(data)))
+
+    async def _begin_term(self, candidate: Candidate) -> Claim | None:
         """Returns None once the session is closed."""
-        request = election_pb2.CampaignRequest(name=path, data=to_bytes(data))
         with contextlib.suppress(SessionClosedError):
-            return await self._run(campaign_until_elected(self._client, request))
+            return await self._run(candidate.next_term())
         return None
 
     async def _end_term(self, claim: Claim) -> None:

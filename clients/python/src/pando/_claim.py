@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import copy
 import math
 import re
 from concurrent.futures import Future
@@ -15,16 +14,17 @@ import grpc
 from pando._bridge import Resource, background, wait_async
 from pando._client import Client
 from pando._core import finish_within
+from pando._denial import DENIAL_PAUSE
 from pando._node_watch import NodeWatch
-from pando._subscriptions import REFUSAL_PAUSE, is_refusal
 from pando.errors import (
+    LockBusyError,
     NoNodeError,
     NoSpaceError,
     PandoError,
     SessionClosedError,
     SessionLostError,
     TimedOutError,
-    _timed_out,
+    _is_denial,
     _upgrade_needed,
 )
 from pando.v1 import common_pb2 as common
@@ -98,6 +98,7 @@ class Claim(Resource):
         )
 
     async def acquire(self, timeout: float | None) -> Self:
+        """Raises LockBusyError if others hold it, and another TimedOutError if nobody answers."""
         seconds = math.inf if timeout is None else timeout
         deadline = asyncio.get_running_loop().time() + seconds
         try:
@@ -171,17 +172,22 @@ class Claim(Resource):
 
         while True:
             request.claim_id = next(self._core.claim_ids)
-            seconds = limit - now() if limit < math.inf else None
+            seconds = round(limit - now(), 3) if limit < math.inf else None
             try:
                 return await self._core.unary(
                     service.acquire, request, service.acquire_response, seconds, set_wait
                 )
             except NoNodeError:  # somebody has deleted its place
                 continue
-            except TimedOutError:
+            except TimedOutError as error:
                 if now() >= deadline:
-                    message = f"did not get the {service.noun} {request.name} within {timeout} s"
-                    raise _timed_out(message) from None
+                    if not isinstance(error, LockBusyError):
+                        raise
+                    message = (
+                        f"did not get the {service.noun} {request.name} within {timeout} s,"
+                        " because others hold it"
+                    )
+                    raise LockBusyError(message, error.reason, error.code, error.metadata) from None
                 background(self._give_up_place(request.claim_id))
 
     def _check_node(self) -> None:
@@ -216,18 +222,9 @@ class Claim(Resource):
             except (SessionLostError, SessionClosedError):
                 pass
             except PandoError as error:
-                return error
+                if not (_is_denial(error) and self.lost.done()):
+                    return error
+                # An older server keeps the place of a holder that is shut out until it is let in.
+                await asyncio.sleep(DENIAL_PAUSE)
+                continue
             return None
-
-
-async def campaign_until_elected(client: Client, request: election_pb2.CampaignRequest) -> Claim:
-    """Queues again on the successor of each session that is lost meanwhile."""
-    while True:
-        client = await client.lineage.current()
-        try:
-            return await Claim(client, copy.copy(request)).acquire(None)
-        except PandoError as error:
-            if not (isinstance(error, SessionLostError | TimedOutError) or is_refusal(error)):
-                raise
-        if client.core.end is None:
-            await asyncio.sleep(REFUSAL_PAUSE)

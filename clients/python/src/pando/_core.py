@@ -18,17 +18,18 @@ from typing import Any, TypeVar
 import grpc
 import grpc.aio
 
-from pando._addresses import Address
 from pando._backlog import OPERATION_BYTES_MAX, Backlog
+from pando._credentials import Credentials, CredentialSource
 from pando._deadlines import Deadlines
 from pando._endpoints import Endpoints
-from pando._link import Link, answered
-from pando._loop import SESSION_TASK, small_thread_stacks
+from pando._link import Link, Move, answered
+from pando._loop import SESSION_TASK
 from pando._operation import Operation
 from pando._spreading import find_preferred
 from pando._subscriptions import Subscription, Subscriptions
 from pando._worker import Log
 from pando.errors import (
+    LockBusyError,
     OverloadedError,
     PandoError,
     SessionClosedError,
@@ -36,6 +37,7 @@ from pando.errors import (
     TimedOutError,
     UnavailableError,
     WrongClusterError,
+    _is_denial,
     _timed_out,
     _too_large,
     _upgrade_needed,
@@ -86,6 +88,10 @@ class Core:
         self._endpoints: Endpoints = Endpoints(
             options, predecessor._endpoints if predecessor else None
         )
+        self._source: CredentialSource = (
+            predecessor._source if predecessor else CredentialSource(options, log)
+        )
+        self._credentials = Credentials(None, ())  # Those of the latest connection or attempt.
         self._state: SessionEvent | None = None
         self._is_successor = predecessor is not None
         self._cluster_id: int = predecessor._cluster_id if predecessor else options.cluster_id
@@ -105,9 +111,11 @@ class Core:
         self._closing = False
         self.session_id = 0
         self.timeout = options.session_timeout
-        self.metadata: list[tuple[str, str | bytes]] = list(map(_credential, options.identities))
+        # The metadata of each call: the connection's identities, and then the session's own part.
+        self.metadata: list[tuple[str, str | bytes]] = []
+        self._own_metadata: list[tuple[str, str | bytes]] = []
         if options.root:
-            self.metadata.append(("pando-root-bin", options.root.encode()))
+            self._own_metadata.append(("pando-root-bin", options.root.encode()))
 
     @property
     def end(self) -> PandoError | None:
@@ -132,8 +140,9 @@ class Core:
         self._life.set_name(SESSION_TASK)
         try:
             async with asyncio.timeout(self._options.connect_timeout) as self._lease:
+                move: Move | None = None
                 while True:
-                    link = await self._connect()
+                    link = await self._connect(move.credentials if move else None)
                     if not connected:
                         connected = True
                         self._enter(SessionEvent.CONNECTED)
@@ -141,12 +150,11 @@ class Core:
                     elif self._state is SessionEvent.SUSPENDED:
                         self._enter(SessionEvent.RECONNECTED)
                     outcome = await self._serve(link)
-                    if isinstance(outcome, Address):
-                        self._log.write(
-                            logging.INFO, f"session {self.session_id} moves to {outcome}"
-                        )
-                        self._endpoints.go_to(outcome)
+                    if isinstance(outcome, Move):
+                        move = outcome
+                        self._begin_move(move)
                     else:
+                        move = None
                         self._leave(outcome)
         except TimeoutError:
             self._end = self._unheard(connected)
@@ -182,25 +190,43 @@ class Core:
         if self._life is not None:
             self._life.cancel()
 
-    async def _connect(self) -> Link:
-        """Returns a link to the first endpoint that works."""
-        while True:
-            await self._endpoints.advance()
-            address = self._endpoints.current
-            with small_thread_stacks():
-                link = Link(self._options.channel(address.target, address.endpoint), self)
-            try:
-                return await self._attach(link)
-            except PandoError as error:
-                await link.close()
-                self._leave(error)
-            except BaseException:
-                await link.close()
-                raise
+    async def _connect(self, credentials: Credentials | None) -> Link:
+        """Returns a link to the first endpoint that works.
 
-    async def _attach(self, link: Link) -> Link:
+        A move brings the credentials for the first attempt, so that it waits for no callback.
+        """
+        endpoints = self._endpoints
+        while True:
+            await endpoints.advance()
+            try:
+                return await self._try(
+                    credentials or await self._source.fetch(endpoints.attempt_timeout)
+                )
+            except PandoError as error:
+                credentials = None
+                self._leave(error)
+
+    async def _try(self, credentials: Credentials) -> Link:
+        """Makes one attempt at the current address."""
+        endpoints = self._endpoints
+        self._credentials = credentials
+        self.metadata = [*credentials.metadata, *self._own_metadata]
+        seconds = endpoints.attempt_timeout
+        link = Link(credentials.channel(self._options, endpoints.current, seconds), self)
         try:
-            async with asyncio.timeout(self._options.attempt_timeout):
+            await self._attach(link, seconds)
+        except BaseException as error:
+            await link.close()
+            if isinstance(error, UnavailableError) and (expiry := credentials.expiry):
+                self._source.warn(f"cannot connect, and {expiry}")
+            raise
+        endpoints.succeed()
+        self._source.note_success()
+        return link
+
+    async def _attach(self, link: Link, seconds: float) -> None:
+        try:
+            async with asyncio.timeout(seconds):
                 if self._options.root:
                     await self._check_root(link.channel)
                 if self.session_id == 0:
@@ -209,10 +235,9 @@ class Core:
                 await link.attach()
         except TimeoutError:
             raise UnavailableError(
-                f"took the connection, and did not answer within {self._options.attempt_timeout} s"
+                f"took the connection, and did not answer within {seconds} s"
             ) from None
         self.renew(sent + self.timeout)
-        return link
 
     async def _check_root(self, channel: grpc.aio.Channel) -> None:
         """Raises for an older server, which would ignore the root."""
@@ -235,16 +260,20 @@ class Core:
         self.heard(response.header)
         self.session_id = response.session_id
         self.timeout = response.timeout_ms / 1000
-        self.metadata.append(("pando-session-token-bin", response.token))
+        token = ("pando-session-token-bin", response.token)
+        self._own_metadata.append(token)
+        self.metadata.append(token)
 
-    async def _serve(self, link: Link) -> PandoError | Address:
+    async def _serve(self, link: Link) -> PandoError | Move:
         loop = asyncio.get_running_loop()
         began = loop.time()
         self._backlog.rewind()
         self._link = link
         self._linked.set()
         try:
-            return await link.serve(self._backlog, self.subscriptions, self._await_move())
+            return await link.serve(
+                self._backlog, self.subscriptions, self._await_move(), self._await_renewal()
+            )
         finally:
             self._link = None
             self._linked.clear()
@@ -252,25 +281,42 @@ class Core:
             if loop.time() - began > _LINK_GOOD:
                 self._endpoints.reset()
 
-    async def _await_move(self) -> Address:
-        """Returns the address of a server that the session prefers, once it can move there."""
+    async def _await_move(self) -> Move:
+        """Returns the way to a server that the session prefers, once it can move there."""
         if self._options.ordered_endpoints or self._endpoints.is_settled:
             await asyncio.Future()
         while True:
-            address = await find_preferred(self._endpoints, self._options, self)
+            move = await find_preferred(self._endpoints, self._source, self._options, self)
             # A call that waits for a lock would lose its place with the connection.
             if not self._queued_calls and not self._closing:
-                return address
+                return move
+
+    async def _await_renewal(self) -> Move:
+        """Returns a move to the same server, once a denial has led to other identities."""
+        while True:
+            credentials = await self._source.renewed(self._credentials)
+            if not self._closing:
+                return Move(self._endpoints.current, credentials)
+
+    def _begin_move(self, move: Move) -> None:
+        stays = move.address == self._endpoints.current
+        how = "reconnects with new identities" if stays else "moves"
+        self._log.write(logging.INFO, f"session {self.session_id} {how} to {move.address}")
+        self._endpoints.go_to(move.address)
 
     def _leave(self, error: PandoError) -> None:
         """Gives up the current address. Raises the error if no other can do better."""
         endpoints = self._endpoints
         endpoints.fail(error)
         all_too_old = self._options.root and endpoints.are_all_too_old
-        if _is_final(error) or (all_too_old and self.session_id == 0):
+        # An open session keeps trying during its lease, because the next identities may work.
+        may_renew = (
+            _is_denial(error) and self.session_id != 0 and callable(self._options.identities)
+        )
+        if (_is_final(error) and not may_renew) or (all_too_old and self.session_id == 0):
             raise error
         if self._state in (SessionEvent.CONNECTED, SessionEvent.RECONNECTED):
-            self._enter(SessionEvent.SUSPENDED, error)
+            self._enter(SessionEvent.SUSPENDED, self._with_expiry(str(error)))
         may_follow = self.session_id == 0 and not self._options.cluster_id
         if may_follow and endpoints.is_round_over and (restored := endpoints.restored_cluster_id):
             self._log.write(
@@ -280,7 +326,7 @@ class Core:
             self._cluster_id = restored
             endpoints.reset()
 
-    def _enter(self, state: SessionEvent, cause: PandoError | None = None) -> None:
+    def _enter(self, state: SessionEvent, cause: str | None = None) -> None:
         self._state = state
         message = f"session {self.session_id} is {state.name} at {self._endpoints.current}"
         if cause is None:
@@ -289,8 +335,13 @@ class Core:
             self._log.write(logging.WARNING, f"{message}: {cause}")
         self._emit(state)
 
+    def _with_expiry(self, problem: str) -> str:
+        """Adds the likely cause, because a server that refuses a certificate only hangs up."""
+        expiry = self._credentials.expiry
+        return f"{expiry}; {problem}" if expiry else problem
+
     def _unheard(self, connected: bool) -> PandoError:
-        why = self._endpoints.problems
+        why = self._with_expiry(self._endpoints.problems)
         if connected:
             return _lost(f"no server confirmed the session within {self.timeout} s: {why}")
         if self._is_successor and self._endpoints.are_of_another_cluster:
@@ -309,7 +360,7 @@ class Core:
         assert end is not None
         closed = isinstance(end, SessionClosedError)
         if connected and not closed:
-            self._enter(SessionEvent.LOST, end)
+            self._enter(SessionEvent.LOST, str(end))
         self._deadlines.stop()
         for operation in list(self._backlog):
             operation.fail(_of_operation(end, operation))
@@ -333,6 +384,11 @@ class Core:
         assert self._lease is not None
         self._lease.reschedule(until)
         self._lease_end = time.monotonic() + until - asyncio.get_running_loop().time()
+
+    def refused(self, error: PandoError) -> None:
+        """Must be called with each error that a server gives to a call or a watch."""
+        if _is_denial(error):
+            self._source.note_denial()
 
     # --- Calls --------------------------------------------------------------------------------
 
@@ -370,13 +426,21 @@ class Core:
                         # The server ends the session before the answer to Close arrives.
                         if self._closing and isinstance(error, SessionLostError):
                             raise SessionClosedError("the session was closed") from None
+                        self.refused(error)
                         if not _may_try_again(error):
                             raise
                         last = error
                     await asyncio.sleep(_CALL_PAUSE)
-        except TimeoutError:
-            why = f": {last}" if last else ""
-            raise _timed_out(f"not answered within {seconds} s{why}") from None
+        except LockBusyError:
+            raise
+        except TimeoutError as stop:
+            if isinstance(stop, TimedOutError):
+                why = str(stop)
+            elif self._link is None:
+                why = self._with_expiry(self._endpoints.problems)
+            else:
+                why = f"{self._endpoints.current}: {last or 'the server has not answered'}"
+            raise _timed_out(f"not answered within {seconds} s: {why}") from None
 
     async def unary(
         self,
@@ -400,7 +464,13 @@ class Core:
             # The server must know the deadline: a caller whose wait for a lock times out there
             # leaves the queue, and one whose call is cancelled keeps its place.
             timeout = None if deadline is None else deadline - loop.time()
-            response = await answered(call(request, metadata=self.metadata, timeout=timeout))
+            try:
+                response = await answered(call(request, metadata=self.metadata, timeout=timeout))
+            except TimedOutError as error:
+                if method not in _WAITING_METHODS or error.retriable:
+                    raise
+                metadata = {**error.metadata, "busy": "true"}
+                raise LockBusyError(error.message, error.reason, error.code, metadata) from None
             await self.subscriptions.precede(response.header)
             self.heard(response.header)
             return response
@@ -470,13 +540,6 @@ async def finish_within(task: asyncio.Task[PandoError | None], seconds: float, w
         raise error
     if (failure := task.result()) is not None:
         raise failure
-
-
-def _credential(identity: str) -> tuple[str, str | bytes]:
-    """Returns its metadata. Only a binary one can have any characters, or end with a blank."""
-    if identity.isascii() and identity.isprintable() and not identity.endswith(" "):
-        return "pando-auth", identity
-    return "pando-auth-bin", identity.encode()
 
 
 def _is_final(error: PandoError) -> bool:

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import asyncio
 import itertools
+import math
+import time
 
 import grpc
 
@@ -24,6 +26,10 @@ class Endpoints:
         self._untried: list[Address] = []
         self._failures: dict[Address, PandoError] = {}
         self._pause = 0.0
+        self._options = options
+        self._attempt_end = math.inf  # When the attempt at `current` times out, if it is under way.
+        self._has_timed_out = False  # Whether an attempt of this round has.
+        self.attempt_timeout = options.attempt_timeout
         self.current = Address("", "")
 
     @property
@@ -40,12 +46,24 @@ class Endpoints:
         while not self._untried:
             await asyncio.sleep(self._pause)
             self._pause = min(max(self._pause * 2, _PAUSE_MIN), _PAUSE_MAX)
+            if self._has_timed_out:
+                # This process may be slow, or the servers far away. The lease limits each attempt.
+                self._has_timed_out = False
+                self.attempt_timeout *= 2
             await self._addresses.resolve()
             self._untried = list(self._addresses.ranked)
             self._failures = {a: why for a, why in self._failures.items() if a in self._untried}
         self.current = self._untried.pop(0)
+        self._attempt_end = time.monotonic() + self.attempt_timeout
+
+    def succeed(self) -> None:
+        """Must be called when the attempt at `current` has worked."""
+        self.attempt_timeout = self._options.attempt_timeout
+        self._attempt_end, self._has_timed_out = math.inf, False
 
     def fail(self, error: PandoError) -> None:
+        # The clock decides, because gRPC reports its own timeout like any failed connection.
+        self._has_timed_out |= time.monotonic() >= self._attempt_end
         self._failures[self.current] = error
 
     def reset(self) -> None:

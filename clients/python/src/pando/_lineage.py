@@ -58,18 +58,21 @@ class Lineage(Generic[ClientT]):
         self._waiting: deque[Operation] = deque()  # for the next session
         self._deadlines = Deadlines(self._waiting, expire)
         self._closed = False
+        # Why there is no session: the end of the latest, or the failure of the last successor.
+        self._problem: PandoError | None = None
 
     async def current(self, seconds: float | None = None) -> ClientT:
         """Returns the session that has not ended, once there is one.
 
-        Raises the error of a successor that the servers refuse for good.
+        Raises the error of a successor that the servers refuse. The next call tries another.
         """
         while not self._closed:
             if self.latest.core.end is None:
                 return self.latest
             opening = self.reopen()
             if not (await asyncio.wait([opening], timeout=seconds))[0]:
-                raise _timed_out(f"no session has replaced the lost one within {seconds} s")
+                why = self._problem or self.latest.core.end
+                raise _timed_out(f"no session has replaced the lost one within {seconds} s: {why}")
             if not opening.cancelled() and (error := opening.result()):
                 raise error
         raise SessionClosedError("the session was closed")
@@ -82,7 +85,7 @@ class Lineage(Generic[ClientT]):
 
     def adopt(self, client: ClientT) -> None:
         """Must be called when a session is open, before the program hears of it."""
-        self.latest, self._opening = client, None
+        self.latest, self._opening, self._problem = client, None, None
         for operation in self._take_waiting():
             client.core.submit(operation)
 
@@ -132,12 +135,16 @@ class Lineage(Generic[ClientT]):
             try:
                 await wait_async(successor.opened)
             except (WrongClusterError, UnauthenticatedError, PermissionDeniedError) as error:
-                self.log.write(logging.ERROR, f"cannot replace the lost session: {error}")
+                # Objects that are denied access ask again each second.
+                if type(error) is not type(self._problem):
+                    self.log.write(logging.ERROR, f"cannot replace the lost session: {error}")
+                self._problem = error
                 successor.events.end(error)
                 for operation in self._take_waiting():
                     operation.fail(error)
                 return error
             except PandoError as error:
+                self._problem = error
                 message = f"cannot replace the lost session, and will try again: {error}"
                 self.log.write(logging.WARNING, message)
                 await asyncio.sleep(_OPEN_PAUSE)

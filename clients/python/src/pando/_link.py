@@ -9,7 +9,7 @@ from __future__ import annotations
 import asyncio
 import contextlib
 from collections.abc import Awaitable, Callable, Coroutine, Sequence
-from typing import Any, Protocol
+from typing import Any, NamedTuple, Protocol
 
 import grpc
 import grpc.aio
@@ -17,6 +17,7 @@ import grpc.aio
 from pando._addresses import Address
 from pando._backlog import Backlog
 from pando._bridge import background
+from pando._credentials import Credentials
 from pando._operation import Operation
 from pando._subscriptions import Subscriptions
 from pando.errors import (
@@ -46,6 +47,13 @@ _STREAM_PAUSE = 0.02
 _TEMPORARY = {"NO_LEADER", "BEHIND", "OVERLOADED", "TIMEOUT"}
 
 
+class Move(NamedTuple):
+    """The next connection of a session that gives up a working one."""
+
+    address: Address
+    credentials: Credentials
+
+
 class Lease(Protocol):
     """What a link needs from its session."""
 
@@ -55,6 +63,7 @@ class Lease(Protocol):
     def header(self) -> common.RequestHeader: ...
     def heard(self, header: common.ResponseHeader) -> None: ...
     def renew(self, until: float) -> None: ...
+    def refused(self, error: PandoError) -> None: ...
 
 
 def _is_cancelled() -> bool:
@@ -148,9 +157,9 @@ class Link:
         self._wake.set()
 
     async def serve(
-        self, backlog: Backlog, watches: Subscriptions, move: Coroutine[Any, Any, Address]
-    ) -> PandoError | Address:
-        """Serves the session. Returns the error of a stream, or the address that `move` returns."""
+        self, backlog: Backlog, watches: Subscriptions, *moves: Coroutine[Any, Any, Move]
+    ) -> PandoError | Move:
+        """Serves the session. Returns the error of a stream, or the first result of `moves`."""
         # Not a TaskGroup: in Python 3.11, a failed one leaves its task marked as being cancelled.
         parts: list[asyncio.Task[Any]] = [
             asyncio.create_task(part)
@@ -159,7 +168,7 @@ class Link:
                 self._receive(backlog, watches),
                 _outlast(self._beat),
                 _outlast(lambda: self._watch(watches)),
-                move,
+                *moves,
             )
         ]
         try:
@@ -207,8 +216,8 @@ class Link:
                 raise temporary
             self._wake.set()
 
-    @staticmethod
     def _answer(
+        self,
         operation: Operation,
         result: tree.PipelineResult,
         header: common.ResponseHeader,
@@ -221,6 +230,7 @@ class Link:
             if error.reason in _TEMPORARY:
                 backlog.keep(operation)
                 return error
+            self._lease.refused(error)
             operation.fail(error)
             return error if isinstance(error, SessionLostError) else None
         response = getattr(result, str(kind))
@@ -279,6 +289,8 @@ class Link:
                 while True:
                     response = await next_message(call)
                     self._lease.heard(response.header)
+                    for ended in response.ended:
+                        self._lease.refused(operation_error(ended.error))
                     watches.take(response)
             except PandoError as error:
                 if error.code is not grpc.StatusCode.UNIMPLEMENTED:

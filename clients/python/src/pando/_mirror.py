@@ -102,7 +102,7 @@ class Mirror(Survivor):
         self._source = client, subscription
         try:
             await client.core.subscribe(subscription, None)
-            self._ready.set()
+            self._mark_working()
             raise await self._watch_errors.get()
         finally:
             client.core.subscriptions.remove(subscription)

@@ -7,19 +7,16 @@ import grpc.aio
 from pando._client import Client
 from pando._link import next_message
 from pando._survivor import Survivor
+from pando.elections import Leaders
 from pando.errors import OverloadedError
-from pando.feed import ClosableFeed
 from pando.v1 import election_pb2 as election
 from pando.v1 import election_pb2_grpc
-
-# Of more unread leaders than this, the oldest are dropped.
-_UNREAD_MAX = 10_000
 
 
 class Observer(Survivor):
     def __init__(self, client: Client, path: str) -> None:
         super().__init__(client, f"the observer of {path}")
-        self.leaders: ClosableFeed[election.ElectionLeader | None] = ClosableFeed(_UNREAD_MAX)
+        self.leaders = Leaders(lambda: self.problem)
         self.leaders._on_close = self._abandon
         self._request = election.ObserveRequest(name=path)
         self._last: election.ObserveResponse | None = None
@@ -51,7 +48,7 @@ class Observer(Survivor):
         self._last = response
         if last is None or response.leader != last.leader:
             self.leaders._put([response.leader if response.HasField("leader") else None])
-        self._ready.set()
+        self._mark_working()
 
     def _ended(self) -> None:
         self.leaders._end(self.error)

@@ -5,30 +5,57 @@ from __future__ import annotations
 import os
 import re
 import ssl
+from collections.abc import Callable
 
 # PEM is ASCII. Dropping all else removes byte order marks, and decodes UTF-16.
 _NOT_PEM = re.compile(rb"[^\t\n\r -~]")
 _ENCRYPTED = re.compile(rb"^(-----BEGIN ENCRYPTED |Proc-Type: 4,ENCRYPTED)", re.MULTILINE)
 
 
-def _clean(name: str, text: bytes | str, label: str) -> bytes:
-    ascii_only = _NOT_PEM.sub(b"", text.encode() if isinstance(text, str) else text)
+def _clean(text: bytes, label: str) -> bytes:
+    ascii_only = _NOT_PEM.sub(b"", text)
     pem = b"".join(line.strip() + b"\n" for line in ascii_only.splitlines() if line.strip())
     if not re.search(rb"^-----BEGIN [A-Z0-9 ]*" + label.encode() + rb"-----$", pem, re.MULTILINE):
-        raise ValueError(f"tls {name}: there is no PEM {label} in it; pass the file's contents")
+        raise _NoPemError(f"there is no PEM {label} in it")
     return pem
 
 
-def certificates(name: str, text: bytes | str) -> bytes:
-    """Returns clean PEM. Raises ValueError, with `name`, if there is no certificate."""
-    return _clean(name, text, "CERTIFICATE")
+class _NoPemError(ValueError):
+    """The text is something else. In the place of a PEM text, that is often a file's name."""
 
 
-def private_key(text: bytes | str) -> bytes:
+def of_text(name: str, text: bytes | str, read: Callable[[bytes], bytes]) -> bytes:
+    """Returns what `read` makes of a field of Tls, and names the field in its errors."""
+    try:
+        return read(text.encode() if isinstance(text, str) else text)
+    except _NoPemError as error:
+        raise ValueError(
+            f"tls {name}: {error}; pass the file's contents, or use Tls.from_files"
+        ) from None
+    except ValueError as error:
+        raise ValueError(f"tls {name}: {error}") from None
+
+
+def certificates(text: bytes) -> bytes:
+    """Returns clean PEM. Raises ValueError if there is no certificate."""
+    return _clean(text, "CERTIFICATE")
+
+
+def loadable_cas(text: bytes) -> bytes:
+    """Like certificates(), but also raises ValueError for a file that is only half written."""
+    pem = certificates(text)
+    try:
+        ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT).load_verify_locations(cadata=pem.decode())
+    except ssl.SSLError as error:
+        raise ValueError(f"a certificate in it is damaged: {error}") from None
+    return pem
+
+
+def private_key(text: bytes) -> bytes:
     """Returns clean PEM. Raises ValueError if there is no key, or only an encrypted one."""
-    pem = _clean("key", text, "PRIVATE KEY")
+    pem = _clean(text, "PRIVATE KEY")
     if _ENCRYPTED.search(pem):
-        raise ValueError("tls key: it is encrypted; decrypt it with `openssl pkey`")
+        raise ValueError("it is encrypted; decrypt it with `openssl pkey`")
     return pem
 
 

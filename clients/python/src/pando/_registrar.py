@@ -16,6 +16,7 @@ from pando.errors import (
     PandoError,
     SessionClosedError,
     SessionLostError,
+    _is_denial,
 )
 from pando.transaction import BaseTransaction
 from pando.v1 import common_pb2 as common
@@ -72,6 +73,7 @@ class Registrar(Survivor):
             while node.error is None:
                 changed.clear()
                 is_settled = await self._register(client, node)
+                self._denial.clear()
                 with contextlib.suppress(TimeoutError):
                     async with asyncio.timeout(None if is_settled else _UNSEEN_NODE_PAUSE):
                         await changed.wait()
@@ -79,6 +81,11 @@ class Registrar(Survivor):
         finally:
             self._node = None
             node.close()
+
+    async def _shut_out(self) -> None:
+        """Deletes the node, so that others do not find a member that can no longer update it."""
+        async with self._writing:
+            await self._delete_node(self._owner)
 
     async def _register(self, client: Client, node: NodeWatch) -> bool:
         """Makes the node if it may. Returns False if only another attempt can tell more."""
@@ -102,7 +109,7 @@ class Registrar(Survivor):
             self._owner, self._created = client, stat.create_revision
         if node.revision < stat.create_revision:  # its ACL hides it from the watch
             node.stat = stat
-        self._ready.set()
+        self._mark_working()
         return True
 
     async def _write(self, data: bytes | None) -> PandoError | None:
@@ -124,14 +131,17 @@ class Registrar(Survivor):
     async def _delete(self) -> PandoError | None:
         async with self._writing:
             await self.close()
-        client = self.client.lineage.latest
+        return await self._delete_node(self.client.lineage.latest)
+
+    async def _delete_node(self, client: Client) -> PandoError | None:
         try:
             if self._created:
                 await _commit(self._if_own(client).delete(self.path))
         except (SessionLostError, SessionClosedError):
             pass  # the node goes with its session
         except PandoError as error:
-            return error
+            # A session may always delete its own node, so a denial means that it has none.
+            return None if _is_denial(error) else error
         return None
 
     def _create(self, transaction: BaseTransaction) -> BaseTransaction:

@@ -8,6 +8,7 @@ from typing import Self
 
 from pando._bridge import Resource
 from pando._client import Client
+from pando._denial import DENIAL_PAUSE, Denial
 from pando._subscriptions import REFUSAL_PAUSE
 from pando.errors import (
     CompactedError,
@@ -18,6 +19,7 @@ from pando.errors import (
     SessionLostError,
     TimedOutError,
     UnavailableError,
+    _is_denial,
     _timed_out,
 )
 
@@ -33,9 +35,15 @@ class Survivor(Resource):
         self.client = client  # the session on which it was made
         self.error: PandoError | None = None  # what has ended it, unless it was closed
         self._description = description
-        self._ready = asyncio.Event()  # set by _follow() once the object can be used
+        self._ready = asyncio.Event()  # set once the object can be used
         self._task: asyncio.Task[None] | None = None
         self._last_error: PandoError | None = None
+        self._denial = Denial(description, client.lineage.log)
+
+    @property
+    def problem(self) -> PandoError | None:
+        """What has ended the object, or else the denial that holds it up. Thread-safe."""
+        return self.error or self._denial.error
 
     async def open(self, seconds: float | None) -> Self:
         self._task = self.client.lineage.run(self._run())
@@ -63,6 +71,14 @@ class Survivor(Resource):
         """Does the object's work on one session, until it raises PandoError."""
         raise NotImplementedError
 
+    def _mark_working(self) -> None:
+        """Must be called by _follow() once the object works on its session."""
+        self._denial.clear()
+        self._ready.set()
+
+    async def _shut_out(self) -> None:
+        """Called when an object that has worked is first denied access."""
+
     def _ended(self) -> None:
         """Called once, when the object is closed or has failed."""
 
@@ -70,6 +86,20 @@ class Survivor(Resource):
         self.client.clean_up(self.close())
 
     async def _run(self) -> None:
+        while True:
+            try:
+                await self._follow_lineage()
+            except PandoError as error:
+                if not (_is_denial(error) and self._ready.is_set()):
+                    raise
+                had_access = self._denial.error is None
+                self._denial.note(error)
+                if had_access:
+                    await self._shut_out()
+            await asyncio.sleep(DENIAL_PAUSE)
+
+    async def _follow_lineage(self) -> None:
+        """Follows one session after another, until a denial or a lasting error is raised."""
         while True:
             client = await self.client.lineage.current()
             try:
@@ -99,5 +129,6 @@ class Survivor(Resource):
             self.client.lineage.log.write(
                 logging.ERROR, f"{self._description} has ended: {self.error}"
             )
+        self._denial.error = None
         self._ended()
         self._ready.set()

@@ -33,13 +33,13 @@ class BaseView:
 
     @property
     def stale(self) -> bool:
-        """Whether changes may be missing: it has no server, is catching up, or has ended."""
+        """Whether changes may be missing: it has no server or access, is behind, or has ended."""
         return self._mirror.stale
 
     @property
     def error(self) -> PandoError | None:
-        """What has ended the updates for good, such as PermissionDeniedError."""
-        return self._mirror.error
+        """The denial that holds up the updates for now, or the error that has ended them."""
+        return self._mirror.problem
 
     def _selects(self, path: str) -> bool:
         return True
@@ -82,7 +82,8 @@ class _BlockingView(BaseView):
     def changes(self, *, initial: bool = False) -> Changes:
         """Returns a feed of the later changes; with `initial`, first a CREATED for each node.
 
-        A change arrives after its whole revision is applied. The feed ends by raising `error`.
+        A change arrives after its whole revision is applied. If an error ends the cache, the feed
+        raises it.
         """
         return self._changes(initial)
 

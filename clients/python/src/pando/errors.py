@@ -138,6 +138,10 @@ class TimedOutError(PandoError, TimeoutError):
     """The call was not answered in time. See `maybe_applied` for what this means for a write."""
 
 
+class LockBusyError(TimedOutError):
+    """A server has answered that others hold the lock or the leadership, and the wait is over."""
+
+
 class WrongClusterError(PandoError):
     """The server belongs to another ensemble."""
 
@@ -207,6 +211,11 @@ def call_error(error: grpc.aio.AioRpcError) -> PandoError:
 
 def _timed_out(message: str) -> TimedOutError:
     return TimedOutError(message, "TIMEOUT", grpc.StatusCode.DEADLINE_EXCEEDED)
+
+
+def _is_denial(error: PandoError) -> bool:
+    """Returns whether other credentials, or other permissions, may end the error."""
+    return isinstance(error, PermissionDeniedError | UnauthenticatedError)
 
 
 def _too_large(size: int, limit: int) -> InvalidError:

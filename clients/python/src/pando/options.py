@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import inspect
 import re
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
@@ -10,6 +11,7 @@ import grpc
 import grpc.aio
 
 from pando import _pem
+from pando._files import FileCallback, Path, absolute, parse_identities, read_file
 from pando._values import Acl, to_acl
 
 # The largest message of the API has 4 MiB.
@@ -18,6 +20,7 @@ _MESSAGE_BYTES_MAX = 8 << 20
 _ROOT_BYTES_MAX = 4096
 # Other text with a colon and a slash is one of gRPC's own targets, such as dns:///host:7400.
 _ROOTED = re.compile(r"([^/]*:[0-9]+)(/.*)")
+_INCOMPLETE = "tls: the certificate and the key must be given together"
 
 
 @dataclass(frozen=True)
@@ -37,13 +40,58 @@ class Tls:
 
     def __post_init__(self) -> None:
         if self.ca:
-            object.__setattr__(self, "ca", _pem.certificates("ca", self.ca))
+            object.__setattr__(self, "ca", _pem.of_text("ca", self.ca, _pem.certificates))
         if self.certificate and self.key:
-            certificate = _pem.certificates("certificate", self.certificate)
-            key = _pem.private_key(self.key)
+            certificate = _pem.of_text("certificate", self.certificate, _pem.certificates)
+            key = _pem.of_text("key", self.key, _pem.private_key)
             _pem.check_pair(certificate, key)
             object.__setattr__(self, "certificate", certificate)
             object.__setattr__(self, "key", key)
+
+    @staticmethod
+    def from_files(
+        ca: Path | None = None,
+        certificate: Path | None = None,
+        key: Path | None = None,
+        server_name: str | None = None,
+    ) -> Callable[[], Tls]:
+        """Returns a value for the option `tls` that reads these PEM files for each connection.
+
+        connect() raises ValueError if a file cannot be used. Later, the client logs such a problem
+        and tries again, because a renewal may be half written.
+        """
+        if (certificate is None) != (key is None):
+            raise ValueError(_INCOMPLETE)
+        paths = [None if path is None else absolute(path) for path in (ca, certificate, key)]
+        return FileCallback(lambda: _read_tls(paths, server_name))
+
+    def _check_complete(self) -> None:
+        if bool(self.certificate) != bool(self.key):
+            raise ValueError(_INCOMPLETE)
+
+
+def _read_tls(paths: Sequence[str | None], server_name: str | None) -> Tls:
+    ca_path, certificate_path, key_path = paths
+    ca = read_file(ca_path, _pem.loadable_cas) if ca_path else None
+    if not (certificate_path and key_path):
+        return Tls(ca, server_name=server_name)
+    certificate = read_file(certificate_path, _pem.certificates)
+    key = read_file(key_path, _pem.private_key)
+    try:
+        return Tls(ca, certificate, key, server_name)
+    except ValueError as error:
+        raise ValueError(f"{key_path} and {certificate_path}: {error}") from None
+
+
+def identities_file(path: Path) -> Callable[[], Sequence[str]]:
+    """Returns a value for the option `identities` that reads a file whenever they are needed.
+
+    As for `pando --auth-file`, the file has one SCHEME:CREDENTIAL a line. Blanks around it, empty
+    lines and lines with a leading # are ignored. connect() raises ValueError if the file cannot be
+    used. Later, the client logs such a problem and tries again.
+    """
+    fixed = absolute(path)
+    return FileCallback(lambda: read_file(fixed, parse_identities))
 
 
 def _split_endpoints(lists: str | Sequence[str]) -> list[str]:
@@ -95,14 +143,17 @@ class Options:
     connect_timeout: float = 10.0
     # The timeout of calls that do not specify one.
     operation_timeout: float = 10.0
-    # A server that does not answer a connection attempt for this long is skipped.
+    # A server that does not answer a connection attempt for this long is skipped. After a round
+    # in which no server worked and one was skipped for that reason, the time doubles.
     attempt_timeout: float = 1.0
     # The id of the ensemble. Servers of other ensembles are skipped. 0: accept any.
     cluster_id: int = 0
-    # None: plaintext.
-    tls: Tls | None = None
-    # Credentials, such as "digest:user:password".
-    identities: Sequence[str] = field(default=(), repr=False)
+    # None: plaintext. A callback, such as Tls.from_files(…), is asked for each connection. It runs
+    # in a thread of its own, and may block. If it fails or takes too long, so does the attempt.
+    tls: Tls | Callable[[], Tls] | None = None
+    # Credentials, such as "digest:user:password". A callback, such as identities_file(…), is asked
+    # like that of `tls`, and also after a denial. If its answer is new, the session reconnects.
+    identities: Sequence[str] | Callable[[], Sequence[str]] = field(default=(), repr=False)
     # The ACL of nodes that are created without one, such as "auth::cdrwa". Empty: open to all.
     default_acl: Acl = field(default=(), repr=False)
     # What `pando session ls` shows for the session, such as "billing on host-7".
@@ -127,8 +178,13 @@ class Options:
         object.__setattr__(self, "default_acl", tuple(to_acl(self.default_acl)))
         if isinstance(self.identities, str):
             object.__setattr__(self, "identities", (self.identities,) if self.identities else ())
-        if self.tls is not None and bool(self.tls.certificate) != bool(self.tls.key):
-            raise ValueError("tls: the certificate and the key must be given together")
+        if isinstance(self.tls, Tls):
+            self.tls._check_complete()
+        for name, source in (("tls", self.tls), ("identities", self.identities)):
+            if inspect.iscoroutinefunction(source):
+                raise TypeError(f"{name}: the callback runs in a thread, so it must not be async")
+            if isinstance(source, FileCallback):
+                source()
         object.__setattr__(self, "interceptors", tuple(self.interceptors))
         for interceptor in self.interceptors:
             if not isinstance(interceptor, grpc.aio.ClientInterceptor):
@@ -144,23 +200,29 @@ class Options:
 
     def channel(self, endpoint: str, name: str | None = None) -> grpc.aio.Channel:
         """`name` is the HOST:PORT that was resolved to `endpoint`."""
+        tls = self.tls() if callable(self.tls) else self.tls
+        return self._channel(endpoint, name, tls, self.attempt_timeout)
+
+    def _channel(
+        self, endpoint: str, name: str | None, tls: Tls | None, seconds: float
+    ) -> grpc.aio.Channel:
         options: list[tuple[str, int | str]] = [
             # A new channel must not inherit the backoff of an earlier one that failed.
             ("grpc.use_local_subchannel_pool", 1),
             # gRPC keeps an abandoned connection to a silent server open for this long.
-            ("grpc.min_reconnect_backoff_ms", int(self.attempt_timeout * 1000)),
+            ("grpc.min_reconnect_backoff_ms", int(seconds * 1000)),
             ("grpc.enable_http_proxy", 0),
             ("grpc.enable_retries", 0),
             ("grpc.service_config_disable_resolution", 1),
             ("grpc.max_receive_message_length", _MESSAGE_BYTES_MAX),
         ]
-        if self.tls is not None and self.tls.server_name is not None:
-            options.append(("grpc.ssl_target_name_override", self.tls.server_name))
+        if tls is not None and tls.server_name is not None:
+            options.append(("grpc.ssl_target_name_override", tls.server_name))
         elif name is not None and name != endpoint:
             options.append(("grpc.default_authority", name))
-        if self.tls is None:
+        if tls is None:
             return grpc.aio.insecure_channel(endpoint, options, interceptors=self.interceptors)
-        credentials = grpc.ssl_channel_credentials(self.tls.ca, self.tls.key, self.tls.certificate)
+        credentials = grpc.ssl_channel_credentials(tls.ca, tls.key, tls.certificate)
         return grpc.aio.secure_channel(
             endpoint, credentials, options, interceptors=self.interceptors
         )

@@ -28,8 +28,8 @@ class BaseRegistration:
 
     @property
     def error(self) -> PandoError | None:
-        """What has ended the registration for good, such as PermissionDeniedError."""
-        return self._registrar.error
+        """The denial that keeps the node away for now, or the error that has ended it for good."""
+        return self._registrar.problem
 
     def _set_data(self, data: Data, timeout: float | None) -> Future[None]:
         client = self._registrar.client
@@ -43,6 +43,7 @@ class BaseRegistration:
 class Registration(BaseRegistration):
     """An ephemeral node that is made again when it is deleted, and after a lost session.
 
+    While the session is denied access, the node is deleted. It comes back when access does.
     If another session has taken the path meanwhile, it waits until that node is gone. As a context
     manager, it is closed at the end.
     """

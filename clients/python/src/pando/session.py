@@ -12,18 +12,19 @@ import grpc.aio
 
 from pando._bridge import wait
 from pando._calls import BaseSession, Calls
+from pando._candidate import Candidate
 from pando._client import Client
 from pando._core import SessionEvent
 from pando._loop import check_may_block
 from pando._operation import Request
 from pando._values import Acl, Data
 from pando.cache import Discovery, TreeCache
-from pando.feed import ClosableFeed, Feed
+from pando.elections import Leaders, Leaderships
+from pando.feed import Feed
 from pando.lock import Leadership, Lock
 from pando.options import Options, Tls
 from pando.registration import Registration
 from pando.transaction import Transaction
-from pando.v1 import election_pb2
 from pando.v1 import tree_pb2 as tree
 from pando.watches import Watch
 
@@ -39,8 +40,8 @@ def connect(
     operation_timeout: float = 10.0,
     attempt_timeout: float = 1.0,
     cluster_id: int = 0,
-    tls: Tls | None = None,
-    identities: Sequence[str] = (),
+    tls: Tls | Callable[[], Tls] | None = None,
+    identities: Sequence[str] | Callable[[], Sequence[str]] = (),
     default_acl: Acl = (),
     name: str = "",
     ordered_endpoints: bool = False,
@@ -51,8 +52,9 @@ def connect(
     """Opens a session on one of the endpoints. For the arguments, see Options.
 
     Raises UnavailableError if none answers in time, with the problem of each endpoint in the
-    message, and UnauthenticatedError if a credential is not accepted. In a forked process, raises
-    RuntimeError if a session was open at the fork, because gRPC does not work there.
+    message, UnauthenticatedError if a credential is not accepted, and ValueError if a file of
+    credentials cannot be used. In a forked process, raises RuntimeError if a session was open at
+    the fork, because gRPC does not work there.
     """
     return Session(
         Options(
@@ -166,6 +168,7 @@ class Session(BaseSession):
     get = _blocking(Calls.get)
     exists = _blocking(Calls.exists)
     set = _blocking(Calls.set)
+    put = _blocking(Calls.put)
     delete = _blocking(Calls.delete)
     children = _blocking(Calls.children)
     walk = _blocking(Calls.walk)
@@ -206,8 +209,9 @@ class Session(BaseSession):
     ) -> Lock:
         """Acquires a lock: exclusive, shared with other shared holders, or one of `permits`.
 
-        Waits without limit, or raises TimedOutError after `timeout`; 0 tries once. Each call has
-        its own place in the queue, so threads exclude each other, and the lock is not reentrant.
+        Waits without limit, or for `timeout`; 0 tries once. It then raises LockBusyError if others
+        hold the lock, and UnavailableError if no server has answered. Each call has its own place
+        in the queue, so threads exclude each other, and the lock is not reentrant.
         """
         return Lock(_run(self._calls._lock(path, shared, permits, data, timeout)))
 
@@ -215,13 +219,18 @@ class Session(BaseSession):
         """Enters an election, and returns once elected. Waits as lock() does."""
         return Leadership(_run(self._calls._campaign(path, data, timeout)))
 
-    def leaderships(self, path: str, data: Data = None) -> Generator[Leadership, None, None]:
+    def leaderships(self, path: str, data: Data = None) -> Leaderships:
         """Stays in an election, also after a lost session, and yields each time it is elected.
 
         Each step resigns and queues again. Leaving the loop resigns. Closing the session ends it.
-        However a term ends, even by dropping the generator, its `lost` is set.
+        However a term ends, even by dropping the generator, its `lost` is set. Once it has been in
+        the queue, a denial does not end the loop: it queues again when access comes back.
         """
-        while claim := _run(self._calls._begin_term(path, data)):
+        candidate = self._calls._candidate(path, data)
+        return Leaderships(self._terms(candidate), candidate.denial)
+
+    def _terms(self, candidate: Candidate) -> Generator[Leadership, None, None]:
+        while claim := _run(self._calls._begin_term(candidate)):
             try:
                 yield Leadership(claim)
             finally:
@@ -232,12 +241,10 @@ class Session(BaseSession):
 
     leader = _blocking(Calls.leader)
 
-    def observe(
-        self, path: str, *, timeout: float | None = None
-    ) -> ClosableFeed[election_pb2.ElectionLeader | None]:
+    def observe(self, path: str, *, timeout: float | None = None) -> Leaders:
         """Returns a feed of the leader of an election: the current one, then each change.
 
-        None means that nobody leads. The feed continues after a lost session.
+        None means that nobody leads. The feed continues after a lost session or a denial.
         """
         return _run(self._calls._observe(path, timeout)).leaders
 

@@ -4,6 +4,7 @@ What returns an object can be awaited, or used in `async with`, which closes the
 A cancelled call leaves no lock, watch or registration behind; a write that was sent may be applied.
 """
 
+from pando.aio.elections import Leaders, Leaderships
 from pando.aio.feeds import ClosableFeed, Feed, Watch
 from pando.aio.objects import Discovery, Leadership, Lock, Registration, Transaction, TreeCache
 from pando.aio.session import Session, connect
@@ -12,7 +13,9 @@ __all__ = [
     "ClosableFeed",
     "Discovery",
     "Feed",
+    "Leaders",
     "Leadership",
+    "Leaderships",
     "Lock",
     "Registration",
     "Session",

@@ -10,15 +10,16 @@ import grpc.aio
 
 from pando._bridge import wait_async
 from pando._calls import BaseSession, Calls
+from pando._candidate import Candidate
 from pando._client import Client
 from pando._core import SessionEvent
 from pando._operation import Request
 from pando._values import Acl, Data
 from pando.aio._opening import opener
-from pando.aio.feeds import ClosableFeed, Feed, Watch
+from pando.aio.elections import Leaders, Leaderships
+from pando.aio.feeds import Feed, Watch
 from pando.aio.objects import Discovery, Leadership, Lock, Registration, Transaction, TreeCache
 from pando.options import Options, Tls
-from pando.v1 import election_pb2
 from pando.v1 import tree_pb2 as tree
 
 
@@ -31,8 +32,8 @@ async def connect(
     operation_timeout: float = 10.0,
     attempt_timeout: float = 1.0,
     cluster_id: int = 0,
-    tls: Tls | None = None,
-    identities: Sequence[str] = (),
+    tls: Tls | Callable[[], Tls] | None = None,
+    identities: Sequence[str] | Callable[[], Sequence[str]] = (),
     default_acl: Acl = (),
     name: str = "",
     ordered_endpoints: bool = False,
@@ -135,20 +136,22 @@ class Session(BaseSession, Calls):
         """Enters an election, and returns once elected. Waits as lock() does."""
         return Leadership(await self._campaign(path, data, timeout))
 
-    async def leaderships(self, path: str, data: Data = None) -> AsyncGenerator[Leadership, None]:
+    def leaderships(self, path: str, data: Data = None) -> Leaderships:
         """Stays in an election, for `async for`; see pando.Session.leaderships."""
-        while claim := await self._begin_term(path, data):
+        candidate = self._candidate(path, data)
+        return Leaderships(self._terms(candidate), candidate.denial)
+
+    async def _terms(self, candidate: Candidate) -> AsyncGenerator[Leadership, None]:
+        while claim := await self._begin_term(candidate):
             try:
                 yield Leadership(claim)
             finally:
                 await self._end_term(claim)
 
     @opener
-    async def observe(
-        self, path: str, *, timeout: float | None = None
-    ) -> ClosableFeed[election_pb2.ElectionLeader | None]:
+    async def observe(self, path: str, *, timeout: float | None = None) -> Leaders:
         """Returns a feed of the leader of an election; see pando.Session.observe."""
-        return ClosableFeed((await self._observe(path, timeout)).leaders)
+        return Leaders((await self._observe(path, timeout)).leaders)
 
     @opener
     async def register(

@@ -1,0 +1,187 @@
+"""Credentials: the certificates and identities of one connection, and where they come from."""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+import math
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass, field
+from typing import Generic, TypeVar
+
+import grpc
+import grpc.aio
+
+from pando._addresses import Address
+from pando._bridge import running_inbox
+from pando._files import FileCallback
+from pando._loop import creating_channel
+from pando._validity import validity_problem
+from pando._worker import Log, Worker
+from pando.errors import UnavailableError
+from pando.options import Options, Tls
+
+Value = TypeVar("Value")
+
+# Least seconds between two requests for identities that follow denials.
+_REFRESH_PAUSE = 1.0
+# Calls of one callback that have not returned. Each occupies a thread. More than one is allowed, so
+# that a single call which never returns does not cut the client off for good.
+_UNANSWERED_MAX = 4
+
+
+@dataclass(frozen=True)
+class Credentials:
+    tls: Tls | None
+    identities: tuple[str, ...] = field(repr=False)
+
+    @property
+    def metadata(self) -> list[tuple[str, str | bytes]]:
+        return [_metadata_of(identity) for identity in self.identities]
+
+    @property
+    def expiry(self) -> str:
+        """Says that the client's certificate has expired or is not valid yet, or else is empty."""
+        return validity_problem(self.tls.certificate) if self.tls and self.tls.certificate else ""
+
+    def channel(self, options: Options, address: Address, seconds: float) -> grpc.aio.Channel:
+        """Returns a channel that has `seconds` to connect."""
+        with creating_channel():
+            return options._channel(address.target, address.endpoint, self.tls, seconds)
+
+
+class CredentialSource:
+    """Gets credentials for a session and its successors. Used by the event loop's thread only."""
+
+    def __init__(self, options: Options, log: Log) -> None:
+        tls, identities = options.tls, options.identities
+        self._tls = _Callback("tls", tls, _checked_tls) if callable(tls) else tls
+        self._identities = (
+            _Callback("identities", identities, _checked_identities)
+            if callable(identities)
+            else tuple(identities)
+        )
+        self._patience = options.connect_timeout
+        self._log = log
+        self._logged = ""  # The last warning, which is not repeated until a connection has worked.
+        self._denied = asyncio.Event()
+        self._next_refresh = -math.inf
+
+    async def fetch(self, seconds: float) -> Credentials:
+        """Asks the callbacks, for `seconds` each. Raises UnavailableError if one fails."""
+        return Credentials(
+            await self._get(self._tls, seconds), await self._get(self._identities, seconds)
+        )
+
+    def note_denial(self) -> None:
+        """Must be called after each PERMISSION_DENIED and UNAUTHENTICATED."""
+        self._denied.set()
+
+    def note_success(self) -> None:
+        """Must be called when a server has accepted a connection."""
+        self._logged = ""
+
+    def warn(self, problem: str) -> None:
+        """Logs a problem of the credentials, unless it was the last that was logged."""
+        if problem != self._logged:
+            self._logged = problem
+            self._log.write(logging.WARNING, problem)
+
+    async def renewed(self, current: Credentials) -> Credentials:
+        """Asks for the identities after each denial. Returns once they differ from the current."""
+        loop = asyncio.get_running_loop()
+        if not isinstance(self._identities, _Callback):
+            await loop.create_future()
+        while True:
+            await self._denied.wait()
+            await asyncio.sleep(max(self._next_refresh - loop.time(), 0))
+            self._denied.clear()
+            self._next_refresh = loop.time() + _REFRESH_PAUSE
+            try:
+                identities = await self._get(self._identities, self._patience)
+                if identities != current.identities:
+                    return Credentials(await self._get(self._tls, self._patience), identities)
+            except UnavailableError:
+                pass  # The problem is logged, and the session keeps its connection.
+
+    async def _get(self, source: _Callback[Value] | Value, seconds: float) -> Value:
+        if not isinstance(source, _Callback):
+            return source
+        try:
+            return await source.ask(seconds)
+        except UnavailableError as error:
+            self.warn(error.message)
+            raise
+
+
+class _Callback(Generic[Value]):
+    """Calls a function of the program in other threads, because it may block."""
+
+    def __init__(
+        self, option: str, function: Callable[[], object], check: Callable[[object], Value]
+    ) -> None:
+        self._option = option
+        self._function = function
+        self._check = check
+        self._unanswered: set[asyncio.Future[Value | UnavailableError]] = set()
+
+    async def ask(self, seconds: float) -> Value:
+        """Returns the next answer, which may be that of a slow earlier call."""
+        if len(self._unanswered) < _UNANSWERED_MAX:
+            self._start_call()
+        done, _ = await asyncio.wait(
+            self._unanswered, timeout=seconds, return_when=asyncio.FIRST_COMPLETED
+        )
+        answer = done.pop().result() if done else self._failure("did not return in time")
+        if isinstance(answer, UnavailableError):
+            raise answer
+        return answer
+
+    def _start_call(self) -> None:
+        inbox = running_inbox()
+        answer: asyncio.Future[Value | UnavailableError] = inbox.loop.create_future()
+        self._unanswered.add(answer)
+
+        def settle(outcome: Value | UnavailableError) -> None:
+            self._unanswered.remove(answer)
+            answer.set_result(outcome)
+
+        Worker("pando credentials").post(lambda: inbox.post(settle, self._call()))
+
+    def _call(self) -> Value | UnavailableError:
+        try:
+            return self._check(self._function())
+        except BaseException as error:  # Even sys.exit() must not leave the call unanswered.
+            if isinstance(self._function, FileCallback):
+                return _unavailable(f"cannot use the file for the option {self._option}: {error}")
+            return self._failure(f"has failed: {type(error).__name__}: {error}")
+
+    def _failure(self, what: str) -> UnavailableError:
+        return _unavailable(f"the callback for the option {self._option} {what}")
+
+
+def _unavailable(message: str) -> UnavailableError:
+    return UnavailableError(message, "", grpc.StatusCode.UNAVAILABLE)
+
+
+def _checked_tls(answer: object) -> Tls | None:
+    """Refuses None, which would send the passwords without encryption."""
+    if not isinstance(answer, Tls):
+        raise TypeError(f"it must return a Tls, and not a {type(answer).__name__}")
+    answer._check_complete()
+    return answer
+
+
+def _checked_identities(answer: object) -> tuple[str, ...]:
+    if isinstance(answer, str):
+        return (answer,) if answer else ()
+    if isinstance(answer, Sequence) and all(isinstance(one, str) for one in answer):
+        return tuple(answer)
+    raise TypeError('it must return a list of strings, such as ["digest:user:password"]')
+
+
+def _metadata_of(identity: str) -> tuple[str, str | bytes]:
+    """Only binary metadata can have any characters, or end with a blank."""
+    if identity.isascii() and identity.isprintable() and not identity.endswith(" "):
+        return "pando-auth", identity
+    return "pando-auth-bin", identity.encode()

@@ -1,0 +1,97 @@
+"""Reads files of credentials. Errors name the file, and never show what is in it."""
+
+from __future__ import annotations
+
+import codecs
+import os
+import re
+import stat
+from collections.abc import Callable
+from dataclasses import dataclass
+from typing import Generic, TypeAlias, TypeVar
+
+Path: TypeAlias = str | os.PathLike[str]
+Value = TypeVar("Value")
+
+# Several times the size of a system's bundle of CAs.
+_FILE_BYTES_MAX = 4 << 20
+# The blanks that the command line trims. Text that is copied from a web page has the last four.
+_BLANKS = " \t\v\f\u00a0\u200b\u202f\u3000\ufeff"
+_SCHEME = re.compile(r"[A-Za-z0-9_.-]+:")
+# A surrogate stands for a byte that is not UTF-8.
+_NOT_TEXT = re.compile(r"[\x00-\x1f\x7f\ud800-\udfff]")
+
+
+@dataclass(frozen=True)
+class FileCallback(Generic[Value]):
+    """A callback that reads files. Unlike other callbacks, it must work when a program connects."""
+
+    read: Callable[[], Value]
+
+    def __call__(self) -> Value:
+        return self.read()
+
+
+def read_file(path: Path, parse: Callable[[bytes], Value]) -> Value:
+    """Returns what `parse` makes of the file. Raises ValueError if it cannot be read or parsed."""
+    try:
+        if not stat.S_ISREG(os.stat(path).st_mode):
+            raise ValueError("it must be a regular file, because each connection reads it again")
+        with open(path, "rb") as file:
+            contents = file.read(_FILE_BYTES_MAX + 1)
+        if len(contents) > _FILE_BYTES_MAX:
+            raise ValueError(f"it has more than {_FILE_BYTES_MAX} bytes")
+        return parse(contents)
+    except OSError as error:
+        raise ValueError(f"{os.fspath(path)}: cannot read the file: {error.strerror}") from error
+    except ValueError as error:
+        raise ValueError(f"{os.fspath(path)}: {error}") from None
+
+
+def absolute(path: Path) -> str:
+    """Makes a path independent of later changes of directory, without following symbolic links."""
+    if "-----BEGIN " in os.fsdecode(path):
+        raise ValueError("expected the path of a file, but got a PEM text: pass texts to Tls()")
+    return os.path.join(os.getcwd(), path)
+
+
+def parse_identities(contents: bytes) -> list[str]:
+    """Returns the credentials of a file in the format of `pando --auth-file`."""
+    identities = []
+    for number, line in enumerate(re.split(r"\r\n|\r|\n", _decode(contents)), start=1):
+        identity = line.strip(_BLANKS)
+        if not identity or identity.startswith("#"):
+            continue
+        if not _SCHEME.match(identity):
+            raise ValueError(
+                f"line {number}: a credential has the form SCHEME:CREDENTIAL, without quotes, like"
+                " digest:user:password"
+            )
+        if _NOT_TEXT.search(identity):
+            raise ValueError(
+                f"line {number}: a credential must be UTF-8 without control characters"
+            )
+        identities.append(identity)
+    if not identities:
+        raise ValueError(
+            "there is no credential in it; write one per line, like digest:user:password"
+        )
+    return identities
+
+
+def _decode(contents: bytes) -> str:
+    """Decodes UTF-8, and the UTF-16 and UTF-32 that programs on Windows write."""
+    if contents.startswith((codecs.BOM_UTF32_LE, codecs.BOM_UTF32_BE)):
+        encoding = "utf-32"
+    elif contents.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)):
+        encoding = "utf-16"
+    elif re.match(rb"([\x01-\x7f]\x00){2}", contents):
+        encoding = "utf-16-le"
+    elif re.match(rb"(\x00[\x01-\x7f]){2}", contents):
+        encoding = "utf-16-be"
+    else:
+        return contents.decode(errors="surrogateescape")
+    try:
+        return contents.decode(encoding)
+    except UnicodeDecodeError:
+        raise ValueError(f"it starts as {encoding}, but is damaged: save it as UTF-8") from None
