@@ -113,6 +113,16 @@ def write_kinds_of_version_7(server, top):
     contents.pando(server, "create", f"{top}/locks/note")
 
 
+def write_kinds_of_version_8(server, top):
+    """A session deletes its own node without the permission. The flags set the lease grace."""
+    owner = api.Caller(server.ports[0], user=contents.SUPERUSER).with_session()
+    only_reading = [{"permissions": 1, "identity": {"scheme": "world", "id": "anyone"}}]
+    owner.ask("TreeService/Create", path=f"{top}/closed/own", kind="NODE_KIND_EPHEMERAL",
+              create_parents=True, acl=only_reading)
+    owner.but(user="").ask("TreeService/Delete", path=f"{top}/closed/own")
+    owner.ask("SessionService/Close")
+
+
 def describe(server, folder, owners):
     """`owners` is {the top of a call of write_every_kind: its session}, the oldest first."""
     last = f"{list(owners)[-1]}/members/a"
@@ -127,13 +137,14 @@ def store(top, name, count):
     clean.mkdir()
     begin_with_zookeepers_data(clean, count)
     found_with_a_wrong_clock(clean, count)
-    with running(clean, count, zookeeper_enable="keeper") as servers:
+    with running(clean, count, zookeeper_enable="keeper", election_timeout="500ms") as servers:
         owners = {"/app/old": contents.write_every_kind(servers[0], "/app/old")}
         write_kinds_of_version_3(servers[0], "/app/old")
         write_kinds_of_version_4(servers[0], "/app/old")
         write_kinds_of_version_5(servers[0])
         write_kinds_of_version_6(servers[0], "/app/old")
         write_kinds_of_version_7(servers[0], "/app/old")
+        write_kinds_of_version_8(servers[0], "/app/old")
         for server in servers:
             harness.wait_until(lambda at=server.data_dir: list(at.glob("snapshots/*.snapshot")), 30,
                                "a snapshot")
@@ -149,7 +160,7 @@ def store(top, name, count):
     shutil.copytree(clean, killed)
     # The new writes are only in the write-ahead log, and the third server misses them.
     with running(killed, count, store_interval="10s", snapshot_wal_bytes="1GiB",
-                 zookeeper_enable="keeper") as servers:
+                 zookeeper_enable="keeper", election_timeout="600ms") as servers:
         if count > 1:
             servers[2].kill()
         owners["/app/new"] = contents.write_every_kind(servers[0], "/app/new")
@@ -157,6 +168,7 @@ def store(top, name, count):
         write_kinds_of_version_4(servers[0], "/app/new")
         write_kinds_of_version_6(servers[0], "/app/new")
         write_kinds_of_version_7(servers[0], "/app/new")
+        write_kinds_of_version_8(servers[0], "/app/new")
         describe(servers[0], killed, owners)
 
 

@@ -13,6 +13,7 @@ import unittest
 
 import contents
 import harness
+from harness import api
 from harness import zookeeper_client as zk
 
 OLD = pathlib.Path(os.environ["RELEASE_BIN"])
@@ -70,9 +71,20 @@ def takes_a_future_voter(server):
                           check=False).returncode == 0
 
 
+def lets_a_session_remove_its_node(server):
+    """True from version 8 on. The session has no permission for that."""
+    owner = api.Caller(server.ports[0], user=contents.SUPERUSER).with_session()
+    parent = f"/closed-{owner.session}"
+    only_reading = [{"permissions": 1, "identity": {"scheme": "world", "id": "anyone"}}]
+    owner.ask("TreeService/Create", path=f"{parent}/own", kind="NODE_KIND_EPHEMERAL",
+              create_parents=True, acl=only_reading)
+    return owner.but(user="").call("TreeService/Delete", path=f"{parent}/own").reason == "OK"
+
+
 # What an ensemble refuses as long as one member runs the release.
 takes_a_newer_request = {"0.1.0": takes_a_long_multi,
-                         "0.2.0": takes_a_future_voter}[os.environ["RELEASE"]]
+                         "0.2.0": takes_a_future_voter,
+                         "0.3.0": lets_a_session_remove_its_node}[os.environ["RELEASE"]]
 
 
 class RollingUpgrade(harness.TestCase):
