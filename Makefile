@@ -22,7 +22,9 @@ run: programs
 	@$(RELEASE)/bin/pando dev $(ARGS)
 
 test: release
-	@ctest --test-dir $(RELEASE) --output-on-failure --schedule-random -j $$(($(JOBS) + 2))
+	@export PANDO_SKIPPED_FILE=$(CURDIR)/$(RELEASE)/skipped.txt; : >"$$PANDO_SKIPPED_FILE"; status=0; \
+	  ctest --test-dir $(RELEASE) --output-on-failure --schedule-random -j $$(($(JOBS) + 2)) || status=$$?; \
+	  cat "$$PANDO_SKIPPED_FILE"; exit $$status
 
 # One after the other, because they hold servers to time limits.
 test-all:

@@ -11,6 +11,7 @@ import shutil
 import signal
 import statistics
 import subprocess
+import sys
 import tempfile
 import unittest
 import urllib.error
@@ -311,6 +312,18 @@ class TestCase(unittest.TestCase):
     def setUp(self):
         self.folder = pathlib.Path(tempfile.mkdtemp(prefix="pando-e2e-"))
         self.addCleanup(shutil.rmtree, self.folder, ignore_errors=True)
+
+    def skipTest(self, reason):
+        """Lists the test for the summary of `make test`, because ctest would show it as passed.
+
+        CI has everything that a test may need, so there it fails instead."""
+        if os.environ.get("PANDO_FAIL_SKIPPED"):
+            self.fail(f"the test would skip itself: {reason}")
+        if listing := os.environ.get("PANDO_SKIPPED_FILE"):
+            with open(listing, "a") as file:
+                file.write(f"skipped: {pathlib.Path(sys.argv[0]).name} {self._testMethodName}: "
+                           f"{reason}\n")
+        super().skipTest(reason)
 
     def server(self, *flags, **options):
         server = Server(self.folder, *flags, **options)
