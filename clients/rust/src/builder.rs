@@ -1,13 +1,17 @@
 use std::io;
 use std::net::SocketAddr;
 use std::panic::{catch_unwind, AssertUnwindSafe};
+use std::path::PathBuf;
 use std::sync::Arc;
 
 use tonic::service::Interceptor;
+use tonic::transport::ClientTlsConfig;
 use tonic::Status;
 
 use crate::config::Config;
-use crate::{Options, Result, Session};
+use crate::credential_files::{read_identities, read_tls};
+use crate::source::Source;
+use crate::{CallbackResult, Options, Result, Session};
 
 impl Session {
     /// Returns a builder for a session with more choices than [`Options`] has.
@@ -30,7 +34,8 @@ impl Builder {
 
     /// Makes the [`Session`] open a new session whenever it has lost one. New calls wait for that,
     /// within their timeout. The calls, locks and watches of the lost session still fail. An error
-    /// that waiting cannot mend, such as WRONG_CLUSTER, ends the `Session` for good.
+    /// that waiting cannot mend, such as WRONG_CLUSTER, ends the `Session` for good. While
+    /// the servers deny the new session, calls fail with that denial, and it is tried every second.
     pub fn reopen(mut self, reopen: bool) -> Self {
         self.0.reopen = reopen;
         self
@@ -59,6 +64,49 @@ impl Builder {
             catch_unwind(AssertUnwindSafe(|| one.clone().call(request)))
                 .unwrap_or_else(|_| Err(Status::internal("an interceptor has panicked")))
         }));
+        self
+    }
+
+    /// Reads the certificates from PEM files for each connection, in place of [`Options::tls`].
+    /// `own` has the paths of the client's certificate and key, for mutual TLS. If a file cannot be
+    /// used, `connect` fails at once with INVALID_ARGUMENT. Later, that is logged and retried.
+    pub fn tls_files<P: Into<PathBuf>>(mut self, ca: P, own: Option<(P, P)>) -> Self {
+        let ca: PathBuf = ca.into();
+        let own: Option<(PathBuf, PathBuf)> = own.map(|own| (own.0.into(), own.1.into()));
+        self.0.tls_source = Some(Source::new("reading the files for TLS".into(), move || {
+            read_tls(&ca, own.as_ref().map(|(certificate, key)| (&**certificate, &**key)))
+        }));
+        self
+    }
+
+    /// Asks `callback` for the certificates of each connection, in place of [`Options::tls`]. It
+    /// runs on a thread of its own, and may block. If it fails or exceeds the attempt timeout, that
+    /// attempt to connect fails, and the next one calls it again.
+    pub fn tls_callback(
+        mut self,
+        callback: impl Fn() -> CallbackResult<ClientTlsConfig> + Send + Sync + 'static,
+    ) -> Self {
+        self.0.tls_source = Some(Source::of_callback("TLS", callback));
+        self
+    }
+
+    /// Reads identities from a file with one SCHEME:CREDENTIAL a line, as `pando --auth-file` does,
+    /// whenever [`Self::identities_callback`] would ask. Its errors are as in [`Self::tls_files`].
+    pub fn identities_file(mut self, path: impl Into<PathBuf>) -> Self {
+        let path = path.into();
+        let name = format!("reading {}", path.display());
+        self.0.identities_source = Some(Source::new(name, move || read_identities(&path)));
+        self
+    }
+
+    /// Asks `callback` for identities to add to [`Options::identities`]: for each connection, and
+    /// at most once a second after PERMISSION_DENIED or UNAUTHENTICATED. If they have changed, the
+    /// session goes on with the new ones. The callback runs like that of [`Self::tls_callback`].
+    pub fn identities_callback(
+        mut self,
+        callback: impl Fn() -> CallbackResult<Vec<String>> + Send + Sync + 'static,
+    ) -> Self {
+        self.0.identities_source = Some(Source::of_callback("identities", callback));
         self
     }
 

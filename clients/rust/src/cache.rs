@@ -2,7 +2,7 @@ use std::convert::Infallible;
 use std::mem::take;
 use std::sync::{Arc, Mutex};
 
-use tokio::sync::{mpsc, oneshot};
+use tokio::sync::{mpsc, oneshot, watch};
 use tokio::task::JoinHandle;
 use tokio::time::timeout;
 
@@ -17,8 +17,9 @@ impl Session {
         let shared = Arc::new(Shared { path: path.into(), state: Mutex::default() });
         let (first, loaded) = oneshot::channel();
         let sessions = Succession::new(self, format!("the cache of {}", shared.path));
+        let denial = sessions.denial();
         let task = runtime::spawn(shared.clone().run(sessions, first));
-        let cache = TreeCache { shared, task, _session: self.clone() };
+        let cache = TreeCache { shared, task, denial, _session: self.clone() };
         match timeout(self.timeout, loaded).await {
             Ok(Ok(())) => Ok(cache),
             Ok(Err(_)) => Err(cache.error().unwrap_or_else(Error::closed)),
@@ -28,12 +29,13 @@ impl Session {
 }
 
 /// A local copy of a subtree, always at one revision. When a call of the session returns, the copy
-/// has the changes that precede its response. After COMPACTED, a lost session or a refusal of its
-/// watch, it reads the subtree again and reports the differences. Until then, and after its end, it
-/// keeps the last state. Dropping it closes it.
+/// has the changes that precede its response. After COMPACTED, a lost session, a refusal of its
+/// watch or a time without access, it reads the subtree again and reports the differences. Until
+/// then, and after its end, it keeps the last state. Dropping it closes it.
 pub struct TreeCache {
     shared: Arc<Shared>,
     task: JoinHandle<()>,
+    denial: watch::Receiver<Option<Error>>,
     _session: Session,
 }
 
@@ -75,17 +77,18 @@ impl TreeCache {
         changes
     }
 
-    /// Reports whether changes do not reach the copy at present: its session is suspended or lost, it
-    /// has yet to catch up, or it has ended.
+    /// Reports whether changes do not reach the copy at present: its session is suspended or lost,
+    /// it is shut out or has yet to catch up, or it has ended.
     pub fn is_stale(&self) -> bool {
         let source = self.shared.state.lock().unwrap().source.clone();
         !source.is_some_and(|life| !life.is_behind() && life.is_alive())
     }
 
-    /// Returns why the cache has stopped, if it has: CLOSED with its session, or an error that no
-    /// new attempt can mend, such as PERMISSION_DENIED.
+    /// Returns why the cache has stopped, if it has. After PERMISSION_DENIED or UNAUTHENTICATED it
+    /// keeps trying, and goes on when it has access again. Any other error has ended it: CLOSED
+    /// with its session, or one that no new attempt can mend, such as WRONG_CLUSTER.
     pub fn error(&self) -> Option<Error> {
-        self.shared.state.lock().unwrap().end.clone()
+        self.shared.state.lock().unwrap().end.clone().or_else(|| self.denial.borrow().clone())
     }
 
     pub(crate) fn read<T>(&self, read: impl FnOnce(&Snapshot) -> T) -> T {
@@ -128,7 +131,7 @@ impl Shared {
         first: &mut Option<oneshot::Sender<()>>,
     ) -> Result<Infallible> {
         loop {
-            let Err(error) = self.follow(&sessions.session().await?, first).await;
+            let Err(error) = self.follow(&mut sessions, first).await;
             self.state.lock().unwrap().source = None;
             sessions.recover(error, first.is_none()).await?;
         }
@@ -137,9 +140,10 @@ impl Shared {
     /// Reads the subtree, and applies its changes until the watch ends.
     async fn follow(
         self: &Arc<Self>,
-        session: &Session,
+        sessions: &mut Succession,
         first: &mut Option<oneshot::Sender<()>>,
     ) -> Result<Infallible> {
+        let session = sessions.session().await?;
         // A watch omits what the session may not read, so without this the cache would be empty.
         match session.get(GetRequest { path: self.path.clone(), ..Default::default() }).await {
             Err(error) if error.reason != Reason::NoNode => return Err(error),
@@ -151,6 +155,7 @@ impl Shared {
         let end = watch.forward(move |events| {
             shared.update(|tree| events.into_iter().filter_map(|one| tree.apply(one)).collect());
         });
+        sessions.note_access();
         self.state.lock().unwrap().source = Some(session.life());
         first.take().map(|first| first.send(()));
         Err(end.await)

@@ -173,7 +173,8 @@ impl Session {
                     let _ = turned.changed().await; // the session has the sender
                     continue;
                 };
-                let attempt = body(Connection::new(channel, signer.clone()), self.life().header());
+                let current = signer.clone().with_identities(self.life().signer().identities);
+                let attempt = body(Connection::new(channel, current), self.life().header());
                 let answer = select! {
                     answer = attempt => answer,
                     _ = turned.changed(), if on_each_link => continue,
@@ -189,12 +190,12 @@ impl Session {
                         last = Some(error);
                         sleep(CALL_PAUSE).await;
                     }
-                    answer => return answer,
+                    answer => return answer.inspect_err(|error| self.life().heard_error(error)),
                 }
             }
         })
         .await;
-        answered.unwrap_or_else(|_| Err(Error::timeout(last)))
+        answered.unwrap_or_else(|_| Err(Error::timeout(self.life().problem().or(last))))
     }
 
     async fn ask(
@@ -206,9 +207,10 @@ impl Session {
         apply_default(&mut operation, &self.default_acl);
         let session = self.pin().await?;
         let mut asked = session.life().backlog.add(operation, is_write, linearizable)?;
-        match timeout(session.timeout, &mut asked.answer).await {
+        let answer = match timeout(session.timeout, &mut asked.answer).await {
             Ok(answer) => answer.unwrap_or_else(|_| Err(Error::closed())),
             Err(_) => asked.give_up(),
-        }
+        };
+        answer.inspect_err(|error| session.life().heard_error(error))
     }
 }

@@ -89,9 +89,15 @@ impl Claim {
         let left = || until.map(|until| until.saturating_duration_since(Instant::now()));
         let grace = if timeout.is_zero() { session.timeout.min(ENDLESS) } else { ANSWER_GRACE };
         let opening = session.with_timeout(if timeout.is_zero() { grace } else { timeout });
-        let session = &opening.pin().await?;
+        let session =
+            &opening.pin().await.map_err(|error| outage_unless_busy(error, &request.name))?;
         loop {
             let claim_id = session.life().next_claim();
+            // Only the identities that took a place may use it, so new ones need a new claim.
+            let identities = session.life().signer().identities;
+            let is_outdated = |error: &Error| {
+                error.is_denial() && session.life().signer().identities != identities
+            };
             let name = request.name.clone();
             let mut claim = Self {
                 session: session.for_background().with_timeout(ENDLESS),
@@ -103,13 +109,13 @@ impl Claim {
                 let wait_timeout_ms = left().map(|left| left.as_micros().div_ceil(1000) as i64);
                 let header = Some(header);
                 let request = LockRequest { header, claim_id, wait_timeout_ms, ..request.clone() };
-                service.enter(connection, request)
+                async move { service.enter(connection, request).await.map_err(mark_busy) }
             };
             let patient = session.with_timeout(left().map_or(ENDLESS, |left| left + grace));
             claim.place = match patient.call_on_each_link(enter).await {
-                Err(error) if error.reason == Reason::NoNode => continue,
+                Err(error) if error.reason == Reason::NoNode || is_outdated(&error) => continue,
                 Err(error) if error.reason == Reason::Timeout && until.is_none() => continue,
-                entered => entered?,
+                entered => entered.map_err(|error| outage_unless_busy(error, &request.name))?,
             };
             let ownership_path = claim.place.ownership_path.clone();
             claim.leaving = Some(UnlockRequest { ownership_path, ..Default::default() });
@@ -120,6 +126,7 @@ impl Claim {
             match claim.watch().await {
                 // The place was deleted as soon as it was granted.
                 Err(error) if error.reason == Reason::NoNode => {}
+                Err(error) if is_outdated(&error) => {}
                 watch => return Ok((claim, watch?)),
             }
         }
@@ -170,6 +177,22 @@ impl Claim {
             _ => Ok(None),
         }
     }
+}
+
+/// Marks the error of a Lock or Campaign rpc if it is a server's word that others hold the lock.
+fn mark_busy(mut error: Error) -> Error {
+    if error.reason == Reason::Timeout && !error.retriable() {
+        error.metadata.insert("busy".into(), "true".into());
+    }
+    error
+}
+
+/// Turns any other TIMEOUT of a wait into NO_SERVER, so that an outage does not look like a holder.
+fn outage_unless_busy(error: Error, name: &str) -> Error {
+    if error.reason != Reason::Timeout || error.is_lock_busy() {
+        return error;
+    }
+    Error::no_server(format!("no server has said whether {name} is free: {}", error.message))
 }
 
 /// Returns NO_NODE when the watched node is deleted, or else the reason why the watch has ended.

@@ -4,8 +4,10 @@ use std::io;
 use std::net::{SocketAddr, ToSocketAddrs};
 use std::sync::Arc;
 
+use tonic::transport::ClientTlsConfig;
 use tonic::{Request, Status};
 
+use crate::source::Source;
 use crate::Options;
 
 pub(crate) type Resolve = Arc<dyn Fn(&str) -> io::Result<Vec<SocketAddr>> + Send + Sync>;
@@ -20,6 +22,8 @@ pub(crate) struct Config {
     pub reopen: bool,
     pub resolver: Resolve,
     pub interceptors: Vec<Intercept>,
+    pub tls_source: Option<Source<ClientTlsConfig>>,
+    pub identities_source: Option<Source<Vec<String>>>,
 }
 
 impl Config {
@@ -31,6 +35,12 @@ impl Config {
             reopen: false,
             resolver: Arc::new(|endpoint| Ok(endpoint.to_socket_addrs()?.collect())),
             interceptors: Vec::new(),
+            tls_source: None,
+            identities_source: None,
         }
+    }
+
+    pub fn uses_tls(&self) -> bool {
+        self.options.tls.is_some() || self.tls_source.is_some()
     }
 }

@@ -30,12 +30,33 @@ pub type Connection = InterceptedService<Channel, Signer>;
 /// Counts a call both in `permits` and in `queued` of its [`Signer`].
 type QueuePermit = (OwnedSemaphorePermit, watch::Receiver<()>);
 
+/// Identities as the metadata of a request.
+#[derive(Clone, PartialEq)]
+pub(crate) struct Identities {
+    text: Vec<MetadataValue<Ascii>>,
+    binary: Vec<MetadataValue<Binary>>,
+}
+
+impl Identities {
+    pub fn new(identities: &[String]) -> Result<Self> {
+        // gRPC's text metadata is ASCII, and does not end with a blank.
+        let (text, binary): (Vec<_>, Vec<_>) =
+            identities.iter().partition(|one| one.is_ascii() && !one.ends_with(' '));
+        let parse = |one: &&String| {
+            one.parse().map_err(|error| Error::invalid(format!("identity: {error}")))
+        };
+        Ok(Self {
+            text: text.iter().map(parse).collect::<Result<_>>()?,
+            binary: binary.iter().map(|one| MetadataValue::from_bytes(one.as_bytes())).collect(),
+        })
+    }
+}
+
 /// Adds the session's credentials and root, and the deadline of the call, to each request. Refuses
 /// a Lock or Campaign if too many calls of the session wait already.
 #[derive(Clone)]
 pub struct Signer {
-    identities: Vec<MetadataValue<Ascii>>,
-    binary_identities: Vec<MetadataValue<Binary>>,
+    pub(crate) identities: Identities,
     root: Option<MetadataValue<Binary>>,
     token: Option<MetadataValue<Binary>>,
     deadline: Option<Instant>,
@@ -50,20 +71,9 @@ pub struct Signer {
 
 impl Signer {
     pub(crate) fn new(config: &Config) -> Result<Self> {
-        let (identities, root) = (&config.options.identities, config.options.root());
-        // gRPC's text metadata is ASCII, and does not end with a blank.
-        let (text, binary): (Vec<_>, Vec<_>) =
-            identities.iter().partition(|one| one.is_ascii() && !one.ends_with(' '));
-        let parse = |one: &&String| {
-            one.parse().map_err(|error| Error::invalid(format!("identity: {error}")))
-        };
         Ok(Self {
-            identities: text.iter().map(parse).collect::<Result<_>>()?,
-            binary_identities: binary
-                .iter()
-                .map(|one| MetadataValue::from_bytes(one.as_bytes()))
-                .collect(),
-            root: root.map(|root| MetadataValue::from_bytes(root.as_bytes())),
+            identities: Identities::new(&config.options.identities)?,
+            root: config.options.root().map(|root| MetadataValue::from_bytes(root.as_bytes())),
             token: None,
             deadline: None,
             permits: Arc::new(Semaphore::new(WAITING_CALLS_MAX)),
@@ -75,6 +85,10 @@ impl Signer {
 
     pub(crate) fn with_token(self, token: &[u8]) -> Self {
         Self { token: Some(MetadataValue::from_bytes(token)), ..self }
+    }
+
+    pub(crate) fn with_identities(self, identities: Identities) -> Self {
+        Self { identities, ..self }
     }
 
     /// Returns a signer for all attempts of one call.
@@ -111,10 +125,10 @@ impl Interceptor for Signer {
             request = intercept(request)?;
         }
         let metadata = request.metadata_mut();
-        for identity in &self.identities {
+        for identity in &self.identities.text {
             metadata.append("pando-auth", identity.clone());
         }
-        for identity in &self.binary_identities {
+        for identity in &self.identities.binary {
             metadata.append_bin("pando-auth-bin", identity.clone());
         }
         if let Some(root) = &self.root {

@@ -7,7 +7,7 @@ use std::task::{ready, Context, Poll};
 use std::time::Duration;
 
 use tokio::select;
-use tokio::sync::broadcast;
+use tokio::sync::{broadcast, watch};
 use tokio_stream::wrappers::BroadcastStream;
 use tokio_stream::{Stream, StreamExt};
 
@@ -49,6 +49,7 @@ impl Session {
         let (sender, leaders) = broadcast::channel(UNREAD_LEADERS_MAX);
         let name = path.into();
         let sessions = Succession::new(self, format!("the observer of {name}"));
+        let denial = sessions.denial();
         runtime::spawn(async move {
             select! {
                 Err(error) = follow(sessions, &name, &sender) => if error.reason != Reason::Closed {
@@ -57,7 +58,7 @@ impl Session {
                 () = sender.closed() => {}
             }
         });
-        Observer { leaders: leaders.into(), _session: self.clone() }
+        Observer { leaders: leaders.into(), denial, _session: self.clone() }
     }
 }
 
@@ -66,7 +67,7 @@ impl Session {
 pub struct Campaign(Acquire);
 
 impl Campaign {
-    /// Fails with TIMEOUT after this long. Zero: tries once.
+    /// Limits the wait, with the errors of [`Acquire::timeout`]. Zero: tries once.
     pub fn timeout(self, timeout: Duration) -> Self {
         Self(self.0.timeout(timeout))
     }
@@ -114,6 +115,7 @@ impl Deref for Leadership {
 /// Keeps the latest 256 unread changes.
 pub struct Observer {
     leaders: BroadcastStream<Observed>,
+    denial: watch::Receiver<Option<Error>>,
     _session: Session,
 }
 
@@ -121,6 +123,12 @@ impl Observer {
     /// Returns None after the session was closed. An error is the last item. Cancel safe.
     pub async fn next(&mut self) -> Option<Result<Option<ElectionLeader>>> {
         StreamExt::next(self).await
+    }
+
+    /// Returns PERMISSION_DENIED or UNAUTHENTICATED while the observer is shut out. It keeps
+    /// trying, and goes on when it has access again.
+    pub fn error(&self) -> Option<Error> {
+        self.denial.borrow().clone()
     }
 }
 
@@ -157,32 +165,40 @@ async fn follow(
         }
     };
     loop {
-        let session = &sessions.session().await?;
-        let read = |connection, header| async move {
-            // Without the session, because no response waits for this stream.
-            let header = Some(RequestHeader { session_id: 0, ..header });
-            let request = ObserveRequest { header, name: name.into() };
-            let mut client = ElectionServiceClient::new(connection);
-            let mut stream = client.observe(request).await?.into_inner();
-            loop {
-                let response = next(&mut stream).await?;
-                session.life().heard(response.header);
-                tell(response);
-            }
-        };
-        // The call would repeat OVERLOADED too soon, so that is passed as its result.
-        let attempt = |connection, header| async move {
-            let Err(error): Result<Infallible> = read(connection, header).await;
-            if error.reason == Reason::Overloaded {
-                return Ok(error);
-            }
-            Err(error)
-        };
-        let (Ok(error) | Err(error)) = match session.life().signer().waiting_permit() {
-            Ok(_permit) => session.call_on_each_link(attempt).await,
-            Err(error) => Err(error),
-        };
+        let Err(error) = read_leaders(&mut sessions, name, tell).await;
         let has_opened = last.lock().unwrap().is_some();
         sessions.recover(error, has_opened).await?;
     }
+}
+
+/// Passes each response to `tell`, for as long as one session lasts and no server refuses.
+async fn read_leaders(
+    sessions: &mut Succession,
+    name: &str,
+    tell: &impl Fn(ObserveResponse),
+) -> Result<Infallible> {
+    let (session, sessions) = (&sessions.session().await?, &*sessions);
+    let read = |connection, header| async move {
+        // Without the session, because no response waits for this stream.
+        let header = Some(RequestHeader { session_id: 0, ..header });
+        let request = ObserveRequest { header, name: name.into() };
+        let mut client = ElectionServiceClient::new(connection);
+        let mut stream = client.observe(request).await?.into_inner();
+        loop {
+            let response = next(&mut stream).await?;
+            session.life().heard(response.header);
+            sessions.note_access();
+            tell(response);
+        }
+    };
+    // The call would repeat OVERLOADED too soon, so that is passed as its result.
+    let attempt = |connection, header| async move {
+        let Err(error): Result<Infallible> = read(connection, header).await;
+        if error.reason == Reason::Overloaded {
+            return Ok(error);
+        }
+        Err(error)
+    };
+    let _permit = session.life().signer().waiting_permit()?;
+    Err(session.call_on_each_link(attempt).await?)
 }

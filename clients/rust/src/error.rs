@@ -50,7 +50,8 @@ reasons! {
     Behind = "BEHIND",
     Compacted = "COMPACTED",
     Overloaded = "OVERLOADED",
-    /// A write may have been applied: see [`Error::maybe_applied`].
+    /// A write may have been applied: see [`Error::maybe_applied`]. For a lock or a campaign, see
+    /// [`Error::is_lock_busy`].
     Timeout = "TIMEOUT",
     WrongCluster = "WRONG_CLUSTER",
     ConfigInProgress = "CONFIG_IN_PROGRESS",
@@ -123,6 +124,12 @@ impl Error {
         self.says("retriable")
     }
 
+    /// Reports whether a wait for a lock or a leadership has ended because others hold it. The
+    /// reason is then [`Reason::Timeout`]. If no server has answered, it is [`Reason::NoServer`].
+    pub fn is_lock_busy(&self) -> bool {
+        self.says("busy")
+    }
+
     /// Returns the path of the node that caused the error.
     pub fn path(&self) -> &str {
         self.metadata.get("path").map_or("", String::as_str)
@@ -147,6 +154,11 @@ impl Error {
     /// Reports whether the server has no room for a request now, but may have later.
     pub(crate) fn is_refusal(&self) -> bool {
         self.reason == Reason::QuotaExceeded || self.retriable()
+    }
+
+    /// Reports whether the caller is shut out, until it gets access or other identities.
+    pub(crate) fn is_denial(&self) -> bool {
+        matches!(self.reason, Reason::PermissionDenied | Reason::Unauthenticated)
     }
 
     /// Reports whether an object that outlives its session can start again after this error.

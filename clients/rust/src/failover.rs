@@ -1,5 +1,5 @@
 //! Keeps a session attached to a server. Moves it to the next one when its link fails, and back to
-//! one that it prefers when that serves again.
+//! one that it prefers when that serves again. After its identities have changed, attaches it anew.
 
 use std::hash::{BuildHasher, RandomState};
 use std::time::Duration;
@@ -11,6 +11,7 @@ use tonic::transport::Channel;
 use tonic::Code;
 
 use crate::connection::tree;
+use crate::credentials::{Credentials, Supply};
 use crate::life::Life;
 use crate::link::Link;
 use crate::logging::log;
@@ -24,6 +25,13 @@ use crate::{v1, Connection, Error, Event, Reason, Result};
 const LINK_GOOD: Duration = Duration::from_secs(1);
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(1);
 
+/// Where a session goes next, although its link works.
+struct Move {
+    address: Address,
+    credentials: Credentials,
+    channel: Channel,
+}
+
 pub(crate) struct Failover<'a> {
     life: &'a Life,
     resolver: &'a mut Resolver,
@@ -33,7 +41,9 @@ pub(crate) struct Failover<'a> {
 
 impl<'a> Failover<'a> {
     pub fn new(life: &'a Life, resolver: &'a mut Resolver, is_successor: bool) -> Self {
-        Self { life, resolver, search: Search::new(life.config.ordered_endpoints), is_successor }
+        let search =
+            Search::new(life.config.ordered_endpoints, life.config.options.attempt_timeout);
+        Self { life, resolver, search, is_successor }
     }
 
     /// Connects the session after `pause`, and keeps it connected until it ends.
@@ -49,7 +59,9 @@ impl<'a> Failover<'a> {
             },
             () = close_on_request(life) => Error::closed(),
         };
-        if self.is_successor && life.event().is_none() && end.reason != Reason::Closed {
+        // A denial repeats every second, and those who wait for the session log it once.
+        let is_news = end.reason != Reason::Closed && !end.is_denial();
+        if self.is_successor && life.event().is_none() && is_news {
             log(Level::Warn, format!("cannot open a new session: {end}"));
         }
         life.finish(end);
@@ -60,22 +72,25 @@ impl<'a> Failover<'a> {
         let life = self.life;
         sleep(pause).await;
         self.search.update(self.resolver.resolve().await);
-        let mut preferred = None;
+        let supply = Supply::new(life);
+        let mut planned: Option<Move> = None;
         loop {
-            let address = self.search.advance(preferred.take());
-            let error = match self.serve(&address).await {
+            let address = self.search.advance(planned.as_ref().map(|next| next.address.clone()));
+            let error = match self.visit(&supply, &address, planned.take()).await {
                 Ok(next) => {
-                    preferred = Some(next);
+                    planned = Some(next);
                     continue;
                 }
-                Err(error) if error.is_final() => return error,
+                Err(error) if self.is_final(&error) => return error,
                 Err(error) => error,
             };
             if life.is_connected() {
                 life.log(Level::Warn, format!("SUSPENDED: {address}: {error}"));
                 life.emit(Event::Suspended);
             }
-            let Some(pause) = self.search.fail(address, error.clone()) else { continue };
+            let pause = self.search.fail(address, error.clone());
+            life.set_problem(Some(self.search.to_string()));
+            let Some(pause) = pause else { continue };
             let needs_root = life.id() == 0 && life.config.options.root().is_some();
             if needs_root && self.search.all_failed_with(Reason::Unimplemented) {
                 return error;
@@ -86,11 +101,66 @@ impl<'a> Failover<'a> {
         }
     }
 
-    /// Attaches the session at `address`, and stays there until the link fails or it can return an
-    /// address that the session prefers.
-    async fn serve(&mut self, address: &Address) -> Result<Address> {
-        let life = self.life;
-        let link = attach(life, address).await?;
+    /// An open session outlasts a denial if the next attempt may get other identities.
+    fn is_final(&self, error: &Error) -> bool {
+        let may_renew = self.life.id() != 0 && self.life.config.identities_source.is_some();
+        error.is_final() && !(error.is_denial() && may_renew)
+    }
+
+    /// Attaches the session at `address`, and stays there until the link fails or the session
+    /// moves.
+    async fn visit(
+        &mut self,
+        supply: &Supply<'_>,
+        address: &Address,
+        planned: Option<Move>,
+    ) -> Result<Move> {
+        let (credentials, channel) = match planned {
+            Some(planned) => (planned.credentials, Some(planned.channel)),
+            None => (self.ask(supply).await?, None),
+        };
+        let patience = self.search.patience();
+        let end = match timeout(patience, attach(self.life, address, &credentials, channel)).await {
+            Ok(Ok(link)) => self.serve(supply, address, &credentials, link).await,
+            Ok(Err(error)) => Err(error),
+            Err(_) => {
+                self.search.note_slow();
+                let message =
+                    format!("took the connection, and did not answer within {patience:?}");
+                Err(Error::no_server(message))
+            }
+        };
+        end.map_err(|error| credentials.explain(error))
+    }
+
+    /// Returns the credentials for an attempt. An unusable file is final only for the first
+    /// connect: later, its renewal may be half written.
+    async fn ask(&mut self, supply: &Supply<'_>) -> Result<Credentials> {
+        let (began, patience) = (Instant::now(), self.search.patience());
+        let is_first = !self.is_successor && self.life.id() == 0;
+        supply.ask(patience).await.map_err(|error| {
+            if began.elapsed() >= patience {
+                self.search.note_slow();
+            }
+            if is_first {
+                error
+            } else {
+                Error::no_server(error.message)
+            }
+        })
+    }
+
+    /// Runs a link until it fails, or until there is a better server or there are new identities.
+    async fn serve(
+        &mut self,
+        supply: &Supply<'_>,
+        address: &Address,
+        credentials: &Credentials,
+        link: Link<'_>,
+    ) -> Result<Move> {
+        let (life, channel) = (self.life, link.channel.clone());
+        self.search.note_success();
+        life.set_problem(None);
         let began = Instant::now();
         life.backlog.rewind();
         let (event, verb) = match life.event() {
@@ -99,10 +169,14 @@ impl<'a> Failover<'a> {
             Some(_) => (None, "moved"),
         };
         life.log(Level::Info, format!("{verb} to {address}"));
-        life.turn(Some(link.channel.clone()), event);
+        life.turn(Some(channel.clone()), event);
         let end = select! {
             error = link.serve() => Err(error),
-            next = self.find_preferred(), if !life.config.ordered_endpoints => Ok(next),
+            next = self.find_preferred(supply), if !life.config.ordered_endpoints => Ok(next),
+            // Identities are sent with each rpc, so new streams on the same channel are enough.
+            credentials = supply.renewed(credentials, &channel) => {
+                Ok(Move { address: address.clone(), credentials, channel: channel.clone() })
+            }
         };
         life.watches.disconnected();
         life.turn(None, None);
@@ -113,20 +187,20 @@ impl<'a> Failover<'a> {
     }
 
     /// Looks every one to two session timeouts, so that not all sessions move at the same moment.
-    async fn find_preferred(&mut self) -> Address {
+    async fn find_preferred(&mut self, supply: &Supply<'_>) -> Move {
         let life = self.life;
         loop {
             let fraction = RandomState::new().hash_one(()) as f64 / u64::MAX as f64;
             life.renewed_after(life.timeout().mul_f64(1.0 + fraction)).await;
             self.search.update(self.resolver.resolve().await);
             for address in self.search.preferred().cloned().collect::<Vec<_>>() {
-                let answer = timeout(life.config.options.attempt_timeout, probe(life, &address));
+                let patience = life.config.options.attempt_timeout;
+                let Ok(credentials) = supply.ask(patience).await else { break };
+                let answer = timeout(patience, probe(life, &address, &credentials)).await;
+                let Ok(Ok(channel)) = answer else { continue };
                 // A move cancels the calls on the old server, and a waiter would lose its place.
-                if matches!(answer.await, Ok(Ok(())))
-                    && !life.signer().is_queued()
-                    && !life.is_closing()
-                {
-                    return address;
+                if !life.signer().is_queued() && !life.is_closing() {
+                    return Move { address, credentials, channel };
                 }
             }
         }
@@ -164,32 +238,34 @@ impl<'a> Failover<'a> {
     }
 }
 
-async fn attach<'a>(life: &'a Life, address: &Address) -> Result<Link<'a>> {
-    let patience = life.config.options.attempt_timeout;
-    timeout(patience, async {
-        let channel = connect(life, address).await?;
-        if life.id() == 0 {
-            life.open(Connection::new(channel.clone(), life.signer())).await?;
-        }
-        let sent = Instant::now();
-        let link = Link::attach(life, channel).await?;
-        life.renew(sent + life.timeout());
-        Ok(link)
-    })
-    .await
-    .unwrap_or_else(|_| {
-        let message = format!("took the connection, and did not answer within {patience:?}");
-        Err(Error::no_server(message))
-    })
+/// Connects to `address`, unless there is a `channel` to it already.
+async fn attach<'a>(
+    life: &'a Life,
+    address: &Address,
+    credentials: &Credentials,
+    channel: Option<Channel>,
+) -> Result<Link<'a>> {
+    let channel = match channel {
+        Some(channel) => channel,
+        None => connect(life, address, credentials).await?,
+    };
+    life.set_identities(credentials.identities.clone());
+    if life.id() == 0 {
+        life.open(Connection::new(channel.clone(), life.signer())).await?;
+    }
+    let sent = Instant::now();
+    let link = Link::attach(life, channel).await?;
+    life.renew(sent + life.timeout());
+    Ok(link)
 }
 
 /// Fails with UNIMPLEMENTED for an older server, which would ignore the session's root.
-async fn connect(life: &Life, address: &Address) -> Result<Channel> {
-    let channel = address.connect(&life.config.options).await?;
+async fn connect(life: &Life, address: &Address, credentials: &Credentials) -> Result<Channel> {
+    let channel = address.connect(credentials.tls.as_ref()).await?;
     if life.config.options.root().is_none() {
         return Ok(channel);
     }
-    let mut client = NamespaceServiceClient::new(Connection::new(channel.clone(), life.signer()));
+    let mut client = NamespaceServiceClient::new(credentials.sign(life, &channel));
     match client.get_root(v1::GetRootRequest::default()).await.map_err(Error::from) {
         Err(error) if error.reason == Reason::Unimplemented => Err(Error::outdated("the root")),
         answer => answer.map(|_| channel),
@@ -197,11 +273,11 @@ async fn connect(life: &Life, address: &Address) -> Result<Channel> {
 }
 
 /// Succeeds if the server belongs to the session's ensemble, and has caught up with its leader.
-async fn probe(life: &Life, address: &Address) -> Result<()> {
-    let connection = Connection::new(connect(life, address).await?, life.signer());
+async fn probe(life: &Life, address: &Address, credentials: &Credentials) -> Result<Channel> {
+    let channel = connect(life, address, credentials).await?;
     let header = Some(v1::RequestHeader { session_id: 0, ..life.header() });
-    tree(&connection).sync(v1::SyncRequest { header }).await?;
-    Ok(())
+    tree(&credentials.sign(life, &channel)).sync(v1::SyncRequest { header }).await?;
+    Ok(channel)
 }
 
 /// Waits for `Life::close`, and ends the session on its server. Without one, the session expires.

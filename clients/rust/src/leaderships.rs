@@ -1,5 +1,9 @@
+use std::time::Duration;
+
+use tokio::sync::watch;
+
 use crate::succession::Succession;
-use crate::{Leadership, Reason, Result, Session};
+use crate::{Error, Leadership, Reason, Result, Session};
 
 impl Session {
     /// Returns a candidate that enters an election again and again, also after a lost session.
@@ -7,7 +11,15 @@ impl Session {
         let path = path.into();
         let sessions = Succession::new(self, format!("the candidacy at {path}"));
         let (session, data) = (self.clone(), data.into());
-        Leaderships { session, sessions, path, data, term: None, has_ended: false }
+        Leaderships {
+            session,
+            sessions,
+            path,
+            data,
+            term: None,
+            has_entered: false,
+            has_ended: false,
+        }
     }
 }
 
@@ -19,12 +31,16 @@ pub struct Leaderships {
     path: String,
     data: Vec<u8>,
     term: Option<Leadership>,
+    /// Whether a server has ever let it into the queue. Until then, a denial ends it.
+    has_entered: bool,
     has_ended: bool,
 }
 
 impl Leaderships {
     /// Resigns the last term, and waits for the next one. Dropping the future leaves the queue.
-    /// Returns None after the session was closed. An error is the last item.
+    /// Returns None after the session was closed. An error is the last item. PERMISSION_DENIED
+    /// and UNAUTHENTICATED are errors only until the candidate has first entered the queue. Later,
+    /// it waits until it has access again.
     pub async fn next(&mut self) -> Option<Result<&Leadership>> {
         if self.has_ended {
             return None;
@@ -39,13 +55,39 @@ impl Leaderships {
         }
     }
 
+    /// Returns a view that has PERMISSION_DENIED or UNAUTHENTICATED while the candidate is shut
+    /// out. It can be read while `next` waits.
+    pub fn denial(&self) -> watch::Receiver<Option<Error>> {
+        self.sessions.denial()
+    }
+
     async fn campaign(&mut self) -> Result<Leadership> {
         loop {
-            let session = self.session.pinned_to(self.sessions.session().await?.life());
-            match session.campaign(&self.path, self.data.clone()).await {
-                Err(error) => self.sessions.recover(error, true).await?,
+            match self.campaign_in_one_session().await {
+                Err(error) => {
+                    let has_opened = self.has_entered || !error.is_denial();
+                    self.sessions.recover(error, has_opened).await?;
+                }
                 elected => return elected,
             }
         }
+    }
+
+    async fn campaign_in_one_session(&mut self) -> Result<Leadership> {
+        let session = self.session.pinned_to(self.sessions.session().await?.life());
+        let campaign = || session.campaign(&self.path, self.data.clone());
+        // A server says nothing while a candidate waits, so only a try shows that it has access.
+        if !self.has_entered || self.sessions.is_denied() {
+            let term = match campaign().timeout(Duration::ZERO).await {
+                Err(error) if error.is_lock_busy() => None,
+                tried => Some(tried?),
+            };
+            self.has_entered = true;
+            self.sessions.note_access();
+            if let Some(term) = term {
+                return Ok(term);
+            }
+        }
+        campaign().await
     }
 }

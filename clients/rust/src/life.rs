@@ -13,7 +13,7 @@ use tonic::Request;
 
 use crate::backlog::Backlog;
 use crate::config::Config;
-use crate::connection::{Connection, Signer};
+use crate::connection::{Connection, Identities, Signer};
 use crate::events::{Event, Events};
 use crate::exit::ExitGuard;
 use crate::logging::log;
@@ -31,6 +31,8 @@ struct Standing {
     timeout: Duration,
     signer: Signer,
     channel: Option<Channel>,
+    /// While there is no channel, what was wrong with each server that was tried.
+    problem: Option<String>,
     event: Option<Event>,
     /// Set from a suspension until the watches have the events that they missed.
     is_behind: bool,
@@ -46,6 +48,8 @@ pub(crate) struct Life {
     pub watches: Arc<Watches>,
     /// Notified when the session has to be closed.
     pub closing: Notify,
+    /// Notified when a server has denied a request, so that the identities are asked for again.
+    pub denied: Notify,
     /// Changes when a connection is made or lost, and when the session ends.
     pub turned: watch::Sender<()>,
     /// When the session ends unless a server confirms it.
@@ -65,6 +69,7 @@ impl Life {
             timeout: options.session_timeout,
             signer: Signer::new(&config)?,
             channel: None,
+            problem: None,
             event: None,
             is_behind: false,
             closing: None,
@@ -74,6 +79,7 @@ impl Life {
             backlog: Backlog::default(),
             watches: Arc::default(),
             closing: Notify::new(),
+            denied: Notify::new(),
             turned: watch::Sender::new(()),
             lease: watch::Sender::new(Instant::now() + pause + options.connect_timeout),
             standing: Mutex::new(standing),
@@ -123,6 +129,19 @@ impl Life {
             self.emit(event);
         }
         self.turned.send_replace(());
+    }
+
+    pub fn set_identities(&self, identities: Identities) {
+        self.standing.lock().unwrap().signer.identities = identities;
+    }
+
+    pub fn set_problem(&self, problem: Option<String>) {
+        self.standing.lock().unwrap().problem = problem;
+    }
+
+    /// Returns why the session has no server, if an attempt to get one has failed.
+    pub fn problem(&self) -> Option<Error> {
+        self.standing.lock().unwrap().problem.clone().map(Error::no_server)
     }
 
     pub fn emit(&self, event: Event) {
@@ -188,6 +207,13 @@ impl Life {
             standing.cluster_id = header.cluster_id;
         }
         standing.revision = standing.revision.max(header.revision);
+    }
+
+    /// Takes note of the error of a call or a watch.
+    pub fn heard_error(&self, error: &Error) {
+        if error.is_denial() && self.config.identities_source.is_some() {
+            self.denied.notify_one();
+        }
     }
 
     /// Turns to another ensemble, in which the revisions seen so far mean nothing.

@@ -187,6 +187,9 @@ async fn read_watches(
     loop {
         let response = next(&mut stream).await?;
         life.heard(response.header);
+        for error in response.ended.iter().filter_map(|ended| ended.error.clone()) {
+            life.heard_error(&error.into());
+        }
         life.watches.take(response);
     }
 }

@@ -54,7 +54,9 @@ impl Acquire {
         self
     }
 
-    /// Fails with TIMEOUT after this long. Zero: tries once.
+    /// Limits the wait. Zero: tries once. If others hold the lock for that long, it fails with a
+    /// TIMEOUT for which [`Error::is_lock_busy`] is true. If no server has said so by then, it
+    /// fails with NO_SERVER.
     pub fn timeout(self, timeout: Duration) -> Self {
         Self { timeout, ..self }
     }

@@ -4,8 +4,10 @@ use std::future::{Future, IntoFuture};
 use std::pin::Pin;
 use std::time::Duration;
 
+use crate::v1::transact_operation::Operation;
+use crate::v1::transact_result::Result as Applied;
 use crate::v1::{self, NodeKind, Stat};
-use crate::{watch_children, watch_node, watch_subtree, Reason, Result, Session, Watch};
+use crate::{watch_children, watch_node, watch_subtree, Error, Reason, Result, Session, Watch};
 
 impl Session {
     /// Returns the calls on a node, which need not exist: `session.node("/a").set("x").await?`.
@@ -72,6 +74,20 @@ impl Node {
         self.write(data.into(), Some(version)).await
     }
 
+    /// Replaces the data, or creates a persistent node with its missing parents, in one atomic
+    /// step. Returns the new Stat.
+    pub async fn put(&self, data: impl Into<Vec<u8>>) -> Result<Stat> {
+        let data = data.into();
+        let set = self.session.transaction().when_exists(&self.path).set(&self.path, data.clone());
+        let create = Operation::Create(self.create(data).with_parents().request);
+        let written = set.otherwise().operation(create).commit().await;
+        match written.map_err(without_transaction)?.results.pop().and_then(|last| last.result) {
+            Some(Applied::Set(set)) => Ok(set.stat.unwrap_or_default()),
+            Some(Applied::Create(created)) => Ok(created.stat.unwrap_or_default()),
+            _ => Err(Error::no_server("the server answered another operation")),
+        }
+    }
+
     pub async fn delete(&self) -> Result<()> {
         self.remove(None, false).await
     }
@@ -122,6 +138,12 @@ impl Node {
     async fn start_watch(&self, target: v1::WatchTarget) -> Result<Watch> {
         self.session.watch(v1::WatchRequest { targets: vec![target], ..Default::default() }).await
     }
+}
+
+/// Returns the error of a transaction's only operation as that of a plain call.
+fn without_transaction(mut error: Error) -> Error {
+    error.metadata.retain(|name, _| name != "branch" && name != "failed_operation");
+    error
 }
 
 /// A request for a new node, which is persistent by default.

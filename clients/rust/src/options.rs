@@ -22,13 +22,15 @@ pub struct Options {
     /// Timeout of calls, unless changed by [`crate::Session::with_timeout`]. Default: 10 s.
     pub operation_timeout: Duration,
     /// Time for a server to answer a connection attempt before the next one is tried. Default: 1 s.
+    /// It doubles after each round of the servers in which none worked and one took that long.
     pub attempt_timeout: Duration,
     /// Id of the ensemble to connect to. 0: that of the first server that answers, and later that
     /// of an ensemble restored from its backup.
     pub cluster_id: u64,
-    /// See [`crate::tls_from_pem`].
+    /// See [`crate::tls_from_pem`], and [`crate::Builder::tls_files`] for certificates that change.
     pub tls: Option<ClientTlsConfig>,
-    /// Credentials as SCHEME:CREDENTIAL, such as `digest:user:password`.
+    /// Credentials as SCHEME:CREDENTIAL, such as `digest:user:password`. See
+    /// [`crate::Builder::identities_file`] for those that change.
     pub identities: Vec<String>,
 }
 
@@ -54,7 +56,7 @@ impl Options {
         if self.endpoints.is_empty() {
             return Err(Error::invalid("at least one endpoint is needed, as HOST:PORT"));
         }
-        self.addresses().try_for_each(|address| self.transport(address).map(drop))?;
+        self.addresses().try_for_each(|address| transport(address, self.tls.as_ref()).map(drop))?;
         self.check_root()?;
         Ok(self)
     }
@@ -98,19 +100,16 @@ impl Options {
         }
         Ok(())
     }
+}
 
-    pub(crate) fn transport(&self, endpoint: &str) -> Result<Endpoint> {
-        let scheme = if self.tls.is_some() { "https" } else { "http" };
-        let transport =
-            Endpoint::from_shared(format!("{scheme}://{endpoint}")).map_err(|error| {
-                Error::invalid(format!(
-                    "{endpoint:?}: expected HOST:PORT, separated by commas ({error})"
-                ))
-            })?;
-        match &self.tls {
-            Some(tls) => with_tls(transport, tls),
-            None => Ok(transport),
-        }
+pub(crate) fn transport(endpoint: &str, tls: Option<&ClientTlsConfig>) -> Result<Endpoint> {
+    let scheme = if tls.is_some() { "https" } else { "http" };
+    let transport = Endpoint::from_shared(format!("{scheme}://{endpoint}")).map_err(|error| {
+        Error::invalid(format!("{endpoint:?}: expected HOST:PORT, separated by commas ({error})"))
+    })?;
+    match tls {
+        Some(tls) => with_tls(transport, tls),
+        None => Ok(transport),
     }
 }
 

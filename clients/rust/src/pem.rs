@@ -30,7 +30,7 @@ pub(crate) fn with_tls(endpoint: Endpoint, config: &ClientTlsConfig) -> Result<E
     })
 }
 
-fn clean(name: &str, text: &[u8], label: &str) -> Result<String> {
+pub(crate) fn clean(name: &str, text: &[u8], label: &str) -> Result<String> {
     // PEM is ASCII. Dropping all else removes byte order marks, and decodes UTF-16.
     let ascii: String = text
         .iter()

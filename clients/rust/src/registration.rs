@@ -59,9 +59,9 @@ impl Session {
 }
 
 /// An ephemeral node that comes back by itself after it is deleted or its session is lost. If
-/// another client has taken the path meanwhile, it waits until that node is gone. It ends with
-/// PERMISSION_DENIED if it may not watch or create its node. Dropping it closes it in the
-/// background.
+/// another client has taken the path meanwhile, it waits until that node is gone. If it may no
+/// longer watch or create its node, it deletes the node, and comes back when it has access again.
+/// Dropping it closes it in the background.
 #[must_use = "dropping a registration deletes its node"]
 pub struct Registration {
     keeper: Arc<Keeper>,
@@ -76,7 +76,9 @@ impl Registration {
     /// Reports whether the node exists in a session that is alive, as far as this client knows.
     pub fn is_registered(&self) -> bool {
         let status = self.keeper.status.borrow();
-        !status.closing && status.own.as_ref().is_some_and(|(by, _)| by.life().is_alive())
+        !status.closing
+            && status.is_present
+            && status.own.as_ref().is_some_and(|(by, _)| by.life().is_alive())
     }
 
     /// Returns why the last attempt to watch the node or bring it back has failed, if it has.
@@ -91,7 +93,9 @@ impl Registration {
         if self.keeper.status.borrow().closing {
             return Err(Error { message: "the registration was closed".into(), ..Error::closed() });
         }
-        self.keeper.if_own(|transaction| transaction.set(self.path(), data.clone())).await?;
+        if self.keeper.status.borrow().is_present {
+            self.keeper.if_own(|transaction| transaction.set(self.path(), data.clone())).await?;
+        }
         *wanted = data;
         Ok(())
     }
@@ -116,8 +120,11 @@ impl Drop for Registration {
 
 #[derive(Default)]
 struct Status {
-    /// The session of the node, and its create_revision.
+    /// The session and the create_revision of the node that it has created last. They are kept when
+    /// the node seems gone, because an ACL may only hide it.
     own: Option<(Session, i64)>,
+    /// Whether that node was there when the registration last looked.
+    is_present: bool,
     error: Option<Error>,
     closing: bool,
     closed: Option<Result<()>>,
@@ -147,7 +154,7 @@ impl Keeper {
                 status.closing = true;
             }),
         }
-        let deleted = self.if_own(|transaction| transaction.delete(&self.path)).await;
+        let deleted = self.delete().await;
         self.status.send_modify(|status| {
             (status.own, status.closed, status.exit_guard) = (None, Some(deleted), None);
         });
@@ -159,9 +166,12 @@ impl Keeper {
         first: &mut Option<oneshot::Sender<()>>,
     ) -> Result<Infallible> {
         loop {
-            let session = sessions.session().await?;
-            let Err(error) = self.keep(&sessions, &session, first).await;
+            let Err(error) = self.keep(&mut sessions, first).await;
             self.status.send_modify(|status| status.error = Some(error.clone()));
+            if error.is_denial() && !sessions.is_denied() {
+                // If this fails, the node stays until `close` tries again or its session ends.
+                let _ = self.delete().await;
+            }
             sessions.recover(error, first.is_none()).await?;
         }
     }
@@ -169,20 +179,22 @@ impl Keeper {
     /// Keeps the node in existence for as long as the session and the watch last.
     async fn keep(
         &self,
-        sessions: &Succession,
-        session: &Session,
+        sessions: &mut Succession,
         first: &mut Option<oneshot::Sender<()>>,
     ) -> Result<Infallible> {
+        let (session, sessions) = (&sessions.session().await?, &*sessions);
         sessions.record_owner();
         let left_by = |stat: Option<Stat>| {
             stat.map(|stat| stat.ephemeral_owner).filter(|id| sessions.is_earlier_owner(*id))
         };
         let settle = async |stat: Option<Stat>| {
-            self.disown_unless(stat.map(|stat| stat.create_revision));
+            self.note_node(stat.map(|stat| stat.create_revision));
             match (stat, left_by(stat)) {
-                (Some(_), None) => Ok(()),
-                (_, owner) => self.restore(session, owner).await,
+                (Some(_), None) => {}
+                (_, owner) => self.restore(session, owner).await?,
             }
+            sessions.note_access();
+            Result::Ok(())
         };
         let target = WatchTarget { with_data: false, ..watch_node(&self.path) };
         let mut watch = match session.watch_state(target).await {
@@ -205,11 +217,11 @@ impl Keeper {
             first.take().map(|first| first.send(()));
         } else {
             settle(stat).await?;
-            self.status.send_modify(|status| drop(status.error.take_if(|_| status.own.is_some())));
+            self.status.send_modify(|status| drop(status.error.take_if(|_| status.is_present)));
         }
         loop {
             // Another client's node may have an ACL that hides its deletion.
-            let patience = if self.status.borrow().own.is_some() { ENDLESS } else { REFUSED_PAUSE };
+            let patience = if self.status.borrow().is_present { ENDLESS } else { REFUSED_PAUSE };
             let events = timeout(patience, watch.next_revisions()).await.ok().transpose()?;
             let last = events.and_then(|mut events| events.pop());
             let last = last.filter(|last| last.kind() != EventKind::Deleted);
@@ -228,18 +240,18 @@ impl Keeper {
         }
     }
 
-    fn disown_unless(&self, create_revision: Option<i64>) {
+    /// Notes which node the path has.
+    fn note_node(&self, create_revision: Option<i64>) {
         self.status.send_modify(|status| {
-            status.own.take_if(|(_, own)| Some(*own) != create_revision);
+            status.is_present =
+                status.own.as_ref().is_some_and(|own| Some(own.1) == create_revision);
         });
     }
 
     /// Returns when the path has a node: this registration's or another's.
     async fn restore(&self, session: &Session, owner: Option<i64>) -> Result<()> {
         while let Err(error) = self.create(session, owner).await {
-            if error.is_recoverable()
-                || matches!(error.reason, Reason::Closed | Reason::PermissionDenied)
-            {
+            if error.is_recoverable() || error.is_denial() || error.reason == Reason::Closed {
                 return Err(error);
             }
             let taken = error.reason == Reason::NodeExists;
@@ -273,8 +285,20 @@ impl Keeper {
         }
         let header = transaction.operation(create).commit().await?.header.unwrap_or_default();
         let own = Some((session.clone(), header.revision));
-        self.status.send_modify(|status| (status.own, status.error) = (own, None));
+        self.status.send_modify(|status| {
+            (status.own, status.is_present, status.error) = (own, true, None)
+        });
         Ok(())
+    }
+
+    /// Deletes the node if it is this registration's own. A session may do that without any access,
+    /// so PERMISSION_DENIED means that the node is gone.
+    async fn delete(&self) -> Result<()> {
+        self.note_node(None);
+        match self.if_own(|transaction| transaction.delete(&self.path)).await {
+            Err(error) if error.reason == Reason::PermissionDenied => Ok(()),
+            deleted => deleted,
+        }
     }
 
     async fn if_own(&self, operation: impl FnOnce(Transaction) -> Transaction) -> Result<()> {

@@ -8,10 +8,11 @@ use hyper_util::rt::TokioIo;
 use tokio::net::TcpStream;
 use tokio::task::{spawn_blocking, JoinHandle};
 use tokio::time::{timeout_at, Instant};
-use tonic::transport::Channel;
+use tonic::transport::{Channel, ClientTlsConfig};
 
 use crate::config::Config;
-use crate::{Error, Options, Result};
+use crate::options::transport;
+use crate::{Error, Result};
 
 /// One address of an endpoint. An endpoint without any has one `Address` that says why.
 #[derive(Clone, PartialEq, Eq, Hash)]
@@ -22,7 +23,7 @@ pub(crate) struct Address {
 
 impl Address {
     /// The channel has the endpoint's name as its authority, and expects it in the certificate.
-    pub async fn connect(&self, options: &Options) -> Result<Channel> {
+    pub async fn connect(&self, tls: Option<&ClientTlsConfig>) -> Result<Channel> {
         let unresolved = |why| Error::no_server(format!("the name does not resolve: {why}"));
         let socket = self.socket.clone().map_err(unresolved)?;
         let connector = tower::service_fn(move |_| async move {
@@ -30,7 +31,9 @@ impl Address {
             stream.set_nodelay(true)?;
             io::Result::Ok(TokioIo::new(stream))
         });
-        Ok(options.transport(&self.endpoint)?.connect_with_connector(connector).await?)
+        // Another attempt may get a usable configuration from the program's callback.
+        let endpoint = transport(&self.endpoint, tls).map_err(|why| Error::no_server(why.message));
+        Ok(endpoint?.connect_with_connector(connector).await?)
     }
 }
 
@@ -58,7 +61,7 @@ impl Name {
         let mut endpoint = self.endpoint.clone();
         // As in any URI, the port is by default that of the scheme.
         if !endpoint.contains(':') || endpoint.ends_with(']') {
-            endpoint += if config.options.tls.is_some() { ":443" } else { ":80" };
+            endpoint += if config.uses_tls() { ":443" } else { ":80" };
         }
         if let Ok(literal) = endpoint.parse() {
             self.sockets = vec![literal];

@@ -22,13 +22,44 @@ pub(crate) struct Search {
     /// The number of failed attempts in this round.
     tried: usize,
     pause: Duration,
+    /// The attempt timeout of the options, and that of this round.
+    patience_min: Duration,
+    patience: Duration,
+    /// Whether an attempt of this round has timed out.
+    was_slow: bool,
 }
 
 impl Search {
-    pub fn new(ordered: bool) -> Self {
+    pub fn new(ordered: bool, attempt_timeout: Duration) -> Self {
         let (addresses, current, failures) = Default::default();
         let ranks = (!ordered).then(RandomState::new);
-        Self { ranks, addresses, current, failures, tried: 0, pause: PAUSE_MIN }
+        Self {
+            ranks,
+            addresses,
+            current,
+            failures,
+            tried: 0,
+            pause: PAUSE_MIN,
+            patience_min: attempt_timeout,
+            patience: attempt_timeout,
+            was_slow: false,
+        }
+    }
+
+    /// Returns the timeout of the next attempt. It needs no limit, because the connect timeout or
+    /// the lease ends the search.
+    pub fn patience(&self) -> Duration {
+        self.patience
+    }
+
+    /// Notes that an attempt has timed out, so that those of the next round get twice the time.
+    pub fn note_slow(&mut self) {
+        self.was_slow = true;
+    }
+
+    /// Notes that an attempt has succeeded, which resets the timeout.
+    pub fn note_success(&mut self) {
+        (self.patience, self.was_slow) = (self.patience_min, false);
     }
 
     /// Replaces the addresses, of which there must be at least one.
@@ -57,6 +88,9 @@ impl Search {
         self.tried += 1;
         if self.tried < self.addresses.len() {
             return None;
+        }
+        if std::mem::take(&mut self.was_slow) {
+            self.patience = self.patience.saturating_mul(2);
         }
         let pause = self.pause;
         (self.tried, self.pause) = (0, PAUSE_MAX.min(2 * pause));

@@ -106,7 +106,11 @@ impl Session {
             return Ok(Cow::Borrowed(self));
         }
         let began = Instant::now();
-        let late = |_| Error::timeout(Some(Error::lost("a new session is not open yet")));
+        let late = |_| {
+            let why = self.successors.problem().map(|why| format!(": {}", why.message));
+            let message = format!("a new session is not open yet{}", why.unwrap_or_default());
+            Error::timeout(Some(Error::lost(message)))
+        };
         let mut session =
             self.pinned_to(timeout(self.timeout, self.successors.open()).await.map_err(late)??);
         if self.timeout < ENDLESS {

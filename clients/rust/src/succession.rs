@@ -1,11 +1,12 @@
 //! Gives an object that outlives a lost session the session to use next.
 
 use log::Level;
+use tokio::sync::watch;
 use tokio::time::sleep;
 
 use crate::calls::CALL_PAUSE;
 use crate::session::ENDLESS;
-use crate::successors::REFUSED_PAUSE;
+use crate::successors::{DENIED_PAUSE, REFUSED_PAUSE};
 use crate::{Error, Reason, Result, Session};
 
 /// One object's way through the sessions. Their calls have no timeout: each is answered unless its
@@ -14,16 +15,19 @@ pub(crate) struct Succession {
     current: Session,
     /// What the log calls the object.
     name: String,
+    /// Set from when the object is shut out until it is let in again.
+    denial: watch::Sender<Option<Error>>,
 }
 
 impl Succession {
     pub fn new(first: &Session, name: String) -> Self {
-        Self { current: first.for_background().with_timeout(ENDLESS), name }
+        let current = first.for_background().with_timeout(ENDLESS);
+        Self { current, name, denial: watch::Sender::new(None) }
     }
 
-    /// Returns the session to use now. An error ends the object.
+    /// Returns the session to use now. An error is for `recover`.
     pub async fn session(&mut self) -> Result<Session> {
-        let life = self.current.successors.open().await.inspect_err(|why| self.log_end(why))?;
+        let life = self.current.successors.open().await?;
         self.current = self.current.pinned_to(life);
         Ok(self.current.clone())
     }
@@ -40,10 +44,37 @@ impl Succession {
         id != own.session_id && self.current.successors.is_owner(own.cluster_id, id)
     }
 
+    /// Returns a view of the error with which the object is shut out, while it is.
+    pub fn denial(&self) -> watch::Receiver<Option<Error>> {
+        self.denial.subscribe()
+    }
+
+    pub fn is_denied(&self) -> bool {
+        self.denial.borrow().is_some()
+    }
+
+    /// Notes that the object has access.
+    pub fn note_access(&self) {
+        if self.denial.send_if_modified(|denial| denial.take().is_some()) {
+            self.current.life().log(Level::Info, format!("{} has access again", self.name));
+        }
+    }
+
     /// Returns when it is time for a new attempt, or the error if none can mend it. Only an object
-    /// that has opened waits for the end of a refusal: until then, its caller gets the error.
+    /// that has opened waits for the end of a refusal or a denial: until then, its caller gets the
+    /// error.
     pub async fn recover(&self, error: Error, has_opened: bool) -> Result<()> {
+        if error.is_denial() && has_opened {
+            if !self.is_denied() {
+                let line = format!("{} is shut out, and keeps trying: {error}", self.name);
+                self.current.life().log(Level::Warn, line);
+                self.denial.send_replace(Some(error));
+            }
+            sleep(DENIED_PAUSE).await;
+            return Ok(());
+        }
         if !error.is_recoverable() || error.is_refusal() && !has_opened {
+            self.denial.send_replace(None);
             if has_opened {
                 self.log_end(&error);
             }

@@ -5,16 +5,21 @@ use std::collections::VecDeque;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use log::Level;
+
 use crate::config::Config;
 use crate::events::Events;
 use crate::failover::Failover;
 use crate::life::Life;
+use crate::logging::log;
 use crate::resolver::Resolver;
 use crate::v1::ResponseHeader;
 use crate::{runtime, Error, Reason, Result};
 
 /// Pause before a request that a server has refused, or a session that did not open, is tried again.
 pub(crate) const REFUSED_PAUSE: Duration = Duration::from_millis(500);
+/// Pause before a request or a session that a server has denied is tried again.
+pub(crate) const DENIED_PAUSE: Duration = Duration::from_secs(1);
 /// Sessions whose nodes are taken over. Older ones have long expired.
 const OWNERS_MAX: usize = 64;
 
@@ -66,7 +71,13 @@ impl Successors {
         self.state.lock().unwrap().latest()
     }
 
-    /// Waits for an open session. Fails with CLOSED, or with an error that waiting cannot mend.
+    /// Returns why the newest session has no server, if an attempt to get one has failed.
+    pub fn problem(&self) -> Option<Error> {
+        self.state.lock().unwrap().newest.problem()
+    }
+
+    /// Waits for an open session. Fails with CLOSED, with an error that waiting cannot mend, or
+    /// with a denial, after which it may be called again.
     pub async fn open(&self) -> Result<Arc<Life>> {
         loop {
             let life = self.attempt()?;
@@ -77,10 +88,25 @@ impl Successors {
         }
     }
 
-    /// Replaces each lost session at once, until `open` fails.
+    /// Replaces each lost session at once, until `open` fails for good.
     pub async fn keep_open(self: Arc<Self>) {
-        while let Ok(life) = self.open().await {
-            life.ended().await;
+        let mut is_denied = false;
+        loop {
+            match self.open().await {
+                Ok(life) => {
+                    is_denied = false;
+                    life.ended().await;
+                }
+                Err(error) if !error.is_denial() => break,
+                Err(_) if is_denied => {}
+                Err(error) => {
+                    is_denied = true;
+                    log(
+                        Level::Warn,
+                        format!("cannot open a new session, and keeps trying: {error}"),
+                    );
+                }
+            }
         }
         self.events.end();
     }
@@ -113,16 +139,18 @@ impl Successors {
             return Err(Error::closed());
         }
         let last = state.newest.clone();
-        match last.channel() {
+        let pause = match last.channel() {
             Ok(_) => return Ok(last),
+            Err(end) if end.is_denial() => DENIED_PAUSE,
             // The events end with this error, so nobody would hear of the loss of another session.
             Err(end) if last.config.reopen && !may_pass(&end) => return Err(end),
-            Err(_) => {}
-        }
-        let pause = if last.event().is_some() { Duration::ZERO } else { REFUSED_PAUSE };
+            Err(_) if last.event().is_some() => Duration::ZERO,
+            Err(_) => REFUSED_PAUSE,
+        };
         let next = Arc::new(Life::new(last.config.clone(), self.events.clone(), pause)?);
         let (cluster_id, revision) = (last.header().cluster_id, last.header().min_revision);
         next.heard(Some(ResponseHeader { cluster_id, revision, ..Default::default() }));
+        next.set_problem(last.problem().map(|problem| problem.message));
         (state.previous, state.newest) = (state.latest(), next.clone());
         self.spawn(next.clone(), true, pause);
         Ok(next)

@@ -1,11 +1,14 @@
 //! One program, so that all tests share one ensemble.
 
+mod access;
 mod calls;
+mod credentials;
 mod first_release;
 mod idle;
 mod load;
 mod locks;
 mod objects;
+mod outages;
 mod programs;
 mod quickstart;
 mod readme;

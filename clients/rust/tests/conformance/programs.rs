@@ -27,11 +27,17 @@ impl log::Log for Logger {
     fn flush(&self) {}
 }
 
-fn logged() -> &'static Mutex<Vec<String>> {
+pub fn logged() -> &'static Mutex<Vec<String>> {
     static LOGGER: Logger = Logger(Mutex::new(Vec::new()));
     let _ = log::set_logger(&LOGGER);
     log::set_max_level(log::LevelFilter::Info);
     &LOGGER.0
+}
+
+/// Counts the lines since the first call of `logged` that contain all `parts`.
+pub fn lines_with(parts: &[&str]) -> usize {
+    let lines = logged().lock().unwrap();
+    lines.iter().filter(|line| parts.iter().all(|part| line.contains(part))).count()
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -55,6 +61,31 @@ async fn plain_calls_and_streams() {
     session.close().await;
     let seen: Vec<_> = soon(watch.map(|event| event.unwrap().data).collect()).await;
     assert_eq!(seen, [Some("1".into()), Some("2".into()), None]);
+    world.end().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn put() {
+    let mut world = World::new().await;
+    let session = world.connect(world.options()).await;
+    let node = session.node(format!("{}/a/b", world.root));
+    for (version, data) in [(0, "created"), (1, "set")] {
+        let stat = node.put(data).await.unwrap();
+        assert_eq!((stat.version, stat.ephemeral_owner), (version, 0));
+        assert_eq!(node.get().await.unwrap(), (data.into(), stat));
+    }
+    let readable = session.with_default_acl(pando::parse_acl(["world:anyone:r"]).unwrap());
+    let fixed = readable.node(format!("{}/fixed", world.root));
+    fixed.put("").await.unwrap();
+    let (child, invalid) = (session.node(format!("{}/c", fixed.path())), session.node("no-slash"));
+    for (put, plain) in [
+        (fixed.put("").await, fixed.set("").await.map(drop)),
+        (child.put("").await, child.create("").await.map(drop)),
+        (invalid.put("").await, invalid.set("").await.map(drop)),
+    ] {
+        let (put, plain) = (put.unwrap_err(), plain.unwrap_err());
+        assert_eq!((put.to_string(), put.metadata), (plain.to_string(), plain.metadata));
+    }
     world.end().await;
 }
 

@@ -3,10 +3,8 @@ async fn quickstart(endpoints: &[String]) -> pando::Result<String> {
     let session = pando::Session::connect(pando::Options::new(endpoints)).await?;
     let color = session.node("/color");
     let mut watch = color.watch().await?;
-    match color.create("green").await {
-        Err(error) if error.reason == pando::Reason::NodeExists => _ = color.set("green").await?,
-        created => _ = created?,
-    }
+    // This sets the node, or creates it.
+    color.put("green").await?;
     // An ephemeral node is deleted when its session ends.
     session.node("/painters/ann").create("at work").ephemeral().with_parents().await?;
     let event = watch.next().await.expect("the session is open")?;

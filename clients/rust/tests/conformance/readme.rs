@@ -36,6 +36,14 @@ async fn lead(options: pando::Options, work: impl AsyncFn()) -> pando::Result<()
     Ok(())
 }
 
+async fn connect(options: pando::Options) -> pando::Result<pando::Session> {
+    pando::Session::builder(options)
+        .tls_files("tls/ca.crt", Some(("tls/tls.crt", "tls/tls.key")))
+        .identities_file("app.auth") // one SCHEME:CREDENTIAL a line
+        .connect()
+        .await
+}
+
 #[tokio::test]
 async fn a_lost_lock_is_noticed() -> Result<(), Box<dyn std::error::Error>> {
     let mut server = pando::testing::TestServer::new()?;
@@ -57,5 +65,7 @@ async fn objects_of_the_readme() {
     let mut world = crate::world::World::new().await;
     objects(&world.connect(world.options()).await).await.unwrap();
     lead(world.options(), async || ()).await.unwrap();
+    let error = connect(world.options()).await.err().expect("the files do not exist");
+    assert!(error.message.contains("the file cannot be read"), "{error}");
     world.end().await;
 }

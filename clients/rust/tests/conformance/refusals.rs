@@ -98,15 +98,20 @@ async fn successor_waits_for_room_in_a_namespace() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn registration_ends_if_its_node_is_denied() {
+async fn registration_waits_while_its_node_is_denied() {
     let mut world = World::new().await;
     let session = world.connect(world.options()).await;
     let registration = session.register(format!("{}/a", world.root), "").await.unwrap();
-    let (path, acl) = (world.root.clone(), parse_acl(["world:anyone:dr"]).unwrap());
+    let (path, acl) = (world.root.clone(), parse_acl(["world:anyone:dra"]).unwrap());
     session.set_acl(SetAclRequest { path, acl, ..Default::default() }).await.unwrap();
     session.transaction().delete(registration.path()).commit().await.unwrap();
-    eventually("the end", async || registration.set_data("").await.is_err()).await;
-    assert_eq!(reason(&registration), Some(Reason::PermissionDenied));
+    let is_denied = async || reason(&registration) == Some(Reason::PermissionDenied);
+    eventually("the denial", is_denied).await;
     assert!(!registration.is_registered());
+    registration.set_data("later").await.unwrap();
+    let (path, acl) = (world.root.clone(), parse_acl(["world:anyone:cdr"]).unwrap());
+    session.set_acl(SetAclRequest { path, acl, ..Default::default() }).await.unwrap();
+    eventually("it is back", async || registration.is_registered()).await;
+    assert_eq!(session.node(registration.path()).get().await.unwrap().0, b"later");
     world.end().await;
 }

@@ -100,13 +100,15 @@ async fn shut_out() {
     failed(soon(watch.next()).await.unwrap(), Reason::PermissionDenied);
     assert_eq!(soon(lock.lost()).await.reason, Reason::PermissionDenied);
     let denied = |error: pando::Error| error.reason == Reason::PermissionDenied;
-    eventually("the cache ends", async || cache.error().is_some_and(denied)).await;
-    eventually("the registration ends", async || registration.error().is_some_and(denied)).await;
+    eventually("the cache shows it", async || cache.error().is_some_and(denied)).await;
+    eventually("the registration, too", async || registration.error().is_some_and(denied)).await;
+    assert!(cache.is_stale() && !registration.is_registered());
     world.ask(&format!("ration {full}"));
     session.sync(Default::default()).await.unwrap();
     let _only = watch_of(&session, watch_node(&full)).await;
     failed(session.cache(&full).await, Reason::QuotaExceeded);
     world.ask(&format!("calm {front}"));
     assert!(exists(&session, &world.root).await);
+    registration.close().await.unwrap();
     world.end().await;
 }
