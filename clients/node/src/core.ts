@@ -214,8 +214,7 @@ export class Core implements Lease {
       const move = await findPreferred(this.#endpoints, this.settings, this, ended);
       // A call that waits for a lock would lose its place with the connection.
       if (!this.#streams.hasPlaces && !this.#closing) {
-        link.fail(unavailable("the session moves to another server"));
-        this.settings.log("info", `session ${this.id} moves to ${describe(move.address)}`);
+        this.#beginMove(link, `moves to ${describe(move.address)}`);
         return move;
       }
     }
@@ -227,11 +226,16 @@ export class Core implements Lease {
       denial = link.nextDenial(); // One that comes while the source is asked counts, too.
       const credentials = await this.settings.credentials.renew(link.credentials, ended);
       if (credentials !== undefined && !this.#closing) {
-        link.fail(unavailable("the session reconnects with new identities"));
-        this.settings.log("info", `session ${this.id} reconnects with new identities`);
+        this.#beginMove(link, "reconnects with new identities");
         return { address: this.#endpoints.current, credentials };
       }
     }
+  }
+
+  #beginMove(link: Link, what: string): void {
+    this.#link = undefined; // From now on, close() waits for the next link.
+    link.fail(unavailable(`the session ${what}`));
+    this.settings.log("info", `session ${this.id} ${what}`);
   }
 
   /** Returns a link to the first endpoint that works. The first attempt uses `ready`, if given. */
