@@ -23,6 +23,8 @@
     <grpc.version>1.83.1</grpc.version>
     <junit.version>6.1.3</junit.version>
     <protobuf.version>4.36.2</protobuf.version>
+    <!-- The release that grpc-protobuf depends on. Stubs from its protoc also work with 4.x. -->
+    <protobuf.oldest.version>3.25.9</protobuf.oldest.version>
     <test.results>${project.build.directory}/surefire-reports</test.results>
     <!-- The environment overrides this default. -->
     <env.PANDO_BIN>${project.basedir}/../../build/release/bin</env.PANDO_BIN>
@@ -110,7 +112,7 @@
           <includes>
             <include>pando/v1/*.proto</include>
           </includes>
-          <protocArtifact>com.google.protobuf:protoc:${protobuf.version}:exe:${os.detected.classifier}</protocArtifact>
+          <protocArtifact>com.google.protobuf:protoc:${protobuf.oldest.version}:exe:${os.detected.classifier}</protocArtifact>
           <pluginId>grpc-java</pluginId>
           <pluginArtifact>io.grpc:protoc-gen-grpc-java:${grpc.version}:exe:${os.detected.classifier}</pluginArtifact>
           <pluginParameter>@generated=omit</pluginParameter>
@@ -219,4 +221,21 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <!-- The client is compiled against the oldest protobuf-java that it works with. The profile is
+         active only beside the sources, so a program that depends on the client gets the newer
+         release by default, which stubs of its own may need. -->
+    <profile>
+      <id>oldest-protobuf</id>
+      <activation>
+        <file>
+          <exists>${basedir}/src/main/java/pando</exists>
+        </file>
+      </activation>
+      <properties>
+        <protobuf.version>${protobuf.oldest.version}</protobuf.version>
+      </properties>
+    </profile>
+  </profiles>
 </project>

@@ -28,12 +28,16 @@ DEPENDENCY = ("<dependency><groupId>%s</groupId><artifactId>%s</artifactId>"
               "<version>%s</version></dependency>")
 
 
+def pinned_version(name: str) -> str:
+    """Returns the version of a dependency in the client's pom.xml."""
+    pom = (common.ROOT / "clients" / "java" / "pom.xml").read_text()
+    return re.findall(rf"<{name}\.version>(.*?)<", pom)[0]
+
+
 def newest_dependencies():
     """The newest releases within the major versions that pom.xml names."""
-    pom = (common.ROOT / "clients" / "java" / "pom.xml").read_text()
-
     def versions(name):
-        lowest = re.search(rf"<{name}\.version>(.*?)<", pom)[1]
+        lowest = pinned_version(name)
         return f"[{lowest},{lowest.split('.')[0]}.9999)"
 
     return (DEPENDENCY % ("com.google.protobuf", "protobuf-java", versions("protobuf")) +
@@ -63,10 +67,15 @@ class JavaPackage(common.PackageTest):
             with zipfile.ZipFile(installed / f"pando-client-{installed.name}{suffix}.jar") as jar:
                 self.assertLessEqual(set(names), set(jar.namelist()))
 
-        for others in ("", newest_dependencies()):
-            self.write("app/pom.xml", POM % (common.quick_start("java", "xml") + others))
+        client = common.quick_start("java", "xml")
+        # An application that names gRPC before the client gets the protobuf-java of gRPC.
+        grpc = DEPENDENCY % ("io.grpc", "grpc-protobuf", pinned_version("grpc"))
+        for dependencies, protobuf in ((client, "4."), (grpc + client, "3.25."),
+                                       (client + newest_dependencies(), "4.")):
+            self.write("app/pom.xml", POM % dependencies)
             self.command("mvn", "-q", "-B", "dependency:build-classpath", "-Dmdep.outputFile=path",
                          cwd=application, env=env)
+            self.assertIn(f"/protobuf-java-{protobuf}", (application / "path").read_text())
             printed = self.against_server(
                 "bash", "-c", 'java -cp "$(cat path)" App.java "$PANDO_ENDPOINTS"', cwd=application)
             self.assertIn("somebody was faster: /color\n", printed)
