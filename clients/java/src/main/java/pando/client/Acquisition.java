@@ -35,6 +35,7 @@ final class Acquisition<H extends HeldLock> {
   private Claim claim;
   private CompletableFuture<?> call;
   private H held;
+  private Throwable lastFailure; // of an attempt of the call; null: none
 
   private Acquisition(Core core, Duration timeout, Function<Claim, H> hold) {
     this.core = core;
@@ -102,7 +103,33 @@ final class Acquisition<H extends HeldLock> {
         timeout == null
             ? null
             : timeout.isZero() ? core.options.operationTimeout : timeout.plus(GRACE);
-    return core.loop.start(result, patience, () -> enter(enter, granted), this::abandon);
+    Runnable begin =
+        () -> {
+          if (patience != null) {
+            Loop.Timer deadline = core.loop.schedule(patience, () -> unanswered(patience));
+            result.whenComplete((lock, thrown) -> deadline.cancel());
+          }
+          enter(enter, granted);
+        };
+    return core.loop.start(result, null, begin, this::abandon);
+  }
+
+  /** Ends the wait without a server's word, so nobody knows whether others hold the lock. */
+  private void unanswered(Duration patience) {
+    String problem = "the server has not answered";
+    if (core.link() == null) {
+      problem = core.failures();
+    } else if (lastFailure != null) {
+      problem = PandoException.of(lastFailure).getMessage();
+    }
+    result.completeExceptionally(
+        PandoException.unavailable(
+            "no server said within "
+                + patience.toMillis()
+                + " ms whether "
+                + claim.name()
+                + " is free: "
+                + problem));
   }
 
   private OptionalLong waitMs() {
@@ -114,7 +141,15 @@ final class Acquisition<H extends HeldLock> {
   private <A> void enter(
       Function<Link, CompletableFuture<A>> enter, BiFunction<Claim, A, Claim> granted) {
     claim = new Claim(core, claim.name(), claim.election(), core.nextClaimId(), "", 0);
-    CompletableFuture<A> waiting = RepeatedCall.of(core, null, enter);
+    CompletableFuture<A> waiting =
+        RepeatedCall.of(
+            core,
+            null,
+            link -> {
+              CompletableFuture<A> attempt = enter.apply(link);
+              attempt.whenComplete((grant, thrown) -> lastFailure = thrown);
+              return attempt;
+            });
     call = waiting;
     waiting.whenComplete(
         (grant, thrown) -> {
@@ -126,6 +161,9 @@ final class Acquisition<H extends HeldLock> {
             hold(() -> enter(enter, granted));
           } else if (thrown instanceof PandoException.NoNode) {
             enter(enter, granted); // its place was deleted while it waited
+          } else if (thrown instanceof PandoException.TimedOut ended) {
+            // The call has no timeout of its own, and repeats a server's retriable TIMEOUT.
+            result.completeExceptionally(ended.asBusy(claim.name()));
           } else {
             if (thrown instanceof PandoException.SessionLost) {
               core.fault(thrown); // sooner than the next heartbeat would

@@ -118,6 +118,32 @@ public final class AsyncTree {
         (result, header) -> result.getSet().toBuilder().setHeader(header).build());
   }
 
+  /**
+   * Replaces a node's data, or creates it as a persistent node with its missing parents and the
+   * default ACL. It is one atomic request, which is applied exactly once.
+   */
+  public CompletableFuture<SetResponse> put(String path, byte[] data) {
+    var create = CreateRequest.newBuilder().setPath(path).setData(ByteString.copyFrom(data));
+    CompletableFuture<TransactResponse> committed =
+        new Transaction(direct())
+            .when(Transaction.exists(path))
+            .set(path, data)
+            .otherwise()
+            .create(create.setCreateParents(true).build())
+            .commitAsync();
+    var result = new CompletableFuture<SetResponse>();
+    committed.whenComplete(
+        (response, thrown) -> {
+          if (thrown == null) {
+            result.complete(asSet(response));
+          } else {
+            result.completeExceptionally(PandoException.of(thrown).outsideTransaction());
+          }
+        });
+    result.whenComplete((response, thrown) -> committed.cancel(false));
+    return deliver(result);
+  }
+
   /** Deletes a node, if it has the expected version. */
   public CompletableFuture<DeleteResponse> delete(DeleteRequest request) {
     return write(
@@ -226,7 +252,7 @@ public final class AsyncTree {
     return campaign(path, data, ChronoUnit.FOREVER.getDuration());
   }
 
-  /** Campaigns for at most this long. Zero: tries once. */
+  /** Campaigns for at most this long. Zero: tries once. See {@link LockOptions#timeout}. */
   public CompletableFuture<Leadership> campaign(String path, byte[] data, Duration wait) {
     var request = CampaignRequest.newBuilder().setName(path).setData(ByteString.copyFrom(data));
     return deliver(
@@ -336,6 +362,14 @@ public final class AsyncTree {
 
   private Consistency consistency(RequestHeader asked) {
     return linearizable ? Consistency.CONSISTENCY_LINEARIZABLE : asked.getConsistency();
+  }
+
+  private static SetResponse asSet(TransactResponse put) {
+    var result = put.getResults(0);
+    return SetResponse.newBuilder()
+        .setHeader(put.getHeader())
+        .setStat(put.getComparedTrue() ? result.getSet().getStat() : result.getCreate().getStat())
+        .build();
   }
 
   private static ResponseHeader headerOf(Message response) {

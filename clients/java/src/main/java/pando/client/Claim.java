@@ -29,6 +29,9 @@ record Claim(Core core, String name, boolean election, long id, String place, lo
                   || error instanceof PandoException.SessionClosed) {
                 return null; // the place ends with the session
               }
+              if (error instanceof PandoException.PermissionDenied) {
+                return null; // a session may always give up its place, so that is gone
+              }
               throw error;
             });
   }

@@ -68,6 +68,7 @@ final class Core implements Lease {
   private Loop.Timer lease; // ends the session
   private long leaseEnd; // a time of System.nanoTime; guarded by this
   private Link attempt;
+  private Loop.Timer attemptTimer = () -> {};
   private Link link; // null: none
   private long linkedAt;
   private boolean watchesDue; // a task will send their changes
@@ -158,27 +159,39 @@ final class Core implements Lease {
   // --- Life cycle -------------------------------------------------------------------------------
 
   /** Returns a link that is not attached. Throws if the endpoint has no usable address. */
-  Link dial(Endpoint endpoint, Watches served) {
+  Link dial(Endpoint endpoint, Credentials credentials, Watches served) {
     return new Link(
-        options.channel(endpoint, loop), new Signer(options, () -> token), this, loop, served);
+        options.channel(endpoint, credentials.security, loop),
+        new Signer(options, credentials.identities, () -> token),
+        this,
+        loop,
+        served);
   }
 
   /**
    * Moves to another server without an event, unless that could cost a call its place in a queue.
    */
-  boolean tryMove(Endpoint to) {
+  boolean tryMove(Endpoint to, Credentials credentials) {
     if (queued.get() > 0 || closing) {
       return false;
     }
+    move(to, credentials, "moves to the server that it prefers");
+    return true;
+  }
+
+  /**
+   * Replaces the link without an event. The caller brings the credentials, because no heartbeat is
+   * sent until there is a link again.
+   */
+  void move(Endpoint to, Credentials credentials, String logged) {
     Link left = link;
     link = null;
     attempt = null;
-    left.fail(PandoException.unavailable("the session has moved to another server"));
+    left.fail(PandoException.unavailable("the session has moved to another connection"));
     endpoints.wasGood();
     endpoints.choose(to);
-    log(Level.DEBUG, "moves to the server that it prefers");
-    connect();
-    return true;
+    log(Level.DEBUG, logged);
+    connectWith(credentials);
   }
 
   private void beginRound() {
@@ -198,38 +211,67 @@ final class Core implements Lease {
     if (end != null) {
       return;
     }
+    Duration patience = attemptTimeout();
+    long askedAt = System.nanoTime();
+    lineage
+        .credentials(patience)
+        .whenComplete(
+            (credentials, thrown) ->
+                loop.execute(
+                    () -> {
+                      if (end == null && thrown == null) {
+                        connectWith(credentials);
+                      } else if (end == null) {
+                        if (System.nanoTime() - askedAt >= patience.toNanos()) {
+                          endpoints.markSlow();
+                        }
+                        tryNext(PandoException.of(thrown), false);
+                      }
+                    }));
+  }
+
+  private void connectWith(Credentials credentials) {
     Link made;
     try {
-      made = dial(endpoints.current(), watches);
+      made = dial(endpoints.current(), credentials, watches);
     } catch (PandoException unusable) {
       tryNext(unusable, false);
       return;
     }
     attempt = made;
-    Loop.Timer silent = loop.schedule(options.attemptTimeout, () -> made.fail(silent()));
-    made.ended()
-        .thenAccept(
-            why -> {
-              silent.cancel();
-              ended(made, why);
-            });
+    made.ended().thenAccept(why -> ended(made, credentials.security.explain(why)));
+    made.onDenial(
+        new IdentityRenewal(this, made, endpoints.current(), credentials.identities)::denied);
     checkRoot(made)
         .thenCompose(checked -> id == 0 ? openSession(made) : done())
         .thenCompose(
             open -> {
               long sentAt = System.nanoTime();
-              return made.attach(backlog)
-                  .thenAccept(
-                      header -> {
-                        silent.cancel();
-                        attached(made, sentAt, header);
-                      });
+              return made.attach(backlog).thenAccept(header -> attached(made, sentAt, header));
             })
         .exceptionally(
             error -> {
               made.fail(PandoException.of(error));
               return null;
             });
+    // The time runs from here, because a new JVM loads many classes to make the first call.
+    Duration patience = attemptTimeout();
+    if (!made.ended().isDone()) {
+      attemptTimer = loop.schedule(patience, () -> giveUp(made, patience));
+    }
+  }
+
+  private Duration attemptTimeout() {
+    // A successor has no lease until it is open.
+    Duration most = successor && !opened.isDone() ? options.connectTimeout : leaseLeft();
+    return endpoints.attemptTimeout(options.attemptTimeout, most);
+  }
+
+  private void giveUp(Link made, Duration patience) {
+    endpoints.markSlow();
+    made.fail(
+        PandoException.unavailable(
+            "took the connection, and did not answer within " + patience.toMillis() + " ms"));
   }
 
   private static CompletableFuture<Void> done() {
@@ -273,6 +315,8 @@ final class Core implements Lease {
   }
 
   private void attached(Link made, long sentAt, ResponseHeader header) {
+    attemptTimer.cancel();
+    endpoints.markReached();
     renew(sentAt, timeout);
     backlog.rewind();
     link = made;
@@ -296,6 +340,7 @@ final class Core implements Lease {
     if (end != null || made != attempt) {
       return;
     }
+    attemptTimer.cancel();
     boolean served = made == link;
     link = null;
     if (served && System.nanoTime() - linkedAt > LINK_GOOD.toNanos()) {
@@ -306,7 +351,9 @@ final class Core implements Lease {
 
   private void tryNext(PandoException why, boolean served) {
     boolean reopening = successor && !opened.isDone();
-    boolean isFinal = why.isFinal() || (id == 0 && endpoints.allTooOld());
+    // A renewal of the identities may be half written, which must not cost the session.
+    boolean mayBeRenewed = why.isDenial() && opened.isDone() && lineage.identities.mayChange();
+    boolean isFinal = (why.isFinal() && !mayBeRenewed) || (id == 0 && endpoints.allTooOld());
     if (isFinal && (!reopening || why.isFatal())) {
       finish(opened.isDone() ? PandoException.lost(why.getMessage()) : why);
       return;
@@ -371,13 +418,6 @@ final class Core implements Lease {
     Log.write(level, "session " + id + " at " + endpoints.current() + " " + what);
   }
 
-  private PandoException silent() {
-    return PandoException.unavailable(
-        "took the connection, and did not answer within "
-            + options.attemptTimeout.toMillis()
-            + " ms");
-  }
-
   private void unheard() {
     if (opened.isDone()) {
       finish(
@@ -425,6 +465,7 @@ final class Core implements Lease {
       lease.cancel();
     }
     link = null;
+    attemptTimer.cancel();
     if (attempt != null) {
       attempt.fail(end);
     }
@@ -466,6 +507,10 @@ final class Core implements Lease {
       lease.cancel();
       leaseFor(sentAt, timeLeft);
     }
+  }
+
+  private synchronized Duration leaseLeft() {
+    return Duration.ofNanos(leaseEnd - System.nanoTime());
   }
 
   private synchronized void leaseFor(long from, Duration time) {
@@ -530,6 +575,11 @@ final class Core implements Lease {
   /** Returns the current link, or null if there is none. */
   Link link() {
     return link;
+  }
+
+  /** Returns the problem of each endpoint that was tried since the session last had a server. */
+  String failures() {
+    return endpoints.failures();
   }
 
   /** Runs {@code then} when there is a link or the session has ended. */

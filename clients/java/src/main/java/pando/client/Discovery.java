@@ -3,6 +3,7 @@ package pando.client;
 import com.google.protobuf.ByteString;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
@@ -51,6 +52,11 @@ public final class Discovery implements AutoCloseable {
     return cache.isStale();
   }
 
+  /** See {@link TreeCache#problem}. */
+  public Optional<PandoException> problem() {
+    return cache.problem();
+  }
+
   /** See {@link TreeCache#done}. */
   public CompletableFuture<Void> done() {
     return cache.done();
@@ -60,6 +66,11 @@ public final class Discovery implements AutoCloseable {
   @Override
   public void close() {
     cache.close();
+  }
+
+  /** Calls a function on the session's thread when {@link #problem} may have changed. */
+  void onProblem(Runnable function) {
+    cache.problem.listen(function);
   }
 
   private Consumer<TreeChange> onlyChildren(Consumer<TreeChange> function) {

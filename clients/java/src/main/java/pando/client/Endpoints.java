@@ -22,6 +22,8 @@ final class Endpoints {
   private Endpoint current;
   private int tried; // in this round
   private Duration pause = PAUSE_MIN;
+  private boolean someWereSlow; // in this round
+  private int slowRounds; // since an attempt last succeeded
 
   Endpoints(List<String> names) {
     beginRound(names.stream().map(name -> new Endpoint(name, null, "not resolved yet")).toList());
@@ -77,6 +79,30 @@ final class Endpoints {
         >= all.size();
   }
 
+  /** Notes that the attempt at the current endpoint has timed out. */
+  void markSlow() {
+    someWereSlow = true;
+  }
+
+  /** Notes that an attempt has succeeded. */
+  void markReached() {
+    someWereSlow = false;
+    slowRounds = 0;
+  }
+
+  /**
+   * Returns the time for an attempt: {@code least}, doubled up to {@code most} for each round in
+   * which no endpoint worked and an attempt timed out.
+   */
+  Duration attemptTimeout(Duration least, Duration most) {
+    Duration timeout = least;
+    for (int round = 0; round < slowRounds && timeout.compareTo(most) < 0; round++) {
+      Duration doubled = timeout.multipliedBy(2);
+      timeout = doubled.compareTo(most) < 0 ? doubled : most;
+    }
+    return timeout;
+  }
+
   /** Resets the pause. */
   void wasGood() {
     failures.clear();
@@ -92,6 +118,8 @@ final class Endpoints {
       return Duration.ZERO;
     }
     tried = 0;
+    slowRounds += someWereSlow ? 1 : 0;
+    someWereSlow = false;
     Duration due = pause;
     pause = pause.multipliedBy(2).compareTo(PAUSE_MAX) < 0 ? pause.multipliedBy(2) : PAUSE_MAX;
     return due;

@@ -11,12 +11,14 @@ import pando.v1.ObserveResponse;
 
 /**
  * The leader of an election, and then each change of the leader or its data. Empty means that there
- * is none. It continues after a failover and after a lost session, with the leader at that time,
- * and ends when the session is closed. Of more than 10,000 unread items, the oldest are dropped.
+ * is none. It continues after a failover, a lost session and a denial, with the leader at that
+ * time, and ends when the session is closed. Of more than 10,000 unread items, the oldest are
+ * dropped.
  */
 public final class LeaderWatch extends Feed<Optional<ElectionLeader>> implements AutoCloseable {
   private final Lineage lineage;
   private final ObserveRequest request;
+  private final Problem problem;
   private final CompletableFuture<LeaderWatch> started = new CompletableFuture<>();
   private final Runnable closer = this::finish;
   // Used by the session's thread only.
@@ -27,6 +29,7 @@ public final class LeaderWatch extends Feed<Optional<ElectionLeader>> implements
   private LeaderWatch(Lineage lineage, ObserveRequest request) {
     this.lineage = lineage;
     this.request = request;
+    problem = new Problem("observer", request.getName());
   }
 
   static CompletableFuture<LeaderWatch> start(Lineage lineage, String path, Duration timeout) {
@@ -43,6 +46,14 @@ public final class LeaderWatch extends Feed<Optional<ElectionLeader>> implements
           self.observe();
         };
     return lineage.loop.start(self.started, timeout, begin, self.closer);
+  }
+
+  /**
+   * Returns what keeps the observer from following the election, such as PermissionDenied, or what
+   * has ended it. Unless it has ended, it keeps trying.
+   */
+  public Optional<PandoException> problem() {
+    return problem.get();
   }
 
   /** Stops observing. */
@@ -72,6 +83,7 @@ public final class LeaderWatch extends Feed<Optional<ElectionLeader>> implements
               }
               PandoException error = thrown == null ? overloaded : PandoException.of(thrown);
               if (Lineage.passes(error, started.isDone())) {
+                problem.retries(error);
                 lineage.repeat(error, this::observe);
               } else {
                 stop(error);
@@ -106,6 +118,7 @@ public final class LeaderWatch extends Feed<Optional<ElectionLeader>> implements
   }
 
   private void receive(ObserveResponse response) {
+    problem.clear();
     if (last != null && response.getHeader().getRevision() < last.getHeader().getRevision()) {
       return;
     }
@@ -132,7 +145,7 @@ public final class LeaderWatch extends Feed<Optional<ElectionLeader>> implements
       call.cancel(false);
     }
     if (error != null && started.isDone()) {
-      Log.ended("observer", request.getName(), error);
+      problem.ended(error);
     }
     end(error);
     started.completeExceptionally(

@@ -1,7 +1,10 @@
 package pando.client;
 
+import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 import java.util.Iterator;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 
@@ -18,12 +21,17 @@ import java.util.concurrent.CompletableFuture;
  *
  * <p>Each step resigns the previous leadership and waits for the next. The loop ends when this or
  * the session is closed. It throws {@link PandoException} after an interrupt, or if a campaign
- * cannot succeed. One thread iterates, and any thread may close.
+ * cannot succeed. Once it has entered the queue, it waits for the end of a denial. One thread
+ * iterates, and any thread may close.
  */
 public final class Leaderships implements Iterable<Leadership>, AutoCloseable {
   private final Lineage lineage;
   private final String path;
   private final byte[] data;
+  private final Problem problem;
+  // Used by the thread that iterates.
+  private boolean hasEntered; // a server has let it into the queue
+  private boolean isAdmitted; // and it has not been denied since
   // Guarded by this.
   private CompletableFuture<Leadership> campaign; // the latest one, or null
   private Thread candidate;
@@ -33,11 +41,17 @@ public final class Leaderships implements Iterable<Leadership>, AutoCloseable {
     this.lineage = lineage;
     this.path = path;
     this.data = data;
+    problem = new Problem("candidate", path);
   }
 
   @Override
   public Iterator<Leadership> iterator() {
     return java.util.stream.Stream.generate(this::next).takeWhile(Objects::nonNull).iterator();
+  }
+
+  /** Returns the denial that keeps the candidate out of the queue, while it keeps trying. */
+  public Optional<PandoException> problem() {
+    return problem.get();
   }
 
   /** Resigns, or leaves the queue. If another thread leads, its {@code lost()} completes. */
@@ -65,14 +79,25 @@ public final class Leaderships implements Iterable<Leadership>, AutoCloseable {
           previous.resign();
         }
         Tree.refuseIfInterrupted();
-        return Tree.await(enter(), Leadership::releaseAsync);
+        // Only the end of a campaign shows that it was let into the queue. So one that tries once
+        // goes first.
+        Duration wait = isAdmitted ? ChronoUnit.FOREVER.getDuration() : Duration.ZERO;
+        Leadership won = Tree.await(enter(wait), Leadership::releaseAsync);
+        admitted();
+        return won;
+      } catch (PandoException.LockBusy othersLead) {
+        admitted();
       } catch (CancellationException withdrawn) {
         return null;
       } catch (PandoException failed) {
         if (lineage.isClosed()) {
           return null;
         }
-        if (!Lineage.passes(failed, true)) {
+        if (failed.isDenial() && hasEntered) {
+          isAdmitted = false;
+          problem.retries(failed);
+        } else if (failed.isDenial()
+            || !(failed instanceof PandoException.Unavailable || Lineage.passes(failed, true))) {
           throw failed;
         }
         var paused = new CompletableFuture<Void>();
@@ -82,12 +107,18 @@ public final class Leaderships implements Iterable<Leadership>, AutoCloseable {
     }
   }
 
-  private synchronized CompletableFuture<Leadership> enter() {
+  private void admitted() {
+    hasEntered = true;
+    isAdmitted = true;
+    problem.clear();
+  }
+
+  private synchronized CompletableFuture<Leadership> enter(Duration wait) {
     if (closed) {
       throw new CancellationException();
     }
     candidate = Thread.currentThread();
-    campaign = lineage.current().tree().campaign(path, data);
+    campaign = lineage.current().tree().campaign(path, data, wait);
     return campaign;
   }
 

@@ -20,11 +20,14 @@ import pando.v1.RequestHeader;
 final class Lineage {
   static final Duration REFUSED_PAUSE = Duration.ofMillis(500);
 
+  private static final Duration DENIED_PAUSE = Duration.ofSeconds(1);
   private static final Duration TEMPORARY_PAUSE = Duration.ofMillis(20);
   // Lost sessions whose nodes are taken over. Older ones have long expired.
   private static final int LOST_MAX = 64;
 
   final Names names;
+  final Renewable<Security> security;
+  final Renewable<List<String>> identities;
   // Thread-safe.
   final Options options;
   final Loop loop = new Loop(this::fault);
@@ -35,6 +38,7 @@ final class Lineage {
 
   private final Set<Runnable> closers = new LinkedHashSet<>();
   private final Deque<RequestHeader> lost = new ArrayDeque<>();
+  private String lastRefusal; // of a successor, since a session was last open
   private volatile Core shown; // the session that the last of the events was about
   // Changed only while this is locked.
   private volatile Core newest; // perhaps not open yet
@@ -43,6 +47,13 @@ final class Lineage {
   Lineage(Options options) {
     this.options = options;
     names = new Names(options, loop);
+    Duration callTimeMax = options.connectTimeout;
+    security =
+        new Renewable<>(
+            "the certificates", options.securitySource, options.security, loop, callTimeMax);
+    identities =
+        new Renewable<>(
+            "the identities", options.identitiesSource, options.identities, loop, callTimeMax);
     first = new Core(this, options.clusterId, false);
     newest = first;
   }
@@ -57,10 +68,15 @@ final class Lineage {
 
   /**
    * Returns whether an object goes on after an error. Only one that has opened waits for the end of
-   * a refusal: until then, its caller gets the error.
+   * a refusal or a denial: until then, its caller gets the error.
    */
   static boolean passes(PandoException error, boolean hasOpened) {
-    return error.isRefusal() ? hasOpened : isTemporary(error);
+    return (error.isRefusal() || error.isDenial()) ? hasOpened : isTemporary(error);
+  }
+
+  /** Asks for the credentials of a new connection. See {@link Renewable#ask}. */
+  CompletableFuture<Credentials> credentials(Duration timeout) {
+    return security.ask(timeout).thenCombine(identities.ask(timeout), Credentials::new);
   }
 
   /** Returns the ids of the latest sessions that were lost, whose nodes may still exist. */
@@ -75,7 +91,8 @@ final class Lineage {
 
   /** Repeats a step that has failed, after a pause. Thread-safe. */
   void repeat(PandoException why, Runnable step) {
-    loop.schedule(isTemporary(why) && !why.isRefusal() ? TEMPORARY_PAUSE : REFUSED_PAUSE, step);
+    Duration pause = isTemporary(why) && !why.isRefusal() ? TEMPORARY_PAUSE : REFUSED_PAUSE;
+    loop.schedule(why.isDenial() ? DENIED_PAUSE : pause, step);
   }
 
   /** Returns the newest session. If that has ended, starts a successor first. Thread-safe. */
@@ -115,7 +132,9 @@ final class Lineage {
   void ended(Core core, boolean wasOpen) {
     if (wasOpen) {
       lost.add(core.header());
-    } else if (core != first && !closed) {
+      lastRefusal = null;
+    } else if (core != first && !closed && !core.end().reason().equals(lastRefusal)) {
+      lastRefusal = core.end().reason();
       Log.write(Level.WARNING, "no new session can be opened: " + core.end().getMessage());
     }
     if (lost.size() > LOST_MAX) {

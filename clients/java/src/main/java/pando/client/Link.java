@@ -39,6 +39,7 @@ final class Link {
   private final Watches watches;
   private final Deque<Held> held = new ArrayDeque<>();
   private final CompletableFuture<PandoException> ended = new CompletableFuture<>();
+  private Runnable denied = () -> {};
   private Pipeline pipeline;
   private Beat beat;
   private Stream<WatchManyRequest, WatchManyResponse> watch; // null until there is a watch
@@ -69,6 +70,18 @@ final class Link {
   /** Completes with the reason when the link has ended. */
   CompletableFuture<PandoException> ended() {
     return ended;
+  }
+
+  /** Sets the function that is called after each PERMISSION_DENIED and UNAUTHENTICATED. */
+  void onDenial(Runnable function) {
+    denied = function;
+  }
+
+  /** Must be called with each error that the server gives to a request. */
+  void noteError(PandoException error) {
+    if (error.isDenial()) {
+      denied.run();
+    }
   }
 
   /** Attaches the session. Requests sent to earlier servers no longer take effect. */
@@ -103,7 +116,7 @@ final class Link {
   /** Opens a stream. */
   <Q, A> Stream<Q, A> stream(
       MethodDescriptor<Q, A> method, Consumer<A> message, Consumer<PandoException> end) {
-    return new Stream<>(channel, method, message, end);
+    return new Stream<>(channel, method, message, end.andThen(this::noteError));
   }
 
   /** Ends the link. */
@@ -239,6 +252,7 @@ final class Link {
   private void watched(WatchManyResponse response) {
     lease.heard(response.getHeader());
     watches.take(response);
+    response.getEndedList().forEach(watch -> noteError(PandoException.of(watch.getError())));
     release();
   }
 
@@ -269,7 +283,7 @@ final class Link {
     }
   }
 
-  private abstract static class Answers<A> implements StreamObserver<A> {
+  private abstract class Answers<A> implements StreamObserver<A> {
     private final Result<?> result;
 
     private Answers(Result<?> result) {
@@ -278,7 +292,9 @@ final class Link {
 
     @Override
     public void onError(Throwable error) {
-      result.completeExceptionally(PandoException.of(error));
+      PandoException why = PandoException.of(error);
+      noteError(why);
+      result.completeExceptionally(why);
     }
   }
 }

@@ -41,7 +41,11 @@ public final class LockOptions {
     return new LockOptions(request.toBuilder().setData(ByteString.copyFromUtf8(data)), timeout);
   }
 
-  /** Limits the wait. Zero: try once. Default: no limit. */
+  /**
+   * Limits the wait. It then fails with {@link PandoException.LockBusy} if others hold the lock,
+   * and with {@link PandoException.Unavailable} if no server has said so. Zero: try once. Default:
+   * no limit.
+   */
   public LockOptions timeout(Duration timeout) {
     return new LockOptions(request.toBuilder(), Acquisition.limit(timeout));
   }

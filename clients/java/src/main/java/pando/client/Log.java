@@ -15,11 +15,6 @@ final class Log {
     WRITER.execute(() -> print(level, message));
   }
 
-  /** Reports the error that has ended a registration, a cache or an observer. */
-  static void ended(String object, String path, PandoException why) {
-    write(Level.ERROR, "the " + object + " of " + path + " has ended: " + why.getMessage());
-  }
-
   private static void print(Level level, String message) {
     System.getLogger("pando").log(level, message.replaceAll("\\p{Cntrl}", " "));
   }

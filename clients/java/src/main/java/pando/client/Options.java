@@ -1,14 +1,15 @@
 package pando.client;
 
-import io.grpc.ChannelCredentials;
 import io.grpc.ClientInterceptor;
 import io.grpc.Grpc;
-import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.ManagedChannelBuilder;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.Callable;
 import java.util.concurrent.Executor;
 import java.util.regex.Pattern;
 import pando.v1.AclEntry;
@@ -29,14 +30,14 @@ public final class Options {
   final Duration attemptTimeout;
   final long clusterId;
   final List<String> identities;
+  final Callable<List<String>> identitiesSource; // gives those and more; null: they never change
+  final Security security; // unless it has a source
+  final Callable<Security> securitySource; // null: it never changes
   final List<AclEntry> defaultAcl;
   final boolean reopen;
   final boolean orderedEndpoints;
   final Resolver resolver;
   final List<ClientInterceptor> interceptors;
-
-  private final Tls tls;
-  private final ChannelCredentials credentials;
 
   private Options(Builder builder) {
     endpoints = builder.endpoints.addresses();
@@ -53,8 +54,12 @@ public final class Options {
     orderedEndpoints = builder.orderedEndpoints;
     resolver = builder.resolver;
     interceptors = builder.interceptors;
-    tls = builder.tls;
-    credentials = tls == null ? InsecureChannelCredentials.create() : tls.credentials();
+    Callable<List<String>> more = builder.moreIdentities;
+    identitiesSource = more == null ? null : () -> withIdentities(more.call());
+    Tls tls = builder.tls;
+    boolean renewable = tls != null && tls.mayChange();
+    securitySource = renewable ? () -> tls.current().security() : null;
+    security = tls == null || renewable ? Security.PLAINTEXT : tls.security();
   }
 
   /**
@@ -70,31 +75,37 @@ public final class Options {
     return new Builder(endpoints);
   }
 
+  private List<String> withIdentities(List<String> more) {
+    List<String> all = new ArrayList<>(identities);
+    all.addAll(Objects.requireNonNull(more, "it has returned null"));
+    return List.copyOf(all);
+  }
+
   /** Throws {@link PandoException.Unavailable} if the endpoint has no usable address. */
-  ManagedChannel channel(Endpoint endpoint, Executor executor) {
+  ManagedChannel channel(Endpoint endpoint, Security security, Executor executor) {
     if (endpoint.problem() != null) {
       throw PandoException.unavailable(endpoint.problem());
     }
     try {
-      return channelBuilder(endpoint.address())
+      return channelBuilder(endpoint.address(), security)
           .overrideAuthority(
-              tls != null && tls.serverName() != null ? tls.serverName() : endpoint.name())
+              security.serverName() != null ? security.serverName() : endpoint.name())
           .intercept(new ProgramInterceptors(interceptors, executor))
           .executor(executor)
           .build();
-    } catch (IllegalArgumentException malformed) {
-      throw PandoException.unavailable(malformed.getMessage());
+    } catch (RuntimeException malformed) {
+      throw PandoException.unavailable(String.valueOf(malformed.getMessage()));
     }
   }
 
-  private ManagedChannelBuilder<?> channelBuilder(String endpoint) {
+  private static ManagedChannelBuilder<?> channelBuilder(String endpoint, Security security) {
     // The target is a URI, whose path cannot have these characters of an IPv6 address.
     ManagedChannelBuilder<?> builder =
         Grpc.newChannelBuilder(
             "dns:///" + endpoint.replace("%", "%25").replace("[", "%5B").replace("]", "%5D"),
-            credentials);
-    if (tls != null && tls.serverName() != null) {
-      builder.overrideAuthority(tls.serverName());
+            security.credentials());
+    if (security.serverName() != null) {
+      builder.overrideAuthority(security.serverName());
     }
     fixWindow(builder);
     return builder
@@ -128,6 +139,7 @@ public final class Options {
     private long clusterId;
     private Tls tls;
     private List<String> identities = List.of();
+    private Callable<List<String>> moreIdentities;
     private List<AclEntry> defaultAcl = List.of();
     private boolean reopen;
     private boolean orderedEndpoints;
@@ -181,7 +193,8 @@ public final class Options {
     }
 
     /**
-     * A server that does not answer a connection attempt for this long is skipped. Default: 1 s.
+     * A server that does not answer a connection attempt for this long is skipped. After each round
+     * in which no server worked and one was too slow, the time doubles. Default: 1 s.
      */
     public Builder attemptTimeout(Duration timeout) {
       attemptTimeout = positive(timeout);
@@ -203,6 +216,29 @@ public final class Options {
     /** Credentials, such as {@code digest:user:password}. */
     public Builder identities(String... identities) {
       this.identities = List.of(identities);
+      return this;
+    }
+
+    /**
+     * Reads further identities from a file, whenever {@link #identitiesCallback} would call its
+     * function, and replaces that option. The file has one SCHEME:CREDENTIAL per line. Blanks
+     * around it, empty lines and lines with a leading # are ignored. If the file cannot be used at
+     * first, connect throws {@link PandoException.Invalid}. Later, the client logs that and tries
+     * again.
+     */
+    public Builder identitiesFile(Path file) {
+      Objects.requireNonNull(file);
+      return identitiesCallback(() -> CredentialFiles.identities(file));
+    }
+
+    /**
+     * Asks a function for further identities: for each connection, and at most once a second after
+     * a server has denied a request. If they have changed, the session reconnects with them,
+     * without an event. The function runs on a thread of its own, and may block. If it throws or
+     * takes longer than the attempt timeout, that attempt fails.
+     */
+    public Builder identitiesCallback(Callable<List<String>> callback) {
+      moreIdentities = Objects.requireNonNull(callback);
       return this;
     }
 
@@ -252,7 +288,7 @@ public final class Options {
     public Options build() {
       Options options = new Options(this);
       try {
-        options.channelBuilder(options.endpoints.get(0)); // parses them
+        channelBuilder(options.endpoints.get(0), options.security); // parses them
       } catch (RuntimeException malformed) {
         throw new IllegalArgumentException(
             "cannot use the endpoints or the TLS options: " + malformed.getMessage(), malformed);

@@ -5,6 +5,8 @@ import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import pando.v1.Compare;
+import pando.v1.CompareSubject;
 import pando.v1.CreateRequest;
 import pando.v1.GetRequest;
 import pando.v1.NodeKind;
@@ -20,7 +22,7 @@ final class OwnNode {
 
   private final Lineage lineage;
   private final Set<Long> unsure = new HashSet<>(); // sessions in which a create may be applied
-  private long created; // create_revision of the last node that it made; 0: none so far
+  private long created; // create_revision of the last node that it made; 0: none, or removed
   private byte[] data;
   private boolean stale; // the node may not have the data
 
@@ -64,21 +66,39 @@ final class OwnNode {
             });
   }
 
+  /** Deletes the node, even if the session may not read it. */
   CompletableFuture<Void> remove() {
     if (wasNeverMade()) {
       return CompletableFuture.completedFuture(null);
     }
-    return lineage.session().thenCompose(core -> find(core).thenCompose(own -> delete(core, own)));
+    return lineage
+        .session()
+        .thenCompose(core -> find(core).thenCompose(own -> delete(core, own)))
+        .handle(
+            (done, thrown) -> {
+              // A session may always delete its own node. After a denial, the node is gone, or it
+              // is that of a lost session and ends with that.
+              if (thrown != null && !PandoException.of(thrown).isDenial()) {
+                throw PandoException.of(thrown);
+              }
+              created = 0;
+              unsure.clear();
+              return null;
+            });
   }
 
   private CompletableFuture<Void> delete(Core core, Optional<Stat> own) {
-    if (own.isEmpty()) {
-      return CompletableFuture.completedFuture(null);
+    Compare isOwn =
+        Transaction.createRevision(path, own.map(Stat::getCreateRevision).orElse(created));
+    if (own.isEmpty() && unsure.contains(core.id())) {
+      // The revision of a create that was not answered is unknown.
+      isOwn =
+          isOwn.toBuilder()
+              .setSubject(CompareSubject.COMPARE_SUBJECT_EPHEMERAL_OWNER)
+              .setNumber(core.id())
+              .build();
     }
-    return ifStill(core, own.get().getCreateRevision())
-        .delete(path)
-        .commitAsync()
-        .thenRun(() -> {});
+    return new Transaction(core.tree()).when(isOwn).delete(path).commitAsync().thenRun(() -> {});
   }
 
   private CompletableFuture<Void> create(Core core, Optional<Stat> old) {

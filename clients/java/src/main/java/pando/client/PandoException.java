@@ -24,6 +24,7 @@ import pando.v1.Reason;
 public class PandoException extends RuntimeException {
   private static final String MAYBE_APPLIED = "maybe_applied";
   private static final String RETRIABLE = "retriable";
+  private static final String BUSY = "busy";
   private static final String REASON_PREFIX = "REASON_";
   private static final Map<String, Function<Failure, PandoException>> KINDS =
       Map.ofEntries(
@@ -43,7 +44,7 @@ public class PandoException extends RuntimeException {
           Map.entry("QUOTA_EXCEEDED", NoSpace::new),
           Map.entry("NO_SPACE", NoSpace::new),
           Map.entry("COMPACTED", Compacted::new),
-          Map.entry("TIMEOUT", TimedOut::new),
+          Map.entry("TIMEOUT", PandoException::timedOutOrBusy),
           Map.entry("WRONG_CLUSTER", WrongCluster::new),
           // Reasons of this package, not of the servers.
           Map.entry("NO_SERVER", Unavailable::new),
@@ -234,6 +235,10 @@ public class PandoException extends RuntimeException {
     return KINDS.getOrDefault(failure.reason(), PandoException::new).apply(failure);
   }
 
+  private static TimedOut timedOutOrBusy(Failure failure) {
+    return failure.metadata().containsKey(BUSY) ? new LockBusy(failure) : new TimedOut(failure);
+  }
+
   // --- Use --------------------------------------------------------------------------------------
 
   /** Returns whether every other server would answer the same. */
@@ -244,11 +249,14 @@ public class PandoException extends RuntimeException {
     };
   }
 
-  /** Returns whether the caller lacks a right, or its ensemble is gone. That ends every object. */
+  /** Returns whether the caller lacks a right, or a credential was not accepted. */
+  final boolean isDenial() {
+    return this instanceof PermissionDenied || this instanceof Unauthenticated;
+  }
+
+  /** Returns whether the caller is denied, or its ensemble is gone. That ends a successor. */
   final boolean isFatal() {
-    return this instanceof PermissionDenied
-        || this instanceof Unauthenticated
-        || this instanceof WrongCluster;
+    return isDenial() || this instanceof WrongCluster;
   }
 
   /** Returns whether the server has no room for the request now, but may have later. */
@@ -263,6 +271,31 @@ public class PandoException extends RuntimeException {
     }
     Map<String, String> metadata = new HashMap<>(metadata());
     metadata.put(MAYBE_APPLIED, "true");
+    return make(new Failure(reason(), code(), failure.message(), metadata));
+  }
+
+  /** Returns the message without the reason. */
+  final String description() {
+    return failure.message();
+  }
+
+  /** Returns the same error with a likely cause before its message. */
+  final PandoException prefixed(String cause) {
+    return make(new Failure(reason(), code(), cause + ": " + failure.message(), metadata()));
+  }
+
+  /** Returns the error for a wait that a server has ended because others hold {@code path}. */
+  final PandoException asBusy(String path) {
+    Map<String, String> metadata = new HashMap<>(metadata());
+    metadata.put(BUSY, "true");
+    return make(new Failure(reason(), code(), path + " is held by others", metadata));
+  }
+
+  /** Returns the error of a transaction as its failed operation alone would have given it. */
+  final PandoException outsideTransaction() {
+    Map<String, String> metadata = new HashMap<>(metadata());
+    metadata.remove("branch");
+    metadata.remove("failed_operation");
     return make(new Failure(reason(), code(), failure.message(), metadata));
   }
 
@@ -374,8 +407,18 @@ public class PandoException extends RuntimeException {
   /**
    * The call was not answered in time. See {@link #maybeApplied} for what this means for a write.
    */
-  public static final class TimedOut extends PandoException {
+  public static sealed class TimedOut extends PandoException {
     private TimedOut(Failure failure) {
+      super(failure);
+    }
+  }
+
+  /**
+   * A server has ended the wait for a lock or a leadership, because others hold it. Its metadata
+   * has {@code busy}. If no server says so in time, the error is {@link Unavailable} instead.
+   */
+  public static final class LockBusy extends TimedOut {
+    private LockBusy(Failure failure) {
       super(failure);
     }
   }

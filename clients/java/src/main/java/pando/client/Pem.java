@@ -8,7 +8,9 @@ import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
 import java.security.PublicKey;
 import java.security.Signature;
+import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
+import java.security.cert.X509Certificate;
 import java.security.spec.PKCS8EncodedKeySpec;
 import java.util.Arrays;
 import java.util.Base64;
@@ -17,7 +19,7 @@ import java.util.regex.Pattern;
 
 /**
  * Turns PEM texts as tools write them and people save them into the only form that gRPC reads. All
- * methods throw IllegalArgumentException, with the cause, for a text that cannot be used.
+ * methods throw {@link UnusableCredentials}, with the cause, for a text that cannot be used.
  */
 final class Pem {
   private static final Pattern CERTIFICATE =
@@ -31,62 +33,71 @@ final class Pem {
 
   private Pem() {}
 
-  /** Returns only the certificates of the text, which errors call {@code name}. */
-  static byte[] certificates(String name, byte[] text) {
+  /** Returns only the certificates of the text. */
+  static byte[] certificates(PemText text) {
     StringBuilder pem = new StringBuilder();
-    for (Matcher found = CERTIFICATE.matcher(ascii(text)); found.find(); ) {
-      pem.append(block("CERTIFICATE", decode(name, found.group(1))));
+    for (Matcher found = CERTIFICATE.matcher(ascii(text.bytes)); found.find(); ) {
+      byte[] der = decode(text, found.group(1));
+      parse(text, der); // gRPC's error for a damaged certificate would not name the text
+      pem.append(block("CERTIFICATE", der));
     }
     if (pem.isEmpty()) {
-      throw new IllegalArgumentException(
-          "tls " + name + ": there is no PEM CERTIFICATE in it; pass the file's contents");
+      throw text.lacks("CERTIFICATE");
     }
     return pem.toString().getBytes(US_ASCII);
   }
 
-  /** Returns the key of the first of {@code certificates} in PKCS #8 form. */
-  static byte[] privateKey(byte[] text, byte[] certificates) {
-    String pem = ascii(text);
+  static X509Certificate firstCertificate(PemText text) {
+    return parse(text, certificates(text));
+  }
+
+  /** Returns the private key that belongs to {@code own}, in PKCS #8 form. */
+  static byte[] privateKey(PemText text, PublicKey own) {
+    String pem = ascii(text.bytes);
     if (pem.contains("BEGIN ENCRYPTED ") || pem.contains("4,ENCRYPTED")) {
-      throw new IllegalArgumentException(
-          "tls key: it is encrypted; decrypt it with `openssl pkey`");
+      throw text.unusable("it is encrypted; decrypt it with `openssl pkey`");
     }
     Matcher found = KEY.matcher(pem);
     if (!found.find()) {
-      throw new IllegalArgumentException(
-          "tls key: there is no PEM PRIVATE KEY in it; pass the file's contents");
+      throw text.lacks("PRIVATE KEY");
     }
-    byte[] der = decode("key", found.group(2));
+    byte[] der = decode(text, found.group(2));
     try {
-      PublicKey own =
-          CertificateFactory.getInstance("X.509")
-              .generateCertificate(new ByteArrayInputStream(certificates))
-              .getPublicKey();
       byte[] pkcs8 = found.group(1) == null ? der : wrap(der, own);
-      checkPair(pkcs8, own);
+      checkPair(text, pkcs8, own);
       return block("PRIVATE KEY", pkcs8).getBytes(US_ASCII);
     } catch (GeneralSecurityException cause) {
-      throw new IllegalArgumentException(
-          "tls key: it is not the key of the certificate, or one of them is damaged", cause);
+      throw text.unusable("it is not the key of the certificate, or one of them is damaged", cause);
     }
   }
 
-  private static void checkPair(byte[] pkcs8, PublicKey own) throws GeneralSecurityException {
+  private static X509Certificate parse(PemText text, byte[] certificate) {
+    try {
+      return (X509Certificate)
+          CertificateFactory.getInstance("X.509")
+              .generateCertificate(new ByteArrayInputStream(certificate));
+    } catch (CertificateException cause) {
+      throw text.unusable("a certificate in it is damaged", cause);
+    }
+  }
+
+  private static void checkPair(PemText text, byte[] pkcs8, PublicKey own)
+      throws GeneralSecurityException {
     String algorithm = own.getAlgorithm();
     Signature signature =
         switch (algorithm) {
           case "RSA" -> Signature.getInstance("SHA256withRSA");
           case "EC" -> Signature.getInstance("SHA256withECDSA");
           default ->
-              throw new IllegalArgumentException(
-                  "tls key: gRPC for Java cannot use " + algorithm + "; use an ECDSA or RSA key");
+              throw text.unusable(
+                  "gRPC for Java cannot use " + algorithm + "; use an ECDSA or RSA key");
         };
     signature.initSign(
         KeyFactory.getInstance(algorithm).generatePrivate(new PKCS8EncodedKeySpec(pkcs8)));
     byte[] signed = signature.sign();
     signature.initVerify(own);
     if (!signature.verify(signed)) {
-      throw new IllegalArgumentException("tls key: it is not the key of the certificate");
+      throw text.unusable("it is not the key of the certificate");
     }
   }
 
@@ -125,11 +136,11 @@ final class Pem {
     return new String(text, US_ASCII).replaceAll("[^ -~]", "");
   }
 
-  private static byte[] decode(String name, String base64) {
+  private static byte[] decode(PemText text, String base64) {
     try {
       return Base64.getMimeDecoder().decode(base64);
     } catch (IllegalArgumentException cause) {
-      throw new IllegalArgumentException("tls " + name + ": its PEM text is damaged", cause);
+      throw text.unusable("its PEM text is damaged", cause);
     }
   }
 

@@ -91,6 +91,7 @@ final class Pipeline {
         continue;
       }
       PandoException error = PandoException.of(result.getError());
+      link.noteError(error);
       if (error instanceof PandoException.SessionLost) {
         // The session ends first, so that the caller's next call goes to the successor.
         link.fail(error);

@@ -3,11 +3,7 @@ package pando.client;
 import java.time.Duration;
 import java.util.Iterator;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
-import pando.v1.RequestHeader;
-import pando.v1.SyncRequest;
-import pando.v1.TreeServiceGrpc;
 
 /**
  * Finds out when a server that the session prefers to that of its link serves again. Without that,
@@ -53,29 +49,17 @@ final class Rebalancer {
       return;
     }
     Endpoint endpoint = preferred.next();
-    probe(endpoint)
+    Duration timeout = core.options.attemptTimeout;
+    core.lineage
+        .credentials(timeout)
+        .thenCompose(
+            credentials ->
+                Probe.run(core, endpoint, credentials, timeout).thenApply(served -> credentials))
         .whenComplete(
-            (response, thrown) -> {
-              if (core.link() == link && (thrown != null || !core.tryMove(endpoint))) {
+            (credentials, thrown) -> {
+              if (core.link() == link && (thrown != null || !core.tryMove(endpoint, credentials))) {
                 tryNext(preferred);
               }
             });
-  }
-
-  /** Succeeds if a server of the session's ensemble serves at the endpoint. */
-  private CompletableFuture<?> probe(Endpoint endpoint) {
-    Link trial;
-    try {
-      trial = core.dial(endpoint, new Watches(() -> {}));
-    } catch (PandoException unusable) {
-      return CompletableFuture.failedFuture(unusable);
-    }
-    var header = RequestHeader.newBuilder().setClusterId(core.header().getClusterId());
-    var request = SyncRequest.newBuilder().setHeader(header).build();
-    return core.loop
-        .within(
-            core.options.attemptTimeout,
-            () -> trial.greet(TreeServiceGrpc.getSyncMethod(), request))
-        .whenComplete((response, thrown) -> trial.fail(PandoException.closed("the probe is over")));
   }
 }

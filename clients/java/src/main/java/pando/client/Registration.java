@@ -13,19 +13,20 @@ import pando.v1.WatchEvent;
 
 /**
  * An ephemeral node that comes back by itself: after it was deleted, and after its session was
- * lost. If another client has taken the path meanwhile, it waits until that has left. It ends if it
- * may not watch or create its node, or if another ensemble has replaced its own. Thread-safe.
+ * lost. If another client has taken the path meanwhile, it waits until that has left. If it may no
+ * longer watch or create its node, it deletes the node and waits until it may again. It ends if
+ * another ensemble has replaced its own. Thread-safe.
  */
 public final class Registration implements AutoCloseable {
   private final Lineage lineage;
   private final OwnNode node;
+  private final Problem problem;
   private final boolean waits; // NodeExists does not fail the first attempt
   private final CompletableFuture<Void> ended = new CompletableFuture<>();
   private final CompletableFuture<Registration> started = new CompletableFuture<>();
   private final CompletableFuture<Void> removed = new CompletableFuture<>();
-  private final Runnable closer = this::stop;
+  private final Runnable closer = this::finish;
   private volatile Core owner; // the session in which the node exists, or null
-  private volatile PandoException problem;
   // Used by the session's thread only.
   private CompletableFuture<?> turn = CompletableFuture.completedFuture(null);
   private Keeper keeper;
@@ -35,6 +36,7 @@ public final class Registration implements AutoCloseable {
     this.waits = waits;
     this.lineage = lineage;
     this.node = node;
+    problem = new Problem("registration", node.path);
   }
 
   static CompletableFuture<Registration> start(
@@ -61,10 +63,10 @@ public final class Registration implements AutoCloseable {
 
   /**
    * Returns what keeps the node from coming back or from being watched, such as NodeExists. The
-   * registration keeps trying, except after PermissionDenied, Unauthenticated and WrongCluster.
+   * registration keeps trying, except after WrongCluster.
    */
   public Optional<PandoException> problem() {
-    return Optional.ofNullable(problem);
+    return problem.get();
   }
 
   /**
@@ -162,20 +164,30 @@ public final class Registration implements AutoCloseable {
   }
 
   private void failed(PandoException why) {
-    if (!Lineage.passes(why, started.isDone())) {
+    if (!started.isDone() && !Lineage.passes(why, false)) {
       started.completeExceptionally(why);
-    }
-    problem = why;
-    if (why.isFatal()) {
-      if (!started.isCompletedExceptionally()) {
-        Log.ended("registration", node.path, why);
-      }
+      stop(why);
+    } else if (why instanceof PandoException.WrongCluster) {
+      problem.ended(why);
       ended.completeExceptionally(why);
-      stop();
-    }
-    if (!stopped) {
+      stop(why);
+    } else if (why.isDenial() && !mayBeRenewed()) {
+      problem.retries(why);
+      // Others must not find a member that can no longer look after its node.
+      inTurn(node::remove).whenComplete((done, thrown) -> lineage.repeat(why, this::keep));
+    } else {
+      problem.retries(why);
       lineage.repeat(why, this::keep);
     }
+  }
+
+  /**
+   * Returns whether new identities may end a denial before the next attempt. The node stays for
+   * that long, so that a change of password does not take a server out of its service.
+   */
+  private boolean mayBeRenewed() {
+    return lineage.identities.mayChange()
+        && problem.get().filter(PandoException::isDenial).isEmpty();
   }
 
   private void dismissKeeper() {
@@ -186,14 +198,19 @@ public final class Registration implements AutoCloseable {
     owner = null;
   }
 
-  private void stop() {
+  private void finish() {
+    stop(null);
+  }
+
+  /** Ends the registration because of an error, or (null) because it was closed. */
+  private void stop(PandoException why) {
     if (!stopped) {
       stopped = true;
       lineage.forget(closer);
       dismissKeeper();
       started.completeExceptionally(PandoException.closed("the session was closed"));
       ended.complete(null);
-      if (problem instanceof PandoException.WrongCluster) {
+      if (why instanceof PandoException.WrongCluster) {
         removed.complete(null); // the node is gone with its ensemble
       } else {
         remove();
@@ -294,12 +311,16 @@ public final class Registration implements AutoCloseable {
     private void restored(PandoException error) {
       again.cancel();
       if (error == null) {
-        problem = refusal;
+        if (refusal == null) {
+          problem.clear();
+        } else {
+          problem.retries(refusal);
+        }
         owner = core;
         started.complete(Registration.this);
       } else if (error instanceof PandoException.NodeExists) {
         owner = null;
-        problem = error;
+        problem.retries(error);
         if (!waits) {
           started.completeExceptionally(error);
         }

@@ -27,7 +27,8 @@ public final class Session extends Tree implements AutoCloseable {
   /**
    * Opens a session on the first endpoint that answers. Throws {@link PandoException.Unavailable}
    * if none answers in time, with the problem of each endpoint in the message, and {@link
-   * PandoException.Unauthenticated} if a credential is not accepted.
+   * PandoException.Unauthenticated} if a credential is not accepted. Throws {@link
+   * PandoException.Invalid} at once if a file of credentials cannot be used.
    */
   public static Session connect(Options options) {
     Lineage lineage = new Lineage(options);

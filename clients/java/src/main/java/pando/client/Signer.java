@@ -9,6 +9,7 @@ import io.grpc.ClientInterceptor;
 import io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
+import java.util.List;
 import java.util.function.Supplier;
 import pando.v1.SessionServiceGrpc;
 
@@ -26,10 +27,12 @@ final class Signer implements ClientInterceptor {
       Metadata.Key.of("pando-session-token-bin", Metadata.BINARY_BYTE_MARSHALLER);
 
   private final Options options;
+  private final List<String> identities;
   private final Supplier<byte[]> token; // gives null until the session is open
 
-  Signer(Options options, Supplier<byte[]> token) {
+  Signer(Options options, List<String> identities, Supplier<byte[]> token) {
     this.options = options;
+    this.identities = identities;
     this.token = token;
   }
 
@@ -44,7 +47,7 @@ final class Signer implements ClientInterceptor {
     return new SimpleForwardingClientCall<>(next.newCall(method, callOptions)) {
       @Override
       public void start(Listener<A> listener, Metadata headers) {
-        for (String identity : options.identities) {
+        for (String identity : identities) {
           if (isHeaderText(identity)) {
             headers.put(IDENTITY, identity);
           } else {

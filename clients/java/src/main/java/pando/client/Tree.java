@@ -136,6 +136,16 @@ public class Tree {
     return set(path, data.getBytes(UTF_8), expectedVersion);
   }
 
+  /** Sets a node's data, or creates the node with its parents. See {@link AsyncTree#put}. */
+  public final SetResponse put(String path, byte[] data) {
+    return await(blocking().put(path, data));
+  }
+
+  /** Sets or creates a node with text, as UTF-8. */
+  public final SetResponse put(String path, String data) {
+    return put(path, data.getBytes(UTF_8));
+  }
+
   /** Replaces a node's ACL. See {@link Acls#parse}. */
   public final SetAclResponse setAcl(String path, String... acl) {
     return setAcl(SetAclRequest.newBuilder().setPath(path).addAllAcl(Acls.parse(acl)).build());

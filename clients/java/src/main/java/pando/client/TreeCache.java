@@ -14,12 +14,13 @@ import pando.v1.WatchEvent;
 /**
  * A local copy of a subtree, which follows its changes. It is always at one revision, so it never
  * shows half of a transaction. When a call of the session returns, the copy has the changes that
- * precede its response. After COMPACTED, a lost session or a refusal of its watch, the cache reads
- * the subtree again and reports the differences. Nodes that the session may not read are left out.
- * Thread-safe.
+ * precede its response. After COMPACTED, a lost session, or a refusal or denial of its watch, the
+ * cache reads the subtree again and reports the differences. Nodes that the session may not read
+ * are left out. Thread-safe.
  */
 public final class TreeCache implements AutoCloseable {
   final String root;
+  final Problem problem;
 
   private final Lineage lineage;
   private final CompletableFuture<TreeCache> started = new CompletableFuture<>();
@@ -36,6 +37,7 @@ public final class TreeCache implements AutoCloseable {
   private TreeCache(Lineage lineage, String root) {
     this.lineage = lineage;
     this.root = root;
+    problem = new Problem("cache", root);
   }
 
   static CompletableFuture<TreeCache> start(Lineage lineage, String root, Duration timeout) {
@@ -70,12 +72,21 @@ public final class TreeCache implements AutoCloseable {
   }
 
   /**
-   * Returns whether the copy may be out of date: while the session is suspended or lost, until the
-   * cache has caught up after that, and once the cache has ended. It can still be read.
+   * Returns whether the copy may be out of date: while the session is suspended or lost or the
+   * cache is denied, until the cache has caught up after that, and once the cache has ended. It can
+   * still be read.
    */
   public boolean isStale() {
     Core core = source;
     return core == null || !core.isUpToDate();
+  }
+
+  /**
+   * Returns what keeps the cache from reading the subtree again, such as PermissionDenied, or what
+   * has ended it. Unless it has ended, it keeps trying.
+   */
+  public Optional<PandoException> problem() {
+    return problem.get();
   }
 
   /** Returns the present state, for several reads at one revision. */
@@ -108,8 +119,8 @@ public final class TreeCache implements AutoCloseable {
 
   /**
    * Returns a future that completes when the cache or the session is closed, and fails when the
-   * cache does, for example with PermissionDenied. The cache then keeps its last state. Functions
-   * that depend on the future may block.
+   * cache does, for example with WrongCluster. The cache then keeps its last state. Functions that
+   * depend on the future may block.
    */
   public CompletableFuture<Void> done() {
     return done.whenCompleteAsync((closed, error) -> {}, Callbacks.THREADS);
@@ -158,7 +169,7 @@ public final class TreeCache implements AutoCloseable {
       started.completeExceptionally(PandoException.closed("the session was closed"));
     } else {
       if (started.isDone() && !done.isDone()) {
-        Log.ended("cache", root, error);
+        problem.ended(error);
       }
       done.completeExceptionally(error);
       started.completeExceptionally(error);
@@ -215,6 +226,7 @@ public final class TreeCache implements AutoCloseable {
     public void ended(PandoException why) {
       if (follower == this && Lineage.passes(why, started.isDone())) {
         dismissFollower();
+        problem.retries(why);
         lineage.repeat(why, TreeCache.this::load);
       } else if (follower == this) {
         stop(why);
@@ -229,6 +241,7 @@ public final class TreeCache implements AutoCloseable {
         listeners.forEach(listener -> listener.put(changes));
       }
       loaded = null;
+      problem.clear();
       source = core;
       started.complete(TreeCache.this);
     }

@@ -14,6 +14,7 @@ import static pando.client.World.until;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -64,6 +65,30 @@ class EndpointsTest {
             "the registry is down")) {
       assertTrue(message.contains(part), message);
     }
+  }
+
+  @Test
+  void slowStart() {
+    var far = List.of(world.ensemble.other("sluggish 1 1"), world.ensemble.other("sluggish 2 1"));
+    Session session = world.connect(options(far).attemptTimeout(ms(300)).connectTimeout(PATIENCE));
+    assertTrue(session.linearizable().exists(world.root));
+  }
+
+  @Test
+  void theAttemptTimeoutDoublesOnlyAfterASlowRoundAndUntilASuccess() {
+    var endpoints = new Endpoints(List.of("a:1", "b:1"));
+    Supplier<Long> next =
+        () -> {
+          endpoints.leave(PandoException.unavailable("down"));
+          return endpoints.attemptTimeout(ms(100), ms(300)).toMillis();
+        };
+    endpoints.markSlow();
+    assertEquals(
+        List.of(100L, 200L, 200L, 200L), List.of(next.get(), next.get(), next.get(), next.get()));
+    endpoints.markSlow();
+    assertEquals(List.of(200L, 300L), List.of(next.get(), next.get()));
+    endpoints.markReached();
+    assertEquals(100L, next.get());
   }
 
   @Test

@@ -6,6 +6,8 @@ import java.io.IOException;
 import java.io.PrintStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -19,6 +21,26 @@ final class Ensemble implements AutoCloseable {
 
   /** A server that requires client certificates, and PEM texts to connect with. */
   record TlsServer(String endpoint, String ca, String certificate, String key, String other_ca) {}
+
+  /** A server that requires client certificates, and the files to connect with. */
+  record Renewable(String endpoint, String ca_file, String certificate_file, String key_file) {
+    Path certificate() {
+      return Path.of(certificate_file);
+    }
+
+    Path key() {
+      return Path.of(key_file);
+    }
+
+    Tls files() {
+      return Tls.fromFiles(Path.of(ca_file), certificate(), key());
+    }
+
+    Tls texts() throws IOException {
+      return Tls.trusting(Files.readAllBytes(Path.of(ca_file)))
+          .showing(Files.readAllBytes(certificate()), Files.readAllBytes(key()));
+    }
+  }
 
   /** A client's PEM texts, and a word of the error if they cannot be used. */
   record KeyForm(String name, String ca, String certificate, String key, String says) {}
@@ -129,6 +151,11 @@ final class Ensemble implements AutoCloseable {
   TlsServer tls(String name) {
     in.println("tls " + name);
     return new Gson().fromJson(line(), TlsServer.class);
+  }
+
+  Renewable renewable() {
+    in.println("renewable");
+    return new Gson().fromJson(line(), Renewable.class);
   }
 
   Forgetful forgetful() {

@@ -23,6 +23,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.function.Executable;
 
 /** The scenarios of locks and elections. */
 class LockTest {
@@ -185,6 +186,63 @@ class LockTest {
     assertFalse(waiting.isDone());
     held.release();
     assertTrue(guarded(holder, result(waiting)));
+  }
+
+  @Test
+  void lockBusy() {
+    String front = world.ensemble.front(1);
+    Session session =
+        world.connect(
+            options(List.of(front)).sessionTimeout(ms(30_000)).operationTimeout(ms(3000)));
+    world.connect().lock(world.root);
+    List<Executable> waits = new ArrayList<>();
+    for (Duration timeout : List.of(Duration.ZERO, ms(300))) {
+      waits.add(() -> session.lock(world.root, LockOptions.exclusive().timeout(timeout)));
+      waits.add(() -> session.campaign(world.root, "", timeout));
+    }
+    for (Executable wait : waits) {
+      PandoException.TimedOut busy = assertThrows(PandoException.LockBusy.class, wait);
+      assertEquals(List.of("TIMEOUT", "true"), List.of(busy.reason(), busy.metadata().get("busy")));
+    }
+    world.ensemble.fault("silence", front);
+    waits.forEach(wait -> assertThrows(PandoException.Unavailable.class, wait));
+    eventually(() -> session.state() == SessionEvent.SUSPENDED);
+    var outage = assertThrows(PandoException.Unavailable.class, waits.get(2));
+    assertTrue(outage.getMessage().contains(front + ": "), outage::toString);
+  }
+
+  @Test
+  void lockLostAtRestore() throws Throwable {
+    String server = world.ensemble.other("stranger");
+    Session session = world.connect(options(List.of(server)).sessionTimeout(ms(30_000)));
+    HeldLock lock = session.lock("/lock");
+    world.ensemble.fault("backup", server);
+    world.ensemble.fault("restore", server);
+    World.takes(0, 1000, () -> result(lock.lost()));
+    assertFalse(lock.isHeld());
+    assertEquals(SessionEvent.LOST, session.state());
+  }
+
+  @Test
+  void lockBehindNginx() throws InterruptedException {
+    var behind = options(List.of(world.ensemble.other("nginx"))).sessionTimeout(ms(30_000));
+    Session holder = world.connect(behind);
+    Session waiter = world.connect(behind);
+    HeldLock held = holder.lock(world.root);
+    var waiting = enqueue(waiter, LockOptions.exclusive());
+    Watch watch = waiter.watch(Watch.node(world.root));
+    for (int server = 1; server <= 3; server++) {
+      world.ensemble.kill(server);
+      holder.within(PATIENCE).set(world.root, "without " + server);
+      world.ensemble.heal();
+    }
+    for (int server = 1; server <= 3; server++) {
+      assertEquals("without " + server, watch.poll(PATIENCE).getData().toStringUtf8());
+    }
+    assertTrue(held.isHeld() && guarded(holder, held));
+    assertFalse(waiting.isDone());
+    held.release();
+    assertTrue(guarded(waiter, result(waiting)));
   }
 
   @Test

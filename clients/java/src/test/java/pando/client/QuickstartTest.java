@@ -36,7 +36,7 @@ class QuickstartTest {
             .results()
             .map((MatchResult block) -> block.group(1))
             .toList();
-    assertEquals(3, blocks.size());
+    assertEquals(4, blocks.size());
     assertTrue(blocks.get(0).lines().count() <= LINES_MAX);
     String own =
         Files.readString(Path.of("src/test/java/pando/client/quickstart/Quickstart.java"))

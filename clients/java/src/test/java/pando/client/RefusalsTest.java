@@ -102,14 +102,16 @@ class RefusalsTest {
   }
 
   @Test
-  void aRegistrationEndsIfItsNodeIsDenied() {
+  void aRegistrationWaitsWhileItsNodeIsDenied() {
     Session session = world.connect();
     Registration registration = session.register(world.root + "/a", "");
-    session.setAcl(world.root, "world:anyone:dr");
+    session.setAcl(world.root, "world:anyone:dra");
     session.delete(registration.path());
     awaitProblem(registration, "PERMISSION_DENIED");
-    assertThrows(PandoException.SessionClosed.class, () -> registration.setData(""));
+    registration.setData("later");
     assertFalse(registration.isRegistered());
-    registration.close();
+    session.setAcl(world.root, "world:anyone:cdrwa");
+    eventually(registration::isRegistered);
+    assertEquals("later", session.get(registration.path()).getData().toStringUtf8());
   }
 }

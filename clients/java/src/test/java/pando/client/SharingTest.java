@@ -12,7 +12,6 @@ import static pando.client.World.result;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletionException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import pando.v1.CreateRequest;
@@ -102,8 +101,8 @@ class SharingTest {
     var denied = PandoException.PermissionDenied.class;
     assertThrows(denied, () -> watch.poll(PATIENCE));
     assertInstanceOf(denied, result(lock.lost()));
-    assertInstanceOf(
-        denied, assertThrows(CompletionException.class, () -> result(cache.done())).getCause());
+    eventually(() -> cache.problem().filter(denied::isInstance).isPresent());
+    assertTrue(cache.isStale() && !cache.done().isDone());
     eventually(() -> registration.problem().filter(denied::isInstance).isPresent());
     String full = world.root + "/full";
     world.ensemble.fault("ration", full);

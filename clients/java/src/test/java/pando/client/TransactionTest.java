@@ -99,4 +99,37 @@ class TransactionTest {
       assertFalse(refused.getMessage().contains("secret"));
     }
   }
+
+  @Test
+  void put() {
+    Session ann =
+        world.connect(
+            World.options(world.ensemble.endpoints())
+                .identities("digest:ann:secret")
+                .defaultAcl("auth::cdrwa", "world:anyone:r"));
+    String path = world.root + "/a/b";
+    assertEquals(ann.put(path, "1").getStat(), ann.get(path).getStat());
+    assertEquals(0, ann.get(path).getStat().getEphemeralOwner());
+    assertEquals(1, World.result(ann.async().put(path, new byte[] {'2'})).getStat().getVersion());
+    assertEquals("2", ann.get(path).getData().toStringUtf8());
+
+    Session other = world.connect();
+    var denied = PandoException.PermissionDenied.class;
+    var plain = assertThrows(denied, () -> other.set(path, ""));
+    var put = assertThrows(denied, () -> other.put(path, ""));
+    assertEquals(plain.getMessage(), put.getMessage());
+    assertEquals(plain.metadata(), put.metadata());
+    assertEquals(
+        assertThrows(PandoException.Invalid.class, () -> other.set("no-slash", "")).getMessage(),
+        assertThrows(PandoException.Invalid.class, () -> other.put("no-slash", "")).getMessage());
+
+    String front = world.ensemble.front(1);
+    Session session = world.connect(front);
+    world.ensemble.fault("mute", front);
+    var resent = session.within(World.PATIENCE).async().put(world.root + "/once", new byte[0]);
+    World.eventually(() -> other.exists(world.root + "/once"));
+    world.ensemble.fault("cut", front);
+    assertEquals(0, World.result(resent).getStat().getVersion());
+    assertEquals(0, session.get(world.root + "/once").getStat().getVersion());
+  }
 }

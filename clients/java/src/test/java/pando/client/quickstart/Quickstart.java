@@ -2,9 +2,14 @@ package pando.client.quickstart;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.grpc.Grpc;
+import io.grpc.InsecureChannelCredentials;
+import io.grpc.ManagedChannel;
+import io.grpc.NameResolverRegistry;
 import pando.client.HeldLock;
 import pando.client.Leadership;
 import pando.client.PandoException;
+import pando.client.PandoNameResolverProvider;
 import pando.client.Registration;
 import pando.client.Session;
 import pando.client.TreeCache;
@@ -55,5 +60,12 @@ public final class Quickstart {
       cache.listen(change -> System.out.println(change.kind() + " " + change.node().path()));
       System.out.println(cache.get(registration.path()).orElseThrow().text());
     }
+  }
+
+  public static ManagedChannel channel(Session session) {
+    NameResolverRegistry.getDefaultRegistry().register(new PandoNameResolverProvider(session));
+    return Grpc.newChannelBuilder("pando:///services/web", InsecureChannelCredentials.create())
+        .defaultLoadBalancingPolicy("round_robin")
+        .build();
   }
 }

@@ -1,0 +1,88 @@
+package pando.client;
+
+import static java.nio.charset.StandardCharsets.UTF_16BE;
+import static java.nio.charset.StandardCharsets.UTF_16LE;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.Charset;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Pattern;
+
+/** Reads files of credentials. All methods throw {@link UnusableCredentials}. */
+final class CredentialFiles {
+  // A bundle of all public CAs has a twentieth of this size.
+  private static final int BYTES_MAX = 4 << 20;
+  // The blanks include byte order marks, and the spaces of text that was copied from a web page.
+  private static final String BLANKS = "[\\s\\u00a0\\u200b\\u202f\\u3000\\ufeff]+";
+  private static final Pattern BLANKS_AROUND = Pattern.compile("^" + BLANKS + "|" + BLANKS + "\\z");
+  private static final Pattern SCHEME = Pattern.compile("[A-Za-z0-9._-]+:");
+  // Decoding turns bytes that are not text into the replacement character.
+  private static final Pattern NOT_TEXT = Pattern.compile("[\\p{Cntrl}\\ufffd]");
+
+  private CredentialFiles() {}
+
+  /** Returns the bytes of a file, which errors call {@code name}. */
+  static byte[] read(String name, Path file) {
+    try (InputStream in = Files.newInputStream(file)) {
+      byte[] bytes = in.readNBytes(BYTES_MAX + 1);
+      if (bytes.length > BYTES_MAX) {
+        throw new UnusableCredentials(name + ": it has more than " + BYTES_MAX + " bytes");
+      }
+      return bytes;
+    } catch (NoSuchFileException missing) {
+      throw new UnusableCredentials(name + ": there is no such file");
+    } catch (IOException unreadable) {
+      throw new UnusableCredentials(name + ": it cannot be read: " + unreadable);
+    }
+  }
+
+  /** Returns the identities of a file in the format of the command line's {@code --auth-file}. */
+  static List<String> identities(Path file) {
+    String name = "identities file " + file;
+    byte[] bytes = read(name, file);
+    List<String> lines = new String(bytes, charset(bytes)).lines().toList();
+    List<String> identities = new ArrayList<>();
+    for (int i = 0; i < lines.size(); i++) {
+      String line = BLANKS_AROUND.matcher(lines.get(i)).replaceAll("");
+      if (!line.isEmpty() && !line.startsWith("#")) {
+        check(name + ": line " + (i + 1), line);
+        identities.add(line);
+      }
+    }
+    if (identities.isEmpty()) {
+      throw new UnusableCredentials(
+          name + ": there is no credential in it; write one per line, like digest:user:password");
+    }
+    return List.copyOf(identities);
+  }
+
+  private static void check(String where, String identity) {
+    if (!SCHEME.matcher(identity).lookingAt()) {
+      throw new UnusableCredentials(
+          where
+              + ": a credential has the form SCHEME:CREDENTIAL, without quotes,"
+              + " like digest:user:password");
+    }
+    if (NOT_TEXT.matcher(identity).find()) {
+      throw new UnusableCredentials(
+          where + ": a credential must be UTF-8 without control characters");
+    }
+  }
+
+  /** Recognizes UTF-16, which PowerShell writes, by its byte order mark or a first zero byte. */
+  private static Charset charset(byte[] bytes) {
+    if (bytes.length < 2) {
+      return UTF_8;
+    }
+    if (bytes[0] == 0 || bytes[0] == (byte) 0xfe) {
+      return UTF_16BE;
+    }
+    return bytes[1] == 0 || bytes[0] == (byte) 0xff ? UTF_16LE : UTF_8;
+  }
+}
