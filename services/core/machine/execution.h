@@ -120,10 +120,11 @@ class Execution {
   // session_client.cc
   model::Reply Execute(const model::IdentifySession& identify);
   model::Reply Execute(const model::JoinNamespace& join);
-  // Returns true if the node is an ephemeral one of the command's session, and that session may
-  // remove it whatever ACLs and namespaces say. Otherwise a holder whose password was revoked would
-  // block its lock for as long as it lives. ZooKeeper's clients get ZooKeeper's answer.
-  bool MayAlwaysRemove(std::string_view path) const;
+  // Returns true if the node is an ephemeral one of the command's session, and that is a gRPC
+  // session. It may then remove the node whatever ACLs and namespaces say: otherwise a holder whose
+  // password was revoked would block its lock for as long as it lives. ZooKeeper's clients get
+  // ZooKeeper's answer. Always false below kLeaseGraceVersion.
+  bool OwnsOverGrpc(std::string_view path) const;
   model::Error CheckClient(const model::OpenSession& open) const;
   void RecordNewClient(model::SessionId id, const model::OpenSession& open);
   // Records the command's identities and server as the session's.

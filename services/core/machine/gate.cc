@@ -100,7 +100,7 @@ model::Error Execution::CheckEntriesBelow(const std::string& path) const {
 
 model::Error Execution::CheckGate(const model::Delete& del) const {
   model::Error error = CheckEntry(namespaces().Of(del.path), del.path, true);
-  if (!error.ok() && !MayAlwaysRemove(del.path)) return error;
+  if (!error.ok() && !OwnsOverGrpc(del.path)) return error;
   if (model::IsWithin(del.path, model::kZooKeeperPath)) {
     return del.recursive ? CheckEntriesBelow(del.path) : model::Error();
   }

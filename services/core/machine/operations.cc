@@ -12,6 +12,7 @@
 #include "machine/execution.h"
 #include "model/limits.h"
 #include "model/path.h"
+#include "model/place_name.h"
 #include "model/sequence.h"
 #include "model/usage.h"
 #include "model/zookeeper.h"
@@ -443,7 +444,10 @@ void Execution::CreateNode(const std::string& path, const model::Create& create,
   if (Error error = CheckExpected(set.expected_version); !error.ok()) return error;
   if (Error error = CheckData(set.data); !error.ok()) return error;
   if (node == nullptr) return NoNode(set.path);
-  if (Error error = Permit(acl::Needs(set), set.path, *node); !error.ok()) return error;
+  if (Error error = Permit(acl::Needs(set), set.path, *node); !error.ok()) {
+    // The ACL of a place names the password with which it was taken. A retry may have a newer one.
+    if (!model::IsPlaceName(model::LastName(set.path)) || !OwnsOverGrpc(set.path)) return error;
+  }
   const bool of_system = set.path.starts_with(model::kZooKeeperPath);
   if (of_system) {
     if (Error error = CheckSystemSet(set.path); !error.ok()) return error;
@@ -512,7 +516,7 @@ Error Execution::DeleteOrFail(const model::Delete& del, OperationResult* result)
   const tree::Node* parent_node = state_->tree().Find(parent);
   if (parent_node == nullptr) return missing();
   Error denied = Permit(acl::Needs(del), parent, *parent_node);
-  if (!denied.ok() && !MayAlwaysRemove(del.path)) return denied;
+  if (!denied.ok() && !OwnsOverGrpc(del.path)) return denied;
   const tree::Node* node = state_->tree().Find(del.path);
   if (node == nullptr) return missing();
   const int64_t version = node->record().version;

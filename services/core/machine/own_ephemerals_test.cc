@@ -56,6 +56,16 @@ TEST_F(OwnEphemerals, GrpcSessionRemovesThemFromVersion8On) {
   }
 }
 
+TEST_F(OwnEphemerals, GrpcSessionKeepsItsPlaceUnlessANamespaceShutsItOut) {
+  Do(model::SetMachineVersion{model::kLeaseGraceVersion});
+  const std::string place = "session-0000000000000001";
+  OpenWithNodes(model::Protocol::kGrpc, place);
+  EXPECT_EQ(AsOutsider(model::Set{"/guarded/" + place, "kept"}), Reason::kOk);
+  EXPECT_EQ(AsOutsider(model::Set{"/space/" + place, "kept"}), Reason::kPermissionDenied);
+  OpenWithNodes(model::Protocol::kGrpc, "other");
+  EXPECT_EQ(AsOutsider(model::Set{"/guarded/" + place, "taken"}), Reason::kPermissionDenied);
+}
+
 TEST_F(OwnEphemerals, AllElseIsStillDenied) {
   Do(model::SetMachineVersion{model::kLeaseGraceVersion});
   OpenWithNodes(model::Protocol::kZooKeeper, "other");

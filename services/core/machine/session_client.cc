@@ -35,7 +35,7 @@ model::Error Execution::CheckClient(const model::OpenSession& open) const {
   return error.ok() ? CheckRoomForSession(*state_, *space) : error;
 }
 
-bool Execution::MayAlwaysRemove(std::string_view path) const {
+bool Execution::OwnsOverGrpc(std::string_view path) const {
   if (!command_.session || state_->version() < model::kLeaseGraceVersion) return false;
   const tree::Node* node = state_->tree().Find(path);
   if (node == nullptr || node->record().owner != command_.session) return false;

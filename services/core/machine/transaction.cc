@@ -59,7 +59,7 @@ Error Execution::CheckCompare(const Compare& compare) const {
   if (denied.ok() && node != nullptr) denied = Permit(acl::Needs(compare), compare.path, *node);
   if (denied.ok() || compare.subject == Compare::Subject::kData) return denied;
   // A client guards the removal of its own node with compares of the node's Stat.
-  return MayAlwaysRemove(compare.path) ? Error() : denied;
+  return OwnsOverGrpc(compare.path) ? Error() : denied;
 }
 
 bool Execution::Holds(const Compare& compare) const {
