@@ -97,6 +97,34 @@ TEST_F(AttemptsTest, RetryThatTimesOutLeavesThePlaceOfTheLostAttempt) {
   EXPECT_EQ(Places().size(), 1U);
 }
 
+TEST_F(AttemptsTest, RetryThatIsCancelledAtItsTurnLeaves) {
+  const auto other = Finished(Open());
+  const auto lost = Finished(session_);
+  const auto retry = Finished(session_);
+  ASSERT_TRUE(Unlock(other->done()->place.path, other->session).ok());
+  EndWait(retry.get(), /*cancels=*/true);
+  Run(retry.get());
+  EXPECT_TRUE(Places().empty());
+}
+
+TEST_F(AttemptsTest, RefusalThatHasEndedLeavesTheGrantedPlaceAlone) {
+  const std::string contender = std::string(kName) + "/_c_1-lock-0000000001";
+  const model::Create create{
+      .path = contender, .kind = model::NodeKind::kEphemeral, .create_parents = true};
+  ASSERT_TRUE(Do(create, Open()).ok());
+  const auto first = Call(session_);
+  while (Places().empty()) Step(first.get());
+  const auto refused = Call(session_);
+  RunToWrite(refused.get());
+  Step(refused.get());
+  RunToWrite(refused.get());
+  ASSERT_TRUE(Do(model::Delete{contender}).ok());
+  Run(first.get());
+  ASSERT_TRUE(first->holds());
+  Run(refused.get());
+  EXPECT_EQ(Places().size(), 1U);
+}
+
 TEST_F(AttemptsTest, LateUnlockLeavesTheNextLockAlone) {
   const std::string path = Finished(session_)->done()->place.path;
   for (const bool retry_succeeds : {true, false}) {

@@ -80,6 +80,7 @@ Waiter::Step Waiter::Start() {
   is_resumed_ = false;
   place_ = {};
   written_version_.reset();
+  has_waited_since_write_ = false;
   return Read{model::GetAcl{name_}, /*linearizable=*/true};
 }
 
@@ -157,27 +158,24 @@ Waiter::Step Waiter::Decide() {
   if (own == places.end()) return OnPlaceGone();
   place_ = *own;
   const bool holds = static_cast<size_t>(own - places.begin()) < CountHolders(places);
+  if (!holds) has_waited_since_write_ = written_version_.has_value();
   if (cancelled_) {
-    if (written_version_ == 0 || (written_version_ && !holds)) {
-      return Leave(*written_version_, TimedOut());
-    }
-    return Done{.place = {}, .error = TimedOut()};
+    const bool may_leave = written_version_ == 0 || has_waited_since_write_;
+    return may_leave ? Leave(TimedOut()) : Done{.place = {}, .error = TimedOut()};
   }
-  // Each of these two refusals applies to every call with this claim, so none was granted the
-  // place.
-  if (model::Error error = CheckPermits(name_, places.begin(), own); !error.ok()) {
-    return Leave(place_.version, std::move(error));
-  }
+  model::Error refusal = CheckPermits(name_, places.begin(), own);
   const std::optional<Listing::Contender>& contender = listing_.oldest_contender();
   may_have_contenders_ = contender && contender->created <= place_.token;
   // A contender behind the head is about to withdraw, which a waiter can wait for.
-  if (contender && contender->created <= (holds ? place_.token : places.front().token)) {
-    return Leave(place_.version, listing_.CheckNoContender());
+  if (refusal.ok() && contender &&
+      contender->created <= (holds ? place_.token : places.front().token)) {
+    refusal = listing_.CheckNoContender();
   }
-  const bool is_last_writer = written_version_ == place_.version && listed_at_once_;
-  if (holds) return is_last_writer || is_resumed_ ? Done{.place = place_} : Keep(holds);
+  const bool is_last_writer = written_version_ == place_.version;
+  if (!refusal.ok()) return is_last_writer ? Leave(std::move(refusal)) : Keep(/*holds=*/false);
+  if (holds) return is_last_writer && listed_at_once_ ? Done{.place = place_} : Keep(holds);
   if (!written_version_ && !is_resumed_) return Keep(holds);
-  if (timed_out_) return Leave(written_version_.value_or(place_.version), TimedOut());
+  if (timed_out_) return Leave(TimedOut());
   phase_ = Phase::kWatching;
   Watch watch = WatchFor(name_, places.begin(), own);
   watch.from = listed_at_ + 1;
@@ -201,6 +199,7 @@ Waiter::Step Waiter::Keep(bool holds) {
 Waiter::Step Waiter::OnKept(const model::Reply& reply) {
   if (!std::get<model::TransactionResult>(reply.result).compared_true) return List();
   written_version_ = ++place_.version;
+  has_waited_since_write_ = false;
   return holds_once_kept_ && !cancelled_ ? Done{.place = place_} : List();
 }
 
@@ -209,10 +208,11 @@ Waiter::Step Waiter::OnDeleted() {
   return List();
 }
 
-Waiter::Step Waiter::Leave(int64_t version, model::Error error) {
+Waiter::Step Waiter::Leave(model::Error error) {
+  CHECK(written_version_.has_value());
   phase_ = Phase::kLeaving;
   left_with_ = std::move(error);
-  place_.version = version;
+  place_.version = *written_version_;
   return Write{recipe::Leave(place_), {}};
 }
 

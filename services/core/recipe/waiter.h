@@ -15,7 +15,7 @@
 //   1. A join changes nothing if the place exists. The call then keeps the place (queue.h), but
 //      only if its caller is still there, and only at the version that it has just listed.
 //   2. A call leaves only at the version that it has written. If that is not the place's first
-//      version, it must also have seen afterwards that the place does not hold the lock.
+//      version, it must also have seen afterwards that the place could not be granted yet.
 //   3. A call reports the grant only if the version is its own when the place holds the lock.
 //      Otherwise it keeps the place once more, which defeats any leave that is under way. A call
 //      that keeps the place later sees that it holds the lock, because that never changes back.
@@ -87,7 +87,8 @@ class Waiter {
   Waiter(std::string name, const Claim& claim, model::NodeBytes data, AclOfPlace acl_of_place);
 
   Step Start();
-  // Starts a call that continues in the claim's place without a write, if that place exists.
+  // Starts a call that continues in the claim's place if that exists, and writes nothing as long
+  // as it waits there.
   // REQUIRES: no call with this claim ever times out or is cancelled.
   Step Resume();
   Step OnReply(const model::Reply& reply);
@@ -96,8 +97,9 @@ class Waiter {
   // Takes effect at the next OnReply() or OnDeleted(); if the last step was a Watch, call
   // OnDeleted().
   void OnTimeout() { timed_out_ = true; }
-  // The same for a caller that has gone. It also leaves the queue from its head, if no other call
-  // has used the place. If the waiter was done with the grant already, call OnDeleted().
+  // The same for a caller that has gone. It also leaves the queue from its head, unless another
+  // call may have been granted the place. If the waiter was done with the grant already, call
+  // OnDeleted().
   void Cancel() { timed_out_ = cancelled_ = true; }
 
   const Claim& claim() const { return claim_; }
@@ -122,8 +124,8 @@ class Waiter {
   Step OnPlaceGone();
   Step Keep(bool holds);
   Step OnKept(const model::Reply& reply);
-  // Gives the place up if it has this version, and ends with `error`.
-  Step Leave(int64_t version, model::Error error);
+  // Gives the place up if it still has the version that this call has written. Ends with `error`.
+  Step Leave(model::Error error);
   model::Error TimedOut() const;
 
   const std::string name_;
@@ -138,7 +140,8 @@ class Waiter {
   bool is_resumed_ = false;  // The call has begun with Resume(), and has not joined since.
   Place place_;              // As it was last listed. It has no token until the call knows one.
   std::optional<int64_t> written_version_;  // None if this call has not written the place.
-  bool holds_once_kept_ = false;            // Valid in the phase kKeeping.
+  bool has_waited_since_write_ = false;  // A listing after that write has shown the place waiting.
+  bool holds_once_kept_ = false;         // Valid in the phase kKeeping.
   Listing listing_;
   model::Revision listed_at_;   // the revision of the listing's first page
   bool listed_at_once_ = true;  // All pages of the listing are from that revision.
