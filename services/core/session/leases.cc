@@ -13,6 +13,7 @@ void Leases::Start(const std::vector<Timeout>& sessions, base::Duration grace, b
   by_due_.clear();
   running_ = true;
   advanced_at_ = now;
+  grace_end_ = clock_ + grace;
   for (const Timeout& session : sessions) {
     Lease& lease = leases_[session.session];
     lease.timeout = session.timeout;
@@ -47,7 +48,7 @@ void Leases::Change(model::SessionId session, base::Duration timeout, base::Inst
   if (found == leases_.end() || found->second.expiring) return;
   Lease& lease = found->second;
   by_due_.erase({lease.due, session});
-  lease = {.timeout = timeout, .due = clock_ + timeout};
+  lease = {.timeout = timeout, .due = std::max(clock_, grace_end_) + timeout};
   by_due_.emplace(lease.due, session);
 }
 

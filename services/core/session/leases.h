@@ -35,7 +35,8 @@ class Leases {
   void Grant(model::SessionId session, base::Duration timeout, base::Instant now);
   // Has no effect if the session is unknown or its expiry is in progress.
   void Renew(model::SessionId session, base::Instant now);
-  // Sets a new timeout, which starts now. Has no effect in the same cases as Renew.
+  // Sets a new timeout, which starts now, or when the grace of Start ends if that is later. Has no
+  // effect in the same cases as Renew.
   void Change(model::SessionId session, base::Duration timeout, base::Instant now);
   void Drop(model::SessionId session);
 
@@ -59,6 +60,7 @@ class Leases {
   const base::Duration step_max_;
   bool running_ = false;
   base::Duration clock_{0};
+  base::Duration grace_end_{0};  // on the leases' own clock
   base::Instant advanced_at_;
   absl::flat_hash_map<model::SessionId, Lease> leases_;
   // Only leases that are not expiring.

@@ -58,6 +58,16 @@ TEST_F(LeasesTest, NewTimeoutStartsImmediately) {
   EXPECT_EQ(leases_.TimeLeft(kBob, now_), seconds(0));
 }
 
+TEST_F(LeasesTest, NewTimeoutDoesNotCutTheGraceShort) {
+  leases_.Start({{kAnn, seconds(2)}}, seconds(6), now_);
+  leases_.Change(kAnn, seconds(2), now_);
+  EXPECT_EQ(leases_.TimeLeft(kAnn, now_), seconds(2));
+  Wait(milliseconds(7'900));
+  EXPECT_TRUE(Due().empty());
+  Wait(milliseconds(100));
+  EXPECT_EQ(Due(), std::vector{kAnn});
+}
+
 TEST_F(LeasesTest, PauseExpiresNoSession) {
   leases_.Start({}, seconds(0), now_);
   leases_.Grant(kAnn, seconds(5), now_);
