@@ -84,13 +84,21 @@ void Call::OnDone() {
 void Call::Deliver(std::vector<io::Completion> completions) {
   for (io::Completion& completion : completions) {
     if (completion.tag == kStreamRevisionTag) {
-      // If the request has failed, the session has ended or is not the caller's: it has no streams.
-      stream_revision_ = completion.stream_revision;
+      OnStreamRevision(completion);
     } else if (!ending() || takes_replies_after_end_) {
       EndIfError(OnReply(completion));
     }
   }
   Proceed();
+}
+
+// A session that has ended, or is not the caller's, has no streams. After any other refusal, the
+// response's own revision is a safe bound.
+void Call::OnStreamRevision(const io::Completion& completion) {
+  const model::Reason reason = completion.reply.error.reason;
+  const bool is_known = completion.reply.ok() || reason == model::Reason::kSessionExpired ||
+                        reason == model::Reason::kUnauthenticated;
+  stream_revision_ = is_known ? completion.stream_revision : ordered_through_;
 }
 
 void Call::Pump() {
@@ -130,7 +138,7 @@ void Call::Proceed() {
     if (writing_) context_->Write(std::move(response));
   }
   if (ending()) {
-    finished_ = !writing_ && (closed_ || stream_revision_.has_value());
+    finished_ = !writing_ && (closed_ || !status_.ok() || stream_revision_.has_value());
     if (finished_) context_->Finish(std::move(status_), std::move(response_));
   } else if (may_read_ && WantsRequest()) {
     may_read_ = false;

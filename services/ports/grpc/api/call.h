@@ -163,6 +163,7 @@ class Call : public io::ReplySink, public Writer, public std::enable_shared_from
   // This is the tag of the request of TryWriteHeader. No subclass uses it.
   static constexpr uint64_t kStreamRevisionTag = ~uint64_t{0};
 
+  void OnStreamRevision(const io::Completion& completion);
   void FollowServer();
   void RunTasks() PANDO_EXCLUDES(mutex_);
   void Proceed();
