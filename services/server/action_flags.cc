@@ -99,7 +99,7 @@ std::vector<Flag> ActionFlags(Config& config) {
        "Create --data-dir from a backup, for server --id of a new ensemble, and exit", false},
       {"restore-above", "REVISION", nullptr, Bind(&config.restore_above, SetRevision),
        "With --restore: the last revision of the ensemble being replaced. Required if that "
-       "ensemble was itself restored from a later backup",
+       "ensemble was itself restored from a later backup, or from the same one of ZooKeeper's data",
        false},
   };
 }

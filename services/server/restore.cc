@@ -1,7 +1,6 @@
 #include "server/restore.h"
 
 #include <algorithm>
-#include <chrono>
 #include <cstdio>
 #include <filesystem>
 #include <memory>
@@ -111,15 +110,6 @@ model::Revision AboveNearSessions(model::Revision revision, const machine::Machi
   return revision;
 }
 
-// Returns the time since the last command of the backup, by this machine's clock. The limit keeps
-// the revisions small if that clock, or the one that has stamped the command, is far off.
-base::Duration AgeOf(const machine::Machine& machine) {
-  constexpr int64_t kAgeMsMax = int64_t{100} * 365 * 24 * 3'600'000;
-  const int64_t now_ms = posix::WallNow().ms - machine.clock_offset_ms();
-  return std::chrono::milliseconds(now_ms -
-                                   std::clamp(machine.stamp().ms, now_ms - kAgeMsMax, now_ms));
-}
-
 absl::StatusOr<InitialState> Plan(const Backup& backup, model::Revision above,
                                   const model::Membership& members) {
   auto loaded = std::make_unique<machine::Machine>();
@@ -141,13 +131,13 @@ absl::StatusOr<InitialState> Plan(const Backup& backup, model::Revision above,
   const uint64_t origin = model::OriginOf(
       machine.cluster(),
       base::Hash64(codec::SnapshotEncoder(*header).encoded(), initial.mark.revision.value()));
-  const base::Duration age = AgeOf(machine);
   // A state that no ensemble has served comes from ZooKeeper, and has sessions only on request.
   const bool keep_sessions = !machine.cluster();
   initial.changed.Add(
       machine.ResetForNewEnsemble(initial.mark.revision, origin, keep_sessions).delta);
+  // Kept sessions might not outlast the snapshot with which the servers then agree on a revision.
   if (!keep_sessions && members.members.empty()) {
-    initial.mark.revision = initial.mark.revision + model::RevisionsSkippedFor(age);
+    initial.mark.revision = initial.mark.revision + model::RevisionsSkippedAt(posix::WallNow());
     machine.ApplyNoop(initial.mark.revision);
   }
   if (!members.members.empty()) {

@@ -244,10 +244,12 @@ class RestoreOne(SnapshotTest):
         made = json.loads(twice.pando("create", "/new", "-o", "json").stdout)["stat"]
         self.assertGreater(made["create_revision"], last + GAP)
 
-    def test_two_restores_of_one_backup_give_out_different_tokens(self):
-        path = self.saved(self.filled())
+    def test_each_restore_gives_out_higher_tokens(self):
+        old = self.filled()
+        older = self.saved(old)
+        old.pando("create", "/later")
         last = 0
-        for server_id in (1, 2):
+        for server_id, path in enumerate((older, older, self.saved(old, "newer")), start=1):
             server = self.restored(path, server_id=server_id).start()
             lock = api.Caller(server.ports[0]).with_session().ask("LockService/Lock", name="/lock")
             self.assertGreater(lock["fencing_token"], last)

@@ -18,6 +18,7 @@ class RestoreTest : public EnsembleTest {
     context_.pick = [this] { return servers_.at(rng_.Between(1, 3)).get(); };
   }
 
+  static base::WallTime AfterBackup(int64_t age_s) { return {1'800'000'000'000 + age_s * 1'000}; }
   // Starts a client that keeps the lock once it has it.
   void StartHolder() {
     const LockClient::Habits habits{.session_timeout = seconds(30),
@@ -26,11 +27,11 @@ class RestoreTest : public EnsembleTest {
     clients_.push_back(std::make_shared<LockClient>(&context_, base::Rng(rng_.Next()), habits));
     clients_.back()->Start();
   }
-  // Stops the servers and restores each, at a time when the backup has the given age for it.
+  // Stops the servers and restores each, at the given number of seconds after the backup.
   void RestoreAll(const SimServer::Image& backup, const std::vector<int>& ages_s) {
     for (const auto& [id, server] : servers_) {
       if (server->running()) server->Kill();
-      server->Restore(backup, seconds(ages_s[id - 1]));
+      server->Restore(backup, AfterBackup(ages_s[id - 1]));
     }
   }
   // Returns the revision of a write to the ensemble, once all servers have applied it.
@@ -96,6 +97,7 @@ TEST_F(RestoreTest, FirstLeaderWaitsForTheServerThatWasRestoredLast) {
   Start(1);
   Start(2);
   EXPECT_EQ(Leader(), 0U);
+  EXPECT_TRUE(HasReported(1, "needs server 3") || HasReported(2, "needs server 3"));
   Start(3);
   WriteToAll();
   EXPECT_FALSE(AnyHasRepairedItself());
@@ -110,7 +112,7 @@ TEST_F(RestoreTest, ServerThatIsRestoredAgainTakesTheStateOfItsEnsemble) {
   WriteToAll();
   const uint64_t late = Leader() % 3 + 1;
   servers_.at(late)->Kill();
-  servers_.at(late)->Restore(backup, seconds(100));
+  servers_.at(late)->Restore(backup, AfterBackup(100));
   Start(late);
   WriteToAll();
 }

@@ -331,7 +331,7 @@ void SimServer::StartFrom(const Image& image) {
 }
 
 // The steps are those of server/restore.cc.
-void SimServer::Restore(const Image& image, base::Duration backup_age) {
+void SimServer::Restore(const Image& image, base::WallTime now) {
   Wipe();
   stored_ = {.records = image.stored.records,
              .revision = image.stored.revision,
@@ -348,7 +348,7 @@ void SimServer::Restore(const Image& image, base::Duration backup_age) {
       stored_.records.erase(record.key);
     }
   }
-  stored_.revision = machine->applied() + model::RevisionsSkippedFor(backup_age);
+  stored_.revision = machine->applied() + model::RevisionsSkippedAt(now);
   stored_.changes_after = stored_.revision;
   stored_.digest = machine->digest();
   stored_.wal_reset = {stored_.revision, stored_.term};

@@ -111,8 +111,8 @@ class SimServer {
   // Replaces the data dir. REQUIRES: the server is not running.
   void StartFrom(const Image& image);
   // Replaces the data dir by one that is restored from a backup of `image`, for a new ensemble.
-  // `backup_age` is by this server's clock. REQUIRES: the server is not running.
-  void Restore(const Image& image, base::Duration backup_age);
+  // `now` is by this server's clock. REQUIRES: the server is not running.
+  void Restore(const Image& image, base::WallTime now);
   // Returns true if this server has saved that the one of `image` has more than that.
   bool KnowsToBeOld(const Image& image) const;
   // Flips a bit in a batch of the log other than the last, whose damage would look like a torn

@@ -230,12 +230,16 @@ bool Founding::AdmitsAfterRestore(const raft::Message& message) {
   return false;
 }
 
-bool Founding::IsAboveAllFounders(model::Revision last) const {
+bool Founding::IsAboveAllFounders(model::Revision last) {
   const std::vector<model::Member>& founders = ctx_.KnownMembers().members;
   return std::all_of(founders.begin(), founders.end(), [&](const model::Member& founder) {
     if (founder.id == ctx_.options.id) return true;  // Raft compares this server's own log.
     const io::PeerHello* hello = peers_.channels().Of(founder.id);
-    return hello != nullptr && hello->last <= last;
+    if (hello != nullptr) return hello->last <= last;
+    ctx_.Warn(absl::StrCat("the first election after a restore needs server ", founder.id.value(),
+                           " at ", founder.peer_address,
+                           ": start it, or restore all servers again if its data is gone"));
+    return false;
   });
 }
 

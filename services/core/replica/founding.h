@@ -59,8 +59,9 @@ class Founding {
   };
 
   bool AdmitsAfterRestore(const raft::Message& message);
-  // Returns true if no founder can have been restored with a higher revision than `last`.
-  bool IsAboveAllFounders(model::Revision last) const;
+  // Returns true if no founder can have been restored with a higher revision than `last`. Warns of
+  // a founder that is not connected, since its revision is unknown.
+  bool IsAboveAllFounders(model::Revision last);
   void OnDataLost(const std::string& witness);
   void WarnOfOtherList(model::ServerId other, const model::Membership& list);
 

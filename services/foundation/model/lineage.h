@@ -4,7 +4,6 @@
 #define PANDO_MODEL_LINEAGE_H_
 
 #include <algorithm>
-#include <chrono>
 #include <cstdint>
 #include <string>
 
@@ -62,10 +61,14 @@ inline Error CheckCluster(ClusterId ensemble, ClusterId named, SessionId session
           .restored_cluster = restored};
 }
 
-// A restore skips one revision for each microsecond of the backup's age. No ensemble uses revisions
-// that fast, so a later restore of the same backup begins above all revisions of an earlier one.
-constexpr uint64_t RevisionsSkippedFor(base::Duration backup_age) {
-  return static_cast<uint64_t>(std::max<int64_t>(backup_age / std::chrono::microseconds(1), 0));
+// A restore skips one revision for each microsecond from the start of 2026 until `now`. No ensemble
+// uses revisions that fast, so a later restore of the same backup, or of a newer one, begins above
+// all revisions of an earlier restore. The limit keeps a clock that is far off from using them up.
+constexpr uint64_t RevisionsSkippedAt(base::WallTime now) {
+  constexpr int64_t kStartMs = 1'767'225'600'000;
+  constexpr int64_t kCenturyMs = int64_t{100} * 365 * 24 * 3'600'000;
+  return static_cast<uint64_t>(std::clamp(now.ms, kStartMs, kStartMs + kCenturyMs) - kStartMs) *
+         1'000;
 }
 
 }  // namespace pando::model
