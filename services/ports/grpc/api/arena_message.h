@@ -7,7 +7,9 @@
 
 namespace pando::api {
 
-// A message whose parts are allocated together, and freed with it.
+// ArenaMessage owns a protobuf message and the arena from which all parts of that message are
+// allocated. The arena's first 4 KiB are inside this object. The message is freed when this object
+// is destroyed. The class is not thread-safe.
 template <class Message>
 class ArenaMessage {
  public:

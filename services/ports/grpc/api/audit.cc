@@ -13,7 +13,9 @@
 namespace pando::api {
 namespace {
 
-// The member in a Grant may be a digest, whose hash must not get into the audit log.
+// Removes the secrets from the identities in `message`. For example, the member in a Grant may be a
+// digest identity, whose password hash must not get into the audit log. Repeated fields are not
+// searched.
 void RemoveSecrets(google::protobuf::Message* message) {
   if (message->GetDescriptor() == v1::Identity::descriptor()) {
     auto* const identity = static_cast<v1::Identity*>(message);
@@ -45,7 +47,8 @@ void Audit(const CallContext& context, const google::protobuf::Message* request,
   const Options& options = context.server()->options();
   if ((!denied && !administration) || !options.on_audit) return;
   std::vector<model::Identity> identities;
-  // An error is ignored: with a bad credential, the other identities are recorded.
+  // The error of IdentitiesOf is ignored: if one credential is bad, the entry still records the
+  // caller's other identities.
   static_cast<void>(IdentitiesOf(context, context.server(), &identities).ok());
   const std::string text = administration && request != nullptr ? AuditedText(*request) : "";
   options.on_audit({.denied = denied,

@@ -20,6 +20,7 @@ grpc_slice SliceOf(std::string_view text) {
 
 }  // namespace
 
+// A Batch collects the gRPC operations that are started together and complete together.
 class CallContext::Batch {
  public:
   grpc_op* Add(grpc_op_type type) {
@@ -75,7 +76,8 @@ std::shared_ptr<const grpc::AuthContext> CallContext::auth_context() const {
 }
 
 std::optional<base::Duration> CallContext::TimeLeft() const {
-  // A client can ask for more years than a Duration holds.
+  // A client can ask for a deadline that is more years away than a Duration holds. Such a deadline
+  // counts as none.
   constexpr int64_t kSecondsMax = int64_t{100} * 365 * 24 * 3600;
   if (details_.deadline.tv_sec > kSecondsMax) return std::nullopt;
   const gpr_timespec left = gpr_time_sub(details_.deadline, gpr_now(details_.deadline.clock_type));
@@ -105,7 +107,7 @@ void CallContext::OnArrival(bool ok) {
   route_ = &found->second;
   if (method() != nullptr && HasRoot(method()->access)) root_ = Root::Of(metadata());
   if (is_unary()) {
-    put_off_.Set(kPutOffMax, [this] { ListenForEnd(); });
+    deferred_.Set(kDeferralMax, [this] { ListenForEnd(); });
   } else {
     ListenForEnd();
   }
@@ -154,7 +156,7 @@ bool CallContext::Start(const Batch& batch, Step* step) {
 
 void CallContext::Read() {
   if (answered_ || alternations_ < kAlternationsMin) return ReadNow();
-  put_off_.Set(kPutOffMax, [this] {
+  deferred_.Set(kDeferralMax, [this] {
     alternations_ = 0;
     ReadNow();
   });
@@ -174,16 +176,17 @@ void CallContext::Write(Buffer response) {
   if (!std::exchange(headers_sent_, true)) batch.Add(GRPC_OP_SEND_INITIAL_METADATA);
   batch.AddMessage(&output_);
   Start(batch, &write_);
-  if (!put_off_.is_set()) return;
-  put_off_.Cancel();
+  if (!deferred_.is_set()) return;
+  deferred_.Cancel();
   ReadNow();
 }
 
 void CallContext::Finish(grpc::Status status, Buffer response) {
   CHECK(!write_.running);
   status_started_ = true;
-  // A unary call keeps its alarm, so that its deadline also applies to an unread response.
-  if (!is_unary()) put_off_.Cancel();
+  // A stream's deferred read is cancelled. A unary call keeps its deferred ListenForEnd, so that
+  // its deadline also applies while the client does not read the response.
+  if (!is_unary()) deferred_.Cancel();
   if (root_ != nullptr && !status.ok()) status = root_->Strip(status);
   Batch batch;
   if (!headers_sent_) batch.Add(GRPC_OP_SEND_INITIAL_METADATA);
@@ -203,7 +206,8 @@ void CallContext::Finish(grpc::Status status, Buffer response) {
   Start(batch, &status_);
 }
 
-// gRPC's own timer for deadlines is turned off, because it would be set for quick calls, too.
+// The context enforces the deadline with an Alarm. gRPC's own timer for deadlines is turned off,
+// because gRPC would set it for quick calls, too.
 void CallContext::ListenForEnd() {
   if (const std::optional<base::Duration> left = TimeLeft()) {
     deadline_.Set(*left, [this] {

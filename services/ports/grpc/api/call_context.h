@@ -1,13 +1,21 @@
-// CallContext: one call in gRPC's core library, from its arrival until gRPC has sent its status.
-// Finds the call's route, and runs the operations that its Call asks for.
+// CallContext represents one call in gRPC's core library, from its arrival until gRPC has sent its
+// status. It finds the route of the call's method, and starts the gRPC operations (read, write,
+// finish) that the call's handler, a Call, asks for.
 //
-// Two operations are put off, because each costs about as much as the rest of a quick call:
-// - A unary call does not listen for its cancellation and deadline.
-// - A stream whose client waits for each response before it sends again reads only after it has
-//   written. gRPC would otherwise send a window update in a packet of its own.
-// Both start after kPutOffMax at the latest.
+// The context defers two operations, because each costs about as much as the rest of a quick call:
+// - A unary call does not at first listen for its cancellation and its deadline.
+// - If the client of a stream waits for each response before it sends again, the stream starts its
+//   next read only after it has written the response. gRPC would otherwise send a window update in
+//   a packet of its own.
 //
-// Owns itself, and runs on the loop's thread.
+// A deferred operation starts after kDeferralMax at the latest.
+//
+// The context owns itself: it deletes itself once its status is sent and no read or wait for the
+// end of the call is in progress. Except for Await, it is used only on the EventLoop's thread.
+//
+// Invariant: each Step has at most one batch of operations in progress.
+//
+// Invariant: the handler's OnDone is the last event that the context reports to it.
 #ifndef PANDO_API_CALL_CONTEXT_H_
 #define PANDO_API_CALL_CONTEXT_H_
 
@@ -37,24 +45,29 @@ class Call;
 class CallContext;
 class ServerState;
 
-// How the calls of one method are served.
+// A Route says how the calls of one method are served.
 struct Route {
   enum class Kind : uint8_t { kUnary, kResponseStream, kBothStreams };
   Kind kind = Kind::kUnary;
-  // `request` is null for kBothStreams.
+  // Creates and starts the handler of a new call. `request` is the call's only request. It is null
+  // for kBothStreams, whose handler reads the requests itself.
   std::function<void(CallContext*, Buffer request)> start;
-  const Method* method = nullptr;  // The standard services of gRPC have none.
+  // This is null for gRPC's standard services (health and reflection).
+  const Method* method = nullptr;
 };
-using Routes = absl::flat_hash_map<std::string, Route>;  // by "/package.Service/Method"
+// The key of a route is the path of its method: "/package.Service/Method".
+using Routes = absl::flat_hash_map<std::string, Route>;
 
 class CallContext {
  public:
-  static constexpr base::Duration kPutOffMax = std::chrono::milliseconds(20);
-  // After this many requests with a response between each two, a client is expected to go on so.
+  static constexpr base::Duration kDeferralMax = std::chrono::milliseconds(20);
+  // After this many requests in a row, each of which came after a response to the one before, the
+  // client is expected to go on alternating. The context then defers its reads.
   static constexpr size_t kAlternationsMin = 16;
 
-  // Asks `listener` for its next call, and for another when that has arrived, until it is shut
-  // down. The arguments must outlive the loop's thread. May be called by any thread.
+  // Creates a context that waits for the next call of `listener`. When that call arrives, the
+  // context calls Await again, and so on until the listener is shut down. The arguments must
+  // outlive the loop's thread. Any thread may call this.
   static void Await(grpc_server* listener, ServerState* server);
 
   ServerState* server() const { return server_; }
@@ -63,24 +76,28 @@ class CallContext {
   std::span<const grpc_metadata> metadata() const { return {metadata_.metadata, metadata_.count}; }
   std::string peer() const;  // "ipv4:10.0.0.1:4711"
   std::shared_ptr<const grpc::AuthContext> auth_context() const;
-  // Null if there is none. The context strips it from the status.
+  // Returns the root that the call's metadata names, or null if the call has no root. Finish takes
+  // the root off the path in an error status.
   const Root* root() const { return root_.get(); }
-  // Until the client's deadline, if it has one.
+  // Returns the time until the client's deadline, or nothing if the client has set no deadline.
   std::optional<base::Duration> TimeLeft() const;
   void Cancel() const;
 
-  // The context reports to `handler` from now on, but never from within the functions below.
+  // Makes `handler` the receiver of the call's events. The context never calls the handler from
+  // within the functions below.
   void Bind(std::shared_ptr<Call> handler) { handler_ = std::move(handler); }
-  // One read and one write can be in progress.
+  // These start a read or a write. One read and one write can be in progress at the same time.
   void Read();
   void Write(Buffer response);
-  // Nothing may be started afterwards. `response` may be null. REQUIRES: no write is in progress.
+  // Sends `response`, unless it is null, and then `status`. No operation may be started afterwards.
+  // REQUIRES: no write is in progress.
   void Finish(grpc::Status status, Buffer response = nullptr);
-  // Without this, a unary call notices its cancellation only after kPutOffMax.
+  // Starts to listen for the call's cancellation and deadline. A unary call that does not call this
+  // notices either of them only after kDeferralMax.
   void ListenForEnd();
 
  private:
-  // A kind of batch, of which one can be in progress.
+  // A Step is the completion tag for one kind of batch of gRPC operations, such as a read.
   struct Step : Tag {
     using Handler = void (CallContext::*)(bool ok);
     Step(CallContext* owner, Handler on_complete) : context(owner), handler(on_complete) {}
@@ -120,18 +137,20 @@ class CallContext {
   Step write_{this, &CallContext::OnWritten};
   Step close_{this, &CallContext::OnClosed};
   Step status_{this, &CallContext::OnStatusSent};
-  Alarm put_off_{loop_};
+  Alarm deferred_{loop_};
   Alarm deadline_{loop_};
 
-  // Memory that gRPC uses while a step runs.
+  // gRPC reads or writes these fields while a step is in progress.
   grpc_byte_buffer* received_ = nullptr;
   Buffer output_;
   grpc_slice status_message_{};
   grpc_metadata status_details_{};
   int cancelled_ = 0;
 
+  // This counts the latest requests that have alternated with responses; see kAlternationsMin.
   size_t alternations_ = 0;
-  bool answered_ = true;  // whether something was written since the last request
+  // This is true if a response was written since the last request.
+  bool answered_ = true;
   bool headers_sent_ = false;
   bool close_requested_ = false;
   bool status_started_ = false;

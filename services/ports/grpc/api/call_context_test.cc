@@ -1,4 +1,4 @@
-// What CallContext puts off must still happen.
+// Tests that the operations which CallContext defers still happen.
 #include "api/call_context.h"
 
 #include <gmock/gmock.h>
@@ -13,7 +13,7 @@
 namespace pando::api {
 namespace {
 
-class PutOff : public Loopback {
+class Deferral : public Loopback {
  protected:
   std::string FirstCounted() {
     const auto end = std::chrono::steady_clock::now() + std::chrono::seconds(30);
@@ -27,7 +27,7 @@ class PutOff : public Loopback {
   }
 };
 
-TEST_F(PutOff, UnansweredUnaryCallNoticesItsCancellation) {
+TEST_F(Deferral, UnansweredUnaryCallNoticesItsCancellation) {
   grpc::ClientContext context;
   v1::GetResponse response;
   auto status = Async([&] { return tree_->Get(&context, Get(), &response); });
@@ -36,8 +36,8 @@ TEST_F(PutOff, UnansweredUnaryCallNoticesItsCancellation) {
   EXPECT_EQ(FirstCounted(), "TreeService/Get CANCELLED");
 }
 
-// As for a client that is paused: it has sent a timeout, but does not act on it.
-TEST_F(PutOff, ServerEndsCallsAtTheirDeadline) {
+// The client acts like one that is paused: it has sent a timeout, but does not enforce it itself.
+TEST_F(Deferral, ServerEndsCallsAtTheirDeadline) {
   for (const char* method : {"/pando.v1.TreeService/Get", "/pando.v1.TreeService/Walk"}) {
     RawCall call(channel_, method, {{"grpc-timeout", "50m"}});
     call.Write(Get().SerializeAsString());
@@ -45,7 +45,7 @@ TEST_F(PutOff, ServerEndsCallsAtTheirDeadline) {
   }
 }
 
-TEST_F(PutOff, StreamReadsOnIfItsClientStopsWaitingForResponses) {
+TEST_F(Deferral, StreamReadsOnIfItsClientStopsWaitingForResponses) {
   grpc::ClientContext context;
   const auto stream = tree_->Pipeline(&context);
   v1::PipelineRequest request;
@@ -67,7 +67,7 @@ TEST_F(PutOff, StreamReadsOnIfItsClientStopsWaitingForResponses) {
   EXPECT_TRUE(stream->Finish().ok());
 }
 
-TEST_F(PutOff, CallWithoutARequestIsRefused) {
+TEST_F(Deferral, CallWithoutARequestIsRefused) {
   for (const char* method : {"/pando.v1.TreeService/Get", "/pando.v1.TreeService/Watch"}) {
     RawCall call(channel_, method);
     EXPECT_EQ(call.Finish().error_code(), grpc::INVALID_ARGUMENT) << method;

@@ -11,7 +11,8 @@
 namespace pando::api {
 namespace {
 
-// The reason is that of a server that does not serve, so that clients try another.
+// Checks the call's connection against the limits on connections. A refusal has the reason
+// NO_LEADER, like that of a server that does not serve, so that the client tries another server.
 model::Error CheckConnection(const CallContext& context, const Caller& caller) {
   const ServerState& server = *context.server();
   const std::string peer = context.peer();
@@ -23,7 +24,9 @@ model::Error CheckConnection(const CallContext& context, const Caller& caller) {
           .detail = absl::StrCat("the server has no room for this connection: ", status.message())};
 }
 
-// While some servers would ignore a root, no client may come to rely on one. GetRoot asks the core.
+// Refuses a call with a root until every member of the ensemble knows roots: no client may come to
+// rely on a root while some servers would ignore it. GetRoot is exempt, because it asks the core
+// whether the ensemble knows roots.
 model::Error CheckRoot(const CallContext& context) {
   const ServerState& server = *context.server();
   PANDO_RETURN_IF_INVALID(context.root()->error());

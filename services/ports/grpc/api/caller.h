@@ -18,10 +18,11 @@ struct Caller {
   Header header;
   model::Identities identities;
   std::string token_hash;  // This is set if the header names a session.
-  // The header named this session before ForgetHeader. Its events still come before the response.
+  // This is the session that the header named before ForgetHeader was called. The response is still
+  // ordered after the watch events of that session (Call::TryWriteHeader).
   model::SessionId forgotten_session = {};
 
-  // Later requests belong to no session.
+  // Clears the header, so that the caller's later requests to the core belong to no session.
   void ForgetHeader() {
     forgotten_session = header.session;
     header = {};
@@ -32,13 +33,15 @@ struct Caller {
 [[nodiscard]] model::Error AuthorizeCaller(const CallContext& context,
                                            const v1::RequestHeader& header, Caller* out);
 
-// A write gets this much time if its client has set no deadline.
+// A write times out after this long if its client has set no deadline.
 inline constexpr base::Duration kWriteDeadline = std::chrono::seconds(10);
 
+// These two build a request to the core with the caller's identities, session and token.
 io::Request MakeCommand(const ServerState& server, const Caller& caller, base::Instant deadline,
                         model::CommandBody body);
 io::Request MakeQuery(const Caller& caller, base::Instant deadline, model::QueryBody body);
-// Does the same for a request that has the body of its command or query already.
+// Sets the same fields as MakeCommand or MakeQuery in `*request`, which already has the body of its
+// command or query.
 void FillIn(const ServerState& server, const Caller& caller, base::Instant deadline,
             io::Request* request);
 

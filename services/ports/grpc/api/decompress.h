@@ -12,13 +12,14 @@
 
 namespace pando::api {
 
-// Limit of one message from a client, as sent and as decompressed. It leaves room for the encoding
-// of the largest command, so that a slightly larger one gets an error that names its own limit.
+// This is the largest message that a client may send, both as sent and as decompressed. It is
+// larger than the encoding of the largest command, so that a command that is slightly too large
+// gets an error that names the limit of commands.
 inline constexpr size_t kRequestBytesMax = model::kCommandBytesMax + 1 * model::kMiB;
 
-// `input` has the format of gzip, or else that of zlib, which gRPC calls deflate. Returns TOO_LARGE
-// as soon as the output exceeds kRequestBytesMax, and INVALID_ARGUMENT if the data is damaged or
-// incomplete.
+// Appends the decompressed `input` to `*output`. The input has the format of gzip if `gzip` is
+// true, and otherwise that of zlib, which gRPC calls deflate. Returns TOO_LARGE as soon as the
+// output exceeds kRequestBytesMax, and INVALID_ARGUMENT if the data is damaged or incomplete.
 [[nodiscard]] model::Error Decompress(std::string_view input, bool gzip, std::string* output);
 
 }  // namespace pando::api

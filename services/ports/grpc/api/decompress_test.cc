@@ -30,7 +30,7 @@ std::string Deflated(const std::string& text) {
   return out.substr(0, size);
 }
 
-// A message as gRPC passes it on if the client marks it as compressed.
+// Returns a message as gRPC passes it on if the client has marked it as compressed.
 Buffer MarkedCompressed(const std::string& bytes, size_t slice_bytes = 1 << 14) {
   std::vector<grpc::Slice> slices = {grpc::Slice()};
   for (size_t i = 0; i < bytes.size(); i += slice_bytes) {
@@ -65,7 +65,8 @@ TEST(Decompress, StopsAtTheLimit) {
   EXPECT_EQ(Decompress(Deflated(largest + "x"), false, &beyond).reason, Reason::kTooLarge);
 }
 
-// A part of a message can be a valid message that means something else.
+// Truncated data must be refused, because a part of a message can be a valid message that means
+// something else.
 TEST(Decompress, RefusesTruncatedDamagedAndExtendedData) {
   const std::string whole = Deflated("a request, a request, and another request");
   std::vector<std::string> bad = {whole + "x", whole + whole, "not compressed"};

@@ -13,12 +13,13 @@ namespace {
 using std::chrono::microseconds;
 using std::chrono::milliseconds;
 
-// An event is usually one request, and the inbox lets its poster run a turn for this many.
+// The loop handles at most this many events of gRPC before a turn of the core. An event is usually
+// one request, and the inbox lets the posting thread run a turn for up to this many requests.
 constexpr size_t kEventsPerTurnMax = io::Inbox::kInlineRequestsMax;
 // A poll reads one socket at most, and cannot tell a socket without a request from no socket at
 // all. While output is waiting, the loop therefore polls several times for each slice.
 constexpr size_t kEmptyPollsPerSlice = 16;
-// How long the loop writes before it looks for requests again.
+// The loop delivers replies, or serves streams, for this long before it looks for requests again.
 constexpr base::Duration kRepliesSlice = milliseconds(2);
 constexpr base::Duration kStreamsSlice = microseconds(250);
 
@@ -52,7 +53,8 @@ void EventLoop::Stop() {
   thread_.join();
 }
 
-// While the server runs, some contexts always await a call, so that this takes no lock.
+// Only the removal of the last call takes the lock. That does not happen while the server runs,
+// because some contexts are always waiting for a new call.
 void EventLoop::RemoveCall() {
   if (--calls_ > 0) return;
   const base::MutexLock lock(&mutex_);
@@ -108,7 +110,7 @@ bool EventLoop::TryPost(io::RequestBatch&& batch, std::weak_ptr<Writer> waiter) 
   if (!inbox_quota_.in_use()) return PostToInbox(std::move(batch), std::move(waiter));
   const io::ReplySink* const sink = batch.sink.get();
   const InboxQuota::Charge charge = inbox_quota_.ChargeOf(batch);
-  if (!inbox_quota_.HasRoom(charge, waiter)) return false;
+  if (!inbox_quota_.AdmitOrAddWaiter(charge, waiter)) return false;
   if (!PostToInbox(std::move(batch), std::move(waiter))) return false;
   inbox_quota_.Add(sink, charge);
   return true;
@@ -132,8 +134,9 @@ bool EventLoop::PostToInbox(io::RequestBatch&& batch, std::weak_ptr<Writer> wait
   return inbox_->TryPost(std::move(batch), schedule, kByLoop);
 }
 
-// Most batches complete at once. The thread's cache saves their way through the queue, which would
-// also make the next poll return without looking at the sockets.
+// Most batches complete at once. gRPC's thread-local cache hands such a completion back directly.
+// Sending it through the queue would cost more, and would also make the next poll return without
+// looking at the sockets.
 bool EventLoop::StartBatch(grpc_call* call, std::span<const grpc_op> operations, Tag* tag) {
   grpc_completion_queue_thread_local_cache_init(queue());
   CHECK(grpc_call_start_batch(call, operations.data(), operations.size(), tag, nullptr) ==
@@ -153,8 +156,9 @@ void EventLoop::Run() {
   pthread_setname_np(pthread_self(), "pando-grpc");
   for (bool written = false; !written || Sleep(); written = WriteOutput()) {
     Poll(written ? 1 : kEmptyPollsPerSlice);
-    RingAlarms();
-    // A stream that has further messages at hand adds them to the same turn.
+    RunDueAlarms();
+    // If a stream has already received further messages, its reads complete at once. Running those
+    // completions here adds their requests to the same turn of the core.
     const Clock::time_point end = Clock::now() + kStreamsSlice;
     do {
       RunCompleted();
@@ -186,7 +190,8 @@ bool EventLoop::Sleep() {
 }
 
 void EventLoop::Poll(size_t empty_polls_max) {
-  size_t events = 1;  // that of Sleep
+  // The count starts at 1 for the event that Sleep may have handled.
+  size_t events = 1;
   size_t empty_polls = 0;
   while (events < kEventsPerTurnMax && empty_polls < empty_polls_max) {
     ++(HandleEvent(AtOnce()) ? events : empty_polls);
@@ -200,18 +205,19 @@ bool EventLoop::HandleEvent(gpr_timespec deadline) {
   return true;
 }
 
-void EventLoop::RingAlarms() {
+void EventLoop::RunDueAlarms() {
   if (alarms_.empty()) return;
   const Clock::time_point now = Clock::now();
   while (!alarms_.empty() && alarms_.begin()->first <= now) {
     Alarm* const alarm = alarms_.begin()->second;
-    const std::function<void()> ring = std::move(alarm->ring_);
+    const std::function<void()> callback = std::move(alarm->callback_);
     alarm->Cancel();
-    ring();
+    callback();
   }
 }
 
-// Leaves what these completions start for the next time: a stream could go on for ever.
+// Runs only the completions that are there at the start. Those that they cause wait for the next
+// call, because one stream could otherwise keep the loop here for ever.
 void EventLoop::RunCompleted() {
   for (size_t count = completed_.size(); count > 0; --count) {
     const auto [tag, ok] = completed_.front();
@@ -251,19 +257,19 @@ void EventLoop::TakeOutput() {
 
 // --- Alarm ------------------------------------------------------------------------------------
 
-void Alarm::Set(base::Duration after, std::function<void()> ring) {
+void Alarm::Set(base::Duration after, std::function<void()> callback) {
   using Clock = EventLoop::Clock;
   Cancel();
   const Clock::time_point now = Clock::now();
-  place_ = loop_->alarms_.emplace(now + std::min(after, Clock::time_point::max() - now), this);
-  ring_ = std::move(ring);
+  position_ = loop_->alarms_.emplace(now + std::min(after, Clock::time_point::max() - now), this);
+  callback_ = std::move(callback);
 }
 
 void Alarm::Cancel() {
-  if (!place_) return;
-  loop_->alarms_.erase(*place_);
-  place_.reset();
-  ring_ = nullptr;
+  if (!position_) return;
+  loop_->alarms_.erase(*position_);
+  position_.reset();
+  callback_ = nullptr;
 }
 
 }  // namespace pando::api

@@ -1,5 +1,5 @@
-// EventLoop: the thread that runs all calls of the API, on one completion queue of gRPC
-// (docs/decisions/0026).
+// EventLoop is the thread pando-grpc, which runs all calls of the API on one completion queue of
+// gRPC (docs/decisions/0026). It repeats these steps:
 //
 //   ┌─► take what is ready ──► a turn of the core ──► write replies, then streams ─┐
 //   └──────────────────────────────────────────────────────────────────────────────┘
@@ -7,8 +7,16 @@
 // Each step is bounded, so that neither many requests nor large responses keep the other steps
 // waiting.
 //
-// Replies overtake the output of streams. transport/read_quantum.h keeps a client that floods its
-// connection from holding the thread in a poll.
+// The core's replies are delivered before the output of streams is written.
+// transport/read_quantum.h keeps a client that floods its connection from holding the thread in a
+// poll.
+//
+// ServerState owns the loop. The comments below say which methods other threads may call.
+//
+// Invariant: at most one wake-up is in the completion queue, and `waking_` is true until it has
+// been handled.
+//
+// Invariant: `alarms_` has exactly the Alarms that are set.
 #ifndef PANDO_API_EVENT_LOOP_H_
 #define PANDO_API_EVENT_LOOP_H_
 
@@ -40,15 +48,16 @@ namespace pando::api {
 
 class Alarm;
 
-// A stream with output to write.
+// A Writer is something that the loop can schedule, usually a stream that has output to write.
 class Writer {
  public:
   virtual ~Writer() = default;
-  // Starts to write, unless a write is in progress. Called by the loop; must not block.
+  // Starts to write, unless a write is in progress. The loop's thread calls this, so it must not
+  // block.
   virtual void Pump() = 0;
 };
 
-// An operation of gRPC that has been started on the loop's queue.
+// A Tag is told when a gRPC operation that was started on the loop's queue has completed.
 class Tag {
  public:
   virtual ~Tag() = default;
@@ -65,17 +74,18 @@ class EventLoop : public io::Egress {
   // REQUIRES: Stop was called if Start was.
   ~EventLoop() override = default;
 
-  // `queue` must outlive the thread.
+  // Starts the loop's thread. `queue` must outlive that thread.
   void Start(grpc::CompletionQueue* queue);
   // Delivers everything that was handed over, shuts the queue down and ends the thread.
   // REQUIRES: the queue's server has been shut down.
   void Stop() PANDO_EXCLUDES(mutex_);
 
-  // These may be called by any thread.
-  // Every CallContext counts itself here while it exists.
+  // Any thread may call the methods from here to Schedule.
+  //
+  // Every CallContext calls AddCall when it is created, and RemoveCall when it is destroyed.
   void AddCall() { ++calls_; }
   void RemoveCall() PANDO_EXCLUDES(mutex_);
-  // Returns when no call is left, or after `timeout`. Not for the loop's own thread.
+  // Returns when no call is left, or after `timeout`. The loop's own thread must not call this.
   void AwaitCalls(base::Duration timeout) PANDO_EXCLUDES(mutex_);
   void Send(std::vector<Batch> batches) override PANDO_EXCLUDES(mutex_);
   // Has the loop call `writer->Pump()` in its next round.
@@ -83,15 +93,18 @@ class EventLoop : public io::Egress {
 
   // The rest is for the loop's own thread.
 
-  // As Inbox::TryPost, but the loop runs the core itself if that is idle. Also fails if the batch's
-  // namespace has used its quota of the inbox. `waiter`, if given, is scheduled once there is
-  // room.
+  // Posts `batch` as Inbox::TryPost does. The loop later runs the core's turn itself if the core is
+  // idle. Returns false, and leaves `batch` unchanged, if the inbox is full or the batch's
+  // namespace has used its quota of the inbox. In that case `waiter`, if given, is scheduled when
+  // it is worth trying again.
   [[nodiscard]] bool TryPost(io::RequestBatch&& batch, std::weak_ptr<Writer> waiter = {});
-  // The sink's remaining requests no longer count for their tenant: its lane is closed or paused.
-  void Abandon(const io::ReplySink* sink) { ReleaseQuota(sink, SIZE_MAX); }
+  // Stops counting the unanswered requests of `sink` against their tenant's quota of the inbox. A
+  // pipeline calls this when its lane is closed or paused.
+  void ReleaseAllQuota(const io::ReplySink* sink) { ReleaseQuota(sink, SIZE_MAX); }
   InboxQuota* inbox_quota() { return &inbox_quota_; }
-  // Starts `operations`. `tag` is completed later, never within this function. Returns true if gRPC
-  // did not have to wait for the client.
+  // Starts `operations` on `call`. `tag` is completed later, never within this function. Returns
+  // true if the operations have completed at once, so that gRPC did not have to wait for the
+  // client.
   bool StartBatch(grpc_call* call, std::span<const grpc_op> operations, Tag* tag);
   grpc_completion_queue* queue() const { return queue_->cq(); }
 
@@ -99,6 +112,7 @@ class EventLoop : public io::Egress {
   friend class Alarm;
   using Alarms = std::multimap<Clock::time_point, Alarm*>;
 
+  // Another thread puts this tag into the queue to wake the loop from Sleep.
   struct Wake : Tag {
     explicit Wake(EventLoop* owner) : loop(owner) {}
     void OnComplete(bool ok) override;
@@ -108,17 +122,22 @@ class EventLoop : public io::Egress {
   bool PostToInbox(io::RequestBatch&& batch, std::weak_ptr<Writer> waiter);
   void ReleaseQuota(const io::ReplySink* sink, size_t requests);
   void Run() PANDO_EXCLUDES(mutex_);
-  // Waits until there is something to do. Returns false when stopped with nothing left.
+  // Waits until there is something to do. Returns false if the loop is being stopped and has no
+  // work left.
   bool Sleep() PANDO_EXCLUDES(mutex_);
+  // Handles the events that are ready, until there are enough for one turn of the core, or
+  // `empty_polls_max` polls have found nothing.
   void Poll(size_t empty_polls_max);
   // Handles one event of the queue. Returns false if there is none by `deadline`.
   bool HandleEvent(gpr_timespec deadline);
-  void RingAlarms();
+  void RunDueAlarms();
   void RunCompleted();
-  // Returns false if it had to leave something for later.
+  // Delivers replies and pumps the scheduled writers. Returns false if its time ran out before all
+  // of them were served.
   bool WriteOutput() PANDO_EXCLUDES(mutex_);
   void TakeOutput() PANDO_EXCLUDES(mutex_);
-  // Whether the caller has to call SetWake.
+  // Returns true if the loop sleeps and no wake-up is on its way. The caller must then call SetWake
+  // after it has released the lock.
   bool ClaimWake() PANDO_REQUIRES(mutex_);
   void SetWake();
 
@@ -130,23 +149,29 @@ class EventLoop : public io::Egress {
 
   base::Mutex mutex_;
   base::CondVar calls_ended_;
+  // Send and Schedule add to these two. TakeOutput moves their contents to `replies_` and `round_`.
   std::vector<Batch> sent_ PANDO_GUARDED_BY(mutex_);
   std::deque<std::shared_ptr<Writer>> next_round_ PANDO_GUARDED_BY(mutex_);
   bool sleeping_ PANDO_GUARDED_BY(mutex_) = false;
-  bool waking_ PANDO_GUARDED_BY(mutex_) = false;  // wake_ is on its way through the queue
+  // This is true while `wake_` is on its way through the queue.
+  bool waking_ PANDO_GUARDED_BY(mutex_) = false;
   bool stopping_ PANDO_GUARDED_BY(mutex_) = false;
 
+  // Only the loop's thread uses the fields from here to `posted_`.
   InboxQuota inbox_quota_;
   std::deque<Batch> replies_;
-  std::deque<std::shared_ptr<Writer>> round_;    // those that have not been served yet
-  std::deque<std::pair<Tag*, bool>> completed_;  // within StartBatch
+  // These are the writers of the current round that have not been pumped yet.
+  std::deque<std::shared_ptr<Writer>> round_;
+  // These operations completed within StartBatch, and their tags have not been told yet.
+  std::deque<std::pair<Tag*, bool>> completed_;
   Alarms alarms_;
-  bool posted_ = false;  // since the last turn of the core
+  // This is true if a call has posted to the inbox, or tried to, since the last Inbox::RunInline.
+  bool posted_ = false;
   std::thread thread_;
 };
 
-// Has the loop call a function later. Used on the loop's thread; if it is not set, any thread may
-// destroy it.
+// An Alarm has the loop call a function later. It is used only on the loop's thread, except that
+// any thread may destroy an alarm that is not set.
 class Alarm {
  public:
   explicit Alarm(EventLoop* loop) : loop_(loop) {}
@@ -154,18 +179,18 @@ class Alarm {
   Alarm& operator=(const Alarm&) = delete;
   ~Alarm() { Cancel(); }
 
-  // Replaces an earlier setting. `ring` may be called a millisecond late, and may destroy the
-  // alarm.
-  void Set(base::Duration after, std::function<void()> ring);
+  // Has the loop call `callback` once `after` has passed, in place of an earlier setting.
+  // `callback` may be called a millisecond late, and may destroy the alarm.
+  void Set(base::Duration after, std::function<void()> callback);
   void Cancel();
-  bool is_set() const { return place_.has_value(); }
+  bool is_set() const { return position_.has_value(); }
 
  private:
   friend class EventLoop;
 
   EventLoop* const loop_;
-  std::optional<EventLoop::Alarms::iterator> place_;
-  std::function<void()> ring_;
+  std::optional<EventLoop::Alarms::iterator> position_;
+  std::function<void()> callback_;
 };
 
 }  // namespace pando::api

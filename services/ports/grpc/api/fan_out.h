@@ -1,8 +1,11 @@
-// FanOut: serves the streams that get events all the time, in rounds at the pace of
-// frontend::FanOutPace.
+// FanOut pumps the watch streams that get events all the time. It does so in rounds, with the
+// pauses that frontend::FanOutPace sets, so that the events of a pause share one write.
 //
-// It writes in short slices, between which the loop reads requests and writes replies. Schedule may
-// be called by any thread; the rest is for the loop's.
+// A round is written in short slices, between which the loop reads requests and writes replies.
+// ServerState owns the FanOut. Any thread may call Schedule; everything else runs on the loop's
+// thread.
+//
+// Invariant: while a writer waits in `round_` or `next_round_`, `active_` is true.
 #ifndef PANDO_API_FAN_OUT_H_
 #define PANDO_API_FAN_OUT_H_
 
@@ -26,15 +29,18 @@ class FanOut : public Writer, public std::enable_shared_from_this<FanOut> {
   void Pump() override PANDO_EXCLUDES(mutex_);
 
  private:
-  // Returns false if the round has to wait, or nobody waits for one.
+  // Makes the scheduled writers the current round. Returns false if there are none, or if the round
+  // has to wait for the end of a pause.
   bool StartRound() PANDO_EXCLUDES(mutex_);
 
   EventLoop* const loop_;
   base::Mutex mutex_;
   std::deque<std::weak_ptr<Writer>> next_round_ PANDO_GUARDED_BY(mutex_);
-  bool active_ PANDO_GUARDED_BY(mutex_) = false;  // a call of Pump will follow
+  // This is true if a call of Pump will follow, from the loop's schedule or from `pause_`.
+  bool active_ PANDO_GUARDED_BY(mutex_) = false;
 
-  std::deque<std::weak_ptr<Writer>> round_;  // those that have not been served yet
+  // These are the writers of the current round that have not been pumped yet.
+  std::deque<std::weak_ptr<Writer>> round_;
   frontend::FanOutPace pace_;
   Alarm pause_;
 };

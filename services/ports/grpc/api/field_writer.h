@@ -13,12 +13,13 @@
 
 namespace pando::api {
 
-// Appends fields in the wire format of protobuf.
+// FieldWriter appends fields in the wire format of protobuf to a string, which must outlive it.
 class FieldWriter {
  public:
   explicit FieldWriter(std::string* out) : out_(out) {}
 
-  // Writes an integer or a bool at `at` unless it is 0, and returns the end.
+  // Writes an integer or bool field at `at`, and returns the position after it. Writes nothing if
+  // the value is 0.
   static char* PutNumber(char* at, int field, int64_t value) {
     if (value == 0) return at;
     return base::PutVarint(base::PutVarint(at, static_cast<uint64_t>(field) << 3),
@@ -32,8 +33,8 @@ class FieldWriter {
     Begin(field, bytes.size());
     out_->append(bytes);
   }
-  // Appends a message for each of `names`, whose field `inner` is the name. REQUIRES: both field
-  // numbers are below 16.
+  // Appends to the repeated field `field` one message for each of `names`. Each message has its
+  // name in the field `inner`. REQUIRES: both field numbers are below 16.
   void NestedNames(int field, int inner, const model::Names& names) {
     constexpr size_t kFramingBytesMax = 2 * (1 + 3);  // A name is shorter than 2 MiB.
     const size_t begin = out_->size();
@@ -52,7 +53,8 @@ class FieldWriter {
   void Message(int field, const google::protobuf::MessageLite& message) {
     Nested(field, [&] { message.AppendToString(out_); });
   }
-  // Appends a message whose fields `write` appends.
+  // Appends a nested message as the field `field`. `write` is called to append the fields of that
+  // message, and the length before them is corrected afterwards.
   void Nested(int field, const auto& write) {
     Begin(field, 0);
     const size_t begin = out_->size();

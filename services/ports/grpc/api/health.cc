@@ -11,12 +11,14 @@
 namespace pando::api {
 namespace {
 
-// The service's messages have one field each, with the number 1, as these have.
+// The messages of the health service have one field each, with the number 1. These two wrapper
+// types have the same encoding, so they stand in for generated code.
 using HealthRequest = google::protobuf::StringValue;
 using HealthResponse = google::protobuf::Int32Value;
 enum HealthStatus : uint8_t { kServing = 1, kNotServing = 2, kServiceUnknown = 3 };
 
-// Serves both methods. Check ends after the first response.
+// HealthCall serves both methods of the service. Check ends after the first response, and Watch
+// sends another whenever the status changes.
 class HealthCall : public Call {
  public:
   explicit HealthCall(CallContext* context)
@@ -34,7 +36,8 @@ class HealthCall : public Call {
   }
 
  private:
-  // A watcher still learns that the server does not serve.
+  // Reports the status once more before the stream ends, so that the client of Watch learns that
+  // the server does not serve.
   void OnShutdown() override {
     if (!known_) return;
     Report();
@@ -56,7 +59,9 @@ class HealthCall : public Call {
     if (context_->is_unary()) EndWith({});
   }
 
-  std::optional<bool> known_;  // This is absent until the request is parsed.
+  // This says whether the server has the requested service. It is absent until the request is
+  // parsed.
+  std::optional<bool> known_;
   std::optional<HealthStatus> reported_;
 };
 

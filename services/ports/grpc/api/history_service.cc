@@ -56,19 +56,22 @@ void HistoryEntryToProto(const history::ChangePage::Entry& in, v1::HistoryEntry*
   author->set_name(base::ToUtf8(in.author->name));
 }
 
-// A call that a history::PathReader answers, on the thread of the store's scans.
+// HistoryCall is a unary call whose result comes from a history::PathReader. The reader runs on the
+// thread of the store's scans, and the call responds on the loop's thread.
 class HistoryCall : public UnaryCall {
  public:
   using UnaryCall::UnaryCall;
 
-  // Returns the `done` of the reader.
+  // Returns the callback with which a reader reports that it is done. Any thread may run the
+  // callback, even after the call is gone.
   std::function<void()> WhenRead() {
     return [this, weak = weak_from_this()] {
       if (const auto alive = weak.lock()) RunOnLoop([this] { OnRead(); });
     };
   }
 
-  // `write` fills in the response from the reader's result.
+  // Asks the core to run `reader`. If the reader succeeds, `write` is called to fill in the
+  // response from its result.
   model::Error Read(std::shared_ptr<history::PathReader> reader, std::function<void()> write) {
     reader_ = std::move(reader);
     write_result_ = std::move(write);
@@ -95,7 +98,8 @@ model::Error ListChanges(HistoryCall* call, const v1::ListChangesRequest& in,
                          v1::ListChangesResponse* out) {
   history::ChangePage::Request request;
   PANDO_RETURN_IF_INVALID(ChangeRequestFromProto(in, &request));
-  // The earlier pages may be from a server that is ahead of this one.
+  // The earlier pages may be from a server that is ahead of this one, so this server first has to
+  // reach their revision.
   model::Revision& min_revision = call->caller().header.min_revision;
   min_revision = std::max(min_revision, request.position ? request.position->through : request.end);
   history::PageLimits limits;
@@ -115,7 +119,8 @@ model::Error ListChanges(HistoryCall* call, const v1::ListChangesRequest& in,
   });
 }
 
-// Reads the changes between the requested revision and `reply`, which has the node as it is.
+// Reconstructs the node at the requested revision from the changes since then. `reply` has the
+// node's present state.
 model::Error ReadPastNode(HistoryCall* call, const v1::GetAtRevisionRequest& in,
                           const model::Reply& reply, v1::GetAtRevisionResponse* out) {
   model::Reply present{.error = reply.error, .result = ResultOf<model::OperationResult>(reply)};
@@ -135,14 +140,16 @@ model::Error GetAtRevision(HistoryCall* call, const v1::GetAtRevisionRequest& in
   if (in.revision() <= 0) return InvalidArgument("revision must be positive");
   const auto on_present = [call, &in, out](io::Completion& done) -> model::Error {
     const model::Reply& reply = done.reply;
-    // The node may have existed, or been readable, earlier.
+    // NO_NODE and PERMISSION_DENIED do not end the call: the node may have existed, or been
+    // readable, at the requested revision.
     if (!reply.ok() && reply.error.reason != model::Reason::kNoNode &&
         reply.error.reason != model::Reason::kPermissionDenied) {
       return reply.error;
     }
     if (static_cast<uint64_t>(in.revision()) <= reply.revision.value())
       return ReadPastNode(call, in, reply, out);
-    // This server may just be behind the one from which the client has the revision.
+    // The requested revision is beyond this server's. The server may just be behind the one from
+    // which the client has the revision, so a local read is repeated as a linearizable one.
     if (std::exchange(call->caller().header.consistency, io::Consistency::kLinearizable) ==
         io::Consistency::kLocal) {
       return GetAtRevision(call, in, out);

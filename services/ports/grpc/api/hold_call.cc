@@ -19,8 +19,9 @@ constexpr int kRenewalsPerTimeout = 5;
 constexpr base::Duration kRenewalRetryDelay = std::chrono::milliseconds(100);
 // The clocks of the client and the server may drift apart by one part in so many.
 constexpr int kClockDriftParts = 10'000;
-// Only a new call proves that the client is alive. An open connection does not, because a proxy
-// answers the pings for a client that has stopped.
+// A call of Hold ends after this time, and the client has to repeat it. Only a new call proves that
+// the client is alive. An open connection does not, because a proxy answers the pings for a client
+// that has stopped.
 constexpr base::Duration kHoldCallAgeMax = std::chrono::seconds(30);
 
 }  // namespace
@@ -35,7 +36,7 @@ model::Error HoldCall::Serve(const v1::HoldRequest& request) {
   client_has_token_ = !request.resume_token().empty();
   PANDO_RETURN_IF_INVALID(CheckHolder(caller_));
   PANDO_RETURN_IF_INVALID(ReadRequest());
-  PANDO_RETURN_IF_INVALID(CheckStillWriter(*server_, caller_, request_->path()));
+  PANDO_RETURN_IF_INVALID(CheckWriteRole(*server_, caller_, request_->path()));
   SetTenant(request_->path());
   PANDO_RETURN_IF_INVALID(CountStream());
   const uint64_t subject = base::Hash64(recipe::PlacePath(request_->path(), claim_),
@@ -100,7 +101,8 @@ model::Error HoldCall::OnReply(io::Completion& completion) {
   return {};
 }
 
-// The limit on streams bounds these requests, so a full inbox does not refuse them.
+// Posts the request without the inbox's limit, so that a full inbox does not refuse it. The limit
+// on streams bounds the number of these requests.
 void HoldCall::Ask(Purpose purpose, recipe::Waiter::Step step) {
   io::Request request = RequestOf(*server_, caller_, std::move(step));
   request.tag = purpose;
@@ -123,7 +125,9 @@ void HoldCall::RenewAfter(base::Duration delay) {
 
 void HoldCall::OnRenewed(const model::Reply& reply) {
   if (!reply.ok()) {
-    // A call that has begun waits for the next leader. Otherwise the client tries another server.
+    // If the holder has started and the error is temporary, the call retries the renewal, for
+    // example until there is a new leader. Otherwise it ends, so that the client tries another
+    // server.
     const bool waits = holder_ && server_->serving() && IsRetriable(reply.error.reason);
     return waits ? RenewAfter(kRenewalRetryDelay) : EndWith(reply.error);
   }
@@ -157,16 +161,17 @@ void HoldCall::Execute(recipe::Waiter::Step step) {
 }
 
 void HoldCall::OnWatchFired(model::Error error) {
-  if (error.ok()) error = CheckStillWriter(*server_, caller_, request_->path());
+  if (error.ok()) error = CheckWriteRole(*server_, caller_, request_->path());
   if (!error.ok()) return EndWith(error);
   Execute(holder_->OnDeleted());
 }
 
-// The state of the hold is known only while its watch is open.
+// Makes a response only while the watch is open, because the state of the hold is known only then.
 Buffer HoldCall::NextResponse() {
   if (ending() || !watch_.is_open() || !response_due_) return nullptr;
   v1::HoldResponse response;
-  // A renewal is answered even while a long command runs, and a query is not.
+  // The header is taken from the last renewal if possible. TryWriteHeader sends a query, which has
+  // to wait while a long command runs, whereas a renewal is answered even then.
   if (revision_ == renewal_revision_) {
     WriteHeader(revision_, renewal_stream_revision_, response.mutable_header());
   } else if (!TryWriteHeader(revision_, response.mutable_header())) {
@@ -184,7 +189,8 @@ Buffer HoldCall::NextResponse() {
   return Encode(&response);
 }
 
-// A client with the token may be holding on at another server, so its session has to expire.
+// Closes the session only if the client never got its token. A client that has the token may have
+// resumed the hold on another server, so its session is left to expire.
 void HoldCall::Release() {
   watch_.Close();
   if (client_has_token_ || !token_.session) return;

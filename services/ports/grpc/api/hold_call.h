@@ -1,5 +1,12 @@
 // HoldCall is one Hold stream (hold.proto). It opens or resumes a session, renews it at intervals,
 // and meanwhile executes the steps of a recipe::Holder.
+//
+// Like every Call, it runs on the loop's thread, and the loop owns it until OnDone (api/call.h).
+//
+// Invariant: `holder_` exists only once a renewal of the session has succeeded.
+//
+// Invariant: a response is made only while `watch_` is open, because the state of the hold is known
+// only then.
 #ifndef PANDO_API_HOLD_CALL_H_
 #define PANDO_API_HOLD_CALL_H_
 
@@ -20,7 +27,8 @@ class HoldCall : public Call {
   model::Error Serve(const v1::HoldRequest& request);
 
  private:
-  // The tags of requests. A renewal and a step can be in progress at the same time.
+  // A Purpose is the tag of a request to the core, by which OnReply tells the replies apart. A
+  // renewal and a step of the holder can be in progress at the same time.
   enum Purpose : uint8_t { kOpen, kRenew, kStep };
 
   model::Error ReadRequest();
@@ -39,19 +47,24 @@ class HoldCall : public Call {
   recipe::Claim claim_{.id = 1};
   model::Create node_;
   HoldToken token_;
+  // This is true if the request had a resume token, or a response with one has been made.
   bool client_has_token_ = false;
   std::optional<recipe::Holder> holder_;
   WaiterWatch watch_{this, [this](const model::Error& error) { OnWatchFired(error); }};
+  // This is the time from the start of the call until the latest renewal was requested.
   base::Duration age_at_renewal_{0};
-  base::Duration certain_{0};  // This counts from began_.
-  model::Revision revision_;   // This is the newest of all replies.
+  // The session cannot expire until this long after the start of the call (`began_`).
+  base::Duration certain_{0};
+  // This is the highest revision of all replies so far.
+  model::Revision revision_;
   // These two are from the reply to the last successful renewal.
   model::Revision renewal_revision_;
   model::Revision renewal_stream_revision_;
+  // This is true if the client has not yet been told of the latest renewal or fencing token.
   bool response_due_ = false;
 };
 
-// Refuses a caller whose header names a session.
+// Returns INVALID_ARGUMENT if the caller's header names a session: a hold has a session of its own.
 model::Error CheckHolder(const Caller& caller);
 
 }  // namespace pando::api

@@ -9,17 +9,22 @@
 
 namespace pando::api {
 
-// All that another server needs to resume a hold.
+// HoldToken is the content of a hold's resume_token: all that any server needs to resume the hold.
 struct HoldToken {
   model::SessionId session;
-  std::string secret;             // This is the session's token.
-  uint64_t subject = 0;           // This is a hash of what is held.
-  model::Revision fencing_token;  // There is none while the hold is waited for.
+  std::string secret;  // This is the session's token.
+  // This is a hash of what is held: its path, kind and mode. A call that resumes the hold must ask
+  // for the same.
+  uint64_t subject = 0;
+  // This is zero while the client still waits for the hold.
+  model::Revision fencing_token;
 
   std::string Encode(model::ClusterId cluster) const;
-  // Returns SESSION_EXPIRED for a token of another ensemble than `cluster`.
+  // Sets the fields from `bytes`. Returns INVALID_ARGUMENT if they are not a result of Encode,
+  // NO_LEADER if `cluster` is not known yet, and SESSION_EXPIRED if the token is from another
+  // ensemble than `cluster`.
   model::Error Decode(std::string_view bytes, model::ClusterId cluster);
-  // Makes the requests of `caller` those of the hold's session.
+  // Changes `caller` so that its requests belong to the hold's session.
   void ApplyTo(Caller* caller) const;
 };
 

@@ -10,9 +10,11 @@
 namespace pando::api {
 namespace {
 
-constexpr size_t kPartLeftToCalls = 16;
+// A stream is held back as if its batch were larger by the inbox's limit divided by this number.
+// That leaves some of the tenant's quota to the calls that cannot wait.
+constexpr size_t kCallReserveDivisor = 16;
 
-// These return null if there is none.
+// These return the first path in the body of a command or query, or null if it has none.
 template <class Body>
 const std::string* FirstPath(const Body& body) {
   if constexpr (requires { body.path; }) {
@@ -36,16 +38,16 @@ frontend::Tenant InboxQuota::TenantOf(std::string_view path,
   namespaces_.Refresh();
   if (namespaces_.get().empty()) return std::nullopt;
   const model::Namespace* space = namespaces_.get().Of(path);
-  const bool enters =
+  const bool is_member =
       space != nullptr && acl::RoleIn(*space, identities) != model::NamespaceRole::kNone;
-  return enters ? space->id : model::NamespaceId();
+  return is_member ? space->id : model::NamespaceId();
 }
 
 frontend::Tenant InboxQuota::TenantOf(const io::Request& request) {
-  const auto tenant_of = [this](const auto& asked) -> frontend::Tenant {
+  const auto tenant_of = [this](const auto& command_or_query) -> frontend::Tenant {
     const std::string* path =
-        std::visit([](const auto& body) { return FirstPath(body); }, asked.body);
-    return path == nullptr ? std::nullopt : TenantOf(*path, asked.identities);
+        std::visit([](const auto& body) { return FirstPath(body); }, command_or_query.body);
+    return path == nullptr ? std::nullopt : TenantOf(*path, command_or_query.identities);
   };
   if (const auto* query = std::get_if<model::Query>(&request.body)) return tenant_of(*query);
   if (const auto* command = std::get_if<model::Command>(&request.body)) return tenant_of(*command);
@@ -61,13 +63,15 @@ InboxQuota::Charge InboxQuota::ChargeOf(const io::RequestBatch& batch) {
   return charge;
 }
 
-// A tenant without requests in flight is left to the Inbox, because no Release would wake it.
-bool InboxQuota::HasRoom(const Charge& charge, const std::weak_ptr<Writer>& waiter) {
+// A tenant without requests in flight is always admitted, and only the Inbox's own limit applies to
+// it. No Release would follow to wake its waiter.
+bool InboxQuota::AdmitOrAddWaiter(const Charge& charge, const std::weak_ptr<Writer>& waiter) {
   const size_t held = requests_.held(charge.tenant);
   const bool waits = !waiter.expired();
   const size_t requests =
-      charge.requests + (waits ? model::kInboxRequestsMax / kPartLeftToCalls : 0);
-  const size_t bytes = charge.bytes + (waits ? model::kInboxRequestBytesMax / kPartLeftToCalls : 0);
+      charge.requests + (waits ? model::kInboxRequestsMax / kCallReserveDivisor : 0);
+  const size_t bytes =
+      charge.bytes + (waits ? model::kInboxRequestBytesMax / kCallReserveDivisor : 0);
   if (held == 0 ||
       (requests_.HasRoom(charge.tenant, requests) && bytes_.HasRoom(charge.tenant, bytes))) {
     return true;
@@ -105,7 +109,8 @@ std::vector<std::weak_ptr<Writer>> InboxQuota::Release(const io::ReplySink* sink
   return woken;
 }
 
-// The writers wait until half is answered. Otherwise each reply would wake them all.
+// A tenant's writers are woken only when its requests in flight have fallen to half of what they
+// were when the wait began. Otherwise each reply would wake them all.
 void InboxQuota::Remove(const Charge& charge, std::vector<std::weak_ptr<Writer>>* woken) {
   requests_.Remove(charge.tenant, charge.requests);
   bytes_.Remove(charge.tenant, charge.bytes);

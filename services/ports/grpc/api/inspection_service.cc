@@ -30,7 +30,8 @@ static_assert(static_cast<int>(model::InspectedWatches::Watch::Kind::kSubtree) =
 // The id of a session from ZooKeeper may be negative.
 model::SessionId SessionIdOf(int64_t id) { return model::SessionId(static_cast<uint64_t>(id)); }
 
-// For a SessionDetails or a WatchDetails.
+// Writes the client's protocol, address and identities to `out`, which is a SessionDetails or a
+// WatchDetails.
 template <class Out>
 void WriteClient(model::Protocol protocol, const std::vector<model::Identity>& identities,
                  Out* out) {
@@ -98,8 +99,8 @@ model::Error GetSession(UnaryCall* call, const v1::GetSessionRequest& in,
                        [out](const model::Reply& reply) { WriteOneSession(reply, out); });
 }
 
-// Looks the session up linearizably before it ends it. By its own state, a server cannot tell a
-// mistyped id from a session that it has not applied yet.
+// Looks the session up with a linearizable read before it ends the session. From its own state
+// alone, a server cannot tell a mistyped id from a session that it has not applied yet.
 model::Error KillSession(UnaryCall* call, const v1::KillSessionRequest& in,
                          v1::KillSessionResponse*) {
   if (in.session_id() == 0) return InvalidArgument("session_id is missing");
@@ -159,7 +160,8 @@ model::Error GetActivity(UnaryCall* call, const v1::GetActivityRequest&,
 
 }  // namespace
 
-// Takes from both in turn, so that the many watches of one port do not hide those of the other.
+// Takes watches from the two lists alternately, so that the many watches of one port do not push
+// those of the other out of the response.
 void WriteWatches(const model::InspectedWatches& of_core,
                   const model::InspectedWatches& of_zookeeper, v1::ListWatchesResponse* out) {
   out->set_total(of_core.total + of_zookeeper.total);

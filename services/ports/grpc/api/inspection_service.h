@@ -8,7 +8,7 @@
 
 namespace pando::api {
 
-// The sessions in a response of GetActivity.
+// A response of GetActivity has at most this many sessions: those with the most requests.
 inline constexpr size_t kActiveSessionsMax = 100'000;
 
 // These merge the results of the core and of the ZooKeeper port, within the limits of a response.

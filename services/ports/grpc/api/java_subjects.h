@@ -1,8 +1,11 @@
-// JavaSubjects: the second identity of a caller whose subject Java spells differently
-// (tls/subject.h).
+// JavaSubjects finds the second x509 identity of a caller: the subject of its certificate as Java
+// spells it, where that differs from Pando's spelling (tls/subject.h).
 //
-// Keeps recent results, because gRPC has no state for a connection, and parsing a certificate takes
-// longer than a whole call. Not thread-safe.
+// It caches recent results by certificate, because gRPC keeps no state for a connection, and
+// parsing a certificate takes longer than a whole call. ServerState owns it, and only the loop's
+// thread uses it.
+//
+// Invariant: `bytes_` is the size of all keys and values in `by_pem_`.
 #ifndef PANDO_API_JAVA_SUBJECTS_H_
 #define PANDO_API_JAVA_SUBJECTS_H_
 
@@ -18,13 +21,15 @@
 
 namespace pando::api {
 
-// Room for several thousand certificates of the usual size.
+// The cache is emptied when it has grown beyond this size, which is enough for several thousand
+// certificates of the usual size.
 inline constexpr size_t kJavaSubjectsBytesMax = size_t{8} << 20;
 
 class JavaSubjects {
  public:
-  // `subject` is the id that CertificateIdentity() returns for `connection`. Returns nothing if
-  // Java spells it alike, or with more than kIdentityBytesMax.
+  // Returns the identity with Java's spelling of `subject`, which is the id that
+  // CertificateIdentity() returns for `connection`. Returns nothing if Java spells it the same, or
+  // if Java's spelling is longer than kIdentityBytesMax.
   std::optional<model::Identity> Find(const grpc::AuthContext& connection,
                                       std::string_view subject);
 

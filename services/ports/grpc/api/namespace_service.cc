@@ -34,7 +34,8 @@ model::Error ParseLimits(const v1::NamespaceLimits& in, int64_t absent,
   return error;
 }
 
-// Anyone may send a Grant, so one that cannot succeed for its size does not enter the log.
+// Refuses an identity that is too large ever to be a member. Anyone may send a Grant, so this check
+// keeps such a request out of the log.
 model::Error ParseMember(const v1::Identity& in, model::Identity* out) {
   if (in.scheme().size() + in.id().size() > model::kAclBytesMax) {
     return {.reason = model::Reason::kTooLarge,
@@ -128,9 +129,11 @@ model::Error ListNamespaces(UnaryCall* call, const v1::ListNamespacesRequest& in
   return call->Forward(call->QueryOf(std::move(list)), write);
 }
 
-// Asks for an empty page of namespaces, which the state machine refuses until it knows them.
+// Returns the call's root, if the ensemble knows roots. To find that out, it asks for an empty page
+// of namespaces: the state machine refuses that query until it knows namespaces.
 model::Error GetRoot(UnaryCall* call, const v1::GetRootRequest&, v1::GetRootResponse* out) {
-  // A server that lags must not take its own state for an unfinished upgrade.
+  // The read is then linearizable, so that a server that merely lags does not report an unfinished
+  // upgrade.
   if (!call->server()->KnowsRoots())
     call->caller().header.consistency = io::Consistency::kLinearizable;
   constexpr char kAfterAllPaths[] = {'/' + 1, '\0'};

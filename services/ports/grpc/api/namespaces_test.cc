@@ -92,7 +92,7 @@ TEST_F(SharedInbox, StreamLeavesRoomForCallsAndGoesOnAfterReplies) {
 
 TEST_F(SharedInbox, ClosedLaneGivesItsShareBack) {
   Fill("/a/x", model::kMiB);
-  loop_.Abandon(stream_.get());
+  loop_.ReleaseAllQuota(stream_.get());
   EXPECT_TRUE(Post("/a/x", model::kMiB));
 }
 

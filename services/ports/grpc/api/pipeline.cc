@@ -67,7 +67,7 @@ void PipelineCall::Advance() {
 }
 
 void PipelineCall::Release() {
-  server_->loop()->Abandon(this);
+  server_->loop()->ReleaseAllQuota(this);
   server_->inbox()->Post(io::LaneClosed{lane_});
 }
 
@@ -164,7 +164,7 @@ void PipelineCall::Attach() {
 Error PipelineCall::OnReply(io::Completion& completion) {
   lane_full_ |= completion.lane_full;
   // The rest waits in the lane for a client that does not read, which must not block others.
-  if (completion.lane_full) server_->loop()->Abandon(this);
+  if (completion.lane_full) server_->loop()->ReleaseAllQuota(this);
   if (phase_ == Phase::kAttaching) {
     if (!completion.reply.ok()) return completion.reply.error;
     phase_ = Phase::kOpen;

@@ -38,7 +38,8 @@ model::Error ContinueRelease(UnaryCall* call, const std::shared_ptr<recipe::Rele
     request = call->CommandOf(std::get<model::Transaction>(std::move(step)));
   }
   return call->Ask(std::move(request), [call, releaser](io::Completion& done) {
-    call->caller().header.request = {};  // The first write has used it up.
+    // A request id stands for one write, so only the first step may carry it.
+    call->caller().header.request = {};
     if (call->ending() || call->server()->options().now() >= call->deadline()) releaser->Cancel();
     return ContinueRelease(call, releaser, releaser->OnReply(done.reply), done);
   });
@@ -65,7 +66,8 @@ model::Error ReleaseClaim(UnaryCall* call, const std::string& path, const std::s
         std::make_shared<recipe::Releaser>(path.empty() ? recipe::PlacePath(name, claim) : path,
                                            claim.session, call->caller().header.request);
   } else {
-    // An id stands for one write, and this may take two. A claim is safe to release again anyway.
+    // The request id is dropped: it stands for one write, and releasing a claim by its id may take
+    // two. A retry needs no request id, because it is safe to release a claim again.
     call->caller().header.request = {};
     releaser = std::make_shared<recipe::Releaser>(name, claim.session, claim_id);
   }

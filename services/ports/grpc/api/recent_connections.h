@@ -1,7 +1,11 @@
-// RecentConnections: tells the first call of a connection from later ones, which gRPC does not.
+// RecentConnections tells the first call of a connection from its later calls, which gRPC does not
+// do.
 //
-// It remembers a limited number, so a connection that has been silent while many others made calls
-// counts as new again. Not thread-safe.
+// It remembers two generations of connections, and forgets the older one when the newer one is
+// full. So a connection that has been silent while many others made calls counts as new again.
+// InboxQuota owns it, and only the loop's thread uses it.
+//
+// Invariant: neither generation has more than kGenerationMax connections.
 #ifndef PANDO_API_RECENT_CONNECTIONS_H_
 #define PANDO_API_RECENT_CONNECTIONS_H_
 
@@ -15,10 +19,12 @@ namespace pando::api {
 
 class RecentConnections {
  public:
-  // More than the default of --max-connections, and fewer than a client has ports.
+  // The size of a generation is more than the default of --max-connections, and less than the
+  // number of ports that a client has.
   static constexpr size_t kGenerationMax = 12'288;
 
-  // `peer` is the client's address and port. Returns true if it has made no call lately.
+  // Records a call from `peer`, the client's address and port. Returns true if that connection has
+  // made no call lately.
   bool Add(const std::string& peer) {
     if (newer_.contains(peer)) return false;
     const bool is_new = !older_.contains(peer);

@@ -1,5 +1,5 @@
-// Serves grpc.reflection.v1.ServerReflection and its equal, v1alpha. They describe the API's protos
-// and the standard ones (api/standard_protos.h).
+// Serves grpc.reflection.v1.ServerReflection, and the same service under its older name v1alpha.
+// They describe the API's protos and the standard ones (api/standard_protos.h).
 #include <google/protobuf/descriptor.pb.h>
 #include <google/protobuf/dynamic_message.h>
 
@@ -18,7 +18,8 @@ namespace {
 
 namespace pb = google::protobuf;
 
-// A message without generated code, whose fields are set by name.
+// DynamicFields reads and sets, by their names, the fields of a message that has no generated code.
+// It does not own the message.
 class DynamicFields {
  public:
   explicit DynamicFields(pb::Message* message) : message_(message) {}
@@ -51,7 +52,8 @@ class DynamicFields {
   pb::Message* message_;
 };
 
-// Answers the requests of all streams.
+// Catalog answers the requests of all reflection streams from the descriptors of the protos. The
+// routes of the service share it, and only the loop's thread uses it.
 class Catalog {
  public:
   explicit Catalog(const ServerState* server) : server_(server) {}
@@ -82,7 +84,8 @@ class Catalog {
     return {standard_.get(), pb::DescriptorPool::generated_pool()};
   }
 
-  // None of the files has extensions.
+  // Answers the request from `pool`, or returns false if the pool lacks the file or symbol. None of
+  // the files has extensions, so a list of extension numbers is always empty.
   static bool Find(const pb::DescriptorPool& pool, DynamicFields request, DynamicFields response) {
     if (const std::string type = request.Get("all_extension_numbers_of_type"); !type.empty()) {
       if (pool.FindMessageTypeByName(type) == nullptr) return false;
@@ -116,7 +119,8 @@ class Catalog {
   pb::DynamicMessageFactory factory_;
 };
 
-// Reads a request, writes its response, and then reads the next.
+// ReflectionCall is one reflection stream. It reads a request, writes the response, and only then
+// reads the next request.
 class ReflectionCall : public Call {
  public:
   ReflectionCall(CallContext* context, Catalog* catalog)
@@ -130,7 +134,8 @@ class ReflectionCall : public Call {
     const DynamicFields request = response.Mutable("original_request");
     PANDO_RETURN_IF_INVALID(Parse(std::move(bytes), request.message()));
     catalog_->Answer(request, response);
-    // The response repeats the request, which can be large.
+    // The response counts against the limit of unread responses, because it repeats the request,
+    // which can be large.
     PANDO_RETURN_IF_INVALID(CountResponse(message->ByteSizeLong()));
     SetResponse(Encode(message.get()));
     return {};

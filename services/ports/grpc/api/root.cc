@@ -23,7 +23,8 @@ namespace {
 
 namespace pb = google::protobuf;
 
-// The name of a lock or an election is a path. That of a ListEntry or an Author is not.
+// Returns true if the field's value is a path. The field `name` is one in the messages of locks and
+// elections, but not in a ListEntry or an Author.
 bool HoldsPath(const pb::FieldDescriptor& field) {
   if (field.type() != pb::FieldDescriptor::TYPE_STRING || field.is_repeated()) return false;
   if (field.name() == "path" || field.name() == "ownership_path") return true;
@@ -31,7 +32,8 @@ bool HoldsPath(const pb::FieldDescriptor& field) {
                                     field.file() == v1::CampaignRequest::descriptor()->file());
 }
 
-// For each type of message, the fields that are a path or have one somewhere inside.
+// PathFields lists, for each type of message, the fields that are a path or have one somewhere
+// inside. Its only instance is built at the first use and never changes.
 class PathFields {
  public:
   using Fields = std::vector<const pb::FieldDescriptor*>;
@@ -57,9 +59,10 @@ class PathFields {
     }
   }
 
-  // Returns true if the type has a path.
+  // Records the fields of `type` and of the types inside it. Returns true if the type has a path.
   bool Add(const pb::Descriptor* type) {
-    if (type == v1::OperationError::descriptor()) return true;  // in its metadata
+    // An OperationError has its path in its metadata.
+    if (type == v1::OperationError::descriptor()) return true;
     if (!by_type_.try_emplace(type).second) return !Of(type).empty();
     Fields fields;
     for (int i = 0; i < type->field_count(); ++i) {
@@ -112,7 +115,8 @@ void TranslatePaths(pb::Message* message, const Translate& translate) {
   }
 }
 
-// A malformed path, which Resolve has left as it was, is returned as the client wrote it.
+// Returns `path` relative to `root`, or an empty string if it is outside the root. A path that does
+// not start with "/", which Resolve has left as it was, is returned as the client wrote it.
 std::string WithoutRoot(std::string_view root, const std::string& path) {
   if (!path.starts_with('/')) return path;
   if (!model::IsWithin(path, root)) return {};
@@ -148,11 +152,14 @@ model::Error Root::Resolve(pb::Message* request) const {
   if (!error_.ok()) return error_;
   size_t added = 0;
   TranslatePaths(request, [&](const pb::Message& owner, const std::string& path) -> std::string {
-    // After "/app", the path "le" would name a sibling.
+    // A path without a leading "/" is left as it is. Appended to the root "/app", the path "le"
+    // would name "/apple", which is outside the root.
     if (!path.starts_with('/')) return path;
     added += path_.size();
     if (added > kAddedBytesMax) return {};
-    // And so would the number of a sequential node.
+    // The path "/" normally becomes the root itself. For a sequential node it becomes the root and
+    // a "/": the sequence number is appended to the path, and would otherwise name a sibling of the
+    // root.
     const bool is_prefix = owner.GetDescriptor() == v1::CreateRequest::descriptor() &&
                            static_cast<const v1::CreateRequest&>(owner).sequential();
     return path == "/" && !is_prefix ? path_ : path_ + path;

@@ -1,8 +1,9 @@
-// Root: the node that a call takes for "/" (metadata pando-root-bin).
+// A Root is the node that a call treats as "/". The client names it in the metadata pando-root-bin.
 //
 // Paths are translated in whole messages, just after a request is parsed and just before a response
 // is serialised. All code in between sees the paths of the whole tree, and so do the audit log and
-// the text of an error. Immutable, and therefore thread-safe.
+// the text of an error. The call's CallContext owns its Root, which is immutable and therefore
+// thread-safe.
 #ifndef PANDO_API_ROOT_H_
 #define PANDO_API_ROOT_H_
 
@@ -23,23 +24,26 @@ namespace pando::api {
 
 class Root {
  public:
-  // What the root may add to the paths of one message, which can have many short ones.
+  // Resolve adds at most this many bytes to the paths of one message. Without a limit, a long root
+  // would multiply the size of a message with many short paths.
   static constexpr size_t kAddedBytesMax = 2 * model::kCommandBytesMax;
 
-  // Returns null if the call has no root, or "/".
+  // Returns the root that `metadata` names, or null if it names none or "/".
   static std::unique_ptr<const Root> Of(std::span<const grpc_metadata> metadata);
 
   // REQUIRES: `path` is not "/".
   explicit Root(std::string path);
 
   const std::string& path() const { return path_; }
-  // Not OK if the root is malformed. The call must then be refused.
+  // Returns an error if the root is malformed, or the call names several. The call must then be
+  // refused.
   const model::Error& error() const { return error_; }
 
-  // Puts the root before each path. A malformed path stays malformed, and is refused later. Returns
-  // error(), or TOO_LARGE.
+  // Puts the root before each path in `request`. A malformed path stays malformed, and is refused
+  // later. Returns error() if that is set, and TOO_LARGE beyond kAddedBytesMax.
   [[nodiscard]] model::Error Resolve(google::protobuf::Message* request) const;
-  // Take the root off each path. One outside the root, such as its missing parent, is removed.
+  // These take the root off each path. A path outside the root, such as that of the root's missing
+  // parent, becomes empty.
   void Strip(google::protobuf::Message* response) const;
   std::string Strip(const std::string& path) const;
   grpc::Status Strip(const grpc::Status& status) const;

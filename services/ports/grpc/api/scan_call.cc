@@ -16,7 +16,7 @@ io::TakeResult ScanCall::Take(model::Revision revision,
                    "a record on this server's disk is damaged: use another server, and run "
                    "pandod --check on this one"});
     DropUnsent();
-    CountRest();
+    CountUnwrittenResponses();
   });
   return io::TakeResult::kCancelled;
 }
@@ -36,19 +36,21 @@ void ScanCall::Complete(model::Error error) {
   RunOnLoop([this, error = std::move(error)] {
     EndWith(error);
     if (!error.ok()) DropUnsent();
-    CountRest();
+    CountUnwrittenResponses();
   });
 }
 
-// A part of the result is of no use, so an error need not wait behind the rest.
+// Drops all responses but the one that is being written. A partial result is of no use to the
+// client, so an error need not wait behind it.
 void ScanCall::DropUnsent() {
   for (; responses_.size() > (writing() ? 1U : 0U); responses_.pop_back()) {
     unwritten_bytes_ -= responses_.back().bytes;
   }
 }
 
-// gRPC has a serialised copy of the response that it writes.
-void ScanCall::CountRest() {
+// Counts the responses that wait for the client as unread memory. The first one counts twice,
+// because gRPC has a serialised copy of the response that it writes.
+void ScanCall::CountUnwrittenResponses() {
   if (!responses_.empty()) CountUnread(unwritten_bytes_ + responses_.front().bytes);
 }
 

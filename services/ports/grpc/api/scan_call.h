@@ -2,6 +2,11 @@
 //
 // The scan's thread encodes the records, and the loop writes the responses. While more than
 // kOutboxBytesMax are unwritten, the scan has to offer its records again later.
+//
+// The loop owns the call like any Call, and the scan shares it through AsSink. Only the loop's
+// thread uses `responses_`.
+//
+// Invariant: the response that is being written stays first in `responses_` until OnWritten.
 #ifndef PANDO_API_SCAN_CALL_H_
 #define PANDO_API_SCAN_CALL_H_
 
@@ -25,7 +30,8 @@ class ScanCall : public Call, public io::ScanSink {
  protected:
   struct Response {
     std::shared_ptr<google::protobuf::Message> message;
-    v1::ResponseHeader* header = nullptr;  // This is the message's, which the loop fills in.
+    // This points to the header in `message`. The loop fills it in just before the write.
+    v1::ResponseHeader* header = nullptr;
     model::Revision revision;
     size_t bytes = 0;
   };
@@ -38,7 +44,8 @@ class ScanCall : public Call, public io::ScanSink {
   virtual model::Error EncodeEnd(model::Revision revision) = 0;
 
   std::shared_ptr<io::ScanSink> AsSink() { return {shared_from_this(), this}; }
-  // Any thread may call these two.
+  // Send queues a response. Complete ends the call: after the queued responses, or without the
+  // unsent ones if there is an error. Any thread may call these two.
   void Send(Response response);
   void Complete(model::Error error);
 
@@ -46,9 +53,12 @@ class ScanCall : public Call, public io::ScanSink {
   Buffer NextResponse() final;
   void OnWritten() final;
   void DropUnsent();
-  void CountRest();
+  void CountUnwrittenResponses();
 
-  std::deque<Response> responses_;  // The first stays until it is written.
+  // These responses wait to be written, oldest first.
+  std::deque<Response> responses_;
+  // This is the size of the responses that were passed to Send, and are neither written nor
+  // dropped.
   std::atomic<size_t> unwritten_bytes_ = 0;
 };
 

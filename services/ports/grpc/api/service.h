@@ -1,4 +1,5 @@
-// The services of the port, and the functions with which they add their methods to its routes.
+// This file declares the services of the gRPC port, and the functions with which they add their
+// methods to the port's routes.
 #ifndef PANDO_API_SERVICE_H_
 #define PANDO_API_SERVICE_H_
 
@@ -13,7 +14,7 @@
 
 namespace pando::api {
 
-// Each of these implements the file of its name in protos/pando/v1.
+// Each of these adds the service that is defined in the file of the same name in protos/pando/v1.
 void AddClusterService(ServerState* server);
 void AddElectionService(ServerState* server);
 void AddHistoryService(ServerState* server);
@@ -65,7 +66,8 @@ void AddResponseStream(ServerState* server, const Method& method,
   AddMethod<CallType, In>(server, method, Route::Kind::kResponseStream, serve);
 }
 
-// The call parses and authorizes its requests itself.
+// Adds a method with streams in both directions. CallType parses and authorizes each request
+// itself.
 template <class CallType>
 void AddBothStreams(ServerState* server, const Method& method) {
   const auto start = [](CallContext* context, Buffer) {

@@ -140,7 +140,7 @@ TEST(FitBuffers, ShrinksThemOnlyForASmallTree) {
 
 class PausedWalks : public NotServingServer {
  protected:
-  // A walk whose client has a small window and does not read, and whose scan is complete.
+  // Starts a walk whose scan is complete, and whose client has a small window and does not read.
   std::unique_ptr<grpc::ClientReader<v1::WalkResponse>> PausedWalk(size_t bytes) {
     v1::WalkRequest request;
     request.set_path("/");

@@ -10,7 +10,7 @@
 namespace pando::api {
 namespace {
 
-// FileDescriptorProtos as text.
+// Each of these constants is a FileDescriptorProto in protobuf's text format.
 constexpr char kHealthProto[] = R"(
   service { name: 'Health'
     method { name: 'Check' input_type: 'HealthCheckRequest' output_type: 'HealthCheckResponse' }

@@ -14,12 +14,12 @@
 namespace pando::api {
 namespace {
 
-// A message with one short string.
+// Returns the encoding of a message with one short string in the field `number`.
 std::string StringField(int number, const std::string& text) {
   return std::string{static_cast<char>(number << 3 | 2), static_cast<char>(text.size())} + text;
 }
 
-// The strings or messages in a field.
+// Returns the strings or nested messages in the field `number` of the encoded `message`.
 std::vector<std::string> FieldOf(const std::string& message, int number) {
   google::protobuf::UnknownFieldSet fields;
   EXPECT_TRUE(fields.ParseFromString(message));

@@ -12,6 +12,8 @@
 namespace pando::api {
 namespace {
 
+// ResponseWriter appends the fields of one reply to a string. Each private method encodes the
+// message, or the part of one, that it is named after.
 class ResponseWriter {
  public:
   ResponseWriter(const Root* root, std::string* out) : root_(root), out_(out) {}
@@ -47,7 +49,8 @@ class ResponseWriter {
   }
 
   void Result(const model::Reply& reply, const Shape& shape) {
-    // The fields of the two oneofs are in the same order.
+    // The oneofs of PipelineOperation and PipelineResult have their fields in the same order, so
+    // the field number of a result is that of its operation plus this offset.
     constexpr int kOffset = int{v1::PipelineResult::kCreate} - v1::PipelineOperation::kCreate;
     out_.Number(v1::PipelineResult::kRequestIdFieldNumber, shape.request_id);
     out_.Number(v1::PipelineResult::kRevisionFieldNumber, Number(reply.revision));

@@ -15,13 +15,16 @@
 
 namespace pando::api {
 
-// What a response needs of its request, which is gone by the time of the reply.
+// A Shape keeps what the encoding of a response has to know about its request. The request itself
+// may be gone by the time the core replies.
 struct Shape {
   using Operations = std::vector<v1::TransactOperation::OperationCase>;
 
   int64_t request_id = 0;
   v1::PipelineOperation::OperationCase operation = v1::PipelineOperation::OPERATION_NOT_SET;
-  std::string list;  // This is codec::ListOf a List, for the token of its next page.
+  // For a List, this is codec::ListOf its path and prefix. The token of the next page is made from
+  // it.
+  std::string list;
   Operations then_operations;
   Operations else_operations;
 };
@@ -29,14 +32,17 @@ Shape ShapeOf(const v1::ListRequest& request);
 Shape ShapeOf(const v1::TransactRequest& request);
 Shape ShapeOf(const v1::PipelineOperation& operation);
 
-// Returns how much memory to reserve for the results of so many operations.
+// Returns how many bytes to reserve for the encoded results of `count` operations.
 constexpr size_t UsualResultBytes(size_t count) { return std::min<size_t>(count, 32) * 192; }
 
-// These append encoded fields to `*out`. They take `root`, unless it is null, off the paths.
+// The functions below append encoded fields to `*out`. Those with a `root` take it off the paths,
+// unless it is null.
+//
+// Appends the header of any response: it has the same field number in all of them.
 
 // The header has the same field in all responses.
 void AppendHeader(const v1::ResponseHeader& header, std::string* out);
-// Appends the rest of a unary response. REQUIRES: reply.ok().
+// Appends all fields of a unary response except its header. REQUIRES: reply.ok().
 void AppendResponse(const model::Reply& reply, const Shape& shape, const Root* root,
                     std::string* out);
 // Appends one result of a PipelineResponse, which may be an error.

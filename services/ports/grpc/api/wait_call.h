@@ -50,7 +50,7 @@ class WaitCall : public Call {
   void Release() override { watch_.Close(); }
   void OnWatchFired(const model::Error& error);
   void OnTimeout();
-  model::Error CheckRole() const { return CheckStillWriter(*server_, caller_, watched_); }
+  model::Error CheckRole() const { return CheckWriteRole(*server_, caller_, watched_); }
   // Releases the place of a call that has ended.
   void LeaveQueue(bool is_revoked, bool reply_is_pending);
   void Execute(recipe::Waiter::Step step);

@@ -21,8 +21,11 @@ namespace {
 using model::Error;
 using model::Reason;
 
-// A missing queue counts as open, and is created with the ACL of its first place. In a namespace
-// that must not name the caller: other members could not queue, nor the caller with a new password.
+// Returns the ACL for the caller's node (its place) in the queue `name`, whose own ACL is `queue`.
+//
+// A queue that does not exist yet counts as having the open ACL, and is created with the ACL of its
+// first place. In a namespace, that ACL must not name the caller: other members could not enter the
+// queue, and neither could the caller after a change of its password.
 model::Acl AclOfNewPlace(ServerState* server, const std::string& name, const model::Acl& queue,
                          const std::vector<model::Identity>& identities) {
   const frontend::Tenant tenant = server->loop()->inbox_quota()->TenantOf(name, identities);
@@ -60,7 +63,7 @@ recipe::Waiter NewWaiter(ServerState* server, const Caller& caller, const std::s
           }};
 }
 
-Error CheckStillWriter(const ServerState& server, const Caller& caller, const std::string& path) {
+Error CheckWriteRole(const ServerState& server, const Caller& caller, const std::string& path) {
   io::SharedNamespaces::View namespaces(server.options().namespaces);
   namespaces.Refresh();
   const model::Namespace* space = namespaces.get().Of(path);
@@ -83,8 +86,8 @@ io::Request RequestOf(const ServerState& server, const Caller& caller, recipe::W
   return {.token_hash = caller.token_hash, .body = io::KeepAlive{caller.header.session}};
 }
 
-// Receives the events of one watch. The first that wakes the waiter ends it.
-// Only the core uses it.
+// Outbox receives the events of one watch from the core, which is its only user. The first event
+// that wakes the waiter fires the watch, and later events are ignored.
 class WaiterWatch::Outbox : public io::Stream {
  public:
   Outbox(WaiterWatch* owner, recipe::Waiter::Watch watch)

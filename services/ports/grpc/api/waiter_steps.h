@@ -1,4 +1,4 @@
-// How the calls Lock, Campaign and Hold execute the steps of a recipe::Waiter.
+// The calls Lock, Campaign and Hold use these functions to execute the steps of a recipe::Waiter.
 #ifndef PANDO_API_WAITER_STEPS_H_
 #define PANDO_API_WAITER_STEPS_H_
 
@@ -22,24 +22,32 @@ model::Error CheckClaimData(const ServerState& server, const std::string& name,
 recipe::Waiter NewWaiter(ServerState* server, const Caller& caller, const std::string& name,
                          const recipe::Claim& claim, const std::string& data);
 
-// A member whose role was lowered to read keeps its watch, but must not get the lock.
-model::Error CheckStillWriter(const ServerState& server, const Caller& caller,
-                              const std::string& path);
+// Returns an error if `path` is in a namespace in which the caller may not write. A waiting call
+// checks this again when its watch fires: a member whose role was lowered to read keeps its watch,
+// but must not get the lock.
+model::Error CheckWriteRole(const ServerState& server, const Caller& caller,
+                            const std::string& path);
 
-// REQUIRES: the step is a Write, a Read or a Renew.
+// Returns the request to the core that executes `step`. REQUIRES: the step is a Write, a Read or a
+// Renew.
 io::Request RequestOf(const ServerState& server, const Caller& caller, recipe::Waiter::Step step);
 
-// Executes Watch steps, one at a time. It is used on the loop's thread only.
+// WaiterWatch executes the Watch steps of a waiter, one at a time. Its call owns it, and only the
+// loop's thread uses it.
+//
+// Invariant: `on_fired` is called at most once for each Open, and never for a watch that was closed
+// before.
 class WaiterWatch {
  public:
   using OnFired = std::function<void(const model::Error&)>;
 
-  // The watch must be a member of `call`, for which `on_fired` is an event.
+  // This object must be a field of `call`. `on_fired` runs as an event of that call.
   WaiterWatch(Call* call, OnFired on_fired) : call_(call), on_fired_(std::move(on_fired)) {}
 
-  // The watch closes when it fires. Otherwise it must be closed before it is destroyed.
+  // Opens the watch in the core. It closes by itself when it fires. If it has not fired, Close must
+  // be called before this object is destroyed.
   void Open(recipe::Waiter::Watch watch);
-  // Returns false if it was not open.
+  // Closes the watch. Returns false if it was not open.
   bool Close();
   bool is_open() const { return stream_.has_value(); }
 

@@ -1,6 +1,10 @@
-// WatchManyCall reads the requests of one WatchMany stream, which add and cancel watches. The core
-// carries them out only while the stream's queue is not full, so a client that does not read its
-// events is not read either.
+// WatchManyCall reads the requests of one WatchMany stream, which add and cancel watches, and posts
+// each to the core as a WatchUpdate. The core carries updates out only while the stream's queue is
+// not full. So if a client does not read its events, the server stops reading its requests.
+//
+// The core calls UpdateDone, and the rest runs on the loop's thread.
+//
+// Invariant: `in_flight_bytes_` is the sum of `in_flight_`.
 #ifndef PANDO_API_WATCH_MANY_H_
 #define PANDO_API_WATCH_MANY_H_
 
@@ -26,7 +30,8 @@ class WatchManyCall : public WatchStreamCall {
   void OnRequestsEnd() override;
   WatchQueue::Message NextMessage() override PANDO_REQUIRES(mutex_) { return queue_.Pop(); }
 
-  std::deque<size_t> in_flight_;  // These are the sizes of the updates.
+  // These are the sizes of the updates that the core has not finished yet, oldest first.
+  std::deque<size_t> in_flight_;
   size_t in_flight_bytes_ = 0;
 };
 

@@ -20,16 +20,20 @@ namespace {
 
 using ManyResponse = v1::WatchManyResponse;
 
-// What a message may have besides its header, its progress and the framing of its last element.
+// This limits the size of a message without its header, its progress and the framing of its last
+// element.
 constexpr size_t kContentBytesMax = model::kWatchMessageBytesMax - 512;
-// No further output joins a message beyond this size, so that only large output is ever split.
+// No further item is added to a message if that would take it beyond this size. So only an item
+// that is large by itself is ever split.
 constexpr size_t kGatheredBytesMax = 256 * model::kKiB;
-// A smaller event is copied: that costs less than a slice of its own.
+// An event of at least this size is shared with the cache as a slice of its own. A smaller one is
+// copied, which costs less.
 constexpr size_t kSharedEventBytesMin = 512;
 constexpr size_t kWatchIdBytesMax = 9;  // as a varint
 constexpr size_t kElementFramingBytesMax = 8;
 
-// The first byte of an event in the cache is the tag of its field in a WatchResponse.
+// The first byte of an event in the cache is the tag of its field in a WatchResponse. AddEvent
+// replaces that byte by the tag of the field in a WatchManyResponse.
 static_assert(v1::WatchResponse::kEventsFieldNumber < 16 && ManyResponse::kEventsFieldNumber < 16);
 constexpr char kEventsTag = ManyResponse::kEventsFieldNumber << 3 | 2;
 
@@ -37,15 +41,19 @@ int64_t WireId(model::WatchId id) { return static_cast<int64_t>(id.value()); }
 
 }  // namespace
 
-// One message in the making. Protobuf lets fields come in any order, so the events, whose bytes are
-// shared, come first with their matches, and then all the rest.
+// Builder assembles one message of WatchMany. Protobuf lets fields come in any order, so the
+// events, whose bytes are shared, come first with their matches, and all other fields (`rest_`)
+// follow.
 class WatchQueue::Builder {
  public:
-  // The order in which a client processes a message. The initial state of one watch may overtake
-  // the start of another.
+  // A client processes the fields of a message in the order of these stages. Initial states and
+  // starts have the same stage, so the initial state of one watch may overtake the start of
+  // another.
   enum class Stage : uint8_t { kStarts, kEvents, kEnds };
 
-  // Returns false if the element belongs into the next message.
+  // Counts an element of `bytes` for this message. Returns false if it has to go into the next
+  // message instead: it does not fit, or the client would process it before an element that is
+  // already in this one.
   bool Admit(Stage stage, size_t bytes) {
     if (bytes_ > 0 && (stage < stage_ || bytes_ + bytes > kContentBytesMax)) return false;
     stage_ = stage;
@@ -97,7 +105,8 @@ class WatchQueue::Builder {
   std::string copied_;
   ManyResponse rest_;
   Stage stage_ = Stage::kStarts;
-  size_t bytes_ = 0;  // an upper bound
+  // This is an upper bound of the size of the admitted elements.
+  size_t bytes_ = 0;
 };
 
 size_t WatchQueue::BytesOf(const model::WatchOutput& output) {

@@ -1,8 +1,17 @@
-// WatchQueue: the output that waits for one stream, and how it becomes messages of WatchMany.
+// WatchQueue holds the core's output for one watch stream until it is written, and turns it into
+// messages of WatchMany.
 //
-// Output that has gathered shares a message, as long as the client, which processes a message field
-// by field, still sees it in its order. Output that is too large for one message is split. Not
+// Consecutive items share a message, as long as the client, which processes a message field by
+// field, still sees them in their order. An item that is too large for one message is split.
+//
+// A WatchStreamCall owns the queue and guards it with its lock; the queue itself is not
 // thread-safe.
+//
+// Invariant: `bytes_` is the sum of the sizes of `items_`.
+//
+// Invariant: only the first item can be partly sent, and `sent_` says how far.
+//
+// Invariant: `highest_`, the revision for the header of a message, never decreases.
 #ifndef PANDO_API_WATCH_QUEUE_H_
 #define PANDO_API_WATCH_QUEUE_H_
 
@@ -32,27 +41,32 @@ class WatchQueue {
     base::Instant pushed;
   };
   struct Message {
-    std::vector<grpc::Slice> slices;  // a response without its header
-    model::Revision revision;         // for the header: the highest that the stream has seen
+    // These are the bytes of the response, without its header.
+    std::vector<grpc::Slice> slices;
+    // This is the revision for the header: the highest that the stream has seen.
+    model::Revision revision;
     model::Revision progress;
-    size_t events = 0;     // an event counts once for each of its watches
-    base::Instant oldest;  // when the first of them was pushed
+    // This counts the events in the message, each once for each of its watches.
+    size_t events = 0;
+    // This is when the first of those events was pushed.
+    base::Instant oldest;
   };
 
   // `cache` and the stream's `root`, which may be null, must last until the last Pop.
   explicit WatchQueue(EventCache* cache, const Root* root = nullptr) : cache_(cache), root_(root) {}
 
-  // Returns the memory that `output` is charged with.
+  // Returns how many bytes `output` counts for while it is in the queue.
   static size_t BytesOf(const model::WatchOutput& output);
 
   void Push(model::WatchOutput&& output, size_t bytes, base::Instant now);
-  // Removes the next message's output. The message has at most kWatchMessageBytesMax, with room
-  // for a header. REQUIRES: !empty().
+  // Builds the next message, and removes its output from the queue. The message has at most
+  // kWatchMessageBytesMax even after a header is added. REQUIRES: !empty().
   Message Pop();
   void Clear();
-  // No later message has an older revision in its header.
+  // Makes sure that no later message has a revision below `revision` in its header.
   void RaiseRevision(model::Revision revision) { highest_ = std::max(highest_, revision); }
-  // The call Watch makes its own messages with these two. REQUIRES: !empty().
+  // The call Watch has another format of messages, and builds them with these two instead of Pop.
+  // REQUIRES: !empty().
   const Item& front() const { return items_.front(); }
   void PopFront();
 
@@ -61,13 +75,17 @@ class WatchQueue {
 
  private:
   class Builder;
-  // How much of the first item earlier messages had.
+  // A Position says how much of the first item was sent in earlier messages.
   struct Position {
-    size_t element = 0;  // a node; or an event, and after these a watch that ends with them
-    size_t id = 0;       // of the event's watches
+    // This is the index of the next node of a WatchInitial. For WatchEvents, it runs through the
+    // events, and then through the watches that end with them.
+    size_t element = 0;
+    // This many of the current event's watch ids have been sent.
+    size_t id = 0;
   };
 
-  // Each returns false if the message is complete without all of the output.
+  // Each of these adds output to `message`. It returns false if the message is complete before all
+  // of that output is in it.
   bool Add(const model::WatchProgress& progress, Builder* message);
   bool Add(const model::WatchInitial& initial, Builder* message);
   bool Add(const model::WatchStarted& started, Builder* message);

@@ -39,7 +39,8 @@ model::Error FromProto(const v1::WatchManyRequest& in, io::WatchUpdate* out) {
     out->bytes += MemoryOf(out->add.emplace_back(ToAdd(add)));
   }
   for (const int64_t id : in.cancel()) {
-    if (id > 0) out->cancel.emplace_back(static_cast<uint64_t>(id));  // others are not in use
+    // An id that is not positive names no watch, so there is nothing to cancel.
+    if (id > 0) out->cancel.emplace_back(static_cast<uint64_t>(id));
   }
   out->bytes += out->cancel.size() * sizeof(model::WatchId);
   return {};

@@ -8,10 +8,10 @@
 
 namespace pando::api {
 
-// Sets all fields except stream and is_last. Returns an error that ends the stream; that of a
-// single watch is in Add::refused.
+// Sets all fields of `*out` except `stream` and `is_last`. An error that is returned ends the whole
+// stream. An error that concerns only one watch is stored in its Add::refused instead.
 [[nodiscard]] model::Error FromProto(const v1::WatchManyRequest& in, io::WatchUpdate* out);
-// Makes the only update of a call of Watch.
+// Converts the request of a call of Watch to the first and only update of its stream.
 [[nodiscard]] model::Error FromProto(const v1::WatchRequest& in, io::WatchUpdate* out);
 
 }  // namespace pando::api

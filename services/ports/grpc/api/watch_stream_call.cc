@@ -12,7 +12,7 @@ namespace {
 
 // An event that follows another one within this time is paced.
 constexpr base::Duration kBusyStreamInterval = 4 * frontend::FanOutPace::kPauseMax;
-// So much output is worth a write of its own.
+// Events are not paced once the queue has this many bytes, which are worth a write of their own.
 constexpr size_t kPacedBytesMax = model::kOutboxBytesMax / 4;
 
 }  // namespace
@@ -115,8 +115,8 @@ Buffer WatchStreamCall::NextResponse() {
   const base::MutexLock lock(&mutex_);
   paced_ = false;
   while (written_.slices.empty() && !queue_.empty()) written_ = NextMessage();
-  // If the core heard of any free space, a slow stream would switch between lagging and live with
-  // every batch.
+  // The core is told only when the queue is half empty. If it were told of any free space, a slow
+  // stream would switch between lagging and live with every batch.
   if (queue_.bytes() <= model::kOutboxBytesMax / 2 && std::exchange(drain_due_, false)) {
     server_->inbox()->Post(io::StreamDrained{stream_});
   }
@@ -125,7 +125,8 @@ Buffer WatchStreamCall::NextResponse() {
   static_assert(+v1::WatchResponse::kHeaderFieldNumber ==
                 v1::WatchManyResponse::kHeaderFieldNumber);
   v1::WatchResponse head;
-  // These responses are the events, so they wait for none.
+  // The header needs no stream_revision: that makes a response wait for the watch events before it,
+  // and these responses are the events themselves.
   WriteHeader(written_.revision, {}, head.mutable_header());
   written_.slices.push_back(SerializeMessage(head));
   return MakeBuffer(std::exchange(written_.slices, {}));

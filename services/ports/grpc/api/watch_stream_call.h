@@ -3,9 +3,16 @@
 //
 //   WatchUpdate ──► core, scan thread ──► queue_ ──► NextMessage ──► client
 //
-// The queue is full at kOutboxBytesMax, and the core hears when half of it is written. While events
-// follow each other closely, they are written in the rounds of FanOut, unless the client is known
-// to wait for them. Output that comes after the end of the stream is accepted and dropped.
+// The queue is full at kOutboxBytesMax. Once it has been full, the core gets StreamDrained when it
+// has shrunk to half of that. While events follow each other closely, they are paced: they are
+// written in the rounds of FanOut, unless the client is known to wait for them. Output that comes
+// after the end of the stream is accepted and dropped.
+//
+// The loop owns the call like any Call, and the core shares it as the stream's outbox. The core and
+// the scan thread call the methods of io::MultiplexedStream, and the rest runs on the loop's
+// thread.
+//
+// Invariant: nothing is added to `queue_` once the core has ended the stream or the call is ending.
 #ifndef PANDO_API_WATCH_STREAM_CALL_H_
 #define PANDO_API_WATCH_STREAM_CALL_H_
 
@@ -32,17 +39,21 @@ class WatchStreamCall : public Call, public io::MultiplexedStream {
   // Has the core check the token of caller_ and wait for its revision, and then opens the stream
   // with `update`. Returns why the stream cannot be opened.
   [[nodiscard]] model::Error Open(io::WatchUpdate update);
-  // Removes the output of the next message from the queue. The message has no slices if the client
-  // is told nothing of that output.
+  // Builds the next message, and removes its output from the queue. The message has no slices if
+  // that output is not to be sent to the client.
   virtual WatchQueue::Message NextMessage() PANDO_REQUIRES(mutex_) = 0;
 
+  // The stream is opening from Open until the core has accepted the caller, and opened from then
+  // on.
   bool opening() const { return first_update_ != nullptr; }
   bool opened() const { return opened_; }
 
   const model::StreamId stream_;
   WatchQueue queue_ PANDO_GUARDED_BY(mutex_);
   bool ended_by_core_ PANDO_GUARDED_BY(mutex_) = false;
-  // If this is set, an end without an error may mean that nothing is left to watch.
+  // A subclass sets this if the stream is complete once no watch is left. Only then can an end
+  // without an error from the core give the status OK; otherwise it means that the server is going
+  // away.
   bool may_complete_ = false;
 
  private:
@@ -52,15 +63,19 @@ class WatchStreamCall : public Call, public io::MultiplexedStream {
   void Release() final PANDO_EXCLUDES(mutex_);
 
   bool DropsOutput() const PANDO_REQUIRES(mutex_) { return ended_by_core_ || ending(); }
-  // Returns whether `bytes` more fit the queue. If not, StreamDrained is due.
+  // Returns true if `bytes` more fit into the queue. If they do not, the core will get
+  // StreamDrained later.
   bool Fits(size_t bytes) PANDO_REQUIRES(mutex_);
   void Push(model::WatchOutput&& output, size_t bytes) PANDO_REQUIRES(mutex_);
 
   std::unique_ptr<io::WatchUpdate> first_update_;
   bool opened_ = false;
+  // This is the latest message that was taken from the queue. Its slices have gone to gRPC.
   WatchQueue::Message written_ PANDO_GUARDED_BY(mutex_);
-  // The loop is going to call NextResponse when its write is done.
+  // This is true while a message is being written. The loop calls NextResponse when that write is
+  // done, so new output need not schedule it.
   bool sending_ PANDO_GUARDED_BY(mutex_) = false;
+  // This is true if the core has found the queue full, and waits for StreamDrained.
   bool drain_due_ PANDO_GUARDED_BY(mutex_) = false;
   base::Instant busy_until_ PANDO_GUARDED_BY(mutex_);  // Events before this time are paced.
   model::Revision awaited_ PANDO_GUARDED_BY(mutex_);   // The client waits for this revision.

@@ -1,4 +1,4 @@
-// RawCall: a blocking call of any method and kind, with messages as bytes.
+// RawCall lets a test make a blocking call of any method and kind, with its messages as bytes.
 #ifndef PANDO_API_TESTING_RAW_CALL_H_
 #define PANDO_API_TESTING_RAW_CALL_H_
 
@@ -29,7 +29,7 @@ class RawCall {
     call_->Write(grpc::ByteBuffer(&slice, 1), this);
     Wait();
   }
-  // Empty at the end.
+  // Returns the next response, or an empty string at the end of the stream.
   std::string Read() {
     grpc::ByteBuffer buffer;
     call_->Read(&buffer, this);
