@@ -1,4 +1,5 @@
-// The flags for the log, and those with which pandod does something else than serve.
+// This file has the flags for pandod's log, and the flags that make pandod do something other than
+// serve.
 #include <algorithm>
 #include <charconv>
 #include <iterator>
@@ -22,7 +23,8 @@ absl::Status SetFormat(std::string_view text, base::LogFormat* to) {
 absl::Status SetSeverity(std::string_view text, base::Severity* to) {
   constexpr std::string_view kNames[] = {"debug", "info", "warning", "error"};
   std::string lower = absl::AsciiStrToLower(base::View(text));
-  if (lower == "warn") lower = "warning";  // as the log writes it
+  // "warn" is accepted too, because the log spells the level that way.
+  if (lower == "warn") lower = "warning";
   const auto* name = std::find(std::begin(kNames), std::end(kNames), lower);
   if (name == std::end(kNames)) return InvalidValue(text, "must be debug, info, warning or error");
   *to = static_cast<base::Severity>(name - std::begin(kNames));
@@ -58,6 +60,7 @@ absl::Status SetRehearse(std::string_view dir, Config* to) {
   return SetFile(dir, &to->rehearsal_dir);
 }
 
+// Binds a flag that selects `action`, and whose value is the data directory to work on.
 Binding BindOffline(Config* to, Config::Action action) {
   return {[=](std::string_view dir) {
     if (to->action != Config::Action::kServe)

@@ -122,15 +122,15 @@ std::vector<Flag> AuthenticationFlags(Config& config) {
   };
 }
 
-absl::Status CheckAuthenticationFlags(Written* written) {
-  Config& config = written->config;
+absl::Status CheckAuthenticationFlags(ParsedFlags* parsed) {
+  Config& config = parsed->config;
   if (config.access.super_digest.empty() && config.access.administrators.empty() &&
       config.sasl.super_users.empty()) {
     config.access.administrators = {{model::kAdmin, acl::kAnyone}};
   }
   for (const char* flag :
        {"sasl-principal", "sasl-strip", "sasl-super-users", "sasl-super-password"}) {
-    if (written->given.contains(flag) && !config.sasl.enabled()) return NeedsSasl(flag);
+    if (parsed->given.contains(flag) && !config.sasl.enabled()) return NeedsSasl(flag);
   }
   if (config.sasl.section != sasl::Options().section && config.sasl.users_file.empty()) {
     return absl::InvalidArgumentError("--sasl-section requires --sasl-users");

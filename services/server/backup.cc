@@ -30,12 +30,14 @@
 namespace pando::server {
 namespace {
 
-// A state on disk, and the entries that have been applied to it.
+// Rebuilt is a state from the disk together with the log entries that have been applied to it in
+// memory. `changed` has the records by which `machine` differs from `stored`.
 struct Rebuilt {
   StoredState stored;
   std::unique_ptr<machine::Machine> machine;
   ChangedRecords changed;
-  io::StateMark mark;  // of `machine`
+  // This is the revision, term and digest of `machine`.
+  io::StateMark mark;
 };
 
 absl::StatusOr<Rebuilt> LoadStored(const absl::StatusOr<StoredState>& stored) {
@@ -53,7 +55,7 @@ absl::StatusOr<Rebuilt> LoadTree(io::Disk* disk, const store::DataDir& dir) {
   return LoadStored(OpenStoredTree(disk, dir.current()->state_dir()));
 }
 
-// Without any snapshot, this is the empty state.
+// Loads the newest undamaged snapshot. If there is no snapshot at all, it returns the empty state.
 absl::StatusOr<Rebuilt> LoadNewestSnapshot(io::Disk* disk) {
   const absl::StatusOr<model::Revision> revision =
       store::NewestGoodSnapshot(disk, codec::RecordDigest);
@@ -87,7 +89,8 @@ absl::StatusOr<Rebuilt> WithLog(io::Disk* disk, const store::DataDir& dir,
   if (!log.ok()) return log.status();
   const LogRange range = RangeOf(*log, dir);
   PANDO_RETURN_IF_ERROR(CheckLogContinues(range, state->mark.revision));
-  // Entries beyond the range are of a log that a received snapshot has replaced.
+  // The loop stops at the end of the range: any later entries belong to a log that a received
+  // snapshot has replaced.
   for (; state->mark.revision < range.last; log->entries.pop_front()) {
     const model::Entry& entry = log->entries.front();
     absl::StatusOr<machine::Applied> applied = ApplyEntry(entry, state->machine.get());
@@ -105,7 +108,8 @@ absl::StatusOr<Rebuilt> Rebuild(io::Disk* disk, const store::DataDir& dir, Backu
   absl::StatusOr<Rebuilt> state = WithLog(disk, dir, std::move(tree));
   if (!absl::IsDataLoss(state.status())) return state;
   absl::StatusOr<Rebuilt> other = WithLog(disk, dir, LoadNewestSnapshot(disk));
-  // A log that ends before the tree has lost entries, whatever state it is applied to.
+  // The state from the snapshot is used only if it reaches the revision of the stored tree. A log
+  // that ends before that revision has lost entries, whichever state it is applied to.
   if (other.ok() && other->mark.revision >= stored) {
     PrintNote(absl::StrCat("the tree is rebuilt from the newest snapshot and the log, because of ",
                            state.status().message()));

@@ -9,9 +9,9 @@
 namespace pando::server {
 
 enum class BackupOf : uint8_t {
-  // Applies every entry of the log. A server does not record which of them were committed; leaving
-  // out those in doubt would lose acknowledged writes. If the tree is damaged, the newest snapshot
-  // takes its place.
+  // The backup has the stored tree with every later entry of the log applied to it. A server does
+  // not record which of those entries were committed, and leaving out the doubtful ones would lose
+  // acknowledged writes. If the tree is damaged, the newest snapshot takes its place.
   kTreeAndLog,
   kTree,  // the stored tree alone
 };

@@ -3,9 +3,9 @@
 
 namespace pando::server {
 
-// The tarball has its own copies of Cyrus SASL and OpenSSL (scripts/bundle-libraries). This makes
-// them load the plugins that came with them, unless the environment names others. It must be called
-// before any thread is started.
+// The release tarball has its own copies of Cyrus SASL and OpenSSL (scripts/bundle-libraries). This
+// function makes those libraries load the plugins that came with them, unless the environment names
+// other plugins. It sets environment variables, so it must be called before any thread is started.
 void UseBundledPlugins();
 
 }  // namespace pando::server

@@ -61,13 +61,13 @@ std::vector<Flag> ClientFlags(Config& config) {
   };
 }
 
-absl::Status CheckClientFlags(Written* written) {
-  Config& config = written->config;
+absl::Status CheckClientFlags(ParsedFlags* parsed) {
+  Config& config = parsed->config;
   if (config.audit_writes && config.audit_log.empty()) {
     return absl::InvalidArgumentError("--audit-include requires --audit-log");
   }
   if (!acl::Allows(config.access.administrators, model::kAdmin, {})) return absl::OkStatus();
-  if (written->given.contains("admin-connections") && config.admin_connections != 0) {
+  if (parsed->given.contains("admin-connections") && config.admin_connections != 0) {
     config.warnings.emplace_back(
         "--admin-connections has no effect while everyone is an administrator: set --super-digest "
         "or --admin-identity");

@@ -13,8 +13,8 @@
 namespace pando::server {
 namespace {
 
-absl::Status Complete(Written* written) {
-  const Config& config = written->config;
+absl::Status Complete(ParsedFlags* parsed) {
+  const Config& config = parsed->config;
   const bool offline =
       config.action != Config::Action::kServe && config.action != Config::Action::kCheckConfig &&
       config.action != Config::Action::kRehearse && config.action != Config::Action::kRestore;
@@ -27,25 +27,25 @@ absl::Status Complete(Written* written) {
         "--data-dir is missing: name a directory for the data, such as --data-dir /var/lib/pando");
   }
   if (config.action == Config::Action::kRestore) return absl::OkStatus();
-  PANDO_RETURN_IF_ERROR(CompleteLimitFlags(&written->config));
+  PANDO_RETURN_IF_ERROR(CompleteLimitFlags(&parsed->config));
   PANDO_RETURN_IF_ERROR(CheckTlsFlags(config));
-  PANDO_RETURN_IF_ERROR(CheckAuthenticationFlags(written));
+  PANDO_RETURN_IF_ERROR(CheckAuthenticationFlags(parsed));
   PANDO_RETURN_IF_ERROR(CheckZooKeeperFlags(config));
-  PANDO_RETURN_IF_ERROR(CheckClientFlags(written));
-  PANDO_RETURN_IF_ERROR(CompleteMemberFlags(written));
-  WarnOfSlips(written);
+  PANDO_RETURN_IF_ERROR(CheckClientFlags(parsed));
+  PANDO_RETURN_IF_ERROR(CompleteMemberFlags(parsed));
+  WarnOfLikelyMistakes(parsed);
   return absl::OkStatus();
 }
 
 // Runs the setters in the order of AllFlags(), so that the same error always comes first.
-absl::Status Build(const std::vector<Flag>& flags, const Settings& settings, Written* written) {
-  written->config.warnings = settings.warnings;
+absl::Status Build(const std::vector<Flag>& flags, const Settings& settings, ParsedFlags* parsed) {
+  parsed->config.warnings = settings.warnings;
   for (const Flag& flag : flags) {
     const Setting& setting = settings.values.at(flag.name);
     const bool is_set = !setting.value.empty();
-    if (is_set) written->given.insert(flag.name);
+    if (is_set) parsed->given.insert(flag.name);
     if (!is_set && setting.given && setting.origin.empty() && !setting.hides_another) {
-      written->config.warnings.push_back(
+      parsed->config.warnings.push_back(
           absl::StrCat("--", flag.name, " is empty and has no effect"));
     }
     if (!is_set && !flag.default_value) continue;
@@ -55,7 +55,7 @@ absl::Status Build(const std::vector<Flag>& flags, const Settings& settings, Wri
     return absl::InvalidArgumentError(absl::StrCat(
         setting.origin, setting.origin.empty() ? "--" : ": --", flag.name, " ", status.message()));
   }
-  const absl::Status status = Complete(written);
+  const absl::Status status = Complete(parsed);
   if (status.ok()) return status;
   // Flags that contradict each other may come from places that the operator has forgotten.
   std::string message(status.message());
@@ -89,18 +89,18 @@ std::vector<Flag> AllFlags(Config& config) {
 }
 
 std::variant<Config, Exit> ParseConfig(int argc, const char* const* argv) {
-  Written written;
-  const std::vector<Flag> flags = AllFlags(written.config);
+  ParsedFlags parsed;
+  const std::vector<Flag> flags = AllFlags(parsed.config);
   absl::StatusOr<Settings> settings = CollectSettings(flags, argc, argv);
   if (!settings.ok()) return Usage(settings.status());
   if (!settings->information.empty()) return Exit{0, settings->information};
-  absl::Status status = AddZooSettings(&*settings, &written.config);
-  if (status.ok()) status = Build(flags, *settings, &written);
+  absl::Status status = AddZooSettings(&*settings, &parsed.config);
+  if (status.ok()) status = Build(flags, *settings, &parsed);
   if (!status.ok()) return Usage(status);
   for (const Flag& flag : flags) {
-    if (flag.binding.show) written.config.shared_settings[flag.name] = flag.binding.show();
+    if (flag.binding.show) parsed.config.shared_settings[flag.name] = flag.binding.show();
   }
-  return std::move(written.config);
+  return std::move(parsed.config);
 }
 
 }  // namespace pando::server

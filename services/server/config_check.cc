@@ -43,7 +43,9 @@ absl::Status TryPeerTls(const Config& config) {
   if (!why.empty()) return UnusableFile(files.certificate, why);
   const std::string& host = config.peer.advertise.host;
   const auto chain = tls::ReadCertificates(material->certificate_pem);
-  // In a takeover, the other servers say which host a wildcard stands for. That may have a domain.
+  // If this server's line in zoo.cfg has a wildcard address, it learns its host from the other
+  // servers during the takeover. That host may be `host` with a domain added, so a certificate for
+  // such a name is not refused here.
   const migration::ZooServer* const own = config.replaced ? config.replaced->own() : nullptr;
   const bool may_have_domain =
       own != nullptr && own->peer.is_wildcard() &&
@@ -86,7 +88,8 @@ absl::Status TryConfig(const Config& config) {
   if (config.replaced) PANDO_RETURN_IF_ERROR(CheckDifferences(config.replaced->differences));
   PANDO_RETURN_IF_ERROR(TryClientTls(config));
   PANDO_RETURN_IF_ERROR(TryPeerTls(config));
-  // The server creates its data directory before it opens the audit log.
+  // An audit log inside the data directory is not tried. That directory may not exist yet, and the
+  // server creates it before it opens the audit log.
   if (!config.audit_log.starts_with(config.data_dir))
     PANDO_RETURN_IF_ERROR(TryAuditLog(config.audit_log));
   if (!config.sasl.enabled()) return absl::OkStatus();

@@ -1,5 +1,5 @@
-// `pandod --check-config`: tries the files that a configuration names, as a start would. It opens
-// no port and no data directory, so it can run beside a server.
+// This file implements `pandod --check-config`, which tries the files that a configuration names,
+// as a start would. It opens no port and no data directory, so it can run beside a server.
 #ifndef PANDO_SERVER_CONFIG_CHECK_H_
 #define PANDO_SERVER_CONFIG_CHECK_H_
 
@@ -11,8 +11,9 @@
 
 namespace pando::server {
 
-// Also fails for differences from ZooKeeper's configuration that are not accepted. The process must
-// ignore SIGPIPE.
+// Returns an error if the certificates, the audit log or the SASL files cannot be used. With
+// --from-zookeeper, it also fails for differences from ZooKeeper's configuration that the operator
+// has not accepted. REQUIRES: the process ignores SIGPIPE.
 absl::Status TryConfig(const Config& config);
 
 // Prints the warnings and the verdict, and returns the exit status.

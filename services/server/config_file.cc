@@ -60,7 +60,8 @@ absl::Status Ambiguous(std::string_view mark) {
                                   "comment with ' # '"));
 }
 
-// Returns `rest`, what follows the "=", without its comment.
+// Returns a value without quotes. `rest` is what follows the "=", and may end with a comment, which
+// is left out.
 absl::StatusOr<std::string_view> PlainValue(std::string_view rest, ValueKind kind) {
   if (kind == ValueKind::kWord || kind == ValueKind::kWordList) {
     rest = TrimBlanks(rest.substr(0, rest.find('#')));
@@ -101,8 +102,9 @@ std::optional<uint32_t> TakeUnicodeEscape(std::string_view* text) {
   return code;
 }
 
-// Removes the quoted string from the start of `rest`. Backslashes stay, except in \" and \u00e9:
-// the subjects of certificates have their own, as in "x509:CN=Doe\, Jo".
+// Removes the quoted string from the start of `rest`, and returns its value. Backslashes are kept,
+// except in \" and \u00e9 between double quotes, because the subjects of certificates have
+// backslashes of their own, as in "x509:CN=Doe\, Jo".
 absl::StatusOr<std::string> TakeQuoted(std::string_view* rest, std::string* warning) {
   const char quote = rest->front();
   if (rest->starts_with(std::string(3, quote))) {
@@ -172,6 +174,9 @@ absl::Status UnknownKey(std::string_view name, std::span<const ConfigKey> keys) 
   return SyntaxError(message);
 }
 
+// ConfigParser reads one file, line by line. It lives only within ParseConfigFile.
+//
+// Invariant: `entries_` has at most one entry for each key.
 class ConfigParser {
  public:
   ConfigParser(std::string_view text, std::span<const ConfigKey> keys)
@@ -205,7 +210,8 @@ class ConfigParser {
     return true;
   }
 
-  // In an INI file, [default] is the same as no section.
+  // The file has no sections. Only [default] is accepted, because in an INI file it means the same
+  // as no section.
   absl::Status ParseSection() {
     const std::string_view header = TrimBlanks(rest_.substr(0, rest_.find('#')));
     if (absl::EqualsIgnoreCase(base::View(header), "[default]")) return absl::OkStatus();
@@ -263,7 +269,7 @@ class ConfigParser {
     return JoinItems(items, kind);
   }
 
-  // "a", or "a", "b"
+  // Parses one quoted string, or several with commas between them: "a", "b".
   absl::Status ParseStrings(std::vector<std::string>* items, std::string* warning) {
     do {
       absl::StatusOr<std::string> item = TakeQuoted(&rest_, warning);
@@ -304,9 +310,12 @@ class ConfigParser {
 
   const std::vector<base::Line> lines_;
   const std::span<const ConfigKey> keys_;
-  size_t next_ = 0;        // index in lines_
-  size_t line_ = 0;        // number of the current line
-  std::string_view rest_;  // of the current line
+  // This is the index in `lines_` of the line after the current one.
+  size_t next_ = 0;
+  // This is the number of the current line in the file.
+  size_t line_ = 0;
+  // This is the part of the current line that has not been parsed yet.
+  std::string_view rest_;
   std::vector<ConfigEntry> entries_;
 };
 

@@ -5,7 +5,8 @@
 //   audit-log = "/var/log/#2/audit"     # quoted, with " or '
 //   join = ["a:7401", "b:7401"]         # an array, which may go on over several lines
 //
-// What could be read in two ways is refused, with a hint at how to write it.
+// The parser refuses text that could be read in two ways, and its error says how to write it
+// instead.
 #ifndef PANDO_SERVER_CONFIG_FILE_H_
 #define PANDO_SERVER_CONFIG_FILE_H_
 
@@ -22,12 +23,15 @@ namespace pando::server {
 
 inline constexpr size_t kConfigFileBytesMax = size_t{1} << 20;
 
-// Decides where a plain value ends, and whether it may be an array.
+// The kind of a setting's value decides where a value without quotes ends, and whether the value
+// may be an array.
 enum class ValueKind : uint8_t {
-  kWord,        // a number, an address or a keyword: never contains "#"
-  kWordList,    // words with "," between them
-  kText,        // any characters
-  kPath,        // text that no later check would refuse if it included a stray comment
+  kWord,      // a number, an address or a keyword: never contains "#"
+  kWordList,  // words with "," between them
+  kText,      // any characters
+  // A path is text, but is parsed more strictly: if a comment became part of a path by mistake, no
+  // later check would refuse it.
+  kPath,
   kIdentities,  // texts with ";" between them
 };
 
@@ -37,13 +41,17 @@ struct ConfigKey {
 };
 
 struct ConfigEntry {
-  size_t key = 0;  // index in `keys`
+  // This is an index into the `keys` that were given to ParseConfigFile.
+  size_t key = 0;
   size_t line = 0;
-  std::string value;    // as the flag takes it; empty for "" and []
-  std::string warning;  // if the value may not be what its writer meant
+  // This is the value as it would be written after the flag. It is empty for "" and [].
+  std::string value;
+  // This is set if the value may not be what its writer meant.
+  std::string warning;
 };
 
-// `text` comes from base::DecodeText. An error starts with the number of its line: "3: …".
+// Parses `text`, which must come from base::DecodeText. `keys` are the settings that exist. The
+// message of an error starts with the number of its line: "3: …".
 absl::StatusOr<std::vector<ConfigEntry>> ParseConfigFile(std::string_view text,
                                                          std::span<const ConfigKey> keys);
 

@@ -1,5 +1,5 @@
-// Damage that this process has found in its data dir, as the log, the metrics and /diagnostics
-// show it.
+// This file describes the damage that this process has found in its data directory, as the log, the
+// metrics and /diagnostics show it.
 #ifndef PANDO_SERVER_DAMAGE_H_
 #define PANDO_SERVER_DAMAGE_H_
 
@@ -13,22 +13,27 @@
 
 namespace pando::server {
 
-// CURRENT counts as part of the tree.
+// These are the parts of a data directory. The file CURRENT counts as part of the tree.
 enum class DamagedPart : uint8_t { kLog, kTree, kSnapshot, kChanges, kIdentity };
 const char* PartName(DamagedPart part);
 
 struct Damage {
   DamagedPart part = DamagedPart::kLog;
-  std::string what;  // names the file
+  // This describes the damage, and names the file.
+  std::string what;
 };
 
-// Thread-safe.
+// DamageRecord logs and counts the damaged files that any thread finds. Server owns it, and it is
+// thread-safe.
+//
+// Invariant: `last_part` and `last_at` are set exactly if `files` is not zero.
 class DamageRecord {
  public:
   struct Summary {
     uint64_t files = 0;
     std::optional<DamagedPart> last_part;
-    base::Instant last_at;  // set if `last_part` is
+    // This is valid only if `last_part` is set.
+    base::Instant last_at;
     bool set_aside = false;
   };
 
@@ -37,7 +42,7 @@ class DamageRecord {
 
   // Logs and counts one damaged file.
   void Add(const Damage& damage) PANDO_EXCLUDES(mutex_);
-  // Notes whether the data dir has files that were set aside.
+  // Records whether the data directory has files that a repair has set aside and not yet deleted.
   void SetHasSetAside(bool has) PANDO_EXCLUDES(mutex_);
   Summary summary() const PANDO_EXCLUDES(mutex_);
 

@@ -19,8 +19,9 @@ int64_t WholeMilliseconds(base::Duration duration) {
   return duration / std::chrono::milliseconds(1);
 }
 
-// Of several CAs in a file, the one that lasts longest counts: while a CA is being replaced, the
-// file has the old one too.
+// Adds to `list` when a port's own certificate expires, and when its CA does. If the file has
+// several CAs, the one that lasts longest counts, because the file also has the old CA while that
+// is being replaced.
 void AddCertificates(const tls::Material* material, const char* own_flag, const char* ca_flag,
                      nlohmann::json* list) {
   if (material == nullptr) return;
@@ -55,7 +56,8 @@ bool EveryoneAdministers(const Config& config) {
 
 Diagnostics::Diagnostics(const Config* config) : config_(*config) {
   const std::vector<std::string>& schemes = config_.access.required_schemes;
-  // Any user and password make a digest.
+  // Required authentication keeps strangers out only if the scheme digest is not enough, because
+  // any user name and password make a valid digest identity.
   const bool required = !schemes.empty() && std::find(schemes.begin(), schemes.end(),
                                                       acl::kDigestScheme) == schemes.end();
   const bool has_client_ca = !config_.client_tls.ca.empty();
@@ -71,11 +73,12 @@ Diagnostics::Diagnostics(const Config* config) : config_(*config) {
 
 void Diagnostics::RecordSync(base::Duration taken) { syncs_.Record(posix::Now(), taken); }
 
-std::string Diagnostics::ToJson(const Present& present) const {
-  const model::ServerStatus& server = present.status.server;
+std::string Diagnostics::ToJson(const CurrentState& current) const {
+  const model::ServerStatus& server = current.status.server;
   nlohmann::json ports = nlohmann::json::array();
   for (const ListeningPort& port : ports_) {
-    // A wildcard includes the addresses that the machine has got since the start.
+    // The reach of a wildcard is looked up again, because it includes the addresses that the
+    // machine has got since the start.
     const Reach reach = port.listen.is_wildcard() ? FindReach(port.listen) : port.reach_at_start;
     ports.push_back({{"name", port.name},
                      {"listen", port.listen.ToString()},
@@ -83,21 +86,21 @@ std::string Diagnostics::ToJson(const Present& present) const {
                      {"authenticates", port.authenticates}});
   }
   nlohmann::json certificates = nlohmann::json::array();
-  AddCertificates(present.client_tls.get(), "tls-cert", "tls-client-ca", &certificates);
-  AddCertificates(present.peer_tls.get(), "peer-tls-cert", "peer-tls-ca", &certificates);
+  AddCertificates(current.client_tls.get(), "tls-cert", "tls-client-ca", &certificates);
+  AddCertificates(current.peer_tls.get(), "peer-tls-cert", "peer-tls-ca", &certificates);
   const admin::RecentSyncs::Summary syncs = syncs_.Summarize();
   const admin::OpenFiles files = admin::CountOpenFiles();
   const MemoryLimit memory = FindMemoryLimit();
   nlohmann::json all = {
       {"id", config_.id.value()},
-      {"cluster_id", absl::StrCat(absl::Hex(present.cluster, absl::kZeroPad16))},
-      {"not_serving", present.status.alive() ? server.not_serving : "its core loop is stuck"},
+      {"cluster_id", absl::StrCat(absl::Hex(current.cluster, absl::kZeroPad16))},
+      {"not_serving", current.status.alive() ? server.not_serving : "its core loop is stuck"},
       {"overloaded", server.overloaded},
       {"disk", {{"free_bytes", server.disk_free_bytes}}},
       {"disk_wait_ms", server.disk_wait_ms},
       {"rejoining", server.rejoining},
-      {"damage", DamageJson(present.damage)},
-      {"lost_write_refusals", present.lost_write_refusals},
+      {"damage", DamageJson(current.damage)},
+      {"lost_write_refusals", current.lost_write_refusals},
       {"syncs",
        {{"count", syncs.count},
         {"slow", syncs.slow},

@@ -1,9 +1,13 @@
-// Diagnostics: the answer to GET /diagnostics, which `pando doctor` reads (docs/operations.md).
+// Diagnostics builds the answer to GET /diagnostics, which `pando doctor` reads
+// (docs/operations.md).
 //
-// Whoever reaches the HTTP port can read it, so it has no secrets, identities or names of files.
-// Older versions of `pando` read it too: add fields, and keep those that exist.
+// Whoever reaches the HTTP port can read the answer, so it has no secrets, identities or names of
+// files. Older versions of `pando` read it too, so fields may be added, but those that exist must
+// stay.
 //
-// Thread-safe.
+// Server owns this object, which is thread-safe.
+//
+// Invariant: `ports_` does not change after the constructor, so it needs no lock.
 #ifndef PANDO_SERVER_DIAGNOSTICS_H_
 #define PANDO_SERVER_DIAGNOSTICS_H_
 
@@ -24,8 +28,9 @@ namespace pando::server {
 
 class Diagnostics {
  public:
-  // What changes while the server runs.
-  struct Present {
+  // These are the facts that change while the server runs. The caller collects them for each
+  // answer.
+  struct CurrentState {
     uint64_t cluster = 0;
     admin::Status status;
     std::shared_ptr<const tls::Material> client_tls;  // null: the port has no TLS
@@ -34,17 +39,20 @@ class Diagnostics {
     uint64_t lost_write_refusals = 0;
   };
 
-  // `config` must outlive this. Resolves the host names that the server listens on.
+  // `config` must outlive this object. The constructor resolves the host names that the server
+  // listens on, which may block.
   explicit Diagnostics(const Config* config);
 
+  // Records how long a sync of the write-ahead log has taken.
   void RecordSync(base::Duration taken);
-  std::string ToJson(const Present& present) const;
+  std::string ToJson(const CurrentState& current) const;
 
  private:
   struct ListeningPort {
     const char* name;
     Address listen;
-    bool authenticates;  // serves nobody without a valid certificate or password
+    // This is true if the port serves nobody without a valid certificate or password.
+    bool authenticates;
     Reach reach_at_start;
   };
 

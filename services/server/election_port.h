@@ -1,6 +1,12 @@
-// ElectionPort: gives this server's report and backup to the other servers of a takeover, on the
-// port that ZooKeeper had for its elections. It has the TLS of the peer port. It stays open while
-// the server runs, for those that are replaced later. Thread-safe once it is open.
+// ElectionPort gives this server's report and backup to the other servers of a takeover. It listens
+// on the port that ZooKeeper used for its elections, with the same TLS as the peer port. It stays
+// open while the server runs, for the ZooKeepers that are replaced later.
+//
+// Takeover owns it, and a thread named pando-takeover answers the calls. Once it is open, it is
+// thread-safe.
+//
+// Invariant: a backup is given only to a caller that names a configured member, and, with TLS, has
+// a certificate that the peer port would accept for that member.
 #ifndef PANDO_SERVER_ELECTION_PORT_H_
 #define PANDO_SERVER_ELECTION_PORT_H_
 
@@ -22,13 +28,15 @@ namespace pando::server {
 
 class ElectionPort {
  public:
-  // Both must outlive this object.
+  // `config` and `dirs` must outlive this object.
   ElectionPort(const Config* config, const ZooKeeperDirs* dirs) : config_(*config), dirs_(*dirs) {}
 
-  // Does nothing for a standalone server. Calls are answered only after the first Publish.
+  // Starts to listen. It does nothing for a standalone server, which has no election port. Calls
+  // are answered only after the first Publish.
   absl::Status Open();
+  // Sets the report that callers get from now on.
   void Publish(const takeover::Report& report) PANDO_EXCLUDES(mutex_);
-  // Returns the members that have called since the last time.
+  // Returns the members that have called this port since the previous TakeCallers.
   std::set<model::ServerId> TakeCallers() PANDO_EXCLUDES(mutex_);
   takeover::TlsSource tls() const;
 
@@ -37,11 +45,13 @@ class ElectionPort {
 
   const Config& config_;
   const ZooKeeperDirs& dirs_;
-  std::unique_ptr<tls::Watcher> tls_;  // null: plaintext
+  // This is null if the port has no TLS.
+  std::unique_ptr<tls::Watcher> tls_;
   base::Mutex mutex_;
   std::optional<takeover::Report> report_ PANDO_GUARDED_BY(mutex_);
   std::set<model::ServerId> callers_ PANDO_GUARDED_BY(mutex_);
-  std::unique_ptr<net::Responder> responder_;  // last, because its thread uses the others
+  // This is declared last, so that its thread ends before the fields that it uses are destroyed.
+  std::unique_ptr<net::Responder> responder_;
 };
 
 }  // namespace pando::server

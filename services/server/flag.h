@@ -1,4 +1,5 @@
-// Flag: a row in the tables of pandod's flags, and the kinds of value that the tables share.
+// This file defines Flag, a row in the tables of pandod's flags, and the parsers for the kinds of
+// value that several tables use.
 #ifndef PANDO_SERVER_FLAG_H_
 #define PANDO_SERVER_FLAG_H_
 
@@ -16,23 +17,30 @@ namespace pando::server {
 
 // A Binding connects a flag to its field of a Config.
 struct Binding {
-  // An error shows `text` and says what is wrong with it. The caller adds the flag's name.
+  // Parses `text` and stores the value. An error quotes `text` and says what is wrong with it; the
+  // caller adds the flag's name.
   std::function<absl::Status(std::string_view text)> set;
-  // Returns the flag's entry in Config::shared_settings. It is null if each server of an ensemble
-  // has a value of its own.
+  // Returns the flag's entry in Config::shared_settings, the settings that should be the same on
+  // all servers. This function is null for a flag of which each server has a value of its own.
   std::function<std::string()> show = nullptr;
 };
 
 struct Flag {
   const char* name;
-  const char* type;  // in --help; also tells paths and lists from other values; null: no value
-  const char* default_value;  // null: none
+  // This names the value in --help, such as FILE or SIZE. KindOf in settings.cc also uses it to
+  // tell paths and lists from other values. It is null if the flag takes no value.
+  const char* type;
+  // This is null if the flag has no default, or one that depends on the machine or on other flags.
+  const char* default_value;
   Binding binding;
   const char* help;
-  bool has_variable = true;  // can also be set in the environment or the file
+  // If this is true, the flag can also be set by an environment variable or in the file of
+  // --config.
+  bool has_variable = true;
 };
 
-// These five show their values. Bounds are inclusive.
+// These five bindings have a `show` function; that of BindFile says only whether the flag is set.
+// The bounds `low` and `high` are inclusive.
 Binding BindBytes(uint64_t* to, uint64_t low, uint64_t high);
 Binding BindDuration(base::Duration* to, base::Duration low, base::Duration high);
 Binding BindCount(uint64_t* to, uint64_t low, uint64_t high);
@@ -42,24 +50,26 @@ Binding BindFile(std::string* to);
 // zoo.cfg. An error does not show the text, which may be a password that was given by mistake.
 Binding BindPassword(std::string* to, const char* zoo_key);
 
+// Binds a flag with a setter of its own to the field `to`.
 template <class Field>
 Binding Bind(Field* to, absl::Status (*set)(std::string_view text, Field* to),
              std::function<std::string()> show = nullptr) {
   return {[=](std::string_view text) { return set(text, to); }, std::move(show)};
 }
 
-// The parts of setters.
+// These are building blocks for the `set` functions of bindings.
 absl::Status InvalidValue(std::string_view text, std::string_view why);
 absl::Status SetText(std::string_view text, std::string* to);
 absl::Status SetFile(std::string_view text, std::string* to);
 // Refuses a list with an empty item.
 absl::Status CheckList(std::string_view text);
 
-// The parts of `show`.
+// These are building blocks for the `show` functions of bindings.
 inline constexpr char kNotSet[] = "not set";
 inline std::string SetOrNot(bool is_set) { return is_set ? "set" : kNotSet; }
 std::string ItemCount(size_t count);
-// Leaves out the empty words.
+// Returns the words that are not empty, sorted and joined with commas, or kNotSet if there are
+// none.
 std::string SortedList(const std::vector<std::string>& words);
 
 }  // namespace pando::server

@@ -1,5 +1,5 @@
-// The flags of pandod. Each file …_flags.cc has the table of one topic, and the checks of those
-// flags that contradict or lack each other.
+// This file declares the tables of pandod's flags. Each file …_flags.cc has the table of one topic,
+// and the checks for flags of that topic that contradict or require each other.
 #ifndef PANDO_SERVER_FLAGS_H_
 #define PANDO_SERVER_FLAGS_H_
 
@@ -14,13 +14,17 @@
 
 namespace pando::server {
 
-// The values of the flags, before the defaults that depend on other flags are filled in.
-struct Written {
+// ParsedFlags has the values of the flags. The functions at the end of this file check them, and
+// fill in the defaults that depend on other flags.
+struct ParsedFlags {
   Config config;
-  std::set<std::string_view> given;  // names of the flags that are not at their defaults
+  // These are the names of the flags that were given a value that is not empty, even if it equals
+  // the default.
+  std::set<std::string_view> given;
 };
 
-// The flags are bound to `config`, which must outlive them. AllFlags has the order of --help.
+// These return flags that are bound to `config`, which must outlive them. AllFlags returns all
+// tables together, in the order of --help.
 std::vector<Flag> AllFlags(Config& config);
 std::vector<Flag> MemberFlags(Config& config);
 std::vector<Flag> MoveFlags();
@@ -35,22 +39,23 @@ std::vector<Flag> ActionFlags(Config& config);
 // the ZooKeeper server that this one replaces, and sets Config::replaced.
 absl::Status AddZooSettings(Settings* settings, Config* config);
 
-// The rest is called in this order, once all flags are set.
+// The functions below are called in this order, once all flags are set.
 //
 // Fills in the defaults that depend on the machine or on other flags.
 absl::Status CompleteLimitFlags(Config* config);
-// Reads no file.
+// Checks that the TLS flags are given in complete sets. It reads none of the files that they name.
 absl::Status CheckTlsFlags(const Config& config);
-// Also warns of flags that protect less than they seem to, and makes everyone an administrator if
-// nobody is named.
-absl::Status CheckAuthenticationFlags(Written* written);
+// Checks the authentication flags, and warns of those that protect less than they seem to. If no
+// administrator is named, it makes everyone an administrator.
+absl::Status CheckAuthenticationFlags(ParsedFlags* parsed);
 absl::Status CheckZooKeeperFlags(const Config& config);
-// Also drops the reserve if everyone is an administrator.
-absl::Status CheckClientFlags(Written* written);
+// Checks the flags for clients. If everyone is an administrator, it also sets the number of
+// connections that are reserved for administrators to zero.
+absl::Status CheckClientFlags(ParsedFlags* parsed);
 // Fills in the advertised addresses and the initial members.
-absl::Status CompleteMemberFlags(Written* written);
+absl::Status CompleteMemberFlags(ParsedFlags* parsed);
 // Warns of settings that are valid, but have no effect or are unlikely to be meant.
-void WarnOfSlips(Written* written);
+void WarnOfLikelyMistakes(ParsedFlags* parsed);
 
 }  // namespace pando::server
 

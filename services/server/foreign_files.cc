@@ -20,9 +20,11 @@ namespace {
 
 constexpr size_t kNamesShownMax = 5;
 
+// A Program is another program whose data directory Pando recognises.
 struct Program {
   const char* name;
-  const char* path;  // exists in a directory with its data
+  // This relative path exists in a directory that has the program's data.
+  const char* path;
   const char* advice = "";
 };
 
@@ -46,13 +48,15 @@ constexpr Program kPrograms[] = {
     {"MongoDB", "WiredTiger"},
 };
 
-// As in its folder version-2.
+// Returns true if `name` is that of a snapshot or a log, as ZooKeeper keeps them in its folder
+// version-2.
 bool IsFileOfZooKeeper(std::string_view name) {
   for (const std::string_view prefix : {"snapshot.", "log."}) {
     if (!name.starts_with(prefix)) continue;
     name.remove_prefix(prefix.size());
     const std::string_view zxid = name.substr(0, name.find('.'));
-    // log.1 could be any rotated log.
+    // The name of a log must have more than eight digits, because log.1 could be any program's
+    // rotated log.
     return zxid.size() > (prefix == "log." ? 8U : 0U) &&
            std::ranges::all_of(zxid, absl::ascii_isxdigit);
   }

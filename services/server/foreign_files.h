@@ -1,4 +1,5 @@
-// What a directory holds besides Pando's files, for the commands that are given a data dir.
+// These functions find out what a directory holds besides Pando's files. The commands that are
+// given a data directory use them to recognise a wrong directory.
 #ifndef PANDO_SERVER_FOREIGN_FILES_H_
 #define PANDO_SERVER_FOREIGN_FILES_H_
 
@@ -11,11 +12,12 @@
 
 namespace pando::server {
 
-// Returns the names in the directory, sorted, without those that a fresh volume or a deployment
-// puts there. No names: the directory is empty.
+// Returns the names in the directory, sorted, without those that a fresh volume or the Helm chart
+// puts there. If it returns no names, the directory counts as empty.
 absl::StatusOr<std::vector<std::string>> ListContents(posix::PosixDisk* disk);
 
-// Return, or delete, the entries of a data directory that are Pando's. Both ignore errors.
+// These two return and delete the entries of a data directory that belong to Pando. Both ignore
+// errors.
 std::vector<std::filesystem::path> EntriesOfPando(const std::string& data_dir);
 void DeleteEntriesOfPando(const std::string& data_dir);
 
@@ -23,13 +25,15 @@ void DeleteEntriesOfPando(const std::string& data_dir);
 // "data of ZooKeeper (myid, version-2)", "a.txt, b.txt".
 std::string DescribeContents(posix::PosixDisk* disk, const std::vector<std::string>& names);
 
-// Returns a sentence to append to an error, with the period before it, if there is a way to move
-// the data of that program to Pando. Otherwise, it is empty.
+// If `names` are the data of a program from which there is a way to move to Pando, returns advice
+// to append to an error message. The advice starts with the period that ends that message.
+// Otherwise it returns an empty string.
 std::string AdviceOnContents(posix::PosixDisk* disk, const std::vector<std::string>& names);
 
-// Called before a server writes to its data dir. Returns FAILED_PRECONDITION if it is not Pando's
-// yet and holds the data of a known program: the operator expects that data to be served, or has
-// mixed up two directories. Other files only get a warning.
+// A server calls this before it writes to its data directory. It returns FAILED_PRECONDITION if the
+// directory is not Pando's yet and holds the data of a known program: the operator then expects
+// that data to be served, or has mixed up two directories. Other foreign files cause at most a
+// warning.
 absl::Status CheckForeignFiles(posix::PosixDisk* disk);
 
 }  // namespace pando::server

@@ -24,7 +24,7 @@ absl::StatusOr<HttpPorts> StartHttpPorts(const Config& config, admin::HttpServer
     ports.push_back(*std::move(port));
     return absl::OkStatus();
   };
-  // The budget of file descriptors has one share for both.
+  // The budget of file descriptors has one share for HTTP, so two ports get half of it each.
   const bool has_two = config.zookeeper_admin && *config.zookeeper_admin != config.http.listen;
   if (has_two) options.connections_max /= 2;
   PANDO_RETURN_IF_ERROR(start(config.http.listen));

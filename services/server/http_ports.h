@@ -1,4 +1,5 @@
-// The HTTP ports: Pando's own, and the one that stands in for ZooKeeper's AdminServer.
+// A server has up to two HTTP ports: Pando's own, and one that stands in for ZooKeeper's
+// AdminServer (--listen-zookeeper-admin).
 #ifndef PANDO_SERVER_HTTP_PORTS_H_
 #define PANDO_SERVER_HTTP_PORTS_H_
 
@@ -15,13 +16,15 @@
 namespace pando::server {
 
 using HttpPorts = std::vector<std::unique_ptr<admin::HttpServer>>;
-// As HttpServer::Options::commands.
+// A CommandHandler answers a request for /commands, like HttpServer::Options::commands. It is also
+// told which commands the port allows.
 using CommandReply = std::function<void(zookeeper::CommandAnswer)>;
 using CommandHandler =
     std::function<void(zookeeper::CommandScope, const std::string& name, CommandReply)>;
 
-// `options` are those of Pando's own port, without its address and commands. If only the other port
-// is in use, that is a warning, as it is for a ZooKeeper in an ensemble.
+// Starts the HTTP ports. `options` are those of Pando's own port, without its address and commands.
+// If Pando's own port cannot be opened, that is an error. If only the AdminServer's port cannot be
+// opened, that is a warning, as it is for a ZooKeeper in an ensemble.
 absl::StatusOr<HttpPorts> StartHttpPorts(const Config& config, admin::HttpServer::Options options,
                                          const CommandHandler& commands);
 

@@ -6,7 +6,8 @@ namespace pando::server {
 namespace {
 
 LogRange RangeOfContents(const wal::Contents& log, size_t segments, const store::DataDir& dir) {
-  // A server learns its cluster id only after it has created its log.
+  // A server learns its cluster id only after it has created its log. So a directory with a cluster
+  // id and no segment has lost its log.
   LogRange range{log.previous().index, log.last().index, segments == 0 && dir.identity().cluster};
   if (!dir.current() || !dir.current()->wal_reset) return range;
   const store::Current::WalReset& reset = *dir.current()->wal_reset;

@@ -1,5 +1,6 @@
-// Whether the write-ahead log of a data dir fits its tree. Every use of a data dir checks this
-// before it changes the log, so that a missing file can still be put back.
+// These functions check whether the write-ahead log of a data directory fits its tree. Every use of
+// a data directory checks this before it changes the log, so that the operator can still put a
+// missing file back.
 #ifndef PANDO_SERVER_LOG_CHECK_H_
 #define PANDO_SERVER_LOG_CHECK_H_
 
@@ -12,14 +13,15 @@ namespace pando::server {
 
 inline constexpr char kWalDir[] = "wal";
 
-// A log holds the entries above `previous`, up to `last`.
+// A LogRange says which entries a log holds: those above `previous`, up to and including `last`.
 struct LogRange {
   model::Revision previous;
   model::Revision last;
-  bool missing = false;  // it has no segment, although the server has had one
+  // This is true if the log has no segment, although the server has had one.
+  bool missing = false;
 };
 
-// The range of `log` once the reset that CURRENT may ask for is done.
+// These return the range that `log` has once the reset that the file CURRENT may ask for is done.
 LogRange RangeOf(const wal::Replayed& log, const store::DataDir& dir);
 LogRange RangeOf(const wal::CheckReport& log, const store::DataDir& dir);
 

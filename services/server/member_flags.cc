@@ -50,7 +50,7 @@ absl::Status SetJoinAsVoter(std::string_view text, bool* to) {
                                   : InvalidValue(text, "must be learner or voter");
 }
 
-// 1=HOST:PORT,2=HOST:PORT,…
+// Parses a list of the form 1=HOST:PORT,2=HOST:PORT,…
 absl::Status SetInitialCluster(std::string_view text, std::vector<InitialMember>* to) {
   PANDO_RETURN_IF_ERROR(CheckList(text));
   for (const std::string_view part : base::SplitList(text)) {
@@ -75,7 +75,7 @@ absl::Status SetInitialCluster(std::string_view text, std::vector<InitialMember>
   return absl::OkStatus();
 }
 
-// HOST:PORT,HOST:PORT,…
+// Parses a list of the form HOST:PORT,HOST:PORT,…
 absl::Status SetJoin(std::string_view text, std::vector<Address>* to) {
   PANDO_RETURN_IF_ERROR(CheckList(text));
   for (const std::string_view part : base::SplitList(text)) {
@@ -98,32 +98,32 @@ Address DefaultAdvertiseAddress(const Address& listen) {
 }
 
 absl::Status CompletePorts(Config& config) {
-  struct Place {
+  struct ListeningPort {
     Address listen;
     const char* name;
   };
-  std::vector<Place> places;
+  std::vector<ListeningPort> ports;
   for (const auto& [port, name] :
        {std::pair(&config.client, "client"), std::pair(&config.peer, "peer"),
         std::pair(&config.http, "http"), std::pair(&config.zookeeper, "zookeeper")}) {
-    // No address that is given has the port 0.
+    // The port 0 means that the flag --advertise-… was not given: a given address never has it.
     if (port->advertise.port == 0) port->advertise = DefaultAdvertiseAddress(port->listen);
-    places.push_back({port->listen, name});
+    ports.push_back({port->listen, name});
   }
-  if (config.zookeeper_tls) places.push_back({*config.zookeeper_tls, "zookeeper-tls"});
-  for (auto place = places.begin(); place != places.end(); ++place) {
-    for (auto other = place + 1; other != places.end(); ++other) {
-      if (other->listen != place->listen) continue;
+  if (config.zookeeper_tls) ports.push_back({*config.zookeeper_tls, "zookeeper-tls"});
+  for (auto first = ports.begin(); first != ports.end(); ++first) {
+    for (auto other = first + 1; other != ports.end(); ++other) {
+      if (other->listen != first->listen) continue;
       return absl::InvalidArgumentError(
-          absl::StrCat("--listen-", place->name, " and --listen-", other->name, " are both ",
-                       place->listen.ToString(), ": use different ports"));
+          absl::StrCat("--listen-", first->name, " and --listen-", other->name, " are both ",
+                       first->listen.ToString(), ": use different ports"));
     }
   }
   return absl::OkStatus();
 }
 
-absl::Status CompleteCluster(Written* written) {
-  Config& config = written->config;
+absl::Status CompleteCluster(ParsedFlags* parsed) {
+  Config& config = parsed->config;
   std::vector<InitialMember>& members = config.initial_cluster;
   if (!config.join.empty()) {
     if (!members.empty()) {
@@ -147,7 +147,7 @@ absl::Status CompleteCluster(Written* written) {
                                                    config.id.value(), ": add ", config.id.value(),
                                                    "=", config.peer.advertise.ToString()));
   }
-  if (!written->given.contains("advertise-peer")) config.peer.advertise = self->peer;
+  if (!parsed->given.contains("advertise-peer")) config.peer.advertise = self->peer;
   if (self->peer != config.peer.advertise) {
     return absl::InvalidArgumentError(absl::StrCat(
         "--initial-cluster says ", config.id.value(), "=", self->peer.ToString(),
@@ -205,9 +205,9 @@ std::vector<Flag> MemberFlags(Config& config) {
   };
 }
 
-absl::Status CompleteMemberFlags(Written* written) {
-  PANDO_RETURN_IF_ERROR(CompletePorts(written->config));
-  return CompleteCluster(written);
+absl::Status CompleteMemberFlags(ParsedFlags* parsed) {
+  PANDO_RETURN_IF_ERROR(CompletePorts(parsed->config));
+  return CompleteCluster(parsed);
 }
 
 }  // namespace pando::server

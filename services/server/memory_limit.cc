@@ -30,13 +30,16 @@ bool NamesMemoryController(const std::string& list) {
   return std::find(names.begin(), names.end(), "memory") != names.end();
 }
 
-// A mounted cgroup hierarchy that may limit memory.
+// A CgroupMount is a mounted cgroup hierarchy that may limit memory.
 struct CgroupMount {
   bool is_v2 = false;
   std::string top;  // the cgroup that appears at `directory`; "" for the root
   std::string directory;
 };
 
+// Parses a line of /proc/self/mountinfo. Returns nothing unless it mounts a hierarchy that may
+// limit memory, as this one does:
+//
 // 36 35 0:30 /docker/1f /sys/fs/cgroup/memory rw shared:1 - cgroup cgroup rw,memory
 std::optional<CgroupMount> ParseCgroupMount(const std::string& line) {
   const std::pair<std::string, std::string> halves = absl::StrSplit(line, " - ");
@@ -70,7 +73,7 @@ std::string OwnCgroup(const CgroupMount& mount, const std::vector<std::string>& 
   return "";
 }
 
-uint64_t Beyond(uint64_t bytes, uint64_t used) { return bytes - std::min(bytes, used); }
+uint64_t SubtractOrZero(uint64_t bytes, uint64_t used) { return bytes - std::min(bytes, used); }
 
 }  // namespace
 
@@ -79,7 +82,8 @@ std::optional<uint64_t> CgroupMemoryLimit(const std::string& root) {
   std::optional<uint64_t> smallest;
   const auto consider = [&](const std::string& file) {
     for (const std::string& line : KernelFileLines(file)) {
-      const absl::StatusOr<uint64_t> bytes = base::ParseCount(line);  // or "max"
+      // The line is a number, or "max" if there is no limit.
+      const absl::StatusOr<uint64_t> bytes = base::ParseCount(line);
       if (bytes.ok()) smallest = std::min(*bytes, smallest.value_or(UINT64_MAX));
     }
   };
@@ -89,7 +93,8 @@ std::optional<uint64_t> CgroupMemoryLimit(const std::string& root) {
     for (std::string cgroup = OwnCgroup(*mount, memberships);; cgroup.erase(cgroup.rfind('/'))) {
       const std::string directory = std::string(root).append(mount->directory).append(cgroup);
       consider(directory + (mount->is_v2 ? "/memory.max" : "/memory.limit_in_bytes"));
-      // Above this one the kernel throttles the process until it all but stops.
+      // memory.high counts as a limit too: above it, the kernel throttles the process until it all
+      // but stops.
       if (mount->is_v2) consider(directory + "/memory.high");
       if (cgroup.empty()) break;
     }
@@ -106,9 +111,9 @@ MemoryLimit FindMemoryLimit(MappedBytes mapped) {
   consider(CgroupMemoryLimit().value_or(UINT64_MAX), "the cgroup's memory limit");
   rlimit process{};
   if (getrlimit(RLIMIT_DATA, &process) == 0)
-    consider(Beyond(process.rlim_cur, mapped.data), "ulimit -d");
+    consider(SubtractOrZero(process.rlim_cur, mapped.data), "ulimit -d");
   if (getrlimit(RLIMIT_AS, &process) == 0)
-    consider(Beyond(process.rlim_cur, mapped.all), "ulimit -v");
+    consider(SubtractOrZero(process.rlim_cur, mapped.all), "ulimit -v");
   return limit;
 }
 
@@ -120,12 +125,16 @@ void TreeLimit::Update(base::Instant now, uint64_t tree_bytes) {
   if (!derived_ || (updated_ && now - *updated_ < std::chrono::seconds(1))) return;
   updated_ = now;
   const admin::ProcessMemory process = admin::ReadProcessMemory();
-  // Without a descriptor, the cgroup would seem to have no limit.
+  // If the process's own memory cannot be read, it may have no free file descriptor. The cgroup's
+  // files could then not be read either, and it would seem to have no limit. So the limit stays as
+  // it is.
   if (process.mapped == 0 && measurements_ > 0) return;
-  // Some threads start after the first call. Later, buffers and freed memory would count too.
+  // The mapped memory is measured in the first two updates only. One is not enough, because some
+  // threads start after it. In later ones, buffers and freed memory would count too.
   if (process.mapped > 0 && measurements_ < 2) {
     ++measurements_;
-    mapped_ = {.data = Beyond(process.data, tree_bytes), .all = Beyond(process.mapped, tree_bytes)};
+    mapped_ = {.data = SubtractOrZero(process.data, tree_bytes),
+               .all = SubtractOrZero(process.mapped, tree_bytes)};
   }
   const MemoryLimit memory = FindMemoryLimit(mapped_);
   const uint64_t bytes = DefaultTreeBytes(memory.bytes);

@@ -1,4 +1,5 @@
-// MemoryLimit: how much memory this process may use, from which --max-tree-bytes gets its default.
+// This file finds out how much memory the process may use. The default of --max-tree-bytes is
+// derived from that.
 #ifndef PANDO_SERVER_MEMORY_LIMIT_H_
 #define PANDO_SERVER_MEMORY_LIMIT_H_
 
@@ -13,11 +14,12 @@ namespace pando::server {
 
 struct MemoryLimit {
   uint64_t bytes = 0;
-  std::string source;  // for messages: "the cgroup's memory limit"
+  // This names the limit in messages, for example "the cgroup's memory limit".
+  std::string source;
 };
 
-// What the process has mapped apart from its tree: mostly the stacks of threads, which count
-// against the resource limits although they take next to no memory.
+// MappedBytes is what the process has mapped apart from its tree. That is mostly the stacks of
+// threads, which count against the resource limits although they take next to no memory.
 struct MappedBytes {
   uint64_t data = 0;  // against RLIMIT_DATA
   uint64_t all = 0;   // against RLIMIT_AS
@@ -34,14 +36,20 @@ std::optional<uint64_t> CgroupMemoryLimit(const std::string& root = "");
 // Returns how large the tree may grow in a process that may use `memory_bytes`.
 uint64_t DefaultTreeBytes(uint64_t memory_bytes);
 
-// TreeLimit: the limit of the tree that is in force. A derived one follows the memory limit, which
-// prlimit or the resizing of a pod changes while the server runs.
+// TreeLimit is the limit on the size of the tree that is in force. If it was derived from the
+// memory limit, it follows that limit, which prlimit or the resizing of a pod can change while the
+// server runs.
+//
+// Server owns it. The thread that has the core's turn calls Update, and any thread may call
+// bytes().
+//
+// Invariant: a limit that was not derived never changes.
 class TreeLimit {
  public:
   TreeLimit(uint64_t bytes, bool derived) : bytes_(bytes), derived_(derived) {}
 
-  // Reads the limits again if a second has passed. `tree_bytes` is the tree's present size. Called
-  // by one thread at a time.
+  // Derives the limit again, if it is a derived one and a second has passed since the last time.
+  // `tree_bytes` is the tree's present size. Only one thread at a time may call this.
   void Update(base::Instant now, uint64_t tree_bytes);
 
   // Thread-safe.
@@ -51,7 +59,8 @@ class TreeLimit {
   std::atomic<uint64_t> bytes_;
   const bool derived_;
   std::optional<base::Instant> updated_;
-  int measurements_ = 0;  // of mapped_
+  // This counts how often `mapped_` has been measured, which is at most twice.
+  int measurements_ = 0;
   MappedBytes mapped_;
 };
 

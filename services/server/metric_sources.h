@@ -17,7 +17,8 @@ namespace pando::server {
 
 struct PortStats {
   const net::Refusals* refusals;
-  std::optional<size_t> connections;              // none if they are not counted
+  // This is absent if the port does not count its connections.
+  std::optional<size_t> connections;
   std::shared_ptr<const tls::Material> material;  // null if the port does not use TLS
 };
 void CollectPorts(const std::vector<PortStats>& ports, admin::Exposition* out);
@@ -25,11 +26,13 @@ void CollectPorts(const std::vector<PortStats>& ports, admin::Exposition* out);
 void CollectPeers(const std::vector<peer::PeerStatus>& peers, const peer::Refusals& refusals,
                   admin::Exposition* out);
 
-// Uses the names of ZooKeeper's own Prometheus provider, so that existing dashboards and alerts go
-// on working. Leaves out the texts.
+// Adds the measurements of the ZooKeeper port under the names of ZooKeeper's own Prometheus
+// provider, so that existing dashboards and alerts go on working. Measurements whose value is text
+// are left out.
 void CollectZooKeeper(const zookeeper::Measurements& measurements, admin::Exposition* out);
 
-// The other direction: what the ZooKeeper port shows of the metrics.
+// Converts in the other direction: returns those of the server's metrics that the ZooKeeper port
+// reports.
 zookeeper::Totals TotalsOf(const admin::Metrics& metrics, const admin::LeaderHistory& history,
                            base::Instant now);
 

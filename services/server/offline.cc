@@ -29,7 +29,8 @@ absl::StatusOr<Offline> OpenOffline(const std::string& path, OfflineAccess acces
       posix::PosixDisk::Open(path, posix::PosixDisk::IfMissing::kFail, 0);
   if (!disk.ok()) return disk.status();
   offline.disk = *std::move(disk);
-  // Before the lock file is created.
+  // This check comes before the lock, so that no lock file is created in a directory that is not
+  // Pando's.
   PANDO_RETURN_IF_ERROR(CheckIsDataDir(offline.disk.get()));
   absl::StatusOr<std::unique_ptr<posix::Lock>> lock =
       access == OfflineAccess::kRead ? posix::Lock::AcquireToRead(*offline.disk)

@@ -1,4 +1,5 @@
-// What the commands share that work on the data dir of a server that is not running.
+// This file has the code that is common to the commands which work on the data directory of a
+// server that is not running.
 #ifndef PANDO_SERVER_OFFLINE_H_
 #define PANDO_SERVER_OFFLINE_H_
 
@@ -13,7 +14,7 @@
 
 namespace pando::server {
 
-// A locked data dir.
+// An Offline is an open data directory, which stays locked as long as this object lives.
 struct Offline {
   std::unique_ptr<posix::PosixDisk> disk;
   std::unique_ptr<posix::Lock> lock;
@@ -21,8 +22,9 @@ struct Offline {
 
 enum class OfflineAccess : uint8_t { kRead, kWrite };
 
-// Returns NOT_FOUND, and changes nothing, if `path` is not a data dir; the message says what it
-// holds. With kRead nothing is ever written.
+// Opens and locks the data directory `path`. If it is not a data directory, this changes nothing
+// and returns NOT_FOUND, with a message that says what it holds. With kRead, nothing is ever
+// written.
 absl::StatusOr<Offline> OpenOffline(const std::string& path, OfflineAccess access);
 
 // Prints "pandod: `text`" to stderr.

@@ -39,7 +39,8 @@ Reach ReachOfSocketAddress(const sockaddr* address) {
   return is_global ? Reach::kPublic : Reach::kPrivate;
 }
 
-// A listener on 0.0.0.0 takes IPv6 too.
+// Returns the widest reach among the addresses of all interfaces that are up. IPv6 addresses count
+// too, because a listener on 0.0.0.0 also accepts IPv6.
 Reach ReachOfInterfaces() {
   ifaddrs* first = nullptr;
   if (getifaddrs(&first) != 0) return Reach::kPrivate;

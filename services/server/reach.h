@@ -1,5 +1,5 @@
-// Reach: from how far away a listening port can be reached, as far as its addresses tell. Firewalls
-// and address translation are not visible here.
+// A Reach says from how far away a listening port can be reached, as far as its addresses tell.
+// Firewalls and address translation are not visible here.
 #ifndef PANDO_SERVER_REACH_H_
 #define PANDO_SERVER_REACH_H_
 
@@ -10,18 +10,19 @@
 
 namespace pando::server {
 
-// From the narrowest to the widest.
+// The values are ordered from the narrowest reach to the widest.
 enum class Reach : uint8_t {
   kLoopback,
   kPrivate,  // RFC 1918, 6598 and 4193, and link-local addresses
   kPublic,
 };
 
-// "loopback", "private" or "public".
+// Returns "loopback", "private" or "public".
 const char* ReachName(Reach reach);
 
-// Returns the widest reach of the addresses of `listen`; of a wildcard, those that the machine has
-// now. Resolves a host name, which may block. kPrivate if the addresses cannot be found.
+// Returns the widest reach among the addresses of `listen`. The addresses of a wildcard are those
+// that the machine has now. A host name is resolved, which may block. Returns kPrivate if the
+// addresses cannot be found.
 Reach FindReach(const base::Address& listen);
 
 }  // namespace pando::server

@@ -40,7 +40,8 @@ absl::StatusOr<model::Membership> ReadStoredMembers(const Config& config, io::Di
   const absl::StatusOr<std::vector<model::Revision>> snapshots = store::ListSnapshots(disk);
   if (!snapshots.ok()) return snapshots.status();
   std::vector<std::function<absl::StatusOr<StoredState>()>> sources;
-  // CURRENT may be unreadable. A state that is not complete fails its digest.
+  // Every folder with a state is tried, because the file CURRENT, which names the right one, may be
+  // unreadable. A state that is not complete does not match its digest, and is skipped.
   for (const std::string& name : *names) {
     if (store::StateOf(name) == 0) continue;
     sources.emplace_back([&] { return OpenStoredTree(disk, name); });
@@ -57,7 +58,8 @@ absl::StatusOr<model::Membership> ReadStoredMembers(const Config& config, io::Di
   return model::Membership();
 }
 
-// A restore writes neither a log nor a cluster id, and another program has neither.
+// Returns true if the directory has a cluster id or a log segment, which only a running server
+// writes. A restore writes neither, and the directory of another program has neither.
 bool HasServerRun(io::Disk* disk) {
   const absl::StatusOr<store::DataDir> dir = store::DataDir::OpenToRecover(disk);
   if (dir.ok() && dir->identity().cluster) return true;
@@ -112,12 +114,15 @@ absl::StatusOr<model::Revision> FindSnapshotToRebuildFrom(io::Disk* disk, model:
   if (!good.ok() && !absl::IsDataLoss(good.status())) return good.status();
   const model::Revision snapshot = good.value_or(model::Revision());
   const LogRange range = RangeOf(*log, *dir);
-  // Damage explains a gap better than its revisions do. Without a snapshot, a start skips none.
+  // If the log does not reach back to the snapshot, a damaged segment or snapshot is reported
+  // first, because it explains the gap better than the revisions do. Without a snapshot, a skipped
+  // segment is always an error: a start would not skip it.
   if (range.previous > snapshot || !snapshot) PANDO_RETURN_IF_ERROR(log->skipped());
   if (range.previous > snapshot) PANDO_RETURN_IF_ERROR(good.status());
   PANDO_RETURN_IF_ERROR(CheckLogContinues(range, snapshot));
   PANDO_RETURN_IF_ERROR(CheckLogContinues(range, std::max(snapshot, stored)));
-  // The tree of a restored dir came from no log.
+  // An empty log cannot rebuild anything. In a directory that was just restored, the tree did not
+  // come from the log.
   if (!range.last) return absl::DataLossError(absl::StrCat(kWalDir, ": the log has no entries"));
   return snapshot;
 }

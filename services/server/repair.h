@@ -1,5 +1,6 @@
-// What a start can do about a damaged data dir (docs/repair.md): rebuild the tree from the dir's
-// own files, or find out whether other servers can supply the data.
+// A starting server uses these functions on a damaged data directory (docs/repair.md). They help it
+// to rebuild the tree from the directory's own files, or to find out whether other servers can
+// supply the data.
 //
 // REQUIRES: the caller holds the dir's lock, and has neither the tree nor the log open.
 #ifndef PANDO_SERVER_REPAIR_H_
@@ -18,7 +19,8 @@
 
 namespace pando::server {
 
-// A tree or a snapshot on disk. The disk must outlive it.
+// A StoredState is a tree or a snapshot on disk. The io::Disk from which it was opened must outlive
+// it.
 struct StoredState {
   RecordSource records;
   io::StateMark mark;
@@ -27,13 +29,14 @@ struct StoredState {
 absl::StatusOr<StoredState> OpenStoredTree(io::Disk* disk, const std::string& state_dir);
 absl::StatusOr<StoredState> OpenStoredSnapshot(io::Disk* disk, model::Revision revision);
 
-// Returns DATA_LOSS if the records are damaged, and FAILED_PRECONDITION if they are intact but need
-// a newer version of Pando.
+// Loads `stored` into a new state machine. Returns DATA_LOSS if the records are damaged, and
+// FAILED_PRECONDITION if they are intact but need a newer version of Pando.
 absl::StatusOr<std::unique_ptr<machine::Machine>> LoadMachine(const Config& config,
                                                               const StoredState& stored);
 
-// Returns the revision of the newest undamaged snapshot, or zero for none, if the log continues it
-// without a gap up to revision `stored` at least. Returns DATA_LOSS if it does not.
+// Returns the revision of the newest undamaged snapshot, or zero if there is none and the tree has
+// to be rebuilt from the log alone. Returns DATA_LOSS unless the log continues from that revision
+// without a gap, at least up to the revision `stored`.
 absl::StatusOr<model::Revision> FindSnapshotToRebuildFrom(io::Disk* disk, model::Revision stored);
 
 // Returns true if a server has run on the dir, and its ensemble has another voter. Returns an error

@@ -25,7 +25,8 @@
 namespace pando::server {
 namespace {
 
-// Its value has one line for each of these fields; the last may have more.
+// The value of this environment variable has one line for each RestartField. The last field, kWhat,
+// may have several lines.
 constexpr char kRestartVariable[] = "PANDOD_RESTART";
 enum RestartField : size_t { kRestarts, kInherited, kProcessName, kPart, kWhat, kRestartFields };
 
@@ -45,7 +46,8 @@ std::vector<int> OpenDescriptors() {
   return open;
 }
 
-// Libraries open sockets without O_CLOEXEC, and other threads go on doing so until the exec.
+// Closes all descriptors except those in the list `kept`. The new program has to do this, because
+// libraries open sockets without O_CLOEXEC, and other threads go on doing so until the exec.
 void CloseAllBut(const std::string& kept) {
   const std::set<std::string> numbers = absl::StrSplit(kept, ',');
   for (const int descriptor : OpenDescriptors()) {
@@ -69,7 +71,8 @@ Restart::Restart(char* const* argv) : argv_(argv), started_(posix::Now()) {
   }
   inherited_ = fields[kInherited];
   CloseAllBut(inherited_);
-  // The kernel has named this process after /proc/self/exe.
+  // The kernel has named this process "exe", after /proc/self/exe, so it gets its earlier name
+  // back.
   ::prctl(PR_SET_NAME, fields[kProcessName].c_str());
   cause_ = Damage{static_cast<DamagedPart>(part), fields[kWhat]};
 }
@@ -105,7 +108,8 @@ void Restart::RunIfRequested() {
   std::string variable =
       absl::StrCat(kRestartVariable, "=", restarts, "\n", inherited_, "\n", name.data(), "\n",
                    static_cast<int>(requested_->part), "\n", what);
-  // Not setenv: other threads may be reading the environment.
+  // The variable is passed in a copy of the environment. setenv is not safe here, because other
+  // threads may be reading the environment.
   std::vector<char*> variables = {variable.data()};
   for (char** other = environ; *other != nullptr; ++other) variables.push_back(*other);
   variables.push_back(nullptr);

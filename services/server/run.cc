@@ -22,9 +22,10 @@
 namespace pando::server {
 namespace {
 
-// For example, the data dir or an address is in use: the operator has to act.
+// This is the exit status if the operator has to act, for example because the data directory or an
+// address is in use.
 constexpr int kCannotStart = 1;
-// The disk is full (EX_TEMPFAIL): trying again later may succeed.
+// This is the exit status (EX_TEMPFAIL) if the disk is full, so that a later start may succeed.
 constexpr int kDiskFull = 75;
 
 int FailToStart(const absl::Status& error) {
@@ -58,7 +59,8 @@ int TakeOverAndServe(const Config& config, Restart* restart) {
 }
 
 int CheckOrRehearse(const Config& config) {
-  std::signal(SIGPIPE, SIG_IGN);  // for the trial of gRPC
+  // TryConfig requires this for its trial of gRPC's TLS handshake.
+  std::signal(SIGPIPE, SIG_IGN);
   base::ConfigureLog(config.log_format, base::Severity::kWarning);
   std::vector<std::string> warnings = config.warnings;
   const absl::Status verdict = config.action == Config::Action::kRehearse
@@ -73,8 +75,8 @@ int Main(int argc, char* const* argv) {
   UseBundledPlugins();
   BlockReloadSignal();
   Restart restart(argv);
-  // In Debian's build of abseil, every lock that gRPC takes searches for deadlocks, under a global
-  // lock.
+  // Deadlock detection is turned off. In Debian's build of abseil, every lock that gRPC takes would
+  // search for deadlocks, under a global lock.
   absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);
   const std::variant<Config, Exit> parsed = ParseConfig(argc, argv);
   if (const auto* exit = std::get_if<Exit>(&parsed)) {
@@ -88,7 +90,8 @@ int Main(int argc, char* const* argv) {
     case Config::Action::kRehearse:
       return CheckOrRehearse(config);
     case Config::Action::kServe:
-      // Before any other thread is started: they inherit the signal mask.
+      // The signals are blocked before any other thread is started, because threads inherit the
+      // signal mask.
       BlockStopSignals();
       base::Log(base::Severity::kInfo, "starting", {{"version", kVersion}, {"id", config.id}});
       for (const std::string& warning : config.warnings) {

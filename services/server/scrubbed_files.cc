@@ -87,7 +87,8 @@ ScrubbedFile ChangeSegment(const FileOwners& owners, const std::string& dir,
 
 }  // namespace
 
-// A damaged tree is rebuilt from a snapshot and the log, so these are repaired first.
+// The log and the snapshots are listed before the tree, so that they are repaired first: a damaged
+// tree is rebuilt from them.
 std::vector<ScrubbedFile> ListScrubbedFiles(const FileOwners& owners) {
   std::vector<ScrubbedFile> files = {TextFile(owners, store::kIdentityFile, DamagedPart::kIdentity),
                                      TextFile(owners, store::kCurrentFile, DamagedPart::kTree)};

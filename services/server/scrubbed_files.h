@@ -1,4 +1,5 @@
-// The files of a running server that are scrubbed, and how each kind is verified and repaired.
+// This file lists the files of a running server that the Scrubber reads, and defines how each kind
+// of file is verified and repaired.
 #ifndef PANDO_SERVER_SCRUBBED_FILES_H_
 #define PANDO_SERVER_SCRUBBED_FILES_H_
 
@@ -14,17 +15,19 @@
 
 namespace pando::server {
 
-// All of these must outlive the files that are returned.
+// FileOwners has the parts of the server that own or repair its files. All of them must outlive the
+// result of ListScrubbedFiles.
 struct FileOwners {
   io::Disk* disk = nullptr;
   store::DataDir* data_dir = nullptr;
   posix::DiskThread* log = nullptr;
   store::StoreThread* store = nullptr;
   DamageRecord* record = nullptr;
-  Restart* restart = nullptr;  // null: damage that needs a restart is only recorded
+  // If this is null, damage whose repair needs a restart is only recorded.
+  Restart* restart = nullptr;
 };
 
-// Thread-safe.
+// Returns the files that the owners rely on now. This function is thread-safe.
 std::vector<ScrubbedFile> ListScrubbedFiles(const FileOwners& owners);
 
 }  // namespace pando::server

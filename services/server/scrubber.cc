@@ -8,7 +8,7 @@
 namespace pando::server {
 namespace {
 
-constexpr base::Duration kSecondLookAfter = std::chrono::milliseconds(100);
+constexpr base::Duration kRecheckDelay = std::chrono::milliseconds(100);
 
 bool MeansDamage(const absl::Status& status) {
   return absl::IsDataLoss(status) || absl::IsNotFound(status);
@@ -43,14 +43,14 @@ bool Scrubber::RunPass() {
     if (absl::IsCancelled(status)) return false;
     if (status.ok()) continue;
     failed.insert(file.path);
-    if (MeansDamage(status) && !unrepaired_.contains(file.path)) LookAgain(file.path);
+    if (MeansDamage(status) && !unrepaired_.contains(file.path)) RecheckAndRepair(file.path);
   }
   std::erase_if(unrepaired_, [&](const std::string& path) { return !failed.contains(path); });
   return true;
 }
 
-void Scrubber::LookAgain(const std::string& path) {
-  if (!Find(path) || !Pause(kSecondLookAfter)) return;
+void Scrubber::RecheckAndRepair(const std::string& path) {
+  if (!Find(path) || !Pause(kRecheckDelay)) return;
   const std::optional<ScrubbedFile> file = Find(path);
   if (!file) return;
   const absl::Status status = file->verify(&disk_);

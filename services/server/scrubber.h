@@ -3,6 +3,12 @@
 //
 // The files belong to other threads, which write, reuse and delete them meanwhile. A file therefore
 // counts as damaged only if it fails twice and its owner still lists it afterwards.
+//
+// Server owns the Scrubber. Except for the constructor and the destructor, all of its code runs on
+// pando-scrub.
+//
+// Invariant: a path is in `unrepaired_` from a failed repair until a pass finds the file intact or
+// no longer listed. No other repair of it is tried meanwhile.
 #ifndef PANDO_SERVER_SCRUBBER_H_
 #define PANDO_SERVER_SCRUBBER_H_
 
@@ -30,20 +36,21 @@ inline constexpr int64_t kScrubBytesPerSecond = int64_t{8} << 20;
 // The first pass begins after this time, or after the interval if that is shorter.
 inline constexpr base::Duration kFirstScrubAfter = std::chrono::seconds(5);
 
-// A file that its owner relies on. The functions are called on pando-scrub.
+// A ScrubbedFile is a file that its owner relies on. Its two functions are called on pando-scrub.
 struct ScrubbedFile {
   std::string path;
-  // DATA_LOSS or NOT_FOUND: the file is damaged. Other errors say nothing about it.
+  // Reads the file. The errors DATA_LOSS and NOT_FOUND mean that it is damaged; other errors say
+  // nothing about the file.
   std::function<absl::Status(io::Disk*)> verify;
-  // Returns false if the file stays damaged and listed. It is then not called again for that
-  // damage.
+  // Repairs the file, or has its owner do so. Returns false if the file stays damaged and listed.
+  // This function is then not called again for that damage.
   std::function<bool(const absl::Status& damage)> repair;
 };
 
 class Scrubber {
  public:
-  // Returns the files as of now. A file must leave the list before it is deleted or reused, or else
-  // its `repair` must check that.
+  // Returns the files to verify, as of now. A file must leave the list before it is deleted or
+  // reused, or else its `repair` must check that the file is still in use.
   using ListFiles = std::function<std::vector<ScrubbedFile>()>;
 
   // `interval` is the pause between two passes. `disk` and `metrics` must outlive this object.
@@ -54,11 +61,14 @@ class Scrubber {
 
  private:
   void Run(base::Duration interval);
-  // Returns false when stopping, and so do the next two.
+  // RunPass verifies each listed file once. Pace waits as long as reading `bytes` may take at
+  // kScrubBytesPerSecond. All three return false if the scrubber is being stopped.
   bool RunPass();
   bool Pace(size_t bytes);
   bool Pause(base::Duration duration) PANDO_EXCLUDES(mutex_);
-  void LookAgain(const std::string& path);
+  // Verifies a file that has failed once more after a short pause. Repairs it if it fails again and
+  // is still listed.
+  void RecheckAndRepair(const std::string& path);
   std::optional<ScrubbedFile> Find(const std::string& path) const;
 
   const ListFiles list_;
@@ -69,7 +79,8 @@ class Scrubber {
   base::Mutex mutex_;
   base::CondVar stopped_;
   bool stopping_ PANDO_GUARDED_BY(mutex_) = false;
-  posix::Thread thread_;  // last: uses all members above
+  // This is declared last, because the thread uses all fields above.
+  posix::Thread thread_;
 };
 
 }  // namespace pando::server

@@ -16,7 +16,8 @@ void Serving::Update(const State& state, base::Instant now) {
   } else if (state.has_tree && !state.has_leader && now - last_leader_ >= read_only_after_) {
     service = Service::kReadOnly;
   }
-  if (!stopping) Log(reason, now);  // a stop has its own line
+  // A stop is not logged here, because Server::Stop writes its own line.
+  if (!stopping) Log(reason, now);
   if (published_ == reason && service_ == service) return;
   published_ = reason;
   service_ = service;
@@ -25,8 +26,8 @@ void Serving::Update(const State& state, base::Instant now) {
 
 void Serving::Log(std::string_view reason, base::Instant now) {
   if (logged_ == reason) return;
-  const bool flips = reason.empty() || (logged_ && logged_->empty());
-  if (!flips && now < next_log_) return;
+  const bool starts_or_stops_serving = reason.empty() || (logged_ && logged_->empty());
+  if (!starts_or_stops_serving && now < next_log_) return;
   logged_ = reason;
   next_log_ = now + kLogInterval;
   outputs_.log(*logged_);

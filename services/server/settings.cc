@@ -40,7 +40,8 @@ ValueKind KindOf(const Flag& flag) {
   return type.ends_with(",…") ? ValueKind::kWordList : ValueKind::kWord;
 }
 
-// Removes what an environment file from Windows, or a secret made with echo, adds to a value.
+// Removes the white space that an environment file from Windows, or a secret made with echo, adds
+// to a value. A path loses only its line ends, and only if no file has that exact name.
 std::string WithoutStrayBlanks(const Flag& flag, const std::string& value) {
   if (KindOf(flag) != ValueKind::kPath) {
     const std::string_view trimmed = base::TrimBlanks(value);
@@ -80,12 +81,14 @@ absl::Status ZooCfgRefusal(std::string_view path) {
 
 struct CommandLine {
   std::string information;
-  std::vector<std::vector<std::string>> values;  // of each flag, as often as it is given
+  // For each flag, this has one value for each time that it is given.
+  std::vector<std::vector<std::string>> values;
 };
 
 absl::Status UnexpectedWord(std::span<const Flag> flags, std::string_view word) {
   if (!word.starts_with('-')) {
-    // As ZooKeeper is started.
+    // ZooKeeper is started with the path of its configuration as an argument, so the operator may
+    // have tried the same.
     if (word.ends_with(".cfg") || word.ends_with(".properties")) return ZooCfgRefusal(word);
     return absl::InvalidArgumentError(
         absl::StrCat("unexpected argument ", base::Quoted(word),
@@ -106,7 +109,8 @@ std::vector<std::string> ReversedWords(int argc, const char* const* argv) {
   std::vector<std::string> words;
   for (int i = argc - 1; i > 0; --i) {
     std::string_view word = argv[i];
-    // CLI11 would take the next argument for the value of "--join=".
+    // "--join=" is passed as "--join" and an empty word. CLI11 would otherwise take the next
+    // argument for its value.
     if (word.starts_with("--") && word.find('=') == word.size() - 1) {
       words.emplace_back();
       word.remove_suffix(1);
@@ -161,7 +165,8 @@ absl::StatusOr<CommandLine> ParseCommandLine(std::span<const Flag> flags, int ar
 
 // --- The environment --------------------------------------------------------------------------
 
-// Those that `pando` reads, or sets for the commands that it runs. A pod has them for its probes.
+// Returns true for the variables that the program `pando` reads, or sets for the commands that it
+// runs. They cause no warning, because a pod has them for its probes.
 bool IsVariableOfCli(std::string_view name) {
   constexpr std::string_view kNames[] = {
       "AUTH",       "AUTH_FILE",      "CLUSTER",         "ENDPOINTS",      "EVENT_KIND",
@@ -183,7 +188,8 @@ bool IsServiceLink(std::string_view name, std::string_view value) {
          rest.find("_SCTP") != rest.npos;
 }
 
-// Shows no values: a misspelt variable may hold a secret.
+// Warns of each variable PANDO_… that belongs to no flag. The warning does not show the value,
+// because a misspelt variable may hold a secret.
 void WarnOfUnknownVariables(std::span<const Flag> flags, std::vector<std::string>* warnings) {
   std::vector<std::string> known;
   for (const Flag& flag : flags) {
@@ -237,7 +243,8 @@ absl::Status ReadConfigFile(std::span<const Flag> flags, const std::string& path
   return absl::OkStatus();
 }
 
-// Puts the variable over `setting`, which is from the file, and `given` over both.
+// Returns the setting of `flag` that counts. `setting` is from the file. The environment variable
+// overrides it, and `given`, the values from the command line, overrides both.
 Setting Override(const Flag& flag, Setting setting, const std::vector<std::string>& given,
                  std::vector<std::string>* warnings) {
   const std::string variable = VariableName(flag.name);

@@ -1,5 +1,5 @@
-// Settings: the text of each flag, collected from the command line, the environment and the file of
-// --config, in this order of precedence. The files …_flags.cc say which flags exist.
+// Settings has the text of each flag, collected from the command line, the environment and the file
+// of --config, in this order of precedence. The files …_flags.cc say which flags exist.
 #ifndef PANDO_SERVER_SETTINGS_H_
 #define PANDO_SERVER_SETTINGS_H_
 
@@ -15,25 +15,33 @@
 namespace pando::server {
 
 struct Setting {
-  std::string value;           // empty: the default applies
-  std::string origin;          // "PANDO_ID" or "pandod.conf:3"; empty for the command line
-  bool given = false;          // by a flag, a variable or the file, even if as an empty value
-  bool hides_another = false;  // a source of lower precedence has a value, too
+  // If this is empty, the flag's default applies.
+  std::string value;
+  // This says where the value is from, such as "PANDO_ID" or "pandod.conf:3". It is empty for the
+  // command line.
+  std::string origin;
+  // This is true if a flag, a variable or the file has set the value, even to an empty one.
+  bool given = false;
+  // This is true if the value overrides another one, so that even an empty value has an effect.
+  bool hides_another = false;
 };
 
 struct Settings {
   const std::string& Of(std::string_view flag) const { return values.at(flag).value; }
 
-  std::string information;  // for --help and --version: print this, and do nothing else
-  std::map<std::string_view, Setting> values;  // by the name of each flag
+  // This is the text for --help or --version. If it is set, pandod prints it and does nothing else.
+  std::string information;
+  // The key is the name of the flag, without "--".
+  std::map<std::string_view, Setting> values;
   std::vector<std::string> warnings;
 };
 
-// An error is one line that names the flag, or the file and its line.
+// Reads the command line, the environment and the file of --config. An error is one line that names
+// the flag, or the file and its line.
 absl::StatusOr<Settings> CollectSettings(std::span<const Flag> flags, int argc,
                                          const char* const* argv);
 
-// "data-dir" -> "PANDO_DATA_DIR"
+// Returns the name of a flag's environment variable: "PANDO_DATA_DIR" for "data-dir".
 std::string VariableName(std::string_view flag);
 
 }  // namespace pando::server

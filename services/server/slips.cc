@@ -21,17 +21,18 @@ bool IsLoopback(const std::string& host) {
 
 }  // namespace
 
-void WarnOfSlips(Written* written) {
-  Config& config = written->config;
+void WarnOfLikelyMistakes(ParsedFlags* parsed) {
+  Config& config = parsed->config;
   const auto warn = [&](const auto&... parts) {
     config.warnings.push_back(absl::StrCat(parts...));
   };
   for (const auto& [port, flag] :
        {std::pair(&config.client, "listen-client"), std::pair(&config.peer, "listen-peer"),
         std::pair(&config.http, "listen-http"), std::pair(&config.zookeeper, "listen-zookeeper")}) {
-    if (written->given.contains(flag)) continue;
+    if (parsed->given.contains(flag)) continue;
     if (IsLoopback(port->advertise.host) && port->advertise.port == port->listen.port) continue;
-    // With TLS, --advertise-zookeeper names that port.
+    // If there is a ZooKeeper port with TLS, --advertise-zookeeper names that port, so it need not
+    // match --listen-zookeeper.
     if (port == &config.zookeeper && config.zookeeper_tls) continue;
     warn("others are told to connect to ", port->advertise.ToString(),
          ", but this server listens only on ", port->listen.ToString(), ": set --", flag);
@@ -51,10 +52,11 @@ void WarnOfSlips(Written* written) {
            " matches no certificate: write the subject as 'pando whoami' prints it");
     }
   }
-  // --join-as voter is true of a server that forms an ensemble, so all servers can be given it.
-  if (written->given.contains("join-as") && !config.join_as_voter && config.join.empty())
+  // Only --join-as learner gets a warning. A server that forms an ensemble is a voter, so --join-as
+  // voter may be given to all servers alike.
+  if (parsed->given.contains("join-as") && !config.join_as_voter && config.join.empty())
     warn("--join-as learner has no effect without --join: this server is a voter");
-  if (written->given.contains("restore-above"))
+  if (parsed->given.contains("restore-above"))
     warn("--restore-above has no effect without --restore");
   const MemoryLimit memory = FindMemoryLimit();
   if (!config.tree_bytes_derived && config.tree_bytes_max > memory.bytes / 2) {

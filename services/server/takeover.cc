@@ -26,10 +26,13 @@ namespace {
 
 using takeover::Phase;
 
-// Clients wait only once a quorum is fenced.
+// The other voters are polled more often once this server is fenced. Until a quorum is fenced, the
+// remaining ZooKeepers serve the clients; afterwards the clients are waiting.
 constexpr base::Duration kWaitingPollInterval = std::chrono::milliseconds(50);
 constexpr base::Duration kFencedPollInterval = std::chrono::milliseconds(10);
-// Multiplied by a ballot's round, so that rival proposers end up leaving each other enough time.
+// A server may begin a higher ballot after this time, multiplied by the round of the ballot that it
+// has promised. The wait grows with the round, so that rival proposers end up leaving each other
+// enough time.
 constexpr base::Duration kBallotTimeout = std::chrono::milliseconds(250);
 constexpr base::Duration kProbeDelay = std::chrono::seconds(2);
 
@@ -135,7 +138,8 @@ absl::Status Takeover::Resume() {
                      " is empty: correct --data-dir, or restore a backup"));
   }
   PANDO_RETURN_IF_ERROR(dirs_.List());
-  // The fence has rotted, or the operator has deleted it with ZooKeeper's old files.
+  // Pando has data here, but the fence is damaged, or the operator has deleted it together with
+  // ZooKeeper's old files. The takeover has happened, so the fence is written again.
   if (has_data && self_.record.phase == Phase::kWaiting && (!fence.ok() || !dirs_.has_files())) {
     return Store({.phase = Phase::kDone, .plan = {.members = self_.configured}});
   }
@@ -145,7 +149,8 @@ absl::Status Takeover::Resume() {
                    "; to let this server join without its data, move its folders version-2 away"));
 }
 
-// Whatever would keep the server from serving must stop it while ZooKeeper can still come back.
+// Checks everything that would later keep the server from serving. Such a problem must stop the
+// takeover before the fence is written, while ZooKeeper can still be started again.
 absl::Status Takeover::CheckPreconditions() const {
   const std::vector<migration::ZooServer>& servers = config_.replaced->servers;
   for (const migration::ZooServer& server : servers) {
@@ -202,8 +207,9 @@ absl::Status Takeover::Agree(WaitingPorts* ports) {
                              {.quorum = quorum,
                               .may_preempt = timeouts >= self_.record.promised.round,
                               .random = posix::RandomNumber()});
-    // The server that completes the quorum passes no probe at first, so that a rolling update
-    // pauses during the takeover. But Kubernetes may give its name to the others only once it does.
+    // The server that completes the quorum does not pass probes at first, so that a rolling update
+    // pauses during the takeover. It does pass them after kProbeDelay without progress, because
+    // Kubernetes may publish its host name to the other servers only once it is ready.
     if (next.phase == Phase::kWaiting || posix::Now() - changed >= kProbeDelay) {
       ports->SetReady(self_.position.value_or(takeover::Position()).zxid, state);
     }
@@ -220,8 +226,9 @@ absl::Status Takeover::Agree(WaitingPorts* ports) {
   return absl::OkStatus();
 }
 
-// Once a plan is decided, a server can do without its backup: it then gets the data from the
-// leader, like a server that has lost its disk.
+// Fetches the backup of the plan in `next` from a server that has it, unless this server has it
+// already or needs none. Once a plan is decided, a server can do without the backup: it then gets
+// the data from the leader, like a server that has lost its disk.
 absl::Status Takeover::FetchBackup(const takeover::Record& next,
                                    const std::vector<takeover::Report>& others,
                                    takeover::Voters* voters) {
@@ -243,8 +250,9 @@ absl::Status Takeover::FetchBackup(const takeover::Record& next,
 
 absl::Status Takeover::Store(const takeover::Record& record) {
   if (self_.record.phase == Phase::kWaiting && record.phase != Phase::kDone) {
-    // The fence stops only a ZooKeeper that starts after it, so nothing is promised until it is
-    // certain that none has started before.
+    // The fence stops only a ZooKeeper that starts after it is written. So the first fence holds no
+    // promise, and the real record is written only after a second check has shown that no ZooKeeper
+    // has started in between.
     PANDO_RETURN_IF_ERROR(dirs_.CheckStopped());
     PANDO_RETURN_IF_ERROR(dirs_.WriteFence({.phase = Phase::kFenced}));
     PANDO_RETURN_IF_ERROR(dirs_.CheckStopped());
@@ -257,8 +265,9 @@ absl::Status Takeover::Store(const takeover::Record& record) {
   return absl::OkStatus();
 }
 
-// The plan's storage id gives this server a vote, so it is used at most once: the server does not
-// start before the phase kDone, and restores nothing after it.
+// The storage id in the plan gives this server a vote, so it must be used for one data directory at
+// most. That holds because the server does not start before the phase kDone, and restores nothing
+// after it.
 absl::Status Takeover::Install() {
   const takeover::Plan plan = self_.record.plan;
   Config restore = config_;
@@ -271,7 +280,8 @@ absl::Status Takeover::Install() {
   }
   if (IsVoterIn(plan.members) && FileExists(restore.restore_file) &&
       !FileExists(absl::StrCat(config_.data_dir, "/", store::kIdentityFile))) {
-    // A restore writes the identity last, so these are left by one that was interrupted.
+    // A restore writes the identity file last. That file is missing, so any files of Pando here are
+    // left from a restore that was interrupted.
     DeleteEntriesOfPando(config_.data_dir);
     auto restored = RestoreMember(restore, plan.members);
     if (!restored.ok()) return restored.status();

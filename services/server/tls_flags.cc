@@ -13,7 +13,7 @@
 namespace pando::server {
 namespace {
 
-// HOST,*.DOMAIN,…
+// Parses a list of the form HOST,*.DOMAIN,…
 absl::Status SetNames(std::string_view text, std::vector<std::string>* to) {
   PANDO_RETURN_IF_ERROR(CheckList(text));
   for (const std::string_view part : base::SplitList(text)) {

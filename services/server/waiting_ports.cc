@@ -27,7 +27,8 @@ WaitingPorts::WaitingPorts(const Config* config)
 
 absl::Status WaitingPorts::Open() {
   const migration::ReplacedServer& replaced = *config_.replaced;
-  // Flags may have moved Pando's ports away from ZooKeeper's, which must be free all the same.
+  // These ports are opened and closed again, only to check that they are free. Flags may have moved
+  // Pando's ports away from ZooKeeper's, but ZooKeeper's ports must be free all the same.
   for (const std::optional<Address>& address :
        {replaced.client, replaced.secure_client, std::optional(config_.peer.listen),
         std::optional(config_.client.listen)}) {
@@ -99,7 +100,8 @@ std::string WaitingPorts::AnswerWord(std::string_view request) {
   const std::optional<Word> word = zookeeper::WordOf(request);
   const base::MutexLock lock(&mutex_);
   if (!word || state_.empty()) return "";
-  // A read-only client would leave its server for one that says "rw".
+  // `isro` is not answered with "rw", because a read-only client would then leave its server for
+  // this one, which cannot serve it.
   if (word == Word::kIsro) return "null";
   std::string answer;
   zookeeper::AdminCommands(config_.zookeeper_words, this).AnswerWord(*word, [&](std::string text) {

@@ -1,8 +1,14 @@
-// WaitingPorts: holds ZooKeeper's ports until the takeover, so that no ZooKeeper can start on them.
+// WaitingPorts holds ZooKeeper's ports until the takeover, so that no ZooKeeper can start on them.
 //
 // It answers four-letter words, /commands and health checks as a healthy follower would, because a
 // rolling update must go on for the takeover to happen. It closes the connections of clients, which
-// then turn to the remaining ZooKeepers. Thread-safe.
+// then turn to the remaining ZooKeepers.
+//
+// Takeover::Run owns this object, and destroys it before the server opens the same ports. The ports
+// answer on threads of their own, and the class is thread-safe.
+//
+// Invariant: no four-letter word is answered while `state_` is empty, as it is until the first
+// SetReady.
 #ifndef PANDO_SERVER_WAITING_PORTS_H_
 #define PANDO_SERVER_WAITING_PORTS_H_
 
@@ -28,9 +34,11 @@ class WaitingPorts : private zookeeper::AdminCommands::Host {
   // `config` must outlive this object. REQUIRES: config->replaced.
   explicit WaitingPorts(const Config* config);
 
-  // Also fails if a port is in use that the server needs only after the takeover.
+  // Opens the ZooKeeper ports and the HTTP ports. It also fails if a port is in use that the server
+  // needs only after the takeover.
   absl::Status Open();
-  // Probes fail until the first call. `srvr` and `stat` show `state` in a line of its own.
+  // Makes probes succeed; they fail until the first call. `zxid` is reported as the server's last
+  // zxid. The words `srvr` and `stat` show `state` in a line of its own.
   void SetReady(uint64_t zxid, std::string state) PANDO_EXCLUDES(mutex_);
 
  private:

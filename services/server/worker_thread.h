@@ -1,5 +1,7 @@
-// WorkerThread: the thread that runs the replica's long jobs (io/worker.h), and posts JobDone after
-// each. Thread-safe.
+// WorkerThread is the thread pando-worker, which runs the replica's long jobs (io/worker.h). Server
+// owns it, and it is thread-safe.
+//
+// Invariant: jobs run one at a time, and JobDone is posted to the inbox after each.
 #ifndef PANDO_SERVER_WORKER_THREAD_H_
 #define PANDO_SERVER_WORKER_THREAD_H_
 
@@ -17,7 +19,7 @@ class WorkerThread final : public io::Worker {
  public:
   // `inbox` must outlive this object.
   explicit WorkerThread(io::Inbox* inbox) : inbox_(inbox) {}
-  // Waits for the job in progress.
+  // Waits for the job in progress, and drops any job that has not started.
   ~WorkerThread() override { jobs_.stop(); }
 
   void Run(std::function<void()> job) override {
@@ -31,7 +33,8 @@ class WorkerThread final : public io::Worker {
   io::Inbox* const inbox_;
   asio::io_context jobs_;
   asio::executor_work_guard<asio::io_context::executor_type> keep_running_{jobs_.get_executor()};
-  posix::Thread thread_{"pando-worker", [this] { jobs_.run(); }};  // last: it uses the others
+  // This is declared last, because the thread uses the other fields.
+  posix::Thread thread_{"pando-worker", [this] { jobs_.run(); }};
 };
 
 }  // namespace pando::server

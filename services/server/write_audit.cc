@@ -31,7 +31,8 @@ const char* AuditNameOf(model::ChangeKind kind) {
   base::Fatal("a ChangeKind outside its enumeration");
 }
 
-// Gathers lines into writes that even a pipe keeps apart from those of other threads.
+// AuditLines gathers lines into writes of at most PIPE_BUF bytes, unless one line is longer. Even a
+// pipe does not mix such a write with those of other threads. Only pando-audit uses it.
 class AuditLines {
  public:
   explicit AuditLines(AuditLog* log) : log_(log) {}
@@ -51,6 +52,11 @@ class AuditLines {
 
 }  // namespace
 
+// Queue passes batches of changes to the thread pando-audit. It is thread-safe. WriteAudit and the
+// thread own it together, because the thread may outlive the WriteAudit.
+//
+// Invariant: `bytes_` is the sum of the sizes of `entries_`, and exceeds `bytes_max_` by less than
+// one batch.
 class WriteAudit::Queue {
  public:
   explicit Queue(size_t bytes_max) : bytes_max_(bytes_max) {}
@@ -71,20 +77,16 @@ class WriteAudit::Queue {
     entries_.back().lost += batch->changes.size();
   }
 
-  // Writes until Stop.
+  // Writes the queued entries to `log`. Returns once Stop has been called and the queue is empty.
   void Run(AuditLog* log) PANDO_EXCLUDES(mutex_) {
     AuditLines lines(log);
-    for (bool wait = true;;) {
-      const std::optional<Entry> entry = Take(wait);
-      if (entry) {
-        Format(*entry, &lines);
-      } else if (wait) {
-        return;
-      } else {
-        lines.Flush();
-      }
-      wait = !entry;
+    while (AwaitEntry()) {
+      while (const std::optional<Entry> entry = TryTake()) Format(*entry, &lines);
+      lines.Flush();
     }
+    const base::MutexLock lock(&mutex_);
+    stopped_ = true;
+    changed_.NotifyAll();
   }
 
   // Returns false if Run has not ended within `timeout`.
@@ -98,23 +100,28 @@ class WriteAudit::Queue {
   }
 
  private:
+  // An Entry is a batch of changes, or a gap: consecutive batches that did not fit into the queue.
   struct Entry {
-    std::shared_ptr<const model::ChangeBatch> batch = {};  // null: a gap
+    // This is null for a gap.
+    std::shared_ptr<const model::ChangeBatch> batch = {};
     size_t bytes = 0;
+    // These three describe a gap: its first and last revision, and the number of its changes.
     model::Revision first_lost = {};
     model::Revision last_lost = {};
     uint64_t lost = 0;  // changes
   };
 
-  // With `wait`, returns nothing only at the end.
-  std::optional<Entry> Take(bool wait) PANDO_EXCLUDES(mutex_) {
+  // Waits until the queue has an entry. Returns false if it is empty and Stop has been called.
+  bool AwaitEntry() PANDO_EXCLUDES(mutex_) {
     const base::MutexLock lock(&mutex_);
-    while (wait && entries_.empty() && !stopping_) changed_.Wait(&mutex_);
-    if (entries_.empty()) {
-      stopped_ = wait;
-      if (stopped_) changed_.NotifyAll();
-      return std::nullopt;
-    }
+    while (entries_.empty() && !stopping_) changed_.Wait(&mutex_);
+    return !entries_.empty();
+  }
+
+  // Removes and returns the oldest entry, or nothing if the queue is empty.
+  std::optional<Entry> TryTake() PANDO_EXCLUDES(mutex_) {
+    const base::MutexLock lock(&mutex_);
+    if (entries_.empty()) return std::nullopt;
     Entry entry = std::move(entries_.front());
     entries_.pop_front();
     bytes_ -= entry.bytes;
@@ -124,7 +131,7 @@ class WriteAudit::Queue {
   void Format(const Entry& entry, AuditLines* lines) {
     if (entry.batch == nullptr) {
       uint64_t suppressed = 0;
-      if (trouble_.Due(posix::Now(), &suppressed)) {
+      if (error_log_limit_.Due(posix::Now(), &suppressed)) {
         base::Log(base::Severity::kError, "the audit log is too slow: writes are left out",
                   {{"first_revision", entry.first_lost}, {"suppressed", suppressed}});
       }
@@ -148,7 +155,7 @@ class WriteAudit::Queue {
   }
 
   const size_t bytes_max_;
-  base::LogLimit trouble_{std::chrono::minutes(1)};
+  base::LogLimit error_log_limit_{std::chrono::minutes(1)};
   base::Mutex mutex_;
   base::CondVar changed_;
   std::deque<Entry> entries_ PANDO_GUARDED_BY(mutex_);

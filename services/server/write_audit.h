@@ -1,8 +1,12 @@
-// WriteAudit: writes a line to the audit log for each change that this server applies, whichever
-// server and port its client used. Has a thread of its own, so that a slow file delays nothing:
-// changes that do not fit into its queue are left out, and a line says which.
+// WriteAudit writes a line to the audit log for each change that this server applies, whichever
+// server and port the client used. It writes on a thread of its own, pando-audit, so that a slow
+// file delays nothing else. Changes that do not fit into its queue are left out, and a line in the
+// audit log says which.
 //
-// Thread-safe.
+// Server owns this object, which is thread-safe.
+//
+// Invariant: lines are written in the order of the calls of Add, and the line about changes that
+// were left out stands in their place.
 #ifndef PANDO_SERVER_WRITE_AUDIT_H_
 #define PANDO_SERVER_WRITE_AUDIT_H_
 
@@ -19,16 +23,18 @@ namespace pando::server {
 
 class WriteAudit {
  public:
-  // A queued change keeps its data alive, which counts towards the limit.
+  // This is the usual limit of the queue. A queued change keeps its node's data in memory, so that
+  // data counts towards the limit.
   static constexpr size_t kQueueBytesMax = size_t{64} << 20;
   static constexpr base::Duration kStopTimeout = std::chrono::seconds(2);
 
   WriteAudit(std::shared_ptr<AuditLog> log, size_t queue_bytes_max,
              base::Duration stop_timeout = kStopTimeout);
-  // Writes what is queued. Leaves its thread behind if that takes longer than `stop_timeout`.
+  // Waits until the queued changes are written. If that takes longer than `stop_timeout`, it
+  // detaches the thread and returns.
   ~WriteAudit();
 
-  // Never waits for the file.
+  // Queues the changes of `batch`, or records that they are left out. It never waits for the file.
   void Add(const std::shared_ptr<const model::ChangeBatch>& batch);
 
  private:

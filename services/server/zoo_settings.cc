@@ -13,13 +13,15 @@
 namespace pando::server {
 namespace {
 
-// AddZooSettings has used the value before any flag is set.
+// Checks the value of a flag without storing it. AddZooSettings has already used the values of
+// these flags before any flag is set.
 absl::Status CheckOnlyText(std::string_view text) {
   std::string unused;
   return SetFile(text, &unused);
 }
 
-// If the first is given, zoo.cfg's value for the second would contradict it.
+// If the operator gives the first flag of a pair, the value from zoo.cfg for the second flag is not
+// used, because it would contradict the first.
 constexpr std::pair<std::string_view, std::string_view> kDisplacedSettings[] = {
     {"initial-cluster", "advertise-peer"},
     {"initial-cluster", "join"},
@@ -30,7 +32,8 @@ absl::StatusOr<migration::Configuration> ConvertZooCfg(const Settings& given) {
   const std::string& file = given.Of("from-zookeeper");
   const migration::Surroundings here = migration::ThisProcess();
   absl::StatusOr<migration::ZooConfig> config = migration::ZooConfig::Read(file, {}, here);
-  // --id stands in for a missing myid. It cannot override one, because the data is that server's.
+  // --id is used only if the configuration cannot be read without it, as when the file myid is
+  // missing. It cannot override myid, because the data belongs to the server that myid names.
   if (int64_t id = 0; !config.ok() && absl::SimpleAtoi(given.Of("id"), &id)) {
     config = migration::ZooConfig::Read(file, id, here);
   }
@@ -55,8 +58,9 @@ absl::Status CheckGivenId(const std::string& given, const migration::ReplacedSer
                                                  ": leave out --id"));
 }
 
-void FillIn(const migration::Configuration& converted, const std::string& origin,
-            Settings* settings) {
+// Gives each flag that the operator has not set its value from ZooKeeper's configuration.
+void AddConvertedSettings(const migration::Configuration& converted, const std::string& origin,
+                          Settings* settings) {
   std::vector<std::string_view> displaced;
   for (const auto& [given, other] : kDisplacedSettings) {
     if (!settings->Of(given).empty()) displaced.push_back(other);
@@ -71,7 +75,8 @@ void FillIn(const migration::Configuration& converted, const std::string& origin
   }
 }
 
-// Leaves only the differences that stop the move.
+// Removes the differences that the operator has accepted, or has remedied with a flag. Those that
+// remain stop the move.
 void DropAcceptedDifferences(const Settings& given, migration::Configuration* converted) {
   const std::vector<std::string_view> accepted = base::SplitList(given.Of("accept-differences"));
   std::erase_if(converted->replaced.differences, [&](const migration::Difference& difference) {
@@ -104,12 +109,14 @@ absl::Status AddZooSettings(Settings* settings, Config* config) {
   if (!converted.ok()) return base::Annotate(converted.status(), "--from-zookeeper");
   PANDO_RETURN_IF_ERROR(CheckGivenId(settings->Of("id"), converted->replaced));
   DropAcceptedDifferences(*settings, &*converted);
-  // The other servers know the host that a wildcard stands for, unless the operator names it.
+  // If the operator has given --advertise-peer, it replaces this server's peer address from
+  // zoo.cfg. Otherwise a wildcard there stays, and the other servers later say which host it stands
+  // for.
   const absl::StatusOr<Address> advertised = base::ParseAddress(settings->Of("advertise-peer"));
   for (migration::ZooServer& server : converted->replaced.servers) {
     if (server.id == converted->replaced.id && advertised.ok()) server.peer = *advertised;
   }
-  FillIn(*converted, base::FileDisplayName(file), settings);
+  AddConvertedSettings(*converted, base::FileDisplayName(file), settings);
   settings->warnings.insert(settings->warnings.end(), converted->warnings.begin(),
                             converted->warnings.end());
   config->replaced = std::move(converted->replaced);

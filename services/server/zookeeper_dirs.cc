@@ -23,9 +23,10 @@ namespace pando::server {
 namespace {
 
 constexpr char kUnfinishedBackup[] = "unfinished";
-// Another server's backup, the tree that is restored from it, and its first snapshot.
+// The disk must have space for this many further copies of the data: another server's backup, the
+// tree that is restored from it, and the first snapshot of that tree.
 constexpr uint64_t kCopiesOnDisk = 3;
-// About how much more a node takes in memory than in a backup.
+// A node takes about this much more in memory than in a backup.
 constexpr uint64_t kNodeOverheadBytes = 64;
 
 absl::StatusOr<std::unique_ptr<posix::PosixDisk>> OpenOrCreate(const std::string& folder) {
@@ -64,8 +65,8 @@ absl::StatusOr<takeover::Record> ZooKeeperDirs::ReadFence() const {
   return absl::DataLossError(path + " is damaged");
 }
 
-// The fence among the logs stops every release of ZooKeeper, so it comes before the one that
-// counts.
+// The fence is written among the logs first, because that copy stops every release of ZooKeeper.
+// The copy among the snapshots, which is the one that ReadFence reads, is written last.
 absl::Status ZooKeeperDirs::WriteFence(const takeover::Record& record) const {
   for (const std::string& folder : {log_folder_, snapshot_folder_}) {
     const auto disk = OpenOrCreate(folder);

@@ -1,7 +1,13 @@
-// ZooKeeperDirs: the directories of the ZooKeeper that this server replaces, and what a takeover
-// adds to them (docs/formats/takeover.md). It changes none of ZooKeeper's own files.
+// ZooKeeperDirs reads the directories of the ZooKeeper that this server replaces, and writes what a
+// takeover adds to them: the converted backups, and the fence, a file that records the takeover's
+// progress and keeps ZooKeeper from starting (docs/formats/takeover.md).
 //
-// Only BackupPath is thread-safe. All errors name the file.
+// Invariant: it changes none of ZooKeeper's own files.
+//
+// Invariant: a backup gets its name only after it has been verified and synced.
+//
+// Takeover owns this object and uses it on the main thread. Other threads may call only BackupPath.
+// All errors name the file.
 #ifndef PANDO_SERVER_ZOOKEEPER_DIRS_H_
 #define PANDO_SERVER_ZOOKEEPER_DIRS_H_
 
@@ -25,25 +31,29 @@ class ZooKeeperDirs {
   // REQUIRES: config->replaced.
   explicit ZooKeeperDirs(const Config* config);
 
-  // Returns the phase kWaiting if there is no fence, and DATA_LOSS if it is damaged.
+  // Returns the record in the fence, or one with the phase kWaiting if there is no fence. Returns
+  // DATA_LOSS if the fence is damaged.
   absl::StatusOr<takeover::Record> ReadFence() const;
   absl::Status WriteFence(const takeover::Record& record) const;
 
-  // Notes which files ZooKeeper has. The methods below work on these.
+  // Records which files ZooKeeper has now. has_files, CheckStopped and Convert work on that list.
   absl::Status List();
   bool has_files() const { return !files_.snapshots.empty() || !files_.logs.empty(); }
-  // Fails if a process has the log open, or the files have changed since List.
+  // Fails if ZooKeeper's files have changed since List, or a process has its log open for writing.
+  // The latter goes unnoticed where the kernel does not tell (migration::IsBeingWritten).
   absl::Status CheckStopped() const;
   // Fails if the fence or Pando's data directory could not be written.
   absl::Status CheckWritable() const;
 
-  // Converts the files to a backup, and adds to `warnings`. Returns none if ZooKeeper has never had
-  // data here. Fails if the result would not fit this server's memory or disk.
+  // Converts ZooKeeper's files to a backup, and adds to `warnings`. Returns how far the data
+  // reaches, or nothing if ZooKeeper has never had data here. Fails if the result would not fit
+  // this server's memory or disk.
   absl::StatusOr<std::optional<takeover::Position>> Convert(
       std::vector<std::string>* warnings) const;
 
   std::string BackupPath(uint64_t key) const;
-  // Stores what `write` passes to its sink, atomically. DATA_LOSS: that is not an intact backup.
+  // Stores the bytes that `write` passes to its sink as the backup `key`, atomically. Returns
+  // DATA_LOSS if they are not an intact backup.
   absl::Status SaveBackup(uint64_t key,
                           const std::function<absl::Status(const migration::Sink&)>& write) const;
   void DeleteBackupsExcept(uint64_t key) const;
