@@ -17,7 +17,7 @@ namespace pando::sim {
 
 struct ClientContext {
   Schedule* schedule = nullptr;
-  Truth* truth = nullptr;
+  Truth* truth = nullptr;  // A LockClient also runs without one.
   // Returns a server, running or not; never null.
   std::function<SimServer*()> pick;
   std::vector<Call>* history = nullptr;  // writes and LINEARIZABLE reads

@@ -84,6 +84,8 @@ void LockClient::SendKeepAlive() {
     if (reply.ok()) {
       const int64_t left_ms = std::get<model::SessionResult>(reply.result).time_left_ms;
       lease_end_ = std::max(lease_end_, sent + std::chrono::milliseconds(left_ms));
+      if (context_->truth != nullptr)
+        context_->truth->OnKeepAlive(session, sent, lease_end_ - sent);
     } else if (reply.error.reason == model::Reason::kSessionExpired) {
       LoseSession();
     } else if (!habits_.stays_at_its_server) {
