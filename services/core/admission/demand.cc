@@ -15,13 +15,14 @@
 namespace pando::admission {
 namespace {
 
-// Beyond the 1 of each write: a command is logged, replicated and stored.
+// What each command costs in addition to 1 for each operation, because it is logged, replicated and
+// stored.
 constexpr int64_t kCommandCost = 5;
 constexpr int64_t kWrittenBytesPerCost = 2 * model::kKiB;
 constexpr size_t kReplyBytesPerCost = 4 * model::kKiB;
-// Beyond the 1 of each target.
+// What each new watch costs in addition to 1 for each target.
 constexpr int64_t kWatchCost = 2;
-// Of a subtree that may be large.
+// The cost of walking a subtree, which may be large.
 constexpr int64_t kWalkCost = 16;
 
 std::optional<Demand> DemandOfRead(const model::Namespaces& namespaces, std::string_view path,
@@ -33,7 +34,7 @@ std::optional<Demand> DemandOfRead(const model::Namespaces& namespaces, std::str
   return Demand{.tenant = member ? space->id : model::NamespaceId(), .cost = cost};
 }
 
-// Sums up the operations of one command.
+// Adds up the demand of the operations of one command. It lives for one call of DemandOf.
 class CommandDemand {
  public:
   CommandDemand(const model::Namespaces& namespaces, const std::vector<model::Identity>& identities)
@@ -42,7 +43,8 @@ class CommandDemand {
   template <class Operation>
   void Add(const Operation& operation) {
     if constexpr (std::is_same_v<Operation, model::Create>) {
-      // The number makes "/app" a sibling of the namespace /app.
+      // The sequence number is part of the name: a sequential create of "/app" makes a sibling of
+      // the namespace /app, and not a node in it.
       Enter(operation.sequential ? namespaces_.Of(operation.path + "0000000000")
                                  : namespaces_.Of(operation.path));
     } else {
@@ -80,6 +82,8 @@ class CommandDemand {
   }
 
  private:
+  // Notes that the command names a path in `space`, which is null for a path outside of all
+  // namespaces. A namespace of which the caller is not a member is ignored.
   void Enter(const model::Namespace* space) {
     if (space == nullptr || std::exchange(last_, space) == space) return;
     auto& rates = demand_.rates;
@@ -90,7 +94,9 @@ class CommandDemand {
     several_ = several_ || demand_.tenant != space->id;
     if (role >= model::NamespaceRole::kWrite) rates.push_back(space->id);
   }
-  // A command waits in the queue of its tenant, and must not hold that up for another's rate.
+  // Makes the namespace whose rate needs the longest for the command its tenant. A command waits in
+  // the queue of its tenant, and must not block that queue while it waits for the rate of another
+  // namespace.
   void ChooseTightestRate() {
     const auto microseconds = [](int64_t amount, int64_t per_second) {
       return per_second == 0 ? 0 : 1 + amount * 1'000'000 / per_second;
@@ -113,10 +119,12 @@ class CommandDemand {
   const model::Namespaces& namespaces_;
   const std::vector<model::Identity>& identities_;
   Demand demand_;
+  // The last namespace that was passed to Enter.
   const model::Namespace* last_ = nullptr;
-  bool several_ = false;  // namespaces were entered
+  // True if the command names more than one namespace of which its caller is a member.
+  bool several_ = false;
   int64_t operations_ = 0;
-  // Of the current branch.
+  // The writes and the bytes of the branch that is being added.
   int64_t writes_ = 0;
   size_t bytes_ = 0;
 };
@@ -181,7 +189,7 @@ std::optional<Demand> DemandOf(const model::Namespaces& namespaces,
 
 int64_t CostOfReply(const model::Reply& reply) {
   const auto* count = std::get_if<model::CountResult>(&reply.result);
-  // Counting visits each node.
+  // The reply to a count is small, but counting has visited each node.
   if (count != nullptr) return count->nodes / 32;
   return static_cast<int64_t>(model::BytesOf(reply) / kReplyBytesPerCost);
 }

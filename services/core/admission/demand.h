@@ -1,5 +1,5 @@
-// Demand: what a request takes from the rates and the allowance of a tenant
-// (admission/rate_limiter.h).
+// Demand: how much a request takes from the write rates of namespaces and from its tenant's
+// allowance, which is the tenant's fair share of this server (admission/rate_limiter.h).
 #ifndef PANDO_ADMISSION_DEMAND_H_
 #define PANDO_ADMISSION_DEMAND_H_
 
@@ -19,21 +19,27 @@
 namespace pando::admission {
 
 struct Demand {
-  // A namespace that the request names and its caller is a member of: the one with the tightest
-  // rate, or else the first. The empty id is the tree outside, on which outsiders draw too.
+  // The tenant that is charged for the request: a namespace that the request names and of which its
+  // caller is a member. If a command names several, it is the one whose rate needs the longest for
+  // the command, or else the first. The empty id stands for the tree outside of all namespaces,
+  // which is also charged for callers who are not members.
   model::NamespaceId tenant;
-  // This is taken from the tenant's allowance. Reading a small node costs 1. The superuser's
-  // requests cost nothing.
+  // The amount that is taken from the tenant's allowance. Reading a small node costs 1. The
+  // superuser's requests cost nothing.
   int64_t cost = 0;
-  // For a command, at least 1: the writes in its longer branch. And their paths and data.
+  // The number of writes in a command, which counts as at least 1; 0 for a read. For a transaction,
+  // it is that of the branch with more writes.
   int64_t writes = 0;
+  // The size of a command's paths and data. For a transaction, it is that of the larger branch.
   int64_t bytes = 0;
-  // The namespaces whose rates it uses: those that it names, and that its caller may write.
+  // The namespaces whose write rates a command uses: those that it names, and in which its caller
+  // may write.
   absl::InlinedVector<model::NamespaceId, 1> rates;
 };
 
-// Return none for what never waits: requests that name no node, such as those about sessions,
-// members and namespaces, and all that the superuser does, except writes in a namespace.
+// These functions return nullopt for a request that no tenant's limit delays. That is a request
+// that names no node, such as one about sessions, members or namespaces, and every request of the
+// superuser except a write in a namespace.
 std::optional<Demand> DemandOf(const model::Namespaces& namespaces, const io::Request& request);
 std::optional<Demand> DemandOf(const model::Namespaces& namespaces, const model::Command& command);
 std::optional<Demand> DemandOf(const model::Namespaces& namespaces, const model::Query& query);
@@ -41,10 +47,11 @@ std::optional<Demand> DemandOf(const model::Namespaces& namespaces,
                                const std::vector<model::WatchTarget>& targets, bool send_initial,
                                const std::vector<model::Identity>& identities);
 
-// Accepting a connection, its handshake and session, and closing it.
+// The cost of accepting a connection, of its handshake and session, and of closing it.
 inline constexpr int64_t kConnectionCost = 60;
 
-// What is known only afterwards: the cost of a reply, and of an event for so many streams.
+// These two costs are known only after a request has run: that of its reply, and that of sending
+// the event of its change to `streams` watch streams.
 int64_t CostOfReply(const model::Reply& reply);
 inline int64_t CostOfEvents(size_t streams) { return static_cast<int64_t>(streams / 4); }
 

@@ -128,6 +128,7 @@ void RateLimiter::ForgetApplied(model::SourceNumber first_pending) {
 // --- Allowances -------------------------------------------------------------------------------
 
 int64_t RateLimiter::AllowanceLeftBy(const Tenant& tenant, base::Duration window) const {
+  // A namespace with a bucket that is less than half full is limited by its own rate.
   if (std::max(tenant.writes.paid_at, tenant.bytes.paid_at) > now_ - kRateBurst / 2) return 0;
   const auto per_second = [&](int64_t Activity::*what) {
     const int64_t current = tenant.current.*what * 1'000 / (window / std::chrono::milliseconds(1));
@@ -138,7 +139,9 @@ int64_t RateLimiter::AllowanceLeftBy(const Tenant& tenant, base::Duration window
   return std::max({kAllowanceMin, kDelayedMax / requests, 2 * per_second(&Activity::cost)});
 }
 
-// Each tenant gets the lowest allowance that another leaves, so the two lowest are all that matter.
+// Sets the allowances for the next window. Each tenant gets the lowest allowance that any other
+// tenant leaves to it. So only the two lowest values matter: the tenant that causes the lowest gets
+// the second lowest, and all others get the lowest.
 void RateLimiter::EndWindow() {
   const base::Duration window = now_ - window_end_ + kWindow;
   window_end_ = now_ + kWindow;

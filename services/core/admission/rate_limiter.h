@@ -1,12 +1,15 @@
-// RateLimiter: when each namespace may have its next request. The tree outside is one more tenant.
+// RateLimiter decides when each tenant may have its next request. The tenants are the namespaces,
+// and the tree outside of all namespaces. Two mechanisms can delay a request: rates and fairness.
 //
-// Rates. A namespace has a token bucket for its writes and one for their bytes, each with a
-// second's worth. A server takes from them what it admits, and what it applies for other servers.
-// So all servers together keep to the rate, without a message about it. A bucket may go into debt:
-// a write passes however large it is, and the next one waits the longer.
+// Rates. A namespace has one token bucket for the number of its writes and one for their bytes.
+// Each holds the tokens of one second. A server takes tokens for the writes that it admits, and for
+// the writes of other servers when it applies them. So all servers together keep to the rate
+// without exchanging messages about it. A bucket may go into debt: a write passes however large it
+// is, and the next one waits correspondingly longer.
 //
-// Fairness needs no limits. It restricts a tenant only for the sake of another that is active, to
-// this cost (admission/demand.h) a second:
+// Fairness. This needs no configured limits. A tenant is restricted only while another tenant is
+// active. It then gets an allowance: the cost (admission/demand.h) that it may cause in a second.
+// The allowance depends on the other tenant's load:
 //
 //     allowance
 //         │╲
@@ -15,13 +18,18 @@
 //         │   ╲________kAllowanceMin______________╱
 //         └───────────────────────────────────────────── the other's requests a second
 //
-// On the left, the other has few requests that a flood could delay, and the server's capacity is
-// used. On the right, two tenants that both want more raise each other until the server is busy. A
-// namespace that is held by its own rate restricts no other. Each server decides by the requests of
-// its own clients and by the writes of all. Besides, a tenant has at most kPendingBytesMax of
-// numbered commands, so that it cannot use up the room for those.
+// On the left, the other tenant has few requests that a flood could delay, so the allowance is high
+// and the server's capacity is used. On the right, two tenants that both want more raise each
+// other's allowance until the server is busy. A namespace that is limited by its own rate restricts
+// no other tenant. Each server measures the load by the requests of its own clients and by the
+// writes of all servers.
 //
-// Pure; owned by the replica.
+// Fairness also makes a tenant's writes wait while it has kPendingBytesMax of commands that are
+// numbered but not applied. So one tenant cannot use up the server's limit for such commands.
+//
+// Invariant: `tenants_` always has the tree outside of all namespaces, as its first element.
+//
+// Pure. Owned by the replica's Context; core thread only.
 #ifndef PANDO_ADMISSION_RATE_LIMITER_H_
 #define PANDO_ADMISSION_RATE_LIMITER_H_
 
@@ -43,40 +51,48 @@ namespace pando::admission {
 class RateLimiter {
  public:
   static constexpr base::Duration kRateBurst = std::chrono::seconds(1);
-  // Activity is measured in windows of this length. The larger of the last two counts.
+  // A tenant's activity is measured in windows of this length. Of the last two windows, the one
+  // with more activity counts.
   static constexpr base::Duration kWindow = std::chrono::milliseconds(100);
+  // The two constants of the diagram above.
   static constexpr int64_t kAllowanceMin = 4'000;
   static constexpr int64_t kDelayedMax = 2'000'000;
+  // A tenant can save up the allowance of kAllowanceBurst, and owe that of kAllowanceDebtMax.
   static constexpr base::Duration kAllowanceBurst = std::chrono::milliseconds(50);
   static constexpr base::Duration kAllowanceDebtMax = std::chrono::seconds(1);
   static constexpr size_t kPendingBytesMax = 4 * model::kMiB;
 
-  // Without `fair`, only the rates apply.
+  // If `fair` is false, only the rates apply, and no tenant is restricted to an allowance.
   explicit RateLimiter(bool fair) : fair_(fair) { tenants_[{}]; }
 
-  // A rate that has changed starts with a full bucket.
+  // Adopts the namespaces and their rates. A bucket whose rate has changed starts full.
   void SetNamespaces(const model::Namespaces& namespaces);
   uint64_t rates_version() const { return rates_version_; }
-  // Must be called before the others, whenever time has passed.
+  // Sets the current time. Whenever time has passed, it must be called before the methods below.
   void Advance(base::Instant now) {
     now_ = now;
     if (now >= window_end_) EndWindow();
   }
 
-  // From when the rates allow the request, and from when its tenant's allowance does. kNever: after
-  // ForgetApplied.
+  // These return the time from which the namespaces' rates allow the request, and the time from
+  // which its tenant's allowance does. AllowanceDue returns kNever for a write whose tenant has
+  // reached kPendingBytesMax; ForgetApplied ends that.
   base::Instant RatesDue(const Demand& demand) const;
   base::Instant AllowanceDue(const Demand& demand) const;
 
-  // A request of this server's client goes ahead.
+  // Charges a request of one of this server's clients that goes ahead now.
   void Take(const Demand& demand);
-  // The same for one that waits for nothing else. Returns when it may go ahead.
+  // Charges a request at once, like Take, and returns the time at which its tenant's allowance lets
+  // it go ahead. It is for requests that use no rate, and wait outside of the WaitQueue.
   base::Instant Reserve(const Demand& demand);
-  // It has cost this much more.
+  // Charges the tenant for a cost that was not part of a request's Demand, such as a large reply.
   void AddCost(model::NamespaceId tenant, int64_t cost);
-  // A command of another server was applied; the ensemble has so many `members`.
+  // Charges a command of another server, which this server has just applied. `members` is the size
+  // of the ensemble.
   void OnOthersWrite(const Demand& demand, size_t members);
+  // Counts a command that has got its number against its tenant's kPendingBytesMax.
   void OnNumbered(model::NamespaceId tenant, model::SourceNumber number, size_t bytes);
+  // Stops counting the commands whose numbers are below `first_pending`.
   void ForgetApplied(model::SourceNumber first_pending);
 
   void CountThrottled(model::NamespaceId tenant) { ++Of(tenant).throttled; }
@@ -86,14 +102,16 @@ class RateLimiter {
   void FillIn(model::NamespaceId space, model::NamespaceGauges* gauges) const;
 
  private:
-  // A token bucket, kept as the time at which all that was taken is earned.
+  // A token bucket. Instead of the number of tokens it stores `paid_at`, the time by which the rate
+  // has made up for all tokens that were taken. The bucket is in debt until then.
   struct Bucket {
     int64_t per_second = 0;  // 0: no limit
     base::Instant paid_at = kLongAgo;
 
     void SetRate(int64_t rate);
     base::Duration TimeFor(int64_t amount) const;
-    // Adds no debt beyond `debt_until`.
+    // Takes `amount` tokens. `full_since` is the current time minus the burst: tokens from before
+    // it have overflowed. The call does not move `paid_at` beyond `debt_until`.
     void Take(int64_t amount, base::Instant full_since, base::Instant debt_until = base::kNever);
   };
   struct Activity {
@@ -104,10 +122,12 @@ class RateLimiter {
     Bucket writes;
     Bucket bytes;
     Bucket allowance;
-    Activity current;  // of this window
+    // The activity in the current window, and in the one before it.
+    Activity current;
     Activity last;
+    // The size of the tenant's commands in `numbered_`.
     size_t pending_bytes = 0;
-    // As in NamespaceGauges.
+    // The counters that FillIn reports in model::NamespaceGauges.
     uint64_t read_count = 0;
     uint64_t write_count = 0;
     uint64_t write_bytes = 0;
@@ -122,18 +142,22 @@ class RateLimiter {
 
   static constexpr base::Instant kLongAgo{base::Duration::min()};
 
-  // A namespace that was removed counts as the tree outside.
+  // Returns the tenant with this id. For a namespace that was removed, it returns the tree outside
+  // of all namespaces.
   Tenant& Of(model::NamespaceId id);
   const Tenant& Of(model::NamespaceId id) const;
   void EndWindow();
-  // Returns the allowance that `tenant` leaves to the others; 0: any.
+  // Returns the allowance to which the activity of `tenant` restricts the other tenants, or 0 if it
+  // does not restrict them. `window` is the actual length of the window that is ending.
   int64_t AllowanceLeftBy(const Tenant& tenant, base::Duration window) const;
 
   const bool fair_;
   uint64_t rates_version_ = 0;  // counts the calls of SetNamespaces
   base::Instant now_;
   base::Instant window_end_;
-  std::map<model::NamespaceId, Tenant> tenants_;  // the first is that of the tree outside
+  // The tenant with the empty id is the tree outside of all namespaces.
+  std::map<model::NamespaceId, Tenant> tenants_;
+  // This server's commands that are numbered and not applied yet, in the order of their numbers.
   std::deque<Numbered> numbered_;
 };
 

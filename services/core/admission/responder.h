@@ -1,4 +1,4 @@
-// What accompanies a request from its arrival to its reply.
+// Responder and Arrival: what the replica keeps with a request from its arrival to its reply.
 #ifndef PANDO_ADMISSION_RESPONDER_H_
 #define PANDO_ADMISSION_RESPONDER_H_
 
@@ -14,15 +14,20 @@ namespace pando::admission {
 struct Responder {
   std::shared_ptr<io::ReplySink> sink;
   uint64_t tag = 0;
-  model::LaneId lane;  // none: sent at once
-  uint64_t slot = 0;   // within the lane
+  // The request's lane. If it has none, the reply is sent at once.
+  model::LaneId lane;
+  // The request's position in its lane.
+  uint64_t slot = 0;
 };
 
-// What is known of the batch that a request came in.
+// How a request has arrived.
 struct Arrival {
+  // The size of the whole io::RequestBatch that contained the request.
   size_t batch_bytes = 0;
+  // While the ensemble is overloaded, the command waits in its lane instead of being refused.
   bool waits_for_room = false;
-  bool by_administrator = false;  // of the request itself
+  // An administrator has sent the request. Unlike the fields above, this is not one of the batch.
+  bool by_administrator = false;
 };
 
 }  // namespace pando::admission

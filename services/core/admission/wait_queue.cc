@@ -6,7 +6,7 @@
 namespace pando::admission {
 namespace {
 
-// With its entries in the indexes.
+// Estimates the memory that a waiter takes, including its entries in the indexes.
 size_t MemoryOf(const Waiter& waiter) { return waiter.bytes + sizeof waiter + 128; }
 
 }  // namespace
@@ -31,7 +31,7 @@ bool WaitQueue::MustWait(const Demand& demand, base::Instant now) const {
          limiter_.RatesDue(demand) > now || limiter_.AllowanceDue(demand) > now;
 }
 
-// What waits behind a request is charged to the tenant that holds it up.
+// A request that waits behind others in its lane is charged to the tenant that blocks the lane.
 std::optional<model::NamespaceId> WaitQueue::AccountOf(const Waiter& waiter) const {
   const model::LaneId lane = waiter.responder.lane;
   if (const std::optional<Key> first = FirstOf(lane)) {

@@ -1,18 +1,25 @@
-// WaitQueue holds the requests that cannot be taken in yet, because the core's turn has no time
+// WaitQueue holds the requests that cannot be admitted yet, because the core's turn has no time
 // left or because their tenant is over its rate or allowance (rate_limiter.h).
 //
-// They wait before anything else is done with them, so they have no number and take no room that
-// others need. The requests of a lane leave in their order. Those that could leave next, the first
-// of each lane and the unary ones, take turns in a queue of their namespace; the queues take turns
-// too. Reads have a queue of their own, so that they do not wait for the rate of others' writes.
-// Requests to which no limit applies go first.
+// Requests wait here before they get a number, so they do not count against the limits on numbered
+// commands, which all tenants share. The requests of a lane leave in their order. So only the first
+// request of each lane, and every unary request, can leave next. These stand in a queue of their
+// tenant, and the queues are served round-robin. A tenant's reads have a queue of their own, so
+// that they do not wait behind other clients' writes for the write rate. Requests to which no limit
+// applies go before all others.
 //
 //     lane 1:  w w r w ─┐
 //     lane 2:      w w ─┼─► writes of /a ─┐
 //     unary:         w ─┘                 ├─► TakeReady
 //     lane 3:    w r r ───► reads of /a ──┘
 //
-// Pure; owned by Requests.
+// Invariant: a waiter is in one of `queues_` if and only if it is unary or the first of its lane.
+// No queue is empty.
+//
+// Invariant: each waiter is counted either in one tenant's `bytes_of_` or in `backlog_`, and
+// `bytes_` is the sum of `bytes_of_`.
+//
+// Pure. Owned by replica::Requests; core thread only.
 #ifndef PANDO_ADMISSION_WAIT_QUEUE_H_
 #define PANDO_ADMISSION_WAIT_QUEUE_H_
 
@@ -43,7 +50,8 @@ struct Waiter {
   size_t bytes = 0;
 };
 
-// The waiters that only need time of the core. The Inbox goes on counting them against its limits.
+// The number and size of the waiters that wait only for the core to have time, and are charged to
+// no tenant. The Inbox goes on counting them against its limits.
 struct Backlog {
   size_t requests = 0;
   size_t bytes = 0;
@@ -52,8 +60,8 @@ struct Backlog {
 
 class WaitQueue {
  public:
-  // The memory of the waiting requests of one tenant, and what it may have while all together have
-  // more than kBytesMax.
+  // The waiting requests of one tenant may take kTenantBytesMax of memory. While those of all
+  // tenants together take more than kBytesMax, that limit drops to kTenantBytesMin.
   static constexpr size_t kTenantBytesMax = 64 * model::kMiB;
   static constexpr size_t kTenantBytesMin = 256 * model::kKiB;
   static constexpr size_t kBytesMax = 128 * model::kMiB;
@@ -62,54 +70,71 @@ class WaitQueue {
 
   bool empty() const { return waiters_.empty(); }
   Backlog backlog() const { return backlog_; }
+  // Returns true if a request of the lane is waiting here.
   bool Holds(model::LaneId lane) const;
-  // Returns true if a request that has just arrived must wait for its namespace.
+  // Returns true if a request that has just arrived must wait: for a rate, for its tenant's
+  // allowance, or behind the requests that are in its queue already.
   bool MustWait(const Demand& demand, base::Instant now) const;
-  // Returns false if the request is over the limits of memory, and should be refused.
+  // Returns false if the request would take its tenant over the memory limit above. It should then
+  // be refused.
   bool HasRoomFor(const Waiter& waiter) const;
   void Add(Waiter waiter);
 
-  // Returns a request that may go ahead at `now`, and takes its demand from the limiter.
+  // Removes and returns a request that may go ahead at `now`, and charges its demand to the
+  // limiter.
   std::optional<Waiter> TakeReady(base::Instant now);
-  // These leave the limiter as it is. TakeAny keeps the order of lanes.
+  // Removes and returns the oldest request, whatever the limits are. The limiter is not charged.
   std::optional<Waiter> TakeAny();
+  // Removes and returns a request whose deadline has passed. The limiter is not charged. Requests
+  // in the backlog do not expire here.
   std::optional<Waiter> TakeExpired(base::Instant now);
-  // Returns the waiters of a lane that are not part of the backlog.
+  // Removes and returns the waiters of a lane, except those that are part of the backlog.
   std::vector<Waiter> TakeLane(model::LaneId lane);
 
-  // Lets requests go earlier if the namespaces have changed, and their rates with them.
+  // If the limiter's namespaces have changed, computes again when the rates allow each queue's
+  // first request. That time can only become earlier. follows_rates() is false while this call is
+  // needed.
   void FollowRates();
   bool follows_rates() const { return rates_version_ == limiter_.rates_version(); }
-  // When TakeReady will have a request, and when TakeExpired will.
+  // These return the time at which TakeReady will have a request, and the time at which TakeExpired
+  // will have one.
   base::Instant next_ready() const;
   base::Instant next_deadline() const {
     return deadlines_.empty() ? base::kNever : deadlines_.begin()->first;
   }
 
  private:
-  using Key = uint64_t;  // in the order of arrival
+  // Identifies a waiter. Keys increase in the order of arrival.
+  using Key = uint64_t;
   enum class Kind : uint8_t { kFree, kRead, kWrite };
   using QueueId = std::pair<model::NamespaceId, Kind>;
   struct Entry {
     Waiter waiter;
-    std::optional<model::NamespaceId> account;  // This is the result of AccountOf.
-    uint64_t turn = 0;                          // in its queue; 0: it is not the first of its lane
+    // The tenant that is charged for the waiter's memory, as AccountOf has returned it.
+    std::optional<model::NamespaceId> account;
+    // The waiter's position in its queue. It is 0 while the waiter is behind another of its lane.
+    uint64_t turn = 0;
   };
   struct Queue {
-    absl::btree_map<uint64_t, Key> turns;  // not empty
-    // When the rates allow the first. What other servers write later does not postpone it, or a
-    // server whose buckets fill a moment after theirs would never write.
+    // The queue's waiters by their Entry::turn.
+    absl::btree_map<uint64_t, Key> turns;
+    // The time at which the rates allow the queue's first request. Later writes of other servers do
+    // not postpone it. Otherwise a server whose buckets fill a moment after theirs would never
+    // write.
     base::Instant rates_due = base::kNever;
   };
 
   static QueueId QueueOf(const std::optional<Demand>& demand);
   // Returns the first waiting request of the lane.
   std::optional<Key> FirstOf(model::LaneId lane) const;
-  // Returns the tenant whose memory the waiter takes, or nothing if it is part of the backlog.
+  // Returns the tenant that is charged for the waiter's memory, or nullopt if the waiter is part of
+  // the backlog.
   std::optional<model::NamespaceId> AccountOf(const Waiter& waiter) const;
   const std::optional<Demand>& FirstDemand(const Queue& queue) const;
   base::Instant Due(const Queue& queue) const;
+  // Lowers the queue's `rates_due` to the time at which the rates allow its first request.
   void Schedule(Queue& queue);
+  // Puts a waiter that is unary, or has become the first of its lane, into its queue.
   void Enqueue(Key key);
   Waiter Remove(Key key);
 

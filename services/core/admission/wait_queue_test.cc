@@ -1,4 +1,4 @@
-// Demand, RateLimiter and WaitQueue together, under virtual time.
+// Tests Demand, RateLimiter and WaitQueue together, under virtual time.
 #include "admission/wait_queue.h"
 
 #include <gtest/gtest.h>
@@ -27,7 +27,7 @@ class WaitQueueTest : public testing::Test {
     Pass({});
   }
 
-  // Of /a; /b has none.
+  // Sets the limits of the namespace /a. The namespace /b has no limits.
   void Limit(model::NamespaceLimits limits) {
     const std::vector<model::NamespaceMember> members = {{writer_, model::NamespaceRole::kWrite},
                                                          {reader_, model::NamespaceRole::kRead}};
@@ -68,8 +68,8 @@ class WaitQueueTest : public testing::Test {
     for (; taken < max && !queue_.MustWait(demand, now_); ++taken) limiter_.Take(demand);
     return taken;
   }
-  // Returns how many of 100,000 reads of /b go ahead in the second of two seconds, while /a has a
-  // request every `interval_ms`.
+  // Floods /b with reads for two seconds, while the request `other` arrives every `interval_ms`.
+  // Returns how many of 100,000 reads go ahead in the last of the two seconds.
   int64_t FloodBeside(const io::Request& other, int interval_ms) {
     int64_t taken = 0;
     for (int ms = 0; ms < 2'000; ++ms) {
@@ -115,7 +115,7 @@ TEST_F(WaitQueueTest, TransactionCountsItsLongerBranchInEachNamespace) {
   EXPECT_EQ(demand.tenant, kB);
   EXPECT_EQ(demand.writes, 2);
   EXPECT_EQ(demand.rates.size(), 2u);
-  // It must not hold up the writes of /b while it waits for the rate of /a.
+  // The command must not block the writes of /b while it waits for the rate of /a.
   Limit({.writes_per_second = 1});
   EXPECT_EQ(DemandOf(namespaces_, Command(transaction, writer_))->tenant, kA);
 }

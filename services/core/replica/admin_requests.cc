@@ -30,8 +30,10 @@ void AdminRequests::Add(io::Administer request, base::Instant deadline, Responde
   Send(id, pending);
 }
 
-// Until all servers are upgraded, no learner becomes a voter by itself. Before that, there are no
-// listings either, and no voter becomes a learner. Returns false if it has answered the request.
+// Rewrites or refuses an operation that the ensemble's machine version does not support. Before
+// kSelfRepairVersion, no learner becomes a voter by itself. Before Listing::kMachineVersion,
+// members also have no listings, and no voter becomes a learner. Returns false if it has answered
+// the request.
 bool AdminRequests::AdaptToOlderServers(io::AdminOperation* operation, const Responder& responder) {
   auto* const add = std::get_if<io::AddMember>(operation);
   auto* const change = std::get_if<io::ChangeMember>(operation);
@@ -86,7 +88,8 @@ void AdminRequests::OnReply(model::ServerId from, const io::AdminReply& reply) {
   Waiting& pending = found->second;
   const auto* remove = std::get_if<io::RemoveMember>(&pending.request.operation);
   if (remove != nullptr && remove->id == ctx_.options.id && reply.error.ok()) {
-    // It gets no more entries and no more heartbeats, so it will never apply its own removal.
+    // This server has been removed. It gets no more entries or heartbeats and will never apply its
+    // own removal, so it answers at once.
     model::Membership rest = ctx_.raft.membership();
     std::erase_if(rest.members, [&](const model::Member& one) { return one.id == remove->id; });
     ctx_.Answer(pending.responder, {}, {.revision = reply.revision, .result = std::move(rest)});
@@ -94,7 +97,7 @@ void AdminRequests::OnReply(model::ServerId from, const io::AdminReply& reply) {
     return;
   }
   if (from != ctx_.options.id && from != ctx_.raft.leader()) return;
-  // An earlier leader may have removed it and crashed before it replied.
+  // An earlier leader may have removed the member and crashed before it replied.
   const bool gone = reply.error.reason == model::Reason::kNoNode && pending.was_there;
   if (reply.error.ok() || gone) {
     pending.answer_at = std::max(reply.revision, model::Revision(1));
@@ -118,7 +121,8 @@ void AdminRequests::Resend() {
   for (const uint64_t id : again) Send(id, requests_.at(id));
 }
 
-// A leader of the term in which the transfer was requested may not have received the request yet.
+// Returns true if the request is a transfer of the leadership that has taken place. That needs a
+// later term: the leader of the request's own term may not have received the request yet.
 bool AdminRequests::IsHandedOver(const Waiting& pending) const {
   const auto* transfer = std::get_if<io::TransferLeadership>(&pending.request.operation);
   return transfer != nullptr && ctx_.raft.term() > pending.term &&

@@ -1,7 +1,10 @@
-// AdminRequests: requests to change the members or the leader, on the server that gets them. It
-// passes each on to the leader, and repeats it on a new channel and to the next leader. This is
-// safe, because an operation whose effect is already there succeeds. A transfer without a named
-// successor is only requested within one term: a new term means that it is done.
+// AdminRequests holds the requests to change the members or the leader, on the server that got them
+// from a client. It sends each to the leader, and sends it again when the channel to the leader is
+// reopened or the leader changes. Repeating is safe, because an operation succeeds if its effect is
+// already there. The exception is a transfer of the leadership that names no successor. It is
+// requested only within one term, and counts as done when a later term has a leader.
+//
+// Invariant: a request is in `requests_` until it is answered, and is answered once.
 //
 // Owned by the replica; core thread only.
 #ifndef PANDO_REPLICA_ADMIN_REQUESTS_H_
@@ -29,10 +32,13 @@ class AdminRequests {
 
   void Add(io::Administer request, base::Instant deadline, Responder responder);
   void OnReply(model::ServerId from, const io::AdminReply& reply);
-  // The leader has changed, or requests to it may be lost.
+  // Sends the unfinished requests again. Called when the leader has changed, or when messages to it
+  // may have been lost.
   void Resend();
-  // Answers those that are done or have waited too long. REQUIRES: the state is not lent.
+  // Answers the requests that are done or have passed their deadline. REQUIRES: the state is not on
+  // the worker.
   void AnswerFinished();
+  // Moves all later deadlines to `deadline`.
   void CapDeadlines(base::Instant deadline);
 
  private:
@@ -40,9 +46,13 @@ class AdminRequests {
     io::Administer request;
     Responder responder;
     base::Instant until;
-    model::Term term;           // in which a transfer was requested
-    model::Revision answer_at;  // answer once this revision is applied here; none: not done yet
-    bool was_there = false;     // the member to be removed existed when the request arrived
+    // The term in which the request arrived. Only a transfer of the leadership uses it.
+    model::Term term;
+    // The request is answered once this server has applied this revision. It is none until the
+    // operation is known to be done.
+    model::Revision answer_at;
+    // For a removal: the member existed when the request arrived.
+    bool was_there = false;
   };
 
   bool AdaptToOlderServers(io::AdminOperation* operation, const Responder& responder);

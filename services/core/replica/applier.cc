@@ -18,7 +18,7 @@
 namespace pando::replica {
 namespace {
 
-// Matching a change with a stream costs this much less than making the change.
+// Matching a change against this many watch streams costs as much as making the change.
 constexpr uint64_t kMatchesPerCost = 256;
 
 constexpr size_t kReusedCommandBytesMax = 16 * model::kKiB;
@@ -67,11 +67,13 @@ raft::EntryRef Applier::TakeNextEntry() {
 uint64_t Applier::CostOf(const model::Command& command) const {
   if (std::holds_alternative<model::Set>(command.body)) return 1;
   const uint64_t cost = ctx_.state.machine().CostOf(command);
-  // The worker does not write to the streams, so it is of no help with a single change.
+  // The cost includes matching the changes against the watch streams, except for the first change.
+  // The worker does not write to the streams, so it would be of no help with a single change.
   return cost + (cost > 1 ? (cost - 1) * ctx_.state.streams().fan_out() / kMatchesPerCost : 0);
 }
 
-// Returns false if the entry was not applied.
+// Applies the first committed entry. Returns false if it has not: the entry needs the worker, or
+// the server has stopped.
 bool Applier::ApplyNext() {
   const model::Entry& entry = *committed_.front();
   switch (entry.kind) {
@@ -109,7 +111,8 @@ bool Applier::ApplyNext() {
       return true;
     }
   }
-  // Its checksum was right, so this is how the leader wrote it.
+  // The entry cannot be decoded. Its checksum was right, so it is not damaged: the leader wrote it
+  // in a format that this binary does not know.
   ctx_.Stop(base::ExitStatus::kBinaryTooOld,
             absl::StrCat("this pandod cannot decode log entry ", entry.index.value(),
                          ": install the version that the leader runs"));
@@ -167,7 +170,9 @@ void Applier::Finish(const model::Entry& entry, machine::Applied&& applied,
   if (ctx_.lanes.has_fronts()) parts_.reads.RunReady();
 }
 
-// This server's own commands were charged when it admitted them, except for their events.
+// Charges an applied command to the rate limiter. A command of another server is charged now. This
+// server's own commands were charged when it admitted them, so only the cost of their replies and
+// watch events is added.
 void Applier::ChargeNamespace(const model::Command& command, const model::Reply& reply,
                               bool has_changes) {
   const model::Namespaces& namespaces = ctx_.state.namespaces();

@@ -1,6 +1,9 @@
 // Applier: gives committed entries to the machine, and their effects to the store, the watches and
 // the waiting callers.
 //
+// Invariant: `committed_bytes_` is the size of the entries in `committed_`. If `long_command_` is
+// set, it is the command of the first of them.
+//
 // Owned by the replica; core thread only.
 #ifndef PANDO_REPLICA_APPLIER_H_
 #define PANDO_REPLICA_APPLIER_H_
@@ -31,7 +34,7 @@ namespace pando::replica {
 
 class Applier {
  public:
-  // Those who learn of applied entries.
+  // The other parts of the replica that are told of applied entries.
   struct Parts {
     Storage& storage;
     Snapshots& snapshots;
@@ -49,9 +52,9 @@ class Applier {
   // Applies entries while the turn's budget lasts, up to the first one that is a job for the
   // worker.
   void ApplyCommitted();
-  // REQUIRES: NeedsJob().
+  // Has the worker apply the next entry. REQUIRES: NeedsJob().
   void StartJob();
-  // Drops the entries that the new state has.
+  // Called after a snapshot was installed. Drops the committed entries that the snapshot includes.
   void OnInstalled();
   void UpdateRefusals() { parts_.storage.UpdateRefusals(committed_bytes_, parts_.digests.split()); }
 
@@ -59,8 +62,9 @@ class Applier {
     return !committed_.empty() && !parts_.snapshots.installing() && !parts_.storage.Stalled();
   }
   bool NeedsJob() const { return long_command_ != nullptr && MayApply(); }
-  // The next entry may be this server's oldest command. A read before it in its lane must not see
-  // it. Returns that lane if such a read is queued, and else none.
+  // Returns the lane of this server's oldest pending command if a read of that lane is in the
+  // ReadQueue, and otherwise none. That read must run before the next entry is applied: the entry
+  // may be this command, which is behind the read in the lane and must not be visible to it.
   model::LaneId LaneReadingFirst() const;
 
  private:
@@ -75,10 +79,13 @@ class Applier {
   Context& ctx_;
   Jobs& jobs_;
   const Parts parts_;
-  std::deque<raft::EntryRef> committed_;  // and not applied yet
+  // The entries that are committed and not applied yet, oldest first.
+  std::deque<raft::EntryRef> committed_;
   size_t committed_bytes_ = 0;
-  model::Command command_;  // Each entry is decoded into the memory of the one before.
-  std::unique_ptr<model::Command> long_command_;  // of committed_.front(); waits for the worker
+  // Each entry is decoded into this command, which reuses the memory of the previous one.
+  model::Command command_;
+  // The next command, if it is too long for the core and waits for the worker.
+  std::unique_ptr<model::Command> long_command_;
 };
 
 }  // namespace pando::replica

@@ -1,10 +1,13 @@
 // ContainerHorizon: tells a leader which empty containers have outlived their lifetime.
 //
-// The state has the revision at which a container lost its last child, but not the time. So the
-// leader notes the applied revision at each of its sweeps. A new leader has no such notes, so its
-// containers start a new lifetime, as in ZooKeeper.
+// The state records the revision at which a container lost its last child, but not the time. So the
+// leader notes the time and the applied revision at each sweep, which is its periodic search for
+// nodes to delete. A new leader has no such notes, so the lifetimes of all empty containers start
+// again, as in ZooKeeper.
 //
-// Core thread only.
+// Invariant: the revisions in `sweeps_` increase strictly, and are above `horizon_`.
+//
+// Owned by Leadership; core thread only.
 #ifndef PANDO_REPLICA_CONTAINER_HORIZON_H_
 #define PANDO_REPLICA_CONTAINER_HORIZON_H_
 
@@ -17,8 +20,9 @@ namespace pando::replica {
 
 class ContainerHorizon {
  public:
-  // Called at each sweep. Returns the newest revision that was applied at a sweep `age` or longer
-  // ago: a container that has been empty since then is due. None if there was no such sweep.
+  // Called at each sweep. Returns the revision that was applied at the last sweep that is at least
+  // `age` old, or none if there is no such sweep. A container that has been empty since that
+  // revision is due for deletion.
   model::Revision Advance(base::Instant now, model::Revision applied, base::Duration age) {
     if (applied > (sweeps_.empty() ? horizon_ : sweeps_.back().applied)) {
       sweeps_.push_back({now, applied});
@@ -35,7 +39,8 @@ class ContainerHorizon {
     model::Revision applied;
   };
 
-  std::deque<Sweep> sweeps_;  // those within `age` that found a new revision
+  // The sweeps that are younger than `age` and found a new revision, oldest first.
+  std::deque<Sweep> sweeps_;
   model::Revision horizon_;
 };
 

@@ -23,17 +23,19 @@ model::Revision LastWrite(const std::vector<model::Entry>& entries) {
   return last == entries.rend() ? model::Revision() : last->index;
 }
 
-// A server whose flags name only itself may have founded an ensemble that has grown since, and have
-// lost its data. So without data it forms its ensemble like any other, which gives its former peers
-// time to call (replica/founding.h).
+// Returns true if this server is an ensemble of one that can start without the formation. A server
+// whose flags name only itself may have founded an ensemble that has grown since, and then have
+// lost its data. So a server without data goes through the formation like any other, which gives
+// its former peers time to connect (replica/founding.h).
 bool LeadsAtOnce(const Options& options, const Adapters& adapters, const Recovered& recovered) {
   if (options.initial_membership.members.size() != 1 || recovered.lost_data) return false;
   return !options.self_repair || adapters.peers == nullptr || recovered.machine->origin() != 0 ||
          recovered.raft.vote == options.id;
 }
 
-// Sets the members if neither the log nor the store has them: those that have formed the ensemble,
-// or a server alone. There are none while this server still has to form or join an ensemble.
+// Completes Raft's recovered state with the applied revision and the membership. The membership is
+// the machine's. If the machine has none, it consists of the servers that have formed the ensemble,
+// or of this server alone. It stays empty while this server has yet to form or join an ensemble.
 raft::Recovered WithMembership(const Options& options, const Adapters& adapters,
                                const Recovered& recovered, raft::Recovered raft) {
   const machine::Machine& machine = *recovered.machine;
@@ -96,7 +98,8 @@ Context::Context(Options given_options, Recovered* recovered, Adapters given_ada
   CHECK(options.storage);
   CHECK(options.start);
   const size_t founders = options.initial_membership.members.size();
-  // A lone server that has a term without having founded its ensemble has followed a leader.
+  // If the flags name only this server, and it has a term but no membership, it has followed a
+  // leader. So its ensemble has other members, and its own data was lost.
   lost_data |= founders == 1 && raft.membership().members.empty() && raft.term();
   if (raft.membership().members.empty() && founders > 0 && !lost_data) {
     forming.emplace(options.id, options.initial_membership,
@@ -140,7 +143,9 @@ model::Error Context::NotServing() const {
 }
 
 void Context::Answer(const Responder& responder, model::SessionId session, model::Reply&& reply) {
-  // While the state is lent only keep-alives are answered, which show no nodes.
+  // The streams cannot be asked while the worker has the state. The only replies to a session
+  // during that time are those to keep-alives, which show no nodes and so need not wait for watch
+  // events.
   const model::Revision due =
       session && !state.lent() ? state.streams().BeforeReply(session) : model::Revision();
   lanes.Answer(responder, std::move(reply), due);

@@ -1,6 +1,8 @@
-// Context: what all parts of a replica share: the time, Raft, the replicated state, and the ways to
-// reach clients, other servers and the operator. Whatever only one part changes belongs to that
-// part.
+// Context holds what all parts of a replica share: the time, Raft, the replicated state, and the
+// ways to reach clients, other servers and the operator. A field that only one part changes belongs
+// in that part and not here.
+//
+// Invariant: `now` never decreases. Once stopped() or `shutting_down` is true, it stays true.
 //
 // Owned by the replica; core thread only.
 #ifndef PANDO_REPLICA_CONTEXT_H_
@@ -46,84 +48,97 @@ class Context {
 
   // --- This server's place in the ensemble ----------------------------------------------------
 
-  // Raft has made this server the leader, and it is about to make the first proposals of its term.
+  // Called when Raft has made this server the leader, before the first proposals of its term.
+  // IsLeader() is false until then.
   void StartLeading() {
     leads_in_ = raft.term();
     leads_from_ = raft.last_index();
   }
   bool IsLeader() const { return raft.role() == raft::Role::kLeader && raft.term() == leads_in_; }
-  // This server leads, and has applied its first entry and with it everything from before its term.
-  // Until then its predecessor's entries may still expire a session or change the membership, so it
-  // answers nothing about these.
+  // Returns true if this server leads and has applied the first entry of its term, and so all
+  // entries of earlier terms. Until then those entries may still expire a session or change the
+  // membership, so the leader answers no request about either.
   bool IsLeaderReady() const { return IsLeader() && state.applied() >= leads_from_; }
+  // Returns true if another server is known to be the leader.
   bool Follows() const { return raft.leader() && raft.leader() != options.id; }
+  // Returns true if the membership has the sender of `hello`, with the same storage id.
   bool IsMember(const io::PeerHello& hello) const;
   // The servers to connect to: those of the membership, or of the ensemble that is forming.
   const model::Membership& KnownMembers() const;
   std::vector<model::ServerId> Voters() const;
-  // Members can be replaced and promoted by the leader, and exchange HealthReports.
+  // Returns true if the ensemble's machine version lets the leader replace and promote members by
+  // itself, and lets the members exchange HealthReports.
   bool HasSelfRepairVersion() const { return state.summary().version >= model::kSelfRepairVersion; }
   // A server that has been silent for this long is taken to be gone.
   base::Duration silence_max() const {
     return std::max<base::Duration>(std::chrono::seconds(1), options.raft.election_max);
   }
-  // The newest revision in the log, committed or not. Once a leader is confirmed, it knows by this
-  // that no client has seen a newer one.
+  // Returns the newest revision in the log, committed or not. A leader that a majority has
+  // confirmed knows that no client has seen a newer one.
   model::Revision LastKnown() const { return std::max(raft.last_index(), state.applied()); }
 
   // --- Clients --------------------------------------------------------------------------------
 
-  // Work that needs the state may be done now.
+  // Returns true if work that needs the state may be done now: the worker does not have the state,
+  // and the turn's budget is not spent.
   bool MayWork() const { return !state.lent() && !budget.spent(); }
-  // Requests that need the state would wait for it in vain.
+  // Returns true if the requests that need the state are refused instead of waiting for it, because
+  // the server is shutting down or a job has stalled on the worker.
   bool RefusesAll() const {
     return shutting_down || (state.lent() && serving.state() == Serving::State::kStalled);
   }
+  // Returns the error for a request that is refused because this server does not serve.
   model::Error NotServing() const;
   void Answer(const Responder& responder, model::SessionId session, model::Reply&& reply);
   void Refuse(const Responder& responder, model::Error error);
 
-  // Tells the watches and the ports the machine's namespaces. REQUIRES: the state is not lent.
+  // Passes the machine's namespaces to the ports, the rate limiter and the watch streams. REQUIRES:
+  // the state is not on the worker.
   void PublishNamespaces();
-  // Tells the ports if the machine's version has namespaces.
+  // Enables namespaces in the ports, if the machine's version supports them.
   void PublishVersion() const;
 
   // --- Other servers --------------------------------------------------------------------------
 
+  // Queues a message until SendQueued, which the replica calls at the end of the turn.
   void Enqueue(model::ServerId to, io::PeerMessage message);
   void SendQueued();
 
   // --- The operator ---------------------------------------------------------------------------
 
   void LogEvent(const std::string& event) const;
-  // The same text is reported at most once a minute.
+  // Reports a warning to the operator. The same text is reported at most once a minute.
   void Warn(const std::string& warning);
   void Stop(base::ExitStatus status, const std::string& why);
-  // Stops, so that the driver starts this server again without its data.
+  // Stops the replica, and asks the driver to start this server again without its data.
   void StopToRepair(const std::string& why);
   bool stopped() const { return stopped_; }
 
-  // Stands in for that of the adapters, if they have none.
+  // `adapters.namespaces` points to this object if the driver has not provided one.
   io::SharedNamespaces own_namespaces;
   const Options options;
   const Adapters adapters;  // `namespaces` is not null
   const Observer observer;
   base::Rng rng;
 
-  // As of the start of this process.
+  // The time at which this process started, and the term and last log index that it found on disk.
   const base::Instant started;
   const model::Term recovered_term;
   const model::Revision recovered_last;
-  const model::Revision last_recovered_write;  // none: the log had no command
-  // Of the event that is being handled.
+  // The index of the last command in the log at the start; none if the log had no command.
+  const model::Revision last_recovered_write;
+  // The monotonic time and the wall time of the current Handle or Flush.
   base::Instant now;
   base::WallTime wall;
 
   raft::Raft raft;
   LendableState state;
   EnsembleTime ensemble_time;
-  std::optional<Forming> forming;  // none: the ensemble is formed, or this server joins one
-  // This server knows that a member with its id had other data, and has not taken its place yet.
+  // Set while this server takes part in forming a new ensemble. It is not set if the ensemble is
+  // formed, or if this server joins an existing one.
+  std::optional<Forming> forming;
+  // This server knows that a member with its id had another data directory, and it has not replaced
+  // that member yet.
   bool lost_data;
   Lanes lanes;
   Serving serving;
@@ -133,8 +148,9 @@ class Context {
   bool shutting_down = false;
 
  private:
-  model::Term leads_in_;        // the last term in which StartLeading() was called
-  model::Revision leads_from_;  // its first entry
+  // The last term in which StartLeading() was called, and the index of that term's first entry.
+  model::Term leads_in_;
+  model::Revision leads_from_;
   absl::btree_map<model::ServerId, std::vector<io::PeerMessage>> outgoing_;
   absl::btree_map<std::string, base::Instant> warned_;  // when each recent warning was given
   bool stopped_ = false;

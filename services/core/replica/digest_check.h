@@ -1,5 +1,6 @@
-// DigestCheck: exchanges the messages of replica/digests.h, and stops a server whose state is
-// wrong.
+// DigestCheck compares the members' states, with the logic of replica/digests.h. Each member sends
+// the digest of its state to the leader, which sends the majority's digest to all. A server whose
+// own digest differs from that stops.
 //
 // Owned by the replica; core thread only.
 #ifndef PANDO_REPLICA_DIGEST_CHECK_H_
@@ -23,11 +24,12 @@ class DigestCheck {
   }
   void On(const io::PeerHello& from, const io::DigestReport& report);
   void On(const io::PeerHello& from, const io::DigestVerdict& verdict);
-  // For a new leader.
+  // Called when this server becomes the leader.
   void ForgetReports() { digests_.ForgetReports(); }
-  // For a leader whose voters have changed.
+  // Counts the reported digests again. Called on the leader when the membership has changed.
   void Recount();
 
+  // Returns true if the members' digests differ so that none can reach a majority.
   bool split() const { return digests_.split(); }
   uint64_t mismatches() const { return mismatches_; }
 

@@ -22,10 +22,11 @@ void EnsembleTime::Start(base::Instant now, base::WallTime wall) {
 
 void EnsembleTime::Observe(base::WallTime stamp, int64_t offset_ms, base::Instant now,
                            bool caught_up) {
-  // The guess was made with an outdated offset.
+  // If the offset has risen since the first guess, that guess was too late by the difference.
   if (guessed_ && offset_ms > offset_ms_) origin_ms_ -= offset_ms - offset_ms_;
   offset_ms_ = offset_ms;
-  // Any stamp says that it is at least so late; only a recent one says that it is not much later.
+  // Every stamp proves that the ensemble's time is at least that late. Only a recent stamp also
+  // proves that it is not much later, so only such a stamp may move the time back.
   const bool recent = caught_up && stamp > stamp_;
   const int64_t origin_ms = stamp.ms - MonotonicMs(now);
   if (origin_ms > origin_ms_ || (recent && origin_ms_ - origin_ms > kLagMsMax)) {

@@ -27,8 +27,8 @@ Forwarding::Forwarding(Context& ctx)
 
 void Forwarding::Send() {
   const model::ServerId leader = ctx_.raft.leader();
-  // There is no reply to a forwarded command: it was lost if it is not applied in time, unless it
-  // still waits for a narrow link.
+  // The leader does not reply to a forwarded command. So a command counts as lost if it is not
+  // applied in time, unless the channel is congested and the command may still be on its way.
   if (ctx_.now >= send_again_) {
     if (!ctx_.adapters.peers->IsCongested(leader)) pending_.SendAgain();
     send_again_ = base::kNever;

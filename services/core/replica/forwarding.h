@@ -1,6 +1,9 @@
 // Forwarding: takes this server's commands to the leader, in the order of their numbers, repeats
 // them until they are applied here, and answers their callers.
 //
+// Invariant: commands leave `pending_` in the order of their numbers, and only once this server's
+// state includes them.
+//
 // Owned by the replica; core thread only.
 #ifndef PANDO_REPLICA_FORWARDING_H_
 #define PANDO_REPLICA_FORWARDING_H_
@@ -20,13 +23,16 @@ class Forwarding {
  public:
   explicit Forwarding(Context& ctx);
 
-  // REQUIRES: this server follows a leader. A leader proposes pending() itself.
+  // Sends the commands that are due to the leader. REQUIRES: this server follows a leader. A leader
+  // proposes the commands of pending() itself.
   void Send();
   void OnRoleChange();
-  // A command of this source has taken effect.
+  // Called when a command that has this server as its source was applied. Answers its caller. Stops
+  // the server if it is not the oldest pending command: another process has then sent it.
   void OnApplied(const model::Command& command, model::Reply&& reply);
-  // A snapshot was installed.
+  // Called after a snapshot was installed. Answers the pending commands that the snapshot includes.
   void AnswerCovered();
+  // Answers the commands whose deadline has passed with an error. They keep their numbers.
   void RefuseExpired();
 
   Pending& pending() { return pending_; }
@@ -37,7 +43,8 @@ class Forwarding {
  private:
   Context& ctx_;
   Pending pending_;
-  // When to repeat commands if none is applied.
+  // The time at which the pending commands are sent again if none is applied before, and the
+  // current interval between such repetitions.
   base::Instant send_again_ = base::kNever;
   base::Duration send_again_after_;
   uint64_t forwarded_commands_ = 0;

@@ -14,15 +14,17 @@
 namespace pando::replica {
 namespace {
 
-// Servers that are started together have met by then.
+// A formation that takes longer than this causes a warning. Servers that are started together have
+// connected by then.
 constexpr base::Duration kFormingPatience = std::chrono::seconds(3);
-// Servers call a member that is down more often than this (peer::Options::backoff_max).
+// A server whose flags name only itself waits this long for former peers before it founds an
+// ensemble. Servers retry a member that is down more often than this (peer::Options::backoff_max).
 constexpr base::Duration kLoneFounderWait = std::chrono::milliseconds(400);
 
 }  // namespace
 
-// The membership has another storage id for this founding member, so its data was lost: it must
-// neither stand nor vote.
+// If the membership has another storage id for this server, its data was lost. It must then neither
+// stand for election nor vote.
 void Founding::CheckOwnPlace() {
   const model::Member* self = ctx_.raft.membership().Find(ctx_.options.id);
   const bool founder = !ctx_.options.initial_membership.members.empty();
@@ -32,7 +34,8 @@ void Founding::CheckOwnPlace() {
 
 void Founding::CheckRejoined() {
   if (ctx_.state.lent()) return;
-  // The log of a restored ensemble may have no membership until that changes.
+  // The log of a restored ensemble may have no membership entry until its members first change. The
+  // membership that Raft started with counts until then.
   const model::Membership& applied = ctx_.state.machine().membership();
   const bool only_initial = applied.members.empty() && ctx_.state.cluster();
   const model::Member* self =
@@ -51,8 +54,9 @@ base::Instant Founding::next_deadline() const {
   return ctx_.forming && ctx_.now < due ? due : base::kNever;
 }
 
-// If the leader's first heartbeat comes before any reply to its announcement, a founder without
-// data gets neither a reply nor a membership.
+// A founder that has lost its data may get the leader's first heartbeat before any reply to its
+// announcement. It then gets neither a reply nor a membership, and learns of the loss only from the
+// leader's refusal.
 void Founding::OnRefused(const io::PeerRefused& refused) {
   const bool unplaced =
       !ctx_.options.initial_membership.members.empty() && ctx_.raft.membership().members.empty();
@@ -75,8 +79,8 @@ void Founding::OnDataLost(const std::string& witness) {
   ctx_.Warn(what + "it gets the data back from the others, once they have a leader");
 }
 
-// The flags for the first start stay in the configuration, and mean nothing later. That is worth a
-// warning only if they describe another ensemble.
+// Operators leave --initial-cluster and --join in the configuration, although they have no effect
+// after the first start. So they cause a warning only if they describe another ensemble.
 void Founding::WarnOfIgnoredFlags() {
   const model::Membership& members = ctx_.raft.membership();
   if (members.members.empty()) return;
@@ -112,15 +116,15 @@ void Founding::WarnOfOtherList(model::ServerId other, const model::Membership& l
 
 void Founding::Announce(model::ServerId to) { ctx_.Enqueue(to, ctx_.forming->Announcement()); }
 
-// A server with another list gets no reply, because nobody knows which of the two is right, and a
-// reply that it is not recorded stops it.
+// A server that announces another list of members gets no AnnounceReply. Nobody knows which of the
+// two lists is right, and a reply that it is not recorded would stop that server.
 void Founding::On(const io::PeerHello& from, const io::Announce& announce) {
   if (!ctx_.forming) {
     // A joining server has no membership yet and knows nobody.
     if (ctx_.raft.membership().members.empty() || !announce.storage) return;
     if (ctx_.raft.membership().Find(from.id) == nullptr) {
       WarnOfOtherList(from.id, announce.initial);
-      // Without a storage, it only shows the list.
+      // An announcement without a storage id only shows this server's list to the other server.
       ctx_.Enqueue(from.id, io::Announce{.initial = ctx_.raft.membership()});
     } else {
       ctx_.Enqueue(from.id,
@@ -145,7 +149,8 @@ void Founding::On(const io::PeerHello& from, const io::Announce& announce) {
 void Founding::On(const io::PeerHello& from, const io::AnnounceReply& reply) {
   if (!ctx_.forming || reply.storage != ctx_.options.storage) return;
   if (!reply.recorded) {
-    // The first release replies so to another list, too.
+    // The first release also replies "not recorded" to a server whose list of members differs. Such
+    // a reply is no sign of lost data.
     const bool counts =
         ctx_.KnownMembers().Find(from.id) != nullptr && !ctx_.forming->Disagrees(from.id);
     if (counts) OnDataLost(absl::StrCat("server ", from.id.value()));
@@ -165,8 +170,9 @@ void Founding::OnPersisted(raft::AppendId id) {
 void Founding::FormIfComplete() {
   if (!ctx_.forming) return;
   const model::Membership& founders = ctx_.forming->state().members;
-  // A member that joined later replies to no announcement, but it calls. A restored server has
-  // data.
+  // A connected server that has a cluster id and is not a founder has joined the ensemble later. It
+  // replies to no announcement, but its connection shows that the ensemble exists, and so that this
+  // server has lost its data. That does not apply if this server was restored from a backup.
   for (const auto& [id, channel] : peers_.channels().all()) {
     if (!ctx_.options.self_repair || !channel.hello.cluster || founders.Find(id) != nullptr ||
         ctx_.state.summary().origin != 0) {
@@ -178,7 +184,8 @@ void Founding::FormIfComplete() {
   }
   const bool listens = founders.members.size() == 1 && ctx_.now < ctx_.started + kLoneFounderWait;
   if (listens || !ctx_.forming->Complete()) return;
-  // If all servers have lost their data, those that knew better are gone.
+  // The formation can complete after this server has learned of its lost data, if all the others
+  // have lost theirs too. Nobody is then left who knows the old ensemble.
   ctx_.lost_data = false;
   ctx_.forming->SetComplete();
   ctx_.raft.PersistFormation(ctx_.now, ctx_.forming->state());
@@ -206,12 +213,14 @@ bool Founding::Admits(const raft::Message& message) {
 
 bool Founding::AdmitsAfterRestore(const raft::Message& message) {
   if (const auto* request = std::get_if<raft::VoteRequest>(&message)) {
-    // Entries come from a leader, whose first revision has passed this check.
+    // If either log has entries, there has been a leader, whose first revision has passed this
+    // check.
     const bool has_had_leader =
         ctx_.raft.last_index() > ctx_.state.applied() || request->last_term > ctx_.raft.last_term();
     return has_had_leader || IsAboveAllFounders(request->last);
   }
-  // A server that has completed the formation was counted in that check.
+  // If this server has completed the formation, the check of the vote requests above has taken its
+  // revision into account.
   if (!ctx_.raft.membership().members.empty()) return true;
   std::optional<model::Revision> committed;
   if (const auto* beat = std::get_if<raft::Heartbeat>(&message)) committed = beat->committed;

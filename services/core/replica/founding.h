@@ -1,13 +1,17 @@
-// Founding: the first start of an ensemble: the messages of replica/formation.h, and what the
-// operator is told when the flags do not agree with other servers or with the data directory.
+// Founding handles the first start of an ensemble. It exchanges the messages of
+// replica/formation.h, and warns the operator if the flags disagree with other servers or with the
+// data directory.
 //
-// A server without data cannot tell by itself whether it is new or has lost its data. If others
-// know better, it founds nothing, and waits for their leader to take it back
-// (membership_changes.h); without Options::self_repair it stops.
+// A server without data cannot tell by itself whether it is new or has lost its data. If other
+// servers show that it has lost its data, it founds no ensemble, and waits for their leader to take
+// it back (membership_changes.h). Without Options::self_repair it stops instead.
 //
 // Servers that were restored from one backup have the same state, but each begins at a revision
 // that follows from the time of its restore (model/lineage.h). The one with the highest becomes the
 // first leader, and the others get its state as a snapshot.
+//
+// Invariant: during the formation, a reply that confirms a founder's storage id is sent only after
+// that id is on this server's disk. Once rejoining() is false, it stays false.
 //
 // Owned by the replica; core thread only.
 #ifndef PANDO_REPLICA_FOUNDING_H_
@@ -36,18 +40,23 @@ class Founding {
   bool Admits(const raft::Message& message);
   void OnRefused(const io::PeerRefused& refused);
   void OnPersisted(raft::AppendId id);
-  // REQUIRES for both: the ensemble is forming.
+  // Announce sends this server's announcement to one founder. RemindMissingFounders sends it to all
+  // that have not replied, and warns if that takes long. REQUIRES: the ensemble is forming.
   void Announce(model::ServerId to);
   void RemindMissingFounders();
 
-  // Does nothing unless the ensemble is forming.
+  // Ends the formation if it is complete, or if a connected server shows that the ensemble exists
+  // already. Does nothing unless the ensemble is forming.
   void FormIfComplete();
   base::Instant next_deadline() const;
-  // As in model::ServerStatus.
+  // Returns true while this server is not a member with its current data directory, or still waits
+  // to become a voter.
   bool rejoining() const { return rejoining_; }
+  // Ends rejoining() if the applied membership has this server in its final role.
   void CheckRejoined();
 
-  // Must be called when the membership has changed.
+  // Checks whether the membership has another storage id for this server, which means that its data
+  // was lost. Must be called when the membership has changed.
   void CheckOwnPlace();
   void WarnOfIgnoredFlags();
 
@@ -62,13 +71,15 @@ class Founding {
   // Returns true if no founder can have been restored with a higher revision than `last`. Warns of
   // a founder that is not connected, since its revision is unknown.
   bool IsAboveAllFounders(model::Revision last);
+  // `witness` names, for the operator, who knows this server with another data directory.
   void OnDataLost(const std::string& witness);
   void WarnOfOtherList(model::ServerId other, const model::Membership& list);
 
   Context& ctx_;
   PeerDirectory& peers_;
   bool rejoining_ = true;
-  std::deque<Answering> answering_;  // replies that must wait until a record is on disk
+  // The replies that wait until the append `after`, which has the formation record, is on disk.
+  std::deque<Answering> answering_;
 };
 
 }  // namespace pando::replica

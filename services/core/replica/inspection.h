@@ -1,4 +1,5 @@
-// The answers to io::InspectWatches and io::InspectActivity. REQUIRES: the state is not lent.
+// These functions make the replies to io::InspectWatches and io::InspectActivity. REQUIRES: the
+// state is not on the worker.
 #ifndef PANDO_REPLICA_INSPECTION_H_
 #define PANDO_REPLICA_INSPECTION_H_
 
@@ -10,7 +11,7 @@
 
 namespace pando::replica {
 
-// Of more active sessions, those with most requests are reported.
+// InspectActivity reports at most this many sessions: those with the most requests.
 inline constexpr size_t kActiveSessionsMax = 100'000;
 
 model::Reply InspectWatches(const LendableState& state, const model::WatchFilter& filter);

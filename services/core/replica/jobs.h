@@ -1,4 +1,7 @@
-// Jobs: lends the state to the worker for one long command or query at a time.
+// Jobs runs long commands and queries on the worker thread, which gets the state for that time.
+//
+// Invariant: at most one job runs at a time. `finish_` is set exactly while the state is on the
+// worker.
 //
 // Owned by the replica; core thread only.
 #ifndef PANDO_REPLICA_JOBS_H_
@@ -19,7 +22,7 @@ class Jobs {
  public:
   explicit Jobs(Context& ctx) : ctx_(ctx) {}
 
-  // Work of this cost (Machine::CostOf) is a job.
+  // Returns true if work of this cost (Machine::CostOf) must run as a job.
   bool IsLong(uint64_t cost) const {
     return cost >= ctx_.options.long_job_cost && ctx_.adapters.worker != nullptr;
   }
@@ -30,12 +33,13 @@ class Jobs {
     ctx_.adapters.worker->Run(
         [state = ctx_.state.Lend(), work = std::move(work)] { work(*state); });
   }
+  // Called when the worker has finished the job. Takes the state back, and runs `finish`.
   void OnDone() {
     CHECK(ctx_.state.lent());
     ctx_.state.TakeBack();
     std::exchange(finish_, nullptr)();
   }
-  // Since the start of the last job.
+  // Returns the time since the last job was started.
   base::Duration elapsed() const { return ctx_.now - started_; }
 
  private:

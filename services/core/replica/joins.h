@@ -1,5 +1,8 @@
-// Joins: the sessions that have read or watched in a namespace through this server, and are not
-// counted for it yet. Each needs one JoinNamespace, however many reads it makes meanwhile.
+// Joins tracks the sessions that have read or watched in a namespace through this server, and that
+// the machine does not count for that namespace yet. Each needs one JoinNamespace command, however
+// many reads it makes until that is applied.
+//
+// Invariant: no join is wanted for a session and a namespace while one is pending for them.
 //
 // Owned by the replica; core thread only.
 #ifndef PANDO_REPLICA_JOINS_H_
@@ -20,14 +23,15 @@ namespace pando::replica {
 
 class Joins {
  public:
-  // A read or a watch has passed Machine::CheckEntry. `session` may be none.
+  // Called when a read or a watch has passed Machine::CheckEntry. `session` may be none.
   void OnEntered(const machine::Machine& machine, const model::Namespace& space,
                  model::SessionId session, const std::vector<model::Identity>& identities);
 
   bool any_wanted() const { return !wanted_.empty(); }
   // Returns the commands that are wanted, and forgets them.
   std::vector<model::Command> Take();
-  // One of these is pending, until OnEnded. That ignores other commands.
+  // OnNumbered marks a command from Take as pending, and OnEnded ends that. OnEnded ignores
+  // commands that are not joins.
   void OnNumbered(const model::Command& join);
   void OnEnded(const model::Command& command);
 

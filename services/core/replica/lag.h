@@ -1,8 +1,9 @@
-// Lag: how long it takes one counter to reach the values of another, such as the applied revision
-// those of the commit index. Under load the first never equals the second. So it is given a fixed
-// target, and the next one when it has reached that.
+// Lag measures how long one counter takes to reach the values of another, for example how long the
+// applied revision takes to reach the commit index. Under load the two are never equal. So Lag
+// fixes the current value of the leading counter as a target, measures the time until that is
+// reached, and then fixes the next target.
 //
-// Pure.
+// Pure. Serving and MemberHealth own theirs; core thread only.
 #ifndef PANDO_REPLICA_LAG_H_
 #define PANDO_REPLICA_LAG_H_
 
@@ -31,7 +32,7 @@ class Lag {
     target_ = {goal.value(), now};
     return in_time;
   }
-  // How long the current target has not been reached; zero if there is none.
+  // Returns the time since the current target was set, or zero if there is no target.
   base::Duration At(base::Instant now) const {
     return target_ ? now - target_->since : base::Duration::zero();
   }

@@ -21,11 +21,13 @@
 namespace pando::replica {
 namespace {
 
-// Per command. The next one takes the rest.
+// Limits for one ExpireSessions or Reap command. What exceeds them is left to the next command. The
+// last session of a command may take it over kEphemeralsAtOnceMax.
 constexpr size_t kExpiredAtOnceMax = 1'000;
-constexpr size_t kEphemeralsAtOnceMax = 10'000;  // exceeded by the last session only
+constexpr size_t kEphemeralsAtOnceMax = 10'000;
 constexpr size_t kReapedAtOnceMax = 1'000;
-// What a command's source and number add to it after its size was checked.
+// A command grows by at most this much after its size was checked, when it gets its source and its
+// number.
 constexpr size_t kNumberingBytesMax = 64;
 
 }  // namespace
@@ -56,7 +58,8 @@ void Leadership::Begin() {
                                            codec::EncodeMembership(ctx_.raft.membership()));
     CHECK(founded.ok());
   }
-  // Before any client's write, and before the id: a server that knows the id knows the version.
+  // The version is proposed before any client's write and before the cluster id, so that a server
+  // that knows the id also knows the version.
   RaiseVersion();
   if (!ctx_.state.cluster()) {
     ProposeOwn(model::Bootstrap{
@@ -103,7 +106,7 @@ base::Instant Leadership::NextDeadline() const {
 // --- Proposing --------------------------------------------------------------------------------
 
 void Leadership::ProposePending(Pending* pending) {
-  // The disk's thread of a lone server forms the batches.
+  // In an ensemble of one, commands never wait here: the disk thread forms the batches.
   if (ctx_.raft.membership().members.size() > 1 &&
       group_commit_.Waits(ctx_.now, ctx_.raft.committed(), forwarded_commands_ + pending->unsent(),
                           forwarded_bytes_ + pending->bytes() - pending->sent_bytes())) {
@@ -149,8 +152,9 @@ void Leadership::ProposeForwarded(const model::Source& from, const io::Forward& 
     if (number == next) {
       if (!codec::DecodeCommand(bytes, &command)) return;
       if (command.source != from || command.number != number) return;
-      // If the command is refused, its number must still be used up.
-      // An overload is no reason: the sender stops numbering commands when it hears of it.
+      // A refused command must still use up its number, so it is proposed as a Refuse. An overload
+      // is no reason to refuse it: the sender stops numbering commands when it hears of the
+      // overload.
       if (ctx_.raft.leader_no_space() &&
           !(storage_.MayUseReserve() && admission::IsAcceptedOnFullDisk(command.body))) {
         command.body = model::Refuse{model::Reason::kNoSpace};

@@ -2,6 +2,11 @@
 // expires sessions and nodes, and changes the members. Destroyed when the server steps down, so
 // nothing of one term reaches the next.
 //
+// Invariant: `forwarded_commands_` and `forwarded_bytes_` are the totals of `forwarded_`.
+//
+// Invariant: this leader expires sessions only after a ReadIndex round has confirmed it, and it
+// starts that round only when a lease has run out.
+//
 // Owned by the replica; core thread only.
 #ifndef PANDO_REPLICA_LEADERSHIP_H_
 #define PANDO_REPLICA_LEADERSHIP_H_
@@ -34,7 +39,8 @@ namespace pando::replica {
 
 class Leadership {
  public:
-  // The ReadIndex round that must precede the expiry of sessions. Reads numbers its rounds from 1.
+  // The id of the ReadIndex round that must precede the expiry of sessions. It cannot collide with
+  // the rounds of the class Reads, which are numbered from 1.
   static constexpr raft::ReadId kExpiryRead{~uint64_t{0}};
 
   Leadership(Context& ctx, Storage& storage, PeerDirectory& peers,
@@ -53,9 +59,12 @@ class Leadership {
   void BeginTurn() { forwarded_budget_.Renew(); }
   bool WaitsForNextTurn() const { return forwarded_budget_.spent() && !forwarded_.empty(); }
   void On(const io::PeerHello& from, io::Forward forward);
+  // Called when Raft has granted the round kExpiryRead.
   void OnExpiryRead() { expiry_confirmed_ = std::exchange(expiry_round_, false); }
 
-  // A leader that was suspended sees requests before it notices that it has lost its majority.
+  // Returns true if this leader may tell a client that its session is renewed. That needs a recent
+  // confirmation by a majority (lease_grace.h), because a leader that was suspended sees requests
+  // before it notices that it was replaced.
   bool MayPromiseLeases() const;
   session::Leases& leases() { return leases_; }
   MembershipChanges& membership_changes() { return membership_changes_; }
@@ -86,15 +95,18 @@ class Leadership {
   bool leases_cover_earlier_terms_ = false;
   bool expiry_round_ = false;      // kExpiryRead is in flight
   bool expiry_confirmed_ = false;  // kExpiryRead was granted
-  // The next number that is accepted from each source.
+  // For each server that forwards commands: its newest start, and the number of the next command
+  // that is accepted from that start.
   absl::btree_map<model::StorageId, std::pair<model::StartCount, model::SourceNumber>> taken_;
   GroupCommit group_commit_;
   SlowLeader slow_leader_;
-  // Not proposed yet. The window of each follower, kForwardWindowBytesMax, limits them.
+  // The forwarded commands that are not proposed yet. Each follower limits its own to
+  // kForwardWindowBytesMax.
   std::deque<Forwarded> forwarded_;
-  size_t forwarded_commands_ = 0;  // in forwarded_
+  size_t forwarded_commands_ = 0;
   size_t forwarded_bytes_ = 0;
   SendBudget forwarded_budget_;
+  // The highest machine version that this leader has proposed; 0 if it has proposed none.
   uint32_t proposed_version_ = 0;
   base::Instant next_reap_;
   ContainerHorizon container_horizon_;

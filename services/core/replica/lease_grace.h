@@ -12,7 +12,7 @@
 // uses a higher value only once that is applied. It proposes a lower one only when the logged grace
 // has passed since its election, because its predecessors have stopped renewing by then.
 //
-// Pure. Each Leadership has its own.
+// Pure. Owned by Leadership; core thread only.
 #ifndef PANDO_REPLICA_LEASE_GRACE_H_
 #define PANDO_REPLICA_LEASE_GRACE_H_
 
@@ -36,9 +36,11 @@ class LeaseGrace {
   LeaseGrace(base::Duration own, base::Instant elected)
       : own_(std::chrono::ceil<std::chrono::milliseconds>(own)), elected_(elected) {}
 
+  // Returns how long this leader may renew sessions after a majority has last confirmed it.
   base::Duration ForRenewals(const LendableState::Summary& state) const {
     return std::min(own_, Logged(state));
   }
+  // Returns how long this leader waits before the sessions' timeouts begin to count.
   base::Duration BeforeExpiry(const LendableState::Summary& state) const {
     return std::max(own_, Logged(state));
   }
@@ -53,7 +55,8 @@ class LeaseGrace {
   }
 
  private:
-  // Servers of older releases use their own value, so this one can do no better among them.
+  // Returns the grace that is in the log. Before kLeaseGraceVersion the log has none, and servers
+  // of older releases use their own value, so this server uses its own too.
   std::chrono::milliseconds Logged(const LendableState::Summary& state) const {
     const bool is_logged =
         state.version >= model::kLeaseGraceVersion && !Is(model::Mutant::kLeaseGraceNotLogged);

@@ -1,6 +1,10 @@
-// LendableState: the machine and the watch streams, which the core lends to the worker for one long
-// command or query. Meanwhile it must not touch them, which is checked, and gets by with the few
-// facts that heartbeats, votes and the renewal of sessions need.
+// LendableState holds the machine and the watch streams, which the core hands to the worker thread
+// for one long command or query. During such a job the core must not touch them, and their
+// accessors CHECK that. The core then uses copies of the few facts that heartbeats, votes and the
+// renewal of sessions need.
+//
+// Invariant: while the state is on the worker, summary(), applied() and cluster() return the values
+// from before the job.
 //
 // Owned by the replica; core thread only.
 #ifndef PANDO_REPLICA_LENDABLE_STATE_H_
@@ -26,7 +30,8 @@ namespace pando::replica {
 
 class LendableState {
  public:
-  // Shared with the job, which may outlive the replica.
+  // What the worker gets. A job shares the ownership of it, because the job may outlive the
+  // replica.
   struct Contents {
     Contents(std::unique_ptr<machine::Machine> loaded, watch::Streams::Sink* sink,
              model::Revision oldest_change, base::Duration watch_no_leader,
@@ -36,6 +41,7 @@ class LendableState {
     std::unique_ptr<machine::Machine> machine;
     watch::Streams streams;
   };
+  // The facts about the state that the core can read at any time.
   struct Summary {
     model::Revision applied;
     model::ClusterId cluster;
@@ -50,7 +56,9 @@ class LendableState {
     size_t watches = 0;
   };
   struct Session : codec::SessionRecord {
-    mutable int64_t requests = 0;  // to this server, without heartbeats; not replicated
+    // The number of the session's requests to this server, without keep-alives. It is not
+    // replicated.
+    mutable int64_t requests = 0;
   };
   using Sessions = absl::flat_hash_map<model::SessionId, Session>;
 
@@ -71,7 +79,7 @@ class LendableState {
     return contents_->streams;
   }
   void ReplaceMachine(std::unique_ptr<machine::Machine> machine);
-  // The machine has opened, changed or ended this session.
+  // Updates the copy of a session that the machine has opened, changed or ended.
   void UpdateSession(model::SessionId id);
   // Returns true if the machine's namespaces have changed since the last call.
   bool UpdateNamespaces() {
@@ -87,24 +95,28 @@ class LendableState {
   model::ClusterId cluster() const {
     return lent_ ? lent_->cluster : contents_->machine->cluster();
   }
-  // Returns null if there is no such session. `first_outstanding` is not kept up to date.
+  // Returns the copy of a session, or null if there is no such session. The copy's
+  // `first_outstanding` is not kept up to date.
   const Session* FindSession(model::SessionId id) const {
     const auto found = sessions_.find(id);
     return found == sessions_.end() ? nullptr : &found->second;
   }
   const Sessions& sessions() const { return sessions_; }
-  // Valid until the next UpdateNamespaces.
+  // The reference is valid until the next call of UpdateNamespaces.
   const model::Namespaces& namespaces() const { return *namespaces_; }
 
-  // For tests whose worker runs on the core's thread.
+  // Returns the machine even if the state is on the worker. This is for tests, whose worker runs on
+  // the core's thread.
   const machine::Machine& machine_even_if_lent() const { return *contents_->machine; }
 
  private:
   void CopySessions();
 
   const std::shared_ptr<Contents> contents_;
+  // Set exactly while the state is on the worker.
   std::optional<Summary> lent_;
-  // Kept all the time: a copy at each Lend() would make a job's cost depend on all sessions.
+  // A copy of the machine's sessions. It is kept up to date all the time: copying it at the start
+  // of each job would make the cost of a job depend on the number of sessions.
   Sessions sessions_;
   std::shared_ptr<const model::Namespaces> namespaces_;
 };

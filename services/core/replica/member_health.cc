@@ -14,7 +14,7 @@ namespace {
 
 using model::Health;
 
-// A write to the log that has waited this long points at the disk.
+// The disk counts as slow if a write to the log has waited this long.
 constexpr uint64_t kSlowDiskMs = 1'000;
 
 }  // namespace
@@ -22,8 +22,8 @@ constexpr uint64_t kSlowDiskMs = 1'000;
 bool MemberHealth::UpdateNow() {
   WatchOwnDisk();
   const bool changed = ctx_.IsLeader() && JudgeAll();
-  // A member that is about to be healthy is looked at in every turn, so that it is seen as such no
-  // later than its clients see it serve.
+  // While a connected member has not caught up, the members are judged in every turn. So that
+  // member is reported as healthy no later than its clients see it serve.
   const bool pending = std::any_of(observed_.begin(), observed_.end(), [this](const auto& one) {
     return !one.second.caught_up && (one.first == ctx_.options.id || channels_.Of(one.first));
   });
@@ -80,7 +80,8 @@ Health MemberHealth::Judge(const model::Member& member, Observed* observed) cons
   };
   if (progress != nullptr) {
     const io::PeerHello* hello = channels_.Of(member.id);
-    // A server answers no heartbeat until the leader's term is on its disk.
+    // A slow disk can make a member seem unreachable, because a server answers no heartbeat until
+    // the leader's term is on its disk.
     if (hello == nullptr || hello->storage != member.storage ||
         ctx_.now >= progress->heard + patience) {
       observed->lag = {};
@@ -141,7 +142,8 @@ Health MemberHealth::VerdictOn(model::ServerId id) const {
   return Health::kUnknown;
 }
 
-// The leader's last verdict may be on the server that this member has just replaced.
+// If the member has just replaced a server with the same id, the last verdict is about that other
+// server and does not count.
 Health MemberHealth::Of(const model::Member& member) const {
   const auto found = observed_.find(member.id);
   const bool replaced = found != observed_.end() && found->second.storage != member.storage;

@@ -1,12 +1,15 @@
-// MemberHealth: the one judgement of which members the ensemble can rely on (model/health.h). A
-// member is healthy if it acknowledges entries in time; an open connection proves nothing. Only the
-// leader sees acknowledgements, so it judges, and sends its verdicts to all others.
+// MemberHealth is the only place that decides which members the ensemble can rely on
+// (model/health.h). A member is healthy if it acknowledges entries in time; an open connection
+// proves nothing. Only the leader sees acknowledgements, so the leader judges all members and sends
+// its verdicts to them.
 //
 //   catching up ── reaches the end of the leader's log within a second ──► healthy
 //        ▲                                                                    │
 //        └──────── unreachable, lagging, slow disk, disk full ◄───────────────┘
 //
-// Owned by the directory of peers; core thread only.
+// Invariant: every change of Raft's role or leader discards all observations and verdicts.
+//
+// Owned by PeerDirectory; core thread only.
 #ifndef PANDO_REPLICA_MEMBER_HEALTH_H_
 #define PANDO_REPLICA_MEMBER_HEALTH_H_
 
@@ -31,15 +34,16 @@ class MemberHealth {
 
   // Called in every turn. Returns true if this server leads and a verdict has changed.
   bool Update() { return ctx_.now >= next_update_ && UpdateNow(); }
-  // The verdicts of the last leader do not count any more.
+  // Discards the verdicts, which are those of the previous leader.
   void OnRoleChange();
   void On(const io::PeerHello& from, io::HealthReport report);
-  // Returns what this server tells the others.
+  // Returns the report that this server sends to the other members. Only a leader's has verdicts.
   io::HealthReport Report() const;
 
   model::Health Of(const model::Member& member) const;
-  // The verdict on this server if the ensemble goes on without it, else kHealthy. When no majority
-  // is healthy, its clients would find no better server.
+  // Returns the leader's verdict on this server, if this server does not lead and a majority of the
+  // voters is healthy. Otherwise it returns kHealthy: without a healthy majority, this server's
+  // clients would find no better server.
   model::Health left_behind() const { return left_behind_; }
   void FillIn(Gauges* gauges) const;
 
@@ -49,7 +53,8 @@ class MemberHealth {
     model::StorageId storage;
     Lag lag;
     bool caught_up = false;
-    uint64_t disk_wait_ms = 0;  // as last reported, like `behind`
+    // These two are from the member's last HealthReport, which arrived at `reported`.
+    uint64_t disk_wait_ms = 0;
     bool behind = false;
     base::Instant reported;
   };
@@ -64,11 +69,12 @@ class MemberHealth {
   Context& ctx_;
   const Channels& channels_;
   base::Instant next_update_;
+  // Measures how long this server's writes to its log wait for the disk.
   Lag own_disk_;
   uint64_t disk_wait_ms_ = 0;
   absl::btree_map<model::ServerId, Observed> observed_;  // empty unless this server leads
   std::vector<io::HealthReport::Verdict> verdicts_;
-  // These follow from `verdicts_`.
+  // SetVerdicts computes the remaining fields from `verdicts_`.
   uint64_t voters_healthy_ = 0;
   uint64_t learners_healthy_ = 0;
   model::Health own_ = model::Health::kUnknown;

@@ -20,7 +20,8 @@ namespace {
 using model::Error;
 using model::Reason;
 
-// A server that has asked for its own removal gets the reply before its channels are closed.
+// The channels of a server that has asked for its own removal stay open this long, so that it gets
+// the reply.
 constexpr base::Duration kFarewell = std::chrono::seconds(1);
 
 Error NoSuchMember(model::ServerId id) {
@@ -32,8 +33,9 @@ Error NoMajority() {
           .detail = "too few of the remaining voters respond: they could commit nothing"};
 }
 
-// The row of a member with the addresses and versions that it announces. It keeps its listing
-// unless it has moved to another place than that.
+// Returns the member `row` with the addresses and versions that its server has announced. The
+// member keeps its listing (model/membership.h), unless it has moved to addresses other than the
+// listed ones.
 model::Member Described(const model::Member& row, model::Member announced) {
   const bool moved = !base::SameAddress(row.peer_address, announced.peer_address) ||
                      row.zookeeper_address != announced.zookeeper_address;
@@ -136,7 +138,8 @@ void MembershipChanges::Execute(Origin origin, const io::ChangeMember& change) {
   if (*member == before && (has_role || !change.listing.empty())) {
     return ReplyOnceApplied(origin, {});
   }
-  // One that runs is reached where it says, or the ensemble would lose it.
+  // A member that is running keeps the peer address that it has announced, or the ensemble could no
+  // longer reach it. Only a member that is down gets the address of its new listing.
   const bool runs = change.id == ctx_.options.id || peers_.channels().Of(change.id) != nullptr;
   if (!change.listing.empty() && !runs) member->peer_address = change.listing.peer_address;
   if (member->role != before.role) {
@@ -146,14 +149,15 @@ void MembershipChanges::Execute(Origin origin, const io::ChangeMember& change) {
   Propose(origin, next);
 }
 
-// To be healthy, it has reached what was the end of this leader's log after it got its place. That
-// includes all that a server with its id has ever acknowledged, and that was committed.
+// A healthy learner has reached what was the end of this leader's log at some time after it became
+// a member. That includes every committed entry that a server with its id has ever acknowledged.
 bool MembershipChanges::HasCaughtUp(const model::Member& learner) const {
   return peers_.health().Of(learner) == model::Health::kHealthy ||
          Is(model::Mutant::kPromotedTooEarly);
 }
 
-// Learners that become voters count, so that none of them waits for ever.
+// Returns an error if making `learner` a voter would exceed kVotersMax. Other learners that are to
+// become voters count as voters, so that none of them waits for ever.
 Error MembershipChanges::CheckRoomForVoter(const model::Member& learner) const {
   size_t others = 0;
   for (const model::Member& member : ctx_.raft.membership().members) {
@@ -175,8 +179,8 @@ void MembershipChanges::Execute(Origin origin, const io::RemoveMember& remove) {
   Propose(origin, next);
 }
 
-// A leader does not give up its own vote. The server that sent the request repeats it to the next
-// leader.
+// A leader does not remove or demote itself, but transfers the leadership. The server that sent the
+// request then repeats it to the next leader.
 void MembershipChanges::HandOverFirst(Origin origin) {
   if (Error error = CheckConfig(origin); !error.ok()) return Reply(origin, std::move(error));
   if (ctx_.raft.transferring() || ctx_.raft.TransferLeadership(ctx_.now, {}).ok()) return;
@@ -196,7 +200,9 @@ void MembershipChanges::Execute(Origin origin, const io::TransferLeadership& tra
   requested_transfers_.push_back(origin);
 }
 
-// The caller may not know of a change that is not applied yet.
+// If the caller has named a revision of the configuration, checks that it is the current one. The
+// check also fails while a change is not applied yet, because the caller may not know of that
+// change.
 Error MembershipChanges::CheckConfig(const Origin& origin) const {
   if (!origin.config) return {};
   if (ctx_.raft.membership_index() > ctx_.state.applied()) {
@@ -246,7 +252,7 @@ void MembershipChanges::OnMembershipApplied(model::Revision revision) {
       if (removed) recheck_channels_at_ = ctx_.now + kFarewell;
     }
   }
-  // Tells removed servers the reason.
+  // Refuses the channels of removed servers, which tells those servers why they are disconnected.
   if (ctx_.IsLeader() && recheck_channels_at_ == base::kNever) peers_.RecheckChannels();
   peers_.ReviewSoon();  // the next change may have waited for this one
 }

@@ -1,12 +1,15 @@
-// MembershipChanges: a leader's side of requests to change the members or the leader. An operation
-// whose effect is already there succeeds, so that its sender can repeat it (admin_requests.h).
+// MembershipChanges carries out, on the leader, the requests to change the members or the leader.
+// An operation succeeds if its effect is already there, so that its sender can repeat it
+// (admin_requests.h).
 //
 // A member that has lost its data has forgotten its votes and acknowledgements. So it comes back as
 // another server with the same id, in two ordinary changes of one voter each:
 //
 //   voter, old storage ──► learner that becomes a voter, new storage ── healthy ──► voter
 //
-// Owned by the leadership; core thread only.
+// Invariant: a change of the membership is reported as done only after this server has applied it.
+//
+// Owned by Leadership; core thread only.
 #ifndef PANDO_REPLICA_MEMBERSHIP_CHANGES_H_
 #define PANDO_REPLICA_MEMBERSHIP_CHANGES_H_
 
@@ -33,22 +36,26 @@ class MembershipChanges {
   MembershipChanges(Context& ctx, PeerDirectory& peers, ReplyToSelf reply_to_self)
       : ctx_(ctx), peers_(peers), reply_to_self_(std::move(reply_to_self)) {}
 
-  // `from` is none for a request of this server.
+  // `from` is the server that has sent the request, or none if it is this server's own.
   void Execute(model::ServerId from, const io::AdminRequest& request);
+  // Executes the operations that had to wait, if the leader is ready and has the state by now.
   void ExecuteDeferred();
   void OnMembershipApplied(model::Revision revision);
   // Adds servers that ask to join as learners, updates members whose addresses or versions have
   // changed, replaces those that have lost their data, and promotes those that are to become
   // voters. One change at a time, each in a log entry of its own.
   void FollowAnnouncements();
-  // REQUIRES: this server leads, and no transfer is in progress.
+  // Reports the requested transfers of the leadership as failed, and closes the channels of removed
+  // servers when that is due. REQUIRES: this server leads, and no transfer is in progress.
   void Tick();
 
  private:
+  // Who has asked for an operation.
   struct Origin {
-    model::ServerId from;    // none: this server
-    uint64_t id = 0;         // 0: nobody waits for a reply
-    model::Revision config;  // as in Administer
+    model::ServerId from;  // none: this server
+    uint64_t id = 0;       // 0: nobody waits for a reply
+    // If set, the change is refused unless this is the revision of the current configuration.
+    model::Revision config;
   };
   struct DeferredReply {
     Origin origin;
@@ -73,11 +80,13 @@ class MembershipChanges {
   Context& ctx_;
   PeerDirectory& peers_;
   const ReplyToSelf reply_to_self_;
-  // Received before the leader was ready, or while the state is lent.
+  // The operations that arrived before the leader was ready, or while the state was on the worker.
   std::vector<std::pair<Origin, io::AdminOperation>> deferred_operations_;
   // Replies by the revision of the membership that they depend on. They wait until it is applied,
   // because another leader may undo it before.
   absl::btree_map<model::Revision, std::vector<DeferredReply>> deferred_replies_;
+  // The callers whose transfer of the leadership is in progress. If it succeeds, this object is
+  // destroyed without replying, and AdminRequests learns of the success from the new term.
   std::vector<Origin> requested_transfers_;
   base::Instant recheck_channels_at_ = base::kNever;
 };

@@ -1,4 +1,7 @@
-// NamespaceGaugeCache: ServerStatus::namespaces, which costs too much to compute in every turn.
+// NamespaceGaugeCache keeps the value of ServerStatus::namespaces, which costs too much to compute
+// in every turn.
+//
+// Invariant: a vector that get() has returned never changes. An update makes a new one.
 //
 // Owned by the replica; core thread only.
 #ifndef PANDO_REPLICA_NAMESPACE_GAUGES_H_
@@ -18,13 +21,13 @@ class NamespaceGaugeCache {
  public:
   explicit NamespaceGaugeCache(const Context& ctx) : ctx_(ctx) {}
 
-  // REQUIRES: the state is not lent.
+  // Computes the gauges again, at most twice a second. REQUIRES: the state is not on the worker.
   void Update() {
     if (ctx_.now >= next_update_ && (gauges_ != nullptr || !ctx_.state.namespaces().empty())) {
       Compute();
     }
   }
-  // Null: there are no namespaces.
+  // Returns null if there were no namespaces at the last update.
   const std::shared_ptr<const std::vector<model::NamespaceGauges>>& get() const { return gauges_; }
 
  private:

@@ -24,44 +24,51 @@ namespace pando::replica {
 // Values for metrics and readiness, as of the last Flush.
 using Gauges = model::ServerStatus;
 
-// Values for another member.
+// The values that this server reports about another member.
 struct PeerGauges {
   model::ServerId id;
-  std::optional<uint64_t> lag_entries;  // entries that it does not have on disk; set on a leader
+  // The number of entries that the member does not have on disk. Only a leader sets it.
+  std::optional<uint64_t> lag_entries;
   model::Health health = model::Health::kUnknown;
 };
 
-// Callbacks for reports of the replica. Called on the core thread; must not block. Any may be null.
+// The callbacks through which the replica reports to its driver. They are called on the core thread
+// and must not block. Any of them may be null.
 struct Observer {
   std::function<void(const Gauges&)> on_flush;
   // Called several times a second with all other members.
   std::function<void(const std::vector<PeerGauges>&)> on_peers;
-  // The round trip to a member, without the time that the member held the message.
+  // Reports a measured round trip to a member, without the time that the member held the message.
   std::function<void(model::ServerId, base::Duration)> on_round_trip;
-  // The time from a command's arrival at this server to its commit.
+  // Reports the time from a command's arrival at this server until it was applied here.
   std::function<void(base::Duration)> on_commit;
   // Called when the cluster id becomes known.
   std::function<void(model::ClusterId)> on_cluster;
-  // The changes of each revision that has any, also when it is applied again after a restart.
+  // Called with the changes of each revision that has any, also when the revision is applied again
+  // after a restart.
   std::function<void(const std::shared_ptr<const model::ChangeBatch>&)> on_changes;
-  // These sessions have expired or were killed. Some may have ended before.
+  // Called with sessions that have expired or were killed. Some of them may have ended before.
   std::function<void(const std::vector<model::SessionId>&)> on_sessions_ended;
   // An event for the log: "became leader", "session expired", …
   std::function<void(const std::string& event)> on_event;
   // An event that needs an operator's attention.
   std::function<void(const std::string& warning)> on_warning;
-  // To be kept on disk, without a sync. Called at most once a second, and only after a change.
+  // Called with the members' positions (peer_positions.h), which the driver must write to disk;
+  // they need no sync. Called at most once a second, and only after a change.
   std::function<void(const std::vector<io::PeerPosition>&)> on_peer_positions;
   // This server's state is wrong, so its data must never be used again. Called before on_exit.
   std::function<void(const std::string& why)> on_wrong_state;
-  // This server's log lacks entries that it has acknowledged. Its data must be set aside, and it
-  // must start again without. The replica does nothing after this call.
+  // Called if this server's log lacks entries that it has acknowledged. The driver must move the
+  // data out of the way, and start the server again without it. The replica does nothing after this
+  // call.
   std::function<void(const std::string& why)> on_log_lost;
   // This server must not go on with its data or its binary. The replica does nothing after this
   // call.
   std::function<void(base::ExitStatus, const std::string& why)> on_exit;
-  // Reads the clock within a turn. Null: durations are not measured, and turns are not cut short.
+  // Reads the clock within a turn. If it is null, durations are not measured, and turns are not cut
+  // short.
   std::function<base::Instant()> clock;
+  // Reports how long it took to apply a number of entries.
   std::function<void(base::Duration, size_t entries)> on_apply;
 };
 

@@ -34,7 +34,8 @@ struct Options {
   model::StorageId storage;
   model::StartCount start;
   std::string version;  // of the binary, for GetStatus
-  // This server's row of the membership: addresses, and the machine versions that it supports.
+  // This server's entry in the membership: its addresses, and the machine versions that it
+  // supports.
   model::Member self;
   // The first membership of a new ensemble, including `self`. Of the other members, only ids and
   // peer addresses matter. Ignored if the log or the store has a membership. Empty: this server
@@ -42,21 +43,26 @@ struct Options {
   model::Membership initial_membership;
   // The servers that are asked to add this one while it belongs to no ensemble.
   std::vector<std::string> join_addresses;
-  // If it joins, it becomes a voter once it has caught up.
+  // If this server joins an ensemble, it becomes a voter once it has caught up.
   bool joins_as_voter = false;
-  // If it has lost its data, it replaces the member with its id; as a leader it lets others do so.
+  // If this server has lost its data, it replaces the member with its id. As a leader, it lets
+  // other servers do the same.
   bool self_repair = true;
-  raft::Config raft;           // timing and limits; its id is replaced by this server's
-  size_t value_bytes_max = 0;  // of one node's data, checked before a command is numbered
+  // Raft's timing and limits. The server id and the storage id in it are replaced by those above.
+  raft::Config raft;
+  // The limit on the size of one node's data. It is checked before a command is numbered.
+  size_t value_bytes_max = 0;
   // A server that works on one request for this long, or lags by this long, does not serve.
   base::Duration stall_timeout = std::chrono::seconds(10);
   // A command or query of this cost (Machine::CostOf) is run by the worker.
   uint64_t long_job_cost = 1'000;
-  // The size of deltas that are not stored yet. Beyond this, the server applies no entries and
-  // accepts none from a leader.
+  // The limit on the size of the deltas that are not stored yet. Beyond it, the server applies no
+  // entries and accepts none from a leader.
   size_t unstored_bytes_max = model::kUnstoredBytesMax;
-  // The size of a lane's unread replies. Beyond this, the lane is full (replica/lanes.h).
+  // The limit on the size of a lane's unread replies. Beyond it, the lane is full
+  // (replica/lanes.h).
   size_t lane_unread_bytes_max = model::kLaneUnreadBytesMax;
+  // How often a leader looks for TTL nodes and empty containers that are due for deletion.
   base::Duration reap_interval = std::chrono::seconds(1);
   // How long a container stays after it has lost its last child.
   base::Duration container_lifetime = std::chrono::seconds(60);
@@ -81,7 +87,8 @@ struct Recovered {
   raft::Recovered raft;
   std::vector<io::PeerPosition> peer_positions;  // as last reported to the Observer, or older
   std::shared_ptr<const model::KeptHistory> kept = nullptr;  // as in io::Stored
-  // The data directory was set aside as damaged. This server then never founds an ensemble.
+  // The previous data directory was damaged, and has been moved out of the way. This server then
+  // never founds an ensemble.
   bool lost_data = false;
 };
 
@@ -94,8 +101,9 @@ struct Adapters {
   io::Worker* worker = nullptr;  // null: the core runs long jobs itself
   // Returns the size of the data dir, for GetStatus. Null: unknown.
   std::function<uint64_t()> disk_bytes;
-  // Returns the memory of the state beyond which commands that add to it are refused. A small limit
-  // also lowers those of the buffers (model/memory.h). Called once a turn. Null or 0: no limit.
+  // Returns the limit on the state's memory, beyond which commands that add to the state are
+  // refused. A small limit also lowers the limits of the buffers (model/memory.h). Called once a
+  // turn. If it is null or returns 0, there is no limit.
   std::function<uint64_t()> tree_bytes_max;
   // Posts an event to this replica's Inbox, from any thread. Scans use it when they finish.
   std::function<void(io::Event)> post;

@@ -16,7 +16,8 @@ namespace pando::replica {
 namespace {
 
 constexpr base::Duration kReviewInterval = std::chrono::seconds(1);
-// A refused server calls again after two seconds.
+// An invitation lasts long enough for a refused server to connect again, which it does after two
+// seconds.
 constexpr base::Duration kInvitationLifetime = std::chrono::seconds(5);
 
 std::string DescribeOldCopy(const io::PeerHello& hello, model::Revision acknowledged,
@@ -77,15 +78,17 @@ void PeerDirectory::UpdatePeers() {
   ctx_.adapters.peers->SetPeers(last_set_peers_.first, last_set_peers_.second);
 }
 
-// A new address reaches this server's membership only through a leader. There would never be one
-// if this server sent its votes and acknowledgements to the old address until then.
+// A connected member is called at the address in its Hello, even if the membership has another. A
+// new address gets into the membership only through a leader, and no leader could be elected if
+// this server sent its votes and acknowledgements to the old address until then.
 const std::string& PeerDirectory::AddressOf(const model::Member& member) const {
   const io::PeerHello* caller = channels_.Of(member.id);
   if (caller == nullptr || base::SameAddress(caller->self.peer_address, member.peer_address)) {
     return member.peer_address;
   }
-  // A caller with other data may be the member by a newer membership, if it has been part of the
-  // ensemble. A leader has the newest one, and must find out who answers at the member's address.
+  // A caller with another storage id may be the member according to a newer membership, if it has
+  // been part of the ensemble. A leader does not assume that: it has the newest membership, and
+  // must find out who answers at the member's address.
   const bool may_be_successor =
       !ctx_.IsLeader() && (caller->cluster || caller->id == ctx_.raft.leader());
   return ctx_.IsMember(*caller) || may_be_successor ? caller->self.peer_address
@@ -100,8 +103,9 @@ void PeerDirectory::OnRefused(const io::PeerRefused& refused) {
   const model::Membership& members = ctx_.KnownMembers();
   const bool knows = !refused.peer || refused.peer == ctx_.raft.leader() ||
                      members.members.empty() || members.Find(refused.peer) != nullptr;
-  // Once a leader has taken this server in, stopping it would only cost the ensemble a voter. The
-  // only voter has nobody to take it in.
+  // If this server serves under a leader other than the refusing server, that leader has accepted
+  // its log, and stopping would only cost the ensemble a voter. This does not hold for the only
+  // voter, whose log nobody else has accepted.
   const bool taken_in = ctx_.serving.state() == Serving::State::kServing && ctx_.raft.leader() &&
                         ctx_.raft.leader() != refused.peer && ctx_.Voters().size() > 1;
   const bool log_lost = (refused.refusal == io::Refusal::kLogLost ||
@@ -147,7 +151,8 @@ std::optional<PeerDirectory::Rejection> PeerDirectory::CheckHello(const io::Peer
                      absl::StrCat("server ", hello.id.value(), " is not a member of the ensemble ",
                                   ListText(ctx_.raft.membership()))};
   }
-  // A removed server need not support the current version. The leader refuses it above.
+  // The version is checked only for members and for servers that ask to join. A removed server need
+  // not support it; the leader has refused such a server above.
   const bool takes_part = member != nullptr || hello.joins;
   if (takes_part && hello.self.version_max < ctx_.state.summary().version) {
     return Rejection{io::Refusal::kTooOld,
@@ -163,7 +168,8 @@ std::optional<PeerDirectory::Rejection> PeerDirectory::CheckHello(const io::Peer
     }
   }
   const io::PeerHello* here = channels_.Of(hello.id);
-  // The channel of a machine that has lost power stays open for a while.
+  // The channel of a machine that has lost power stays open for a while. So a member whose channel
+  // has gone silent does not keep out a server that repairs it from the same address.
   const bool outlived = here != nullptr && hello.repairs &&
                         base::SameAddress(here->self.peer_address, hello.self.peer_address) &&
                         ctx_.now >= channels_.all().at(hello.id).heard + ctx_.silence_max();
@@ -207,7 +213,9 @@ std::string_view PeerDirectory::CheckReplacement(const io::PeerHello& hello) con
   return {};
 }
 
-// A process that a later start has superseded is not the member's only one.
+// Chooses the refusal for a caller that lacks entries which its member has acknowledged. The caller
+// is told to repair itself only if it may replace the member. It may not if a later start of the
+// member is known, because the member then has another process.
 io::Refusal PeerDirectory::RefusalOfOldCopy(const io::PeerHello& hello) const {
   const io::PeerPosition* known = peer_positions_.FindContradiction(hello);
   const bool superseded = known != nullptr && hello.start < known->start;
@@ -262,7 +270,8 @@ void PeerDirectory::OpenChannel(io::PeerOpened opened) {
     return;
   }
   const model::ServerId peer = opened.hello.id;
-  // It may not know yet that it was added. After a removal, this is not a new request to join.
+  // A member may not know yet that it was added, and still ask to join. If it is removed later,
+  // that Hello must not count as a new request.
   if (ctx_.IsMember(opened.hello)) opened.hello.joins = false;
   const io::PeerHello* before = channels_.Of(peer);
   const bool restarted = before != nullptr && (before->start < opened.hello.start ||
@@ -270,13 +279,15 @@ void PeerDirectory::OpenChannel(io::PeerOpened opened) {
   std::vector<io::ChannelId> replaced;
   if (restarted) replaced = channels_.all().at(peer).ids;
   if (!channels_.Open(opened.channel, std::move(opened.hello), ctx_.now)) return;
-  // If that process was only suspended, it calls again and learns that it must stop.
+  // Closes the channels of the member's previous process. If that process was only suspended, it
+  // connects again and learns that it must stop.
   for (const io::ChannelId channel : replaced) {
     ctx_.adapters.peers->Refuse(
         channel, io::Refusal::kWrongStorage,
         absl::StrCat("a later start of server ", peer.value(), " has connected"));
   }
-  // The start in which it may have led is over, although no channel was seen to break.
+  // If the peer's previous process was the leader, it leads no more, although none of its channels
+  // was seen to break.
   if (restarted) ctx_.raft.PeerLost(ctx_.now, peer);
   reports_.OnReconnected(peer);
   update_peers_ = true;
@@ -302,13 +313,13 @@ void PeerDirectory::IntroducePeers() {
   for (const auto& [id, channel] : channels_.all()) {
     const io::PeerHello& hello = channel.hello;
     if (!ctx_.IsMember(hello)) continue;
-    // Always true, because no earlier start is known.
+    // PeerStarted cannot reject the peer here, because Raft knows no earlier start of it.
     (void)ctx_.raft.PeerStarted(ctx_.now, id, hello.start, hello.term, hello.last);
   }
 }
 
-// A follower refuses nobody because of the membership, so a new leader has to catch up on that.
-// Otherwise a voter whose data is gone would wait for ever without being told why.
+// A follower refuses nobody because of the membership, so a new leader has to check the open
+// channels again. Otherwise a voter whose data is gone would wait for ever without being told why.
 void PeerDirectory::RecheckChannels() {
   std::vector<std::pair<io::ChannelId, Rejection>> refused;
   for (const auto& [id, channel] : channels_.all()) {
@@ -324,7 +335,8 @@ void PeerDirectory::RecheckChannels() {
 
 // --- The membership ---------------------------------------------------------------------------
 
-// Not only when it is applied, which may be much later if this leader's disk is slow.
+// A leader acts on a membership as soon as it proposes it. The membership may be applied much
+// later, if the leader's disk is slow.
 void PeerDirectory::OnMembershipProposed(const model::Membership& membership) {
   retired_.Update(membership);
   for (const model::Member& member : membership.members) invited_until_.erase(member.id);
@@ -367,7 +379,8 @@ std::vector<model::Member> PeerDirectory::Joiners() const {
   if (ctx_.raft.membership().members.empty()) return joiners;
   for (const auto& [id, channel] : channels_.all()) {
     if (!AsksToJoin(channel.hello) || ctx_.raft.membership().Find(id) != nullptr) continue;
-    // Whether it can become a voter depends on the version, which a starting server may not know.
+    // Whether a joiner can become a voter depends on the machine version, which this server may not
+    // know while it is starting.
     if (channel.hello.wants_vote && !ctx_.serving.readable()) continue;
     model::Member& joiner = joiners.emplace_back(channel.hello.self);
     joiner.id = id;
@@ -399,8 +412,8 @@ void PeerDirectory::OnStrangerAnswered(model::ServerId id) {
   ReviewSoon();
 }
 
-// A vote is not given away to whoever has the id: that server must ask to join, or be at the
-// address.
+// A member that is to become a voter and has no storage id yet is not given to just any server with
+// its id. That server must ask to join, or have answered at the member's address.
 const io::PeerHello* PeerDirectory::FindServerOf(const model::Member& member) const {
   const auto found = channels_.all().find(member.id);
   if (found == channels_.all().end()) return nullptr;

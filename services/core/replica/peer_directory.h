@@ -1,5 +1,9 @@
-// PeerDirectory: the other servers: which ones this one connects to, which ones may connect to it,
-// and what it does when it is refused.
+// PeerDirectory decides which servers this one connects to, which servers may connect to it, and
+// what it does when another server refuses it. A "caller" is a server that has opened a channel to
+// this one.
+//
+// Invariant: a channel gets into `channels_` only after CheckHello has accepted its Hello. The
+// replica ignores the messages of all other channels.
 //
 // Owned by the replica; core thread only.
 #ifndef PANDO_REPLICA_PEER_DIRECTORY_H_
@@ -35,9 +39,9 @@ class PeerDirectory {
 
   // --- Outgoing channels ----------------------------------------------------------------------
 
-  // The members, or what this server says in its Hello, may have changed.
+  // Notes that the members, or the contents of this server's Hello, may have changed.
   void Invalidate() { update_peers_ = true; }
-  // Passes such a change to the adapter.
+  // After such a change, gives the adapter the new Hello and the servers to connect to.
   void UpdatePeers();
   void OnRefused(const io::PeerRefused& refused);
 
@@ -47,6 +51,7 @@ class PeerDirectory {
   // Must be called before the messages are handled.
   void OnMessages(const io::PeerMessages& messages);
   void OnClosed(const io::PeerClosed& closed);
+  // Accepts or refuses each caller whose probation (probation.h) has been decided.
   void EndProbations();
   // For a leader: tells Raft which start of each member is connected.
   void IntroducePeers();
@@ -57,8 +62,10 @@ class PeerDirectory {
 
   void OnMembershipProposed(const model::Membership& membership);
   void OnMembershipApplied();
+  // Called after a snapshot was installed.
   void OnInstalled();
-  // Returns true when it is time to compare what the connected servers say with the membership.
+  // Returns true if it is time to compare the Hellos of the connected servers with the membership.
+  // That is so once a second, and after ReviewSoon.
   bool TakeReview();
   void ReviewSoon() { next_review_ = ctx_.now; }
   // The connected servers that ask to become members.
@@ -67,12 +74,14 @@ class PeerDirectory {
   bool WasRemoved(const model::Member& server) const {
     return retired_.Has(server.storage) && !IsInvited(server.id);
   }
-  // For a leader: a server with this id that calls within the next seconds counts as asking to
-  // join.
+  // For a leader: if a server with this id connects within the next few seconds, it counts as
+  // asking to join.
   void Invite(model::ServerId id);
-  // For a leader: a server that is no member has answered a heartbeat.
+  // For a leader: notes that a server that is not a member has answered a heartbeat. This proves
+  // that it runs at the address of the member with its id.
   void OnStrangerAnswered(model::ServerId id);
-  // For a leader: returns the connected server that is `member`, or is to fill its empty place.
+  // For a leader: returns the connected server that is `member`, or null. If the member has no
+  // storage id yet, that is the server that is to become this member.
   const io::PeerHello* FindServerOf(const model::Member& member) const;
   // For a leader: returns the connected server that is to replace `member`, or null. That is a
   // server with its id and other data, which has answered at its address while the member is
@@ -95,7 +104,9 @@ class PeerDirectory {
   const std::string& AddressOf(const model::Member& member) const;
   std::optional<Rejection> CheckHello(const io::PeerHello& hello);
   bool IsInvited(model::ServerId id) const;
+  // Returns true if the caller asks to become a member, or was invited and can become one.
   bool AsksToJoin(const io::PeerHello& hello) const;
+  // Returns false if the caller's log is known to be from another history than this server's.
   bool MayHaveOurLog(const io::PeerHello& hello) const;
   // Returns why the caller cannot replace the member with its id; empty if it may.
   std::string_view CheckReplacement(const io::PeerHello& hello) const;

@@ -1,8 +1,11 @@
-// PeerPositions: how far each member has reported to have applied. A member applies only what is on
-// its disk, so one that starts again with a shorter log runs on an old copy of its data directory.
-// Every server keeps this for all others, because the leader may have changed meanwhile.
+// PeerPositions remembers the highest revision that each member has reported as applied. A member
+// applies only what is on its disk, so one that starts again with a shorter log runs on an old copy
+// of its data directory. Every server keeps the positions of all others, because the leader may
+// have changed by the time a member starts again.
 //
-// Pure; owned by the replica.
+// Invariant: the revision that is remembered for a storage id never decreases.
+//
+// Pure. Owned by PeerDirectory; core thread only.
 #ifndef PANDO_REPLICA_PEER_POSITIONS_H_
 #define PANDO_REPLICA_PEER_POSITIONS_H_
 
@@ -34,8 +37,9 @@ class PeerPositions {
     changed_ = true;
   }
 
-  // Returns what is known of the caller, if it may lack that. An earlier start may lack whatever a
-  // later one has acknowledged. Null: nothing speaks against it.
+  // Returns the known position of the server that has sent `hello`, if that server may lack entries
+  // up to it. That is so if its log ends before the position, or if a later start of it is known,
+  // which may have acknowledged more. Returns null if nothing speaks against the server.
   const io::PeerPosition* FindContradiction(const io::PeerHello& hello) const {
     for (const io::PeerPosition& known : positions_) {
       if (known.storage != hello.storage || known.start == hello.start) continue;

@@ -51,7 +51,8 @@ std::optional<Probation::Verdict> Probation::Judge(const Suspect& suspect,
   if (const auto found = channels_->all().find(hello.id); found != channels_->all().end()) {
     const Channels::Channel& connected = found->second;
     if (AreTwoProcessesOfOneMember(connected.hello, hello) && now < connected.heard + kSilenceMax) {
-      // What arrives soon after the caller's Hello may have been sent before a restart.
+      // Messages that arrive on the old channel soon after the caller's Hello may have been sent
+      // before a restart. Only later ones prove that two processes are running.
       if (connected.heard < suspect.since + kSilenceMax) return std::nullopt;
       return Verdict::kClone;
     }

@@ -1,15 +1,19 @@
-// Probation: callers that claim a member's id and data, and may be running on a copy of its data
-// directory. Their messages are ignored until that is decided. There are two grounds for doubt:
+// Probation holds the incoming channels whose callers have a member's id and storage id, but may be
+// running on a copy of its data directory. Their messages are ignored until that is decided. There
+// are two grounds for doubt:
 //
-// Another process is connected as that member. Either the member has restarted and the old channel
-// is dead without anybody knowing, or the caller is a clone. Only time tells: a running member
-// sends reports several times a second.
+// First, another process is connected as that member. Either the member has restarted and its old
+// channel is dead without anybody knowing, or the caller is a clone. Waiting tells the two apart,
+// because a running member sends reports several times a second.
 //
-// The caller has started with less than the member is known to have (replica/peer_positions.h).
-// Its first report tells whether that still matters. If it has caught up meanwhile, no harm was
-// done. If it leads, the harm is done, and this server must hear from it to find out how much.
+// Second, the caller has started with a shorter log than the member is known to have had
+// (replica/peer_positions.h). Its first report decides. If it has caught up meanwhile, no harm was
+// done, and it is accepted. If it leads, the harm is done, and it is accepted too: this server must
+// hear from it to find out how much was lost. Otherwise it is refused as an old copy.
 //
-// Pure; owned by the replica.
+// Invariant: a channel that is on probation is not in Channels.
+//
+// Pure. Owned by PeerDirectory; core thread only.
 #ifndef PANDO_REPLICA_PROBATION_H_
 #define PANDO_REPLICA_PROBATION_H_
 
@@ -36,16 +40,18 @@ class Probation {
     Verdict verdict = Verdict::kMember;
   };
 
-  // Both must outlive this object.
+  // `channels` and `positions` must outlive this object.
   Probation(const Channels* channels, const PeerPositions* positions)
       : channels_(channels), positions_(positions) {}
 
-  // Returns false if there is no doubt about the caller.
+  // Puts the caller on probation and returns true, or returns false if there is no doubt about it.
   bool Add(const io::PeerOpened& caller, base::Instant now);
-  // Ignores channels that are not on probation.
+  // Notes the reports of a caller that is on probation. Ignores the messages of other channels.
   void OnMessages(const io::PeerMessages& messages);
   void Remove(io::ChannelId channel);
-  // Returns none if no caller's case is decided. The channels must be updated before the next call.
+  // Removes and returns a caller whose case is decided, or nullopt if there is none. The verdict
+  // must be carried out on the Channels before the next call, because later verdicts depend on
+  // them.
   std::optional<Decided> TakeDecided(base::Instant now);
 
  private:
@@ -55,6 +61,7 @@ class Probation {
     std::optional<io::Report> report;
   };
 
+  // Returns nullopt if the case cannot be decided yet.
   std::optional<Verdict> Judge(const Suspect& suspect, base::Instant now) const;
 
   const Channels* const channels_;

@@ -43,7 +43,8 @@ bool IsUrgent(const io::Request& request, const Responder& responder) {
 }
 
 void ReadPath::OnRead(io::Request&& arrived, Responder responder) {
-  // The most common request has nothing to wait for, and is answered where it is.
+  // Fast path: a local Get, which is the most common request, is answered at once if it has nothing
+  // to wait for.
   const auto* query = std::get_if<model::Query>(&arrived.body);
   if (query != nullptr && std::holds_alternative<model::Get>(query->body) &&
       arrived.consistency == io::Consistency::kLocal && ctx_.serving.readable() && ctx_.MayWork() &&
@@ -54,7 +55,8 @@ void ReadPath::OnRead(io::Request&& arrived, Responder responder) {
   Read read{.request = std::move(arrived), .responder = std::move(responder)};
   const io::Request& request = read.request;
   read.at_front = ctx_.lanes.MayRead(read.responder);
-  // A leader without such a revision must be confirmed before it says that there is none.
+  // If min_revision is beyond a leader's log, a majority must confirm the leader before it may
+  // answer that no such revision exists.
   const bool doubtful = ctx_.IsLeader() && request.min_revision > ctx_.LastKnown();
   read.granted = request.consistency != io::Consistency::kLinearizable && !doubtful;
   if (!Is(model::Mutant::kMinRevisionIgnored)) read.needs = request.min_revision;
@@ -70,7 +72,8 @@ void ReadPath::OnRead(io::Request&& arrived, Responder responder) {
     return;
   }
   if (read.granted && read.needs <= Readable()) {
-    // It only waits for its place in the lane. The writes before it have a deadline.
+    // The read waits only to reach the front of its lane. It needs no deadline, because the writes
+    // before it have theirs.
     read.deadline = base::kNever;
   } else {
     ctx_.lanes.HoldBack(read.responder);
@@ -81,7 +84,7 @@ void ReadPath::OnRead(io::Request&& arrived, Responder responder) {
   if (in_line) ctx_.lanes.RunAtFront(place, key);
 }
 
-// The newest revision that reads may see.
+// Returns the newest revision that reads may see, or none while the state is not readable.
 inline model::Revision ReadPath::Readable() const {
   return ctx_.serving.readable() ? ctx_.state.applied() : model::Revision();
 }
@@ -121,7 +124,7 @@ void ReadPath::Run(Read&& queued) {
   if (!RefuseIfExpired(queued)) StartRead(std::move(queued));
 }
 
-// For a read that waits for nothing but the core.
+// Runs a read that waits for nothing but the core, or queues it if it is long or the core is busy.
 void ReadPath::StartRead(Read&& read) {
   if (IsUrgent(read.request, read.responder)) return RunRead(std::move(read));
   if (!ctx_.MayWork()) return read_queue_.Add(std::move(read), ReadQueue::Length::kShort);
@@ -131,10 +134,12 @@ void ReadPath::StartRead(Read&& read) {
   ctx_.budget.Spend(cost);
 }
 
-// The most common requests touch one node, which is never long, and are spared the lookup of it.
+// A Get, which is the most common request, touches one node and is never long. So it is spared the
+// lookup that Machine::CostOf would make.
 uint64_t ReadPath::CostOf(const Read& read) const {
   const auto* query = std::get_if<model::Query>(&read.request.body);
-  // A walk leaves what is more than a turn's work to the scan thread.
+  // Requests other than queries are never jobs. A LargeWalk that is too much for one turn is passed
+  // to the scan thread.
   if (query == nullptr) return 0;
   return std::holds_alternative<model::Get>(query->body) ? 1 : ctx_.state.machine().CostOf(*query);
 }

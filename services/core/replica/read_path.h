@@ -1,6 +1,10 @@
-// ReadPath: requests that change nothing. Each waits for its place in its lane, for the leader's
-// confirmation if it is linearizable, for the revision that it needs, and for its turn on the core.
-// After a start, reads of nodes also wait until the state is readable (serving.h).
+// ReadPath answers the requests that change nothing. A read waits until it is at the front of its
+// lane, until the leader has confirmed it if it is linearizable, until the revision that it needs
+// is applied, and until the core has time. After a start, a read of nodes also waits until the
+// state is readable (serving.h).
+//
+// Invariant: a waiting read is in at most one of two places: in `read_queue_` if it waits only for
+// the core or the worker, and otherwise in `reads_`.
 //
 // Owned by the replica; core thread only.
 #ifndef PANDO_REPLICA_READ_PATH_H_
@@ -24,7 +28,9 @@ namespace pando::replica {
 
 bool AsksForStatus(const io::Request& request);
 bool ReadsNodes(const io::Request& request);
-// Returns true if the request is cheap, and can be answered while the worker has the state.
+// Returns true for a unary keep-alive or request for the status. Such a request bypasses the
+// WaitQueue and the ReadQueue, because it is cheap and can be answered while the worker has the
+// state.
 bool IsUrgent(const io::Request& request, const Responder& responder);
 
 class ReadPath {
@@ -36,11 +42,13 @@ class ReadPath {
   // Asks the leader to confirm the linearizable reads that have arrived.
   void StartRound();
   void OnGrant(const raft::ReadGrant& grant);
-  // Runs those that wait for nothing but the core, or queues them.
+  // Runs the reads that no longer wait for their lane, the leader or a revision. Those that are
+  // long, or for which the core has no time now, go into queue().
   void RunReady();
   // Runs queued short reads while the turn's budget lasts.
   void RunQueued();
-  // For a read that was taken from queue(): a short one, and a long one.
+  // These two run a read that was taken from queue(): Run a short one, and StartJob a long one, on
+  // the worker. They refuse the read if its deadline has passed.
   void Run(Read&& queued);
   void StartJob(Read&& queued);
   void RefuseExpired();

@@ -1,8 +1,9 @@
-// ReadQueue: reads that may run, and wait for the time to do so. Short ones are run by the core and
-// long ones by the worker, each kind in the order of arrival.
+// ReadQueue holds the reads that are ready to run, and wait only for the core or the worker to have
+// time. The core runs the short ones and the worker the long ones, each kind in the order of
+// arrival.
 //
-// A lane has at most one read here, the one at its front. That must run before the lane's next
-// write is applied, so it can be taken out of turn.
+// Invariant: a lane has at most one read here, the one at its front. That read must run before the
+// lane's next write is applied, so TakeFrom can take it ahead of older reads.
 //
 // Owned by the replica; core thread only.
 #ifndef PANDO_REPLICA_READ_QUEUE_H_

@@ -1,7 +1,10 @@
-// Reports: what the members tell each other about themselves several times a second, and the status
-// of the ensemble that follows from it.
+// Reports sends and receives the io::Report in which each member tells the others about itself,
+// several times a second. From these it derives the round-trip times and the status of the
+// ensemble.
 //
-// Owned by the directory of peers; core thread only.
+// Invariant: `reports_` has only reports whose senders were members when the reports arrived.
+//
+// Owned by PeerDirectory; core thread only.
 #ifndef PANDO_REPLICA_REPORTS_H_
 #define PANDO_REPLICA_REPORTS_H_
 
@@ -27,7 +30,8 @@ class Reports {
   void SendIfDue();
   void SendSoon() { next_report_ = ctx_.now; }
   void On(const io::PeerHello& from, io::Report report);
-  // Its clock may be different after a restart.
+  // Forgets the send time of the peer's last report, so that it is not echoed to measure a round
+  // trip. The peer may have restarted, with another monotonic clock.
   void OnReconnected(model::ServerId peer);
 
   model::Reply Status() const;

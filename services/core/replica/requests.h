@@ -1,11 +1,14 @@
-// Requests takes in the requests of clients in their order, with the rules of core/admission.
+// Requests admits the requests of clients in their order, by the rules of core/admission.
 //
 //   port ──► WaitQueue ──► session ──► lane ──► checks ──► a number, and on to the leader
 //                             └──► ReadPath, AdminRequests
 //
-// A request waits in the WaitQueue for time of the core and for its tenant's limits. A command
-// waits in its lane for the reads before it, for its client to read, and while the ensemble is
-// overloaded.
+// A request waits in the WaitQueue until the core has time and its tenant's limits allow it. After
+// that, a command may wait in its lane: for the reads before it, for its client to read earlier
+// replies, or for an overload of the ensemble to end.
+//
+// Invariant: a command gets its number only after it has passed this server's limits, because a
+// numbered command cannot be withdrawn.
 //
 // Owned by the replica; core thread only.
 #ifndef PANDO_REPLICA_REQUESTS_H_
@@ -46,17 +49,21 @@ class Requests {
         session_limits_(ctx.options),
         queue_(ctx.limiter) {}
 
-  // `must_wait`: earlier events still wait for the state.
+  // `must_wait` is true if earlier events still wait for the state. The requests then wait behind
+  // them.
   void OnRequests(io::RequestBatch batch, bool must_wait);
   void OnLaneClosed(model::LaneId lane);
-  // Takes in the commands that were held back and need not wait any longer. Returns true if there
-  // were any.
+  // Admits or refuses the commands that were held back in their lanes and need not wait any longer.
+  // Returns true if there were any.
   bool TakeReleased();
-  // Numbers the commands that count sessions for the namespaces in which they have read.
+  // Numbers the JoinNamespace commands that Joins wants. They make the machine count a session for
+  // a namespace in which it has read.
   void ProposeJoins();
 
-  // The next three functions are needed only while there are waiters.
+  // WorkOffWaiters, UpdateLimiter and NextDeadline need to be called only while this is true.
   bool has_waiters() const { return !queue_.empty(); }
+  // Refuses the waiting requests whose deadline has passed, and admits those that may go ahead
+  // while the turn's budget lasts. `must_wait` is as in OnRequests.
   void WorkOffWaiters(bool must_wait);
   // Tells the limiter the time, and which commands are applied.
   void UpdateLimiter();
@@ -68,17 +75,21 @@ class Requests {
   // `busy` means that the request must wait whatever the limits of its tenant are.
   void PassOrQueue(admission::Waiter&& waiter, bool busy);
   void Pass(admission::Waiter&& waiter);
-  // Every write is refused now, so nothing has to wait.
+  // Returns true if this server refuses every write now. Waiting for a tenant's limits or for the
+  // end of an overload would then be pointless.
   bool WaitsInVain() const { return ctx_.shutting_down || ctx_.serving.cut_off(); }
 
   void OnRequest(io::Request&& request, Responder responder, Arrival arrival);
   model::Error CheckServing(const io::Request& request) const;
+  // Returns OVERLOADED if the ensemble or this server has too many writes that are not stored or
+  // not committed yet.
   model::Error CheckRoom() const;
   model::Error CheckDisk(const model::CommandBody& body) const;
   model::Error CheckCommand(const model::Command& command, Arrival arrival, uint64_t* growth) const;
   void OnCommand(model::Command&& command, base::Instant deadline, Responder responder,
                  Arrival arrival);
-  // Returns false if it has answered the command instead.
+  // Adapts a command about a session to the machine's version, and checks the limits on sessions.
+  // Returns false if it has answered the command, which must then not be numbered.
   bool PrepareSessionCommand(model::Command* command, const Responder& responder, Arrival arrival);
   std::optional<Lanes::Held> NextReleased();
 

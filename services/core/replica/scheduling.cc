@@ -1,10 +1,11 @@
-// When the core does what, so that leadership does not depend on what requests cost.
+// The part of Replica that schedules the core's work. It keeps every turn short, so that expensive
+// requests cannot delay heartbeats and cost a leader its leadership.
 //
-// Messages of Raft and renewals of sessions are handled at once. All other work needs the state,
-// and is done only while the turn's budget lasts; the rest waits for the next turn. A command or a
-// query that is long by itself is run by the worker, which borrows the state for it. Such a job
-// starts only at the end of a turn, so all that waits gets its share between two jobs.
-// Proposing, forwarding and replicating need no state, and are limited by their bytes in a turn.
+// Raft's messages and the renewals of sessions are handled at once. Work that needs the state is
+// done only while the turn's budget lasts; the rest waits for the next turn. A command or a query
+// that is long by itself runs as a job on the worker, which gets the state for that time. A job
+// starts only at the end of a turn, so all waiting work gets its share between two jobs. Proposing,
+// forwarding and replicating do not need the state, and are limited by their bytes per turn.
 #include <utility>
 #include <variant>
 
@@ -30,8 +31,10 @@ bool Replica::NeedsState(const io::Event& event) const {
                     event);
 }
 
-// Later events of watches keep their place behind those that wait. The watch of a lock must be in
-// place before the reads that follow it, so it is refused instead.
+// Returns true if the event must wait until the state is readable after a start. The opening of a
+// multiplexed stream waits, and later updates and closes wait behind it to keep their order. A
+// WatchOpen does not wait but is refused, because the watch of a lock must be in place before the
+// reads that follow it.
 bool Replica::WaitsForStart(const io::Event& event) const {
   if (ctx_.shutting_down || ctx_.serving.cut_off()) return false;
   return std::visit(base::Overloaded{
@@ -70,7 +73,8 @@ bool Replica::HasWorkLeft() const {
          ctx_.joins.any_wanted();
 }
 
-// Long commands and long queries take turns.
+// Starts at most one job. If both long commands and long queries are waiting, they alternate. But a
+// long read goes first if it must run before the next entry is applied.
 void Replica::StartJob() {
   if (ctx_.state.lent() || ctx_.stopped()) return;
   ReadQueue& queue = reads_.queue();
@@ -89,7 +93,8 @@ void Replica::StartJob() {
 
 void Replica::OnJobDone() {
   jobs_.OnDone();
-  // Before another entry is applied, which a read that has reached its lane's front must not see.
+  // A read that has reached the front of its lane must run before another entry is applied, because
+  // it must not see that entry.
   reads_.RunReady();
   if (ctx_.shutting_down) ctx_.state.streams().Shutdown();
 }

@@ -19,10 +19,10 @@ class SequenceWarnings {
 
   explicit SequenceWarnings(Context& ctx) : ctx_(ctx) {}
 
-  // Warns of a node when it is first listed, when its numbers end, and once in each
-  // kReminderInterval. Does nothing while the state is lent.
+  // Warns of a node when the machine first lists it, when its sequence numbers run out, and once in
+  // each kReminderInterval. Does nothing while the state is on the worker.
   void Update();
-  // As of the last Update.
+  // Returns the nodes that were near the end of their sequence numbers at the last Update.
   const std::vector<model::HighSequence>& listed() const { return listed_; }
 
  private:

@@ -18,7 +18,8 @@ bool HasLasted(bool condition, base::Duration duration, base::Instant now,
   return now - **since >= duration;
 }
 
-// A server knows of a full disk and of its catching up by itself.
+// Returns the state that follows from the leader's verdict on this server, if any. The verdicts of
+// a full disk and of catching up are ignored, because a server knows of both by itself.
 std::optional<Serving::State> StateFor(model::Health verdict) {
   switch (verdict) {
     case model::Health::kUnreachable:
@@ -47,7 +48,8 @@ void Serving::Update(base::Instant now, const Facts& facts) {
 Serving::State Serving::Decide(base::Instant now, const Facts& facts) {
   const bool no_leader = HasLasted(!facts.has_leader, no_leader_max_, now, &no_leader_since_);
   const bool disk_full = HasLasted(facts.disk_full, kDiskFullGrace, now, &disk_full_since_);
-  // A server that was only suspended reads old verdicts when it resumes, so a verdict must last.
+  // A verdict counts only after it has lasted for a while, because a server that was merely
+  // suspended reads outdated verdicts when it resumes.
   const std::optional<State> verdict = facts.rejoining ? std::nullopt : StateFor(facts.left_behind);
   const bool left_behind = HasLasted(verdict.has_value(), no_leader_max_, now, &left_behind_since_);
   if (facts.stopping) return State::kStopping;

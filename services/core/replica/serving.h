@@ -1,5 +1,5 @@
-// Serving: whether clients should use this server. Readiness, gRPC health, the four-letter words
-// and the refusal of requests all follow this one decision.
+// Serving decides whether clients should use this server. Readiness, gRPC health, the four-letter
+// words and the refusal of requests all follow this one decision.
 //
 //   kStarting ──► kCatchingUp ──► kServing ──► kNoLeader, kBehind, kDiskFull, kStalled, kUnheard, …
 //                      ▲                                       │
@@ -8,7 +8,9 @@
 // A short election changes nothing, so that clients keep their connections through a failover. Lag
 // is measured in time and not in revisions, of which a busy ensemble makes thousands in a moment.
 //
-// Pure; owned by the replica.
+// Invariant: once readable() is true, it stays true.
+//
+// Pure. Owned by the replica's Context; core thread only.
 #ifndef PANDO_REPLICA_SERVING_H_
 #define PANDO_REPLICA_SERVING_H_
 
@@ -25,6 +27,7 @@ namespace pando::replica {
 
 class Serving {
  public:
+  // The order matters: stale() is true from kBehind to kLate.
   enum class State : uint8_t {
     kStarting,
     kCatchingUp,
@@ -33,28 +36,40 @@ class Serving {
     kBehind,
     kDiskFull,
     kStalled,
-    kUnheard,  // by the leader's verdict, like the next two
+    // The next three states are the leader's verdicts on this server: it is unreachable, its disk
+    // is slow, or it acknowledges entries too late.
+    kUnheard,
     kSlowDisk,
     kLate,
-    kRejoining,  // it has caught up, and waits for its place or its vote
+    // The server has caught up, and waits for the leader to make it a member or a voter.
+    kRejoining,
     kStopping,
   };
   struct Facts {
     bool has_leader = false;
-    bool has_cluster = false;  // the ensemble's first command is applied here
-    bool disk_full = false;    // while the ensemble goes on
-    bool stalled = false;      // one command or query has taken too long
+    // The ensemble's first command is applied on this server.
+    bool has_cluster = false;
+    // This server's disk is full, while the ensemble still accepts writes.
+    bool disk_full = false;
+    // One command or query has been on the worker for too long.
+    bool stalled = false;
     bool stopping = false;
-    bool rejoining = false;                               // as in model::ServerStatus
-    model::Health left_behind = model::Health::kHealthy;  // as in MemberHealth
+    // The value of Founding::rejoining().
+    bool rejoining = false;
+    // The value of MemberHealth::left_behind().
+    model::Health left_behind = model::Health::kHealthy;
     model::Revision applied;
-    model::Revision committed;       // as far as this server knows
-    bool committed_in_term = false;  // as in Raft
+    // The commit index, as far as this server knows it.
+    model::Revision committed;
+    // An entry of the current term is known to be committed. Until then, `committed` may lack what
+    // earlier leaders have committed.
+    bool committed_in_term = false;
     // The last write in the log at the start. This server may have acknowledged it to a client.
     model::Revision last_recovered_write;
   };
 
-  // Disks that fill up together are not noticed at the same moment.
+  // A server stops serving only after its disk has been full for this long. If the disks of all
+  // members fill up together, they do not notice it at the same moment.
   static constexpr base::Duration kDiskFullGrace = std::chrono::seconds(2);
 
   // How long a read or a watch waits until the state is readable. After that, another server will
@@ -69,16 +84,17 @@ class Serving {
   State state() const { return state_; }
   // Why clients should use another server; empty if they need not.
   const char* reason() const;
-  // By its own account, this server does not apply entries in time.
+  // Returns true if this server has found by itself that it does not apply entries in time.
   bool lags() const { return state_ == State::kBehind || state_ == State::kStalled; }
-  // The ensemble goes on without this server, so that its state gets older and older.
+  // Returns true if the ensemble goes on without this server, so that its state gets ever older.
   bool stale() const { return state_ >= State::kBehind && state_ <= State::kLate; }
-  // Since its start this server has caught up once, or has found no leader and has applied all the
-  // writes in its log. Until then its state may be older than what it has told clients before.
+  // Returns true if this server has caught up once since its start, or has found no leader and has
+  // applied all the writes in its log. Until then its state may be older than what it showed to
+  // clients before the start.
   bool readable() const { return readable_; }
-  // Its nodes must not be shown to clients.
+  // Returns true if this server must not show its nodes to clients.
   bool outdated() const { return stale() || !readable_; }
-  // A request that needs the leader would wait in vain.
+  // Returns true if requests that need the leader are refused, because waiting would not help.
   bool cut_off() const { return stale() || state_ == State::kNoLeader; }
 
  private:
@@ -91,7 +107,8 @@ class Serving {
   std::optional<base::Instant> disk_full_since_;
   std::optional<base::Instant> left_behind_since_;
   Lag lag_;
-  // The commit index when this server first knew all that was committed before its start.
+  // The commit index at the first moment at which this server knew of everything that was committed
+  // before its start. It does not serve before it has applied this revision.
   std::optional<model::Revision> start_target_;
   bool readable_ = false;
 };

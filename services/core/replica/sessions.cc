@@ -22,8 +22,9 @@ model::SessionId SessionOf(const io::Request& request) {
 
 }  // namespace
 
-// The token is checked here and not in the machine: only its hash is replicated. If an unknown
-// session is newer than this server's state, the server is behind.
+// The session's token is checked here and not in the machine, because only its hash is replicated.
+// A session's id is a revision, so an unknown id above the applied revision means that this server
+// is behind, and not that the session has ended.
 model::Error Sessions::Renew(const io::Request& request, Count count) {
   const model::SessionId id = SessionOf(request);
   if (!id) return {};
@@ -40,7 +41,8 @@ model::Error Sessions::Renew(const io::Request& request, Count count) {
     return {.reason = model::Reason::kUnauthenticated,
             .detail = "the session token is wrong or missing"};
   }
-  // The machine checks commands. Queries are checked before they renew the session.
+  // The machine checks the attachment of a command. That of a query is checked here, so that a
+  // query on an old connection does not renew the session.
   const auto* query = std::get_if<model::Query>(&request.body);
   if (query != nullptr && query->attachment && query->attachment != session->attachment) {
     return {.reason = model::Reason::kSessionMoved,

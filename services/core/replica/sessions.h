@@ -1,6 +1,9 @@
 // Sessions: keeps the sessions of active clients alive. A leader renews their leases, and the other
 // servers ask it to (replica/renewals.h).
 //
+// Invariant: a keep-alive succeeds only if a leader that a majority has recently confirmed has
+// renewed the session (Leadership::MayPromiseLeases).
+//
 // Owned by the replica; core thread only.
 #ifndef PANDO_REPLICA_SESSIONS_H_
 #define PANDO_REPLICA_SESSIONS_H_
@@ -30,15 +33,16 @@ class Sessions {
   // that twice, and is counted for its session only once.
   enum class Count : bool { kNo, kYes };
   model::Error Renew(const io::Request& request, Count count = Count::kYes);
-  // Answers once the leader has renewed the session.
+  // Answers a keep-alive request once the leader has renewed the session.
   void KeepAlive(model::SessionId session, Responder responder);
-  // Follows a change of the session table.
+  // If the applied command has opened, changed or ended sessions, updates the core's copy of them
+  // and, on a leader, their leases.
   void OnApplied(const model::Command& command, const model::Reply& reply);
 
   void On(const io::PeerHello& from, const io::RenewRequest& request);
   void On(const io::PeerHello& from, const io::RenewReply& reply);
   void SendRenewals();
-  // The callers of KeepAlive must try again.
+  // Refuses all keep-alives that wait for the leader. Their callers must try again.
   void FailAll() { Fail(renewals_.TakeAll()); }
   base::Instant next_deadline() const { return renewals_.next_deadline(); }
 

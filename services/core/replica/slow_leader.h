@@ -2,7 +2,7 @@
 // then commit entries without it, but it cannot apply them, and so knows no new session and answers
 // no write. If all disks are slow, nothing is committed early, and another leader would not help.
 //
-// Pure; owned by the leadership.
+// Pure. Owned by Leadership; core thread only.
 #ifndef PANDO_REPLICA_SLOW_LEADER_H_
 #define PANDO_REPLICA_SLOW_LEADER_H_
 
@@ -21,7 +21,8 @@ class SlowLeader {
   // The disk is slow once the waits for slow syncs in a row add up to this.
   static constexpr base::Duration kWaitsMax = std::chrono::seconds(2);
 
-  // Returns true if the disk is slow. `persisted`: the log up to here is on the leader's own disk.
+  // Returns true if the disk is slow. `persisted` is the last entry that is on the leader's own
+  // disk.
   bool Update(base::Instant now, model::Revision persisted, model::Revision committed) {
     base::Duration wait = waits_since_ ? now - *waits_since_ : base::Duration::zero();
     if (wait < kSlowWait) wait = base::Duration::zero();
@@ -37,8 +38,10 @@ class SlowLeader {
 
  private:
   model::Revision persisted_;
-  std::optional<base::Instant> waits_since_;  // for the sync in progress
-  base::Duration waited_{0};                  // for the slow syncs before it
+  // Since when committed entries have been waiting for the sync that is in progress.
+  std::optional<base::Instant> waits_since_;
+  // The sum of the waits for the slow syncs directly before that one. A fast sync resets it.
+  base::Duration waited_{0};
 };
 
 }  // namespace pando::replica

@@ -29,8 +29,8 @@ void Snapshots::OnSent(const io::SnapshotSent& sent) {
   ctx_.LogEvent(absl::StrCat("the snapshot to server ", sent.to.value(),
                              sent.good ? " was sent" : " was interrupted"));
   sending_.erase(sent.to);
-  // The follower may have come as far by other means, such as the snapshot of an earlier leader.
-  // It then discards this one, and Raft must not wait for the installation.
+  // The follower may have reached the snapshot's revision by other means, such as the snapshot of
+  // an earlier leader. It then discards this snapshot, and Raft must not wait for its installation.
   const raft::Progress* progress = ctx_.raft.FindProgress(sent.to);
   const auto pin = pins_.find(sent.to);
   const bool outdated = progress != nullptr && pin != pins_.end() && progress->match() &&
@@ -66,7 +66,8 @@ std::optional<model::Revision> Snapshots::FirstPinned() const {
 // --- Receiving --------------------------------------------------------------------------------
 
 void Snapshots::OnReceived(io::SnapshotReceived received) {
-  // Not needed if the log has caught up meanwhile. Only one can be installed at a time.
+  // The snapshot is discarded if this server has applied its revision meanwhile, is installing
+  // another one, or has become the leader.
   if (received.mark.revision <= ctx_.state.applied() || installing_ || ctx_.IsLeader()) {
     ctx_.adapters.store->Discard(received.install);
     return;

@@ -1,4 +1,8 @@
-// Snapshots: sent to followers that need deleted log entries, and received from a leader.
+// Snapshots sends a snapshot to each follower that needs entries which were deleted from the log,
+// and installs the snapshots that this server receives from a leader. The log after a sent snapshot
+// is "pinned": it is kept until the follower has caught up.
+//
+// Invariant: at most one snapshot is being sent to each server, and at most one is being installed.
 //
 // Owned by the replica; core thread only.
 #ifndef PANDO_REPLICA_SNAPSHOTS_H_
@@ -25,14 +29,17 @@ class Snapshots {
   void OnApplied(size_t entry_bytes) {
     for (auto& [id, pin] : pins_) pin.bytes += entry_bytes;
   }
+  // Advances each pin with its follower's progress, and drops the pins that are no longer needed.
   void UpdatePins();
   // The first entry that the log must keep for the receivers of snapshots, if any.
   std::optional<model::Revision> FirstPinned() const;
 
   void OnReceived(io::SnapshotReceived received);
-  // No entry may be applied meanwhile: the new state may already have it.
+  // Returns true while a snapshot is being installed. No entry may be applied during that time,
+  // because the snapshot may already include it.
   bool installing() const { return installing_.has_value(); }
-  // Replaces the state and the log. REQUIRES: all of Raft's output was carried out.
+  // Replaces the state with the installed snapshot, and resets the log. REQUIRES: all of Raft's
+  // output was carried out.
   void OnInstalled(const io::Installed& installed);
 
  private:
@@ -40,10 +47,12 @@ class Snapshots {
   Storage& storage_;
   // Servers to which a snapshot is being sent, possibly since before this server led.
   absl::btree_set<model::ServerId> sending_;
-  // Servers for which the log above `revision` is kept, because a snapshot was started for them.
+  // The log above `revision` is kept for a server, because a snapshot was started for it.
   struct Pin {
     model::Revision revision;
-    size_t bytes = 0;  // applied since then
+    // The size of the entries that were applied since the snapshot was started. Beyond
+    // kPinnedLogBytesMax, the pin is ignored.
+    size_t bytes = 0;
   };
   absl::btree_map<model::ServerId, Pin> pins_;
   // The received snapshot that is being installed, if any.

@@ -14,11 +14,12 @@
 namespace pando::replica {
 namespace {
 
-// The time between two attempts to hand over.
+// The least time between two attempts to transfer the leadership.
 constexpr base::Duration kOverloadTransferInterval = std::chrono::seconds(5);
-// The effects of one command can exceed the limit of the store's lag by themselves: the end of a
-// session has all its paths. Refusing writes would not free that memory any sooner, and would stop
-// all clients for the seconds that the store needs. So one write above this size is not counted.
+// The effects of one command can exceed the limit on the store's lag by themselves: the end of a
+// session, for example, has the paths of all its ephemeral nodes. Refusing writes would not free
+// that memory any sooner, and would stop all clients for the seconds that the store needs. So one
+// write above this size does not count as lag.
 constexpr size_t kOutsizedBytesMin = 4 * model::kCommandBytesMax;
 
 }  // namespace
@@ -106,10 +107,9 @@ void Storage::UpdateRefusals(size_t unapplied_bytes, bool split) {
                          .stalled = stalled});
 }
 
-// A leader whose disk is full transfers its leadership to a server with room. So does one whose
-// disk is much slower than the others', or whose store or worker makes no progress. A store that
-// only lags is no reason: after a large command all stores do, and the next leader would be no
-// better off.
+// A leader transfers its leadership if its disk is full or much slower than the others', or if its
+// store or worker makes no progress. A store that only lags is no reason: after a large command all
+// stores lag, and the next leader would be no better off.
 void Storage::TransferIfOverloaded(bool slow_disk) {
   const bool stuck = ctx_.now >= store_kept_up_ + ctx_.options.stall_timeout / 2;
   if (!no_space_ && !slow_disk && !stuck && !ctx_.serving.stale()) return;

@@ -1,6 +1,9 @@
-// Storage: how far the store and the log on disk have got, and how much room is left on the disk
-// and in memory. From that follows whether this server takes more writes, and whether it should
-// lead.
+// Storage tracks which revisions the store and the log have on disk, how much disk space is free,
+// and how much memory the unstored writes take. From that it decides whether this server accepts
+// more writes, and whether it should hand over the leadership.
+//
+// Invariant: `unstored_bytes_` is the total of `unstored_`, and `outsized_` is either empty or one
+// of its elements. `first_kept_` never decreases.
 //
 // Owned by the replica; core thread only.
 #ifndef PANDO_REPLICA_STORAGE_H_
@@ -34,18 +37,22 @@ class Storage {
   void OnSnapshotTaken(model::Revision revision) { snapshot_ = std::max(snapshot_, revision); }
   void OnInstalled(model::Revision revision);
   void OnDiskSpace(const io::DiskSpace& space);
-  // Deletes what this server does not need of the log, except from `pinned` on.
+  // Deletes the beginning of the log, as far as this server does not need it. The entries from
+  // `pinned` on are kept in any case.
   void DropLogPrefix(std::optional<model::Revision> pinned);
 
   void UpdateMemoryLimits();
-  // Tells Raft whether to refuse writes. `split`: the members' digests have no majority.
+  // Tells Raft whether to refuse writes. `split` is true if the members' digests differ so that
+  // none can reach a majority.
   void UpdateRefusals(size_t unapplied_bytes, bool split);
-  // For a leader. `slow_disk`: as SlowLeader has found.
+  // Transfers the leadership if this leader's disk is full or it cannot keep up. `slow_disk` is the
+  // result of SlowLeader::Update.
   void TransferIfOverloaded(bool slow_disk);
 
-  // The store lags so far behind that no entries are applied.
+  // Returns true if the store lags so far behind that no entries may be applied.
   bool Stalled() const { return LagBytes() >= unstored_bytes_max_; }
-  // The ensemble's disks are full, and this server can still write what frees space.
+  // Returns true if the ensemble's disks are full, but this server can still write the commands
+  // that free space.
   bool MayUseReserve() const { return ctx_.raft.leader_no_space() && (!no_space_ || has_reserve_); }
   bool no_space() const { return no_space_; }
   model::Revision stored() const { return stored_; }
@@ -59,17 +66,21 @@ class Storage {
   Context& ctx_;
   // The first entry that the log on disk must have. Earlier ones may be deleted.
   model::Revision first_kept_;
-  // What is in the store, and in the newest snapshot. The log is needed above the older of them.
+  // The revision of the store, and that of the newest snapshot. The log is needed above the older
+  // of the two.
   model::Revision stored_;
   model::Revision snapshot_;
-  // Written to the store but not stored yet, oldest first.
+  // The revision and size of each write that was passed to the store and is not on disk yet, oldest
+  // first.
   std::deque<std::pair<model::Revision, size_t>> unstored_;
   size_t unstored_bytes_ = 0;
-  // One of these that is far larger than any command, or none. It does not count as lag.
+  // One write in `unstored_` that is far larger than any command, if there is one. It does not
+  // count as lag.
   std::pair<model::Revision, size_t> outsized_;
   uint64_t tree_bytes_max_ = 0;
   size_t unstored_bytes_max_ = 0;
-  size_t entry_bytes_max_ = 0;  // of entries that are not committed, and of those not applied
+  // The limit on the size of the uncommitted entries, and also on that of the unapplied entries.
+  size_t entry_bytes_max_ = 0;
   uint64_t disk_free_bytes_ = ~uint64_t{0};  // free space above the reserve
   bool has_reserve_ = false;
   bool no_space_ = false;

@@ -15,7 +15,7 @@ class StoreLagTest : public PartTest {
  protected:
   StoreLagTest() : PartTest(1) {}
 
-  // The changes count as `bytes`, but share their memory.
+  // Writes an entry whose changes count as `bytes`, although they all share one buffer.
   void Write(size_t bytes) {
     const auto data = std::make_shared<std::string>(model::kMiB, 'x');
     const auto batch = std::make_shared<model::ChangeBatch>();

@@ -1,6 +1,7 @@
-// TurnBudget: how much longer the core may go on with one kind of work before it must end its turn
-// and attend to heartbeats. It is measured by the clock, so it holds on a machine of any speed. The
-// clock is read only now and then, and never in a small turn.
+// TurnBudget limits how long the core goes on with one kind of work, so that it ends its turn in
+// time to handle heartbeats. The budget is measured by the clock, so it holds on a machine of any
+// speed. To keep that cheap, the clock is read only after each kCostBetweenReadings of work, and so
+// never in a small turn. The time slice begins with the first reading.
 //
 // Owned by the replica; core thread only.
 #ifndef PANDO_REPLICA_TURN_BUDGET_H_
@@ -17,7 +18,7 @@ namespace pando::replica {
 
 class TurnBudget {
  public:
-  // In the units of Machine::CostOf.
+  // The work between two readings of the clock, in the units of Machine::CostOf.
   static constexpr uint64_t kCostBetweenReadings = 32;
 
   // Without a `clock`, the budget is never spent.
@@ -29,7 +30,7 @@ class TurnBudget {
     until_ = base::kNever;
     spent_ = false;
   }
-  // For work that was just done.
+  // Accounts for work of this cost that was just done.
   void Spend(uint64_t cost) {
     unmeasured_ += cost;
     if (unmeasured_ < kCostBetweenReadings || !clock_) return;
@@ -48,8 +49,9 @@ class TurnBudget {
   bool spent_ = false;
 };
 
-// The budget of one turn for the commands that it takes from a queue, to propose or forward them.
-// It counts bytes, because most of the work follows later, when the turn's messages are sent.
+// SendBudget limits the commands that one turn takes from a queue to propose or forward them. It
+// counts bytes and not time, because most of the work comes later, when the turn's messages are
+// sent. Pending and Leadership each own one; core thread only.
 class SendBudget {
  public:
   static constexpr size_t kBytesMax = size_t{128} << 10;

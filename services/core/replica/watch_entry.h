@@ -1,4 +1,5 @@
-// How a new watch enters the namespaces of its targets. REQUIRES: the state is not lent.
+// The checks and the costs of a new watch in the namespaces of its targets. REQUIRES: the state is
+// not on the worker.
 #ifndef PANDO_REPLICA_WATCH_ENTRY_H_
 #define PANDO_REPLICA_WATCH_ENTRY_H_
 
@@ -13,14 +14,15 @@
 
 namespace pando::replica {
 
-// Returns the first error of Machine::CheckEntry. If there is none, the session will be counted for
-// the namespaces.
+// Checks with Machine::CheckEntry that the client may use the namespace of each target, and returns
+// the first error. If there is none, it tells Joins that the session has used these namespaces.
 [[nodiscard]] model::Error EnterNamespaces(Context& ctx,
                                            const std::vector<model::WatchTarget>& targets,
                                            model::SessionId session,
                                            const std::vector<model::Identity>& identities);
 
-// Takes the cost of a new watch from its namespace's share, and returns when it may be added.
+// Charges the cost of a new watch to its tenant's allowance, and returns the time from which the
+// watch may be added.
 base::Instant ReserveWatch(Context& ctx, const std::vector<model::WatchTarget>& targets,
                            bool send_initial, const std::vector<model::Identity>& identities);
 

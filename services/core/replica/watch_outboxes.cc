@@ -43,7 +43,8 @@ void WatchOutboxes::Close(model::StreamId stream) {
 }
 
 void WatchOutboxes::EndAll() {
-  // Not through the streams, which the worker may have. They count as full until they are closed.
+  // The Outboxes are ended directly and not through watch::Streams, which the worker may have. To
+  // watch::Streams, these streams look full until their ports close them.
   std::vector<model::StreamId> ids;
   for (const auto& [id, outbox] : outboxes_) {
     if (outbox.stream != nullptr && !outbox.is_internal) ids.push_back(id);

@@ -1,5 +1,8 @@
 // WatchOutboxes: connects the watch streams to the ports that send their events to clients.
 //
+// Invariant: the Outbox of a stream that a WatchOpen has opened is in `outboxes_`, and that of a
+// multiplexed stream is in `updates_`.
+//
 // Owned by the replica; core thread only.
 #ifndef PANDO_REPLICA_WATCH_OUTBOXES_H_
 #define PANDO_REPLICA_WATCH_OUTBOXES_H_
@@ -21,7 +24,8 @@ namespace pando::replica {
 
 class WatchOutboxes : public watch::Streams::Sink {
  public:
-  // Does not use `ctx` yet, so that it can be constructed first.
+  // The constructor does not use `ctx`, so this object can be constructed before the Context, which
+  // needs it as the sink of the streams.
   explicit WatchOutboxes(Context* ctx) : ctx_(*ctx), updates_(ctx) {}
 
   bool Refuses(const io::WatchOpen& open) const {
@@ -33,7 +37,8 @@ class WatchOutboxes : public watch::Streams::Sink {
   void Drained(model::StreamId stream);
   const WatchUpdates& updates() const { return updates_; }
   WatchUpdates& updates() { return updates_; }
-  // Ends the streams of clients, because this server does not serve. The state may be lent.
+  // Ends the streams of all clients, because this server has stopped serving. Internal streams stay
+  // open. It may be called while the state is on the worker.
   void EndAll();
   // Returns true if a stream was written to since the last call.
   bool TakeWritten() { return std::exchange(wrote_streams_, false); }
@@ -49,13 +54,14 @@ class WatchOutboxes : public watch::Streams::Sink {
 
  private:
   struct Outbox {
-    std::shared_ptr<io::Stream> stream;  // null: ended, and not closed yet
+    // Null if EndAll has ended the stream, and the port has not closed it yet.
+    std::shared_ptr<io::Stream> stream;
     bool is_internal = false;
   };
 
   Context& ctx_;
   absl::flat_hash_map<model::StreamId, Outbox> outboxes_;
-  WatchUpdates updates_;  // has the Outboxes of multiplexed streams
+  WatchUpdates updates_;
   bool wrote_streams_ = false;
 };
 

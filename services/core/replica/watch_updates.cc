@@ -10,7 +10,7 @@
 namespace pando::replica {
 namespace {
 
-// Steps of one stream before the next has its turn.
+// One stream takes at most this many steps before the next stream has its turn.
 constexpr size_t kStepsInARowMax = 256;
 
 }  // namespace
@@ -42,7 +42,8 @@ void WatchUpdates::Drained(model::StreamId id) {
   Wake(id, *client);
 }
 
-// The stream may have gone past the scan's revision. The watch then starts in the past.
+// The watch starts at the revision after that of the scan. The stream may have got past that
+// revision during the scan, and the watch then starts in the past.
 void WatchUpdates::OnInitialSent(const io::InitialSent& sent) {
   Client* client = Find(sent.stream);
   if (client == nullptr) return;

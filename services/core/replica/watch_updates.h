@@ -1,9 +1,13 @@
-// WatchUpdates: carries out what the clients of multiplexed streams ask for, and has their
-// Outboxes.
+// WatchUpdates adds and cancels watches as the clients of multiplexed streams request it, and holds
+// the Outboxes of those streams.
 //
-// A stream's updates take effect in order, one watch at a time. They wait while its Outbox is full,
-// while a scan sends a watch's initial state, for the share of a watch's namespace, and while the
-// turn's budget is spent. The stream's other watches get their events meanwhile.
+// A stream's updates take effect in order, one watch at a time. They wait while the stream's Outbox
+// is full, while a scan sends a watch's initial state, while the tenant of the next watch is over
+// its allowance, and while the turn's budget is spent. The stream's other watches get their events
+// meanwhile.
+//
+// Invariant: `waiting_bytes_` is the size of the `updates` of all clients. A stream is in `ready_`
+// at most once.
 //
 // Owned by WatchOutboxes; core thread only.
 #ifndef PANDO_REPLICA_WATCH_UPDATES_H_
@@ -28,14 +32,15 @@
 
 namespace pando::replica {
 
-// Limit of the updates that wait on one server, by WatchUpdate::bytes. A stream whose update is
-// beyond it ends with OVERLOADED, unless that is small.
+// The limit on the total WatchUpdate::bytes of the updates that wait on one server. If an update
+// would exceed it, its stream ends with OVERLOADED, unless the update has at most
+// kSmallUpdateBytesMax.
 inline constexpr size_t kWaitingUpdateBytesMax = 512 * model::kMiB;
 inline constexpr size_t kSmallUpdateBytesMax = 16 * model::kKiB;
 
 class WatchUpdates {
  public:
-  // Does not use `ctx` yet.
+  // The constructor does not use `ctx`, which need not be constructed yet.
   explicit WatchUpdates(Context* ctx) : ctx_(*ctx) {}
 
   // REQUIRES: Streams has just added the stream.
@@ -46,19 +51,21 @@ class WatchUpdates {
   void OnInitialSent(const io::InitialSent& sent);
   void Close(model::StreamId id);
 
-  // Carries out updates, with a budget of its own. REQUIRES: the state is not lent.
+  // Carries out waiting updates, and renews the turn's budget for that. REQUIRES: the state is not
+  // on the worker.
   void Work();
   bool HasWork() const { return !ready_.empty(); }
   base::Instant next_deadline() const {
     return delayed_.empty() ? base::kNever : delayed_.begin()->first;
   }
 
-  // For watch::Streams::Sink. A stream that EndAll has ended counts as full.
+  // These four implement watch::Streams::Sink for multiplexed streams. A stream that EndAll has
+  // ended counts as full.
   bool TryWrite(model::StreamId id, model::WatchOutput output);
   bool Write(model::StreamId id, model::WatchOutput output);
   void Hurry(model::StreamId id, model::Revision revision);
   void End(model::StreamId id, model::Error error);
-  // Does not use the state, which may be lent.
+  // Ends all streams with `error`. It may be called while the state is on the worker.
   void EndAll(const model::Error& error);
 
  private:
@@ -67,23 +74,31 @@ class WatchUpdates {
     model::SessionId session;
     std::vector<model::Identity> identities;
     std::list<io::WatchUpdate> updates;
-    size_t steps_done = 0;  // of the first update: its adds, and then its cancels
+    // How many steps of the first update are done. Its steps are its adds, and then its cancels.
+    size_t steps_done = 0;
     // The watch whose initial state is being scanned.
     std::optional<io::WatchUpdate::Add> scanned;
-    bool full = false;      // until Drained
-    bool answered = false;  // an update was completed
-    bool ready = false;     // is in ready_
-    bool reserved = false;  // the cost of the next add is taken from its share
-    bool delayed = false;   // is in delayed_
+    // The Outbox is full. Drained resets this.
+    bool full = false;
+    // At least one update of the stream has been completed.
+    bool answered = false;
+    // The stream is in `ready_`, or Work is running its steps.
+    bool ready = false;
+    // The cost of the next watch to add has been charged to its tenant already.
+    bool reserved = false;
+    // The stream is in `delayed_`.
+    bool delayed = false;
 
     bool MayStep() const { return !updates.empty() && !full && !scanned && !delayed; }
   };
 
   Client* Find(model::StreamId id);
+  // Puts the stream into `ready_` if it can take a step and is not there yet.
   void Wake(model::StreamId id, Client& client);
-  // Returns true if the add has to wait for its namespace's share.
+  // Charges the watch to its tenant's allowance, once. Returns true if the watch has to wait for
+  // that allowance; the stream is then in `delayed_`.
   bool Delay(model::StreamId id, Client& client, const io::WatchUpdate::Add& add);
-  // These may end the stream, which destroys `client`.
+  // Step and AddWatch may end the stream, which destroys `client`.
   void Step(model::StreamId id, Client& client);
   void AddWatch(model::StreamId id, Client& client, io::WatchUpdate::Add add);
   // Ends the watch and returns false if the client may not enter one of its namespaces.
@@ -93,8 +108,10 @@ class WatchUpdates {
 
   Context& ctx_;
   absl::node_hash_map<model::StreamId, Client> clients_;
-  std::deque<model::StreamId> ready_;  // may include streams that are gone
-  absl::btree_set<std::pair<base::Instant, model::StreamId>> delayed_;  // the same
+  // The streams that can take a step, and those that wait for an allowance until the given time.
+  // Both may include streams that have been closed since.
+  std::deque<model::StreamId> ready_;
+  absl::btree_set<std::pair<base::Instant, model::StreamId>> delayed_;
   size_t waiting_bytes_ = 0;
 };
 
