@@ -12,7 +12,7 @@ size_t MemoryOf(const Waiter& waiter) { return waiter.bytes + sizeof waiter + 12
 }  // namespace
 
 WaitQueue::QueueId WaitQueue::QueueOf(const std::optional<Demand>& demand) {
-  if (!demand) return {{}, Kind::kFree};
+  if (!demand) return {{}, Kind::kUnlimited};
   return {demand->tenant, demand->writes > 0 ? Kind::kWrite : Kind::kRead};
 }
 
@@ -42,7 +42,7 @@ std::optional<model::NamespaceId> WaitQueue::AccountOf(const Waiter& waiter) con
   return waiter.demand ? std::optional(waiter.demand->tenant) : std::nullopt;
 }
 
-bool WaitQueue::HasRoomFor(const Waiter& waiter) const {
+bool WaitQueue::FitsMemoryLimit(const Waiter& waiter) const {
   const std::optional<model::NamespaceId> account = AccountOf(waiter);
   const auto used = account ? bytes_of_.find(*account) : bytes_of_.end();
   return used == bytes_of_.end() || used->second + MemoryOf(waiter) <=
@@ -111,8 +111,8 @@ base::Instant WaitQueue::next_ready() const {
 
 std::optional<Waiter> WaitQueue::TakeReady(base::Instant now) {
   // Requests without a demand come first. They include those that open and renew sessions.
-  if (const auto free = queues_.find(QueueOf(std::nullopt)); free != queues_.end()) {
-    return Remove(free->second.turns.begin()->second);
+  if (const auto unlimited = queues_.find(QueueOf(std::nullopt)); unlimited != queues_.end()) {
+    return Remove(unlimited->second.turns.begin()->second);
   }
   auto next = queues_.upper_bound(last_served_);
   for (size_t left = queues_.size(); left > 0; --left, ++next) {

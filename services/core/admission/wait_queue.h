@@ -77,7 +77,7 @@ class WaitQueue {
   bool MustWait(const Demand& demand, base::Instant now) const;
   // Returns false if the request would take its tenant over the memory limit above. It should then
   // be refused.
-  bool HasRoomFor(const Waiter& waiter) const;
+  bool FitsMemoryLimit(const Waiter& waiter) const;
   void Add(Waiter waiter);
 
   // Removes and returns a request that may go ahead at `now`, and charges its demand to the
@@ -106,7 +106,7 @@ class WaitQueue {
  private:
   // Identifies a waiter. Keys increase in the order of arrival.
   using Key = uint64_t;
-  enum class Kind : uint8_t { kFree, kRead, kWrite };
+  enum class Kind : uint8_t { kUnlimited, kRead, kWrite };
   using QueueId = std::pair<model::NamespaceId, Kind>;
   struct Entry {
     Waiter waiter;

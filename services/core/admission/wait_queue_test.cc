@@ -186,15 +186,15 @@ TEST_F(WaitQueueTest, MemoryIsLimitedForEachShare) {
     return waiter;
   };
   queue_.Add(sized("/a", WaitQueue::kTenantBytesMax - 4 * model::kKiB, 1));
-  EXPECT_TRUE(queue_.HasRoomFor(sized("/a", 1)));
-  EXPECT_FALSE(queue_.HasRoomFor(sized("/a", 4 * model::kKiB)));
-  EXPECT_FALSE(queue_.HasRoomFor(sized("/b", 4 * model::kKiB, 1)));
+  EXPECT_TRUE(queue_.FitsMemoryLimit(sized("/a", 1)));
+  EXPECT_FALSE(queue_.FitsMemoryLimit(sized("/a", 4 * model::kKiB)));
+  EXPECT_FALSE(queue_.FitsMemoryLimit(sized("/b", 4 * model::kKiB, 1)));
   queue_.Add(sized("/b", 1));
-  EXPECT_TRUE(queue_.HasRoomFor(sized("/b", WaitQueue::kTenantBytesMin)));
+  EXPECT_TRUE(queue_.FitsMemoryLimit(sized("/b", WaitQueue::kTenantBytesMin)));
   queue_.Add(sized("/outside", WaitQueue::kBytesMax));
-  EXPECT_FALSE(queue_.HasRoomFor(sized("/b", WaitQueue::kTenantBytesMin)));
+  EXPECT_FALSE(queue_.FitsMemoryLimit(sized("/b", WaitQueue::kTenantBytesMin)));
   EXPECT_EQ(queue_.TakeLane(model::LaneId(1)).size(), 1u);
-  EXPECT_TRUE(queue_.HasRoomFor(sized("/a", 4 * model::kKiB)));
+  EXPECT_TRUE(queue_.FitsMemoryLimit(sized("/a", 4 * model::kKiB)));
 }
 
 TEST_F(WaitQueueTest, FloodIsSlowedAsFarAsAnotherShareIsActive) {

@@ -25,7 +25,7 @@ void AdminRequests::Add(io::Administer request, base::Instant deadline, Responde
              .until = std::min(deadline, ctx_.now + kAdminTimeout),
              .term = ctx_.raft.term()};
   if (const auto* remove = std::get_if<io::RemoveMember>(&pending.request.operation)) {
-    pending.was_there = ctx_.state.machine().membership().Find(remove->id) != nullptr;
+    pending.member_existed = ctx_.state.machine().membership().Find(remove->id) != nullptr;
   }
   Send(id, pending);
 }
@@ -98,7 +98,7 @@ void AdminRequests::OnReply(model::ServerId from, const io::AdminReply& reply) {
   }
   if (from != ctx_.options.id && from != ctx_.raft.leader()) return;
   // An earlier leader may have removed the member and crashed before it replied.
-  const bool gone = reply.error.reason == model::Reason::kNoNode && pending.was_there;
+  const bool gone = reply.error.reason == model::Reason::kNoNode && pending.member_existed;
   if (reply.error.ok() || gone) {
     pending.answer_at = std::max(reply.revision, model::Revision(1));
     return;

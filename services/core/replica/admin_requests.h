@@ -52,7 +52,7 @@ class AdminRequests {
     // operation is known to be done.
     model::Revision answer_at;
     // For a removal: the member existed when the request arrived.
-    bool was_there = false;
+    bool member_existed = false;
   };
 
   bool AdaptToOlderServers(io::AdminOperation* operation, const Responder& responder);

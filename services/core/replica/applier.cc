@@ -124,11 +124,11 @@ void Applier::StartJob() {
   const std::shared_ptr<const model::Command> command = std::move(long_command_);
   const auto applied = std::make_shared<machine::Applied>();
   jobs_.Start(
-      [entry, command, applied](LendableState::Contents& lent) {
-        const std::shared_ptr<const model::Namespaces> before = lent.machine->namespaces();
-        *applied = lent.machine->ApplyWithKeyReferences(entry->index, *command);
-        if (lent.machine->namespaces() != before) return;
-        lent.streams.Match(entry->index, applied->changes);
+      [entry, command, applied](LendableState::Contents& contents) {
+        const std::shared_ptr<const model::Namespaces> before = contents.machine->namespaces();
+        *applied = contents.machine->ApplyWithKeyReferences(entry->index, *command);
+        if (contents.machine->namespaces() != before) return;
+        contents.streams.Match(entry->index, applied->changes);
       },
       [this, entry, command, applied] {
         Finish(*entry, std::move(*applied), command.get());

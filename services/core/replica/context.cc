@@ -147,7 +147,7 @@ void Context::Answer(const Responder& responder, model::SessionId session, model
   // during that time are those to keep-alives, which show no nodes and so need not wait for watch
   // events.
   const model::Revision due =
-      session && !state.lent() ? state.streams().BeforeReply(session) : model::Revision();
+      session && !state.on_worker() ? state.streams().BeforeReply(session) : model::Revision();
   lanes.Answer(responder, std::move(reply), due);
 }
 

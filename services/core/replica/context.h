@@ -81,11 +81,11 @@ class Context {
 
   // Returns true if work that needs the state may be done now: the worker does not have the state,
   // and the turn's budget is not spent.
-  bool MayWork() const { return !state.lent() && !budget.spent(); }
+  bool MayWork() const { return !state.on_worker() && !budget.spent(); }
   // Returns true if the requests that need the state are refused instead of waiting for it, because
   // the server is shutting down or a job has stalled on the worker.
   bool RefusesAll() const {
-    return shutting_down || (state.lent() && serving.state() == Serving::State::kStalled);
+    return shutting_down || (state.on_worker() && serving.state() == Serving::State::kStalled);
   }
   // Returns the error for a request that is refused because this server does not serve.
   model::Error NotServing() const;

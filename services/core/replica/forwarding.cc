@@ -83,7 +83,7 @@ void Forwarding::OnApplied(const model::Command& command, model::Reply&& reply) 
 
 // Answers the commands of this server that the snapshot includes. Their replies are known only if
 // the session has kept them.
-void Forwarding::AnswerCovered() {
+void Forwarding::AnswerCommandsInSnapshot() {
   const model::SourceNumber last = ctx_.state.machine().LastNumberOf(pending_.source());
   for (; pending_.size() > 0 && pending_.first_number() <= last;
        pending_.RemoveApplied(pending_.first_number())) {

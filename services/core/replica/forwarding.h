@@ -31,7 +31,7 @@ class Forwarding {
   // the server if it is not the oldest pending command: another process has then sent it.
   void OnApplied(const model::Command& command, model::Reply&& reply);
   // Called after a snapshot was installed. Answers the pending commands that the snapshot includes.
-  void AnswerCovered();
+  void AnswerCommandsInSnapshot();
   // Answers the commands whose deadline has passed with an error. They keep their numbers.
   void RefuseExpired();
 

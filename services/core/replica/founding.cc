@@ -16,7 +16,7 @@ namespace {
 
 // A formation that takes longer than this causes a warning. Servers that are started together have
 // connected by then.
-constexpr base::Duration kFormingPatience = std::chrono::seconds(3);
+constexpr base::Duration kFormingWarningDelay = std::chrono::seconds(3);
 // A server whose flags name only itself waits this long for former peers before it founds an
 // ensemble. Servers retry a member that is down more often than this (peer::Options::backoff_max).
 constexpr base::Duration kLoneFounderWait = std::chrono::milliseconds(400);
@@ -25,7 +25,7 @@ constexpr base::Duration kLoneFounderWait = std::chrono::milliseconds(400);
 
 // If the membership has another storage id for this server, its data was lost. It must then neither
 // stand for election nor vote.
-void Founding::CheckOwnPlace() {
+void Founding::CheckOwnStorageId() {
   const model::Member* self = ctx_.raft.membership().Find(ctx_.options.id);
   const bool founder = !ctx_.options.initial_membership.members.empty();
   if (self == nullptr || !self->storage || self->storage == ctx_.options.storage) return;
@@ -33,16 +33,16 @@ void Founding::CheckOwnPlace() {
 }
 
 void Founding::CheckRejoined() {
-  if (ctx_.state.lent()) return;
+  if (ctx_.state.on_worker()) return;
   // The log of a restored ensemble may have no membership entry until its members first change. The
   // membership that Raft started with counts until then.
   const model::Membership& applied = ctx_.state.machine().membership();
   const bool only_initial = applied.members.empty() && ctx_.state.cluster();
   const model::Member* self =
       (only_initial ? ctx_.raft.membership() : applied).Find(ctx_.options.id);
-  const bool has_place = self != nullptr && self->storage == ctx_.options.storage;
+  const bool is_member = self != nullptr && self->storage == ctx_.options.storage;
   const bool early = Is(model::Mutant::kRepairEndsEarly) && ctx_.Follows();
-  if ((!has_place || self->becomes_voter) && !early) return;
+  if ((!is_member || self->becomes_voter) && !early) return;
   rejoining_ = false;
   if (std::exchange(ctx_.lost_data, false)) {
     ctx_.LogEvent("this server has its data and its place in the ensemble back");
@@ -58,9 +58,9 @@ base::Instant Founding::next_deadline() const {
 // announcement. It then gets neither a reply nor a membership, and learns of the loss only from the
 // leader's refusal.
 void Founding::OnRefused(const io::PeerRefused& refused) {
-  const bool unplaced =
+  const bool lacks_membership =
       !ctx_.options.initial_membership.members.empty() && ctx_.raft.membership().members.empty();
-  if (unplaced && refused.refusal == io::Refusal::kWrongStorage && ctx_.Follows() &&
+  if (lacks_membership && refused.refusal == io::Refusal::kWrongStorage && ctx_.Follows() &&
       refused.peer == ctx_.raft.leader()) {
     OnDataLost("the leader");
   }
@@ -104,7 +104,7 @@ void Founding::WarnOfIgnoredFlags() {
 void Founding::RemindMissingFounders() {
   // Members that have not replied may have had no channel to do so.
   for (const model::ServerId id : ctx_.forming->Missing()) Announce(id);
-  if (ctx_.now >= ctx_.started + kFormingPatience) ctx_.Warn(ctx_.NotServing().detail);
+  if (ctx_.now >= ctx_.started + kFormingWarningDelay) ctx_.Warn(ctx_.NotServing().detail);
 }
 
 void Founding::WarnOfOtherList(model::ServerId other, const model::Membership& list) {
@@ -138,8 +138,8 @@ void Founding::On(const io::PeerHello& from, const io::Announce& announce) {
   }
   if (ctx_.forming->Disagrees(from.id)) return WarnOfOtherList(from.id, announce.initial);
   const io::AnnounceReply reply = ctx_.forming->ReplyTo(from.id, announce);
-  if (after || !answering_.empty()) {
-    answering_.push_back({after ? after : answering_.back().after, from.id, reply});
+  if (after || !deferred_replies_.empty()) {
+    deferred_replies_.push_back({after ? after : deferred_replies_.back().after, from.id, reply});
   } else {
     ctx_.Enqueue(from.id, reply);
   }
@@ -161,9 +161,9 @@ void Founding::On(const io::PeerHello& from, const io::AnnounceReply& reply) {
 }
 
 void Founding::OnPersisted(raft::AppendId id) {
-  while (!answering_.empty() && answering_.front().after <= id) {
-    ctx_.Enqueue(answering_.front().to, answering_.front().reply);
-    answering_.pop_front();
+  while (!deferred_replies_.empty() && deferred_replies_.front().after <= id) {
+    ctx_.Enqueue(deferred_replies_.front().to, deferred_replies_.front().reply);
+    deferred_replies_.pop_front();
   }
 }
 

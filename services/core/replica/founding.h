@@ -57,11 +57,11 @@ class Founding {
 
   // Checks whether the membership has another storage id for this server, which means that its data
   // was lost. Must be called when the membership has changed.
-  void CheckOwnPlace();
+  void CheckOwnStorageId();
   void WarnOfIgnoredFlags();
 
  private:
-  struct Answering {
+  struct DeferredReply {
     raft::AppendId after;
     model::ServerId to;
     io::AnnounceReply reply;
@@ -79,7 +79,7 @@ class Founding {
   PeerDirectory& peers_;
   bool rejoining_ = true;
   // The replies that wait until the append `after`, which has the formation record, is on disk.
-  std::deque<Answering> answering_;
+  std::deque<DeferredReply> deferred_replies_;
 };
 
 }  // namespace pando::replica

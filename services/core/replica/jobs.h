@@ -31,12 +31,12 @@ class Jobs {
     started_ = ctx_.now;
     finish_ = std::move(finish);
     ctx_.adapters.worker->Run(
-        [state = ctx_.state.Lend(), work = std::move(work)] { work(*state); });
+        [state = ctx_.state.HandToWorker(), work = std::move(work)] { work(*state); });
   }
   // Called when the worker has finished the job. Takes the state back, and runs `finish`.
   void OnDone() {
-    CHECK(ctx_.state.lent());
-    ctx_.state.TakeBack();
+    CHECK(ctx_.state.on_worker());
+    ctx_.state.TakeFromWorker();
     std::exchange(finish_, nullptr)();
   }
   // Returns the time since the last job was started.

@@ -86,7 +86,7 @@ void Leadership::Tick() {
   membership_changes_.Tick();
   storage_.TransferIfOverloaded(
       slow_leader_.Update(ctx_.now, ctx_.raft.persisted(), ctx_.raft.committed()));
-  if (!ctx_.raft.MayPropose() || ctx_.state.lent()) return;
+  if (!ctx_.raft.MayPropose() || ctx_.state.on_worker()) return;
   RaiseVersion();
   FollowWallClock();
   if (ctx_.IsLeaderReady()) {
@@ -98,7 +98,7 @@ void Leadership::Tick() {
 }
 
 base::Instant Leadership::NextDeadline() const {
-  if (!ctx_.raft.MayPropose() || ctx_.state.lent()) return base::kNever;
+  if (!ctx_.raft.MayPropose() || ctx_.state.on_worker()) return base::kNever;
   return expiry_round_ || !ctx_.IsLeaderReady() ? next_reap_
                                                 : std::min(next_reap_, leases_.NextDeadline());
 }
@@ -138,7 +138,7 @@ void Leadership::On(const io::PeerHello& from, io::Forward forward) {
 // Accepts commands in the order of their numbers, without gaps or repetitions. The machine checks
 // this again; here it only keeps repetitions out of the log.
 void Leadership::ProposeForwarded(const model::Source& from, const io::Forward& forward) {
-  auto& [start, next] = taken_[from.storage];
+  auto& [start, next] = next_numbers_[from.storage];
   if (start > from.start) return;
   if (start < from.start) {
     if (!forward.from_oldest) return;

@@ -97,7 +97,8 @@ class Leadership {
   bool expiry_confirmed_ = false;  // kExpiryRead was granted
   // For each server that forwards commands: its newest start, and the number of the next command
   // that is accepted from that start.
-  absl::btree_map<model::StorageId, std::pair<model::StartCount, model::SourceNumber>> taken_;
+  absl::btree_map<model::StorageId, std::pair<model::StartCount, model::SourceNumber>>
+      next_numbers_;
   GroupCommit group_commit_;
   SlowLeader slow_leader_;
   // The forwarded commands that are not proposed yet. Each follower limits its own to

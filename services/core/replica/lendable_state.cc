@@ -7,14 +7,14 @@ LendableState::LendableState(std::shared_ptr<Contents> contents)
   CopySessions();
 }
 
-std::shared_ptr<LendableState::Contents> LendableState::Lend() {
-  CHECK(!lent());
-  lent_ = summary();
+std::shared_ptr<LendableState::Contents> LendableState::HandToWorker() {
+  CHECK(!on_worker());
+  summary_before_job_ = summary();
   return contents_;
 }
 
 void LendableState::ReplaceMachine(std::unique_ptr<machine::Machine> machine) {
-  CHECK(!lent());
+  CHECK(!on_worker());
   contents_->machine = std::move(machine);
   CopySessions();
 }
@@ -28,7 +28,7 @@ void LendableState::UpdateSession(model::SessionId id) {
 }
 
 LendableState::Summary LendableState::summary() const {
-  if (lent_) return *lent_;
+  if (summary_before_job_) return *summary_before_job_;
   const machine::Machine& machine = *contents_->machine;
   return {.applied = machine.applied(),
           .cluster = machine.cluster(),

@@ -64,18 +64,18 @@ class LendableState {
 
   explicit LendableState(std::shared_ptr<Contents> contents);
 
-  std::shared_ptr<Contents> Lend();
-  void TakeBack() { lent_.reset(); }
-  bool lent() const { return lent_.has_value(); }
+  std::shared_ptr<Contents> HandToWorker();
+  void TakeFromWorker() { summary_before_job_.reset(); }
+  bool on_worker() const { return summary_before_job_.has_value(); }
 
-  // --- REQUIRES: not lent ---------------------------------------------------------------------
+  // --- REQUIRES: the state is not on the worker ------------------------------------------------
 
   machine::Machine& machine() const {
-    CHECK(!lent());
+    CHECK(!on_worker());
     return *contents_->machine;
   }
   watch::Streams& streams() const {
-    CHECK(!lent());
+    CHECK(!on_worker());
     return contents_->streams;
   }
   void ReplaceMachine(std::unique_ptr<machine::Machine> machine);
@@ -88,12 +88,14 @@ class LendableState {
     return true;
   }
 
-  // --- At any time; while it is lent, as of before the job ------------------------------------
+  // --- At any time; during a job, these return the values from before it -----------------------
 
   Summary summary() const;
-  model::Revision applied() const { return lent_ ? lent_->applied : contents_->machine->applied(); }
+  model::Revision applied() const {
+    return summary_before_job_ ? summary_before_job_->applied : contents_->machine->applied();
+  }
   model::ClusterId cluster() const {
-    return lent_ ? lent_->cluster : contents_->machine->cluster();
+    return summary_before_job_ ? summary_before_job_->cluster : contents_->machine->cluster();
   }
   // Returns the copy of a session, or null if there is no such session. The copy's
   // `first_outstanding` is not kept up to date.
@@ -107,14 +109,14 @@ class LendableState {
 
   // Returns the machine even if the state is on the worker. This is for tests, whose worker runs on
   // the core's thread.
-  const machine::Machine& machine_even_if_lent() const { return *contents_->machine; }
+  const machine::Machine& machine_unchecked() const { return *contents_->machine; }
 
  private:
   void CopySessions();
 
   const std::shared_ptr<Contents> contents_;
   // Set exactly while the state is on the worker.
-  std::optional<Summary> lent_;
+  std::optional<Summary> summary_before_job_;
   // A copy of the machine's sessions. It is kept up to date all the time: copying it at the start
   // of each job would make the cost of a job depend on the number of sessions.
   Sessions sessions_;

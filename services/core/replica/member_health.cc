@@ -72,9 +72,9 @@ Health MemberHealth::Judge(const model::Member& member, Observed* observed) cons
     observed->behind = ctx_.serving.lags();
     observed->reported = ctx_.now;
   }
-  const base::Duration patience = ctx_.silence_max();
+  const base::Duration silence_max = ctx_.silence_max();
   const bool slow_disk =
-      observed->disk_wait_ms >= kSlowDiskMs && ctx_.now < observed->reported + patience;
+      observed->disk_wait_ms >= kSlowDiskMs && ctx_.now < observed->reported + silence_max;
   const auto unless_slow_disk = [slow_disk](Health health) {
     return slow_disk ? Health::kSlowDisk : health;
   };
@@ -83,7 +83,7 @@ Health MemberHealth::Judge(const model::Member& member, Observed* observed) cons
     // A slow disk can make a member seem unreachable, because a server answers no heartbeat until
     // the leader's term is on its disk.
     if (hello == nullptr || hello->storage != member.storage ||
-        ctx_.now >= progress->heard + patience) {
+        ctx_.now >= progress->heard + silence_max) {
       observed->lag = {};
       return unless_slow_disk(Health::kUnreachable);
     }

@@ -22,7 +22,7 @@ using model::Reason;
 
 // The channels of a server that has asked for its own removal stay open this long, so that it gets
 // the reply.
-constexpr base::Duration kFarewell = std::chrono::seconds(1);
+constexpr base::Duration kRemovedChannelGrace = std::chrono::seconds(1);
 
 Error NoSuchMember(model::ServerId id) {
   return {.reason = Reason::kNoNode, .detail = absl::StrCat("there is no member ", id.value())};
@@ -36,7 +36,7 @@ Error NoMajority() {
 // Returns the member `row` with the addresses and versions that its server has announced. The
 // member keeps its listing (model/membership.h), unless it has moved to addresses other than the
 // listed ones.
-model::Member Described(const model::Member& row, model::Member announced) {
+model::Member WithAnnouncement(const model::Member& row, model::Member announced) {
   const bool moved = !base::SameAddress(row.peer_address, announced.peer_address) ||
                      row.zookeeper_address != announced.zookeeper_address;
   const bool same_host =
@@ -57,7 +57,7 @@ void MembershipChanges::Execute(model::ServerId from, const io::AdminRequest& re
 
 void MembershipChanges::Execute(Origin origin, const io::AdminOperation& operation) {
   const bool changes = !std::holds_alternative<io::TransferLeadership>(operation);
-  if (changes && (!ctx_.IsLeaderReady() || ctx_.state.lent())) {
+  if (changes && (!ctx_.IsLeaderReady() || ctx_.state.on_worker())) {
     deferred_operations_.emplace_back(origin, operation);
     return;
   }
@@ -65,7 +65,7 @@ void MembershipChanges::Execute(Origin origin, const io::AdminOperation& operati
 }
 
 void MembershipChanges::ExecuteDeferred() {
-  if (deferred_operations_.empty() || !ctx_.IsLeaderReady() || ctx_.state.lent()) return;
+  if (deferred_operations_.empty() || !ctx_.IsLeaderReady() || ctx_.state.on_worker()) return;
   for (const auto& [origin, operation] : std::exchange(deferred_operations_, {})) {
     Execute(origin, operation);
   }
@@ -98,7 +98,7 @@ void MembershipChanges::Execute(Origin origin, const io::AddMember& add) {
   }
   model::Member member = add.member;
   member.role = model::Member::Role::kLearner;
-  if (Error error = CheckRoomForVoter(add.member); member.becomes_voter && !error.ok()) {
+  if (Error error = CheckVoterLimit(add.member); member.becomes_voter && !error.ok()) {
     if (origin.id != 0) return Reply(origin, std::move(error));
     member.becomes_voter = false;
   }
@@ -128,7 +128,7 @@ void MembershipChanges::Execute(Origin origin, const io::ChangeMember& change) {
           origin, {.reason = Reason::kBehind,
                    .detail = absl::StrCat("member ", change.id.value(), " has not caught up yet")});
     }
-    if (Error error = CheckRoomForVoter(before); votes && !error.ok()) {
+    if (Error error = CheckVoterLimit(before); votes && !error.ok()) {
       return Reply(origin, std::move(error));
     }
     member->role = votes && may_vote ? Role::kVoter : Role::kLearner;
@@ -158,7 +158,7 @@ bool MembershipChanges::HasCaughtUp(const model::Member& learner) const {
 
 // Returns an error if making `learner` a voter would exceed kVotersMax. Other learners that are to
 // become voters count as voters, so that none of them waits for ever.
-Error MembershipChanges::CheckRoomForVoter(const model::Member& learner) const {
+Error MembershipChanges::CheckVoterLimit(const model::Member& learner) const {
   size_t others = 0;
   for (const model::Member& member : ctx_.raft.membership().members) {
     others += member.id != learner.id &&
@@ -249,7 +249,7 @@ void MembershipChanges::OnMembershipApplied(model::Revision revision) {
       Reply(reply.origin, reply.error, revision);
       const bool removed =
           reply.origin.from && ctx_.raft.membership().Find(reply.origin.from) == nullptr;
-      if (removed) recheck_channels_at_ = ctx_.now + kFarewell;
+      if (removed) recheck_channels_at_ = ctx_.now + kRemovedChannelGrace;
     }
   }
   // Refuses the channels of removed servers, which tells those servers why they are disconnected.
@@ -274,10 +274,10 @@ void MembershipChanges::FollowAnnouncements() {
     const io::PeerHello* hello = peers_.FindServerOf(member);
     const bool is_self = member.id == ctx_.options.id;
     if (!is_self && hello == nullptr) continue;
-    model::Member described = Described(member, is_self ? ctx_.options.self : hello->self);
+    model::Member described = WithAnnouncement(member, is_self ? ctx_.options.self : hello->self);
     if (!is_self) described.storage = hello->storage;
     if (!is_self && !member.storage && hello->wants_vote && ctx_.HasSelfRepairVersion()) {
-      described.becomes_voter = CheckRoomForVoter(member).ok();
+      described.becomes_voter = CheckVoterLimit(member).ok();
     }
     if (member == described) continue;
     member = std::move(described);
@@ -297,7 +297,7 @@ void MembershipChanges::RepairOrPromote() {
     model::Member changed = member;
     std::string event = absl::StrCat("server ", member.id.value());
     if (const io::PeerHello* hello = peers_.FindReplacement(member)) {
-      changed = Described(member, hello->self);
+      changed = WithAnnouncement(member, hello->self);
       changed.storage = hello->storage;
       if (member.role == Role::kVoter && !Is(model::Mutant::kReplacementKeepsVote)) {
         changed.role = Role::kLearner;

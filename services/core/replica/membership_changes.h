@@ -70,7 +70,7 @@ class MembershipChanges {
   void Execute(Origin origin, const io::TransferLeadership& transfer);
   void RepairOrPromote();
   bool HasCaughtUp(const model::Member& learner) const;
-  model::Error CheckRoomForVoter(const model::Member& learner) const;
+  model::Error CheckVoterLimit(const model::Member& learner) const;
   model::Error CheckConfig(const Origin& origin) const;
   void HandOverFirst(Origin origin);
   void Propose(Origin origin, const model::Membership& next);

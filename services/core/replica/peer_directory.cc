@@ -59,9 +59,9 @@ void PeerDirectory::UpdatePeers() {
   hello.self = ctx_.options.self;
 
   std::vector<io::PeerAddress> peers;
-  const bool placeless = ctx_.KnownMembers().members.empty();
+  const bool has_no_members = ctx_.KnownMembers().members.empty();
   const model::Membership& members =
-      placeless ? ctx_.options.initial_membership : ctx_.KnownMembers();
+      has_no_members ? ctx_.options.initial_membership : ctx_.KnownMembers();
   for (const model::Member& member : members.members) {
     if (member.id != ctx_.options.id) peers.push_back({member.id, AddressOf(member)});
   }
@@ -69,7 +69,7 @@ void PeerDirectory::UpdatePeers() {
     const std::string& address = channel.hello.self.peer_address;
     if (members.Find(id) == nullptr && !address.empty()) peers.push_back({id, address});
   }
-  if (placeless) {
+  if (has_no_members) {
     for (const std::string& address : ctx_.options.join_addresses) peers.push_back({{}, address});
   }
   auto next = std::make_pair(std::move(hello), std::move(peers));
@@ -106,11 +106,12 @@ void PeerDirectory::OnRefused(const io::PeerRefused& refused) {
   // If this server serves under a leader other than the refusing server, that leader has accepted
   // its log, and stopping would only cost the ensemble a voter. This does not hold for the only
   // voter, whose log nobody else has accepted.
-  const bool taken_in = ctx_.serving.state() == Serving::State::kServing && ctx_.raft.leader() &&
-                        ctx_.raft.leader() != refused.peer && ctx_.Voters().size() > 1;
+  const bool accepted_by_leader = ctx_.serving.state() == Serving::State::kServing &&
+                                  ctx_.raft.leader() && ctx_.raft.leader() != refused.peer &&
+                                  ctx_.Voters().size() > 1;
   const bool log_lost = (refused.refusal == io::Refusal::kLogLost ||
                          refused.refusal == io::Refusal::kLogLostRepair) &&
-                        !taken_in;
+                        !accepted_by_leader;
   if (knows && refused.refusal == io::Refusal::kTooOld) {
     return ctx_.Stop(base::ExitStatus::kBinaryTooOld, what);
   }
@@ -137,8 +138,8 @@ std::optional<PeerDirectory::Rejection> PeerDirectory::CheckHello(const io::Peer
   }
   // Until a restored ensemble has a cluster id, its servers recognise each other by the backup that
   // they started with. Servers of the old ensemble or from other backups are refused.
-  const bool unnamed = ctx_.state.summary().origin != 0 && !ctx_.state.cluster();
-  if (unnamed && hello.origin != ctx_.state.summary().origin) {
+  const bool awaits_cluster_id = ctx_.state.summary().origin != 0 && !ctx_.state.cluster();
+  if (awaits_cluster_id && hello.origin != ctx_.state.summary().origin) {
     return Rejection{
         io::Refusal::kWrongCluster,
         absl::StrCat("server ", hello.id.value(),
@@ -227,9 +228,9 @@ io::Refusal PeerDirectory::RefusalOfOldCopy(const io::PeerHello& hello) const {
 void PeerDirectory::OnOpened(io::PeerOpened opened) {
   const io::PeerHello& hello = opened.hello;
   if (hello.id == ctx_.options.id || !hello.id || !hello.storage) return;
-  const bool stranger =
+  const bool of_other_cluster =
       hello.cluster && ctx_.state.cluster() && hello.cluster != ctx_.state.cluster();
-  if (stranger || !probation_.Add(opened, ctx_.now)) OpenChannel(std::move(opened));
+  if (of_other_cluster || !probation_.Add(opened, ctx_.now)) OpenChannel(std::move(opened));
 }
 
 void PeerDirectory::EndProbations() {
@@ -407,7 +408,7 @@ bool PeerDirectory::AsksToJoin(const io::PeerHello& hello) const {
   return hello.joins || (IsInvited(hello.id) && MayHaveOurLog(hello));
 }
 
-void PeerDirectory::OnStrangerAnswered(model::ServerId id) {
+void PeerDirectory::OnNonMemberAnswered(model::ServerId id) {
   channels_.AnsweredHeartbeat(id);
   ReviewSoon();
 }

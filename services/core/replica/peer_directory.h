@@ -79,7 +79,7 @@ class PeerDirectory {
   void Invite(model::ServerId id);
   // For a leader: notes that a server that is not a member has answered a heartbeat. This proves
   // that it runs at the address of the member with its id.
-  void OnStrangerAnswered(model::ServerId id);
+  void OnNonMemberAnswered(model::ServerId id);
   // For a leader: returns the connected server that is `member`, or null. If the member has no
   // storage id yet, that is the server that is to become this member.
   const io::PeerHello* FindServerOf(const model::Member& member) const;

@@ -37,7 +37,7 @@ bool ReadsNodes(const io::Request& request) {
          std::holds_alternative<io::ReadHistory>(request.body);
 }
 
-bool IsUrgent(const io::Request& request, const Responder& responder) {
+bool BypassesQueues(const io::Request& request, const Responder& responder) {
   return !responder.lane &&
          (std::holds_alternative<io::KeepAlive>(request.body) || AsksForStatus(request));
 }
@@ -57,8 +57,8 @@ void ReadPath::OnRead(io::Request&& arrived, Responder responder) {
   read.at_front = ctx_.lanes.MayRead(read.responder);
   // If min_revision is beyond a leader's log, a majority must confirm the leader before it may
   // answer that no such revision exists.
-  const bool doubtful = ctx_.IsLeader() && request.min_revision > ctx_.LastKnown();
-  read.granted = request.consistency != io::Consistency::kLinearizable && !doubtful;
+  const bool needs_confirmation = ctx_.IsLeader() && request.min_revision > ctx_.LastKnown();
+  read.granted = request.consistency != io::Consistency::kLinearizable && !needs_confirmation;
   if (!Is(model::Mutant::kMinRevisionIgnored)) read.needs = request.min_revision;
   read.deadline = std::min(request.deadline,
                            ctx_.now + std::chrono::milliseconds(model::kMinRevisionWaitMsMax));
@@ -126,7 +126,7 @@ void ReadPath::Run(Read&& queued) {
 
 // Runs a read that waits for nothing but the core, or queues it if it is long or the core is busy.
 void ReadPath::StartRead(Read&& read) {
-  if (IsUrgent(read.request, read.responder)) return RunRead(std::move(read));
+  if (BypassesQueues(read.request, read.responder)) return RunRead(std::move(read));
   if (!ctx_.MayWork()) return read_queue_.Add(std::move(read), ReadQueue::Length::kShort);
   const uint64_t cost = CostOf(read);
   if (jobs_.IsLong(cost)) return read_queue_.Add(std::move(read), ReadQueue::Length::kLong);
@@ -242,7 +242,7 @@ void ReadPath::StartJob(Read&& queued) {
       std::make_shared<const model::Query>(std::get<model::Query>(std::move(queued.request.body)));
   const auto reply = std::make_shared<model::Reply>();
   jobs_.Start(
-      [query, reply](LendableState::Contents& lent) { *reply = lent.machine->Query(*query); },
+      [query, reply](LendableState::Contents& state) { *reply = state.machine->Query(*query); },
       [this, responder = queued.responder, query, reply] {
         AnswerQuery(responder, *query, std::move(*reply));
       });

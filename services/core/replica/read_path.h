@@ -31,7 +31,7 @@ bool ReadsNodes(const io::Request& request);
 // Returns true for a unary keep-alive or request for the status. Such a request bypasses the
 // WaitQueue and the ReadQueue, because it is cheap and can be answered while the worker has the
 // state.
-bool IsUrgent(const io::Request& request, const Responder& responder);
+bool BypassesQueues(const io::Request& request, const Responder& responder);
 
 class ReadPath {
  public:

@@ -164,12 +164,12 @@ void Replica::OnRaftMessage(const io::PeerHello& from, raft::Message message) {
   if (!founding_.Admits(message)) return;
   if (!ctx_.IsMember(from) && !IsRequest(message)) {
     const auto* reply = std::get_if<raft::HeartbeatReply>(&message);
-    if (reply != nullptr && ctx_.IsLeader()) peers_.OnStrangerAnswered(from.id);
+    if (reply != nullptr && ctx_.IsLeader()) peers_.OnNonMemberAnswered(from.id);
     return;
   }
   const model::Revision before = ctx_.raft.membership_index();
   ctx_.raft.Receive(ctx_.now, from.id, std::move(message));
-  if (ctx_.raft.membership_index() != before) founding_.CheckOwnPlace();
+  if (ctx_.raft.membership_index() != before) founding_.CheckOwnStorageId();
 }
 
 void Replica::OnPeerReady(model::ServerId peer) {
@@ -200,12 +200,12 @@ void Replica::OnInstalled(const io::Installed& installed) {
   snapshots_.OnInstalled(installed);
   applier_.OnInstalled();
   peers_.OnInstalled();
-  founding_.CheckOwnPlace();
+  founding_.CheckOwnStorageId();
   if (ctx_.state.cluster() && ctx_.observer.on_cluster)
     ctx_.observer.on_cluster(ctx_.state.cluster());
   // This server may have become the leader meanwhile, with the sessions of the old state.
   if (ctx_.IsLeader()) leadership_->StartLeases();
-  forwarding_.AnswerCovered();
+  forwarding_.AnswerCommandsInSnapshot();
   applier_.UpdateRefusals();
 }
 
@@ -217,7 +217,7 @@ void Replica::OnShutdown(const io::Shutdown& shutdown) {
     ctx_.LogEvent(absl::StrCat("this server hands over before it stops",
                                handing_over.ok() ? "" : ": ", handing_over.message()));
   }
-  if (!ctx_.state.lent()) ctx_.state.streams().Shutdown();
+  if (!ctx_.state.on_worker()) ctx_.state.streams().Shutdown();
   ctx_.lanes.LiftLimit();  // also refuses requests that wait for their client to read
   sessions_.FailAll();
   forwarding_.pending().CapDeadlines(shutdown.answer_by);
@@ -237,7 +237,7 @@ void Replica::Flush(base::Instant now, base::WallTime wall) {
   applier_.UpdateRefusals();
   // Each kind of work gets a budget of its own, so that none starves the others.
   ctx_.budget.Renew();
-  WorkOffBacklog();
+  ProcessBacklog();
   RunPeriodicTasks();
   ctx_.budget.Renew();
   reads_.RunReady();
@@ -261,7 +261,7 @@ void Replica::Flush(base::Instant now, base::WallTime wall) {
     if (!ctx_.stopped()) UpdateServing();
   } while (requests_.TakeReleased());
   if (ctx_.stopped()) return;
-  if (!ctx_.state.lent()) {
+  if (!ctx_.state.on_worker()) {
     admin_requests_.AnswerFinished();
     watches_.updates().Work();
     namespace_gauges_.Update();
@@ -371,7 +371,7 @@ void Replica::UpdateServing() {
       ctx_.now, {.has_leader = bool{ctx_.raft.leader()},
                  .has_cluster = bool{ctx_.state.cluster()},
                  .disk_full = storage_.no_space() && !ctx_.raft.leader_no_space(),
-                 .stalled = ctx_.state.lent() && jobs_.elapsed() >= ctx_.options.stall_timeout,
+                 .stalled = ctx_.state.on_worker() && jobs_.elapsed() >= ctx_.options.stall_timeout,
                  .stopping = ctx_.shutting_down,
                  .rejoining = founding_.rejoining(),
                  .left_behind = peers_.health().left_behind(),
@@ -389,11 +389,11 @@ base::Instant Replica::NextDeadline() const {
   if (HasWorkLeft()) return ctx_.now;
   base::Instant next =
       std::min({ctx_.raft.NextDeadline(), forwarding_.next_deadline(), reads_.next_deadline(),
-                ctx_.state.lent() ? ctx_.now + ctx_.options.raft.heartbeat
-                                  : ctx_.state.streams().NextDeadline()});
+                ctx_.state.on_worker() ? ctx_.now + ctx_.options.raft.heartbeat
+                                       : ctx_.state.streams().NextDeadline()});
   next = std::min(next, early_watches_until_);
   if (requests_.has_waiters()) next = std::min(next, requests_.NextDeadline());
-  if (!ctx_.state.lent()) next = std::min(next, watches_.updates().next_deadline());
+  if (!ctx_.state.on_worker()) next = std::min(next, watches_.updates().next_deadline());
   if (ctx_.IsLeader()) next = std::min(next, leadership_->NextDeadline());
   if (ctx_.adapters.peers == nullptr) return next;
   next = std::min(

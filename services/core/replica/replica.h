@@ -67,7 +67,7 @@ class Replica {
 
   Backlog backlog() const { return requests_.backlog(); }
   // REQUIRES: the worker is not running a job on another thread.
-  const machine::Machine& machine() const { return ctx_.state.machine_even_if_lent(); }
+  const machine::Machine& machine() const { return ctx_.state.machine_unchecked(); }
   const raft::Raft& raft() const { return ctx_.raft; }
   Gauges gauges() const;
 
@@ -94,7 +94,7 @@ class Replica {
   bool NeedsState(const io::Event& event) const;
   bool WaitsForStart(const io::Event& event) const;
   void ReleaseEarlyWatches();
-  void WorkOffBacklog();
+  void ProcessBacklog();
   bool HasWorkLeft() const;
   void StartJob();
   void OnJobDone();

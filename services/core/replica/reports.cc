@@ -11,7 +11,7 @@ namespace {
 
 constexpr base::Duration kReportInterval = std::chrono::milliseconds(250);
 // A member that has sent no report for this long counts as unreachable.
-constexpr base::Duration kReportPatience = std::chrono::seconds(1);
+constexpr base::Duration kReportTimeout = std::chrono::seconds(1);
 
 uint64_t Nanoseconds(base::Duration duration) { return static_cast<uint64_t>(duration.count()); }
 
@@ -121,7 +121,7 @@ model::Reply Reports::Status() const {
       row.reachable = channels_.Of(member.id) != nullptr;
       if (const auto found = reports_.find(member.id); found != reports_.end()) {
         const io::Report& report = found->second.report;
-        row.reachable = row.reachable && ctx_.now - found->second.at < kReportPatience;
+        row.reachable = row.reachable && ctx_.now - found->second.at < kReportTimeout;
         // The membership says who votes. A report may be from before a promotion or a demotion.
         const bool both_vote = !learner && report.role != raft::Role::kLearner;
         if (row.reachable && both_vote) row.role = report.role;

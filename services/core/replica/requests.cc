@@ -36,12 +36,12 @@ void Requests::OnRequests(io::RequestBatch batch, bool must_wait) {
         ctx_.lanes.Expect(batch.sink, request.tag, batch.lane, batch.requests.size());
     const bool busy = backlog().requests > 0 || must_wait || !ctx_.MayWork() ||
                       (has_waiters() && queue_.Holds(batch.lane));
-    if (busy ? IsUrgent(request, responder) : !has_tenants) {
+    if (busy ? BypassesQueues(request, responder) : !has_tenants) {
       OnRequest(std::move(request), std::move(responder), arrival);
       continue;
     }
     std::optional<admission::Demand> demand;
-    if (has_tenants && !WaitsInVain())
+    if (has_tenants && !RefusesWrites())
       demand = admission::DemandOf(ctx_.state.namespaces(), request);
     // Only its first request shows to which tenant a connection belongs.
     if (std::exchange(batch.from_new_connection, false) && demand && demand->cost > 0) {
@@ -62,7 +62,7 @@ void Requests::PassOrQueue(Waiter&& waiter, bool busy) {
     return Pass(std::move(waiter));
   }
   // A port that asks for backpressure limits what it has in flight itself.
-  if (!waiter.arrival.waits_for_room && !queue_.HasRoomFor(waiter)) {
+  if (!waiter.arrival.waits_for_room && !queue_.FitsMemoryLimit(waiter)) {
     return ctx_.Refuse(
         waiter.responder,
         {.reason = Reason::kOverloaded,
@@ -70,7 +70,7 @@ void Requests::PassOrQueue(Waiter&& waiter, bool busy) {
                    "share of this server: send fewer at once"});
   }
   // An error of the session is found again when the request is taken in.
-  (void)sessions_.Renew(waiter.request, Sessions::Count::kNo);
+  (void)sessions_.Renew(waiter.request);
   if (limited) ctx_.limiter.CountThrottled(waiter.demand->tenant);
   queue_.Add(std::move(waiter));
 }
@@ -89,7 +89,7 @@ void Requests::Pass(Waiter&& waiter) {
   }
 }
 
-void Requests::WorkOffWaiters(bool must_wait) {
+void Requests::ProcessWaiters(bool must_wait) {
   UpdateLimiter();
   while (const std::optional<Waiter> expired = queue_.TakeExpired(ctx_.now)) {
     ctx_.Refuse(expired->responder,
@@ -101,7 +101,7 @@ void Requests::WorkOffWaiters(bool must_wait) {
   (void)TakeReleased();
   queue_.FollowRates();
   while (ctx_.MayWork() || ctx_.RefusesAll()) {
-    std::optional<Waiter> next = WaitsInVain() ? queue_.TakeAny() : queue_.TakeReady(ctx_.now);
+    std::optional<Waiter> next = RefusesWrites() ? queue_.TakeAny() : queue_.TakeReady(ctx_.now);
     if (!next) break;
     Pass(*std::move(next));
   }
@@ -119,9 +119,9 @@ void Requests::OnLaneClosed(model::LaneId lane) {
 }
 
 base::Instant Requests::NextDeadline() const {
-  if (ctx_.state.lent()) return queue_.next_deadline();
+  if (ctx_.state.on_worker()) return queue_.next_deadline();
   const base::Instant ready = queue_.next_ready();
-  if (ready <= ctx_.now || WaitsInVain() || !queue_.follows_rates()) return ctx_.now;
+  if (ready <= ctx_.now || RefusesWrites() || !queue_.follows_rates()) return ctx_.now;
   return std::min(queue_.next_deadline(), std::max(ready, ctx_.now + kWaitStep));
 }
 
@@ -129,7 +129,7 @@ base::Instant Requests::NextDeadline() const {
 
 void Requests::OnRequest(io::Request&& request, Responder responder, Arrival arrival) {
   // A server that does not serve still renews the session, so that its client has time to move.
-  Error error = sessions_.Renew(request);
+  Error error = sessions_.RenewAndCount(request);
   if (ctx_.shutting_down || ctx_.serving.cut_off()) {
     if (Error refusal = CheckServing(request); !refusal.ok()) error = std::move(refusal);
   }
@@ -164,7 +164,7 @@ Error Requests::CheckServing(const io::Request& request) const {
 
 // --- Commands ---------------------------------------------------------------------------------
 
-Error Requests::CheckRoom() const {
+Error Requests::CheckOverload() const {
   if (ctx_.raft.leader_overloaded() || storage_.Stalled()) {
     return {.reason = Reason::kOverloaded,
             .detail = "the ensemble gets writes faster than it can store them: try again later"};
@@ -191,7 +191,7 @@ inline Error Requests::CheckDisk(const model::CommandBody& body) const {
 [[gnu::flatten]] Error Requests::CheckCommand(const model::Command& command, Arrival arrival,
                                               uint64_t* growth) const {
   if (Error error = CheckDisk(command.body); !error.ok()) return error;
-  if (Error error = CheckRoom(); !error.ok()) return error;
+  if (Error error = CheckOverload(); !error.ok()) return error;
   // An administrator needs a session in order to make room.
   const admission::TreeBudget budget{
       .bytes_max = arrival.by_administrator ? 0 : storage_.tree_bytes_max(),
@@ -218,9 +218,9 @@ void Requests::OnCommand(model::Command&& command, base::Instant deadline, Respo
   if (about_session && !PrepareSessionCommand(&command, responder, arrival)) return;
   uint64_t growth = 0;
   if (Error error = CheckCommand(command, arrival, &growth); !error.ok()) {
-    // A command waits only if CheckRoom has refused it. NextReleased tests nothing else, so any
+    // A command waits only if CheckOverload has refused it. NextReleased tests nothing else, so any
     // other would be released at once and loop.
-    if (error.reason != Reason::kOverloaded || !arrival.waits_for_room || CheckRoom().ok()) {
+    if (error.reason != Reason::kOverloaded || !arrival.waits_for_room || CheckOverload().ok()) {
       return ctx_.Refuse(responder, std::move(error));
     }
     return ctx_.lanes.HoldWhileOverloaded(
@@ -259,7 +259,7 @@ bool Requests::PrepareSessionCommand(model::Command* command, const Responder& r
 // A join that is left out is wanted again after the session's next read.
 void Requests::ProposeJoins() {
   for (model::Command& join : ctx_.joins.Take()) {
-    if (ctx_.shutting_down || !CheckDisk(join.body).ok() || !CheckRoom().ok()) continue;
+    if (ctx_.shutting_down || !CheckDisk(join.body).ok() || !CheckOverload().ok()) continue;
     ctx_.joins.OnNumbered(join);
     const size_t bytes = admission::BytesOf(join.body);
     pending_.Add(
@@ -272,14 +272,15 @@ std::optional<Lanes::Held> Requests::NextReleased() {
   while (true) {
     if (std::optional<Lanes::Held> held = ctx_.lanes.TakeReleased()) return held;
     const Lanes::Held* first = ctx_.lanes.FirstHeldByOverload();
-    if (first == nullptr || (!WaitsInVain() && first->deadline > ctx_.now && !CheckRoom().ok()))
+    if (first == nullptr ||
+        (!RefusesWrites() && first->deadline > ctx_.now && !CheckOverload().ok()))
       return std::nullopt;
     ctx_.lanes.ResumeFirst();
   }
 }
 
 bool Requests::TakeReleased() {
-  if (ctx_.state.lent()) return false;
+  if (ctx_.state.on_worker()) return false;
   bool any = false;
   while (std::optional<Lanes::Held> held = NextReleased()) {
     any = true;

@@ -60,11 +60,11 @@ class Requests {
   // a namespace in which it has read.
   void ProposeJoins();
 
-  // WorkOffWaiters, UpdateLimiter and NextDeadline need to be called only while this is true.
+  // ProcessWaiters, UpdateLimiter and NextDeadline need to be called only while this is true.
   bool has_waiters() const { return !queue_.empty(); }
   // Refuses the waiting requests whose deadline has passed, and admits those that may go ahead
   // while the turn's budget lasts. `must_wait` is as in OnRequests.
-  void WorkOffWaiters(bool must_wait);
+  void ProcessWaiters(bool must_wait);
   // Tells the limiter the time, and which commands are applied.
   void UpdateLimiter();
   base::Instant NextDeadline() const;
@@ -77,13 +77,13 @@ class Requests {
   void Pass(admission::Waiter&& waiter);
   // Returns true if this server refuses every write now. Waiting for a tenant's limits or for the
   // end of an overload would then be pointless.
-  bool WaitsInVain() const { return ctx_.shutting_down || ctx_.serving.cut_off(); }
+  bool RefusesWrites() const { return ctx_.shutting_down || ctx_.serving.cut_off(); }
 
   void OnRequest(io::Request&& request, Responder responder, Arrival arrival);
   model::Error CheckServing(const io::Request& request) const;
   // Returns OVERLOADED if the ensemble or this server has too many writes that are not stored or
   // not committed yet.
-  model::Error CheckRoom() const;
+  model::Error CheckOverload() const;
   model::Error CheckDisk(const model::CommandBody& body) const;
   model::Error CheckCommand(const model::Command& command, Arrival arrival, uint64_t* growth) const;
   void OnCommand(model::Command&& command, base::Instant deadline, Responder responder,

@@ -54,19 +54,19 @@ void Replica::ReleaseEarlyWatches() {
   early_watches_until_ = base::kNever;
 }
 
-void Replica::WorkOffBacklog() {
+void Replica::ProcessBacklog() {
   while (!postponed_.empty() && ctx_.MayWork()) {
     io::Event event = std::move(postponed_.front());
     postponed_.pop_front();
     Dispatch(event);
   }
-  if (requests_.has_waiters()) requests_.WorkOffWaiters(!postponed_.empty());
+  if (requests_.has_waiters()) requests_.ProcessWaiters(!postponed_.empty());
 }
 
 bool Replica::HasWorkLeft() const {
   if (forwarding_.pending().WaitsForNextTurn() || ctx_.raft.AppendsWaitForTick()) return true;
   if (leadership_ != nullptr && leadership_->WaitsForNextTurn()) return true;
-  if (ctx_.state.lent()) return false;
+  if (ctx_.state.on_worker()) return false;
   return ctx_.lanes.has_output() || !postponed_.empty() ||
          (requests_.has_waiters() && requests_.NextDeadline() <= ctx_.now) ||
          !reads_.queue().empty() || applier_.MayApply() || watches_.updates().HasWork() ||
@@ -76,7 +76,7 @@ bool Replica::HasWorkLeft() const {
 // Starts at most one job. If both long commands and long queries are waiting, they alternate. But a
 // long read goes first if it must run before the next entry is applied.
 void Replica::StartJob() {
-  if (ctx_.state.lent() || ctx_.stopped()) return;
+  if (ctx_.state.on_worker() || ctx_.stopped()) return;
   ReadQueue& queue = reads_.queue();
   const model::LaneId first = applier_.MayApply() ? applier_.LaneReadingFirst() : model::LaneId();
   const bool query_waits = queue.Has(ReadQueue::Length::kLong);
@@ -88,7 +88,7 @@ void Replica::StartJob() {
   } else if (query_waits) {
     reads_.StartJob(queue.TakeOldest(ReadQueue::Length::kLong));
   }
-  last_job_was_query_ |= ctx_.state.lent();
+  last_job_was_query_ |= ctx_.state.on_worker();
 }
 
 void Replica::OnJobDone() {

@@ -9,7 +9,7 @@
 namespace pando::replica {
 
 void SequenceWarnings::Update() {
-  if (ctx_.state.lent()) return;
+  if (ctx_.state.on_worker()) return;
   std::vector<model::HighSequence> warned =
       std::exchange(listed_, ctx_.state.machine().HighSequences());
   if (ctx_.now >= next_reminder_) {

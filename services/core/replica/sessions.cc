@@ -25,7 +25,8 @@ model::SessionId SessionOf(const io::Request& request) {
 // The session's token is checked here and not in the machine, because only its hash is replicated.
 // A session's id is a revision, so an unknown id above the applied revision means that this server
 // is behind, and not that the session has ended.
-model::Error Sessions::Renew(const io::Request& request, Count count) {
+inline model::Error Sessions::CheckAndRenew(const io::Request& request,
+                                            const LendableState::Session** renewed) {
   const model::SessionId id = SessionOf(request);
   if (!id) return {};
   const LendableState::Session* session = ctx_.state.FindSession(id);
@@ -48,15 +49,27 @@ model::Error Sessions::Renew(const io::Request& request, Count count) {
     return {.reason = model::Reason::kSessionMoved,
             .detail = "the session has moved to a newer connection"};
   }
-  if (count == Count::kYes && !std::holds_alternative<io::KeepAlive>(request.body)) {
-    ++session->requests;
-  }
+  *renewed = session;
   if (ctx_.IsLeader()) {
     leadership_->leases().Renew(id, ctx_.now);
   } else {
     renewals_.Touch(id);
   }
   return {};
+}
+
+model::Error Sessions::Renew(const io::Request& request) {
+  const LendableState::Session* renewed = nullptr;
+  return CheckAndRenew(request, &renewed);
+}
+
+model::Error Sessions::RenewAndCount(const io::Request& request) {
+  const LendableState::Session* renewed = nullptr;
+  model::Error error = CheckAndRenew(request, &renewed);
+  if (renewed != nullptr && !std::holds_alternative<io::KeepAlive>(request.body)) {
+    ++renewed->requests;
+  }
+  return error;
 }
 
 void Sessions::KeepAlive(model::SessionId session, Responder responder) {

@@ -29,10 +29,12 @@ class Sessions {
   Sessions(Context& ctx, const std::unique_ptr<Leadership>& leadership)
       : ctx_(ctx), leadership_(leadership) {}
 
-  // Checks the request's session, if it has one, and renews it. A request that has to wait does
-  // that twice, and is counted for its session only once.
-  enum class Count : bool { kNo, kYes };
-  model::Error Renew(const io::Request& request, Count count = Count::kYes);
+  // Checks the request's session, if it has one, and renews it. Called for a request that has to
+  // wait before it is admitted.
+  model::Error Renew(const io::Request& request);
+  // Does the same, and adds the request to its session's count, unless it is a keep-alive. Called
+  // once for each request, when it is admitted.
+  model::Error RenewAndCount(const io::Request& request);
   // Answers a keep-alive request once the leader has renewed the session.
   void KeepAlive(model::SessionId session, Responder responder);
   // If the applied command has opened, changed or ended sessions, updates the core's copy of them
@@ -47,6 +49,8 @@ class Sessions {
   base::Instant next_deadline() const { return renewals_.next_deadline(); }
 
  private:
+  // Sets `*renewed` to the session if it has renewed one.
+  model::Error CheckAndRenew(const io::Request& request, const LendableState::Session** renewed);
   void AnswerKeepAlive(const Responder& responder, model::SessionId id, base::Duration time_left);
   void OnEnded(model::SessionId id);
   void Fail(const std::vector<Renewals::Waiting>& waiting);

@@ -204,9 +204,9 @@ bool WatchUpdates::TryWrite(model::StreamId id, model::WatchOutput output) {
 bool WatchUpdates::Write(model::StreamId id, model::WatchOutput output) {
   Client* client = Find(id);
   if (client == nullptr) return false;
-  const bool has_room = client->outbox->Write(std::move(output));
-  client->full |= !has_room;
-  return has_room;
+  const bool accepts_more = client->outbox->Write(std::move(output));
+  client->full |= !accepts_more;
+  return accepts_more;
 }
 
 void WatchUpdates::Hurry(model::StreamId id, model::Revision revision) {
