@@ -98,7 +98,7 @@ public final class Options {
     }
   }
 
-  private static ManagedChannelBuilder<?> channelBuilder(String endpoint, Security security) {
+  static ManagedChannelBuilder<?> channelBuilder(String endpoint, Security security) {
     // The target is a URI, whose path cannot have these characters of an IPv6 address.
     ManagedChannelBuilder<?> builder =
         Grpc.newChannelBuilder(

@@ -31,6 +31,7 @@ public final class Session extends Tree implements AutoCloseable {
    * PandoException.Invalid} at once if a file of credentials cannot be used.
    */
   public static Session connect(Options options) {
+    WarmUp.run(options);
     Lineage lineage = new Lineage(options);
     try {
       await(lineage.first.open());

@@ -102,7 +102,7 @@ class SharingTest {
     assertThrows(denied, () -> watch.poll(PATIENCE));
     assertInstanceOf(denied, result(lock.lost()));
     eventually(() -> cache.problem().filter(denied::isInstance).isPresent());
-    assertTrue(cache.isStale() && !cache.done().isDone());
+    var done = cache.done();
     eventually(() -> registration.problem().filter(denied::isInstance).isPresent());
     String full = world.root + "/full";
     world.ensemble.fault("ration", full);
@@ -110,6 +110,7 @@ class SharingTest {
     session.watch(Watch.node(full));
     assertThrows(PandoException.NoSpace.class, () -> session.cache(full));
     world.ensemble.fault("calm", front);
+    assertTrue(cache.isStale() && !done.isDone());
     assertTrue(session.exists(world.root));
   }
 }
