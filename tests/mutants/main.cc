@@ -57,7 +57,7 @@ constexpr Hunt kHunts[] = {
     {Mutant::kReadUnconfirmed, "read-unconfirmed", 200},
     {Mutant::kMinRevisionIgnored, "min-revision-ignored", 120},
     {Mutant::kLeasesCutShort, "leases-cut-short", 20},
-    {Mutant::kLeaseGraceNotLogged, "lease-grace-not-logged", 250},
+    {Mutant::kLeaseGraceNotLogged, "lease-grace-not-logged", 60},
     {Mutant::kExpiryUnconfirmed, "expiry-unconfirmed", 250},
     {Mutant::kLocalClockApplied, "local-clock-applied", 20},
     {Mutant::kMovedSessionWrites, "moved-session-writes", 20},

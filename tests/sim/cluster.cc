@@ -88,9 +88,9 @@ void Cluster::Trace(const std::string& line) {
   }
 }
 
-raft::Config Cluster::ChooseTiming() {
+raft::Config Cluster::ChooseTiming(uint64_t slow_chance) {
   raft::Config config = common_.raft;
-  if (timings_differ_ && rng_.Chance(500)) {
+  if (timings_differ_ && rng_.Chance(slow_chance)) {
     config.election_min *= kSlowTimingFactor;
     config.election_max *= kSlowTimingFactor;
   }
@@ -109,7 +109,7 @@ Cluster::Server& Cluster::AddServer(Joins joins) {
   } else {
     options.initial = initial_;
   }
-  options.raft = ChooseTiming();
+  options.raft = ChooseTiming(1'000);
   options.wall_offset = milliseconds(rng_.Below(2'000));
   options.on_applied = [this](model::ServerId server, const io::StoreWrite& write) {
     truth_.Applied(server, write);
@@ -432,7 +432,8 @@ ClusterTotals Cluster::Run() {
   mover_->Start();
   if (seed_ % 3 == 0) StartTenants();
   StartLockClients();
-  schedule_.After(seconds(2), [this] { Nemesis(); });
+  if (timings_differ_) schedule_.After(seconds(6), [this] { LowerTimingsButTheLeaders(); });
+  schedule_.After(seconds(timings_differ_ ? 12 : 2), [this] { Nemesis(); });
   ReplaceLostMembers();
   const auto faults = [this] {
     uint64_t sum = 0;

@@ -37,7 +37,7 @@ void Cluster::Restart(Server& server, base::Duration after) {
   schedule_.After(after, [this, &server] {
     SimServer* const one = server.server.get();
     if (server.removed || one->running() || !one->stop_reason().empty()) return;
-    one->SetTiming(ChooseTiming());
+    one->SetTiming(ChooseTiming(500));
     one->Start();
     Trace(absl::StrCat("server ", one->id().value(), " starts",
                        one->running() ? "" : " not: ", one->stop_reason()));
@@ -180,6 +180,21 @@ void Cluster::Partition(bool one_way, bool isolate) {
     if (isolate ? id == alone : rng_.Chance(500)) side.insert(id);
   }
   Split(side, one_way);
+}
+
+// A rolling change of the election timeout is interrupted before the leader's turn. Random restarts
+// rarely get there, because the servers with the short timeout win the next election.
+void Cluster::LowerTimingsButTheLeaders() {
+  const SimServer* const leader = Leader();
+  if (leader == nullptr) return;
+  Trace("all servers but the leader restart with a shorter election timeout");
+  for (auto& [id, server] : servers_) {
+    if (id == leader->id() || !server.server->running()) continue;
+    server.server->Kill();
+    server.server->SetTiming(ChooseTiming(0));
+    server.server->Start();
+  }
+  schedule_.After(seconds(2), [this, id = leader->id()] { Split({id}, /*one_way=*/false); });
 }
 
 // Blocks messages between the two sides for a while; with `one_way`, only those to `side`.

@@ -71,7 +71,8 @@ class Cluster {
   void Check();
   void StartTenants();
   void StartLockClients();
-  raft::Config ChooseTiming();
+  // If the timings differ, the result has the long election timeout with this chance in 1,000.
+  raft::Config ChooseTiming(uint64_t slow_chance);
   void OnMessageSent(model::ServerId from, model::ServerId to, const raft::Message& message);
 
   // cluster_faults.cc
@@ -82,6 +83,7 @@ class Cluster {
   void RemoveMember(Server& server);
   void Partition(bool one_way, bool isolate);
   void Split(const std::set<model::ServerId>& side, bool one_way);
+  void LowerTimingsButTheLeaders();
   void ReplaceLostMembers();
   void Join();
   void PromoteConcurrently();

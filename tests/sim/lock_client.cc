@@ -52,6 +52,10 @@ void LockClient::Plan(base::Duration delay, void (LockClient::*step)()) {
 
 base::Duration LockClient::RetryPause() { return std::chrono::milliseconds(rng_.Between(20, 300)); }
 
+SimServer* LockClient::ServerForCall() const {
+  return habits_.stays_at_its_server ? server_ : context_->pick();
+}
+
 // --- The session --------------------------------------------------------------------------------
 
 void LockClient::OpenSession() {
@@ -137,7 +141,7 @@ void LockClient::TryLock() {
   // A claim that arrives after its release would take a place that nobody gives up again.
   context_->schedule->After(
       habits_.uses_claims ? base::Duration(0) : on_its_way,
-      [context = context_, server = context_->pick(), claim = claim_, on_done, timeout, wait] {
+      [context = context_, server = ServerForCall(), claim = claim_, on_done, timeout, wait] {
         std::make_shared<LockCall>(context, server, claim, on_done)->Start(timeout, wait);
       });
 }
@@ -151,7 +155,7 @@ void LockClient::Unlock() {
     if (number != self->step_number_) return;
     self->Plan(self->RetryPause(), error.ok() ? &LockClient::Acquire : &LockClient::Unlock);
   };
-  std::make_shared<UnlockCall>(context_, context_->pick(), claim_, on_done)->Start(timeout);
+  std::make_shared<UnlockCall>(context_, ServerForCall(), claim_, on_done)->Start(timeout);
 }
 
 // --- Checks -------------------------------------------------------------------------------------

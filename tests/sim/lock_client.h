@@ -24,7 +24,7 @@ class LockClient : public io::ReplySink, public std::enable_shared_from_this<Loc
  public:
   struct Habits {
     bool uses_claims = false;
-    // Such a client sends the heartbeats of a session to one server only, as if it could reach no
+    // Such a client uses one server for all calls of a session, as if it could reach no
     // other. So it outlasts a deposed leader's promises.
     bool stays_at_its_server = false;
     base::Duration session_timeout = std::chrono::seconds(3);
@@ -53,6 +53,7 @@ class LockClient : public io::ReplySink, public std::enable_shared_from_this<Loc
   // `step` runs after `delay`, unless another step is planned meanwhile.
   void Plan(base::Duration delay, void (LockClient::*step)());
   base::Duration RetryPause();
+  SimServer* ServerForCall() const;
   void OpenSession();
   void CreateQueue();
   void SendKeepAlive();
@@ -65,7 +66,7 @@ class LockClient : public io::ReplySink, public std::enable_shared_from_this<Loc
   base::Rng rng_;
   const Habits habits_;
   bool stopping_ = false;
-  SimServer* server_ = nullptr;  // It gets all requests but Lock and Unlock.
+  SimServer* server_ = nullptr;  // It gets the heartbeats.
   uint64_t last_tag_ = 0;
   std::map<uint64_t, Callback> waiting_;
   uint64_t step_number_ = 0;

@@ -91,8 +91,11 @@ TEST_F(RestoreTest, FirstLeaderWaitsForTheServerThatWasRestoredLast) {
   StartThree();
   RestoreAll(servers_.at(leader_)->TakeImage(), {10, 11, 12});
   StartAll();
-  schedule_.RunFor(milliseconds(200));
-  ASSERT_TRUE(HasReported(1, "is formed"));
+  reported_.clear();
+  while (!HasReported(1, "is formed") || !HasReported(2, "is formed")) {
+    ASSERT_TRUE(schedule_.Step(base::Instant{seconds(20)}));
+  }
+  schedule_.RunFor(milliseconds(20));  // The servers write that to their disks.
   for (const auto& [id, server] : servers_) server->Kill();
   Start(1);
   Start(2);
