@@ -12,8 +12,6 @@
 
 using pando::client::Session;
 
-namespace v1 = pando::v1;
-
 const std::string kRoot = "/configuration";
 
 void Change(Session* session, char** settings) {
@@ -21,12 +19,9 @@ void Change(Session* session, char** settings) {
   for (; *settings != nullptr; ++settings) {
     const std::pair<std::string, std::string> setting =
         absl::StrSplit(*settings, absl::MaxSplits('=', 1));
-    v1::CreateRequest create;
-    create.set_path(kRoot + "/" + setting.first);
-    create.set_create_parents(true);
-    create.set_if_not_exists(true);
-    Must(session->Create(create));
-    transaction.Set(create.path(), setting.second);
+    const std::string path = kRoot + "/" + setting.first;
+    Must(session->Create(path, std::nullopt, {.create_parents = true, .if_not_exists = true}));
+    transaction.Set(path, setting.second);
   }
   Must(session->Transact(transaction));
 }

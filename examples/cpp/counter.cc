@@ -5,27 +5,19 @@
 #include <string>
 
 #include "connect.h"
-#include "pando/client/transaction.h"
 
 namespace client = pando::client;
 
 int main(int, char** argv) {
   const auto session = ToEnsemble();
-  pando::v1::CreateRequest create;
-  create.set_path("/counter");
-  create.set_data("0");
-  create.set_if_not_exists(true);
-  Must(session->Create(create));
-  pando::v1::GetRequest get;
-  get.set_path(create.path());
+  Must(session->Create("/counter", "0", {.if_not_exists = true}));
   for (;;) {
-    const pando::v1::GetResponse old = Must(session->Get(get));
+    const pando::v1::GetResponse old = Must(session->Get("/counter"));
     const std::string sum = std::to_string(std::stoll(old.data()) + std::stoll(argv[2]));
-    const auto unchanged = client::VersionIs(get.path(), old.stat().version());
-    if (Must(session->Transact(client::Transaction().If(unchanged).Set(get.path(), sum)))
-            .compared_true()) {
-      std::puts(sum.c_str());
-      return 0;
-    }
+    const auto set = session->Set("/counter", sum, {.expected_version = old.stat().version()});
+    if (client::ReasonOf(set.status()) == client::Reason::kBadVersion) continue;
+    Must(set.status());
+    std::puts(sum.c_str());
+    return 0;
   }
 }

@@ -29,12 +29,8 @@ std::string Take(client::Session* session) {
 int main(int, char** argv) {
   const auto session = ToEnsemble();
   if (argv[1] == std::string("take")) return std::puts(Take(session.get()).c_str()) < 0 ? 1 : 0;
-  pando::v1::CreateRequest put;
-  put.set_path(std::string(kRoot) + "/item-");
-  put.set_sequential(true);
-  put.set_create_parents(true);
+  const std::string prefix = std::string(kRoot) + "/item-";
   for (char** item = argv + 2; *item != nullptr; ++item) {
-    put.set_data(*item);
-    Must(session->Create(put));
+    Must(session->Create(prefix, *item, {.sequential = true, .create_parents = true}));
   }
 }

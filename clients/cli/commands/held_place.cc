@@ -31,6 +31,8 @@ absl::StatusOr<std::shared_ptr<client::Held>> TakePlace(client::Session* session
   std::stop_source stop;
   options->wait.stop = stop.get_token();
   options->wait.allow_unreadable = true;
+  // The place is freed by the end of the session, after the program has stopped.
+  options->wait.release_when_shut_out = false;
   auto taken =
       std::async(std::launch::async, [&]() -> absl::StatusOr<std::shared_ptr<client::Held>> {
         if (options->mode) return session->Lock(options->name, *options->mode, options->wait);
@@ -93,8 +95,16 @@ absl::Status RunHolding(const Globals& globals, HoldOptions options) {
 
   const absl::StatusOr<std::shared_ptr<client::Held>> held =
       TakePlace(&session, &options, &signals);
-  if (client::ReasonOf(held.status()) == client::Reason::kSessionExpired) {
+  // A session that no server has confirmed is an outage, which Failure reports as one.
+  if (client::ReasonOf(held.status()) == client::Reason::kSessionExpired &&
+      client::MetadataOf(held.status(), "unconfirmed").empty()) {
     return LossOf(absl::StrCat(": ", Describe(ErrorOf(held.status()))));
+  }
+  if (client::IsLockBusy(held.status())) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        options.name,
+        " is busy: ", options.mode ? "others hold the lock" : "another candidate leads",
+        ", and the program was not started; see --wait and --show (TIMEOUT)"));
   }
   if (!held.ok()) return connection.Failure(held.status());
   absl::StatusOr<ProcessTree> processes = StartProgram(options.program, **held);

@@ -11,10 +11,7 @@ int main(int argc, char** argv) {
   auto watch = (*session)->Watch({client::WatchSubtree("/color")});
   if (!watch.ok()) return std::puts(watch.status().ToString().c_str());
 
-  pando::v1::CreateRequest create;
-  create.set_path("/color");
-  create.set_data("green");
-  auto created = (*session)->Create(create);
+  auto created = (*session)->Create("/color", "green");
   if (client::ReasonOf(created.status()) == client::Reason::kNodeExists) std::puts("it was there");
 
   auto event = (*watch)->Next(std::chrono::seconds(5));

@@ -8,6 +8,8 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "access.h"
 #include "calls.h"
 #include "errors.h"
 #include "pando/v1/election.grpc.pb.h"
@@ -28,6 +30,21 @@ bool IsPlaceOfSession(const std::string& path) {
   const auto is_digit = [](char c) { return absl::ascii_isxdigit(static_cast<unsigned char>(c)); };
   return absl::EndsWith(path.substr(0, path.size() - kDigits), "/session-") &&
          std::all_of(path.end() - kDigits, path.end(), is_digit);
+}
+
+// Converts a server's answer to Lock or Campaign. Only a TIMEOUT that is not retriable says that
+// others hold the lock. After any other TIMEOUT, the call is repeated.
+absl::Status AnswerToWait(const absl::Status& status) {
+  if (ReasonOf(status) != Reason::kTimeout) return status;
+  return IsRetriable(status) ? NoServer(std::string(status.message())) : AsLockBusy(status);
+}
+
+// Turns a timeout of the client's own clock into kNoServer, so that it does not look like a lock
+// that is busy. `problem`: why the session has no server; may be empty.
+absl::Status ErrorOfWait(const absl::Status& error, const std::string& problem = "") {
+  if (ReasonOf(error) != Reason::kTimeout || IsLockBusy(error)) return error;
+  return NoServer(absl::StrCat("no server has said whether the lock is free: ", error.message(),
+                               problem.empty() ? "" : ": ", problem));
 }
 
 }  // namespace
@@ -52,7 +69,7 @@ absl::Status Claim::Acquire(bool on_successor) {
     const auto timeout = std::min(options_.timeout.value_or(kTimeoutMax), kTimeoutMax);
     auto open = core_->succession().AwaitOpen(
         timeout.count() > 0 ? timeout : core_->TimeoutOf(std::nullopt), options_.stop);
-    if (!open.ok()) return open.status();
+    if (!open.ok()) return ErrorOfWait(open.status());
     core_ = *std::move(open);
   }
   const auto begin = [self = shared_from_this()](const Core::Done& done) {
@@ -120,16 +137,16 @@ void Claim::Wait(internal::UnaryMethod<Stub, Request, Response> method, Request 
     const auto call =
         std::make_shared<internal::UnaryCallOf<Stub, Request, Response>>(method, request);
     return TryUnary(call, /*linearizable=*/false, link, std::nullopt,
-                    [call, place, tried = std::move(tried)](absl::Status status) {
+                    [call, place, tried = std::move(tried)](const absl::Status& status) {
                       *place = std::move(call->response());
-                      tried(std::move(status));
+                      tried(AnswerToWait(status));
                     });
   };
   const auto done = [self = shared_from_this(), place](const absl::Status& status) {
     if (self->stopped_) return;
     if (status.ok()) return self->Granted(place->ownership_path(), place->fencing_token());
     if (ReasonOf(status) == Reason::kNoNode) return self->Wait();
-    self->Fail(status);
+    self->Fail(ErrorOfWait(status, self->core_->Problem()));
   };
   const auto call = std::make_shared<RepeatedCall>(
       deadline_ ? time_left() + core_->TimeoutOf(std::nullopt) : RepeatedCall::kEndless,
@@ -225,6 +242,8 @@ void Claim::Fail(const absl::Status& why) {
   if (released_) return;
   loss_ = why;
   SignalLoss();
+  // The session's heartbeats would otherwise keep a place whose holder has stopped working.
+  if (IsDenial(why) && options_.release_when_shut_out) MakeWay();
 }
 
 void Claim::SignalLoss() {
@@ -246,6 +265,12 @@ void Claim::Stop() {
   if (watch_) core_->Unwatch(std::exchange(watch_, nullptr));
   // Posted, because the call may not have begun yet.
   if (auto call = wait_.lock()) core_->Post([call = std::move(call)] { call->End(Closed()); });
+}
+
+void Claim::MakeWay() {
+  Leave([self = shared_from_this()](const absl::Status& status) {
+    if (IsDenial(status)) self->core_->After(Access::kRetryPause, [self] { self->MakeWay(); });
+  });
 }
 
 void Claim::Leave(Core::Done done) {

@@ -68,6 +68,9 @@ class Claim final : public std::enable_shared_from_this<Claim> {
   // Ends the wait, or reports the loss.
   void Fail(const absl::Status& why);
   void SignalLoss();
+  // Leaves the queue after a denial. A server of version 0.3.0 or older denies even that until the
+  // session has access again, so it is repeated.
+  void MakeWay();
   // Stops to wait and to watch.
   void Stop();
   void Leave(Core::Done done);

@@ -10,6 +10,7 @@
 #include "errors.h"
 #include "outcome.h"
 #include "pando/v1/session.grpc.pb.h"
+#include "pem.h"
 #include "tries.h"
 #include "utf8.h"
 
@@ -149,18 +150,50 @@ void Core::Open() {
   Connect();
 }
 
-void Core::Connect(milliseconds pause) {
-  search_.Dial(pause, [this](const internal::Dialer::Dialed& channel) {
+void Core::Connect(milliseconds pause, Search::Using credentials) {
+  const milliseconds timeout =
+      std::min(options_.attempt_timeout * search_.endpoints().timeout_factor(),
+               std::max(options_.attempt_timeout, lease_.time_left()));
+  const auto dialed = [this, timeout](const internal::Dialer::Dialed& channel,
+                                      const Search::Credentials& used) {
+    certificate_ = used.certificate;
+    LogLoad(used.status);
+    if (!used.status.ok()) return OnLoadFailed(used.status);
+    lease_.set_identities(used.identities);
     if (!channel.ok()) return Ended(channel.status());
     attempt_ = std::make_shared<Link>(
         *channel, loop_, &lease_, &backlog_, &watches_,
         Link::Handlers{.attached = [this] { Attached(); },
-                       .ended = [this](const absl::Status& why) { Ended(why); }});
-    silence_ = loop_->After(options_.attempt_timeout,
-                            [this] { attempt_->Fail(Silent(options_.attempt_timeout)); });
+                       .ended = [this](const absl::Status& why) { Ended(why); },
+                       .denied = [this] { OnDenied(); }});
+    silence_ = loop_->After(timeout, [this, timeout] { attempt_->Fail(Silent(timeout)); });
     Enter();
+  };
+  search_.Dial(pause, timeout, credentials, dialed);
+}
+
+void Core::OnLoadFailed(const absl::Status& why) {
+  // Later on, unusable credentials may be a renewal that is only half written.
+  const bool is_first_connect = original_ == this && !is_open();
+  Ended(is_first_connect ? why : NoServer(std::string(why.message())));
+}
+
+void Core::LogLoad(const absl::Status& status) {
+  if (std::exchange(last_load_, status).message() == status.message() || status.ok()) return;
+  Log(absl::LogSeverity::kWarning, std::string(status.message()));
+}
+
+void Core::OnDenied() {
+  if (!options_.load_identities || link_ == nullptr) return;
+  search_.Reload([this](const Search::Credentials& loaded) {
+    LogLoad(loaded.status);
+    if (!loaded.status.ok() || loaded.identities == lease_.identities() || closing_) return;
+    Log(absl::LogSeverity::kInfo, "the identities have changed: reconnecting with the new ones");
+    link_->Fail(absl::OkStatus());
   });
 }
+
+std::string Core::Problem() { return link_ != nullptr ? "" : search_.endpoints().Failures(); }
 
 bool Core::Move(const internal::Address& address) {
   const auto is_queued = [](const auto& call) { return call->is_queued(); };
@@ -246,6 +279,7 @@ void Core::Attach() {
 
 void Core::Attached() {
   silence_.Cancel();
+  search_.endpoints().ResetTimeout();
   if (kind_ == Kind::kSession) {
     // From the time of the request: the server's lease starts later.
     lease_.Renew(attached_, lease_.timeout());
@@ -286,22 +320,31 @@ void Core::Ended(const absl::Status& why) {
   if (served) {
     for (const auto& call : std::set(calls_)) call->Unlinked();
   }
-  if (why.ok()) return Connect();
-  if (closing_ || IsFinal(why)) {
+  // A session has no heartbeats during a move, so it must not wait for the program's callbacks.
+  if (why.ok()) return Connect({}, Search::Using::kCredentialsJustLoaded);
+  const bool may_be_renewed = IsDenial(why) && options_.load_identities && is_open();
+  if (closing_ || (IsFinal(why) && !may_be_renewed)) {
     return Finish(is_open() && kind_ == Kind::kSession ? Lost(std::string(why.message())) : why);
   }
   if (kind_ == Kind::kSessionless) Stall(why, served && attempt_->was_useful());
+  const absl::Status cause = WithValidity(why);
   if (std::exchange(is_connected_, false)) {
     is_behind_ = true;
     Emit(SessionEvent::kSuspended,
-         absl::StrCat(": ", endpoints.current().Text(), ": ", why.message()));
+         absl::StrCat(": ", endpoints.current().Text(), ": ", cause.message()));
   }
-  const milliseconds pause = endpoints.MoveToNext(why);
+  const milliseconds pause = endpoints.MoveToNext(cause, !served && search_.HasTimedOut());
   const bool all_are_old =
       endpoints.CountFailures(Reason::kUnimplemented) == endpoints.all().size();
   if (all_are_old && !is_open() && !lease_.root().empty()) return Finish(why);
   if (pause.count() > 0) FollowRestore();
-  Connect(pause);
+  Connect(may_be_renewed ? search_.PauseAfterDenial() : pause);
+}
+
+absl::Status Core::WithValidity(const absl::Status& why) const {
+  if (certificate_.empty() || ReasonOf(why) != Reason::kNoServer) return why;
+  const std::string invalid = CheckValidity(certificate_);
+  return invalid.empty() ? why : NoServer(absl::StrCat(invalid, " (", why.message(), ")"));
 }
 
 void Core::OnLeaseExpired() {

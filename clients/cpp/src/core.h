@@ -96,6 +96,8 @@ class Core final : public std::enable_shared_from_this<Core> {
   Succession& succession() { return succession_; }
   int64_t NewClaimId() { return ++last_claim_id_; }
   void Log(absl::LogSeverity severity, const std::string& text);
+  // Returns why the session has no server, or "" if it has one.
+  std::string Problem();
   // Opens another session on this thread, in the same ensemble or one restored from it. `opened` is
   // as for Start.
   std::shared_ptr<Core> OpenSuccessor(absl::AnyInvocable<void(absl::Status)> opened);
@@ -105,7 +107,14 @@ class Core final : public std::enable_shared_from_this<Core> {
   Core(Options options, Kind kind, Core* original);
 
   void Open();
-  void Connect(std::chrono::milliseconds pause = {});
+  void Connect(std::chrono::milliseconds pause = {},
+               Search::Using credentials = Search::Using::kNewCredentials);
+  // Ends Session::Connect if the credentials are unusable, and otherwise fails only the attempt.
+  void OnLoadFailed(const absl::Status& why);
+  // Logs why the credentials could not be loaded, unless that has just been logged.
+  void LogLoad(const absl::Status& status);
+  // Loads the identities again, and reconnects if they have changed.
+  void OnDenied();
   // Leaves the server for `address`, without events. Returns false if that would do harm now.
   bool Move(const internal::Address& address);
   // Turns to an ensemble that was restored from the predecessor's, unless the program named one.
@@ -122,6 +131,9 @@ class Core final : public std::enable_shared_from_this<Core> {
   void Attached();
   // `why` is OK for a Move.
   void Ended(const absl::Status& why);
+  // Returns `why` with the dates of the client's certificate if those may have caused it. A server
+  // refuses such a certificate by closing the connection, and gives no reason.
+  absl::Status WithValidity(const absl::Status& why) const;
   void OnLeaseExpired();
   void BeginClose();
   void SendClose();
@@ -154,6 +166,8 @@ class Core final : public std::enable_shared_from_this<Core> {
   std::shared_ptr<Link> attempt_;                  // the newest link
   Link* link_ = nullptr;                           // the link in use; null: none
   Loop::Clock::time_point attached_;
+  std::string certificate_;           // the client's, in the newest attempt; empty if it had none
+  absl::Status last_load_;            // how the last load of the credentials has ended
   RepeatedCall::Cancel cancel_call_;  // cancels a call to connect or to close; null: there is none
   Loop::Timer silence_;               // limits the time to attach, or to close
   // Without a session: since when no server has been useful, and the last error of one.

@@ -13,9 +13,27 @@ namespace pando::client::internal {
 
 Dialer::Dialer(const Options& options, bool has_session)
     : options_(options),
+      fixed_identities_(options.identities),
       root_(SplitRoot(options.endpoints)->root),
       has_session_(has_session),
-      resolver_(options) {}
+      resolver_(options),
+      loader_(options) {}
+
+absl::Status Dialer::LoadCredentials(std::chrono::milliseconds timeout,
+                                     const std::stop_token& stop) {
+  absl::StatusOr<CredentialsLoader::Loaded> loaded = loader_.Load(timeout, stop);
+  if (!loaded.ok()) return loaded.status();
+  if (loaded->tls) options_.tls = std::move(loaded->tls);
+  options_.identities = std::move(loaded->identities);
+  options_.identities.insert(options_.identities.begin(), fixed_identities_.begin(),
+                             fixed_identities_.end());
+  return absl::OkStatus();
+}
+
+void Dialer::Finish() {
+  resolver_.Finish();
+  loader_.Finish();
+}
 
 void Dialer::Sign(grpc::ClientContext* context) const {
   AddIdentities(options_.identities, context);
@@ -23,7 +41,7 @@ void Dialer::Sign(grpc::ClientContext* context) const {
 }
 
 Dialer::Dialed Dialer::Connect(const Address& address, Deadline deadline) {
-  Dialed channel = Open(address);
+  Dialed channel = Open(address, options_.attempt_timeout);
   while (channel.ok()) {
     const grpc_connectivity_state state = (*channel)->GetState(/*try_to_connect=*/true);
     if (state == GRPC_CHANNEL_READY) break;
@@ -46,15 +64,17 @@ grpc::Status Dialer::CheckRoot(const std::shared_ptr<grpc::Channel>& channel, De
   return v1::NamespaceService::Stub(channel).GetRoot(&context, v1::GetRootRequest(), &response);
 }
 
-Dialer::Dialed Dialer::Dial(const Address& address, const std::stop_token& stop) {
-  Dialed channel = Open(address);
+Dialer::Dialed Dialer::Dial(const Address& address, std::chrono::milliseconds timeout,
+                            const std::stop_token& stop) {
+  // gRPC gets more time than the attempt, so that a silent server always gives the same error.
+  Dialed channel = Open(address, 2 * timeout);
   if (!channel.ok()) return channel;
-  const grpc::Status status = CheckRoot(*channel, AttemptDeadline(), stop);
+  const grpc::Status status = CheckRoot(*channel, Deadline::clock::now() + timeout, stop);
   switch (status.error_code()) {
     case grpc::StatusCode::OK:
       return channel;
     case grpc::StatusCode::DEADLINE_EXCEEDED:
-      return Silent(options_.attempt_timeout);
+      return Silent(timeout);
     case grpc::StatusCode::UNIMPLEMENTED:
       return MakeError(Reason::kUnimplemented, absl::StatusCode::kUnimplemented,
                        "this server is too old for a root: upgrade the servers first");
@@ -65,11 +85,11 @@ Dialer::Dialed Dialer::Dial(const Address& address, const std::stop_token& stop)
 
 bool Dialer::Probe(const Address& address, const v1::RequestHeader& header,
                    const std::stop_token& stop) {
-  const Dialed channel = Dial(address, stop);
+  const Dialed channel = Dial(address, options_.attempt_timeout, stop);
   if (!channel.ok()) return false;
   grpc::ClientContext context;
   Sign(&context);
-  context.set_deadline(WallDeadline(AttemptDeadline()));
+  context.set_deadline(WallDeadline(Deadline::clock::now() + options_.attempt_timeout));
   const std::stop_callback cancel(stop, [&context] { context.TryCancel(); });
   v1::SyncRequest request;
   *request.mutable_header() = header;
@@ -77,14 +97,13 @@ bool Dialer::Probe(const Address& address, const v1::RequestHeader& header,
   return v1::TreeService::Stub(*channel).Sync(&context, request, &response).ok();
 }
 
-Dialer::Dialed Dialer::Open(const Address& address) {
+Dialer::Dialed Dialer::Open(const Address& address, std::chrono::milliseconds timeout) {
   if (!address.problem.empty()) return NoServer(address.problem);
   if (options_.tls && options_.reload_tls) {
     std::optional<Tls> renewed = options_.reload_tls();
     if (renewed && PrepareTls(&*renewed).empty()) options_.tls = std::move(renewed);
   }
-  return OpenChannel(address, options_.tls, options_.attempt_timeout, has_session_,
-                     options_.interceptors);
+  return OpenChannel(address, options_.tls, timeout, has_session_, options_.interceptors);
 }
 
 }  // namespace pando::client::internal

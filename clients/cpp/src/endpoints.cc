@@ -44,12 +44,21 @@ void Endpoints::ResetBackoff() {
   pause_ = kPauseMin;
 }
 
-std::chrono::milliseconds Endpoints::MoveToNext(const absl::Status& why) {
+void Endpoints::ResetTimeout() {
+  timeout_factor_ = 1;
+  has_timed_out_ = false;
+}
+
+std::chrono::milliseconds Endpoints::MoveToNext(const absl::Status& why, bool timed_out) {
+  has_timed_out_ = has_timed_out_ || timed_out;
   failures_[current_.Text()] = why;
   const size_t next = Preferred().size() + 1;
   current_ = all_[next < all_.size() ? next : 0];
   if (++tried_ < all_.size()) return std::chrono::milliseconds(0);
   tried_ = 0;
+  if (std::exchange(has_timed_out_, false)) {
+    timeout_factor_ = std::min(2 * timeout_factor_, kTimeoutFactorMax);
+  }
   return std::exchange(pause_, std::min(2 * pause_, kPauseMax));
 }
 

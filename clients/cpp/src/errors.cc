@@ -60,6 +60,12 @@ absl::Status FromServer(absl::StatusCode code, const std::string& message,
   return WithInfo(code, absl::StrCat(message, " (", info.reason(), ")"), info);
 }
 
+absl::Status WithFlag(const absl::Status& error, const std::string& key) {
+  pando::internal::v1::ErrorInfo info = InfoOf(error).value_or(pando::internal::v1::ErrorInfo());
+  (*info.mutable_metadata())[key] = "true";
+  return WithInfo(error.code(), std::string(error.message()), info);
+}
+
 }  // namespace
 
 // --- Reading -------------------------------------------------------------------------------------
@@ -84,6 +90,8 @@ bool MaybeApplied(const absl::Status& status) {
 }
 
 bool IsRetriable(const absl::Status& status) { return MetadataOf(status, "retriable") == "true"; }
+
+bool IsLockBusy(const absl::Status& status) { return MetadataOf(status, "busy") == "true"; }
 
 int64_t OldestRevisionOf(const absl::Status& status) {
   int64_t revision = 0;
@@ -176,9 +184,21 @@ absl::Status StreamError(const absl::Status& why) {
 }
 
 absl::Status WithMaybeApplied(const absl::Status& error) {
-  pando::internal::v1::ErrorInfo info = InfoOf(error).value_or(pando::internal::v1::ErrorInfo());
-  (*info.mutable_metadata())["maybe_applied"] = "true";
-  return WithInfo(error.code(), std::string(error.message()), info);
+  return WithFlag(error, "maybe_applied");
+}
+
+absl::Status AsLockBusy(const absl::Status& error) { return WithFlag(error, "busy"); }
+
+absl::Status WithoutMetadata(const absl::Status& error, const std::vector<std::string>& keys) {
+  std::optional<pando::internal::v1::ErrorInfo> info = InfoOf(error);
+  if (!info) return error;
+  for (const std::string& key : keys) info->mutable_metadata()->erase(key);
+  return WithInfo(error.code(), std::string(error.message()), *info);
+}
+
+bool IsDenial(const absl::Status& error) {
+  const Reason reason = ReasonOf(error);
+  return reason == Reason::kPermissionDenied || reason == Reason::kUnauthenticated;
 }
 
 bool IsFinal(const absl::Status& error) {

@@ -7,6 +7,7 @@
 #include <chrono>
 #include <map>
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "pando/client/error.h"
@@ -41,6 +42,14 @@ absl::Status StreamError(const absl::Status& why);
 
 // Marks the error of a write that a server may have received.
 absl::Status WithMaybeApplied(const absl::Status& error);
+
+// Marks a server's answer that others hold a lock.
+absl::Status AsLockBusy(const absl::Status& error);
+// Returns the same error without the metadata of these keys.
+absl::Status WithoutMetadata(const absl::Status& error, const std::vector<std::string>& keys);
+
+// Returns true for kPermissionDenied and kUnauthenticated, which other credentials or a grant cure.
+bool IsDenial(const absl::Status& error);
 
 // Returns true if every server would return this error.
 bool IsFinal(const absl::Status& error);

@@ -10,7 +10,6 @@ namespace pando::client {
 
 Lease::Lease(Loop* loop, const Options& options, Loop::Task expired)
     : loop_(loop),
-      identities_(options.identities),
       root_(internal::SplitRoot(options.endpoints)->root),
       name_(options.name),
       expired_(std::move(expired)),

@@ -10,6 +10,7 @@
 #include <chrono>
 #include <cstdint>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "loop.h"
@@ -29,6 +30,9 @@ class Lease final {
   uint64_t cluster_id() const { return cluster_id_; }
   int64_t revision() const { return revision_; }
   const std::string& root() const { return root_; }  // empty: none
+  // The identities of the current connection.
+  const std::vector<std::string>& identities() const { return identities_; }
+  void set_identities(std::vector<std::string> identities) { identities_ = std::move(identities); }
 
   // Returns a header with the session and the newest revision it has seen.
   v1::RequestHeader Header() const;
@@ -51,7 +55,7 @@ class Lease final {
 
  private:
   Loop* const loop_;
-  const std::vector<std::string> identities_;
+  std::vector<std::string> identities_;
   const std::string root_;
   const std::string name_;
   Loop::Task expired_;

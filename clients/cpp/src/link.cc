@@ -20,6 +20,10 @@ void Link::Attach() {
       Pipeline::Handlers{.attached = [this] { handlers_.attached(); },
                          .response =
                              [this](v1::PipelineResponse response) {
+                               for (const v1::PipelineResult& result : response.results()) {
+                                 if (result.has_error())
+                                   NoteError(OperationFailure(result.error()));
+                               }
                                const v1::ResponseHeader header = response.header();
                                Hold(header, [this, response = std::move(response)]() mutable {
                                  absl::Status answered = pipeline_->Answer(std::move(response));
@@ -50,6 +54,10 @@ void Link::Fail(absl::Status why) {
   handlers_.ended(std::move(why));
 }
 
+void Link::NoteError(const absl::Status& error) {
+  if (IsDenial(error)) handlers_.denied();
+}
+
 void Link::Wake() {
   if (pipeline_) return pipeline_->Send();
   if (backlog_->empty()) return;
@@ -66,6 +74,10 @@ void Link::SendWatches() {
                                          [this](v1::WatchManyResponse message) {
                                            // A read after an event sees its change, on any server.
                                            lease_->OnResponseHeader(message.header());
+                                           for (const v1::WatchEnded& end : message.ended()) {
+                                             if (end.has_error())
+                                               NoteError(OperationFailure(end.error()));
+                                           }
                                            watches_->Take(std::move(message));
                                          },
                                      .end = [this](absl::Status why) { WatchEnded(why); },

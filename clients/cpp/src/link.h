@@ -31,6 +31,7 @@ class Link final {
   struct Handlers {
     absl::AnyInvocable<void()> attached;
     absl::AnyInvocable<void(absl::Status why)> ended;  // once
+    absl::AnyInvocable<void()> denied;                 // the server has denied a call or a watch
   };
 
   Link(std::shared_ptr<grpc::Channel> channel, Loop* loop, Lease* lease, Backlog* backlog,
@@ -57,6 +58,8 @@ class Link final {
   Loop* loop() const { return loop_; }
   Lease* lease() const { return lease_; }
   Watches* watches() const { return watches_; }
+  // Tells the session if the error of a call or a watch is a denial.
+  void NoteError(const absl::Status& error);
   // The server has served a request, as opposed to only accepting the connection.
   void MarkUseful() { useful_ = true; }
   bool was_useful() const { return useful_; }

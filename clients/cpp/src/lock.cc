@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "access.h"
 #include "calls.h"
 #include "claim.h"
 #include "errors.h"
@@ -91,19 +92,37 @@ Leaderships Session::Leaderships(std::string path, std::string data) {
   return {core_, std::move(path), std::move(data)};
 }
 
+Leaderships::Leaderships(std::shared_ptr<Core> core, std::string path, std::string data)
+    : core_(std::move(core)),
+      path_(std::move(path)),
+      data_(std::move(data)),
+      access_(std::make_shared<Access>("the candidate for " + path_)) {}
+
+absl::Status Leaderships::status() const { return access_->denial(); }
+
 absl::StatusOr<Leadership*> Leaderships::Next(const std::stop_token& stop) {
   term_ = nullptr;
   for (;;) {
-    auto claim = std::make_shared<Claim>(core_, path_, std::nullopt,
-                                         WaitOptions{.data = data_, .stop = stop});
+    // A call that waits says nothing until it ends, so a later denial looks like one at the door.
+    // A call that does not wait tells whether the candidate is let into the queue.
+    WaitOptions options{.data = data_, .stop = stop};
+    if (!has_been_queued_ || !access_->denial().ok()) options.timeout = std::chrono::seconds(0);
+    auto claim = std::make_shared<Claim>(core_, path_, std::nullopt, std::move(options));
     absl::Status status = claim->Acquire(/*on_successor=*/true);
+    if (status.ok() || IsLockBusy(status)) {
+      has_been_queued_ = true;
+      access_->Granted(core_.get());
+    }
     if (status.ok()) {
       term_.reset(new Leadership(std::move(claim)));
       return term_.get();
     }
-    if (!MayPass(status)) return status;
+    if (IsLockBusy(status)) continue;
+    const bool is_shut_out = has_been_queued_ && IsDenial(status);
+    if (!is_shut_out && !MayPass(status)) return status;
+    if (is_shut_out) access_->Denied(core_.get(), status);
     // Nothing sets this outcome: it is a pause that a stop cuts short.
-    Outcome().Wait(Survivor::kRetryPause, stop).IgnoreError();
+    Outcome().Wait(is_shut_out ? Access::kRetryPause : Survivor::kRetryPause, stop).IgnoreError();
   }
 }
 

@@ -27,8 +27,10 @@ class Observer::State final : public Survivor {
     if (is_idle()) return;
     const auto call = std::make_shared<RepeatedCall>(
         RepeatedCall::kEndless,
-        ObserveTries(request_, last_,
-                     [self = Share(this)](const v1::ObserveResponse& now) { self->Take(now); }),
+        ObserveTries(
+            request_, last_,
+            [self = Share(this)](const v1::ObserveResponse& now) { self->Take(now); },
+            [self = Share(this)] { self->Opened(); }),
         [self = Share(this)](const absl::Status& why) { self->OnError(why); },
         RepeatedCall::Kind::kObserver);
     call->EndIfOverloaded();
@@ -46,13 +48,13 @@ class Observer::State final : public Survivor {
   void OnError(const absl::Status& why) {
     if (is_idle()) return;
     if (!ShouldWatchAgain(why)) return End(why);
-    session()->After(kRetryPause, [self = Share(this)] { self->OnBegin(); });
+    if (IsDenial(why)) Denied(why);
+    RetryLater(why, [self = Share(this)] { self->OnBegin(); });
   }
 
   void Take(const v1::ObserveResponse& now) {
     if (leaders_.size() >= kUnreadMax) leaders_.Next(std::chrono::milliseconds(0)).IgnoreError();
     leaders_.Put({now.has_leader() ? std::optional(now.leader()) : std::nullopt});
-    Opened();
   }
 
   const v1::ObserveRequest request_;
@@ -87,6 +89,8 @@ absl::StatusOr<std::optional<v1::ElectionLeader>> Observer::Next(
 absl::StatusOr<std::optional<v1::ElectionLeader>> Observer::Next(const std::stop_token& stop) {
   return state_->leaders().Next(stop);
 }
+
+absl::Status Observer::status() const { return state_->status(); }
 
 void Observer::Close() {
   state_->leaders().End(Closed());

@@ -35,15 +35,11 @@ class Registration::State final : public Survivor {
     return registered_in_ != nullptr && registered_in_->time_left().count() > 0;
   }
 
-  absl::Status status() const {
-    const std::lock_guard lock(mutex_);
-    return status_;
-  }
-
   absl::Status SetData(std::string data) {
     return original()->Await(original()->TimeoutOf(std::nullopt),
                              [self = Share(this), data = std::move(data)](Core::Done done) mutable {
                                if (self->has_ended()) return done(self->status());
+                               if (self->is_shut_out()) return done(self->shut_out_);
                                self->data_ = std::move(data);
                                self->data_is_new_ = true;
                                if (self->is_idle()) return done(absl::OkStatus());
@@ -59,10 +55,12 @@ class Registration::State final : public Survivor {
                                                     self->End(Closed());
                                                     self->closer_ = nullptr;
                                                   });
-    // The node ends with its session.
+    // The node ends with its session. A session may always delete its own node, so a denial means
+    // that it has none.
     const Reason reason = ReasonOf(status);
-    return reason == Reason::kClosed || reason == Reason::kSessionExpired ? absl::OkStatus()
-                                                                          : status;
+    const bool is_gone =
+        reason == Reason::kClosed || reason == Reason::kSessionExpired || IsDenial(status);
+    return is_gone ? absl::OkStatus() : status;
   }
 
  private:
@@ -74,13 +72,13 @@ class Registration::State final : public Survivor {
   }
 
   void OnEnd(const absl::Status& why) override {
-    {
-      const std::lock_guard lock(mutex_);
-      registered_in_ = nullptr;
-      status_ = why;
-    }
+    SetRegistered(false);
     for (const Core::Done& done : std::exchange(next_callers_, {})) done(why);
     if (watch_) session()->Unwatch(std::exchange(watch_, nullptr));
+    DeleteNode();
+  }
+
+  void DeleteNode() {
     // The Pipeline puts these behind a create that is not answered yet.
     for (const int64_t owner : owners_) {
       const auto deleted = [done = owner == *owners_.rbegin() ? closer_ : nullptr](
@@ -107,16 +105,33 @@ class Registration::State final : public Survivor {
     const auto again = [self = Share(this)](const absl::Status& why) {
       if (self->is_idle()) return;
       if (!self->ShouldWatchAgain(why)) return self->End(why);
-      self->Check();
-      self->session()->After(kRetryPause, [self] { self->Watch(); });
+      self->OnWatchAnswered(why);
+      self->RetryLater(why, [self] { self->Watch(); });
     };
     watch_->on_end = again;
     StartObjectWatch(session().get(), watch_,
                      [self = Share(this), again](const absl::Status& status) {
                        if (!status.ok()) return again(status);
-                       self->Check();
+                       self->OnWatchAnswered(status);
                      });
   }
+
+  // Only a namespace denies a watch. A session that it shuts out cannot keep the node up to date.
+  void OnWatchAnswered(const absl::Status& status) {
+    if (!IsDenial(status)) {
+      shut_out_ = absl::OkStatus();
+      return Check();
+    }
+    const bool was_shut_out = !std::exchange(shut_out_, status).ok();
+    if (!was_shut_out) has_withdrawn_ = false;
+    SetRegistered(false);
+    Denied(status);
+    // A new password gets one try first, so that others do not see the node go at each renewal.
+    if (!was_shut_out && session()->options().load_identities) return;
+    if (!std::exchange(has_withdrawn_, true)) DeleteNode();
+  }
+
+  bool is_shut_out() const { return !shut_out_.ok(); }
 
   // Starts a round, now or after the current one.
   void Check() {
@@ -132,6 +147,7 @@ class Registration::State final : public Survivor {
 
   void OnRead(const absl::StatusOr<v1::GetResponse>& node) {
     if (is_idle()) return EndRound(absl::OkStatus());
+    if (is_shut_out()) return EndRound(shut_out_);
     const int64_t id = session()->id();
     const Reason reason = ReasonOf(node.status());
     if (reason == Reason::kNoNode) return Create();
@@ -154,21 +170,21 @@ class Registration::State final : public Survivor {
     SetRegistered(false);
     // The nodes of earlier sessions are gone.
     owners_.clear();
-    Write(Transaction().If(NodeIsMissing(path_)).Create(NewNode()), /*is_missing=*/true);
+    Write(Transaction().If(NodeIsMissing(path_)).Create(NewNode()));
   }
 
-  void Write(v1::TransactRequest request, bool is_missing = false) {
+  void Write(v1::TransactRequest request) {
     const int64_t id = session()->id();
     const bool is_first = owners_.insert(id).second;
     data_is_new_ = false;
     // The write has the data of those who have called since the round began, too.
     for (Core::Done& done : std::exchange(next_callers_, {})) callers_.push_back(std::move(done));
-    const auto written = [self = Share(this), id, is_first, is_missing,
+    const auto written = [self = Share(this), id, is_first,
                           data = data_](const absl::StatusOr<v1::TransactResponse>& response) {
       if (response.ok() && response->compared_true()) {
         self->accepted_data_ = data;
         self->owners_ = {id};
-        if (!self->has_ended()) self->SetRegistered(true);
+        if (!self->has_ended() && !self->is_shut_out()) self->SetRegistered(true);
         return self->EndRound(absl::OkStatus());
       }
       if (is_first && !MaybeApplied(response.status())) self->owners_.erase(id);
@@ -180,10 +196,6 @@ class Registration::State final : public Survivor {
         self->data_is_new_ = self->needs_round_ = true;
         self->in_round_ = false;
         return self->Check();
-      }
-      // A denied takeover is not final: the old node expires, and a create may then be allowed.
-      if (is_missing && ReasonOf(response.status()) == Reason::kPermissionDenied) {
-        self->End(response.status());
       }
       const bool refused = ReasonOf(response.status()) != Reason::kTimeout && !self->is_idle();
       if (refused && !self->data_is_new_) self->data_ = self->accepted_data_;
@@ -207,11 +219,18 @@ class Registration::State final : public Survivor {
     const bool goes_on = reason == Reason::kTimeout || reason == Reason::kSessionExpired ||
                          (waits_ && reason == Reason::kNodeExists);
     if (!is_open() && !status.ok() && !goes_on) return End(status);
-    if (is_registered()) Opened();
+    // An open registration whose path is taken has access, although it has no node.
+    if (is_registered() || (is_open() && status.ok() && !is_shut_out())) {
+      Opened();
+    } else if (IsDenial(status)) {
+      Denied(status);
+    }
     if (needs_round_) return Check();
+    // The watch's retries find out when the session is let in again.
+    if (is_shut_out()) return;
     // One retry at a time: a watch that keeps failing begins rounds, too.
     if (status.ok() || std::exchange(retry_is_due_, true)) return;
-    session()->After(kRetryPause, [self = Share(this)] {
+    RetryLater(status, [self = Share(this)] {
       self->retry_is_due_ = false;
       self->Check();
     });
@@ -243,6 +262,8 @@ class Registration::State final : public Survivor {
   bool data_is_new_ = false;   // the node may lack data_
   std::set<int64_t> owners_;   // the sessions in which it may have created the node
   std::shared_ptr<Subscription> watch_;
+  absl::Status shut_out_;       // the denial of the last watch; OK if that was not denied
+  bool has_withdrawn_ = false;  // while it is shut out: the node's deletion has been requested
   bool in_round_ = false;
   bool needs_round_ = false;
   bool retry_is_due_ = false;
@@ -252,7 +273,6 @@ class Registration::State final : public Survivor {
 
   mutable std::mutex mutex_;
   std::shared_ptr<Core> registered_in_;  // guarded by mutex_; null: not registered
-  absl::Status status_;                  // guarded by mutex_
 };
 
 absl::StatusOr<std::unique_ptr<Registration>> Session::Register(std::string path, std::string data,

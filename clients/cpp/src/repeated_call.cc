@@ -46,6 +46,7 @@ void RepeatedCall::TryOnce() {
 
 void RepeatedCall::Tried(absl::Status status) {
   cancel_ = nullptr;
+  link_->NoteError(status);
   const bool gives_up = ends_if_overloaded_ && ReasonOf(status) == Reason::kOverloaded;
   if (ShouldRetry(status) && !gives_up) {
     last_ = std::move(status);

@@ -1,24 +1,68 @@
 #include "search.h"
 
+#include <algorithm>
 #include <optional>
 #include <random>
 #include <utility>
 
+#include "access.h"
+
 namespace pando::client {
+namespace {
+
+Search::Credentials CredentialsOf(const internal::Dialer& dialer) {
+  const Options& loaded = dialer.options();
+  return {.status = absl::OkStatus(),
+          .identities = loaded.identities,
+          .certificate = loaded.tls ? loaded.tls->certificate : ""};
+}
+
+}  // namespace
 
 Search::Search(Threads* threads, bool ordered)
     : threads_(threads),
       endpoints_(ordered ? std::nullopt : std::optional<uint64_t>(std::random_device()())) {}
 
-void Search::Dial(std::chrono::milliseconds pause, const OnDialed& done) {
+void Search::Dial(std::chrono::milliseconds pause, std::chrono::milliseconds timeout,
+                  Using credentials, const OnDialed& done) {
   Cancel();
   if (pause.count() > 0 || endpoints_.all().empty()) {
-    return ResolveAfter(pause, /*is_connected=*/false, [this, done] { Dial({}, done); });
+    return ResolveAfter(pause, /*is_connected=*/false,
+                        [=, this] { Dial({}, timeout, credentials, done); });
   }
-  Start([address = endpoints_.current(), done](internal::Dialer& dialer,
-                                               const std::stop_token& stop) -> Loop::Task {
-    return [done, channel = dialer.Dial(address, stop)] { done(channel); };
+  // gRPC times the check of the root by its own clock, and may give up a moment early.
+  timed_out_at_ = Loop::Clock::now() + timeout * 9 / 10;
+  Start([=, address = endpoints_.current()](internal::Dialer& dialer,
+                                            const std::stop_token& stop) -> Loop::Task {
+    if (credentials == Using::kNewCredentials) {
+      // The wait ends well before the connect timeout, so that Connect's error names its cause.
+      const absl::Status loaded =
+          dialer.LoadCredentials(std::min(timeout, dialer.options().connect_timeout / 2), stop);
+      if (!loaded.ok()) return [done, loaded] { done(loaded, {.status = loaded}); };
+    }
+    const internal::Dialer::Dialed channel = dialer.Dial(address, timeout, stop);
+    return [done, channel, used = CredentialsOf(dialer)] { done(channel, used); };
   });
+}
+
+void Search::Reload(const OnLoaded& done) {
+  if (std::exchange(is_reloading_, true)) return;
+  reload_ = threads_->loop.After(PauseAfterDenial(), [=, this] {
+    Start([=, this](internal::Dialer& dialer, const std::stop_token& stop) -> Loop::Task {
+      const absl::Status status = dialer.LoadCredentials(dialer.options().connect_timeout, stop);
+      return [=, this, loaded = status.ok() ? CredentialsOf(dialer) : Credentials{status}] {
+        is_reloading_ = false;
+        done(loaded);
+      };
+    });
+  });
+}
+
+std::chrono::milliseconds Search::PauseAfterDenial() {
+  const Loop::Clock::time_point now = Loop::Clock::now();
+  const Loop::Clock::time_point due = std::max(now, next_reload_);
+  next_reload_ = due + Access::kRetryPause;
+  return std::chrono::ceil<std::chrono::milliseconds>(due - now);
 }
 
 void Search::SeekPreferred(std::chrono::milliseconds period, uint64_t cluster_id,
@@ -32,7 +76,9 @@ void Search::SeekPreferred(std::chrono::milliseconds period, uint64_t cluster_id
     Start([=, addresses = endpoints_.Preferred()](internal::Dialer& dialer,
                                                   const std::stop_token& stop) -> Loop::Task {
       for (const internal::Address& address : addresses) {
-        if (stop.stop_requested() || !dialer.Probe(address, header, stop)) continue;
+        if (stop.stop_requested()) break;
+        if (!dialer.LoadCredentials(dialer.options().connect_timeout, stop).ok()) break;
+        if (!dialer.Probe(address, header, stop)) continue;
         return [found, again, address] {
           if (!found(address)) again();
         };
@@ -44,6 +90,8 @@ void Search::SeekPreferred(std::chrono::milliseconds period, uint64_t cluster_id
 
 void Search::Cancel() {
   pause_.Cancel();
+  reload_.Cancel();
+  is_reloading_ = false;
   std::exchange(stop_, std::stop_source()).request_stop();
 }
 

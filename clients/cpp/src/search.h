@@ -1,5 +1,6 @@
 // Search: gets a session a channel to the next server, or finds a server that it prefers to its
-// own. It does one of these at a time. Used by the session's thread only.
+// own. It does one of these at a time. It also gets the credentials for each of its connections.
+// Used by the session's thread only.
 #ifndef PANDO_CLIENTS_CPP_SRC_SEARCH_H_
 #define PANDO_CLIENTS_CPP_SRC_SEARCH_H_
 
@@ -7,6 +8,8 @@
 #include <cstdint>
 #include <functional>
 #include <stop_token>
+#include <string>
+#include <vector>
 
 #include "absl/functional/any_invocable.h"
 #include "loop.h"
@@ -17,7 +20,19 @@ namespace pando::client {
 
 class Search final {
  public:
-  using OnDialed = std::function<void(const internal::Dialer::Dialed&)>;
+  // The credentials of a connection.
+  struct Credentials {
+    absl::Status status;  // why they could not be loaded; the other fields are then empty
+    std::vector<std::string> identities = {};
+    std::string certificate = {};  // as a PEM text; empty if the client has none
+  };
+
+  // The credentials with which Dial connects.
+  enum class Using { kNewCredentials, kCredentialsJustLoaded };
+
+  // If the credentials could not be loaded, the channel has their error.
+  using OnDialed = std::function<void(const internal::Dialer::Dialed&, const Credentials&)>;
+  using OnLoaded = std::function<void(const Credentials&)>;
   // Returns false if the session cannot move now.
   using OnPreferred = std::function<bool(const internal::Address&)>;
 
@@ -26,7 +41,17 @@ class Search final {
   internal::Endpoints& endpoints() { return endpoints_; }
 
   // Dials the current address. Resolves the names first if it has none, or after a `pause`.
-  void Dial(std::chrono::milliseconds pause, const OnDialed& done);
+  // `timeout` is that of the attempt.
+  void Dial(std::chrono::milliseconds pause, std::chrono::milliseconds timeout, Using credentials,
+            const OnDialed& done);
+  // Returns true if the attempt that the last Dial has begun has used up its timeout.
+  bool HasTimedOut() const { return Loop::Clock::now() >= timed_out_at_; }
+  // Loads the credentials after PauseAfterDenial, unless that is under way. It may be called during
+  // SeekPreferred.
+  void Reload(const OnLoaded& done);
+  // Returns how long to wait before the credentials are loaded because of a denial, so that this
+  // happens at most once a second. It counts on the caller to load them then.
+  std::chrono::milliseconds PauseAfterDenial();
   // Every one to two `period`s, resolves the names and probes the addresses that rank before the
   // current one, until `found` accepts one.
   void SeekPreferred(std::chrono::milliseconds period, uint64_t cluster_id,
@@ -45,6 +70,10 @@ class Search final {
   Threads* const threads_;
   internal::Endpoints endpoints_;
   Loop::Timer pause_;
+  Loop::Clock::time_point timed_out_at_;
+  Loop::Timer reload_;
+  bool is_reloading_ = false;
+  Loop::Clock::time_point next_reload_;  // the earliest time for a load because of a denial
   std::stop_source stop_;
 };
 

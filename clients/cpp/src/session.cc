@@ -16,6 +16,7 @@
 #include "pando/client/internal/root.h"
 #include "pem.h"
 #include "tries.h"
+#include "utf8.h"
 
 namespace pando::client {
 namespace {
@@ -46,11 +47,9 @@ absl::Status Check(const Options& options) {
       return Invalid("a timeout must be from 1 ms to one year");
     }
   }
-  const auto is_control = [](char c) { return absl::ascii_iscntrl(static_cast<unsigned char>(c)); };
-  for (const std::string& identity : options.identities) {
-    if (std::any_of(identity.begin(), identity.end(), is_control)) {
-      return Invalid("an identity has a control character, such as a line end");
-    }
+  if (absl::Status status = CheckIdentities(options.identities); !status.ok()) return status;
+  if (options.load_tls && (options.tls || options.reload_tls)) {
+    return Invalid("load_tls replaces tls and reload_tls: give only one or the other");
   }
   for (const auto& interceptor : options.interceptors) {
     if (interceptor == nullptr) return Invalid("an interceptor is null");

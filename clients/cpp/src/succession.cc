@@ -17,6 +17,11 @@ void Survivor::Close() {
   original_->Post([self = shared_from_this()] { self->End(Closed()); });
 }
 
+absl::Status Survivor::status() const {
+  const std::lock_guard lock(end_mutex_);
+  return end_.ok() ? access_.denial() : end_;
+}
+
 void Survivor::Begin(std::shared_ptr<Core> session) {
   session_ = std::move(session);
   OnBegin();
@@ -29,11 +34,21 @@ void Survivor::End(const absl::Status& why) {
   if (is_open_ && ReasonOf(why) != Reason::kClosed) {
     session_->Log(absl::LogSeverity::kError, absl::StrCat(name_, " has ended: ", why.message()));
   }
+  {
+    const std::lock_guard lock(end_mutex_);
+    end_ = why;
+  }
   OnEnd(why);
   opened_.Set(why);
 }
 
+void Survivor::Denied(const absl::Status& why) {
+  if (!is_open_) return End(why);
+  access_.Denied(session_.get(), why);
+}
+
 void Survivor::Opened() {
+  access_.Granted(session_.get());
   if (!std::exchange(is_open_, true)) opened_.Set(absl::OkStatus());
 }
 
@@ -44,6 +59,8 @@ bool Survivor::ShouldWatchAgain(const absl::Status& why) const {
     case Reason::kSessionExpired:
       return true;
     // These pass, or the next server is different. The caller of Open can still be told.
+    case Reason::kPermissionDenied:
+    case Reason::kUnauthenticated:
     case Reason::kQuotaExceeded:
     case Reason::kOverloaded:
     case Reason::kUnimplemented:
@@ -51,6 +68,10 @@ bool Survivor::ShouldWatchAgain(const absl::Status& why) const {
     default:
       return IsRetriable(why);
   }
+}
+
+void Survivor::RetryLater(const absl::Status& why, Loop::Task retry) {
+  session_->After(IsDenial(why) ? Access::kRetryPause : kRetryPause, std::move(retry));
 }
 
 bool Survivor::is_idle() const {
@@ -76,7 +97,8 @@ void Succession::AddWaiter(std::chrono::milliseconds timeout, OnOpen then) {
   const auto waiter =
       waiters_.insert(waiters_.end(), Waiter{Loop::Clock::now() + timeout, std::move(then)});
   waiter->expiry = loop_->At(waiter->deadline, [this, waiter, timeout] {
-    waiter->then(TimedOut(timeout, Lost("a new session is not open yet")), {});
+    const std::string problem = current()->Problem();
+    waiter->then(TimedOut(timeout, Lost("a new session is not open yet: " + problem)), {});
     waiters_.erase(waiter);
   });
   if (!replacing_) Replace();
@@ -121,12 +143,18 @@ void Succession::Open() {
 
 void Succession::Opened(const absl::Status& status) {
   if (!end_.ok()) return;
-  replacing_ = MayPass(status);
+  const bool is_denied = IsDenial(status);
+  const bool was_denied = std::exchange(is_denied_, is_denied);
+  replacing_ = MayPass(status) || is_denied;
   if (!status.ok()) {
-    successor_->Log(absl::LogSeverity::kWarning,
-                    absl::StrCat("cannot open a new session: ", status.message()));
+    if (!is_denied || !was_denied) {
+      successor_->Log(absl::LogSeverity::kWarning,
+                      absl::StrCat("cannot open a new session: ", status.message()));
+    }
     if (!replacing_) return EndAll(status);
-    next_ = loop_->After(Survivor::kRetryPause, [this] { Open(); });
+    next_ =
+        loop_->After(is_denied ? Access::kRetryPause : Survivor::kRetryPause, [this] { Open(); });
+    if (is_denied) Denied(status);
     return;
   }
   for (const auto& survivor : std::set(survivors_)) survivor->Begin(successor_);
@@ -134,6 +162,11 @@ void Succession::Opened(const absl::Status& status) {
     waiter.then(current(),
                 std::chrono::ceil<std::chrono::milliseconds>(waiter.deadline - Loop::Clock::now()));
   }
+}
+
+void Succession::Denied(const absl::Status& why) {
+  for (const auto& survivor : std::set(survivors_)) survivor->Denied(why);
+  for (Waiter& waiter : std::exchange(waiters_, {})) waiter.then(why, {});
 }
 
 void Succession::EndAll(const absl::Status& why) {

@@ -18,6 +18,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "access.h"
 #include "loop.h"
 #include "outcome.h"
 
@@ -33,7 +34,7 @@ class Survivor : public std::enable_shared_from_this<Survivor> {
 
   // `name`: what the log calls the object.
   Survivor(std::shared_ptr<Core> original, std::string name)
-      : original_(std::move(original)), name_(std::move(name)) {}
+      : original_(std::move(original)), name_(std::move(name)), access_(name_) {}
   virtual ~Survivor() = default;
 
   // Thread-safe. Starts the object, and waits for Opened or End.
@@ -41,21 +42,28 @@ class Survivor : public std::enable_shared_from_this<Survivor> {
                     const std::stop_token& stop = {});
   // Thread-safe. Ends the object soon.
   void Close();
+  // Thread-safe. Returns why the object has ended, or else the denial that it has at present.
+  absl::Status status() const;
 
   void Begin(std::shared_ptr<Core> session);
   // Ends the object for good. Only the first call has an effect.
   void End(const absl::Status& why);
+  // Shows the denial if the object is open. Otherwise it ends the object, so that Open fails.
+  void Denied(const absl::Status& why);
 
  protected:
   // Starts to work on session(). When that is lost, all its calls fail before the next OnBegin.
   virtual void OnBegin() = 0;
   virtual void OnEnd(const absl::Status& why) = 0;
 
+  // The object works: for the first time, or again after a denial.
   void Opened();
   bool is_open() const { return is_open_; }
   bool has_ended() const { return has_ended_; }
-  // True if a watch that has failed with `why` is to be started again after kRetryPause.
+  // True if a watch that has failed with `why` is to be started again with RetryLater.
   bool ShouldWatchAgain(const absl::Status& why) const;
+  // Runs `retry` after the pause that suits `why`, or as soon as the session has ended.
+  void RetryLater(const absl::Status& why, Loop::Task retry);
   // True if there is nothing to do: the object has ended, or it waits for a successor.
   bool is_idle() const;
   // Null before the first OnBegin.
@@ -73,6 +81,10 @@ class Survivor : public std::enable_shared_from_this<Survivor> {
   Outcome opened_;
   bool is_open_ = false;
   bool has_ended_ = false;
+  Access access_;
+
+  mutable std::mutex end_mutex_;
+  absl::Status end_;  // guarded by end_mutex_
 };
 
 class Succession final {
@@ -110,6 +122,8 @@ class Succession final {
   void AddWaiter(std::chrono::milliseconds timeout, OnOpen then);
   void Open();
   void Opened(const absl::Status& status);
+  // The servers have denied a new session. Those who wait for it are told, and the survivors stay.
+  void Denied(const absl::Status& why);
   // Ends the survivors, the waiters and the events.
   void EndAll(const absl::Status& why);
 
@@ -120,6 +134,7 @@ class Succession final {
   std::shared_ptr<Core> successor_;  // null: there was none yet
   Loop::Timer next_;                 // the next attempt to open one
   bool replacing_ = false;           // all survivors wait for the next one
+  bool is_denied_ = false;           // the servers have denied the last attempt
   absl::Status end_;                 // why no successor is opened any more; OK: one may be
 
   mutable std::mutex mutex_;

@@ -17,11 +17,11 @@ struct Threads {
 
   Threads(const Options& options, bool has_session) : dialer(options, has_session) {}
 
-  // Runs the loop until it is stopped, and then waits until no code of the program is running.
+  // Runs the loop until it is stopped, and then waits for the code of the program that is running.
   void Run() {
     loop.Run();
     for (Worker* worker : {&dialing, &callbacks, &logging}) worker->Finish();
-    dialer.resolver().Finish();
+    dialer.Finish();
   }
 
   bool IsCurrent() const {

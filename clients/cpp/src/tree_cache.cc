@@ -76,12 +76,13 @@ class TreeCache::State final : public Survivor {
     if (is_idle()) return;
     if (ReasonOf(why) == Reason::kCompacted) return OnBegin();
     if (!ShouldWatchAgain(why)) return End(why);
-    BeginLater();
+    if (IsDenial(why)) Denied(why);
+    BeginLater(why);
   }
 
-  void BeginLater() {
+  void BeginLater(const absl::Status& why = {}) {
     session()->Unwatch(std::exchange(watch_, nullptr));
-    session()->After(kRetryPause, [self = Share(this)] { self->OnBegin(); });
+    RetryLater(why, [self = Share(this)] { self->OnBegin(); });
   }
 
   // A watch leaves out what it may not read. That must not look like a tree that was deleted.
@@ -212,7 +213,7 @@ int64_t TreeCache::revision() const {
 
 absl::Status TreeCache::status() const {
   const std::lock_guard lock(state_->mutex_);
-  return state_->status_;
+  return state_->status_.ok() ? state_->status() : state_->status_;
 }
 
 bool TreeCache::is_stale() const {

@@ -117,18 +117,21 @@ RepeatedCall::Cancel TryWatch(const std::shared_ptr<Subscription>& watch, Link* 
 
 RepeatedCall::Try ObserveTries(v1::ObserveRequest request,
                                std::shared_ptr<std::optional<v1::ObserveResponse>> last,
-                               std::function<void(const v1::ObserveResponse&)> on_change) {
-  const auto take = [last = std::move(last),
-                     on_change = std::move(on_change)](v1::ObserveResponse now) {
+                               std::function<void(const v1::ObserveResponse&)> on_change,
+                               std::function<void()> on_answer) {
+  const auto take = [last = std::move(last), on_change = std::move(on_change),
+                     on_answer = std::move(on_answer)](v1::ObserveResponse now) {
+    bool is_news = true;
     if (*last) {
       const v1::ElectionLeader& known = (*last)->leader();
       const bool is_same = now.leader().fencing_token() == known.fencing_token() &&
                            now.leader().data() == known.data();
       const bool is_older = now.header().cluster_id() == (*last)->header().cluster_id() &&
                             now.header().revision() < (*last)->header().revision();
-      if (is_same || is_older) return absl::OkStatus();
+      is_news = !is_same && !is_older;
     }
-    on_change(last->emplace(std::move(now)));
+    if (is_news) on_change(last->emplace(std::move(now)));
+    if (on_answer) on_answer();
     return absl::OkStatus();
   };
   return [request = std::move(request), take](Link* link, Loop::Clock::time_point, Tried tried) {

@@ -68,10 +68,11 @@ RepeatedCall::Cancel TryStream(std::unique_ptr<grpc::ClientAsyncReader<Response>
 }
 
 // Returns the attempts to observe an election. `last` has what `on_change` was told last, so that
-// nothing is repeated.
+// nothing is repeated. `on_answer` is optional, and is called after each message of a server.
 RepeatedCall::Try ObserveTries(v1::ObserveRequest request,
                                std::shared_ptr<std::optional<v1::ObserveResponse>> last,
-                               std::function<void(const v1::ObserveResponse&)> on_change);
+                               std::function<void(const v1::ObserveResponse&)> on_change,
+                               std::function<void()> on_answer = nullptr);
 
 }  // namespace pando::client
 

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 
+#include "absl/strings/ascii.h"
 #include "errors.h"
 
 namespace pando::client {
@@ -63,6 +64,18 @@ bool IsUtf8(const std::string& text) {
     if (point < kLowest[more] || point > 0x10'ffff || is_surrogate) return false;
   }
   return true;
+}
+
+bool HasControlCharacter(const std::string& text) {
+  return std::any_of(text.begin(), text.end(),
+                     [](char c) { return absl::ascii_iscntrl(static_cast<unsigned char>(c)); });
+}
+
+absl::Status CheckIdentities(const std::vector<std::string>& identities) {
+  if (std::none_of(identities.begin(), identities.end(), HasControlCharacter)) {
+    return absl::OkStatus();
+  }
+  return Invalid("an identity has a control character, such as a line end");
 }
 
 absl::Status CheckUtf8(const v1::PipelineOperation& operation) {

@@ -4,6 +4,7 @@
 #define PANDO_CLIENTS_CPP_SRC_UTF8_H_
 
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "pando/v1/tree.pb.h"
@@ -11,6 +12,10 @@
 namespace pando::client {
 
 bool IsUtf8(const std::string& text);
+bool HasControlCharacter(const std::string& text);
+
+// kInvalidArgument: an identity has a control character.
+absl::Status CheckIdentities(const std::vector<std::string>& identities);
 
 // kInvalidArgument: a string is not UTF-8.
 absl::Status CheckUtf8(const v1::PipelineOperation& operation);

@@ -4,10 +4,12 @@ find_package(GTest REQUIRED)
 find_package(nlohmann_json REQUIRED)
 
 add_executable(pando_client_test
+  access_test.cc
   backlog_test.cc
   budgets_test.cc
   caches_test.cc
   calls_test.cc
+  credentials_test.cc
   endpoints_test.cc
   ensemble.cc
   faults_test.cc
@@ -15,9 +17,12 @@ add_executable(pando_client_test
   lock_scenarios_test.cc
   lock_test.cc
   main.cc
+  outages_test.cc
   packages_test.cc
+  plain_calls_test.cc
   programs_test.cc
   recovery_test.cc
+  scratch_folder.cc
   sessions_test.cc
   sharing_test.cc
   tls_test.cc
@@ -34,4 +39,21 @@ target_link_libraries(pando_client_test PRIVATE PandoClient::client GTest::gtest
 if(NOT PROJECT_IS_TOP_LEVEL)
   # Halves the compile time of the tests. The library itself is optimised.
   target_compile_options(pando_client_test PRIVATE -O0)
+  return()
 endif()
+
+# Builds each C++ block of the README as it is printed, as readme_1, readme_2 and so on beside the
+# tests, which run them.
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/README.md)
+file(READ ${PROJECT_SOURCE_DIR}/README.md rest)
+set(number 0)
+while(rest MATCHES "\n```cpp\n([^`]*)```(.*)")
+  math(EXPR number "${number} + 1")
+  set(program "${CMAKE_MATCH_1}")
+  set(rest "${CMAKE_MATCH_2}")
+  file(CONFIGURE OUTPUT readme_${number}.cc CONTENT "@program@" @ONLY)
+  add_executable(readme_${number} ${CMAKE_CURRENT_BINARY_DIR}/readme_${number}.cc)
+  target_compile_options(readme_${number} PRIVATE -O0 -Wall)
+  target_link_libraries(readme_${number} PRIVATE PandoClient::client)
+  add_dependencies(pando_client_test readme_${number})
+endwhile()

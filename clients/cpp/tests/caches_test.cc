@@ -211,20 +211,29 @@ TEST_F(Caches, TreeThatHasBecomeUnreadableIsNotReportedAsDeleted) {
   Must(ann->Delete(DeleteOf(deleted)));
   ASSERT_TRUE(Until(events.get(), SessionEvent::kLost, seconds(20)));
   Ask("cut " + front);
-  EXPECT_THAT(lines->Next(seconds(20)), FailedWith(Reason::kPermissionDenied));
+  EXPECT_TRUE(Eventually([&] { return ReasonOf(cache->status()) == Reason::kPermissionDenied; }));
+  EXPECT_TRUE(cache->is_stale());
+  EXPECT_EQ(lines->size(), 0U);
   EXPECT_EQ(cache->Snapshot().nodes.size(), 2U);
   EXPECT_TRUE(Eventually([&] { return emptied->Get(deleted) == nullptr; }));
   EXPECT_TRUE(emptied->status().ok());
+  Must(ann->Delete(hidden + "/a"));
+  Must(ann->SetAcl(SetAclOf(hidden, "world:anyone:r")));
+  EXPECT_TRUE(Eventually([&] { return cache->status().ok() && !cache->is_stale(); }));
+  EXPECT_EQ(cache->Snapshot().nodes.size(), 1U);
 }
 
-TEST_F(Caches, RegistrationEndsIfItsNodeMayNotBeCreatedAgain) {
+TEST_F(Caches, RegistrationWaitsWhileItsNodeMayNotBeCreatedAgain) {
   const auto session = Connect();
   const auto registration = Must(session->Register(root_ + "/ann"));
-  Must(session->SetAcl(SetAclOf(root_, "world:anyone:rd")));
+  Must(session->SetAcl(SetAclOf(root_, "world:anyone:rda")));
   Must(session->Delete(DeleteOf(registration->path())));
   EXPECT_TRUE(Eventually([&] { return !registration->status().ok(); }));
   EXPECT_EQ(ReasonOf(registration->status()), Reason::kPermissionDenied);
   EXPECT_EQ(ReasonOf(registration->SetData("x")), Reason::kPermissionDenied);
+  Must(session->SetAcl(SetAclOf(root_, "world:anyone:cdrwa")));
+  EXPECT_TRUE(Eventually([&] { return registration->status().ok(); }));
+  EXPECT_TRUE(registration->is_registered());
   EXPECT_TRUE(registration->Close().ok());
 }
 

@@ -28,6 +28,22 @@ TEST(Endpoints, PausesOnlyAfterAllEndpointsFailed) {
   EXPECT_EQ(endpoints.MoveToNext(NoServer("away")), milliseconds(20));
 }
 
+TEST(Endpoints, TimeoutDoublesAfterEachRoundWithASlowServer) {
+  Endpoints endpoints;
+  endpoints.Update({{"a"}, {"b"}});
+  const auto factor_after_round = [&](bool timed_out) {
+    endpoints.MoveToNext(NoServer("away"), timed_out);
+    endpoints.MoveToNext(NoServer("away"));
+    return endpoints.timeout_factor();
+  };
+  EXPECT_EQ(factor_after_round(/*timed_out=*/false), 1);
+  EXPECT_EQ(factor_after_round(/*timed_out=*/true), 2);
+  EXPECT_EQ(factor_after_round(/*timed_out=*/false), 2);
+  EXPECT_EQ(factor_after_round(/*timed_out=*/true), 4);
+  endpoints.ResetTimeout();
+  EXPECT_EQ(endpoints.timeout_factor(), 1);
+}
+
 TEST(Endpoints, ReportsTheFailureOfEachEndpoint) {
   Endpoints endpoints;
   endpoints.Update({{"a:1"}, {"b:2"}});

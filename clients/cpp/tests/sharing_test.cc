@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "pando/client/lock.h"
+#include "pando/client/observer.h"
 #include "pando/client/registration.h"
 #include "pando/client/transaction.h"
 #include "pando/client/tree_cache.h"
@@ -101,6 +102,18 @@ TEST_F(Sharing, ShutOut) {
   EXPECT_TRUE(Eventually([&] { return ReasonOf(cache->status()) == Reason::kPermissionDenied; }));
   EXPECT_TRUE(
       Eventually([&] { return ReasonOf(registration->status()) == Reason::kPermissionDenied; }));
+  EXPECT_TRUE(cache->is_stale());
+  EXPECT_FALSE(registration->is_registered());
+  EXPECT_THAT(session->Cache(closed), FailedWith(Reason::kPermissionDenied));
+  EXPECT_THAT(session->Register(closed + "/other"), FailedWith(Reason::kPermissionDenied));
+  EXPECT_THAT(session->Observe(closed + "/lock"), FailedWith(Reason::kPermissionDenied));
+  EXPECT_THAT(session->Leaderships(closed + "/lock").Next(), FailedWith(Reason::kPermissionDenied));
+  Ask("grant " + closed + " ann:secret");
+  const auto member = Connect({.identities = {"digest:ann:secret"}});
+  EXPECT_TRUE(Eventually([&] {
+    return !Exists(member.get(), registration->path()) &&
+           !Exists(member.get(), lock->ownership_path());
+  }));
   const std::string full = root_ + "/full";
   Ask("ration " + full);
   Must(session->Sync());

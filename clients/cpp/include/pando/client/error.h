@@ -60,6 +60,10 @@ bool MaybeApplied(const absl::Status& status);
 // Returns true if the same request may succeed later, or on another server.
 bool IsRetriable(const absl::Status& status);
 
+// Returns true if a wait for a lock or a leadership has ended because others hold it. The reason of
+// such an error is kTimeout. A wait that no server has answered ends with kNoServer instead.
+bool IsLockBusy(const absl::Status& status);
+
 // For kCompacted: returns the oldest revision from which a watch can still start.
 int64_t OldestRevisionOf(const absl::Status& status);
 

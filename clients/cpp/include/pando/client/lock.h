@@ -24,6 +24,7 @@
 
 namespace pando::client {
 
+class Access;
 class Claim;
 
 // The head of a queue. Thread-safe. May outlive its session.
@@ -95,17 +96,21 @@ class Leadership final : public Held {
 class Leaderships final {
  public:
   // Resigns the last term, and waits for the next one, which is valid until the next call. kClosed:
-  // the session was closed, or a stop was requested. Errors that may pass are not returned.
+  // the session was closed, or a stop was requested. Errors that may pass are not returned, nor
+  // are kPermissionDenied and kUnauthenticated once the candidate has been in the queue.
   absl::StatusOr<Leadership*> Next(const std::stop_token& stop = {});
+  // Returns the denial while Next is shut out and keeps trying, and otherwise OK. Thread-safe.
+  absl::Status status() const;
 
  private:
   friend class Session;
-  Leaderships(std::shared_ptr<Core> core, std::string path, std::string data)
-      : core_(std::move(core)), path_(std::move(path)), data_(std::move(data)) {}
+  Leaderships(std::shared_ptr<Core> core, std::string path, std::string data);
 
   std::shared_ptr<Core> core_;
   std::string path_;
   std::string data_;
+  std::shared_ptr<Access> access_;
+  bool has_been_queued_ = false;
   std::unique_ptr<Leadership> term_;
 };
 

@@ -29,6 +29,9 @@ class Observer final {
   absl::StatusOr<std::optional<v1::ElectionLeader>> Next(std::chrono::milliseconds timeout);
   // The same, but returns CANCELLED without a reason once a stop is requested.
   absl::StatusOr<std::optional<v1::ElectionLeader>> Next(const std::stop_token& stop);
+  // OK until the observer has ended. kPermissionDenied and kUnauthenticated do not end it: while
+  // they last, it tries once a second, and Next waits.
+  absl::Status status() const;
   void Close();
 
  private:

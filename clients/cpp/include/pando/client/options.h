@@ -39,6 +39,17 @@ struct Tls {
   std::string server_name;  // in the servers' certificates; empty: the host of the endpoint
 };
 
+// Callbacks that return the present credentials. credentials.h has those that read files.
+//
+// They are called before each connection, on a thread of their own, and may block. One that fails,
+// or has not returned within the attempt timeout, fails that attempt. Only an error with the code
+// INVALID_ARGUMENT, or a result that cannot be used, ends Session::Connect at once.
+//
+// A call that blocks is not waited for: a session ends without it once it has run for a second, and
+// makes another call beside it after the connect timeout. So a callback must own what it uses.
+using LoadTls = std::function<absl::StatusOr<Tls>()>;
+using LoadIdentities = std::function<absl::StatusOr<std::vector<std::string>>()>;
+
 // The longest timeout. Longer timeouts of calls are reduced to it.
 inline constexpr std::chrono::milliseconds kTimeoutMax = std::chrono::hours(24 * 365);
 
@@ -56,7 +67,8 @@ struct Options {
   std::chrono::milliseconds connect_timeout{10'000};
   // Default timeout of calls.
   std::chrono::milliseconds operation_timeout{10'000};
-  // Time limit for connecting to one server, after which the next one is tried.
+  // Time limit for connecting to one server, after which the next one is tried. It doubles after
+  // each round in which no server worked and one was too slow, until one works.
   std::chrono::milliseconds attempt_timeout{1'000};
   uint64_t cluster_id = 0;              // id of the ensemble; 0: the ensemble that answers first
   std::optional<Tls> tls;               // nullopt: no TLS
@@ -85,6 +97,12 @@ struct Options {
   Interceptors interceptors = {};
   // Gets a line for each event of the session, with its cause, on a thread of its own.
   std::function<void(absl::LogSeverity, const std::string&)> log = {};
+  // Instead of `tls`, for certificates that are renewed while the program runs.
+  LoadTls load_tls = {};
+  // Returns identities that may change, which are sent beside `identities`. It is also called after
+  // kPermissionDenied or kUnauthenticated, at most once a second. If the identities have changed,
+  // the session reconnects with them, without an event.
+  LoadIdentities load_identities = {};
 };
 
 // Options of one call.
@@ -106,6 +124,9 @@ struct WaitOptions {
   // Accepts a place whose ACL does not let the session read it, and asks twice a second whether it
   // still exists. Otherwise such a place is given up, and the result is kPermissionDenied.
   bool allow_unreadable = false;
+  // A holder that a namespace shuts out gives up its place as soon as lost() says so. With false,
+  // the place stays until it is released, so that the holder can first stop its work.
+  bool release_when_shut_out = true;
 };
 
 // Options of Session::RegisterWhenFree.

@@ -24,8 +24,9 @@ class Registration final {
   const std::string& path() const;
   // True while the node exists and belongs to a session that is not lost.
   bool is_registered() const;
-  // OK until it is closed, or an error has ended it. kPermissionDenied: a namespace has shut the
-  // session out, or the node may not be created again.
+  // OK until it is closed, or an error has ended it. kPermissionDenied and kUnauthenticated do not
+  // end it: while a namespace shuts the session out, or the node may not be created again, it has
+  // no node and tries once a second.
   absl::Status status() const;
   // Replaces the node's data, now and whenever it is created again. Data that the servers refuse is
   // not kept; after kTimeout, it is.

@@ -28,6 +28,7 @@
 #include "pando/client/error.h"
 #include "pando/client/feed.h"
 #include "pando/client/internal/unary.h"
+#include "pando/client/node_options.h"
 #include "pando/client/options.h"
 #include "pando/client/watch.h"
 #include "pando/v1/election.pb.h"
@@ -61,7 +62,7 @@ class Session final {
  public:
   // Opens a session on the first endpoint that answers. kNoServer: none did within connect_timeout;
   // the message has the error of each endpoint. kUnauthenticated: a credential was refused.
-  // kInvalidArgument: an option is invalid.
+  // kInvalidArgument: an option is invalid, or a file of credentials cannot be used.
   static absl::StatusOr<std::unique_ptr<Session>> Connect(Options options);
 
   ~Session();  // calls Close
@@ -81,7 +82,28 @@ class Session final {
   // closes the session's observers, registrations and caches, even after LOST.
   void Close();
 
-  // --- The tree: blocking calls ------------------------------------------------------------------
+  // --- The tree: blocking calls with a path ------------------------------------------------------
+
+  // Creates a node, whose data is null without `data`. The response has its path, with the number
+  // if it is sequential.
+  absl::StatusOr<v1::CreateResponse> Create(std::string path, std::optional<std::string> data = {},
+                                            const CreateOptions& options = {});
+  // Reads a node's data and Stat, at a revision no older than any this session has seen.
+  absl::StatusOr<v1::GetResponse> Get(std::string path, CallOptions options = {});
+  // Returns whether the node exists. Test the value as well as ok().
+  absl::StatusOr<bool> Exists(std::string path, CallOptions options = {});
+  // Replaces a node's data.
+  absl::StatusOr<v1::SetResponse> Set(std::string path, std::string data,
+                                      const SetOptions& options = {});
+  // Replaces a node's data, or creates it as a persistent node with its missing parents and the
+  // default ACL, in one atomic request. The session must be allowed to read a node that exists.
+  absl::StatusOr<v1::SetResponse> Put(std::string path, std::string data, CallOptions options = {});
+  // Deletes a node.
+  absl::StatusOr<v1::DeleteResponse> Delete(std::string path, const DeleteOptions& options = {});
+  // Returns the names of all children of a node, in order.
+  absl::StatusOr<std::vector<std::string>> Children(std::string path, CallOptions options = {});
+
+  // --- The tree: blocking calls with a request ---------------------------------------------------
 
   // Creates a node. The response has its path, with the number if it is sequential.
   absl::StatusOr<v1::CreateResponse> Create(v1::CreateRequest request, CallOptions options = {});
@@ -117,6 +139,8 @@ class Session final {
                    CallOptions options = {});
   void AsyncGet(v1::GetRequest request, Callback<v1::GetResponse> done, CallOptions options = {});
   void AsyncSet(v1::SetRequest request, Callback<v1::SetResponse> done, CallOptions options = {});
+  void AsyncPut(std::string path, std::string data, Callback<v1::SetResponse> done,
+                CallOptions options = {});
   void AsyncDelete(v1::DeleteRequest request, Callback<v1::DeleteResponse> done,
                    CallOptions options = {});
   void AsyncList(v1::ListRequest request, Callback<v1::ListResponse> done,
@@ -144,8 +168,9 @@ class Session final {
 
   // Waits for the lock at the node `path`, and returns it. Each call has its own place in the
   // queue: two threads exclude each other, and a lock is not reentrant. After any error the place
-  // is given up. kTimeout: options.timeout has passed. kClosed: options.stop was requested.
-  // kOverloaded: 500 calls of this session wait already.
+  // is given up. kTimeout, with IsLockBusy: others still held the lock when options.timeout had
+  // passed. kNoServer: the time has passed, and no server has answered. kClosed: options.stop was
+  // requested. kOverloaded: 500 calls of this session wait already.
   absl::StatusOr<std::unique_ptr<client::Lock>> Lock(std::string path, LockMode mode = {},
                                                      WaitOptions options = {});
   // Joins the election at the node `path`, and returns once elected. Errors are those of Lock.

@@ -66,8 +66,9 @@ class TreeCache final {
   TreeSnapshot Snapshot() const;
   // The revision of the last change, or at which the subtree was read.
   int64_t revision() const;
-  // OK until the cache is closed, or an error such as kPermissionDenied has stopped it. It then
-  // keeps its last contents.
+  // OK until the cache is closed, or an error such as kWrongCluster has stopped it. It then keeps
+  // its last contents. kPermissionDenied and kUnauthenticated do not stop it: while they last, it
+  // is stale and tries once a second.
   absl::Status status() const;
   // True while changes do not reach the copy: its session is suspended or lost, it has yet to read
   // the subtree again, or it has ended.

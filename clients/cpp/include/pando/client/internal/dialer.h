@@ -10,9 +10,11 @@
 #include <memory>
 #include <stop_token>
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "pando/client/internal/channel.h"
+#include "pando/client/internal/credentials_loader.h"
 #include "pando/client/internal/resolver.h"
 #include "pando/client/options.h"
 #include "pando/v1/common.pb.h"
@@ -28,6 +30,13 @@ class Dialer final {
   Dialer(const Options& options, bool has_session);
 
   Resolver& resolver() { return resolver_; }
+  // The options, with the `tls` and `identities` that were last loaded.
+  const Options& options() const { return options_; }
+  // Asks the program for its credentials, which later channels and calls then use. The errors are
+  // those of CredentialsLoader::Load.
+  absl::Status LoadCredentials(std::chrono::milliseconds timeout, const std::stop_token& stop);
+  // Waits for the program's callbacks that are still running.
+  void Finish();
   // Adds the credentials and the root to a call.
   void Sign(grpc::ClientContext* context) const;
 
@@ -36,20 +45,22 @@ class Dialer final {
   // Asks the server about the root, if there is one. UNIMPLEMENTED: it would ignore the root.
   grpc::Status CheckRoot(const std::shared_ptr<grpc::Channel>& channel, Deadline deadline,
                          const std::stop_token& stop = {}) const;
-  // Returns a channel that has passed CheckRoot within the attempt timeout. Without a root, its
-  // first call connects it.
-  Dialed Dial(const Address& address, const std::stop_token& stop);
+  // Returns a channel that has passed CheckRoot within `timeout`. Without a root, its first call
+  // connects it.
+  Dialed Dial(const Address& address, std::chrono::milliseconds timeout,
+              const std::stop_token& stop);
   // Returns true if the server accepts `header`, and has caught up with its leader.
   bool Probe(const Address& address, const v1::RequestHeader& header, const std::stop_token& stop);
 
  private:
-  Dialed Open(const Address& address);
-  Deadline AttemptDeadline() const { return Deadline::clock::now() + options_.attempt_timeout; }
+  Dialed Open(const Address& address, std::chrono::milliseconds timeout);
 
-  Options options_;  // `tls` is as last loaded
+  Options options_;
+  const std::vector<std::string> fixed_identities_;  // those that the program gave as a list
   const std::string root_;
   const bool has_session_;
   Resolver resolver_;
+  CredentialsLoader loader_;
 };
 
 }  // namespace pando::client::internal

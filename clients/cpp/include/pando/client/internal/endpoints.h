@@ -37,7 +37,13 @@ class Endpoints final {
   void ResetBackoff();
   void MoveTo(const Address& address) { current_ = address; }
   // Moves to the next address. Returns 0 or, after a whole round, how long to wait for the next.
-  std::chrono::milliseconds MoveToNext(const absl::Status& why);
+  // `timed_out`: the attempt has failed because it took too long.
+  std::chrono::milliseconds MoveToNext(const absl::Status& why, bool timed_out = false);
+  // The attempt timeout is multiplied by this. It doubles after each round in which an attempt has
+  // timed out, because a busy machine or a distant ensemble may miss the timeout at every server.
+  int timeout_factor() const { return timeout_factor_; }
+  // An attempt has succeeded, so the next ones have the plain attempt timeout.
+  void ResetTimeout();
 
   // Returns how many addresses have last failed with `reason`.
   size_t CountFailures(Reason reason) const;
@@ -50,6 +56,7 @@ class Endpoints final {
   // The pause after a round in which every endpoint failed.
   static constexpr std::chrono::milliseconds kPauseMin{20};
   static constexpr std::chrono::milliseconds kPauseMax{500};
+  static constexpr int kTimeoutFactorMax = 1 << 16;
 
   const std::optional<uint64_t> seed_;
   std::vector<Address> all_;
@@ -57,6 +64,8 @@ class Endpoints final {
   std::map<std::string, absl::Status> failures_;  // by Address::Text
   size_t tried_ = 0;
   std::chrono::milliseconds pause_ = kPauseMin;
+  int timeout_factor_ = 1;
+  bool has_timed_out_ = false;  // true if an attempt of this round has timed out
 };
 
 }  // namespace pando::client::internal

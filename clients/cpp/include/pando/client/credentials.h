@@ -1,0 +1,28 @@
+// Callbacks that read credentials from files, so that a program outlives their renewal:
+//
+//   Session::Connect({.endpoints = {"pando.internal:7400"},
+//                     .load_tls = TlsFromFiles("ca.crt", "client.crt", "client.key"),
+//                     .load_identities = IdentitiesFromFile("pando.auth")});
+//
+// Each call opens the files by their paths again, and so follows symbolic links that have changed.
+// A file that is missing, empty or unusable gives kInvalidArgument, with a message that names it.
+#ifndef PANDO_CLIENTS_CPP_INCLUDE_PANDO_CLIENT_CREDENTIALS_H_
+#define PANDO_CLIENTS_CPP_INCLUDE_PANDO_CLIENT_CREDENTIALS_H_
+
+#include <string>
+
+#include "pando/client/options.h"
+
+namespace pando::client {
+
+// Reads the PEM texts of a Tls from the files at these paths. An empty path leaves its text empty.
+LoadTls TlsFromFiles(const std::string& ca, const std::string& certificate = "",
+                     const std::string& key = "", const std::string& server_name = "");
+
+// Reads a UTF-8 file with one SCHEME:CREDENTIAL on each line, like the command line's --auth-file.
+// Blank lines, lines that begin with #, and the blanks around a credential are ignored.
+LoadIdentities IdentitiesFromFile(const std::string& path);
+
+}  // namespace pando::client
+
+#endif  // PANDO_CLIENTS_CPP_INCLUDE_PANDO_CLIENT_CREDENTIALS_H_

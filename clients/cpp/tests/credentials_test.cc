@@ -1,0 +1,260 @@
+// Certificates and passwords that change while a program runs.
+#include "pando/client/credentials.h"
+
+#include <atomic>
+#include <filesystem>
+#include <future>
+#include <memory>
+#include <string>
+#include <thread>
+#include <utility>
+#include <vector>
+
+#include "log_lines.h"
+#include "pando/client/discovery.h"
+#include "pando/client/lock.h"
+#include "pando/client/registration.h"
+#include "scratch_folder.h"
+#include "world.h"
+
+namespace pando::client {
+namespace {
+
+using testing::ContainsRegex;
+using testing::ElementsAre;
+using testing::HasSubstr;
+
+using Identities = absl::StatusOr<std::vector<std::string>>;
+
+constexpr char kExpired[] = "the client certificate has expired: it was valid until 2[0-9-]{9} ";
+
+class Renewal : public World {
+ protected:
+  static LoadTls FilesOf(const nlohmann::json& server) {
+    return TlsFromFiles(server.at("ca_file"), server.at("certificate_file"), server.at("key_file"));
+  }
+
+  // Returns the message of the error of Connect, which must have this reason.
+  static std::string Refusal(const Options& options, Reason reason) {
+    const auto session = Session::Connect(options);
+    EXPECT_THAT(session, FailedWith(reason));
+    return session.status().ToString();
+  }
+
+  LogLines log_;
+  ScratchFolder folder_;
+};
+
+TEST_F(Renewal, CertificateRenewed) {
+  const nlohmann::json server = Ask("renewable");
+  const std::string endpoint = server.at("endpoint");
+  Ask("renew " + endpoint + " 4");
+  const Clock::time_point expiry = Clock::now() + seconds(5);
+  const auto session = Connect({.endpoints = {endpoint},
+                                .session_timeout = seconds(30),
+                                .log = log_.Sink(),
+                                .load_tls = FilesOf(server)});
+  ASSERT_NE(session, nullptr);
+  const auto lock = Must(session->Lock("/lock"));
+  const std::string old_key = FilesOf(server)()->key;
+  Ask("renew " + endpoint + " 9999");
+  std::this_thread::sleep_until(expiry);
+
+  // The renewal is half written at first: the new certificate lies beside the old key.
+  const std::string key_file = server.at("key_file");
+  std::filesystem::rename(key_file, key_file + ".new");
+  std::filesystem::create_symlink(folder_.Write("old.key", old_key), key_file);
+  Ask("restart " + endpoint);
+  EXPECT_TRUE(Eventually([&] { return log_.Count("client.key: it is not the key of") == 1; }));
+  std::filesystem::rename(key_file + ".new", key_file);
+  Must(session->Put("/color", "green"));
+  EXPECT_TRUE(lock->is_held());
+}
+
+TEST_F(Renewal, SuccessorOpensOnceAnExpiredCertificateIsRenewed) {
+  const nlohmann::json server = Ask("renewable");
+  const std::string endpoint = server.at("endpoint");
+  Options options = Hasty(endpoint);
+  options.log = log_.Sink();
+  options.load_tls = [files = FilesOf(server)] { return files(); };
+  const auto session = Connect(options);
+  const auto registration = Must(session->Register("/web/ann"));
+  Ask("renew " + endpoint + " -1");
+  Ask("restart " + endpoint);
+  for (const std::string event : {"LOST: .*", "cannot open a new session: .*"}) {
+    EXPECT_TRUE(Eventually([&] { return log_.Count(event + kExpired) > 0; })) << event;
+  }
+  EXPECT_FALSE(registration->is_registered());
+  Ask("renew " + endpoint + " 9999");
+  EXPECT_TRUE(Eventually([&] { return registration->is_registered(); }));
+}
+
+TEST_F(Renewal, PasswordRenewed) {
+  const std::string shop = Create(Connect().get(), "shop");
+  Ask("enclose " + shop);
+  Ask("grant " + shop + " ann:one");
+  const auto loads_count = std::make_shared<std::atomic<int>>();
+  const LoadIdentities file = IdentitiesFromFile(folder_.Write("auth", "digest:ann:one\n"));
+  const auto session = Connect({.endpoints = First(Leader()), .load_identities = [=] {
+                                  ++*loads_count;
+                                  return file();
+                                }});
+  const auto events = session->Events();
+  const auto registration = Must(session->Register(shop + "/ann"));
+  const auto members = Must(session->Discover(shop));
+  const int64_t created = Must(session->Get(shop + "/ann")).stat().create_revision();
+  const auto holder = Connect();
+  auto held = Must(holder->Lock(root_ + "/lock"));
+  auto waiting = std::async(std::launch::async, [&] { return session->Lock(root_ + "/lock"); });
+  EXPECT_TRUE(Eventually([&] { return Must(holder->Children(root_ + "/lock")).size() == 2; }));
+  EXPECT_EQ(*loads_count, 1);
+
+  Ask("grant " + shop + " ann:two");
+  folder_.Write("auth", "digest:ann:two\n");
+  Ask("revoke " + shop + " ann:one");
+  EXPECT_TRUE(Eventually([&] { return session->Put(shop + "/color", "green").ok(); }));
+  EXPECT_TRUE(Eventually([&] {
+    return registration->is_registered() && members->Members().size() == 2 && !members->is_stale();
+  }));
+  EXPECT_EQ(Must(session->Get(shop + "/ann")).stat().create_revision(), created);
+  held = nullptr;
+  Must(waiting.get());
+  EXPECT_EQ(events->size(), 1U) << "CONNECTED is not the only event";
+
+  // However many calls are denied, the identities are loaded once a second.
+  Ask("revoke " + shop + " ann:two");
+  const int before = *loads_count;
+  const Clock::time_point began = Clock::now();
+  EXPECT_TRUE(Eventually([&] { return !session->Get(shop).ok() && *loads_count >= before + 3; }));
+  EXPECT_GE(Clock::now() - began, milliseconds(1900));
+}
+
+TEST_F(Renewal, EachKindOfDenialLoadsTheIdentities) {
+  const std::string shop = root_ + "/shop";
+  Ask("enclose " + shop);
+  Ask("grant " + shop + " ann:new");
+  const std::vector<std::function<bool(Session*)>> calls = {
+      [](Session* session) { return session->Get("/").ok(); },
+      [](Session* session) { return session->Watch({WatchNode("/")}).ok(); },
+      [](Session* session) { return session->Leader("/boss").ok(); }};
+  for (const auto& call : calls) {
+    Ask("grant " + shop + " ann:old");
+    const auto session =
+        Connect({.endpoints = {endpoints()[Leader() - 1] + shop},
+                 .load_identities = IdentitiesFromFile(folder_.Write("auth", "digest:ann:old"))});
+    const auto events = session->Events();
+    folder_.Write("auth", "digest:ann:new");
+    Ask("revoke " + shop + " ann:old");
+    EXPECT_TRUE(Eventually([&] { return call(session.get()); }));
+    EXPECT_EQ(events->size(), 1U) << "CONNECTED is not the only event";
+  }
+}
+
+TEST_F(Renewal, SessionOutlivesIdentitiesThatAreRefusedAtAReconnect) {
+  const std::string front = Front(1);
+  const std::string file = folder_.Write("auth", "digest:ann:one");
+  const auto session = Connect({.endpoints = {front}, .load_identities = IdentitiesFromFile(file)});
+  const auto events = session->Events();
+  folder_.Write("auth", "unknown:scheme");
+  Ask("cut " + front);
+  EXPECT_FALSE(Until(events.get(), SessionEvent::kReconnected, seconds(1)));
+  folder_.Write("auth", "digest:ann:two");
+  EXPECT_TRUE(Until(events.get(), SessionEvent::kReconnected, kPatience));
+}
+
+TEST_F(Renewal, CredentialsRefused) {
+  const nlohmann::json server = Ask("renewable");
+  const std::string endpoint = server.at("endpoint");
+  Ask("renew " + endpoint + " -1");
+  const Options brief{.endpoints = {endpoint}, .connect_timeout = seconds(1)};
+  Options from_files = brief, from_texts = brief;
+  from_files.load_tls = FilesOf(server);
+  from_texts.tls = Must(FilesOf(server)());
+  EXPECT_THAT(Refusal(from_files, Reason::kNoServer), ContainsRegex(kExpired));
+  EXPECT_THAT(Refusal(from_texts, Reason::kNoServer), ContainsRegex(kExpired));
+
+  const std::string ca = server.at("ca_file"), certificate = server.at("certificate_file");
+  const std::string key = server.at("key_file");
+  for (const std::string& file :
+       {folder_.PathOf("missing"), folder_.PathOf(""), folder_.Write("empty", ""),
+        folder_.Write("words", "secret words\n"),
+        folder_.Write("half", from_texts.tls->ca.substr(0, 100))}) {
+    const std::vector<Options> all = {
+        {.endpoints = {endpoint}, .load_tls = TlsFromFiles(file, certificate, key)},
+        {.endpoints = {endpoint}, .load_tls = TlsFromFiles(ca, file, key)},
+        {.endpoints = {endpoint}, .load_tls = TlsFromFiles(ca, certificate, file)},
+        {.endpoints = {endpoint}, .load_identities = IdentitiesFromFile(file)}};
+    for (const Options& options : all) {
+      const std::string message = Refusal(options, Reason::kInvalidArgument);
+      EXPECT_THAT(message, HasSubstr(file + ": "));
+      EXPECT_THAT(message, testing::Not(HasSubstr("secret")));
+    }
+  }
+}
+
+TEST_F(Renewal, CallbackThatFailsOrBlocksIsNamed) {
+  Options options{.endpoints = endpoints(), .connect_timeout = seconds(1)};
+  options.load_identities = []() -> Identities { return absl::UnavailableError("it is sealed"); };
+  EXPECT_THAT(Refusal(options, Reason::kNoServer),
+              HasSubstr("cannot load the identities: it is sealed"));
+  std::promise<void> end;
+  options.load_tls = [ended = end.get_future().share()] {
+    ended.wait();
+    return Tls();
+  };
+  Takes(seconds(1), seconds(2), [&] {
+    EXPECT_THAT(Refusal(options, Reason::kNoServer),
+                HasSubstr("cannot load the certificates: the callback has not returned in time"));
+  });
+  end.set_value();
+}
+
+TEST_F(Renewal, CallbackThatBlocksDelaysNoHeartbeatAndIsCalledAgain) {
+  const std::string front = Front(1);
+  std::promise<void> end;
+  const auto calls_count = std::make_shared<std::atomic<int>>();
+  Options options = Hasty(front);
+  options.load_identities = [calls_count, ended = end.get_future().share()] {
+    if (++*calls_count == 2) ended.wait();
+    return std::vector<std::string>{"digest:ann:secret"};
+  };
+  const auto session = Connect(options);
+  const auto events = session->Events();
+  const auto lock = Must(session->Lock(root_ + "/lock"));
+  Must(session->Create(root_ + "/hidden", "", {.acl = {"world:anyone:w"}}));
+  EXPECT_THAT(session->Get(root_ + "/hidden"), FailedWith(Reason::kPermissionDenied));
+  EXPECT_FALSE(Until(events.get(), SessionEvent::kSuspended, session->timeout()));
+  EXPECT_EQ(*calls_count, 2);
+  Ask("cut " + front);
+  EXPECT_TRUE(Until(events.get(), SessionEvent::kReconnected, kPatience));
+  EXPECT_TRUE(lock->is_held());
+  end.set_value();
+}
+
+TEST(IdentitiesFromFile, ReadsFilesAsEditorsSaveThem) {
+  ScratchFolder folder;
+  for (const char* text : {"digest:a:b c\nsasl:d:#e\n", "digest:a:b c\rsasl:d:#e",
+                           "\ufeffdigest:a:b c\r\nsasl:d:#e\r\n",
+                           "\ufeff# The shop.\n\n \tdigest:a:b c\u00a0\n  # x\n sasl:d:#e \n\n"}) {
+    EXPECT_THAT(Must(IdentitiesFromFile(folder.Write("auth", text))()),
+                ElementsAre("digest:a:b c", "sasl:d:#e"));
+  }
+}
+
+TEST(IdentitiesFromFile, NamesTheLineButNotThePassword) {
+  ScratchFolder folder;
+  for (const std::string line :
+       {"secret", ":secret", "\"digest:a:secret\"", "digest:a:secret\xe9", "digest:a:\tsecret"}) {
+    const std::string file = folder.Write("auth", "# The shop.\r\n\r\n" + line);
+    const std::string message(IdentitiesFromFile(file)().status().message());
+    EXPECT_THAT(message, testing::StartsWith(file + ": line 3: "));
+    EXPECT_THAT(message, testing::Not(HasSubstr("secret")));
+  }
+  EXPECT_THAT(IdentitiesFromFile(folder.Write("auth", "# Nothing.\n"))(),
+              FailedWith(Reason::kInvalidArgument));
+  EXPECT_THAT(IdentitiesFromFile(folder.Write("auth", "a:" + std::string(4 << 20, 'b')))(),
+              FailedWith(Reason::kInvalidArgument));
+}
+
+}  // namespace
+}  // namespace pando::client
