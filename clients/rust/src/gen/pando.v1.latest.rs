@@ -658,7 +658,7 @@ pub mod election_service_client {
         /// Errors: INVALID_PATH, SESSION_EXPIRED, UNAUTHENTICATED, PERMISSION_DENIED (another session's
         /// candidacy), NO_SPACE.
         /// Ordering: linearizable.
-        /// Retries: safe; succeeds if the candidacy has already ended.
+        /// Retries: safe; succeeds if the candidacy has already ended. See LockService.Unlock.
         pub async fn resign(
             &mut self,
             request: impl tonic::IntoRequest<super::ResignRequest>,
@@ -1244,6 +1244,8 @@ pub mod tree_service_client {
             self.inner.unary(req, path, codec).await
         }
         /// Deletes a node; with `recursive`, atomically deletes its whole subtree.
+        /// A session needs no permission to delete its own ephemeral node, or to compare that node's Stat
+        /// in a transaction.
         /// Errors: INVALID_PATH, INVALID_ARGUMENT (the root cannot be deleted), NO_NODE, BAD_VERSION,
         /// NOT_EMPTY (unless recursive), TOO_LARGE (more than 10,000 nodes).
         /// Ordering: linearizable; concurrent calls may be applied in either order.
@@ -2020,8 +2022,9 @@ pub mod lock_service_client {
             self
         }
         /// Acquires a lock, waiting in its queue if necessary.
-        /// Errors: INVALID_PATH (the name), TOO_LARGE (the data), TIMEOUT (wait_timeout_ms or the deadline
-        /// passed; the caller has left the queue, and the error is not retriable), SESSION_EXPIRED,
+        /// Errors: INVALID_PATH (the name), TOO_LARGE (the data), TIMEOUT (others held the lock until
+        /// wait_timeout_ms or the deadline passed; the caller has left the queue, and the error is not
+        /// retriable; a deadline that passes without this ErrorInfo means an outage), SESSION_EXPIRED,
         /// UNAUTHENTICATED, PERMISSION_DENIED, NO_SPACE, INVALID_ARGUMENT (the queue has places with
         /// another number of permits, or a recipe of Curator or kazoo uses the name), NO_NODE (the place
         /// of a claim was deleted while it waited).
@@ -2030,6 +2033,8 @@ pub mod lock_service_client {
         /// or returns the same token if the session already holds the lock. If a call is cancelled or its
         /// response is lost, the session keeps its place: retry the call, call Unlock, or end the session.
         /// With a claim_id, all this holds for each claim, except that a cancelled call leaves the queue.
+        /// No attempt removes a place with which another attempt was granted the lock, however late it
+        /// arrives.
         pub async fn lock(
             &mut self,
             request: impl tonic::IntoRequest<super::LockRequest>,
@@ -2053,11 +2058,14 @@ pub mod lock_service_client {
             req.extensions_mut().insert(GrpcMethod::new("pando.v1.LockService", "Lock"));
             self.inner.unary(req, path, codec).await
         }
-        /// Releases a lock or leaves its queue.
+        /// Releases a lock or leaves its queue. A session needs no permission for its own place.
         /// Errors: INVALID_PATH, SESSION_EXPIRED, UNAUTHENTICATED, PERMISSION_DENIED (another session's
-        /// place), NO_SPACE.
+        /// place, or no place in a namespace that is closed to the caller), NO_SPACE.
         /// Ordering: linearizable.
-        /// Retries: safe; succeeds if the place is already gone.
+        /// Retries: safe; succeeds if the place is already gone. A call that has ended releases no place
+        /// that the session takes afterwards. But a server cannot recognise an attempt that reaches it
+        /// only after the session's next Lock, unless the lock has a claim_id, or all attempts have the
+        /// same request_id.
         pub async fn unlock(
             &mut self,
             request: impl tonic::IntoRequest<super::UnlockRequest>,

@@ -2,7 +2,8 @@
 /// Sent with every request. All fields are optional.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct RequestHeader {
-    /// The ensemble the request is meant for. Any other ensemble answers WRONG_CLUSTER. 0: any
+    /// The ensemble the request is meant for. Any other ensemble answers WRONG_CLUSTER. One that was
+    /// restored from it answers SESSION_EXPIRED instead if the request names a session. 0: any
     /// ensemble.
     #[prost(fixed64, tag = "1")]
     pub cluster_id: u64,
@@ -50,7 +51,7 @@ pub struct ResponseHeader {
     /// The newest event up to `revision` that this server had to send to the session's watch streams,
     /// whether or not it has been sent. A client that delays the response until its streams have
     /// reached this revision sees every event before the data that caused it. 0: the session has no
-    /// stream on this server.
+    /// stream on this server, or this is a response of Watch or WatchMany.
     #[prost(int64, tag = "5")]
     pub stream_revision: i64,
 }
@@ -1372,7 +1373,7 @@ pub mod election_service_client {
         /// Errors: INVALID_PATH, SESSION_EXPIRED, UNAUTHENTICATED, PERMISSION_DENIED (another session's
         /// candidacy), NO_SPACE.
         /// Ordering: linearizable.
-        /// Retries: safe; succeeds if the candidacy has already ended.
+        /// Retries: safe; succeeds if the candidacy has already ended. See LockService.Unlock.
         pub async fn resign(
             &mut self,
             request: impl tonic::IntoRequest<super::ResignRequest>,
@@ -2592,6 +2593,8 @@ pub mod tree_service_client {
             self.inner.unary(req, path, codec).await
         }
         /// Deletes a node; with `recursive`, atomically deletes its whole subtree.
+        /// A session needs no permission to delete its own ephemeral node, or to compare that node's Stat
+        /// in a transaction.
         /// Errors: INVALID_PATH, INVALID_ARGUMENT (the root cannot be deleted), NO_NODE, BAD_VERSION,
         /// NOT_EMPTY (unless recursive), TOO_LARGE (more than 10,000 nodes).
         /// Ordering: linearizable; concurrent calls may be applied in either order.
@@ -3393,8 +3396,9 @@ pub mod lock_service_client {
             self
         }
         /// Acquires a lock, waiting in its queue if necessary.
-        /// Errors: INVALID_PATH (the name), TOO_LARGE (the data), TIMEOUT (wait_timeout_ms or the deadline
-        /// passed; the caller has left the queue, and the error is not retriable), SESSION_EXPIRED,
+        /// Errors: INVALID_PATH (the name), TOO_LARGE (the data), TIMEOUT (others held the lock until
+        /// wait_timeout_ms or the deadline passed; the caller has left the queue, and the error is not
+        /// retriable; a deadline that passes without this ErrorInfo means an outage), SESSION_EXPIRED,
         /// UNAUTHENTICATED, PERMISSION_DENIED, NO_SPACE, INVALID_ARGUMENT (the queue has places with
         /// another number of permits, or a recipe of Curator or kazoo uses the name), NO_NODE (the place
         /// of a claim was deleted while it waited).
@@ -3403,6 +3407,8 @@ pub mod lock_service_client {
         /// or returns the same token if the session already holds the lock. If a call is cancelled or its
         /// response is lost, the session keeps its place: retry the call, call Unlock, or end the session.
         /// With a claim_id, all this holds for each claim, except that a cancelled call leaves the queue.
+        /// No attempt removes a place with which another attempt was granted the lock, however late it
+        /// arrives.
         pub async fn lock(
             &mut self,
             request: impl tonic::IntoRequest<super::LockRequest>,
@@ -3423,11 +3429,14 @@ pub mod lock_service_client {
             req.extensions_mut().insert(GrpcMethod::new("pando.v1.LockService", "Lock"));
             self.inner.unary(req, path, codec).await
         }
-        /// Releases a lock or leaves its queue.
+        /// Releases a lock or leaves its queue. A session needs no permission for its own place.
         /// Errors: INVALID_PATH, SESSION_EXPIRED, UNAUTHENTICATED, PERMISSION_DENIED (another session's
-        /// place), NO_SPACE.
+        /// place, or no place in a namespace that is closed to the caller), NO_SPACE.
         /// Ordering: linearizable.
-        /// Retries: safe; succeeds if the place is already gone.
+        /// Retries: safe; succeeds if the place is already gone. A call that has ended releases no place
+        /// that the session takes afterwards. But a server cannot recognise an attempt that reaches it
+        /// only after the session's next Lock, unless the lock has a claim_id, or all attempts have the
+        /// same request_id.
         pub async fn unlock(
             &mut self,
             request: impl tonic::IntoRequest<super::UnlockRequest>,
@@ -3521,8 +3530,7 @@ pub struct HoldResponse {
     #[prost(bool, tag = "2")]
     pub held: bool,
     /// If held, the hold does not expire until this long after the client began this call, however
-    /// late the response is read. It allows for clocks whose speeds differ by 0.01 %; when that has
-    /// used up a tenth of the timeout, the call ends with UNAVAILABLE and must be resumed.
+    /// late the response is read. It allows for clocks whose speeds differ by 0.01 %.
     #[prost(int64, tag = "3")]
     pub certain_ms: i64,
     /// A secret with which anyone can resume or release the hold.
@@ -3688,10 +3696,12 @@ pub mod hold_service_client {
         /// A server cannot tell a cancelled call from a broken connection, so a hold outlives its call by
         /// the timeout. Within that time, repeat the request with resume_token on any server, or call
         /// Release. Give each call a deadline of a third of the timeout: the client then leaves a silent
-        /// server in time. Without one, the server needs up to 40 s to notice a silent client.
-        /// Errors: UNAVAILABLE, DEADLINE_EXCEEDED and all retriable ones (resume), SESSION_EXPIRED and
-        /// NO_NODE (the hold is lost), NODE_EXISTS (the node exists and is not ephemeral), and those of
-        /// Lock and Create.
+        /// server in time. The server ends each call after 30 s with UNAVAILABLE, because only a new call
+        /// shows that a client behind a proxy is alive. Waiting and resuming write nothing to the log.
+        /// Errors: give up after FAILED_PRECONDITION and NOT_FOUND (SESSION_EXPIRED and NO_NODE: the hold
+        /// is lost), ALREADY_EXISTS (the node exists and is not ephemeral), INVALID_ARGUMENT,
+        /// PERMISSION_DENIED, UNAUTHENTICATED and UNIMPLEMENTED. Resume after any other status: a proxy
+        /// reports the loss of its server as it likes, for example as INTERNAL.
         /// Ordering: linearizable.
         /// Retries: safe; a hold whose first response was lost ends after its timeout.
         pub async fn hold(

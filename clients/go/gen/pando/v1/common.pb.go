@@ -16,8 +16,9 @@
 //   about_namespace                    "true": NO_NODE, NODE_EXISTS, NOT_EMPTY or PERMISSION_DENIED
 //                                      is about a namespace, not about a node or its ACL
 //   foreign_recipe                     "true": a recipe of Curator or kazoo uses the path
-//   restored_cluster_id                for WRONG_CLUSTER: this ensemble's id, in decimal, if it was
-//                                      restored from a backup of the one that the header names
+//   restored_cluster_id                for WRONG_CLUSTER and SESSION_EXPIRED: this ensemble's id,
+//                                      in decimal, if it was restored from a backup of the one
+//                                      that the header names
 //   maybe_applied                      "true": the write has possibly been applied, or may yet be
 //   retriable                          "true": a retry may succeed later or on another server
 // Match on the code and the reason; the message is for people and may change. If a call ends
@@ -368,7 +369,8 @@ func (Reason) EnumDescriptor() ([]byte, []int) {
 // Sent with every request. All fields are optional.
 type RequestHeader struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The ensemble the request is meant for. Any other ensemble answers WRONG_CLUSTER. 0: any
+	// The ensemble the request is meant for. Any other ensemble answers WRONG_CLUSTER. One that was
+	// restored from it answers SESSION_EXPIRED instead if the request names a session. 0: any
 	// ensemble.
 	ClusterId uint64 `protobuf:"fixed64,1,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
 	// The session that makes the request. Its secret token must be in the call metadata, as
@@ -481,7 +483,7 @@ type ResponseHeader struct {
 	// The newest event up to `revision` that this server had to send to the session's watch streams,
 	// whether or not it has been sent. A client that delays the response until its streams have
 	// reached this revision sees every event before the data that caused it. 0: the session has no
-	// stream on this server.
+	// stream on this server, or this is a response of Watch or WatchMany.
 	StreamRevision int64 `protobuf:"varint,5,opt,name=stream_revision,json=streamRevision,proto3" json:"stream_revision,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache

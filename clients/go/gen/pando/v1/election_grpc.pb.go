@@ -50,7 +50,7 @@ type ElectionServiceClient interface {
 	// Errors: INVALID_PATH, SESSION_EXPIRED, UNAUTHENTICATED, PERMISSION_DENIED (another session's
 	// candidacy), NO_SPACE.
 	// Ordering: linearizable.
-	// Retries: safe; succeeds if the candidacy has already ended.
+	// Retries: safe; succeeds if the candidacy has already ended. See LockService.Unlock.
 	Resign(ctx context.Context, in *ResignRequest, opts ...grpc.CallOption) (*ResignResponse, error)
 	// Returns the current leader.
 	// Errors: INVALID_PATH, BEHIND, PERMISSION_DENIED, INVALID_ARGUMENT (foreign_recipe).
@@ -141,7 +141,7 @@ type ElectionServiceServer interface {
 	// Errors: INVALID_PATH, SESSION_EXPIRED, UNAUTHENTICATED, PERMISSION_DENIED (another session's
 	// candidacy), NO_SPACE.
 	// Ordering: linearizable.
-	// Retries: safe; succeeds if the candidacy has already ended.
+	// Retries: safe; succeeds if the candidacy has already ended. See LockService.Unlock.
 	Resign(context.Context, *ResignRequest) (*ResignResponse, error)
 	// Returns the current leader.
 	// Errors: INVALID_PATH, BEHIND, PERMISSION_DENIED, INVALID_ARGUMENT (foreign_recipe).

@@ -210,8 +210,7 @@ type HoldResponse struct {
 	// False while the call waits.
 	Held bool `protobuf:"varint,2,opt,name=held,proto3" json:"held,omitempty"`
 	// If held, the hold does not expire until this long after the client began this call, however
-	// late the response is read. It allows for clocks whose speeds differ by 0.01 %; when that has
-	// used up a tenth of the timeout, the call ends with UNAVAILABLE and must be resumed.
+	// late the response is read. It allows for clocks whose speeds differ by 0.01 %.
 	CertainMs int64 `protobuf:"varint,3,opt,name=certain_ms,json=certainMs,proto3" json:"certain_ms,omitempty"`
 	// A secret with which anyone can resume or release the hold.
 	ResumeToken []byte `protobuf:"bytes,4,opt,name=resume_token,json=resumeToken,proto3" json:"resume_token,omitempty"`

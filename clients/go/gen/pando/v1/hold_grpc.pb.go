@@ -39,10 +39,12 @@ type HoldServiceClient interface {
 	// A server cannot tell a cancelled call from a broken connection, so a hold outlives its call by
 	// the timeout. Within that time, repeat the request with resume_token on any server, or call
 	// Release. Give each call a deadline of a third of the timeout: the client then leaves a silent
-	// server in time. Without one, the server needs up to 40 s to notice a silent client.
-	// Errors: UNAVAILABLE, DEADLINE_EXCEEDED and all retriable ones (resume), SESSION_EXPIRED and
-	// NO_NODE (the hold is lost), NODE_EXISTS (the node exists and is not ephemeral), and those of
-	// Lock and Create.
+	// server in time. The server ends each call after 30 s with UNAVAILABLE, because only a new call
+	// shows that a client behind a proxy is alive. Waiting and resuming write nothing to the log.
+	// Errors: give up after FAILED_PRECONDITION and NOT_FOUND (SESSION_EXPIRED and NO_NODE: the hold
+	// is lost), ALREADY_EXISTS (the node exists and is not ephemeral), INVALID_ARGUMENT,
+	// PERMISSION_DENIED, UNAUTHENTICATED and UNIMPLEMENTED. Resume after any other status: a proxy
+	// reports the loss of its server as it likes, for example as INTERNAL.
 	// Ordering: linearizable.
 	// Retries: safe; a hold whose first response was lost ends after its timeout.
 	Hold(ctx context.Context, in *HoldRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[HoldResponse], error)
@@ -102,10 +104,12 @@ type HoldServiceServer interface {
 	// A server cannot tell a cancelled call from a broken connection, so a hold outlives its call by
 	// the timeout. Within that time, repeat the request with resume_token on any server, or call
 	// Release. Give each call a deadline of a third of the timeout: the client then leaves a silent
-	// server in time. Without one, the server needs up to 40 s to notice a silent client.
-	// Errors: UNAVAILABLE, DEADLINE_EXCEEDED and all retriable ones (resume), SESSION_EXPIRED and
-	// NO_NODE (the hold is lost), NODE_EXISTS (the node exists and is not ephemeral), and those of
-	// Lock and Create.
+	// server in time. The server ends each call after 30 s with UNAVAILABLE, because only a new call
+	// shows that a client behind a proxy is alive. Waiting and resuming write nothing to the log.
+	// Errors: give up after FAILED_PRECONDITION and NOT_FOUND (SESSION_EXPIRED and NO_NODE: the hold
+	// is lost), ALREADY_EXISTS (the node exists and is not ephemeral), INVALID_ARGUMENT,
+	// PERMISSION_DENIED, UNAUTHENTICATED and UNIMPLEMENTED. Resume after any other status: a proxy
+	// reports the loss of its server as it likes, for example as INTERNAL.
 	// Ordering: linearizable.
 	// Retries: safe; a hold whose first response was lost ends after its timeout.
 	Hold(*HoldRequest, grpc.ServerStreamingServer[HoldResponse]) error

@@ -40,8 +40,9 @@ const (
 // LockService grants locks by name, in order of arrival: exclusive, shared, or with permits.
 type LockServiceClient interface {
 	// Acquires a lock, waiting in its queue if necessary.
-	// Errors: INVALID_PATH (the name), TOO_LARGE (the data), TIMEOUT (wait_timeout_ms or the deadline
-	// passed; the caller has left the queue, and the error is not retriable), SESSION_EXPIRED,
+	// Errors: INVALID_PATH (the name), TOO_LARGE (the data), TIMEOUT (others held the lock until
+	// wait_timeout_ms or the deadline passed; the caller has left the queue, and the error is not
+	// retriable; a deadline that passes without this ErrorInfo means an outage), SESSION_EXPIRED,
 	// UNAUTHENTICATED, PERMISSION_DENIED, NO_SPACE, INVALID_ARGUMENT (the queue has places with
 	// another number of permits, or a recipe of Curator or kazoo uses the name), NO_NODE (the place
 	// of a claim was deleted while it waited).
@@ -50,12 +51,17 @@ type LockServiceClient interface {
 	// or returns the same token if the session already holds the lock. If a call is cancelled or its
 	// response is lost, the session keeps its place: retry the call, call Unlock, or end the session.
 	// With a claim_id, all this holds for each claim, except that a cancelled call leaves the queue.
+	// No attempt removes a place with which another attempt was granted the lock, however late it
+	// arrives.
 	Lock(ctx context.Context, in *LockRequest, opts ...grpc.CallOption) (*LockResponse, error)
-	// Releases a lock or leaves its queue.
+	// Releases a lock or leaves its queue. A session needs no permission for its own place.
 	// Errors: INVALID_PATH, SESSION_EXPIRED, UNAUTHENTICATED, PERMISSION_DENIED (another session's
-	// place), NO_SPACE.
+	// place, or no place in a namespace that is closed to the caller), NO_SPACE.
 	// Ordering: linearizable.
-	// Retries: safe; succeeds if the place is already gone.
+	// Retries: safe; succeeds if the place is already gone. A call that has ended releases no place
+	// that the session takes afterwards. But a server cannot recognise an attempt that reaches it
+	// only after the session's next Lock, unless the lock has a claim_id, or all attempts have the
+	// same request_id.
 	Unlock(ctx context.Context, in *UnlockRequest, opts ...grpc.CallOption) (*UnlockResponse, error)
 	// Returns the holder of a lock and its queue.
 	// Errors: INVALID_PATH, BEHIND, PERMISSION_DENIED, INVALID_ARGUMENT (foreign_recipe).
@@ -109,8 +115,9 @@ func (c *lockServiceClient) Describe(ctx context.Context, in *DescribeRequest, o
 // LockService grants locks by name, in order of arrival: exclusive, shared, or with permits.
 type LockServiceServer interface {
 	// Acquires a lock, waiting in its queue if necessary.
-	// Errors: INVALID_PATH (the name), TOO_LARGE (the data), TIMEOUT (wait_timeout_ms or the deadline
-	// passed; the caller has left the queue, and the error is not retriable), SESSION_EXPIRED,
+	// Errors: INVALID_PATH (the name), TOO_LARGE (the data), TIMEOUT (others held the lock until
+	// wait_timeout_ms or the deadline passed; the caller has left the queue, and the error is not
+	// retriable; a deadline that passes without this ErrorInfo means an outage), SESSION_EXPIRED,
 	// UNAUTHENTICATED, PERMISSION_DENIED, NO_SPACE, INVALID_ARGUMENT (the queue has places with
 	// another number of permits, or a recipe of Curator or kazoo uses the name), NO_NODE (the place
 	// of a claim was deleted while it waited).
@@ -119,12 +126,17 @@ type LockServiceServer interface {
 	// or returns the same token if the session already holds the lock. If a call is cancelled or its
 	// response is lost, the session keeps its place: retry the call, call Unlock, or end the session.
 	// With a claim_id, all this holds for each claim, except that a cancelled call leaves the queue.
+	// No attempt removes a place with which another attempt was granted the lock, however late it
+	// arrives.
 	Lock(context.Context, *LockRequest) (*LockResponse, error)
-	// Releases a lock or leaves its queue.
+	// Releases a lock or leaves its queue. A session needs no permission for its own place.
 	// Errors: INVALID_PATH, SESSION_EXPIRED, UNAUTHENTICATED, PERMISSION_DENIED (another session's
-	// place), NO_SPACE.
+	// place, or no place in a namespace that is closed to the caller), NO_SPACE.
 	// Ordering: linearizable.
-	// Retries: safe; succeeds if the place is already gone.
+	// Retries: safe; succeeds if the place is already gone. A call that has ended releases no place
+	// that the session takes afterwards. But a server cannot recognise an attempt that reaches it
+	// only after the session's next Lock, unless the lock has a claim_id, or all attempts have the
+	// same request_id.
 	Unlock(context.Context, *UnlockRequest) (*UnlockResponse, error)
 	// Returns the holder of a lock and its queue.
 	// Errors: INVALID_PATH, BEHIND, PERMISSION_DENIED, INVALID_ARGUMENT (foreign_recipe).

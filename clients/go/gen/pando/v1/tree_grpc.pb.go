@@ -74,6 +74,8 @@ type TreeServiceClient interface {
 	// increment the version again, or fail with BAD_VERSION because the first attempt succeeded.
 	Set(ctx context.Context, in *SetRequest, opts ...grpc.CallOption) (*SetResponse, error)
 	// Deletes a node; with `recursive`, atomically deletes its whole subtree.
+	// A session needs no permission to delete its own ephemeral node, or to compare that node's Stat
+	// in a transaction.
 	// Errors: INVALID_PATH, INVALID_ARGUMENT (the root cannot be deleted), NO_NODE, BAD_VERSION,
 	// NOT_EMPTY (unless recursive), TOO_LARGE (more than 10,000 nodes).
 	// Ordering: linearizable; concurrent calls may be applied in either order.
@@ -372,6 +374,8 @@ type TreeServiceServer interface {
 	// increment the version again, or fail with BAD_VERSION because the first attempt succeeded.
 	Set(context.Context, *SetRequest) (*SetResponse, error)
 	// Deletes a node; with `recursive`, atomically deletes its whole subtree.
+	// A session needs no permission to delete its own ephemeral node, or to compare that node's Stat
+	// in a transaction.
 	// Errors: INVALID_PATH, INVALID_ARGUMENT (the root cannot be deleted), NO_NODE, BAD_VERSION,
 	// NOT_EMPTY (unless recursive), TOO_LARGE (more than 10,000 nodes).
 	// Ordering: linearizable; concurrent calls may be applied in either order.
