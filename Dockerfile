@@ -23,7 +23,7 @@ COPY build/image/ /out/
 FROM ${BINARIES} AS binaries
 
 FROM ${BASE} AS programs
-ARG VERSION=0.3.0
+ARG VERSION=0.4.0
 ARG REVISION=unknown
 LABEL org.opencontainers.image.title="Pando" \
       org.opencontainers.image.description="A coordination service, whose servers replicate a tree of small nodes" \

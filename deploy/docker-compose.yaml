@@ -1,9 +1,9 @@
-# Three servers on one machine, for tests. Build the image first: docker build -t pando:0.3.0 .
+# Three servers on one machine, for tests. Build the image first: docker build -t pando:0.4.0 .
 #   docker compose up
 #   docker compose exec pando-1 pando status
 # The ports are published only on loopback, because anyone who can reach them can read and write everything.
 x-server: &server
-  image: ${PANDO_IMAGE:-pando:0.3.0}
+  image: ${PANDO_IMAGE:-pando:0.4.0}
   # Docker ignores the exit status. After 65, 70 or 78 a restart does not help: stop the service (docs/operations.md).
   restart: unless-stopped
   user: "65532:65532"
