@@ -15,6 +15,7 @@ import unittest
 import harness
 
 REFUSED = 1
+NO_SERVER = 69
 USAGE = 2
 SESSION_S = 3
 
@@ -170,6 +171,13 @@ class LockTest(harness.TestCase):
             # Much less than --timeout, during which calls are retried.
             self.assertLess(time.monotonic() - began, 5)
         self.assertEqual(self.show()["waiting_count"], 0)
+
+    def test_an_outage_during_the_wait_is_not_called_busy(self):
+        self.holder().token()
+        waiter = self.holder("lock", "/locks/a", "--wait", "5s")
+        self.await_waiting(1)
+        self.ensemble.close()
+        self.assertEqual(waiter.process.wait(30), NO_SERVER, waiter.process.stderr.read())
 
     def test_stopped_waiter_leaves_the_queue(self):
         self.holder().token()

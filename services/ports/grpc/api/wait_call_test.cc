@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "api/testing/loopback.h"
+#include "model/path.h"
 #include "recipe/queue.h"
 
 namespace pando::api {
@@ -65,12 +66,15 @@ class Lock : public Loopback {
     reply.result = std::move(result);
     return reply;
   }
-  static model::Reply Queue(const std::vector<uint64_t>& tokens) {
+  // The place with the token 7 is the caller's.
+  static model::Reply Queue(const std::vector<uint64_t>& tokens, int64_t claim_id = 0) {
     model::ListResult page;
     for (const uint64_t token : tokens) {
-      page.children.push_back({.name = "session-" + std::to_string(token),
+      const model::SessionId owner = token == 7 ? kSession : model::SessionId(token);
+      const std::string path = recipe::PlacePath(kName, {.session = owner, .id = claim_id});
+      page.children.push_back({.name = std::string(model::LastName(path)),
                                .stat = model::Stat{.create_revision = model::Revision(token),
-                                                   .ephemeral_owner = model::SessionId(token)}});
+                                                   .ephemeral_owner = owner}});
     }
     model::Reply reply;
     reply.revision = model::Revision(100);
@@ -99,8 +103,19 @@ TEST_F(Lock, IsGrantedToTheHeadOfTheQueue) {
   auto status = CallLock(MakeRequest());
   Answer(NextJoin(), {Joined(7)});
   Answer(NextRequests(), {Queue({7, 8})});
+  Answer(NextRequests(), {Ok(100, {})}, /*stream_revision=*/model::Revision(99));
   EXPECT_TRUE(status.get().ok());
   EXPECT_EQ(locked_.fencing_token(), 7);
+  EXPECT_EQ(locked_.header().stream_revision(), 99);
+}
+
+TEST_F(Lock, GrantWaitsForAllEventsIfTheCoreDoesNotNameTheLast) {
+  auto status = CallLock(MakeRequest());
+  Answer(NextJoin(), {Joined(7)});
+  Answer(NextRequests(), {Queue({7})});
+  Answer(NextRequests(), {Refusal(model::Reason::kOverloaded)});
+  EXPECT_TRUE(status.get().ok());
+  EXPECT_EQ(locked_.header().stream_revision(), 100);
 }
 
 TEST_F(Lock, LeavesQueueAfterDeadline) {
@@ -154,7 +169,7 @@ TEST_F(Lock, CancelledClaimLeavesOnceItsFencedJoinIsApplied) {
   EXPECT_EQ(status.get().error_code(), grpc::CANCELLED);
   WaitUntilCounted("LockService/Lock CANCELLED");
   Answer(join, {Joined(7)});
-  Answer(NextRequests(), {Queue({7})});
+  Answer(NextRequests(), {Queue({7}, 3)});
   const io::RequestBatch leave = NextRequests();
   const auto& transaction = BodyOf<model::Transaction>(leave.requests[0]);
   EXPECT_EQ(std::get<model::Delete>(transaction.then_operations.at(0)).path,
