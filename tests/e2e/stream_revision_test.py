@@ -1,4 +1,4 @@
-"""Events come before data: the header of every response covers the events of the caller's session."""
+"""Events come before data: every response's header covers the events of the caller's session."""
 
 import threading
 import unittest

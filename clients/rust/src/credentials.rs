@@ -11,8 +11,10 @@ use tonic::transport::{Channel, ClientTlsConfig};
 
 use crate::connection::{tree, Connection, Identities};
 use crate::life::Life;
-use crate::successors::DENIED_PAUSE;
 use crate::{expiry, v1, Error, Reason, Result};
+
+/// Pause before a request or a session that a server has denied is tried again.
+pub(crate) const DENIED_PAUSE: Duration = Duration::from_secs(1);
 
 /// The credentials of one connection.
 #[derive(Clone)]

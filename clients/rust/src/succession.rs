@@ -5,8 +5,9 @@ use tokio::sync::watch;
 use tokio::time::sleep;
 
 use crate::calls::CALL_PAUSE;
+use crate::credentials::DENIED_PAUSE;
 use crate::session::ENDLESS;
-use crate::successors::{DENIED_PAUSE, REFUSED_PAUSE};
+use crate::successors::REFUSED_PAUSE;
 use crate::{Error, Reason, Result, Session};
 
 /// One object's way through the sessions. Their calls have no timeout: each is answered unless its

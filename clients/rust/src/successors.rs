@@ -8,6 +8,7 @@ use std::time::Duration;
 use log::Level;
 
 use crate::config::Config;
+use crate::credentials::DENIED_PAUSE;
 use crate::events::Events;
 use crate::failover::Failover;
 use crate::life::Life;
@@ -18,8 +19,6 @@ use crate::{runtime, Error, Reason, Result};
 
 /// Pause before a request that a server has refused, or a session that did not open, is tried again.
 pub(crate) const REFUSED_PAUSE: Duration = Duration::from_millis(500);
-/// Pause before a request or a session that a server has denied is tried again.
-pub(crate) const DENIED_PAUSE: Duration = Duration::from_secs(1);
 /// Sessions whose nodes are taken over. Older ones have long expired.
 const OWNERS_MAX: usize = 64;
 
