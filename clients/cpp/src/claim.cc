@@ -36,7 +36,7 @@ bool IsPlaceOfSession(const std::string& path) {
 // others hold the lock. After any other TIMEOUT, the call is repeated.
 absl::Status AnswerToWait(const absl::Status& status) {
   if (ReasonOf(status) != Reason::kTimeout) return status;
-  return IsRetriable(status) ? NoServer(std::string(status.message())) : AsLockBusy(status);
+  return IsRetriable(status) ? NoServer(std::string{status.message()}) : AsLockBusy(status);
 }
 
 // Turns a timeout of the client's own clock into kNoServer, so that it does not look like a lock
