@@ -10,7 +10,7 @@ HOLD = "HoldService/Hold"
 CALL_S_MAX = 30
 TIMEOUT_S = 2
 # hold.proto tells a client to give up after these gRPC status codes, and to resume after any other.
-GIVE_UP = {"3", "5", "6", "7", "9", "12", "16"}
+GIVE_UP = {3, 5, 6, 7, 9, 12, 16}
 
 
 class BehindProxies(harness.TestCase):
@@ -33,7 +33,7 @@ class BehindProxies(harness.TestCase):
             call = self.enterContext(api.Caller(port).start(HOLD, path=path, **fields))
             call.call.open_window()
             first = call.read()
-            self.assertTrue(first or call.finish().reason not in GIVE_UP)
+            self.assertTrue(first or call.finish().code not in GIVE_UP)
             return first and (call, first)
         return harness.wait_until(answer, 30, "a response")
 
@@ -48,12 +48,18 @@ class BehindProxies(harness.TestCase):
                 "LockService/Lock", name=f"/{name}", wait_timeout_ms=50_000)
             self.assertGreater(time.monotonic() - began, CALL_S_MAX)
 
+    def test_a_refusal_reaches_the_client(self):
+        for name, proxy in self.proxies.items():
+            self.hold(proxy.port, f"/{name}")
+            with api.Caller(proxy.port).start(HOLD, path="no-slash") as call:
+                self.assertEqual(call.finish().reason, "INVALID_PATH")
+
     def test_a_holder_resumes_after_its_server_is_killed(self):
         for name, proxy in self.proxies.items():
             call, held = self.hold(proxy.port, f"/{name}", timeout_ms=30_000)
             server = self.ensemble.servers[held["header"]["server_id"]]
             server.kill()
-            self.assertNotIn(call.finish().reason, {"OK", *GIVE_UP})
+            self.assertNotIn(call.finish().code, {0, *GIVE_UP})
             _, again = self.hold(proxy.port, f"/{name}", resume_token=held["resume_token"])
             self.assertEqual(again["fencing_token"], held["fencing_token"])
             server.start()

@@ -1,7 +1,7 @@
 """Calls any rpc of the API with dicts for messages, by reading the .proto files.
 
-Shares no code with the clients, and knows only as much of protobuf and HPACK as the API uses. An
-enum's value is its name. A field that a response lacks is missing from the dict.
+Shares no code with the clients, and knows only as much of protobuf as the API uses. An enum's
+value is its name. A field that a response lacks is missing from the dict.
 """
 
 import base64
@@ -13,9 +13,7 @@ from . import http2
 from .protobuf import field, read_varint, varint
 from .system import ROOT
 
-# gRPC's setting with which a server sends binary metadata as it is.
-TRUE_BINARY_METADATA = 0xFE03
-DETAILS = b"grpc-status-details-bin"
+DETAILS = "grpc-status-details-bin"
 
 TEXT = re.sub(r"//.*", "", "".join(
     path.read_text() for path in sorted((ROOT / "protos/pando/v1").glob("*.proto"))))
@@ -99,6 +97,8 @@ class Outcome:
     reason: str
     message: str = ""
     metadata: dict = dataclasses.field(default_factory=dict)
+    # This is the gRPC status's number. It is None if the call has ended without a status.
+    code: int | None = None
 
 
 class Rpc:
@@ -109,8 +109,6 @@ class Rpc:
         text = {key: base64.b64encode(value).decode() if key.endswith("-bin") else value
                 for key, value in metadata.items()}
         self.call = http2.Call(port, f"/pando.v1.{method}", timeout_s=60, metadata=text)
-        self.call.socket.sendall(
-            http2.frame(http2.SETTINGS, 0, 0, struct.pack(">HI", TRUE_BINARY_METADATA, 1)))
         self.data = b""
         self.ended = False
 
@@ -149,17 +147,16 @@ class Rpc:
     def finish(self):
         """Reads to the end of the call."""
         responses = list(iter(self.read, None))
-        headers = self.call.header_blocks
+        headers = self.call.received_headers()
+        if "grpc-status" not in headers:
+            return Outcome(responses, "CLOSED")
+        code = int(headers["grpc-status"])
         if DETAILS not in headers:
-            code = re.search(rb"grpc-status[\x01\x02](\d+)", headers)
-            reason = code[1].decode() if code else "CLOSED"
-            return Outcome(responses, "OK" if reason == "0" else reason)
-        # RFC 7541, 5.1: the length has a prefix of 7 bits. The value begins with a 0.
-        rest = headers.partition(DETAILS)[2]
-        more, value = read_varint(rest[1:]) if rest[0] == 127 else (0, rest[1:])
-        status = decode("rpc.Status", value[1:rest[0] + more])
+            return Outcome(responses, str(code) if code else "OK", code=code)
+        # gRPC leaves out the padding of base64.
+        status = decode("rpc.Status", base64.b64decode(headers[DETAILS] + b"=="))
         info = status["detail"]["info"]
-        return Outcome(responses, info["reason"], status["message"], info.get("metadata", {}))
+        return Outcome(responses, info["reason"], status["message"], info.get("metadata", {}), code)
 
 
 @dataclasses.dataclass(frozen=True)

@@ -1,11 +1,13 @@
 """A minimal gRPC client for tests that must misbehave, based on plain sockets.
 
-Supports only frames of HTTP/2 (RFC 9113), and headers without compression (RFC 7541, 6.2.2).
+Supports only frames of HTTP/2 (RFC 9113), and sends headers without compression (RFC 7541, 6.2.2).
 """
 
 import contextlib
 import socket
 import struct
+
+from . import hpack
 
 PREFACE = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"
 DATA, HEADERS, RST_STREAM, SETTINGS, PING, GOAWAY, WINDOW_UPDATE = 0, 1, 3, 4, 6, 7, 8
@@ -42,7 +44,7 @@ class Call:
         self.socket.sendall(PREFACE + frame(SETTINGS, 0, 0) +
                             frame(HEADERS, END_HEADERS, 1, headers(path, metadata)))
         self.received = b""
-        self.header_blocks = b""  # not decoded; gRPC writes the text of a status as it is
+        self._header_blocks = []
         # Flow control: the number of bytes that may be sent on the connection and in the call.
         self.windows = {0: 65_535, 1: 65_535}
         self.first_window = 65_535
@@ -57,6 +59,15 @@ class Call:
     def address(self):
         """Returns the client's address, as in the server's log."""
         return f"127.0.0.1:{self.socket.getsockname()[1]}"
+
+    @property
+    def header_blocks(self):
+        """Returns the received headers undecoded. gRPC writes the text of a status as it is."""
+        return b"".join(self._header_blocks)
+
+    def received_headers(self):
+        """Returns the values of the headers and trailers received so far, by their names."""
+        return hpack.decode(self._header_blocks)
 
     def send_raw(self, payload):
         """Sends part of a message. Discards received data while it waits for the window."""
@@ -96,7 +107,7 @@ class Call:
         if kind == WINDOW_UPDATE and stream in self.windows:
             self.windows[stream] += int.from_bytes(payload, "big")
         if kind == HEADERS:
-            self.header_blocks += payload
+            self._header_blocks.append(payload)
         if kind == RST_STREAM:
             self.windows[1] = -(1 << 40)
         if kind == SETTINGS and not flags & ACK:
