@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <optional>
-#include <set>
 #include <thread>
 #include <utility>
 
@@ -28,8 +27,6 @@ using std::chrono::milliseconds;
 constexpr milliseconds kConnectMax{1'000};
 // Time beyond the timeout, for each endpoint, to find out why it did not answer.
 constexpr milliseconds kDiagnosisMax{300};
-// The time that must be left to retry a refused write, unless the timeout is short.
-constexpr milliseconds kRetryTimeMin{500};
 constexpr milliseconds kHealthCheckEvery{1'000};
 
 // From worst to best.
@@ -103,91 +100,66 @@ void Connection::OnResponseHeader(const v1::ResponseHeader& header) {
 
 void Connection::ResetTimeout() { alive_ = Clock::now(); }
 
-absl::Status Connection::Call(CallKind kind, const Body& body) {
-  PANDO_RETURN_IF_ERROR(invalid_);
+void Connection::ResetTimeoutAndBackoff() {
   ResetTimeout();
   endpoints_.ResetBackoff();
   pause_ = milliseconds(0);
+}
+
+absl::Status Connection::Call(CallKind kind, const Body& body) {
+  PANDO_RETURN_IF_ERROR(invalid_);
+  ResetTimeoutAndBackoff();
   refusal_ = last_error_ = {};
-  // The last error from a server, which is more helpful than a later failure to connect.
-  std::optional<absl::Status> said;
-  // Once a write may have been applied, only the success of a retry ends the doubt.
-  bool is_in_doubt = false;
-  std::set<std::string> too_old;  // the addresses that know no roots
+  RetryPolicy policy(kind, options_.timeout);
   for (;;) {
-    if (const absl::Status connected = Connect(); !connected.ok()) return said.value_or(connected);
+    if (const absl::Status found = Connect(); !found.ok()) return policy.OnNoServer(found);
     const Clock::time_point started = Clock::now();
-    const bool writes = kind == CallKind::kWrite || kind == CallKind::kRepeatableWrite;
-    // A retry that runs into the timeout would turn a certain refusal into an unknown outcome.
-    const bool was_refused = !last_error_.reason.empty();
-    if (said && was_refused && writes &&
-        deadline() - started < std::min(options_.timeout / 4, kRetryTimeMin)) {
-      return *said;
-    }
-    grpc::Status status;
-    if (options_.checks_root && !server_->knows_roots)
-      status = dialer_->CheckRoot(server_->channel, AttemptDeadline());
-    server_->knows_roots = status.ok();
+    if (const auto end = policy.BeforeAttempt(deadline() - started)) return *end;
+
+    grpc::Status status = CheckRoot();
     const bool was_sent = status.ok();
-    if (was_sent) {
-      grpc::ClientContext context;
-      Sign(options_, &context);
-      if (kind != CallKind::kStream) context.set_deadline(WallDeadline(AttemptDeadline()));
-      status = body(*server_, &context);
-    }
+    if (was_sent) status = Send(kind, body);
     if (status.ok() || status.error_code() == grpc::StatusCode::NOT_FOUND) WarnIfReadIsStale(kind);
     if (status.ok()) return absl::OkStatus();
 
-    if (status.error_code() == grpc::StatusCode::UNIMPLEMENTED &&
-        FitnessOf(server_->channel, Clock::now() + kConnectMax) == Fitness::kOtherService) {
-      return absl::FailedPreconditionError(
-          WrongPort(server_->endpoint, "a server's peer port, or another gRPC service").text);
-    }
-    if (status.error_code() == grpc::StatusCode::UNIMPLEMENTED && !was_sent) {
-      if (!is_in_doubt) {
-        said = absl::FailedPreconditionError(
-            absl::StrCat("the server at ", server_->endpoint,
-                         " is too old for a root: upgrade the servers first"));
+    if (status.error_code() == grpc::StatusCode::UNIMPLEMENTED) {
+      if (FitnessOf(server_->channel, Clock::now() + kConnectMax) == Fitness::kOtherService) {
+        return policy.OnWrongPort(server_->endpoint);
       }
-      // An endpoint that comes again is the best of those that answer.
-      if (!too_old.insert(endpoints_.current().Text()).second) return *said;
-      AbandonServer();
-      continue;
-    }
-    const ServerError& error = last_error_ = ErrorOf(status);
-    const ErrorClass error_class = Classify(error);
-    if (error_class == ErrorClass::kRefused) refusal_ = error;
-    const bool is_write = was_sent && writes;
-    // A stream's call has no deadline, so the server's TIMEOUT refers to a limit that holds for the
-    // next try, too: the time to wait for a lock, or the longest duration of a backup.
-    const bool timed_out = kind == CallKind::kStream && error_class == ErrorClass::kTryAgain &&
-                           error.reason == "TIMEOUT";
-    const bool ends = error_class == ErrorClass::kRefused || timed_out ||
-                      (error_class == ErrorClass::kLost && kind == CallKind::kWrite && was_sent) ||
-                      (error_class == ErrorClass::kElsewhere && endpoints_.CountServers() == 1);
-    if (alive_.load() > started) {
-      // A stream that has answered was alive until it broke, even if it was idle.
-      ResetTimeout();
-      endpoints_.ResetBackoff();
-      pause_ = milliseconds(0);
-    }
-    if (!ends) AbandonServer();
-    if (ends || !Pause()) {
-      // A retry may even be refused because the first attempt was applied.
-      if (said && is_in_doubt && ends) {
-        return absl::AbortedError(
-            absl::StrCat(said->message(), "; its retry was refused: ", Describe(error)));
+      if (!was_sent) {
+        const std::string address = endpoints_.current().Text();
+        if (const auto end = policy.OnServerTooOld(server_->endpoint, address)) return *end;
+        AbandonServer();
+        continue;
       }
-      if (said && is_in_doubt) return *said;
-      // A read whose retry has run into the timeout failed for the reason of the attempt before.
-      const bool unanswered =
-          error.reason.empty() && error.code == grpc::StatusCode::DEADLINE_EXCEEDED;
-      return said && unanswered && !writes ? *said : FinalStatus(error, is_write);
     }
-    if (is_in_doubt) continue;
-    is_in_doubt = is_write && error_class == ErrorClass::kLost;
-    if (is_in_doubt || !error.reason.empty()) said = FinalStatus(error, is_write);
+    last_error_ = ErrorOf(status);
+    if (Classify(last_error_) == ErrorClass::kRefused) refusal_ = last_error_;
+    // A stream that has answered was alive until it broke, even if it was idle.
+    if (alive_.load() > started) ResetTimeoutAndBackoff();
+    const FailedAttempt attempt{.error = last_error_,
+                                .was_sent = was_sent,
+                                .is_only_server = endpoints_.CountServers() == 1};
+    if (const auto end = policy.OnFailure(attempt)) return *end;
+    AbandonServer();
+    if (!Pause()) return policy.OnTimeout();
   }
+}
+
+grpc::Status Connection::CheckRoot() {
+  grpc::Status status;
+  if (options_.checks_root && !server_->knows_roots) {
+    status = dialer_->CheckRoot(server_->channel, AttemptDeadline());
+  }
+  server_->knows_roots = status.ok();
+  return status;
+}
+
+grpc::Status Connection::Send(CallKind kind, const Body& body) {
+  grpc::ClientContext context;
+  Sign(options_, &context);
+  if (kind != CallKind::kStream) context.set_deadline(WallDeadline(AttemptDeadline()));
+  return body(*server_, &context);
 }
 
 bool Connection::IsServerStale() {

@@ -37,6 +37,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "base/status.h"
+#include "cli/connection/retry_policy.h"
 #include "cli/connection/server_error.h"
 #include "cli/connection/tls_options.h"
 #include "pando/client/internal/dialer.h"
@@ -60,13 +61,6 @@ struct Server {
   bool knows_roots = false;  // it has answered GetRoot
   bool is_stale = false;     // its last health check has said that it does not serve
   std::chrono::steady_clock::time_point next_health_check;
-};
-
-enum class CallKind {
-  kRead,             // unary; retried until the timeout
-  kWrite,            // unary; retried only if it was certainly not applied
-  kRepeatableWrite,  // unary and idempotent; retried like a read
-  kStream,           // without a deadline; its body must continue where it stopped if run again
 };
 
 struct ConnectionOptions {
@@ -100,7 +94,7 @@ class Connection {
 
   // One attempt: makes the call on `server` with `context`, and returns its status.
   using Body = std::function<grpc::Status(const Server& server, grpc::ClientContext* context)>;
-  // Runs `body` until it succeeds or must not be retried. The codes of errors are those of
+  // Runs `body` until it succeeds or RetryPolicy ends the call. The codes of errors are those of
   // exit_code.h.
   absl::Status Call(CallKind kind, const Body& body);
 
@@ -191,6 +185,12 @@ class Connection {
   absl::StatusOr<client::Options> ClientOptions();
   // Returns those that do not depend on the server. REQUIRES: material_.
   client::Options BaseOptions() const;
+  // Asks `server_` whether it knows roots, unless that is known already or does not matter.
+  grpc::Status CheckRoot();
+  // Runs `body` once on `server_`.
+  grpc::Status Send(CallKind kind, const Body& body);
+  // Gives the call its whole timeout, and makes the pauses start from the shortest again.
+  void ResetTimeoutAndBackoff();
   // Returns a deadline that leaves time for the other servers if this one does not respond.
   Clock::time_point AttemptDeadline() const;
   void WarnIfReadIsStale(CallKind kind);

@@ -1,0 +1,87 @@
+#include "cli/connection/retry_policy.h"
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "cli/connection/obstacle.h"
+
+namespace pando::cli {
+namespace {
+
+// The refusal of a retry says nothing about the lost attempt, which may even be its cause.
+absl::Status WithRefusedRetry(const absl::Status& outcome_unknown, const std::string& refusal) {
+  return absl::AbortedError(
+      absl::StrCat(outcome_unknown.message(), "; its retry was refused: ", refusal));
+}
+
+}  // namespace
+
+std::optional<absl::Status> RetryPolicy::BeforeAttempt(std::chrono::nanoseconds time_left) const {
+  // A retry that runs into the timeout would turn a certain refusal into an unknown outcome.
+  const bool was_refused = !last_error_.reason.empty();
+  if (IsWrite() && was_refused && time_left < std::min(timeout_ / 4, kRetryTimeMin)) {
+    return best_error_;
+  }
+  return std::nullopt;
+}
+
+std::optional<absl::Status> RetryPolicy::OnFailure(const FailedAttempt& attempt) {
+  const ServerError& error = last_error_ = attempt.error;
+  if (is_outcome_unknown_) {
+    if (MayRetry(attempt)) return std::nullopt;
+    return WithRefusedRetry(*best_error_, Describe(error));
+  }
+  is_outcome_unknown_ = IsWrite() && attempt.was_sent && Classify(error) == ErrorClass::kLost;
+  const absl::Status status = FinalStatus(error, is_outcome_unknown_);
+  if (is_outcome_unknown_ || !error.reason.empty()) best_error_ = status;
+  if (MayRetry(attempt)) return std::nullopt;
+  return status;
+}
+
+bool RetryPolicy::MayRetry(const FailedAttempt& attempt) const {
+  switch (Classify(attempt.error)) {
+    case ErrorClass::kRefused:
+      return false;
+    case ErrorClass::kElsewhere:
+      return !attempt.is_only_server;
+    case ErrorClass::kTryAgain:
+      // A stream's call has no deadline, so the server's TIMEOUT refers to a limit that holds for
+      // the next try, too: the time to wait for a lock, or the longest duration of a backup.
+      return kind_ != CallKind::kStream || attempt.error.reason != "TIMEOUT";
+    case ErrorClass::kLost:
+      break;
+  }
+  return kind_ != CallKind::kWrite || !attempt.was_sent;
+}
+
+std::optional<absl::Status> RetryPolicy::OnServerTooOld(const std::string& endpoint,
+                                                        const std::string& address) {
+  if (!is_outcome_unknown_) {
+    best_error_ = absl::FailedPreconditionError(absl::StrCat(
+        "the server at ", endpoint, " is too old for a root: upgrade the servers first"));
+  }
+  // If the search comes back to an address, no better server answers.
+  const bool is_new = too_old_addresses_.insert(address).second;
+  return is_new ? std::nullopt : best_error_;
+}
+
+absl::Status RetryPolicy::OnTimeout() const {
+  if (is_outcome_unknown_) return *best_error_;
+  // A read whose retry has run into the timeout failed for the reason of the attempt before.
+  const bool was_unanswered =
+      last_error_.reason.empty() && last_error_.code == grpc::StatusCode::DEADLINE_EXCEEDED;
+  if (best_error_ && was_unanswered && !IsWrite()) return *best_error_;
+  return FinalStatus(last_error_, /*is_write=*/false);
+}
+
+absl::Status RetryPolicy::OnNoServer(const absl::Status& search_error) const {
+  return best_error_.value_or(search_error);
+}
+
+absl::Status RetryPolicy::OnWrongPort(const std::string& endpoint) const {
+  const std::string text =
+      WrongPort(endpoint, "a server's peer port, or another gRPC service").text;
+  return absl::FailedPreconditionError(text);
+}
+
+}  // namespace pando::cli
