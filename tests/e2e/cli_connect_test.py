@@ -107,6 +107,24 @@ class Connect(harness.TestCase):
         self.assertEqual(done.returncode, IN_DOUBT, done.stderr)
         self.assertRegex(done.stderr, "may have been applied.*its retry was refused: .*/team")
 
+    def test_a_lost_write_stays_in_doubt_if_its_retry_finds_a_peer_port(self):
+        server = self.server().start()
+        server.pando("namespace", "create", "/team")
+
+        def passes():
+            applied = "ann" in server.pando("namespace", "show", "/team").stdout
+            if applied:
+                front.close()
+            return not applied
+
+        front = proxies.Front(server.ports[0], lambda _: passes)
+        self.addCleanup(front.close)
+        done = server.pando("namespace", "grant", "/team", "sasl:ann", "read", "--endpoints",
+                            f"{front.endpoint},127.0.0.1:{server.ports[1]}", "--timeout", "30s",
+                            check=False)
+        self.assertEqual(done.returncode, IN_DOUBT, done.stderr)
+        self.assertRegex(done.stderr, "may have been applied.*its retry was refused: .*peer port")
+
     def test_a_server_that_does_not_serve_is_the_last_choice(self):
         ports = harness.free_ports(4)
         waiting = self.server(

@@ -81,6 +81,7 @@ absl::Status RetryPolicy::OnNoServer(const absl::Status& search_error) const {
 absl::Status RetryPolicy::OnWrongPort(const std::string& endpoint) const {
   const std::string text =
       WrongPort(endpoint, "a server's peer port, or another gRPC service").text;
+  if (is_outcome_unknown_) return WithRefusedRetry(*best_error_, text);
   return absl::FailedPreconditionError(text);
 }
 

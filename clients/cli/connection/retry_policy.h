@@ -9,7 +9,6 @@
 // Invariants:
 // - Only a success ends the state "outcome unknown". Whatever else happens to later attempts, the
 //   call fails with ABORTED (exit status 75), and no call fails with ABORTED in any other state.
-//   The exception is a retry that reaches a wrong port.
 // - A kWrite is never sent again once its outcome is unknown.
 // - A call that finds no server for a retry fails with what a server has answered before, if any
 //   has, because that tells the user more.

@@ -213,6 +213,11 @@ const Row kRows[] = {
      {Fails(kBroken), Fails(kNoNode)},
      kExitMaybeApplied,
      "connection reset.*; its retry was refused: .*NO_NODE"},
+    {"the outcome stays unknown if the retry finds a wrong port",
+     kRepeatableWrite,
+     {Fails(kBroken), FindsPeerPort},
+     kExitMaybeApplied,
+     "connection reset.*; its retry was refused: peer:7401 is"},
 };
 
 TEST(RetryPolicy, EndsEachCallAsTheTableSays) {
@@ -233,11 +238,11 @@ TEST(RetryPolicy, EndsEachCallAsTheTableSays) {
 // Continues the call of `policy` with every sequence of up to `depth` events.
 void ExpectOutcomeStaysUnknown(const RetryPolicy& policy, int depth) {
   if (depth == 0) return;
-  for (const Event& event :
-       std::vector<Event>{Fails(kBroken), Fails(kUnanswered), Fails(kMaybeApplied),
-                          Fails(kNoLeader), Fails(kNoNode), Fails(kWrongCluster),
-                          FailsOnOnlyServer(kWrongCluster), FailsBeforeSending(kBroken),
-                          RetriesWithMsLeft(1), TooOld("a"), TimesOut, FindsNoServer}) {
+  for (const Event& event : std::vector<Event>{
+           Fails(kBroken), Fails(kUnanswered), Fails(kMaybeApplied), Fails(kNoLeader),
+           Fails(kNoNode), Fails(kWrongCluster), FailsOnOnlyServer(kWrongCluster),
+           FailsBeforeSending(kBroken), RetriesWithMsLeft(1), TooOld("a"), TimesOut, FindsNoServer,
+           FindsPeerPort}) {
     RetryPolicy next = policy;
     if (const std::optional<absl::Status> status = event(next)) {
       ASSERT_EQ(ExitCodeOf(*status), kExitMaybeApplied) << *status;
