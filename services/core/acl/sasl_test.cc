@@ -3,6 +3,7 @@
 
 #include "acl/permission.h"
 #include "acl/scheme.h"
+#include "codec/stored_detail.h"
 #include "gtest/gtest.h"
 
 namespace pando::acl {
@@ -27,7 +28,7 @@ TEST(SaslScheme, TakesTheNamesThatZooKeeperTakes) {
 // Servers of the first release apply the same log.
 TEST(SaslScheme, IsUnknownToEarlierVersionsOfTheStateMachine) {
   model::Acl out;
-  EXPECT_EQ(model::StoredDetail(Resolve(ReadableBy(SaslUser("ann")), {}, kBeforeSasl, &out)),
+  EXPECT_EQ(codec::EncodeDetail(Resolve(ReadableBy(SaslUser("ann")), {}, kBeforeSasl, &out)),
             "there is no scheme sasl: it is world, auth, digest, ip or x509");
   const model::Acl creator = ReadableBy({kAuthScheme, ""});
   EXPECT_FALSE(Resolve(creator, {SaslUser("ann")}, kBeforeSasl, &out).ok());

@@ -1,8 +1,12 @@
 #include "codec/reply.h"
 
+#include <string>
+#include <utility>
+
 #include "base/check.h"
 #include "base/wire.h"
 #include "codec/parts.h"
+#include "codec/stored_detail.h"
 
 namespace pando::codec {
 namespace {
@@ -16,7 +20,7 @@ void Write(Writer* w, const model::Error& error) {
   WriteEnum(w, error.reason);
   if (error.ok()) return;
   w->Bytes(error.path);
-  w->Bytes(model::StoredDetail(error));
+  w->Bytes(EncodeDetail(error));
   codec::Write(w, error.expected);
   codec::Write(w, error.actual);
   codec::Write(w, error.oldest);
@@ -26,13 +30,12 @@ void Read(Reader* r, model::Error* error) {
   *error = model::Error();
   error->reason = ReadEnum(r, model::Reason::kOk, model::Reason::kConfigInProgress);
   if (error->ok()) return;
-  error->path = ReadString(r);
-  error->detail = ReadString(r);
+  std::string path = ReadString(r);
+  *error = DecodeDetail(error->reason, std::move(path), ReadString(r));
   codec::Read(r, &error->expected);
   codec::Read(r, &error->actual);
   codec::Read(r, &error->oldest);
   error->maybe_applied = r->Bool();
-  model::CompleteStoredError(error);
 }
 
 // Each operation is stored with an error, which is OK unless a transaction has failed because of

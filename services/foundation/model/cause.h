@@ -1,8 +1,9 @@
 // Cause: why the state machine has refused a command, in more detail than its Reason.
 //
-// A session keeps the replies to its requests, and they count for the digest. So the text with
-// which an error is stored must never change. An error that has a Cause is stored with that fixed
-// text, while clients get a text that may be improved at any time.
+// The code that refuses a command names the cause in ErrorOf. The text for clients follows from the
+// cause, and may be improved at any time, because a kept reply stores another, fixed text for each
+// cause (codec/stored_detail.h). The detail of an error without a cause is stored as it is, so it
+// must never change.
 #ifndef PANDO_MODEL_CAUSE_H_
 #define PANDO_MODEL_CAUSE_H_
 
@@ -45,6 +46,7 @@ enum class Cause : uint8_t {
   kTooManyEphemerals,
   kSequenceOverflow,
   kTooManySessions,
+  kLast = kTooManySessions,
 };
 
 // The limit or the name that the text of an error mentions. It takes less space than a string,
@@ -68,10 +70,8 @@ class ErrorSubject {
 // REQUIRES: `cause` is not kNone.
 Error ErrorOf(Cause cause, std::string path = {}, std::string subject = {});
 
-// Returns the text that stands for `error.detail` in a kept reply.
-std::string StoredDetail(const Error& error);
-// Completes an error that was decoded from a kept reply, so that it equals the original.
-void CompleteStoredError(Error* error);
+// Returns `pattern` with `subject` in place of its '$', if it has one.
+std::string WithSubject(std::string_view pattern, std::string_view subject);
 
 }  // namespace pando::model
 
