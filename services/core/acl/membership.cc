@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "absl/strings/str_cat.h"
 #include "acl/permission.h"
 #include "acl/scheme.h"
 #include "model/path.h"
@@ -22,6 +21,14 @@ bool IsMember(const model::Identity& member, const std::vector<model::Identity>&
          });
 }
 
+// REQUIRES: `role` is lower than `needed`.
+model::Cause CauseOfMissingRole(NamespaceRole role, NamespaceRole needed) {
+  if (role == NamespaceRole::kNone) return model::Cause::kNotNamespaceMember;
+  if (role == NamespaceRole::kWrite) return model::Cause::kWriterNeedsAdminRole;
+  return needed == NamespaceRole::kWrite ? model::Cause::kReaderNeedsWriteRole
+                                         : model::Cause::kReaderNeedsAdminRole;
+}
+
 }  // namespace
 
 NamespaceRole RoleIn(const model::Namespace& space,
@@ -38,15 +45,7 @@ model::Error CheckRole(const model::Namespace& space, NamespaceRole needed,
                        const std::vector<model::Identity>& identities) {
   const NamespaceRole role = RoleIn(space, identities);
   if (role >= needed) return {};
-  // These texts are part of the disk format (model/cause.h).
-  return {.reason = model::Reason::kPermissionDenied,
-          .path = space.path,
-          .detail = role == NamespaceRole::kNone
-                        ? absl::StrCat("the caller is not a member of the namespace ", space.path)
-                        : absl::StrCat("this needs the role ", model::RoleName(needed),
-                                       " in the namespace ", space.path, ", and the caller has ",
-                                       model::RoleName(role)),
-          .about_namespace = true};
+  return model::ErrorOf(CauseOfMissingRole(role, needed), space.path, space.path);
 }
 
 bool MaySee(const model::Namespaces& namespaces, const model::Change& change,

@@ -106,12 +106,7 @@ model::Error Execution::CheckGate(const model::Delete& del) const {
   }
   for (const model::Namespace* space : namespaces().Within(del.path)) {
     if (del.path == "/" || (!del.recursive && space->path != del.path)) break;
-    return {.reason = model::Reason::kPermissionDenied,
-            .path = space->path,
-            .detail =
-                "the top node of a namespace is deleted only with the namespace: use `pando "
-                "namespace rm`",
-            .about_namespace = true};
+    return model::ErrorOf(model::Cause::kDeleteOfNamespaceTop, space->path);
   }
   return {};
 }

@@ -56,10 +56,7 @@ model::Error CheckMembers(const model::Namespace& space, uint32_t version) {
 }  // namespace
 
 model::Error NoNamespace(const std::string& top) {
-  return {.reason = model::Reason::kNoNode,
-          .path = top,
-          .detail = "there is no such namespace",
-          .about_namespace = true};
+  return model::ErrorOf(model::Cause::kNoNamespace, top);
 }
 
 model::Error Execution::CheckNamespaceExists(const std::string& top) const {
@@ -75,10 +72,7 @@ model::Error Execution::CheckNewNamespace(const std::string& top) const {
     return InvalidAt(top, "the root and the nodes of /zookeeper cannot be namespaces");
   }
   if (namespaces().At(top) != nullptr) {
-    return {.reason = model::Reason::kNodeExists,
-            .path = top,
-            .detail = "the namespace exists already",
-            .about_namespace = true};
+    return model::ErrorOf(model::Cause::kNamespaceExists, top);
   }
   const std::vector<const model::Namespace*> below = namespaces().Within(top);
   if (const model::Namespace* other = below.empty() ? namespaces().Of(top) : below.front()) {
@@ -141,12 +135,7 @@ model::Reply Execution::Execute(const model::RemoveNamespace& remove) {
   const int64_t nodes = state_->UsageOf(*namespaces().At(remove.top)).nodes;
   if (!remove.keep_nodes && nodes > 1) {
     return model::Reply::Failure(
-        {.reason = model::Reason::kNotEmpty,
-         .path = remove.top,
-         .detail = absl::StrCat("the namespace has ", nodes - 1,
-                                " nodes below its top or for its quotas: delete them first, or "
-                                "keep them, which leaves them to their ACLs"),
-         .about_namespace = true});
+        model::ErrorOf(model::Cause::kNamespaceNotEmpty, remove.top, absl::StrCat(nodes - 1)));
   }
   state_->EraseNamespace(remove.top);
   if (remove.keep_nodes) return {};

@@ -54,6 +54,21 @@ constexpr StoredCause kStoredCauses[] = {
     {Cause::kSequenceOverflow, "the node's next sequence number has more than 31 bits"},
 
     {Cause::kTooManySessions, "there are $ sessions already"},
+
+    {Cause::kNotNamespaceMember, "the caller is not a member of the namespace $"},
+    {Cause::kReaderNeedsWriteRole,
+     "this needs the role write in the namespace $, and the caller has read"},
+    {Cause::kReaderNeedsAdminRole,
+     "this needs the role admin in the namespace $, and the caller has read"},
+    {Cause::kWriterNeedsAdminRole,
+     "this needs the role admin in the namespace $, and the caller has write"},
+    {Cause::kDeleteOfNamespaceTop,
+     "the top node of a namespace is deleted only with the namespace: use `pando namespace rm`"},
+    {Cause::kNoNamespace, "there is no such namespace"},
+    {Cause::kNamespaceExists, "the namespace exists already"},
+    {Cause::kNamespaceNotEmpty,
+     "the namespace has $ nodes below its top or for its quotas: delete them first, or keep them, "
+     "which leaves them to their ACLs"},
 };
 static_assert(std::size(kStoredCauses) == static_cast<size_t>(Cause::kLast));
 
@@ -85,14 +100,7 @@ model::Error DecodeDetail(model::Reason reason, std::string path, std::string st
     model::Error error = model::ErrorOf(stored.cause, path, std::string(*subject));
     if (error.reason == reason) return error;
   }
-  using enum model::Reason;
-  const bool about_namespace = (reason == kNoNode || reason == kNodeExists || reason == kNotEmpty ||
-                                reason == kPermissionDenied) &&
-                               stored_detail.find(" namespace") != std::string::npos;
-  return {.reason = reason,
-          .path = std::move(path),
-          .detail = std::move(stored_detail),
-          .about_namespace = about_namespace};
+  return {.reason = reason, .path = std::move(path), .detail = std::move(stored_detail)};
 }
 
 }  // namespace pando::codec

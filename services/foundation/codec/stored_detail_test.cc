@@ -39,15 +39,25 @@ TEST(StoredDetail, ErrorWithoutACauseIsStoredAsItIs) {
            model::Error{.reason = model::Reason::kInvalidAcl, .detail = "an ACL has at least"},
            model::Error{.reason = model::Reason::kTooLarge,
            .detail = "an ip is ADDRESS or ADDRESS/BITS"},
+           model::Error{.reason = model::Reason::kNoNode, .detail = "/my namespace is missing"},
        }) {
     EXPECT_EQ(StoredAndDecoded(error), error) << error.detail;
   }
+}
+
+TEST(StoredDetail, PathOfANamespaceIsNeitherCutNorEscaped) {
+  const std::string path = "/zoë/$/" + std::string(100, 'x');
+  const model::Error error = model::ErrorOf(model::Cause::kNotNamespaceMember, path, path);
+  EXPECT_EQ(error.detail, "the caller is not a member of the namespace " + path);
+  EXPECT_EQ(EncodeDetail(error), error.detail);
+  EXPECT_TRUE(StoredAndDecoded(error).about_namespace);
 }
 
 // Servers whose stored texts differ would get different digests from one log.
 TEST(StoredDetail, TextsNeverChange) {
   using enum model::Cause;
   EXPECT_EQ(HashOfStoredDetails(kAuthWithoutCredentials, kTooManySessions), 16825949195418608237u);
+  EXPECT_EQ(HashOfStoredDetails(kNotNamespaceMember, kLast), 1435525784534196643u);
 }
 
 }  // namespace

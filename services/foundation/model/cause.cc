@@ -16,9 +16,11 @@ struct CauseFields {
   Cause cause;
   Reason reason;
   std::string_view detail;  // A '$' stands for the error's subject.
+  bool about_namespace = false;
 };
 
 using enum Reason;
+constexpr bool kAboutNamespace = true;
 
 constexpr CauseFields kCauseFields[] = {
     {Cause::kAuthWithoutCredentials, kInvalidAcl,
@@ -77,6 +79,24 @@ constexpr CauseFields kCauseFields[] = {
 
     {Cause::kTooManySessions, kOverloaded,
      "the ensemble already has $ sessions, which is the limit: close some, or try again later"},
+
+    {Cause::kNotNamespaceMember, kPermissionDenied, "the caller is not a member of the namespace $",
+     kAboutNamespace},
+    {Cause::kReaderNeedsWriteRole, kPermissionDenied,
+     "this needs the role write in the namespace $, and the caller has read", kAboutNamespace},
+    {Cause::kReaderNeedsAdminRole, kPermissionDenied,
+     "this needs the role admin in the namespace $, and the caller has read", kAboutNamespace},
+    {Cause::kWriterNeedsAdminRole, kPermissionDenied,
+     "this needs the role admin in the namespace $, and the caller has write", kAboutNamespace},
+    {Cause::kDeleteOfNamespaceTop, kPermissionDenied,
+     "the top node of a namespace is deleted only with the namespace: use `pando namespace rm`",
+     kAboutNamespace},
+    {Cause::kNoNamespace, kNoNode, "there is no such namespace", kAboutNamespace},
+    {Cause::kNamespaceExists, kNodeExists, "the namespace exists already", kAboutNamespace},
+    {Cause::kNamespaceNotEmpty, kNotEmpty,
+     "the namespace has $ nodes below its top or for its quotas: delete them first, or keep them, "
+     "which leaves them to their ACLs",
+     kAboutNamespace},
 };
 static_assert(std::size(kCauseFields) == static_cast<size_t>(Cause::kLast));
 
@@ -106,6 +126,7 @@ Error ErrorOf(Cause cause, std::string path, std::string subject) {
   return {.reason = fields->reason,
           .path = std::move(path),
           .detail = std::move(detail),
+          .about_namespace = fields->about_namespace,
           .cause = cause,
           .subject = ErrorSubject(std::move(subject))};
 }

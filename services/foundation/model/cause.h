@@ -46,7 +46,15 @@ enum class Cause : uint8_t {
   kTooManyEphemerals,
   kSequenceOverflow,
   kTooManySessions,
-  kLast = kTooManySessions,
+  kNotNamespaceMember,
+  kReaderNeedsWriteRole,
+  kReaderNeedsAdminRole,
+  kWriterNeedsAdminRole,
+  kDeleteOfNamespaceTop,
+  kNoNamespace,
+  kNamespaceExists,
+  kNamespaceNotEmpty,
+  kLast = kNamespaceNotEmpty,
 };
 
 // The limit or the name that the text of an error mentions. It takes less space than a string,
