@@ -1,7 +1,9 @@
 #include "codec/command.h"
 
 #include <algorithm>
+#include <concepts>
 #include <cstring>
+#include <type_traits>
 #include <utility>
 
 #include "base/hash.h"
@@ -13,8 +15,6 @@ namespace {
 
 using base::Reader;
 using base::Writer;
-using Subject = model::Compare::Subject;
-using Relation = model::Compare::Relation;
 
 // The first byte of a command. DecodeCommand refuses others, such as those of later formats.
 constexpr uint8_t kFormat = 1;
@@ -23,190 +23,314 @@ constexpr uint8_t kFormatWithClient = 2;
 // Most commands fit this and are encoded without a reallocation.
 constexpr size_t kUsualBytes = 256;
 
+// --- The fields of each struct, listed once for writing and reading ----------------------------
+
+// `v` is a CommandEncoder, for which `m` is const, or a CommandDecoder.
+template <class M, class T>
+concept Of = std::same_as<std::remove_const_t<M>, T>;
+
+// The head is the part of a command between its format and its body.
+auto HeadFields(auto& v, Of<model::Command> auto& m) {
+  return v(m.source.storage, m.source.start, m.number, m.stamp, m.identities, m.session,
+           m.attachment, m.request, m.first_outstanding, m.request_hash);
+}
+
+void Fields(auto& v, Of<model::Create> auto& m) {
+  v(m.path, m.data, m.kind);
+  PackedFields(v, m);
+  v(m.ttl_ms, m.acl, m.create_parents, m.if_not_exists);
+}
+[[gnu::flatten]] void Fields(auto& v, Of<model::Set> auto& m) {
+  v(m.path, m.data, m.expected_version);
+}
+void Fields(auto& v, Of<model::Delete> auto& m) {
+  v(m.path, m.expected_version);
+  PackedFields(v, m);
+}
+void Fields(auto& v, Of<model::SetAcl> auto& m) {
+  v(m.path, m.acl, m.expected_acl_version, m.recursive);
+}
+void Fields(auto& v, Of<model::Check> auto& m) {
+  v(m.path);
+  PackedFields(v, m);
+}
+void Fields(auto& v, Of<model::CheckAbsent> auto& m) { v(m.path, m.expected_version); }
+void Fields(auto& v, Of<model::Get> auto& m) { v(m.path, m.without_data); }
+void Fields(auto& v, Of<model::ImportStat> auto& m) {
+  v(m.path, m.version, m.acl_version, m.next_sequence, m.ctime_ms, m.mtime_ms);
+}
+void Fields(auto& v, Of<model::Compare> auto& m) {
+  v(m.path, m.subject, m.relation, m.number, m.bytes);
+}
+void Fields(auto& v, Of<model::Transaction> auto& m) {
+  v(m.compares, m.then_operations, m.else_operations);
+}
+
+void Fields(auto& v, Of<model::OpenSession> auto& m) { v(m.timeout_ms, m.token_hash); }
+// These fields follow the body in kFormatWithClient.
+void ClientFields(auto& v, Of<model::OpenSession> auto& m) { v(m.protocol, m.name, m.root); }
+void Fields(auto& v, Of<model::AttachSession> auto& m) { v(m.session); }
+void Fields(auto& v, Of<model::ReattachSession> auto& m) { v(m.session, m.timeout_ms); }
+void Fields(auto& v, Of<model::CloseSession> auto& m) { v(m.session); }
+void Fields(auto& v, Of<model::ExpireSessions> auto& m) { v(m.sessions); }
+void Fields(auto&, Of<model::IdentifySession> auto&) {}
+void Fields(auto& v, Of<model::JoinNamespace> auto& m) { v(m.space); }
+
+void Fields(auto& v, Of<model::CreateNamespace> auto& m) { v(m.top, m.limits); }
+void Fields(auto& v, Of<model::SetNamespaceLimits> auto& m) { v(m.top, m.limits); }
+void Fields(auto& v, Of<model::RemoveNamespace> auto& m) { v(m.top, m.keep_nodes); }
+void Fields(auto& v, Of<model::SetNamespaceRole> auto& m) {
+  v(m.top, m.member, m.by_administrator);
+}
+
+void Fields(auto& v, Of<model::FinalizeMove> auto& m) { v(m.enforce_quotas); }
+void Fields(auto& v, Of<model::Bootstrap> auto& m) { v(m.cluster); }
+void Fields(auto& v, Of<model::Reap::Node> auto& m) { v(m.path, m.create_revision, m.mtime); }
+void Fields(auto& v, Of<model::Reap> auto& m) { v(m.nodes); }
+void Fields(auto& v, Of<model::SetMachineVersion> auto& m) { v(m.version); }
+void Fields(auto& v, Of<model::SetClockOffset> auto& m) { v(m.offset_ms); }
+void Fields(auto& v, Of<model::SetLeaseGrace> auto& m) { v(m.grace_ms); }
+void Fields(auto& v, Of<model::Refuse> auto& m) { v(m.reason); }
+void Fields(auto&, Of<model::Noop> auto&) {}
+
+// These return the lowest and the highest value that an enumeration may have in a command.
+constexpr auto RangeOf(model::NodeKind) {
+  return std::pair(model::NodeKind::kPersistent, model::NodeKind::kTtl);
+}
+constexpr auto RangeOf(model::Compare::Subject) {
+  return std::pair(model::Compare::Subject::kExists, model::Compare::Subject::kOwner);
+}
+constexpr auto RangeOf(model::Compare::Relation) {
+  return std::pair(model::Compare::Relation::kEqual, model::Compare::Relation::kGreater);
+}
+constexpr auto RangeOf(model::Protocol) {
+  return std::pair(model::Protocol::kUnknown, model::Protocol::kZooKeeper);
+}
+constexpr auto RangeOf(model::Reason) {
+  return std::pair(model::Reason::kNoNode, model::Reason::kConfigInProgress);
+}
+
+// --- The encoding of each type of field --------------------------------------------------------
+
+// A type whose encoding commands share with other formats (codec/parts.h).
+template <class T>
+concept CommonPart = requires(Reader* reader, T* part) {
+  codec::Read(reader, part);
+};
+
+class CommandEncoder {
+ public:
+  // Appends to `*out`, which must outlive the encoder.
+  explicit CommandEncoder(std::string* out) : w_(out) {}
+
+  Writer& writer() { return w_; }
+  void operator()(const auto&... fields) { (One(fields), ...); }
+
+ private:
+  void One(bool value) { w_.Bool(value); }
+  void One(uint32_t value) { w_.Varint(value); }
+  void One(int64_t value) { w_.Signed(value); }
+  void One(base::WallTime time) { w_.Signed(time.ms); }
+  void One(const std::string& text) { w_.Bytes(text); }
+  template <class... Ts>
+  void One(const std::variant<Ts...>& variant) {
+    w_.Byte(static_cast<uint8_t>(variant.index()));
+    std::visit([this](const auto& alternative) { this->One(alternative); }, variant);
+  }
+  template <class T>
+  void One(const T& value) {
+    if constexpr (CommonPart<T>) {
+      codec::Write(&w_, value);
+    } else if constexpr (std::is_enum_v<T>) {
+      WriteEnum(&w_, value);
+    } else if constexpr (requires { value.size(); }) {
+      w_.Varint(value.size());
+      for (const auto& item : value) One(item);
+    } else {
+      Fields(*this, value);
+    }
+  }
+
+  Writer w_;
+};
+
+class CommandDecoder {
+ public:
+  // Reads from `bytes`, which must outlive the decoder.
+  explicit CommandDecoder(std::string_view bytes) : r_(bytes) {}
+
+  Reader& reader() { return r_; }
+  void operator()(auto&... fields) { (One(fields), ...); }
+
+ private:
+  void One(bool& value) { value = r_.Bool(); }
+  void One(uint32_t& value) {
+    const uint64_t wide = r_.Varint();
+    if (wide > ~uint32_t{0}) r_.Fail();
+    value = static_cast<uint32_t>(wide);
+  }
+  void One(int64_t& value) { value = r_.Signed(); }
+  void One(base::WallTime& time) { time.ms = r_.Signed(); }
+  void One(std::string& text) { Overwrite(&text, r_.Bytes()); }
+  // Only the head has a hash and identities. EncodeHead writes them.
+  void One(uint64_t& hash) { hash = r_.Fixed64(); }
+  void One(model::Identities& identities) {
+    model::Identities::List& list = *identities.Overwrite();
+    list.resize(r_.Count(2));
+    for (model::Identity& identity : list) One(identity);
+  }
+  template <class... Ts>
+  void One(std::variant<Ts...>& variant) {
+    const size_t index = r_.Byte();
+    if (r_.ok()) Alternative<0>(index, variant);
+  }
+  template <class T>
+  void One(T& value) {
+    if constexpr (CommonPart<T>) {
+      codec::Read(&r_, &value);
+    } else if constexpr (std::is_enum_v<T>) {
+      constexpr auto kRange = RangeOf(T());
+      value = ReadEnum(&r_, kRange.first, kRange.second);
+    } else if constexpr (requires { value.size(); }) {
+      const size_t count = r_.Count();
+      value.clear();
+      // Only few are reserved: an item of a few bytes in the encoding takes hundreds in memory.
+      value.reserve(std::min<size_t>(count, 16));
+      for (size_t i = 0; i < count && r_.ok(); ++i) One(value.emplace_back());
+    } else {
+      Fields(*this, value);
+    }
+  }
+
+  template <size_t I, class... Ts>
+  void Alternative(size_t index, std::variant<Ts...>& out) {
+    if constexpr (I < sizeof...(Ts)) {
+      if (index != I) return Alternative<I + 1>(index, out);
+      // A Set is overwritten in full, so it can keep the memory of the one before.
+      if (out.index() != I || !std::holds_alternative<model::Set>(out)) out.template emplace<I>();
+      One(std::get<I>(out));
+    } else {
+      r_.Fail();
+    }
+  }
+
+  Reader r_;
+};
+
+// --- Packed fields -----------------------------------------------------------------------------
+// Several fields share one byte or number where later versions have added to an operation without
+// changing the bytes of the older ones. Each such group has a function for each direction.
+
 // Flags of a Create.
 constexpr uint8_t kSequential = 1;
 constexpr uint8_t kSequentialInt32 = 2;
 constexpr uint8_t kHasCreatesMin = 4;
 
-// Flags of a Check.
-constexpr uint8_t kHasExpectedVersion = 1;
-constexpr uint8_t kHasExpectedStat = 2;
+void PackedFields(CommandEncoder& v, const model::Create& create) {
+  const uint8_t sequential = create.sequence_is_int32 ? kSequentialInt32 : kSequential;
+  const uint8_t has_creates_min = create.creates_min == 0 ? 0 : kHasCreatesMin;
+  v.writer().Byte(static_cast<uint8_t>((create.sequential ? sequential : 0) | has_creates_min));
+  if (create.creates_min != 0) v(create.creates_min);
+}
+void PackedFields(CommandDecoder& v, model::Create& create) {
+  const uint8_t flags = v.reader().Byte();
+  const uint8_t sequential = flags & (kSequential | kSequentialInt32);
+  if (sequential == (kSequential | kSequentialInt32) || flags > (kHasCreatesMin | sequential)) {
+    v.reader().Fail();
+  }
+  if ((flags & kHasCreatesMin) != 0) {
+    v(create.creates_min);
+    if (create.creates_min == 0) v.reader().Fail();  // one form for each command
+  }
+  create.sequential = sequential != 0;
+  create.sequence_is_int32 = sequential == kSequentialInt32;
+}
 
 // The last field of a Delete with if_possible: the number after those of all recursive ones.
 constexpr uint64_t kDeleteIfPossible = (uint64_t{1} << 32) + 1;
 
-// --- Operations -------------------------------------------------------------------------------
-
-void Write(Writer* w, const model::Create& create) {
-  w->Bytes(create.path);
-  codec::Write(w, create.data);
-  WriteEnum(w, create.kind);
-  const uint8_t sequential = create.sequence_is_int32 ? kSequentialInt32 : kSequential;
-  const uint8_t has_creates_min = create.creates_min == 0 ? 0 : kHasCreatesMin;
-  w->Byte(static_cast<uint8_t>((create.sequential ? sequential : 0) | has_creates_min));
-  if (create.creates_min != 0) w->Signed(create.creates_min);
-  w->Signed(create.ttl_ms);
-  codec::Write(w, create.acl);
-  w->Bool(create.create_parents);
-  w->Bool(create.if_not_exists);
+void PackedFields(CommandEncoder& v, const model::Delete& del) {
+  if (del.if_possible) return v.writer().Varint(kDeleteIfPossible);
+  v.writer().Varint(del.recursive ? uint64_t{1} + del.nodes_max : 0);
 }
-void Read(Reader* r, model::Create* create) {
-  create->path = ReadString(r);
-  codec::Read(r, &create->data);
-  create->kind = ReadEnum(r, model::NodeKind::kPersistent, model::NodeKind::kTtl);
-  const uint8_t flags = r->Byte();
-  const uint8_t sequential = flags & (kSequential | kSequentialInt32);
-  if (sequential == (kSequential | kSequentialInt32) || flags > (kHasCreatesMin | sequential)) {
-    r->Fail();
+void PackedFields(CommandDecoder& v, model::Delete& del) {
+  const uint64_t recursive = v.reader().Varint();
+  if (recursive > kDeleteIfPossible) v.reader().Fail();
+  del.if_possible = recursive == kDeleteIfPossible;
+  del.recursive = recursive > 0 && !del.if_possible;
+  del.nodes_max = del.recursive ? static_cast<uint32_t>(recursive - 1) : 0;
+}
+
+// Flags of a Check.
+constexpr uint8_t kHasExpectedVersion = 1;
+constexpr uint8_t kHasExpectedStat = 2;
+
+void PackedFields(CommandEncoder& v, const model::Check& check) {
+  v.writer().Byte(static_cast<uint8_t>((check.expected_version ? kHasExpectedVersion : 0) |
+                                       (check.expected_stat.empty() ? 0 : kHasExpectedStat)));
+  if (check.expected_version) v(*check.expected_version);
+  for (const int64_t field : check.expected_stat) v(field);
+}
+void PackedFields(CommandDecoder& v, model::Check& check) {
+  const uint8_t flags = v.reader().Byte();
+  if (flags > (kHasExpectedVersion | kHasExpectedStat)) v.reader().Fail();
+  if ((flags & kHasExpectedVersion) != 0) v(check.expected_version.emplace());
+  if ((flags & kHasExpectedStat) != 0) check.expected_stat.resize(model::Check::kStatFields);
+  for (int64_t& field : check.expected_stat) v(field);
+}
+
+// --- The head ----------------------------------------------------------------------------------
+// Every write has a head, so it is written without checks of the string's capacity.
+
+// These return the most bytes that PutInHead writes for a field.
+size_t BytesMaxInHead(const auto&) { return base::kVarintBytesMax; }
+size_t BytesMaxInHead(const model::Identities& identities) {
+  size_t bytes = base::kVarintBytesMax;
+  for (const model::Identity& identity : identities) {
+    bytes += 2 * base::kVarintBytesMax + identity.scheme.size() + identity.id.size();
   }
-  if ((flags & kHasCreatesMin) != 0) {
-    create->creates_min = r->Signed();
-    if (create->creates_min == 0) r->Fail();  // one form for each command
+  return bytes;
+}
+
+// These write a field at `at`, and return its end.
+template <class Tag>
+char* PutInHead(char* at, base::Strong<Tag> id) {
+  return base::PutVarint(at, id.value());
+}
+char* PutInHead(char* at, base::WallTime time) {
+  return base::PutVarint(at, base::ZigZag(time.ms));
+}
+char* PutInHead(char* at, uint64_t hash) {
+  std::memcpy(at, &hash, sizeof hash);  // as by Fixed64
+  return at + sizeof hash;
+}
+char* PutInHead(char* at, const model::Identities& identities) {
+  const auto put_text = [&at](const std::string& text) {
+    at = base::PutVarint(at, text.size());
+    at += text.copy(at, text.size());
+  };
+  at = base::PutVarint(at, identities.size());
+  for (const model::Identity& identity : identities) {
+    put_text(identity.scheme);
+    put_text(identity.id);
   }
-  create->sequential = sequential != 0;
-  create->sequence_is_int32 = sequential == kSequentialInt32;
-  create->ttl_ms = r->Signed();
-  codec::Read(r, &create->acl);
-  create->create_parents = r->Bool();
-  create->if_not_exists = r->Bool();
+  return at;
 }
 
-[[gnu::flatten]] void Write(Writer* w, const model::Set& set) {
-  w->Bytes(set.path);
-  codec::Write(w, set.data);
-  codec::Write(w, set.expected_version);
-}
-[[gnu::flatten]] void Read(Reader* r, model::Set* set) {
-  Overwrite(&set->path, r->Bytes());
-  codec::Read(r, &set->data);
-  codec::Read(r, &set->expected_version);
-}
-
-void Write(Writer* w, const model::Delete& del) {
-  w->Bytes(del.path);
-  codec::Write(w, del.expected_version);
-  if (del.if_possible) return w->Varint(kDeleteIfPossible);
-  w->Varint(del.recursive ? uint64_t{1} + del.nodes_max : 0);
-}
-void Read(Reader* r, model::Delete* del) {
-  del->path = ReadString(r);
-  codec::Read(r, &del->expected_version);
-  const uint64_t recursive = r->Varint();
-  if (recursive > kDeleteIfPossible) r->Fail();
-  del->if_possible = recursive == kDeleteIfPossible;
-  del->recursive = recursive > 0 && !del->if_possible;
-  del->nodes_max = del->recursive ? static_cast<uint32_t>(recursive - 1) : 0;
+// Returns the format and the head.
+[[gnu::flatten]] std::string EncodeHead(uint8_t format, const model::Command& command) {
+  const auto encode = [format](const auto&... fields) {
+    std::string bytes(std::max(1 + (BytesMaxInHead(fields) + ...), kUsualBytes), '\0');
+    char* at = base::PutVarint(bytes.data(), format);
+    ((at = PutInHead(at, fields)), ...);
+    bytes.resize(static_cast<size_t>(at - bytes.data()));
+    return bytes;
+  };
+  return HeadFields(encode, command);
 }
 
-void Write(Writer* w, const model::SetAcl& set) {
-  w->Bytes(set.path);
-  codec::Write(w, set.acl);
-  codec::Write(w, set.expected_acl_version);
-  w->Bool(set.recursive);
-}
-void Read(Reader* r, model::SetAcl* set) {
-  set->path = ReadString(r);
-  codec::Read(r, &set->acl);
-  codec::Read(r, &set->expected_acl_version);
-  set->recursive = r->Bool();
-}
-
-void Write(Writer* w, const model::Check& check) {
-  w->Bytes(check.path);
-  w->Byte(static_cast<uint8_t>((check.expected_version ? kHasExpectedVersion : 0) |
-                               (check.expected_stat.empty() ? 0 : kHasExpectedStat)));
-  if (check.expected_version) w->Signed(*check.expected_version);
-  for (const int64_t field : check.expected_stat) w->Signed(field);
-}
-void Read(Reader* r, model::Check* check) {
-  check->path = ReadString(r);
-  const uint8_t flags = r->Byte();
-  if (flags > (kHasExpectedVersion | kHasExpectedStat)) r->Fail();
-  if ((flags & kHasExpectedVersion) != 0) check->expected_version = r->Signed();
-  if ((flags & kHasExpectedStat) != 0) check->expected_stat.resize(model::Check::kStatFields);
-  for (int64_t& field : check->expected_stat) field = r->Signed();
-}
-
-void Write(Writer* w, const model::CheckAbsent& check) {
-  w->Bytes(check.path);
-  codec::Write(w, check.expected_version);
-}
-void Read(Reader* r, model::CheckAbsent* check) {
-  check->path = ReadString(r);
-  codec::Read(r, &check->expected_version);
-}
-
-void Write(Writer* w, const model::Get& get) {
-  w->Bytes(get.path);
-  w->Bool(get.without_data);
-}
-void Read(Reader* r, model::Get* get) {
-  get->path = ReadString(r);
-  get->without_data = r->Bool();
-}
-
-void Write(Writer* w, const model::ImportStat& stat) {
-  w->Bytes(stat.path);
-  w->Signed(stat.version);
-  w->Signed(stat.acl_version);
-  w->Signed(stat.next_sequence);
-  codec::Write(w, stat.ctime_ms);
-  codec::Write(w, stat.mtime_ms);
-}
-void Read(Reader* r, model::ImportStat* stat) {
-  stat->path = ReadString(r);
-  stat->version = r->Signed();
-  stat->acl_version = r->Signed();
-  stat->next_sequence = r->Signed();
-  codec::Read(r, &stat->ctime_ms);
-  codec::Read(r, &stat->mtime_ms);
-}
-
-void Write(Writer* w, const model::Compare& compare) {
-  w->Bytes(compare.path);
-  WriteEnum(w, compare.subject);
-  WriteEnum(w, compare.relation);
-  w->Signed(compare.number);
-  codec::Write(w, compare.bytes);
-}
-void Read(Reader* r, model::Compare* compare) {
-  compare->path = ReadString(r);
-  compare->subject = ReadEnum(r, Subject::kExists, Subject::kOwner);
-  compare->relation = ReadEnum(r, Relation::kEqual, Relation::kGreater);
-  compare->number = r->Signed();
-  codec::Read(r, &compare->bytes);
-}
-
-// --- Sessions and internal commands -----------------------------------------------------------
-
-void Write(Writer*, const model::Noop&) {}
-void Read(Reader*, model::Noop*) {}
-
-void Write(Writer* w, const model::Refuse& refuse) { WriteEnum(w, refuse.reason); }
-void Read(Reader* r, model::Refuse* refuse) {
-  refuse->reason = ReadEnum(r, model::Reason::kNoNode, model::Reason::kConfigInProgress);
-}
-
-void Write(Writer* w, const model::Bootstrap& bootstrap) { codec::Write(w, bootstrap.cluster); }
-void Read(Reader* r, model::Bootstrap* bootstrap) { codec::Read(r, &bootstrap->cluster); }
-
-void Write(Writer* w, const model::SetMachineVersion& set) { w->Varint(set.version); }
-void Read(Reader* r, model::SetMachineVersion* set) {
-  const uint64_t version = r->Varint();
-  if (version > ~uint32_t{0}) r->Fail();
-  set->version = static_cast<uint32_t>(version);
-}
-
-void Write(Writer* w, const model::SetClockOffset& set) { w->Signed(set.offset_ms); }
-void Read(Reader* r, model::SetClockOffset* set) { set->offset_ms = r->Signed(); }
-
-void Write(Writer* w, const model::OpenSession& open) {
-  w->Signed(open.timeout_ms);
-  w->Bytes(open.token_hash);
-}
-void Read(Reader* r, model::OpenSession* open) {
-  open->timeout_ms = r->Signed();
-  open->token_hash = ReadString(r);
+[[gnu::flatten]] void DecodeHead(CommandDecoder& decoder, model::Command* command) {
+  HeadFields(decoder, *command);
 }
 
 // Returns the body if the command needs kFormatWithClient, else null.
@@ -218,236 +342,34 @@ const model::OpenSession* OpenWithClient(const model::Command& command) {
   return has_client ? open : nullptr;
 }
 
-void Write(Writer* w, const model::AttachSession& attach) { codec::Write(w, attach.session); }
-void Read(Reader* r, model::AttachSession* attach) { codec::Read(r, &attach->session); }
-void Write(Writer* w, const model::ReattachSession& reattach) {
-  codec::Write(w, reattach.session);
-  w->Signed(reattach.timeout_ms);
-}
-void Read(Reader* r, model::ReattachSession* reattach) {
-  codec::Read(r, &reattach->session);
-  reattach->timeout_ms = r->Signed();
-}
-void Write(Writer* w, const model::CloseSession& close) { codec::Write(w, close.session); }
-void Read(Reader* r, model::CloseSession* close) { codec::Read(r, &close->session); }
-
-void Write(Writer* w, const model::ExpireSessions& expire) {
-  w->Varint(expire.sessions.size());
-  for (const model::SessionId session : expire.sessions) codec::Write(w, session);
-}
-void Read(Reader* r, model::ExpireSessions* expire) {
-  expire->sessions.resize(r->Count());
-  for (model::SessionId& session : expire->sessions) codec::Read(r, &session);
-}
-
-void Write(Writer* w, const model::Reap::Node& node) {
-  w->Bytes(node.path);
-  codec::Write(w, node.create_revision);
-  w->Signed(node.mtime.ms);
-}
-void Read(Reader* r, model::Reap::Node* node) {
-  node->path = ReadString(r);
-  codec::Read(r, &node->create_revision);
-  node->mtime.ms = r->Signed();
-}
-
-void Write(Writer*, const model::IdentifySession&) {}
-void Read(Reader*, model::IdentifySession*) {}
-
-void Write(Writer* w, const model::FinalizeMove& finalize) { w->Bool(finalize.enforce_quotas); }
-void Read(Reader* r, model::FinalizeMove* finalize) { finalize->enforce_quotas = r->Bool(); }
-
-void Write(Writer* w, const model::SetLeaseGrace& set) { w->Varint(set.grace_ms); }
-void Read(Reader* r, model::SetLeaseGrace* set) {
-  const uint64_t grace_ms = r->Varint();
-  if (grace_ms > ~uint32_t{0}) r->Fail();
-  set->grace_ms = static_cast<uint32_t>(grace_ms);
-}
-
-// --- Namespaces -------------------------------------------------------------------------------
-
-void Write(Writer* w, const model::JoinNamespace& join) { codec::Write(w, join.space); }
-void Read(Reader* r, model::JoinNamespace* join) { codec::Read(r, &join->space); }
-
-void Write(Writer* w, const model::CreateNamespace& create) {
-  w->Bytes(create.top);
-  codec::Write(w, create.limits);
-}
-void Read(Reader* r, model::CreateNamespace* create) {
-  create->top = ReadString(r);
-  codec::Read(r, &create->limits);
-}
-
-void Write(Writer* w, const model::SetNamespaceLimits& set) {
-  w->Bytes(set.top);
-  codec::Write(w, set.limits);
-}
-void Read(Reader* r, model::SetNamespaceLimits* set) {
-  set->top = ReadString(r);
-  codec::Read(r, &set->limits);
-}
-
-void Write(Writer* w, const model::RemoveNamespace& remove) {
-  w->Bytes(remove.top);
-  w->Bool(remove.keep_nodes);
-}
-void Read(Reader* r, model::RemoveNamespace* remove) {
-  remove->top = ReadString(r);
-  remove->keep_nodes = r->Bool();
-}
-
-void Write(Writer* w, const model::SetNamespaceRole& set) {
-  w->Bytes(set.top);
-  codec::Write(w, set.member);
-  w->Bool(set.by_administrator);
-}
-void Read(Reader* r, model::SetNamespaceRole* set) {
-  set->top = ReadString(r);
-  codec::Read(r, &set->member);
-  set->by_administrator = r->Bool();
-}
-
-// --- Variants and lists -----------------------------------------------------------------------
-
-// Declared here because the templates below use them.
-void Write(Writer* w, const model::Operation& operation);
-void Read(Reader* r, model::Operation* operation);
-void Write(Writer* w, const model::Transaction& transaction);
-void Read(Reader* r, model::Transaction* transaction);
-void Write(Writer* w, const model::Reap& reap);
-void Read(Reader* r, model::Reap* reap);
-
-template <size_t I = 0, class... Ts>
-void ReadAlternative(Reader* r, size_t index, std::variant<Ts...>* out) {
-  if constexpr (I < sizeof...(Ts)) {
-    if (index != I) return ReadAlternative<I + 1>(r, index, out);
-    // A Set is overwritten in full, so it can keep the memory of the one before.
-    if (out->index() != I || !std::holds_alternative<model::Set>(*out)) out->template emplace<I>();
-    Read(r, &std::get<I>(*out));
-  } else {
-    r->Fail();
-  }
-}
-
-template <class... Ts>
-void WriteVariant(Writer* w, const std::variant<Ts...>& variant) {
-  w->Byte(static_cast<uint8_t>(variant.index()));
-  std::visit([w](const auto& alternative) { Write(w, alternative); }, variant);
-}
-template <class... Ts>
-void ReadVariant(Reader* r, std::variant<Ts...>* variant) {
-  const size_t index = r->Byte();
-  if (r->ok()) ReadAlternative(r, index, variant);
-}
-
-void Write(Writer* w, const model::Operation& operation) { WriteVariant(w, operation); }
-void Read(Reader* r, model::Operation* operation) { ReadVariant(r, operation); }
-
-template <class T>
-void WriteAll(Writer* w, const std::vector<T>& items) {
-  w->Varint(items.size());
-  for (const T& item : items) Write(w, item);
-}
-template <class T>
-void ReadAll(Reader* r, size_t bytes_each, std::vector<T>* items) {
-  items->clear();
-  const size_t count = r->Count(bytes_each);
-  // Only few are reserved: an item of a few bytes in the encoding takes hundreds in memory.
-  items->reserve(std::min<size_t>(count, 16));
-  for (size_t i = 0; i < count && r->ok(); ++i) Read(r, &items->emplace_back());
-}
-
-void Write(Writer* w, const model::Transaction& transaction) {
-  WriteAll(w, transaction.compares);
-  WriteAll(w, transaction.then_operations);
-  WriteAll(w, transaction.else_operations);
-}
-void Read(Reader* r, model::Transaction* transaction) {
-  ReadAll(r, 5, &transaction->compares);
-  ReadAll(r, 3, &transaction->then_operations);
-  ReadAll(r, 3, &transaction->else_operations);
-}
-
-void Write(Writer* w, const model::Reap& reap) { WriteAll(w, reap.nodes); }
-void Read(Reader* r, model::Reap* reap) { ReadAll(r, 3, &reap->nodes); }
-
-// Returns the fields before the body. Every write has them, so they are written without checks of
-// the string's capacity.
-[[gnu::flatten]] std::string EncodeHead(uint8_t format, const model::Command& command) {
-  size_t bytes_max = 1 + 9 * base::kVarintBytesMax + sizeof command.request_hash;
-  for (const model::Identity& identity : command.identities) {
-    bytes_max += 2 * base::kVarintBytesMax + identity.scheme.size() + identity.id.size();
-  }
-  std::string bytes(std::max(bytes_max, kUsualBytes), '\0');
-  char* at = bytes.data();
-  const auto put = [&at](auto... numbers) { ((at = base::PutVarint(at, numbers)), ...); };
-  const auto put_text = [&](const std::string& text) {
-    put(text.size());
-    at += text.copy(at, text.size());
-  };
-  put(format, command.source.storage.value(), command.source.start.value(), command.number.value(),
-      base::ZigZag(command.stamp.ms), command.identities.size());
-  for (const model::Identity& identity : command.identities) {
-    put_text(identity.scheme);
-    put_text(identity.id);
-  }
-  put(command.session.value(), command.attachment.value(), command.request.value(),
-      command.first_outstanding.value());
-  std::memcpy(at, &command.request_hash, sizeof command.request_hash);  // as by Fixed64
-  bytes.resize(static_cast<size_t>(at - bytes.data()) + sizeof command.request_hash);
-  return bytes;
-}
-
-[[gnu::flatten]] void DecodeHead(Reader* r, model::Command* command) {
-  codec::Read(r, &command->source.storage);
-  codec::Read(r, &command->source.start);
-  codec::Read(r, &command->number);
-  command->stamp.ms = r->Signed();
-  model::Identities::List& identities = *command->identities.Overwrite();
-  identities.resize(r->Count(2));
-  for (model::Identity& identity : identities) codec::Read(r, &identity);
-  codec::Read(r, &command->session);
-  codec::Read(r, &command->attachment);
-  codec::Read(r, &command->request);
-  codec::Read(r, &command->first_outstanding);
-  command->request_hash = r->Fixed64();
-}
-
 }  // namespace
 
 std::string EncodeCommand(const model::Command& command) {
   const model::OpenSession* open = OpenWithClient(command);
   std::string bytes = EncodeHead(open == nullptr ? kFormat : kFormatWithClient, command);
-  Writer w(&bytes);
-  WriteVariant(&w, command.body);
-  if (open != nullptr) {
-    WriteEnum(&w, open->protocol);
-    w.Bytes(open->name);
-    w.Bytes(open->root);
-  }
+  CommandEncoder encoder(&bytes);
+  encoder(command.body);
+  if (open != nullptr) ClientFields(encoder, *open);
   return bytes;
 }
 
 bool DecodeCommand(std::string_view bytes, model::Command* command) {
-  Reader r(bytes);
+  CommandDecoder decoder(bytes);
+  Reader& r = decoder.reader();
   const uint8_t format = r.Byte();
   if (format != kFormat && format != kFormatWithClient) return false;
-  DecodeHead(&r, command);
-  ReadVariant(&r, &command->body);
+  DecodeHead(decoder, command);
+  decoder(command->body);
   if (format == kFormat) return r.done();
-  if (auto* open = std::get_if<model::OpenSession>(&command->body)) {
-    open->protocol = ReadEnum(&r, model::Protocol::kUnknown, model::Protocol::kZooKeeper);
-    open->name = ReadString(&r);
-    open->root = ReadString(&r);
-  }
+  if (auto* open = std::get_if<model::OpenSession>(&command->body)) ClientFields(decoder, *open);
   return r.done() && OpenWithClient(*command) != nullptr;  // one form for each command
 }
 
 uint64_t HashBody(const model::CommandBody& body) {
   std::string bytes;
   bytes.reserve(kUsualBytes);
-  Writer w(&bytes);
-  WriteVariant(&w, body);
+  CommandEncoder encoder(&bytes);
+  encoder(body);
   return base::Hash64(bytes);
 }
 
