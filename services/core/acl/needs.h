@@ -1,5 +1,5 @@
-// Needs: the permission that each operation needs, and on which node, alone or inside a
-// transaction. An operation without a line here does not compile.
+// Needs: the permission that each query and a compare need, and on which node. Those of the
+// operations, including Get, are in machine/operation_traits.h.
 #ifndef PANDO_ACL_NEEDS_H_
 #define PANDO_ACL_NEEDS_H_
 
@@ -17,15 +17,7 @@ struct Need {
   uint32_t permissions;  // any one of them is enough
 };
 
-constexpr Need Needs(const model::Create&) { return {Need::Of::kParent, model::kCreate}; }
-constexpr Need Needs(const model::Delete&) { return {Need::Of::kParent, model::kDelete}; }
-constexpr Need Needs(const model::Set&) { return {Need::Of::kNode, model::kWrite}; }
-constexpr Need Needs(const model::SetAcl&) { return {Need::Of::kNode, model::kAdmin}; }
-constexpr Need Needs(const model::ImportStat&) { return {Need::Of::kNode, model::kAdmin}; }
-constexpr Need Needs(const model::Check&) { return {Need::Of::kNode, model::kRead}; }
-constexpr Need Needs(const model::CheckAbsent&) { return {Need::Of::kNode, model::kRead}; }
 constexpr Need Needs(const model::Compare&) { return {Need::Of::kNode, model::kRead}; }
-constexpr Need Needs(const model::Get&) { return {Need::Of::kNode, model::kRead}; }
 constexpr Need Needs(const model::List&) { return {Need::Of::kNode, model::kRead}; }
 constexpr Need Needs(const model::ListNames&) { return {Need::Of::kNode, model::kRead}; }
 constexpr Need Needs(const model::CountDescendants&) { return {Need::Of::kNode, model::kRead}; }

@@ -5,7 +5,6 @@
 #include <limits>
 #include <optional>
 #include <string_view>
-#include <type_traits>
 #include <utility>
 #include <variant>
 
@@ -14,6 +13,8 @@
 #include "acl/membership.h"
 #include "acl/permission.h"
 #include "acl/scheme.h"
+#include "machine/command_traits.h"
+#include "machine/operation_traits.h"
 #include "machine/versions.h"
 #include "model/limits.h"
 #include "model/memory.h"
@@ -24,23 +25,12 @@
 namespace pando::admission {
 namespace {
 
+using machine::ForEachOperation;
+using machine::ForEachPart;
+using machine::Traits;
+using machine::VisitField;
 using model::Error;
 using model::Reason;
-
-// Calls `visit` for each operation, including those of both branches of a transaction.
-template <class Body, class Visit>
-void ForEachOperation(Body& body, const Visit& visit) {
-  const auto visit_one = [&visit](auto& one) {
-    if constexpr (requires { one.then_operations; }) {
-      for (auto* branch : {&one.then_operations, &one.else_operations}) {
-        for (auto& operation : *branch) std::visit(visit, operation);
-      }
-    } else if constexpr (requires { one.path; }) {
-      visit(one);
-    }
-  };
-  std::visit(visit_one, body);
-}
 
 int64_t Widen(int64_t version, int64_t current) {
   // Clients see this value instead of a version that ends in 32 bits of -1 (jute/encode.cc),
@@ -59,13 +49,13 @@ class Parents {
  public:
   Parents(const machine::Machine& machine, const std::vector<model::Identity>& identities)
       : machine_(machine), identities_(identities) {}
-  void Add(const model::Create& create) {
+  // Adds the missing parents of the node at `child`.
+  void Add(std::string_view child) {
     // The machine refuses such a path before it creates anything.
-    const bool invalid = create.path.size() > model::kPathBytesMax || !create.path.starts_with('/');
-    if (!create.create_parents || invalid) return;
+    if (child.size() > model::kPathBytesMax || !child.starts_with('/')) return;
     // The answer must not depend on what exists in the namespace of others.
-    const bool hidden = !acl::MayEnter(*machine_.namespaces(), create.path, identities_);
-    for (std::string_view path = model::ParentPath(create.path); path.size() > 1;
+    const bool hidden = !acl::MayEnter(*machine_.namespaces(), child, identities_);
+    for (std::string_view path = model::ParentPath(child); path.size() > 1;
          path = model::ParentPath(path)) {
       if (missing_.size() > model::kRecursiveNodesMax) return;
       if ((!hidden && machine_.Has(path)) || !missing_.insert(path).second) return;
@@ -78,16 +68,6 @@ class Parents {
   const std::vector<model::Identity>& identities_;
   absl::flat_hash_set<std::string_view> missing_;
 };
-
-// Returns true for changes to nodes that exist in every ZooKeeper and cannot be deleted there.
-bool TakesZooKeepersNodes(const model::Create& create) {
-  const bool its_own = create.path == model::kZooKeeperPath || create.path == model::kQuotaPath;
-  return its_own && create.kind != model::NodeKind::kPersistent;
-}
-bool TakesZooKeepersNodes(const model::Delete& del) {
-  return del.path == model::kZooKeeperPath || del.path == model::kQuotaPath;
-}
-bool TakesZooKeepersNodes(const auto&) { return false; }
 
 Error TooLarge(std::string detail) {
   return {.reason = Reason::kTooLarge, .detail = std::move(detail)};
@@ -114,44 +94,30 @@ Error CheckCounts(const model::CommandBody& body) {
   return {};
 }
 
-// Refuses what an older member would not decode, or would answer without naming the upgrade.
-// REQUIRES: the machine's version is below kZooKeeperParityVersion.
-Error CheckForOlderMembers(const model::Command& command, const machine::Machine& machine) {
-  Error error;
-  const size_t operations_max = machine::TransactOperationsMax(machine.version());
+// Refuses what an older member would not decode, or would answer without naming the upgrade. Looks
+// only at the features that came with `version_max` or before.
+Error CheckFeatures(const model::Command& command, uint32_t version, uint32_t version_max) {
+  const size_t operations_max = machine::TransactOperationsMax(version);
   if (LongestBranch(command.body) > operations_max) {
-    error = machine::NeedsUpgrade(
+    return machine::NeedsUpgrade(
         absl::StrCat("a transaction of more than ", operations_max, " operations"),
         Reason::kTooLarge);
   }
-  ForEachOperation(command.body, [&](const auto& operation) {
+  Error error;
+  ForEachPart(command.body, [&]<class T>(const T& part) {
     if (!error.ok()) return;
-    if constexpr (std::is_same_v<decltype(operation), const model::ImportStat&>) {
-      error = machine::NeedsUpgrade("import_stat");
-    } else if constexpr (requires { operation.acl; }) {
-      if (!acl::NeedsSasl(operation.acl, command.identities)) return;
-      error = machine::NeedsUpgrade("the scheme sasl", Reason::kInvalidAcl);
+    const machine::Feature feature = Traits<T>::FeatureOf(part);
+    if (version < feature.version && feature.version <= version_max) {
+      error = machine::NeedsUpgrade(feature.name);
+    } else if constexpr (machine::IsOperation<T>) {
+      VisitField(part, Traits<T>::kAcl, [&](const model::Acl& acl) {
+        if (version < model::kZooKeeperParityVersion && acl::NeedsSasl(acl, command.identities)) {
+          error = machine::NeedsUpgrade("the scheme sasl", Reason::kInvalidAcl);
+        }
+      });
     }
   });
   return error;
-}
-
-template <class T, class... Ts>
-constexpr bool kIsOneOf = (std::is_same_v<std::remove_cvref_t<T>, Ts> || ...);
-
-// REQUIRES: the machine's version is below kNamespacesVersion.
-Error CheckWithoutNamespaces(const model::CommandBody& body) {
-  if (const auto* open = std::get_if<model::OpenSession>(&body)) {
-    return open->root.empty() ? Error() : machine::NeedsUpgrade("a root");
-  }
-  const bool is_new = std::visit(
-      [](const auto& one) {
-        return kIsOneOf<decltype(one), model::IdentifySession, model::JoinNamespace,
-                        model::CreateNamespace, model::SetNamespaceLimits, model::RemoveNamespace,
-                        model::SetNamespaceRole>;
-      },
-      body);
-  return is_new ? machine::NeedsUpgrade("a namespace") : Error();
 }
 
 Error NoEnsembleYet() {
@@ -160,24 +126,12 @@ Error NoEnsembleYet() {
 }
 
 Error CheckVersion(const model::Command& command, const machine::Machine& machine) {
-  Error error = CheckWithoutNamespaces(command.body);
-  if (error.ok() && machine.version() < model::kZooKeeperParityVersion) {
-    error = CheckForOlderMembers(command, machine);
+  if (machine.version() < model::kNamespacesVersion) {
+    Error error = CheckFeatures(command, machine.version(), model::kNamespacesVersion);
+    // A new ensemble sets its version before its id, so without an id the version may yet rise.
+    if (!error.ok()) return machine.cluster() ? error : NoEnsembleYet();
   }
-  // A new ensemble sets its version before its id.
-  return error.ok() || machine.cluster() ? error : NoEnsembleYet();
-}
-
-// Returns true for an operation that servers before kMoveVersion cannot decode.
-bool NeedsMoveVersion(const model::Delete& del) { return del.if_possible; }
-bool NeedsMoveVersion(const model::Check& check) { return !check.expected_stat.empty(); }
-bool NeedsMoveVersion(const auto&) { return false; }
-
-// REQUIRES: the machine's version is below kMoveVersion.
-Error CheckBeforeMoveVersion(const model::CommandBody& body) {
-  bool is_new = false;
-  ForEachOperation(body, [&](const auto& one) { is_new = is_new || NeedsMoveVersion(one); });
-  return is_new ? machine::NeedsUpgrade("TryRemove or CheckStat") : Error();
+  return CheckFeatures(command, machine.version(), model::kNewestVersion);
 }
 
 // The ACLs of a command, as the nodes will have them: a short auth entry can stand for 16 KiB. An
@@ -216,13 +170,12 @@ Error CheckOperations(const model::Command& command, size_t value_bytes_max,
   Parents parents(machine, command.identities);
   Acls acls(command.identities);
   bool reserved = false;
-  ForEachOperation(command.body, [&](const auto& operation) {
-    reserved = reserved || TakesZooKeepersNodes(operation);
-    if constexpr (requires { operation.data; }) {
-      largest = std::max(largest, model::DataBytes(operation.data));
-    }
-    if constexpr (requires { operation.create_parents; }) parents.Add(operation);
-    if constexpr (requires { operation.acl; }) acls.Add(operation.acl, operation.path);
+  ForEachOperation(command.body, [&]<class T>(const T& operation) {
+    reserved = reserved || Traits<T>::TakesZooKeepersNodes(operation);
+    largest = std::max(largest, machine::DataBytesOf(operation));
+    if (Traits<T>::ScopeOf(operation).missing_parents) parents.Add(operation.path);
+    VisitField(operation, Traits<T>::kAcl,
+               [&](const model::Acl& acl) { acls.Add(acl, operation.path); });
   });
   if (largest > value_bytes_max) {
     return TooLarge(
@@ -288,11 +241,8 @@ Error CheckMemory(const model::Command& command, const machine::Machine& machine
 Error Admit(const model::Command& command, size_t value_bytes_max, const machine::Machine& machine,
             TreeBudget budget, uint64_t* growth) {
   if (Error error = CheckCounts(command.body); !error.ok()) return error;
-  if (machine.version() < model::kNamespacesVersion) {
+  if (machine.version() < model::kNewestVersion) {
     if (Error error = CheckVersion(command, machine); !error.ok()) return error;
-  }
-  if (machine.version() < model::kMoveVersion) {
-    if (Error error = CheckBeforeMoveVersion(command.body); !error.ok()) return error;
   }
   if (std::holds_alternative<model::FinalizeMove>(command.body) && !machine.move()) {
     if (!machine.cluster()) return NoEnsembleYet();
@@ -306,29 +256,16 @@ Error Admit(const model::Command& command, size_t value_bytes_max, const machine
 }
 
 bool IsAcceptedOnFullDisk(const model::CommandBody& body) {
-  if (const auto* set = std::get_if<model::SetNamespaceRole>(&body)) {
-    return set->member.role == model::NamespaceRole::kNone;
-  }
-  bool accepted = std::visit(
-      [](const auto& one) {
-        return kIsOneOf<decltype(one), model::OpenSession, model::AttachSession,
-                        model::ReattachSession, model::CloseSession, model::ExpireSessions,
-                        model::Reap, model::Delete, model::Transaction, model::IdentifySession,
-                        model::JoinNamespace, model::RemoveNamespace>;
-      },
-      body);
-  ForEachOperation(body, [&](const auto& operation) {
-    if (kIsOneOf<decltype(operation), model::Create, model::Set, model::SetAcl,
-                 model::ImportStat>) {
-      accepted = false;
-    }
+  bool accepted = true;
+  ForEachPart(body, [&]<class T>(const T& part) {
+    accepted = accepted && Traits<T>::IsAcceptedOnFullDisk(part);
   });
   return accepted;
 }
 
 void DropRepeatedAclEntries(model::CommandBody* body) {
-  ForEachOperation(*body, [](auto& operation) {
-    if constexpr (requires { operation.acl; }) acl::DropRepetitions(&operation.acl);
+  ForEachOperation(*body, []<class T>(T& operation) {
+    VisitField(operation, Traits<T>::kAcl, [](model::Acl& acl) { acl::DropRepetitions(&acl); });
   });
 }
 
@@ -354,33 +291,30 @@ void WidenVersions(model::CommandBody* body, const machine::Machine& machine) {
     const std::optional<model::Stat> stat = machine.StatOf(path);
     *version = Widen(**version, stat ? (*stat).*of : 0);
   };
-  ForEachOperation(*body, [&widen](auto& operation) {
-    if constexpr (requires { operation.expected_version; }) {
-      widen(&operation.expected_version, operation.path, &model::Stat::version);
-    }
-    if constexpr (requires { operation.expected_acl_version; }) {
-      widen(&operation.expected_acl_version, operation.path, &model::Stat::acl_version);
-    }
+  ForEachOperation(*body, [&widen]<class T>(T& operation) {
+    VisitField(operation, Traits<T>::kExpectedVersion, [&](std::optional<int64_t>& version) {
+      widen(&version, operation.path, &model::Stat::version);
+    });
+    VisitField(operation, Traits<T>::kExpectedAclVersion, [&](std::optional<int64_t>& version) {
+      widen(&version, operation.path, &model::Stat::acl_version);
+    });
   });
 }
 
 bool MayReturnData(const model::CommandBody& body) {
   if (!std::holds_alternative<model::Transaction>(body)) return false;
   bool reads = false;
-  ForEachOperation(body, [&](const auto& operation) {
-    reads = reads || std::is_same_v<decltype(operation), const model::Get&>;
-  });
+  ForEachOperation(body, [&]<class T>(const T&) { reads = reads || Traits<T>::kReturnsData; });
   return reads;
 }
 
 size_t BytesOf(const model::CommandBody& body) {
   size_t bytes = sizeof(model::Command);
-  ForEachOperation(body, [&](const auto& operation) {
-    bytes += sizeof(model::Operation) + operation.path.size();
-    if constexpr (requires { operation.acl; }) {
-      bytes += operation.acl.size() * sizeof(model::AclEntry) + acl::BytesOf(operation.acl);
-    }
-    if constexpr (requires { operation.data; }) bytes += model::DataBytes(operation.data);
+  ForEachOperation(body, [&]<class T>(const T& operation) {
+    bytes += sizeof(model::Operation) + operation.path.size() + machine::DataBytesOf(operation);
+    VisitField(operation, Traits<T>::kAcl, [&](const model::Acl& acl) {
+      bytes += acl.size() * sizeof(model::AclEntry) + acl::BytesOf(acl);
+    });
   });
   if (const auto* transaction = std::get_if<model::Transaction>(&body)) {
     for (const model::Compare& compare : transaction->compares) {

@@ -9,8 +9,8 @@
 
 #include "acl/membership.h"
 #include "acl/permission.h"
+#include "machine/operation_traits.h"
 #include "model/limits.h"
-#include "model/usage.h"
 
 namespace pando::admission {
 namespace {
@@ -40,24 +40,11 @@ class CommandDemand {
   CommandDemand(const model::Namespaces& namespaces, const std::vector<model::Identity>& identities)
       : namespaces_(namespaces), identities_(identities) {}
 
-  template <class Operation>
-  void Add(const Operation& operation) {
-    if constexpr (std::is_same_v<Operation, model::Create>) {
-      // The sequence number is part of the name: a sequential create of "/app" makes a sibling of
-      // the namespace /app, and not a node in it.
-      Enter(operation.sequential ? namespaces_.Of(operation.path + "0000000000")
-                                 : namespaces_.Of(operation.path));
-    } else {
-      Enter(namespaces_.Of(operation.path));
-    }
+  void Add(const machine::IsOperation auto& operation) {
+    Enter(machine::NamespaceOf(namespaces_, operation));
     ++operations_;
-    if constexpr (!std::is_same_v<Operation, model::Get> &&
-                  !std::is_same_v<Operation, model::Check> &&
-                  !std::is_same_v<Operation, model::CheckAbsent>) {
-      ++writes_;
-    }
-    bytes_ += operation.path.size();
-    if constexpr (requires { operation.data; }) bytes_ += model::DataBytes(operation.data);
+    if (machine::IsWrite(operation)) ++writes_;
+    bytes_ += operation.path.size() + machine::DataBytesOf(operation);
   }
   void Add(const model::Transaction& transaction) {
     for (const auto* branch : {&transaction.then_operations, &transaction.else_operations}) {
@@ -146,9 +133,8 @@ std::optional<Demand> DemandOf(const model::Namespaces& namespaces, const io::Re
 
 std::optional<Demand> DemandOf(const model::Namespaces& namespaces, const model::Command& command) {
   return std::visit(
-      [&](const auto& body) -> std::optional<Demand> {
-        if constexpr (
-            requires { body.path; } || requires { body.compares; }) {
+      [&]<class Body>(const Body& body) -> std::optional<Demand> {
+        if constexpr (machine::IsOperation<Body> || std::is_same_v<Body, model::Transaction>) {
           CommandDemand demand(namespaces, command.identities);
           demand.Add(body);
           return demand.Finish();

@@ -19,6 +19,7 @@
 #include "acl/needs.h"
 #include "base/time.h"
 #include "machine/gate.h"
+#include "machine/operation_traits.h"
 #include "machine/permissions.h"
 #include "machine/state.h"
 #include "machine/versions.h"
@@ -81,6 +82,7 @@ class Execution {
   // empty before, and unspecified after an error.
   template <class Operation>
   model::Error Perform(const Operation& operation, model::OperationResult* result) {
+    static_assert(HasOperationTraits<Operation>);
     if (!namespaces().empty()) {
       if (model::Error error = CheckGate(operation); !error.ok()) return error;
     }
@@ -97,11 +99,14 @@ class Execution {
   // gate.cc
   template <class Operation>
   model::Error CheckGate(const Operation& operation) const {
-    return CheckEntry(NamespaceOf(namespaces(), operation), operation.path,
-                      acl::Needs(operation).permissions != model::kRead);
+    model::Error error =
+        CheckEntry(NamespaceOf(namespaces(), operation), operation.path, IsWrite(operation));
+    if (error.ok() && Traits<Operation>::ScopeOf(operation).subtree) {
+      error = CheckEntriesBelow(operation.path);
+    }
+    return error;
   }
   model::Error CheckGate(const model::Delete& del) const;
-  model::Error CheckGate(const model::SetAcl& set) const;
   // `space` is the namespace of `path`, or null.
   model::Error CheckEntry(const model::Namespace* space, std::string_view path, bool writes) const;
   // For an operation that changes the whole subtree at `path`.

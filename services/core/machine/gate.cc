@@ -9,18 +9,13 @@
 #include "absl/strings/str_cat.h"
 #include "acl/membership.h"
 #include "acl/permission.h"
+#include "machine/command_traits.h"
 #include "machine/execution.h"
 #include "machine/machine.h"
 #include "model/path.h"
 #include "model/zookeeper.h"
 
 namespace pando::machine {
-
-// The number makes "/app" a sibling of the namespace /app, and "/app/" its child.
-const model::Namespace* NamespaceOf(const model::Namespaces& namespaces,
-                                    const model::Create& create) {
-  return create.sequential ? namespaces.Of(create.path + "0000000000") : namespaces.Of(create.path);
-}
 
 const model::Namespace* NamespaceOf(const model::Namespaces& namespaces,
                                     const model::ReadMany& many) {
@@ -45,11 +40,8 @@ std::vector<const model::Namespace*> NamespacesEntered(
       entered.push_back(space);
     }
   };
-  std::visit(add, body);
+  ForEachOperation(body, add);
   if (const auto* transaction = std::get_if<model::Transaction>(&body)) {
-    for (const auto* branch : {&transaction->then_operations, &transaction->else_operations}) {
-      for (const model::Operation& operation : *branch) std::visit(add, operation);
-    }
     for (const model::Compare& compare : transaction->compares) add(compare);
   }
   return entered;
@@ -109,11 +101,6 @@ model::Error Execution::CheckGate(const model::Delete& del) const {
     return model::ErrorOf(model::Cause::kDeleteOfNamespaceTop, space->path);
   }
   return {};
-}
-
-model::Error Execution::CheckGate(const model::SetAcl& set) const {
-  const model::Error error = CheckEntry(namespaces().Of(set.path), set.path, true);
-  return error.ok() && set.recursive ? CheckEntriesBelow(set.path) : error;
 }
 
 model::Error Execution::CheckNamespaceSize(std::string_view path, int64_t nodes,

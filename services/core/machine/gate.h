@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "machine/operation_traits.h"
 #include "machine/state.h"
 #include "model/command.h"
 #include "model/namespace.h"
@@ -14,15 +15,13 @@
 
 namespace pando::machine {
 
-// Return the namespace of the node that an operation or a query names, or null.
-template <class Operation>
-const model::Namespace* NamespaceOf(const model::Namespaces& namespaces,
-                                    const Operation& operation) {
-  if constexpr (requires { operation.path; }) return namespaces.Of(operation.path);
+// Return the namespace of the node that a query or a compare names, or null. The overload for
+// operations is in operation_traits.h.
+template <class Query>
+const model::Namespace* NamespaceOf(const model::Namespaces& namespaces, const Query& query) {
+  if constexpr (requires { query.path; }) return namespaces.Of(query.path);
   return nullptr;
 }
-const model::Namespace* NamespaceOf(const model::Namespaces& namespaces,
-                                    const model::Create& create);
 // Of the first read that is in one.
 const model::Namespace* NamespaceOf(const model::Namespaces& namespaces,
                                     const model::ReadMany& many);

@@ -41,7 +41,7 @@ model::Error Execution::CheckImport(const model::ImportStat& stat) {
   const codec::NodeRecord record = node->record();
   // The creator may have given the node an ACL that leaves nobody ADMIN.
   if (record.create_revision != revision_) {
-    model::Error denied = Permit(acl::Needs(stat), stat.path, *node);
+    model::Error denied = Permit(NeedOf(stat), stat.path, *node);
     if (!denied.ok()) return denied;
   }
   if (record.kind == model::NodeKind::kEphemeral && stat.next_sequence != 0) {

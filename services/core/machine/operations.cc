@@ -116,8 +116,8 @@ Error ReadNode(const State& state, const Permissions& permissions, const model::
                OperationResult* result) {
   const tree::Node* node = state.tree().Find(get.path);
   if (node == nullptr) return NoNodeOrInvalidPath(get.path);
-  if (!permissions.Allow(acl::Needs(get).permissions, *node))
-    return permissions.Check(acl::Needs(get), get.path, *node);
+  if (!permissions.Allow(NeedOf(get).permissions, *node))
+    return permissions.Check(NeedOf(get), get.path, *node);
   const codec::NodeRecord record = node->record();
   result->stat = node->stat(record);
   if (!get.without_data && record.data) result->data.emplace(*record.data);
@@ -327,7 +327,7 @@ Error Execution::Apply(const model::Create& create, OperationResult* result) {
             .path = create.path.substr(0, model::kPathBytesMax),
             .detail = "the parent does not exist"};
   }
-  Error denied = Permit(acl::Needs(create), ancestor, *parent);
+  Error denied = Permit(NeedOf(create), ancestor, *parent);
   if (!denied.ok()) return denied;
 
   std::string path = create.path;
@@ -355,7 +355,7 @@ Error Execution::Apply(const model::Create& create, OperationResult* result) {
     }
     result->path = path;
     // A Stat needs the same permission as in a Get.
-    if (Permit(acl::Needs(model::Get()), path, *existing).ok()) result->stat = existing->stat();
+    if (Permit(Traits<model::Get>::kNeed, path, *existing).ok()) result->stat = existing->stat();
     result->existed = true;
     return {};
   }
@@ -444,7 +444,7 @@ void Execution::CreateNode(const std::string& path, const model::Create& create,
   if (Error error = CheckExpected(set.expected_version); !error.ok()) return error;
   if (Error error = CheckData(set.data); !error.ok()) return error;
   if (node == nullptr) return NoNode(set.path);
-  if (Error error = Permit(acl::Needs(set), set.path, *node); !error.ok()) {
+  if (Error error = Permit(NeedOf(set), set.path, *node); !error.ok()) {
     // The ACL of a place names the password with which it was taken. A retry may have a newer one.
     if (!model::IsPlaceName(model::LastName(set.path)) || !OwnsOverGrpc(set.path)) return error;
   }
@@ -515,7 +515,7 @@ Error Execution::DeleteOrFail(const model::Delete& del, OperationResult* result)
   const std::string_view parent = model::ParentPath(del.path);
   const tree::Node* parent_node = state_->tree().Find(parent);
   if (parent_node == nullptr) return missing();
-  Error denied = Permit(acl::Needs(del), parent, *parent_node);
+  Error denied = Permit(NeedOf(del), parent, *parent_node);
   if (!denied.ok() && !OwnsOverGrpc(del.path)) return denied;
   const tree::Node* node = state_->tree().Find(del.path);
   if (node == nullptr) return missing();
@@ -535,7 +535,7 @@ Error Execution::DeleteOrFail(const model::Delete& del, OperationResult* result)
             .detail = absl::StrCat("the subtree has more than ", nodes_max, " nodes")};
   }
   if (!paths) return TooManyNodes(del.path);
-  denied = CheckSubtree(acl::Needs(del), *paths);
+  denied = CheckSubtree(NeedOf(del), *paths);
   if (denied.ok()) denied = PermitConfigNode(del.path, *paths);
   for (auto path = paths->begin(); denied.ok() && path != paths->end(); ++path) {
     denied = PermitQuota(*path);
@@ -586,7 +586,7 @@ Error Execution::Apply(const model::SetAcl& set, OperationResult* result) {
   }
   const tree::Node* node = state_->tree().Find(set.path);
   if (node == nullptr) return NoNode(set.path);
-  Error denied = Permit(acl::Needs(set), set.path, *node);
+  Error denied = Permit(NeedOf(set), set.path, *node);
   if (!denied.ok()) return denied;
   const int64_t version = node->record().acl_version;
   if (Error error = CheckVersion(set.path, set.expected_acl_version, version); !error.ok()) {
@@ -595,7 +595,7 @@ Error Execution::Apply(const model::SetAcl& set, OperationResult* result) {
   const auto paths = set.recursive ? Subtree(*node, set.path, model::kRecursiveNodesMax)
                                    : std::vector<std::string>{set.path};
   if (!paths) return TooManyNodes(set.path);
-  denied = CheckSubtree(acl::Needs(set), *paths);
+  denied = CheckSubtree(NeedOf(set), *paths);
   if (denied.ok() && set.recursive) denied = CountRecursive(set.path, paths->size());
   if (denied.ok()) {
     const model::Usage usage = node->usage();
@@ -629,7 +629,7 @@ Error Execution::Apply(const model::Check& check, OperationResult*) const {
   }
   const tree::Node* node = state_->tree().Find(check.path);
   if (node == nullptr) return NoNode(check.path);
-  Error denied = Permit(acl::Needs(check), check.path, *node);
+  Error denied = Permit(NeedOf(check), check.path, *node);
   if (!denied.ok()) return denied;
   if (!check.expected_stat.empty() && !MatchesStat(node->stat(), check.expected_stat)) {
     return {
@@ -646,7 +646,7 @@ Error Execution::Apply(const model::CheckAbsent& check, OperationResult*) const 
   }
   const tree::Node* node = state_->tree().Find(check.path);
   if (node == nullptr) return {};
-  Error denied = Permit(acl::Needs(check), check.path, *node);
+  Error denied = Permit(NeedOf(check), check.path, *node);
   if (!denied.ok()) return denied;
   if (check.expected_version.value_or(node->record().version) != node->record().version) return {};
   return {.reason = Reason::kNodeExists, .path = check.path, .detail = "the node exists"};

@@ -9,6 +9,7 @@
 #include "acl/needs.h"
 #include "gtest/gtest.h"
 #include "machine/machine.h"
+#include "machine/operation_traits.h"
 #include "model/machine_version.h"
 
 namespace pando::machine {
@@ -73,7 +74,7 @@ class PermissionTest : public testing::Test {
   void ExpectNeedInTransaction(const model::Operation& operation) {
     model::Transaction transaction;
     transaction.then_operations = {operation};
-    const acl::Need need = std::visit([](const auto& o) { return acl::Needs(o); }, operation);
+    const acl::Need need = std::visit([](const auto& o) { return NeedOf(o); }, operation);
     ExpectNeed(need, [&](Identities as) { return Do(transaction, std::move(as)); });
   }
 
@@ -99,7 +100,7 @@ TEST_F(PermissionTest, WritesCheckPermissions) {
         [&](const auto& o) {
           if constexpr (std::is_constructible_v<model::CommandBody, decltype(o)>) {
             SCOPED_TRACE(operation.index());
-            ExpectNeed(acl::Needs(o), [&](Identities as) { return Do(o, std::move(as)); });
+            ExpectNeed(NeedOf(o), [&](Identities as) { return Do(o, std::move(as)); });
           }
         },
         operation);
@@ -119,7 +120,8 @@ TEST_F(PermissionTest, ReadsCheckPermissions) {
   const auto expect = [this](const auto& body) {
     ExpectNeed(acl::Needs(body), [&](Identities as) { return Ask(body, std::move(as)); });
   };
-  expect(model::Get{.path = "/p/n"});
+  const model::Get get{.path = "/p/n"};
+  ExpectNeed(NeedOf(get), [&](Identities as) { return Ask(get, std::move(as)); });
   expect(model::List{.path = "/p/n"});
   expect(model::Walk{.path = "/p/n"});
   expect(model::GetAcl{.path = "/p/n"});

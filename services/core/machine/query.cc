@@ -47,7 +47,7 @@ Found Find(const State& state, const Permissions& permissions, const Body& body)
 }
 
 bool MayRead(const Permissions& permissions, const tree::Node& node) {
-  return permissions.Allow(acl::Needs(model::Get()).permissions, node);
+  return permissions.Allow(Traits<model::Get>::kNeed.permissions, node);
 }
 
 Reply Answer(const State&, const Permissions&, const model::GetRevision&) { return {}; }

@@ -54,7 +54,7 @@ int64_t NumberOf(Compare::Subject subject, const tree::Node& node) {
 // A missing node has no ACL to check: that it is missing may be known to everybody.
 Error Execution::CheckCompare(const Compare& compare) const {
   if (Error error = CheckPath(compare.path); !error.ok()) return error;
-  Error denied = CheckGate(compare);
+  Error denied = CheckEntry(namespaces().Of(compare.path), compare.path, /*writes=*/false);
   const tree::Node* node = state_->tree().Find(compare.path);
   if (denied.ok() && node != nullptr) denied = Permit(acl::Needs(compare), compare.path, *node);
   if (denied.ok() || compare.subject == Compare::Subject::kData) return denied;

@@ -28,7 +28,15 @@ constexpr int64_t ClampSessionTimeout(int64_t timeout_ms, uint32_t version) {
              : std::clamp(timeout_ms, model::kSessionTimeoutMsMin, model::kSessionTimeoutMsMax);
 }
 
-// The refusal of `feature` below kZooKeeperParityVersion.
+// A feature that a command uses, and that servers with an older machine cannot decode or apply.
+struct Feature {
+  uint32_t version;       // the first version of the machine that has the feature
+  std::string_view name;  // what a refusal calls the feature
+};
+// Stands for the feature of a command that every version accepts.
+inline constexpr Feature kNoFeature = {0, ""};
+
+// The refusal of `feature` by a machine whose version is too old for it.
 inline model::Error NeedsUpgrade(std::string_view feature,
                                  model::Reason reason = model::Reason::kInvalidArgument) {
   return {.reason = reason,

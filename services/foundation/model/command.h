@@ -101,7 +101,8 @@ struct ImportStat {
   std::optional<int64_t> mtime_ms;
 };
 
-// codec's tags follow the order of the alternatives: append only.
+// codec's tags follow the order of the alternatives: append only. Each has a `path`, and its
+// traits are in machine/operation_traits.h.
 using Operation = std::variant<Create, Set, Delete, SetAcl, Check, Get, CheckAbsent, ImportStat>;
 
 struct Compare {
@@ -240,7 +241,8 @@ struct Refuse {
 // Replaces a numbered command whose caller was already told `maybe_applied`.
 struct Noop {};
 
-// codec's tags follow the order of the alternatives: append only.
+// codec's tags follow the order of the alternatives: append only. The traits of those that are not
+// operations or transactions are in machine/command_traits.h.
 using CommandBody =
     std::variant<Noop, Refuse, Bootstrap, SetMachineVersion, Create, Set, Delete, SetAcl,
                  Transaction, OpenSession, AttachSession, CloseSession, ExpireSessions, Reap,

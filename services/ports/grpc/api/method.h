@@ -10,7 +10,7 @@ namespace pando::api {
 
 enum class Access : uint8_t {
   kAnyone,   // no requirement
-  kNode,     // for each node involved: a role in its namespace, and what acl/needs.h requires
+  kNode,     // for each node involved: a role in its namespace, and the permission (acl::Need)
   kSession,  // the token of the session named in the header
   kAdmin,    // the identity super, or one of AccessPolicy::administrators
   kMember,   // an administrator; others get only the namespaces in which they have a role
