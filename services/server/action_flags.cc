@@ -75,32 +75,32 @@ Binding BindOffline(Config* to, Config::Action action) {
 
 std::vector<Flag> ActionFlags(Config& config) {
   return {
-      {"log-format", "FORMAT", "text", Bind(&config.log_format, SetFormat),
+      {"log-format", "FORMAT", WithDefault("text", Bind(&config.log_format, SetFormat)),
        "text or json. Each event is one line on standard error"},
-      {"log-level", "LEVEL", "info", Bind(&config.log_level, SetSeverity),
+      {"log-level", "LEVEL", WithDefault("info", Bind(&config.log_level, SetSeverity)),
        "Lowest severity to log: debug, info, warning or error"},
 
-      {"check-config", nullptr, nullptr, Bind(&config.action, SetCheckConfig),
+      {"check-config", nullptr, Bind(&config.action, SetCheckConfig),
        "Check the configuration and the files that it names as a start would, and exit. Opens no "
        "port and no data directory",
        false},
-      {"rehearse", "DIR", nullptr, Bind(&config, SetRehearse),
+      {"rehearse", "DIR", Bind(&config, SetRehearse),
        "With --from-zookeeper: check the configuration, convert ZooKeeper's data into this new "
        "directory, and exit. `pando check-zookeeper` runs this",
        false},
-      {"check", "DIR", nullptr, BindOffline(&config, Config::Action::kCheck),
+      {"check", "DIR", BindOffline(&config, Config::Action::kCheck),
        "Check a data directory that no server is using, list damaged files, and exit", false},
-      {"recover", "DIR", nullptr, BindOffline(&config, Config::Action::kRecover),
+      {"recover", "DIR", BindOffline(&config, Config::Action::kRecover),
        "Rebuild the tree of a damaged data directory from its newest snapshot, and exit", false},
-      {"backup", "DIR", nullptr, BindOffline(&config, Config::Action::kBackup),
+      {"backup", "DIR", BindOffline(&config, Config::Action::kBackup),
        "Write a backup of a data directory that no server is using, with its log, to the standard "
        "output, and exit",
        false},
-      {"backup-tree", "DIR", nullptr, BindOffline(&config, Config::Action::kBackupTree),
+      {"backup-tree", "DIR", BindOffline(&config, Config::Action::kBackupTree),
        "Like --backup, without the log: for a data directory whose log is damaged", false},
-      {"restore", "FILE", nullptr, Bind(&config, SetRestore),
+      {"restore", "FILE", Bind(&config, SetRestore),
        "Create --data-dir from a backup, for server --id of a new ensemble, and exit", false},
-      {"restore-above", "REVISION", nullptr, Bind(&config.restore_above, SetRevision),
+      {"restore-above", "REVISION", Bind(&config.restore_above, SetRevision),
        "With --restore: the last revision of the ensemble being replaced. Required if that "
        "ensemble was itself restored from a later backup, or from the same one of ZooKeeper's data",
        false},

@@ -7,11 +7,38 @@
 #include "absl/strings/str_split.h"
 #include "base/status.h"
 #include "base/text.h"
+#include "model/memory.h"
 #include "server/flags.h"
 #include "server/settings.h"
 
 namespace pando::server {
 namespace {
+
+// Fills in the options that no flag is bound to: the settings that several modules share, and those
+// that follow from another setting.
+void CompleteModuleOptions(Config* config) {
+  api::Options& api = config->api;
+  peer::Options& peer = config->peer;
+  replica::Options& replica = config->replica;
+  zookeeper::Options& zookeeper = config->zookeeper;
+  api.server = peer.id = replica.id = zookeeper.server = config->id;
+  api.access = zookeeper.access = config->access;
+  api.value_bytes_max = replica.value_bytes_max = zookeeper.value_bytes_max =
+      config->value_bytes_max;
+
+  const Ports& ports = config->ports;
+  api.listen_address = ports.client.listen.ToString();
+  peer.listen_address = ports.peer.listen.ToString();
+  zookeeper.plain.listen_address = ports.zookeeper.listen.ToString();
+  if (ports.zookeeper_tls) zookeeper.secure = {ports.zookeeper_tls->ToString()};
+
+  api::FitBuffers(config->tree_bytes_max, &api);
+  zookeeper.tree_bytes_max = config->tree_bytes_max;
+  config->store.window_bytes =
+      model::BufferBytesMax(config->store.window_bytes, config->tree_bytes_max);
+
+  peer.ping_timeout = replica.raft.election_max = 2 * replica.raft.election_min;
+}
 
 absl::Status Complete(ParsedFlags* parsed) {
   const Config& config = parsed->config;
@@ -27,12 +54,13 @@ absl::Status Complete(ParsedFlags* parsed) {
         "--data-dir is missing: name a directory for the data, such as --data-dir /var/lib/pando");
   }
   if (config.action == Config::Action::kRestore) return absl::OkStatus();
-  PANDO_RETURN_IF_ERROR(CompleteLimitFlags(&parsed->config));
+  PANDO_RETURN_IF_ERROR(CompleteLimitFlags(parsed));
   PANDO_RETURN_IF_ERROR(CheckTlsFlags(config));
   PANDO_RETURN_IF_ERROR(CheckAuthenticationFlags(parsed));
   PANDO_RETURN_IF_ERROR(CheckZooKeeperFlags(config));
   PANDO_RETURN_IF_ERROR(CheckClientFlags(parsed));
   PANDO_RETURN_IF_ERROR(CompleteMemberFlags(parsed));
+  CompleteModuleOptions(&parsed->config);
   WarnOfLikelyMistakes(parsed);
   return absl::OkStatus();
 }
@@ -48,9 +76,9 @@ absl::Status Build(const std::vector<Flag>& flags, const Settings& settings, Par
       parsed->config.warnings.push_back(
           absl::StrCat("--", flag.name, " is empty and has no effect"));
     }
-    if (!is_set && !flag.default_value) continue;
-    const absl::Status status =
-        flag.binding.set(is_set ? setting.value : std::string(flag.default_value));
+    const std::string& text = is_set ? setting.value : flag.binding.default_value;
+    if (text.empty()) continue;
+    const absl::Status status = flag.binding.set(text);
     if (status.ok()) continue;
     return absl::InvalidArgumentError(absl::StrCat(
         setting.origin, setting.origin.empty() ? "--" : ": --", flag.name, " ", status.message()));

@@ -1,8 +1,12 @@
 // Config: the validated configuration of a server. Each option can be set as a flag, as a PANDO_…
 // variable, or in a file. A flag overrides its variable, and a variable overrides the file.
+//
+// A flag that concerns one module is bound to a field of that module's options, which Config holds.
+// Config has fields of its own only for what several modules need, or only pandod itself.
 #ifndef PANDO_SERVER_CONFIG_H_
 #define PANDO_SERVER_CONFIG_H_
 
+#include <chrono>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -11,17 +15,22 @@
 #include <variant>
 #include <vector>
 
-#include "acl/digest.h"
+#include "api/server.h"
 #include "base/log.h"
 #include "base/quantity.h"
 #include "base/time.h"
 #include "frontend/access_policy.h"
+#include "frontend/connection_limit.h"
 #include "migration/replaced_server.h"
-#include "model/acl.h"
 #include "model/ids.h"
+#include "model/limits.h"
+#include "peer/options.h"
+#include "replica/options.h"
 #include "sasl/options.h"
+#include "store/store_thread.h"
 #include "tls/material.h"
-#include "zookeeper/four_letter.h"
+#include "wal/wal.h"
+#include "zookeeper/options.h"
 
 namespace pando::server {
 
@@ -34,6 +43,13 @@ inline constexpr uint64_t kServerIdMax = 65'535;
 struct Port {
   Address listen;
   Address advertise;
+};
+
+struct Ports {
+  Port client, peer, http, zookeeper;
+  std::optional<Address> zookeeper_tls;  // nullopt: disabled
+  // Stands in for ZooKeeper's AdminServer. It may be the same as http.listen.
+  std::optional<Address> zookeeper_admin;
 };
 
 struct InitialMember {
@@ -62,10 +78,7 @@ struct Config {
   std::string rehearsal_dir;
   std::string restore_file;
   model::Revision restore_above;  // last revision of the ensemble that is being replaced
-  Port client, peer, http, zookeeper;
-  std::optional<Address> zookeeper_tls;  // nullopt: disabled
-  // Stands in for ZooKeeper's AdminServer. It may be the same as http.listen.
-  std::optional<Address> zookeeper_admin;
+  Ports ports;
   bool http_uses_tls = true;  // if client_tls has a certificate
   // Certificate and client CAs of the HTTP port.
   tls::Files http_tls() const {
@@ -78,53 +91,36 @@ struct Config {
   // Sorted by id, including this server. Empty if it joins an ensemble.
   std::vector<InitialMember> initial_cluster;
   std::vector<Address> join;  // peer addresses of the ensemble to join
-  bool join_as_voter = false;
-  bool self_repair = true;
   // For the client port and zookeeper_tls. Without a certificate, they do not use TLS.
   tls::Files client_tls;
-  tls::Files peer_tls;                  // all three files, or none
-  std::vector<std::string> peer_names;  // patterns for the names of servers; empty: any
+  tls::Files peer_tls;         // all three files, or none
   std::string http_client_ca;  // CAs that HTTP clients need a certificate from; empty: any client
-  base::LogFormat log_format = base::LogFormat::kText;
-  base::Severity log_level = base::Severity::kInfo;
+  base::LogFormat log_format{};
+  base::Severity log_level{};
 
-  uint64_t connections_max = 0;  // for the client port, and again for the ZooKeeper ports
-  // 0: no limit. Connections are those to this server, and sessions those of the ensemble.
-  uint64_t connections_per_address_max = 0;
-  uint64_t connections_per_identity_max = 0;
-  uint64_t sessions_max = 0;
-  uint64_t sessions_per_address_max = 0;
-  uint64_t sessions_per_identity_max = 0;
-  bool fair_namespaces = true;
-  uint64_t admin_connections = 0;  // the reserve of each port; 0 if everyone is an administrator
-  uint64_t value_bytes_max = 0;
-  base::Duration container_lifetime{0};
-  uint64_t wal_segment_bytes = 0;
-  uint64_t changes_bytes = 0;
-  base::Duration changes_age{0};
-  base::Duration snapshot_interval{0};
-  uint64_t snapshot_wal_bytes = 0;
-  base::Duration store_interval{0};
-  base::Duration scrub_interval{0};  // 0: no scrub
-  uint64_t disk_reserve_bytes = 0;
-  base::Duration watch_no_leader{0};
-  uint64_t tree_bytes_max = 0;           // the flag, or else a share of the memory limit
-  bool tree_bytes_derived = false;       // it is such a share, and follows the memory limit
-  base::Duration heartbeat_interval{0};  // at most a third of election_timeout
-  base::Duration election_timeout{0};    // the lower bound; the upper bound is twice this
-  base::Duration stall_timeout{0};       // at least twice election_timeout
+  uint64_t connections_max = 10'000;  // for the client port, and again for the ZooKeeper ports
+  // The reserve becomes 0 if everyone is an administrator.
+  frontend::ClientLimits client_limits{.reserve = 16};
+  uint64_t value_bytes_max = model::kValueBytesDefault;
+  base::Duration scrub_interval = std::chrono::hours(1);  // 0: no scrub
+  uint64_t disk_reserve_bytes = 256 * model::kMiB;
+  uint64_t tree_bytes_max = 0;      // the flag, or else a share of the memory limit
+  bool tree_bytes_derived = false;  // it is such a share, and follows the memory limit
 
   frontend::AccessPolicy access;
-  std::vector<zookeeper::Word> zookeeper_words;  // that the ZooKeeper port answers
-  bool zookeeper_reconfig = false;               // ZooKeeper clients can change the membership
-  bool zookeeper_keeper = false;                 // requests of ClickHouse Keeper are supported
-  bool zookeeper_new_errors = false;
-  uint64_t zookeeper_reply_bytes = 0;  // limit for replies to reads
-  base::Duration zookeeper_session_timeout_min{0};
-  base::Duration zookeeper_session_timeout_max{0};
   std::string audit_log;  // file name, or "-" for stderr; empty: none
   bool audit_writes = false;
+
+  // These are the options of the modules. Whoever starts a module adds what no flag can say:
+  // callbacks, pointers to other modules, and what is read from the data directory. Server also
+  // adds the members to `replica`, because a takeover from ZooKeeper can still change them.
+  api::Options api;
+  peer::Options peer;
+  replica::Options replica;
   sasl::Options sasl;
+  store::StoreOptions store;
+  wal::Options wal;
+  zookeeper::Options zookeeper;
 
   // The flags that the servers of an ensemble should have in common, by name, in a form that anyone
   // may see. Equal values have equal texts, however they were written. Of files, identities and

@@ -41,7 +41,7 @@ absl::Status TryPeerTls(const Config& config) {
   if (!material.ok()) return material.status();
   const std::string why = tls::FindRejection(*material, posix::WallNow(), /*mutual=*/true);
   if (!why.empty()) return UnusableFile(files.certificate, why);
-  const std::string& host = config.peer.advertise.host;
+  const std::string& host = config.ports.peer.advertise.host;
   const auto chain = tls::ReadCertificates(material->certificate_pem);
   // If this server's line in zoo.cfg has a wildcard address, it learns its host from the other
   // servers during the takeover. That host may be `host` with a domain added, so a certificate for

@@ -73,20 +73,20 @@ TEST(Config, RequiresOnlyIdAndDataDir) {
   EXPECT_EQ(config.action, Config::Action::kServe);
   EXPECT_EQ(config.id, model::ServerId(1));
   EXPECT_EQ(config.data_dir, "/d");
-  EXPECT_EQ(config.client.listen.ToString(), "127.0.0.1:7400");
-  EXPECT_EQ(config.client.advertise, config.client.listen);
-  EXPECT_EQ(config.peer.listen.ToString(), "127.0.0.1:7401");
-  EXPECT_EQ(config.http.listen.ToString(), "127.0.0.1:7402");
-  EXPECT_EQ(config.zookeeper.listen.ToString(), "127.0.0.1:7403");
-  EXPECT_EQ(config.zookeeper_words,
+  EXPECT_EQ(config.ports.client.listen.ToString(), "127.0.0.1:7400");
+  EXPECT_EQ(config.ports.client.advertise, config.ports.client.listen);
+  EXPECT_EQ(config.ports.peer.listen.ToString(), "127.0.0.1:7401");
+  EXPECT_EQ(config.ports.http.listen.ToString(), "127.0.0.1:7402");
+  EXPECT_EQ(config.ports.zookeeper.listen.ToString(), "127.0.0.1:7403");
+  EXPECT_EQ(config.zookeeper.words,
             (std::vector<zookeeper::Word>{zookeeper::Word::kSrvr, zookeeper::Word::kIsro}));
-  EXPECT_FALSE(config.zookeeper_reconfig);
-  EXPECT_EQ(config.zookeeper_reply_bytes, 256 * model::kMiB);
+  EXPECT_FALSE(config.zookeeper.reconfig);
+  EXPECT_EQ(config.zookeeper.reply_bytes_max, 256 * model::kMiB);
   const std::vector<InitialMember> alone = {{model::ServerId(1), {"127.0.0.1", 7401}}};
   EXPECT_EQ(config.initial_cluster, alone);
   EXPECT_EQ(config.value_bytes_max, model::kValueBytesDefault);
-  EXPECT_EQ(config.store_interval, std::chrono::milliseconds(500));
-  EXPECT_EQ(config.watch_no_leader, std::chrono::seconds(1));
+  EXPECT_EQ(config.store.interval, std::chrono::milliseconds(500));
+  EXPECT_EQ(config.replica.watch_no_leader, std::chrono::seconds(1));
   EXPECT_TRUE(config.tree_bytes_derived);
 }
 
@@ -100,7 +100,7 @@ TEST(Config, FlagsOverrideVariablesAndVariablesOverrideFile) {
   const Config& config = std::get<Config>(parsed);
   EXPECT_EQ(config.data_dir, "/flag");
   EXPECT_EQ(config.value_bytes_max, 2048u);
-  EXPECT_EQ(config.changes_age, std::chrono::minutes(3));
+  EXPECT_EQ(config.store.states.changes.age_max, std::chrono::minutes(3));
 }
 
 TEST(Config, EveryFlagHasEnvironmentVariable) {
@@ -120,8 +120,8 @@ TEST(Config, EveryFlagHasEnvironmentVariable) {
 TEST(Config, SessionTimeoutsOfZooKeeperClientsHaveBounds) {
   const Config config =
       Serve({"--zookeeper-min-session-timeout", "4s", "--zookeeper-max-session-timeout", "4s"});
-  EXPECT_EQ(config.zookeeper_session_timeout_min, std::chrono::seconds(4));
-  EXPECT_EQ(config.zookeeper_session_timeout_max, std::chrono::seconds(4));
+  EXPECT_EQ(config.zookeeper.session_timeout_min, std::chrono::seconds(4));
+  EXPECT_EQ(config.zookeeper.session_timeout_max, std::chrono::seconds(4));
   EXPECT_THAT(
       Refusal({"--zookeeper-min-session-timeout", "5s", "--zookeeper-max-session-timeout", "4s"}),
       HasSubstr("5s is longer than --zookeeper-max-session-timeout 4s"));
@@ -148,9 +148,9 @@ TEST(Config, FlagsOverrideTheSettingsOfZooKeeper) {
   EXPECT_EQ(config.data_dir, "/zk/pando");
   EXPECT_EQ(config.initial_cluster,
             (std::vector<InitialMember>{{model::ServerId(7), {"a", 2888}}}));
-  EXPECT_EQ(config.zookeeper.listen.ToString(), "0.0.0.0:2181");
-  EXPECT_EQ(config.zookeeper_session_timeout_min, std::chrono::seconds(4));
-  EXPECT_EQ(config.zookeeper_session_timeout_max, std::chrono::minutes(1));
+  EXPECT_EQ(config.ports.zookeeper.listen.ToString(), "0.0.0.0:2181");
+  EXPECT_EQ(config.zookeeper.session_timeout_min, std::chrono::seconds(4));
+  EXPECT_EQ(config.zookeeper.session_timeout_max, std::chrono::minutes(1));
   ASSERT_TRUE(config.replaced);
   EXPECT_EQ(config.replaced->log_dir, "/log");
   EXPECT_EQ(config.replaced->listen_election, (Address{"0.0.0.0", 3888}));
@@ -182,9 +182,9 @@ TEST(Config, PeerNamesAreHostsAndDomains) {
     flags.push_back(names);
     return flags;
   };
-  EXPECT_THAT(Serve(with("pando-1.example,*.pando.svc,::1")).peer_names,
+  EXPECT_THAT(Serve(with("pando-1.example,*.pando.svc,::1")).peer.names,
               testing::ElementsAre("pando-1.example", "*.pando.svc", "::1"));
-  EXPECT_THAT(Serve({}).peer_names, testing::IsEmpty());
+  EXPECT_THAT(Serve({}).peer.names, testing::IsEmpty());
   for (const char* names : {"*", "*.", "a,b c", "a b", "a.*.b", "https://a"}) {
     EXPECT_THAT(Refusal(with(names)), HasSubstr("expected host names")) << names;
   }
@@ -287,11 +287,11 @@ TEST(Config, ListsAreReadWhole) {
                                             {model::ServerId(2), {"b", 1}},
                                             {model::ServerId(3), {"::1", 1}}};
   EXPECT_EQ(config.initial_cluster, three);
-  EXPECT_EQ(config.client.listen.ToString(), "[::1]:7400");
+  EXPECT_EQ(config.ports.client.listen.ToString(), "[::1]:7400");
   EXPECT_EQ(config.access.administrators, (model::Acl{{model::kAdmin, {"ip", "10.0.0.1"}},
                                                       {model::kAdmin, {"x509", "CN=a,O=b"}}}));
-  EXPECT_EQ(config.zookeeper_words, zookeeper::ParseWords("stat,ruok"));
-  EXPECT_TRUE(config.zookeeper_keeper && config.zookeeper_reconfig);
+  EXPECT_EQ(config.zookeeper.words, zookeeper::ParseWords("stat,ruok"));
+  EXPECT_TRUE(config.zookeeper.keeper && config.zookeeper.reconfig);
 }
 
 TEST(Config, EmptyFlagDoesNotTakeTheNextOne) {
@@ -303,9 +303,27 @@ TEST(Config, EmptyFlagDoesNotTakeTheNextOne) {
 }
 
 TEST(Config, TimingFlagsAtTheirLimits) {
-  EXPECT_EQ(Serve({"--election-timeout", "150ms"}).election_timeout,
+  EXPECT_EQ(Serve({"--election-timeout", "150ms"}).replica.raft.election_min,
             std::chrono::milliseconds(150));
-  EXPECT_EQ(Serve({"--election-timeout", "5s"}).watch_no_leader, std::chrono::seconds(10));
+  EXPECT_EQ(Serve({"--election-timeout", "5s"}).replica.watch_no_leader, std::chrono::seconds(10));
+}
+
+TEST(Config, ModulesGetSharedAndDerivedSettings) {
+  const Config config = Serve({"--max-value-bytes=5", "--election-timeout=1s",
+                               "--max-tree-bytes=1MiB", "--require-auth=digest"});
+  EXPECT_THAT(
+      (std::vector{config.api.server, config.peer.id, config.replica.id, config.zookeeper.server}),
+      testing::Each(config.id));
+  EXPECT_THAT((std::vector{config.api.value_bytes_max, config.replica.value_bytes_max,
+                           config.zookeeper.value_bytes_max}),
+              testing::Each(5u));
+  EXPECT_TRUE(config.api.access.Requires("digest"));
+  EXPECT_TRUE(config.zookeeper.access.Requires("digest"));
+  EXPECT_EQ(config.replica.raft.election_max, std::chrono::seconds(2));
+  EXPECT_EQ(config.peer.ping_timeout, std::chrono::seconds(2));
+  EXPECT_EQ(config.zookeeper.tree_bytes_max, model::kMiB);
+  EXPECT_LT(config.store.window_bytes, store::StoreOptions().window_bytes);
+  EXPECT_LT(config.api.received_bytes_max, api::Options().received_bytes_max);
 }
 
 TEST(Config, WarnsOfUnknownVariablesOnly) {
@@ -359,33 +377,33 @@ TEST(Config, WarnsOfSlips) {
 }
 
 TEST(Config, ReserveNeedsAdministrators) {
-  EXPECT_EQ(Serve().admin_connections, 0u);
+  EXPECT_EQ(Serve().client_limits.reserve, 0u);
   EXPECT_THAT(Serve({"--admin-connections", "4"}).warnings,
               testing::Contains(HasSubstr("everyone is an administrator")));
-  EXPECT_EQ(Serve({"--admin-identity", "sasl:ops"}).admin_connections, 16u);
+  EXPECT_EQ(Serve({"--admin-identity", "sasl:ops"}).client_limits.reserve, 16u);
 }
 
 TEST(Config, AcceptsValuesAtLimits) {
   EXPECT_EQ(Serve({"--max-value-bytes", "2MiB"}).value_bytes_max, model::kValueBytesHardMax);
   EXPECT_EQ(Serve({"--max-value-bytes", "1"}).value_bytes_max, 1u);
-  EXPECT_EQ(Serve({"--changes-age", "1s"}).changes_age, std::chrono::seconds(1));
+  EXPECT_EQ(Serve({"--changes-age", "1s"}).store.states.changes.age_max, std::chrono::seconds(1));
   EXPECT_EQ(Serve({"--disk-reserve", "0"}).disk_reserve_bytes, 0u);
   EXPECT_EQ(Serve({"--id", "65535"}).id, model::ServerId(65535));
 }
 
 TEST(Config, AdvertisesHostNameForWildcardAddress) {
   const Config config = Serve({"--listen-client", "0.0.0.0:9000", "--listen-peer", "[::]:9001"});
-  EXPECT_FALSE(config.client.advertise.is_wildcard());
-  EXPECT_EQ(config.client.advertise.port, 9000);
+  EXPECT_FALSE(config.ports.client.advertise.is_wildcard());
+  EXPECT_EQ(config.ports.client.advertise.port, 9000);
   EXPECT_FALSE(config.initial_cluster.front().peer.is_wildcard());
   const Config told = Serve({"--listen-client", "0.0.0.0:9000", "--advertise-client", "a.b:1"});
-  EXPECT_EQ(told.client.advertise.ToString(), "a.b:1");
+  EXPECT_EQ(told.ports.client.advertise.ToString(), "a.b:1");
 }
 
 TEST(Config, InitialClusterSetsAdvertisedPeerAddress) {
   const Config config = Serve({"--initial-cluster", "1=pando-0.pando:7401"});
-  EXPECT_EQ(config.peer.advertise.ToString(), "pando-0.pando:7401");
-  EXPECT_EQ(config.peer.listen.ToString(), "127.0.0.1:7401");
+  EXPECT_EQ(config.ports.peer.advertise.ToString(), "pando-0.pando:7401");
+  EXPECT_EQ(config.ports.peer.listen.ToString(), "127.0.0.1:7401");
 }
 
 TEST(Config, SortsInitialClusterById) {
@@ -394,7 +412,7 @@ TEST(Config, SortsInitialClusterById) {
                                             {model::ServerId(2), {"b", 1}},
                                             {model::ServerId(3), {"c", 1}}};
   EXPECT_EQ(config.initial_cluster, three);
-  EXPECT_EQ(config.peer.advertise.ToString(), "a:1");
+  EXPECT_EQ(config.ports.peer.advertise.ToString(), "a:1");
   EXPECT_EQ(Serve({"--initial-cluster", "1=a:1,2=a:2,3=a:3,4=a:4,5=a:5,6=a:6,7=a:7,8=a:8,9=a:9"})
                 .initial_cluster.size(),
             model::kVotersMax);
@@ -405,7 +423,7 @@ TEST(Config, JoinLeavesInitialClusterEmpty) {
   const std::vector<Address> asked = {{"b", 1}, {"a", 1}};
   EXPECT_EQ(config.join, asked);
   EXPECT_TRUE(config.initial_cluster.empty());
-  EXPECT_EQ(config.peer.advertise.ToString(), "127.0.0.1:7401");
+  EXPECT_EQ(config.ports.peer.advertise.ToString(), "127.0.0.1:7401");
 }
 
 TEST(Config, OfflineActionsNeedOnlyDataDir) {
@@ -438,8 +456,7 @@ TEST(Config, HelpAndVersionExitSuccessfully) {
   for (const Flag& flag : AllFlags(unused)) {
     const std::string name = flag.name;
     EXPECT_THAT(std::get<Exit>(help).text, HasSubstr("--" + name));
-    if (flag.default_value == nullptr) continue;
-    EXPECT_THAT(std::get<Exit>(help).text, HasSubstr(flag.default_value));
+    EXPECT_THAT(std::get<Exit>(help).text, HasSubstr(flag.binding.default_value));
   }
   const auto version = Parse({"--version"});
   EXPECT_EQ(std::get<Exit>(version).status, 0);

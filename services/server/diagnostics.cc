@@ -64,11 +64,11 @@ Diagnostics::Diagnostics(const Config* config) : config_(*config) {
   const auto add = [this](const char* name, const Address& listen, bool authenticates) {
     ports_.push_back({name, listen, authenticates, FindReach(listen)});
   };
-  add("client", config_.client.listen, required || has_client_ca);
-  add("peer", config_.peer.listen, !config_.peer_tls.certificate.empty());
-  add("zookeeper", config_.zookeeper.listen, required);
-  if (config_.zookeeper_tls)
-    add("zookeeper-tls", *config_.zookeeper_tls, required || has_client_ca);
+  add("client", config_.ports.client.listen, required || has_client_ca);
+  add("peer", config_.ports.peer.listen, !config_.peer_tls.certificate.empty());
+  add("zookeeper", config_.ports.zookeeper.listen, required);
+  if (config_.ports.zookeeper_tls)
+    add("zookeeper-tls", *config_.ports.zookeeper_tls, required || has_client_ca);
 }
 
 void Diagnostics::RecordSync(base::Duration taken) { syncs_.Record(posix::Now(), taken); }

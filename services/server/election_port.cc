@@ -62,7 +62,7 @@ net::Responder::Response ElectionPort::Answer(std::string_view bytes, X509* cert
     return {takeover::EncodeResponseHeader(report.size()) + report};
   }
   // A backup has the whole tree, so its reader must pass the checks of the peer port.
-  const peer::MemberNames names(config_.peer_names, config_.peer_tls.verify_hosts);
+  const peer::MemberNames names(config_.peer.names, config_.peer_tls.verify_hosts);
   const bool may_read =
       caller != nullptr &&
       (tls_ == nullptr || names.Check(certificate, {.id = caller->id, .self = *caller}).ok());

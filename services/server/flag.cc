@@ -15,8 +15,8 @@ namespace pando::server {
 
 namespace {
 
-template <class Number, class Format>
-Binding BindNumber(Number* to, Number low, Number high,
+template <class Field, class Number, class Format>
+Binding BindNumber(Field* to, Number low, Number high,
                    absl::StatusOr<Number> (*parse)(std::string_view), Format format) {
   const auto set = [=](std::string_view text) {
     const absl::StatusOr<Number> number = parse(text);
@@ -24,11 +24,14 @@ Binding BindNumber(Number* to, Number low, Number high,
     if (*number < low || *number > high) {
       return InvalidValue(text, absl::StrCat("must be ", format(low), " to ", format(high)));
     }
-    *to = *number;
+    *to = static_cast<Field>(*number);
     return absl::OkStatus();
   };
-  return {set, [=] { return format(*to); }};
+  const auto show = [=] { return format(static_cast<Number>(*to)); };
+  return {set, show, show()};
 }
+
+std::string FormatCount(uint64_t count) { return absl::StrCat(count); }
 
 absl::Status SetSwitch(std::string_view text, bool* to) {
   *to = text == "on";
@@ -67,11 +70,16 @@ Binding BindDuration(base::Duration* to, base::Duration low, base::Duration high
 }
 
 Binding BindCount(uint64_t* to, uint64_t low, uint64_t high) {
-  return BindNumber(to, low, high, base::ParseCount, [](uint64_t n) { return absl::StrCat(n); });
+  return BindNumber(to, low, high, base::ParseCount, FormatCount);
+}
+
+Binding BindCount(int64_t* to, uint64_t low, uint64_t high) {
+  return BindNumber(to, low, high, base::ParseCount, FormatCount);
 }
 
 Binding BindSwitch(bool* to) {
-  return Bind(to, SetSwitch, [to] { return *to ? "on" : "off"; });
+  const auto show = [to] { return *to ? "on" : "off"; };
+  return WithDefault(show(), Bind(to, SetSwitch, show));
 }
 
 Binding BindFile(std::string* to) {
@@ -80,6 +88,11 @@ Binding BindFile(std::string* to) {
 
 Binding BindPassword(std::string* to, const char* zoo_key) {
   return {[=](std::string_view source) { return SetPassword(source, zoo_key, to); }};
+}
+
+Binding WithDefault(std::string text, Binding binding) {
+  binding.default_value = std::move(text);
+  return binding;
 }
 
 absl::Status InvalidValue(std::string_view text, std::string_view why) {

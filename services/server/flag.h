@@ -23,6 +23,9 @@ struct Binding {
   // Returns the flag's entry in Config::shared_settings, the settings that should be the same on
   // all servers. This function is null for a flag of which each server has a value of its own.
   std::function<std::string()> show = nullptr;
+  // This text is shown in --help, and is given to `set` if the flag is not set. It is empty if the
+  // flag has no default, or one that depends on the machine or on other flags.
+  std::string default_value = {};
 };
 
 struct Flag {
@@ -30,8 +33,6 @@ struct Flag {
   // This names the value in --help, such as FILE or SIZE. KindOf in settings.cc also uses it to
   // tell paths and lists from other values. It is null if the flag takes no value.
   const char* type;
-  // This is null if the flag has no default, or one that depends on the machine or on other flags.
-  const char* default_value;
   Binding binding;
   const char* help;
   // If this is true, the flag can also be set by an environment variable or in the file of
@@ -39,12 +40,15 @@ struct Flag {
   bool has_variable = true;
 };
 
-// These five bindings have a `show` function; that of BindFile says only whether the flag is set.
-// The bounds `low` and `high` are inclusive.
+// These bindings have a `show` function, and their default is the value that `to` has now, which is
+// the initializer of the field. The bounds `low` and `high` are inclusive.
 Binding BindBytes(uint64_t* to, uint64_t low, uint64_t high);
 Binding BindDuration(base::Duration* to, base::Duration low, base::Duration high);
 Binding BindCount(uint64_t* to, uint64_t low, uint64_t high);
+Binding BindCount(int64_t* to, uint64_t low, uint64_t high);
 Binding BindSwitch(bool* to);  // "on" or "off"
+
+// The `show` function of this binding says only whether the flag is set.
 Binding BindFile(std::string* to);
 // The flag's text is file:PATH, env:NAME, or zookeeper:PATH for the value of `zoo_key` in that
 // zoo.cfg. An error does not show the text, which may be a password that was given by mistake.
@@ -56,6 +60,10 @@ Binding Bind(Field* to, absl::Status (*set)(std::string_view text, Field* to),
              std::function<std::string()> show = nullptr) {
   return {[=](std::string_view text) { return set(text, to); }, std::move(show)};
 }
+
+// Returns `binding` with the default `text`, or without a default if `text` is empty. If the field
+// has a default of its own, compute `text` from the field, so that the default stands only once.
+Binding WithDefault(std::string text, Binding binding);
 
 // These are building blocks for the `set` functions of bindings.
 absl::Status InvalidValue(std::string_view text, std::string_view why);

@@ -42,7 +42,7 @@ absl::Status AddZooSettings(Settings* settings, Config* config);
 // The functions below are called in this order, once all flags are set.
 //
 // Fills in the defaults that depend on the machine or on other flags.
-absl::Status CompleteLimitFlags(Config* config);
+absl::Status CompleteLimitFlags(ParsedFlags* parsed);
 // Checks that the TLS flags are given in complete sets. It reads none of the files that they name.
 absl::Status CheckTlsFlags(const Config& config);
 // Checks the authentication flags, and warns of those that protect less than they seem to. If no

@@ -41,7 +41,7 @@ absl::Status SetAdvertise(std::string_view text, Address* to) {
 
 absl::Status SetAdvertiseZooKeeper(std::string_view text, Config* to) {
   to->advertises_zookeeper = text != "none";
-  return text == "none" ? absl::OkStatus() : SetAdvertise(text, &to->zookeeper.advertise);
+  return text == "none" ? absl::OkStatus() : SetAdvertise(text, &to->ports.zookeeper.advertise);
 }
 
 absl::Status SetJoinAsVoter(std::string_view text, bool* to) {
@@ -104,13 +104,13 @@ absl::Status CompletePorts(Config& config) {
   };
   std::vector<ListeningPort> ports;
   for (const auto& [port, name] :
-       {std::pair(&config.client, "client"), std::pair(&config.peer, "peer"),
-        std::pair(&config.http, "http"), std::pair(&config.zookeeper, "zookeeper")}) {
+       {std::pair(&config.ports.client, "client"), std::pair(&config.ports.peer, "peer"),
+        std::pair(&config.ports.http, "http"), std::pair(&config.ports.zookeeper, "zookeeper")}) {
     // The port 0 means that the flag --advertise-… was not given: a given address never has it.
     if (port->advertise.port == 0) port->advertise = DefaultAdvertiseAddress(port->listen);
     ports.push_back({port->listen, name});
   }
-  if (config.zookeeper_tls) ports.push_back({*config.zookeeper_tls, "zookeeper-tls"});
+  if (config.ports.zookeeper_tls) ports.push_back({*config.ports.zookeeper_tls, "zookeeper-tls"});
   for (auto first = ports.begin(); first != ports.end(); ++first) {
     for (auto other = first + 1; other != ports.end(); ++other) {
       if (other->listen != first->listen) continue;
@@ -131,27 +131,28 @@ absl::Status CompleteCluster(ParsedFlags* parsed) {
           "--join and --initial-cluster exclude each other: a server joins an ensemble or forms "
           "one");
     }
-    if (std::find(config.join.begin(), config.join.end(), config.peer.advertise) !=
+    if (std::find(config.join.begin(), config.join.end(), config.ports.peer.advertise) !=
         config.join.end()) {
       return absl::InvalidArgumentError(
-          absl::StrCat("--join names ", config.peer.advertise.ToString(),
+          absl::StrCat("--join names ", config.ports.peer.advertise.ToString(),
                        ", this server itself: it must name other servers"));
     }
     return absl::OkStatus();
   }
-  if (members.empty()) members = {{config.id, config.peer.advertise}};
+  if (members.empty()) members = {{config.id, config.ports.peer.advertise}};
   const auto self = std::find_if(members.begin(), members.end(),
                                  [&](const InitialMember& m) { return m.id == config.id; });
   if (self == members.end()) {
     return absl::InvalidArgumentError(absl::StrCat("--initial-cluster does not name --id ",
                                                    config.id.value(), ": add ", config.id.value(),
-                                                   "=", config.peer.advertise.ToString()));
+                                                   "=", config.ports.peer.advertise.ToString()));
   }
-  if (!parsed->given.contains("advertise-peer")) config.peer.advertise = self->peer;
-  if (self->peer != config.peer.advertise) {
-    return absl::InvalidArgumentError(absl::StrCat(
-        "--initial-cluster says ", config.id.value(), "=", self->peer.ToString(),
-        " but --advertise-peer says ", config.peer.advertise.ToString(), ": make them the same"));
+  if (!parsed->given.contains("advertise-peer")) config.ports.peer.advertise = self->peer;
+  if (self->peer != config.ports.peer.advertise) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("--initial-cluster says ", config.id.value(), "=", self->peer.ToString(),
+                     " but --advertise-peer says ", config.ports.peer.advertise.ToString(),
+                     ": make them the same"));
   }
   return absl::OkStatus();
 }
@@ -160,46 +161,51 @@ absl::Status CompleteCluster(ParsedFlags* parsed) {
 
 std::vector<Flag> MemberFlags(Config& config) {
   return {
-      {"id", "ID", nullptr, Bind(&config.id, SetId),
+      {"id", "ID", Bind(&config.id, SetId),
        "Number of this server, 1 to 65535. Must be unique in its ensemble, and cannot change once "
        "the data directory exists"},
-      {"data-dir", "DIR", nullptr, Bind(&config.data_dir, SetText),
+      {"data-dir", "DIR", Bind(&config.data_dir, SetText),
        "Directory for the server's data. Created if missing"},
 
-      {"listen-client", "HOST:PORT", "127.0.0.1:7400", Bind(&config.client.listen, SetAddress),
+      {"listen-client", "HOST:PORT",
+       WithDefault("127.0.0.1:7400", Bind(&config.ports.client.listen, SetAddress)),
        "Address for clients (gRPC)"},
-      {"listen-peer", "HOST:PORT", "127.0.0.1:7401", Bind(&config.peer.listen, SetAddress),
+      {"listen-peer", "HOST:PORT",
+       WithDefault("127.0.0.1:7401", Bind(&config.ports.peer.listen, SetAddress)),
        "Address for the other servers of the ensemble (gRPC)"},
-      {"listen-http", "HOST:PORT", "127.0.0.1:7402", Bind(&config.http.listen, SetAddress),
+      {"listen-http", "HOST:PORT",
+       WithDefault("127.0.0.1:7402", Bind(&config.ports.http.listen, SetAddress)),
        "Address for health checks and metrics (HTTP)"},
-      {"listen-zookeeper", "HOST:PORT", "127.0.0.1:7403",
-       Bind(&config.zookeeper.listen, SetAddress), "Address for ZooKeeper clients"},
-      {"listen-zookeeper-tls", "HOST:PORT", nullptr, BindOptionalPort(&config.zookeeper_tls),
+      {"listen-zookeeper", "HOST:PORT",
+       WithDefault("127.0.0.1:7403", Bind(&config.ports.zookeeper.listen, SetAddress)),
+       "Address for ZooKeeper clients"},
+      {"listen-zookeeper-tls", "HOST:PORT", BindOptionalPort(&config.ports.zookeeper_tls),
        "Address for ZooKeeper clients with TLS, which uses --tls-cert and --tls-client-ca. "
        "Disabled by default"},
-      {"listen-zookeeper-admin", "HOST:PORT", nullptr, BindOptionalPort(&config.zookeeper_admin),
+      {"listen-zookeeper-admin", "HOST:PORT", BindOptionalPort(&config.ports.zookeeper_admin),
        "Address for all of /commands, as on ZooKeeper's AdminServer: without TLS, and whatever "
        "--zookeeper-words says. May be the same as --listen-http. Disabled by default"},
-      {"advertise-client", "HOST:PORT", nullptr, Bind(&config.client.advertise, SetAdvertise),
+      {"advertise-client", "HOST:PORT", Bind(&config.ports.client.advertise, SetAdvertise),
        "Address at which others reach the client port. Default: --listen-client"},
-      {"advertise-peer", "HOST:PORT", nullptr, Bind(&config.peer.advertise, SetAdvertise),
+      {"advertise-peer", "HOST:PORT", Bind(&config.ports.peer.advertise, SetAdvertise),
        "Address at which the other servers reach the peer port. Default: this server's address in "
        "--initial-cluster, or else --listen-peer"},
-      {"advertise-http", "HOST:PORT", nullptr, Bind(&config.http.advertise, SetAdvertise),
+      {"advertise-http", "HOST:PORT", Bind(&config.ports.http.advertise, SetAdvertise),
        "Address at which others reach the HTTP port. Default: --listen-http"},
-      {"advertise-zookeeper", "HOST:PORT", nullptr, Bind(&config, SetAdvertiseZooKeeper),
+      {"advertise-zookeeper", "HOST:PORT", Bind(&config, SetAdvertiseZooKeeper),
        "Address at which others reach the ZooKeeper port, or none to leave it out of "
        "/zookeeper/config. Default: --listen-zookeeper"},
-      {"initial-cluster", "ID=HOST:PORT,…", nullptr,
-       Bind(&config.initial_cluster, SetInitialCluster),
+      {"initial-cluster", "ID=HOST:PORT,…", Bind(&config.initial_cluster, SetInitialCluster),
        "Peer addresses of the servers that form a new ensemble. Default: only this server. Used "
        "only at the first start"},
-      {"join", "HOST:PORT,…", nullptr, Bind(&config.join, SetJoin),
+      {"join", "HOST:PORT,…", Bind(&config.join, SetJoin),
        "Peer addresses of an existing ensemble to join as a learner, instead of --initial-cluster. "
        "Ignored once this server is a member"},
-      {"join-as", "ROLE", "learner", Bind(&config.join_as_voter, SetJoinAsVoter),
+      {"join-as", "ROLE",
+       WithDefault(config.replica.joins_as_voter ? "voter" : "learner",
+                   Bind(&config.replica.joins_as_voter, SetJoinAsVoter)),
        "With --join: learner, or voter to get a vote as soon as this server has caught up"},
-      {"self-repair", "SWITCH", "on", BindSwitch(&config.self_repair),
+      {"self-repair", "SWITCH", BindSwitch(&config.replica.self_repair),
        "Rebuild a lost or damaged data directory from its own files or from the other servers, and "
        "take this member's place again: on or off"},
   };

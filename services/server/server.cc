@@ -53,10 +53,7 @@ std::vector<std::string> RequestNames() {
 Server::Server(const Config& config, Restart* restart)
     : config_(config),
       restart_(*restart),
-      descriptors_(ReserveDescriptors(config.connections_max,
-                                      {.per_address = config.connections_per_address_max,
-                                       .per_identity = config.connections_per_identity_max,
-                                       .reserve = config.admin_connections})),
+      descriptors_(ReserveDescriptors(config.connections_max, config.client_limits)),
       metrics_(kVersion, RequestNames()),
       client_refusals_("client", posix::Now),
       peer_refusals_("peer", posix::Now),
@@ -193,19 +190,14 @@ absl::Status Server::OpenAuditLog() {
 }
 
 absl::Status Server::StartApi() {
-  api::Options options;
-  options.listen_address = config_.client.listen.ToString();
+  api::Options options = config_.api;
   options.tls = client_tls_.get();
   options.connections = descriptors_.grpc;
-  api::FitBuffers(config_.tree_bytes_max, &options);
   options.refusals = &client_refusals_;
-  options.server = config_.id;
-  options.value_bytes_max = config_.value_bytes_max;
   options.now = posix::Now;
   options.random_bytes = posix::RandomBytes;
   options.cluster = [this] { return model::ClusterId(facts_.cluster.load()); };
   options.term = [this] { return model::Term(facts_.term.load()); };
-  options.access = config_.access;
   options.namespaces = &namespaces_;
   options.inspect_zookeeper_watches = [this](model::WatchFilter filter, auto done) {
     zookeeper_->InspectWatches(std::move(filter), std::move(done));
@@ -238,29 +230,18 @@ absl::Status Server::StartApi() {
 }
 
 absl::Status Server::ListenZooKeeper() {
-  zookeeper::Options options;
-  options.plain = {config_.zookeeper.listen.ToString(), &zookeeper_refusals_};
-  if (config_.zookeeper_tls) {
-    options.secure = {config_.zookeeper_tls->ToString(), &secure_zookeeper_refusals_};
+  zookeeper::Options options = config_.zookeeper;
+  options.plain.refusals = &zookeeper_refusals_;
+  if (options.secure) {
+    options.secure->refusals = &secure_zookeeper_refusals_;
     options.material = [this] { return client_tls_->current(); };
   }
   options.connections = descriptors_.zookeeper;
   options.namespaces = &namespaces_;
-  options.value_bytes_max = config_.value_bytes_max;
-  options.tree_bytes_max = config_.tree_bytes_max;
-  options.reply_bytes_max = config_.zookeeper_reply_bytes;
   options.now = posix::Now;
   options.wall_now = posix::WallNow;
   options.random_bytes = posix::RandomBytes;
-  options.access = config_.access;
   if (sasl_ != nullptr) options.begin_sasl = [this] { return sasl_->Begin(); };
-  options.session_timeout_min = config_.zookeeper_session_timeout_min;
-  options.session_timeout_max = config_.zookeeper_session_timeout_max;
-  options.words = config_.zookeeper_words;
-  options.server = config_.id;
-  options.reconfig = config_.zookeeper_reconfig;
-  options.keeper = config_.zookeeper_keeper;
-  options.new_errors = config_.zookeeper_new_errors;
   options.on_lost_writes = [this] { metrics_.Add(Counter::kLostWriteRefusals); };
   options.facts = [this] {
     admin::Status status = metrics_.status().Read(posix::Now());
@@ -299,14 +280,10 @@ absl::Status Server::ListenZooKeeper() {
 
 // --- The core and its adapters ----------------------------------------------------------------
 
-store::StoreOptions Server::StoreOptionsWith(const Config& config) {
-  store::StoreOptions options;
-  options.interval = config.store_interval;
-  options.window_bytes = model::BufferBytesMax(model::kStoreWindowBytesMax, config.tree_bytes_max);
-  options.states = StateOptionsOf(config, &damage_);
+store::StoreOptions Server::StoreOptions() {
+  store::StoreOptions options = config_.store;
+  options.states = StateOptionsOf(config_, &damage_);
   options.builder = [] { return std::make_shared<replica::MachineBuilder>(); };
-  options.snapshots.interval = config.snapshot_interval;
-  options.snapshots.wal_bytes = config.snapshot_wal_bytes;
   options.snapshots.at_once =
       opened_.recovered.snapshot_revision + 1 < opened_.recovered.raft.first_on_disk;
   options.snapshots.wal_bytes_written = [this] { return disk_thread_->gauges().written_bytes; };
@@ -330,30 +307,18 @@ store::StoreOptions Server::StoreOptionsWith(const Config& config) {
 }
 
 replica::Options Server::ReplicaOptions() const {
-  replica::Options options;
-  options.id = config_.id;
+  replica::Options options = config_.replica;
   options.storage = opened_.data_dir->identity().storage;
   options.start = opened_.start;
   options.version = kVersion;
-  options.value_bytes_max = config_.value_bytes_max;
-  options.container_lifetime = config_.container_lifetime;
-  options.watch_no_leader = config_.watch_no_leader;
-  options.stall_timeout = config_.stall_timeout;
-  options.sessions_max = static_cast<int64_t>(config_.sessions_max);
-  options.fair_namespaces = config_.fair_namespaces;
-  options.sessions_per_address_max = static_cast<int64_t>(config_.sessions_per_address_max);
-  options.sessions_per_identity_max = static_cast<int64_t>(config_.sessions_per_identity_max);
-  options.raft.heartbeat = config_.heartbeat_interval;
-  options.raft.election_min = config_.election_timeout;
-  options.raft.election_max = 2 * config_.election_timeout;
   model::Member member;
   member.id = config_.id;
   member.storage = options.storage;
-  member.peer_address = config_.peer.advertise.ToString();
-  member.client_address = config_.client.advertise.ToString();
-  member.http_address = config_.http.advertise.ToString();
+  member.peer_address = config_.ports.peer.advertise.ToString();
+  member.client_address = config_.ports.client.advertise.ToString();
+  member.http_address = config_.ports.http.advertise.ToString();
   if (config_.advertises_zookeeper)
-    member.zookeeper_address = config_.zookeeper.advertise.ToString();
+    member.zookeeper_address = config_.ports.zookeeper.advertise.ToString();
   member.version_min = kMachineVersionMin;
   member.version_max = kMachineVersionMax;
   for (const InitialMember& initial : config_.initial_cluster) {
@@ -363,8 +328,6 @@ replica::Options Server::ReplicaOptions() const {
     options.initial_membership.members.push_back(initial.id == config_.id ? member : other);
   }
   for (const Address& address : config_.join) options.join_addresses.push_back(address.ToString());
-  options.joins_as_voter = config_.join_as_voter;
-  options.self_repair = config_.self_repair;
   options.self = std::move(member);
   return options;
 }
@@ -379,7 +342,7 @@ void Server::StartStorage() {
                                                      &inbox_, std::move(log));
   store_thread_ = std::make_unique<store::StoreThread>(
       opened_.disk.get(), opened_.data_dir.get(), std::move(opened_.state),
-      opened_.recovered.snapshot_revision, StoreOptionsWith(config_), post);
+      opened_.recovered.snapshot_revision, StoreOptions(), post);
   facts_.disk_bytes = opened_.disk->UsedBytes().value_or(0);
 }
 
@@ -390,14 +353,14 @@ void Server::StartScrubber() {
                           .log = disk_thread_.get(),
                           .store = store_thread_.get(),
                           .record = &damage_,
-                          .restart = config_.self_repair ? &restart_ : nullptr};
+                          .restart = config_.replica.self_repair ? &restart_ : nullptr};
   scrubber_ = std::make_unique<Scrubber>(
       opened_.disk.get(), config_.scrub_interval, [owners] { return ListScrubbedFiles(owners); },
       &metrics_);
 }
 
 void Server::RestartToRepair(DamagedPart part, const std::string& what) {
-  if (config_.self_repair) restart_.Request({part, what});
+  if (config_.replica.self_repair) restart_.Request({part, what});
 }
 
 void Server::DeleteSetAside() {
@@ -410,14 +373,10 @@ void Server::DeleteSetAside() {
 }
 
 absl::Status Server::StartPeers() {
-  peer::Options options;
-  options.id = config_.id;
-  options.listen_address = config_.peer.listen.ToString();
+  peer::Options options = config_.peer;
   options.connection_refusals = &peer_refusals_;
   options.connections_max = descriptors_.peer_connections_max;
   if (peer_tls_ != nullptr) options.tls = [this] { return peer_tls_->current(); };
-  options.names = config_.peer_names;
-  options.ping_timeout = 2 * config_.election_timeout;
   options.now = posix::Now;
   options.seed = posix::RandomNumber();
   options.receive_snapshot = [this](const io::StateMark& mark) {
@@ -447,7 +406,7 @@ void Server::CollectMetrics(admin::Exposition* out) const {
                                   {&peer_refusals_, peers_->connections(), current(peer_tls_)},
                                   {&http_refusals_, std::nullopt, current(http_tls_)},
                                   {&zookeeper_refusals_, zookeeper_->connections(), nullptr}};
-  if (config_.zookeeper_tls) {
+  if (config_.ports.zookeeper_tls) {
     ports.push_back(
         {&secure_zookeeper_refusals_, zookeeper_->secure_connections(), current(client_tls_)});
   }
@@ -457,7 +416,8 @@ void Server::CollectMetrics(admin::Exposition* out) const {
 }
 
 void Server::StartCore() {
-  serving_ = std::make_unique<Serving>(ServingOutputs(), config_.watch_no_leader, posix::Now());
+  serving_ =
+      std::make_unique<Serving>(ServingOutputs(), config_.replica.watch_no_leader, posix::Now());
   worker_ = std::make_unique<WorkerThread>(&inbox_);
   replica::Adapters adapters;
   adapters.worker = worker_.get();
@@ -576,10 +536,10 @@ Serving::Outputs Server::ServingOutputs() {
       return base::Log(base::Severity::kWarning, "unavailable for clients", {{"reason", reason}});
     }
     base::Log(base::Severity::kInfo, "serving",
-              {{"client", config_.client.listen.ToString()},
-               {"http", config_.http.listen.ToString()},
-               {"peer", config_.peer.listen.ToString()},
-               {"zookeeper", config_.zookeeper.listen.ToString()},
+              {{"client", config_.ports.client.listen.ToString()},
+               {"http", config_.ports.http.listen.ToString()},
+               {"peer", config_.ports.peer.listen.ToString()},
+               {"zookeeper", config_.ports.zookeeper.listen.ToString()},
                {"cluster", std::string(absl::StrCat(absl::Hex(facts_.cluster.load())))},
                {"revision", facts_.applied.load()}});
   };

@@ -73,7 +73,7 @@ class Server {
   absl::Status StartTls();
   absl::Status StartSasl();
   absl::Status Open(std::unique_ptr<machine::Machine> restored);
-  store::StoreOptions StoreOptionsWith(const Config& config);
+  store::StoreOptions StoreOptions();
   replica::Options ReplicaOptions() const;
   replica::Observer Observe();
   void Publish(const replica::Gauges& gauges);

@@ -135,7 +135,7 @@ absl::StatusOr<CommandLine> ParseCommandLine(std::span<const Flag> flags, int ar
     }
     CLI::Option* option = app.add_option(absl::StrCat("--", flag.name))->description(flag.help);
     option->type_name(flag.type)->take_last();
-    if (flag.default_value != nullptr) option->default_str(flag.default_value);
+    option->default_str(flag.binding.default_value);
     options.push_back(option);
   }
   try {
@@ -290,7 +290,7 @@ std::string VariableName(std::string_view flag) {
 absl::StatusOr<Settings> CollectSettings(std::span<const Flag> flags, int argc,
                                          const char* const* argv) {
   std::vector<Flag> all = {
-      {"config", "FILE", nullptr, {}, "File of settings, one NAME = VALUE on each line"}};
+      {"config", "FILE", {}, "File of settings, one NAME = VALUE on each line"}};
   all.insert(all.end(), flags.begin(), flags.end());
   const absl::StatusOr<CommandLine> line = ParseCommandLine(all, argc, argv);
   if (!line.ok()) return line.status();

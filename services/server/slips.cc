@@ -27,18 +27,20 @@ void WarnOfLikelyMistakes(ParsedFlags* parsed) {
     config.warnings.push_back(absl::StrCat(parts...));
   };
   for (const auto& [port, flag] :
-       {std::pair(&config.client, "listen-client"), std::pair(&config.peer, "listen-peer"),
-        std::pair(&config.http, "listen-http"), std::pair(&config.zookeeper, "listen-zookeeper")}) {
+       {std::pair(&config.ports.client, "listen-client"),
+        std::pair(&config.ports.peer, "listen-peer"), std::pair(&config.ports.http, "listen-http"),
+        std::pair(&config.ports.zookeeper, "listen-zookeeper")}) {
     if (parsed->given.contains(flag)) continue;
     if (IsLoopback(port->advertise.host) && port->advertise.port == port->listen.port) continue;
     // If there is a ZooKeeper port with TLS, --advertise-zookeeper names that port, so it need not
     // match --listen-zookeeper.
-    if (port == &config.zookeeper && config.zookeeper_tls) continue;
+    if (port == &config.ports.zookeeper && config.ports.zookeeper_tls) continue;
     warn("others are told to connect to ", port->advertise.ToString(),
          ", but this server listens only on ", port->listen.ToString(), ": set --", flag);
   }
-  if (!config.client_tls.ca.empty() && !IsLoopback(config.zookeeper.listen.host)) {
-    warn("--tls-client-ca does not protect --listen-zookeeper ", config.zookeeper.listen.ToString(),
+  if (!config.client_tls.ca.empty() && !IsLoopback(config.ports.zookeeper.listen.host)) {
+    warn("--tls-client-ca does not protect --listen-zookeeper ",
+         config.ports.zookeeper.listen.ToString(),
          ", which has no TLS: use --listen-zookeeper-tls");
   }
   for (const model::AclEntry& entry : config.access.administrators) {
@@ -54,7 +56,7 @@ void WarnOfLikelyMistakes(ParsedFlags* parsed) {
   }
   // Only --join-as learner gets a warning. A server that forms an ensemble is a voter, so --join-as
   // voter may be given to all servers alike.
-  if (parsed->given.contains("join-as") && !config.join_as_voter && config.join.empty())
+  if (parsed->given.contains("join-as") && !config.replica.joins_as_voter && config.join.empty())
     warn("--join-as learner has no effect without --join: this server is a voter");
   if (parsed->given.contains("restore-above"))
     warn("--restore-above has no effect without --restore");

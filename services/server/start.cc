@@ -51,8 +51,7 @@ absl::StatusOr<store::State> OpenState(const store::StateOptions& options, io::D
 
 wal::Options WalOptionsOf(const Config& config, const store::Current& current,
                           const io::StateMark& mark, std::function<void(base::Duration)> on_sync) {
-  wal::Options options;
-  options.segment_bytes = config.wal_segment_bytes;
+  wal::Options options = config.wal;
   options.keep_from = mark.revision + 1;
   if (current.wal_reset) {
     options.reset = wal::Position{current.wal_reset->revision, current.wal_reset->term};
@@ -137,7 +136,7 @@ absl::Status Loader::LoadOrRepair() {
     if (known) options_.record->Add(*known);
     status = LoadTreeAndLog();
   }
-  if (!damage_ || !config_.self_repair) return status;
+  if (!damage_ || !config_.replica.self_repair) return status;
 
   options_.record->Add(*damage_);
   opened_.state = {};
@@ -195,7 +194,7 @@ absl::Status Loader::OpenIdentity() {
   if (dir.ok()) {
     opened_.data_dir = std::make_unique<store::DataDir>(*std::move(dir));
     // Before the tree is opened or rebuilt, which needs space on the disk.
-    PANDO_RETURN_IF_ERROR(wal::Spares(disk_, kWalDir, config_.wal_segment_bytes).Clear());
+    PANDO_RETURN_IF_ERROR(wal::Spares(disk_, kWalDir, config_.wal.segment_bytes).Clear());
     return store::DeleteUnfinishedSnapshots(disk_);
   }
   // DATA_LOSS may also come from a failed sync, so the two files are read once more.
@@ -284,9 +283,7 @@ absl::Status Loader::OpenLog(const wal::Options& options, wal::Replayed replayed
 }  // namespace
 
 store::StateOptions StateOptionsOf(const Config& config, DamageRecord* record) {
-  store::StateOptions options;
-  options.changes.bytes_max = config.changes_bytes;
-  options.changes.age_max = config.changes_age;
+  store::StateOptions options = config.store.states;
   options.changes.wall_clock = posix::WallNow;
   if (record == nullptr) return options;
   options.changes.on_damage = [record](const std::string& what) {

@@ -39,7 +39,7 @@ constexpr base::Duration kProbeDelay = std::chrono::seconds(2);
 model::Membership ConfiguredMembers(const Config& config) {
   std::vector<migration::ZooServer> servers = config.replaced->servers;
   if (servers.empty()) servers.push_back({.pando_id = config.id});
-  if (servers.size() == 1) servers.front().peer = config.peer.advertise;
+  if (servers.size() == 1) servers.front().peer = config.ports.peer.advertise;
   std::ranges::sort(servers, {}, &migration::ZooServer::pando_id);
   model::Membership configured;
   for (const migration::ZooServer& server : servers) {
@@ -302,17 +302,18 @@ Config Takeover::ServerConfig() const {
   const model::Member* const row = planned.Find(config.id);
   // A server whose own line has a wildcard takes the host by which the others know it.
   if (row != nullptr && self_.configured.Find(config.id)->peer_address.empty()) {
-    const Address known = base::ParseAddress(row->peer_address).value_or(config.peer.advertise);
-    if (config.zookeeper.advertise.host == config.peer.advertise.host)
-      config.zookeeper.advertise.host = known.host;
-    config.peer.advertise = known;
+    const Address known =
+        base::ParseAddress(row->peer_address).value_or(config.ports.peer.advertise);
+    if (config.ports.zookeeper.advertise.host == config.ports.peer.advertise.host)
+      config.ports.zookeeper.advertise.host = known.host;
+    config.ports.peer.advertise = known;
   }
   // A voter that was added to zoo.cfg after the takeover asks to join.
   if (IsVoterIn(self_.configured) && !IsVoterIn(planned)) {
     for (const InitialMember& member : std::exchange(config.initial_cluster, {})) {
       if (member.id != config.id) config.join.push_back(member.peer);
     }
-    config.join_as_voter = true;
+    config.replica.joins_as_voter = true;
   }
   return config;
 }

@@ -32,47 +32,46 @@ absl::Status SetNames(std::string_view text, std::vector<std::string>* to) {
 
 std::vector<Flag> TlsFlags(Config& config) {
   return {
-      {"tls-cert", "FILE", nullptr, BindFile(&config.client_tls.certificate),
+      {"tls-cert", "FILE", BindFile(&config.client_tls.certificate),
        "PEM certificate of this server for clients. Enables TLS on the client and HTTP ports. "
        "Reloaded when it changes, and on SIGHUP"},
-      {"tls-key", "FILE", nullptr, Bind(&config.client_tls.key, SetFile),
-       "PEM private key of --tls-cert"},
-      {"tls-key-password", "SOURCE", nullptr,
+      {"tls-key", "FILE", Bind(&config.client_tls.key, SetFile), "PEM private key of --tls-cert"},
+      {"tls-key-password", "SOURCE",
        BindPassword(&config.client_tls.key_password, "ssl.keyStore.password"),
        "Where the password of --tls-key is, if that is encrypted or a key store (JKS or PKCS #12): "
        "file:PATH, env:NAME, or zookeeper:PATH of a zoo.cfg"},
-      {"tls-client-ca", "FILE", nullptr, BindFile(&config.client_tls.ca),
+      {"tls-client-ca", "FILE", BindFile(&config.client_tls.ca),
        "PEM certificates of CAs. Clients must present a certificate from one of them"},
-      {"tls-client-ca-password", "SOURCE", nullptr,
+      {"tls-client-ca-password", "SOURCE",
        BindPassword(&config.client_tls.ca_password, "ssl.trustStore.password"),
        "Where the password of --tls-client-ca is, if that is a key store"},
-      {"tls-client-crl", "FILE", nullptr, BindFile(&config.client_tls.crl),
+      {"tls-client-crl", "FILE", BindFile(&config.client_tls.crl),
        "Revocation lists for the certificates of clients, with a current one from each CA. "
        "Reloaded when it changes"},
-      {"http-tls", "SWITCH", "on", BindSwitch(&config.http_uses_tls),
+      {"http-tls", "SWITCH", BindSwitch(&config.http_uses_tls),
        "Whether --tls-cert enables TLS on the HTTP port too: on or off"},
-      {"http-tls-client-ca", "FILE", nullptr, BindFile(&config.http_client_ca),
+      {"http-tls-client-ca", "FILE", BindFile(&config.http_client_ca),
        "PEM certificates of CAs for clients of the HTTP port. Without it, anyone who can reach the "
        "port can use it"},
-      {"peer-tls-cert", "FILE", nullptr, BindFile(&config.peer_tls.certificate),
+      {"peer-tls-cert", "FILE", BindFile(&config.peer_tls.certificate),
        "PEM certificate of this server for the other servers. Its names must include the host of "
        "--advertise-peer. Enables TLS between servers"},
-      {"peer-tls-key", "FILE", nullptr, Bind(&config.peer_tls.key, SetFile),
+      {"peer-tls-key", "FILE", Bind(&config.peer_tls.key, SetFile),
        "PEM private key of --peer-tls-cert"},
-      {"peer-tls-key-password", "SOURCE", nullptr,
+      {"peer-tls-key-password", "SOURCE",
        BindPassword(&config.peer_tls.key_password, "ssl.quorum.keyStore.password"),
        "Where the password of --peer-tls-key is"},
-      {"peer-tls-ca", "FILE", nullptr, Bind(&config.peer_tls.ca, SetFile),
+      {"peer-tls-ca", "FILE", Bind(&config.peer_tls.ca, SetFile),
        "PEM certificates of the CAs that issued the servers' certificates"},
-      {"peer-tls-ca-password", "SOURCE", nullptr,
+      {"peer-tls-ca-password", "SOURCE",
        BindPassword(&config.peer_tls.ca_password, "ssl.quorum.trustStore.password"),
        "Where the password of --peer-tls-ca is"},
-      {"peer-tls-crl", "FILE", nullptr, BindFile(&config.peer_tls.crl),
+      {"peer-tls-crl", "FILE", BindFile(&config.peer_tls.crl),
        "Revocation lists for the certificates of servers"},
-      {"peer-tls-verify-hosts", "SWITCH", "on", BindSwitch(&config.peer_tls.verify_hosts),
+      {"peer-tls-verify-hosts", "SWITCH", BindSwitch(&config.peer_tls.verify_hosts),
        "Whether a server's certificate must name its host: on or off"},
-      {"peer-names", "NAME,…", nullptr,
-       Bind(&config.peer_names, SetNames, [&] { return ItemCount(config.peer_names.size()); }),
+      {"peer-names", "NAME,…",
+       Bind(&config.peer.names, SetNames, [&] { return ItemCount(config.peer.names.size()); }),
        "Host names, or *.DOMAIN, of which a peer's certificate must have one. Without it, anyone "
        "with a certificate from --peer-tls-ca can act as a server"},
   };
@@ -96,12 +95,12 @@ absl::Status CheckTlsFlags(const Config& config) {
   if (!config.http_uses_tls && !config.http_client_ca.empty()) {
     return absl::InvalidArgumentError("--http-tls-client-ca cannot be used with --http-tls off");
   }
-  if (config.zookeeper_tls && client.certificate.empty()) {
+  if (config.ports.zookeeper_tls && client.certificate.empty()) {
     return absl::InvalidArgumentError("--listen-zookeeper-tls requires --tls-cert and --tls-key");
   }
   const tls::Files& peer = config.peer_tls;
   const bool all = !peer.certificate.empty() && !peer.key.empty() && !peer.ca.empty();
-  if (!config.peer_names.empty() && !all) {
+  if (!config.peer.names.empty() && !all) {
     return absl::InvalidArgumentError(
         "--peer-names needs --peer-tls-cert, --peer-tls-key and --peer-tls-ca");
   }

@@ -30,21 +30,21 @@ absl::Status WaitingPorts::Open() {
   // These ports are opened and closed again, only to check that they are free. Flags may have moved
   // Pando's ports away from ZooKeeper's, but ZooKeeper's ports must be free all the same.
   for (const std::optional<Address>& address :
-       {replaced.client, replaced.secure_client, std::optional(config_.peer.listen),
-        std::optional(config_.client.listen)}) {
+       {replaced.client, replaced.secure_client, std::optional(config_.ports.peer.listen),
+        std::optional(config_.ports.client.listen)}) {
     if (address) PANDO_RETURN_IF_ERROR(Listen(*address, {}));
     ports_.clear();
   }
-  PANDO_RETURN_IF_ERROR(Listen(config_.zookeeper.listen, {}));
-  if (config_.zookeeper_tls)
-    PANDO_RETURN_IF_ERROR(Listen(*config_.zookeeper_tls, config_.client_tls));
+  PANDO_RETURN_IF_ERROR(Listen(config_.ports.zookeeper.listen, {}));
+  if (config_.ports.zookeeper_tls)
+    PANDO_RETURN_IF_ERROR(Listen(*config_.ports.zookeeper_tls, config_.client_tls));
   const auto tls = LoadOnce(config_.http_uses_tls ? config_.http_tls() : tls::Files());
   if (!tls.ok()) return tls.status();
   absl::StatusOr<HttpPorts> http = StartHttpPorts(
       config_, {.metrics = &metrics_, .refusals = &refusals_, .now = posix::Now, .tls = *tls},
       [this](zookeeper::CommandScope scope, const std::string& name, const CommandReply& reply) {
         if (!GetOverview().serving()) return reply({503, "text/plain", "the server is starting\n"});
-        zookeeper::AdminCommands(config_.zookeeper_words, this).AnswerCommand(name, reply, scope);
+        zookeeper::AdminCommands(config_.zookeeper.words, this).AnswerCommand(name, reply, scope);
       });
   if (!http.ok()) return http.status();
   http_ = *std::move(http);
@@ -91,7 +91,7 @@ zookeeper::Overview WaitingPorts::GetOverview() {
                     .serving = status.not_serving.empty()},
           .zxid = status.applied,
           .now = posix::WallNow(),
-          .port = config_.zookeeper.listen.port,
+          .port = config_.ports.zookeeper.listen.port,
           .watches = &no_watches_};
 }
 
@@ -104,11 +104,11 @@ std::string WaitingPorts::AnswerWord(std::string_view request) {
   // this one, which cannot serve it.
   if (word == Word::kIsro) return "null";
   std::string answer;
-  zookeeper::AdminCommands(config_.zookeeper_words, this).AnswerWord(*word, [&](std::string text) {
+  zookeeper::AdminCommands(config_.zookeeper.words, this).AnswerWord(*word, [&](std::string text) {
     answer = std::move(text);
   });
   if ((word == Word::kSrvr || word == Word::kStat) &&
-      zookeeper::IsEnabled(*word, config_.zookeeper_words)) {
+      zookeeper::IsEnabled(*word, config_.zookeeper.words)) {
     absl::StrAppend(&answer, "Takeover: ", base::Printable(state_), "\n");
   }
   return answer;

@@ -91,13 +91,13 @@ void DropAcceptedDifferences(const Settings& given, migration::Configuration* co
 
 std::vector<Flag> MoveFlags() {
   return {
-      {"from-zookeeper", "FILE", nullptr, Binding{CheckOnlyText},
+      {"from-zookeeper", "FILE", Binding{CheckOnlyText},
        "Take the place of the ZooKeeper server with this zoo.cfg, with its settings, ports and "
        "data. Other flags override its settings"},
-      {"accept-differences", "NAME,…", nullptr, Binding{CheckOnlyText},
+      {"accept-differences", "NAME,…", Binding{CheckOnlyText},
        "Settings of ZooKeeper that may be lost in the move. Any other that is not carried, and "
        "that clients or monitors can notice, stops it"},
-      {"zookeeper-release", "VERSION", nullptr, Binding{CheckOnlyText},
+      {"zookeeper-release", "VERSION", Binding{CheckOnlyText},
        "Release of the ZooKeeper that is replaced, for its defaults. Needed only for 3.4"},
   };
 }

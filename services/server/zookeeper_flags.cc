@@ -21,14 +21,14 @@ absl::Status SetWords(std::string_view text, std::vector<zookeeper::Word>* to) {
   return absl::OkStatus();
 }
 
-absl::Status SetEnabled(std::string_view text, Config* to) {
+absl::Status SetEnabled(std::string_view text, zookeeper::Options* to) {
   for (const std::string_view name : base::SplitList(text)) {
     if (name == "reconfig") {
-      to->zookeeper_reconfig = true;
+      to->reconfig = true;
     } else if (name == "keeper") {
-      to->zookeeper_keeper = true;
+      to->keeper = true;
     } else if (name == "error-codes-3.7") {
-      to->zookeeper_new_errors = true;
+      to->new_errors = true;
     } else if (!name.empty()) {
       return InvalidValue(text, "must be some of reconfig, keeper and error-codes-3.7");
     }
@@ -40,9 +40,8 @@ std::string ShowWords(const std::vector<zookeeper::Word>& words) {
   return ItemCount(std::set(words.begin(), words.end()).size());
 }
 
-std::string ShowEnabled(const Config& config) {
-  return SortedList(
-      {config.zookeeper_reconfig ? "reconfig" : "", config.zookeeper_keeper ? "keeper" : ""});
+std::string ShowEnabled(const zookeeper::Options& options) {
+  return SortedList({options.reconfig ? "reconfig" : "", options.keeper ? "keeper" : ""});
 }
 
 Binding BindSessionTimeout(base::Duration* to) {
@@ -54,23 +53,25 @@ Binding BindSessionTimeout(base::Duration* to) {
 
 std::vector<Flag> ZooKeeperFlags(Config& config) {
   return {
-      {"zookeeper-reply-bytes", "SIZE", "256MiB",
-       BindBytes(&config.zookeeper_reply_bytes, 64 * model::kKiB, 1024 * model::kMiB),
+      {"zookeeper-reply-bytes", "SIZE",
+       WithDefault("256MiB", BindBytes(&config.zookeeper.reply_bytes_max, 64 * model::kKiB,
+                                       1024 * model::kMiB)),
        "Largest response to a read of a ZooKeeper client; a larger one fails with "
        "MarshallingError. Set it to the clients' jute.maxbuffer to keep them from reconnecting for "
        "ever"},
-      {"zookeeper-min-session-timeout", "DURATION", "1s",
-       BindSessionTimeout(&config.zookeeper_session_timeout_min),
+      {"zookeeper-min-session-timeout", "DURATION",
+       BindSessionTimeout(&config.zookeeper.session_timeout_min),
        "Shortest session timeout of a ZooKeeper client: ZooKeeper's minSessionTimeout"},
-      {"zookeeper-max-session-timeout", "DURATION", "10m",
-       BindSessionTimeout(&config.zookeeper_session_timeout_max),
+      {"zookeeper-max-session-timeout", "DURATION",
+       BindSessionTimeout(&config.zookeeper.session_timeout_max),
        "Longest session timeout of a ZooKeeper client: ZooKeeper's maxSessionTimeout"},
-      {"zookeeper-words", "WORD,…", "srvr,isro",
-       Bind(&config.zookeeper_words, SetWords, [&] { return ShowWords(config.zookeeper_words); }),
+      {"zookeeper-words", "WORD,…",
+       WithDefault("srvr,isro", Bind(&config.zookeeper.words, SetWords,
+                                     [&] { return ShowWords(config.zookeeper.words); })),
        "Four-letter words to answer on the ZooKeeper port, and the corresponding commands of "
        "/commands; * for all"},
-      {"zookeeper-enable", "NAME,…", nullptr,
-       Bind(&config, SetEnabled, [&] { return ShowEnabled(config); }),
+      {"zookeeper-enable", "NAME,…",
+       Bind(&config.zookeeper, SetEnabled, [&] { return ShowEnabled(config.zookeeper); }),
        "Additional features for ZooKeeper clients: reconfig, changing the membership; keeper, the "
        "requests of ClickHouse Keeper; error-codes-3.7, QuotaExceeded and Throttled at every "
        "limit, which older clients do not know"},
@@ -78,13 +79,13 @@ std::vector<Flag> ZooKeeperFlags(Config& config) {
 }
 
 absl::Status CheckZooKeeperFlags(const Config& config) {
-  if (config.zookeeper_session_timeout_min <= config.zookeeper_session_timeout_max)
+  if (config.zookeeper.session_timeout_min <= config.zookeeper.session_timeout_max)
     return absl::OkStatus();
   return absl::InvalidArgumentError(
       absl::StrCat("--zookeeper-min-session-timeout ",
-                   base::FormatDuration(config.zookeeper_session_timeout_min),
+                   base::FormatDuration(config.zookeeper.session_timeout_min),
                    " is longer than --zookeeper-max-session-timeout ",
-                   base::FormatDuration(config.zookeeper_session_timeout_max),
+                   base::FormatDuration(config.zookeeper.session_timeout_max),
                    ": lower the first or raise the second"));
 }
 
