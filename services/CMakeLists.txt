@@ -72,10 +72,23 @@ if(PANDO_GRPC)
                     absl::flat_hash_map ZLIB::ZLIB)
   pando_module(ports/peer DEPS base model raft io protocol rpc tls net
                LIBS pando_protos absl::btree absl::flat_hash_map)
-  pando_module(server DEPS base model codec acl raft machine session watch io wal replica
-               posix store frontend sasl tls net jute transport admin api peer zookeeper migration takeover
-               LIBS CLI11::CLI11 absl::synchronization)
-  pando_build_quickly(pando_server)
+  # The modules of the layer `server` share the namespace pando::server.
+  pando_module(server/process DEPS base model frontend admin)
+  pando_module(server/config DEPS base model acl wal replica store posix tls sasl frontend migration
+               zookeeper transport api peer process
+               LIBS CLI11::CLI11)
+  pando_module(server/audit DEPS base model posix api)
+  pando_module(server/data_dir DEPS base model codec machine io wal replica store posix admin config)
+  pando_module(server/monitoring DEPS base acl posix tls net zookeeper admin peer process config
+               data_dir)
+  pando_module(server/from_zookeeper DEPS base model machine store posix tls net migration takeover
+               zookeeper admin peer process config data_dir monitoring)
+  pando_module(server DEPS base model codec io replica store posix tls net sasl zookeeper admin
+               transport api peer process config audit data_dir monitoring from_zookeeper
+               LIBS absl::synchronization)
+  foreach(module process config audit data_dir monitoring from_zookeeper server)
+    pando_build_quickly(pando_${module})
+  endforeach()
   add_executable(pandod server/main.cc)
   set_target_properties(pandod PROPERTIES DISABLE_PRECOMPILE_HEADERS ON)
   # Of several copies of an inline function, the linker keeps the first. So the modules that requests
@@ -91,8 +104,8 @@ if(PANDO_GRPC)
     target_link_libraries(pandod PRIVATE -Wl,--no-as-needed PkgConfig::jemalloc -Wl,--as-needed)
   endif()
   # tests/cluster links its own version of this file.
-  set_source_files_properties(server/machine_version_max.cc PROPERTIES
+  set_source_files_properties(server/data_dir/machine_version_max.cc PROPERTIES
     SKIP_PRECOMPILE_HEADERS ON SKIP_UNITY_BUILD_INCLUSION ON)
-  set_source_files_properties(server/version.cc PROPERTIES SKIP_PRECOMPILE_HEADERS ON
+  set_source_files_properties(server/process/version.cc PROPERTIES SKIP_PRECOMPILE_HEADERS ON
     COMPILE_DEFINITIONS PANDO_VERSION="${PROJECT_VERSION}")
 endif()

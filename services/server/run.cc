@@ -7,17 +7,17 @@
 
 #include "absl/synchronization/mutex.h"
 #include "base/log.h"
-#include "server/backup.h"
-#include "server/bundled_plugins.h"
-#include "server/config.h"
-#include "server/config_check.h"
-#include "server/restart.h"
-#include "server/restore.h"
+#include "config/config.h"
+#include "config/config_check.h"
+#include "data_dir/backup.h"
+#include "data_dir/restart.h"
+#include "data_dir/restore.h"
+#include "data_dir/start.h"
+#include "from_zookeeper/takeover.h"
+#include "process/bundled_plugins.h"
+#include "process/signals.h"
+#include "process/version.h"
 #include "server/server.h"
-#include "server/signals.h"
-#include "server/start.h"
-#include "server/takeover.h"
-#include "server/version.h"
 
 namespace pando::server {
 namespace {

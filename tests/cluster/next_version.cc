@@ -1,6 +1,6 @@
-// Replaces services/server/machine_version_max.cc in pandod_next.
+// Replaces services/server/data_dir/machine_version_max.cc in pandod_next.
+#include "data_dir/machine_version.h"
 #include "model/machine_version.h"
-#include "server/machine_version.h"
 
 namespace pando::server {
 

@@ -146,7 +146,7 @@ class OneServer(DoctorCase):
                r"peer-tls-ca|sasl-(section|principal)|.*-(key|ca)-password|from-zookeeper|"
                r"accept-differences|zookeeper-release")
         self.assertEqual({flag for flag in flags - compared.keys() if not re.fullmatch(own, flag)},
-                         set(), "give their bindings a `show` (services/server/flag.h)")
+                         set(), "give their bindings a `show` (services/server/config/flag.h)")
 
     def test_backups_that_are_missing_or_overdue(self):
         server = self.server().start()

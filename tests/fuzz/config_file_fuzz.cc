@@ -1,7 +1,7 @@
 // Fuzzes the file of --config, from its bytes to its entries.
 #include "base/text.h"
+#include "config/config_file.h"
 #include "fuzz.h"
-#include "server/config_file.h"
 
 FUZZ(bytes) {
   using pando::server::ValueKind;

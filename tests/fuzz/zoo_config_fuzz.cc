@@ -5,9 +5,9 @@
 
 #include "absl/strings/str_split.h"
 #include "base/text.h"
+#include "config/config_file.h"
 #include "fuzz.h"
 #include "migration/configuration.h"
-#include "server/config_file.h"
 
 namespace pando::migration {
 namespace {

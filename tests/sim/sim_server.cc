@@ -226,7 +226,7 @@ void SimServer::Start() {
 
   wal::Options wal_options;
   wal_options.segment_bytes = options_.wal_segment_bytes;
-  // As in server/start.cc: an old copy of the data dir does not repeat a start count.
+  // As in server/data_dir/start.cc: an old copy of the data dir does not repeat a start count.
   wal_options.start_count_min =
       static_cast<uint64_t>(schedule_->now().since_start.count() / 1'000'000);
   wal_options.keep_from = stored_.revision + 1;
@@ -330,7 +330,7 @@ void SimServer::StartFrom(const Image& image) {
   Start();
 }
 
-// The steps are those of server/restore.cc.
+// The steps are those of server/data_dir/restore.cc.
 void SimServer::Restore(const Image& image, base::WallTime now) {
   Wipe();
   stored_ = {.records = image.stored.records,

@@ -1,4 +1,5 @@
-// ServerDiagnostics: what a server says about itself at /diagnostics (server/diagnostics.h).
+// ServerDiagnostics: what a server says about itself at /diagnostics
+// (server/monitoring/diagnostics.h).
 #ifndef PANDO_CLIENTS_CLI_DOCTOR_SERVER_DIAGNOSTICS_H_
 #define PANDO_CLIENTS_CLI_DOCTOR_SERVER_DIAGNOSTICS_H_
 

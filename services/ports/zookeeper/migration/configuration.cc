@@ -156,7 +156,7 @@ void ListOmissions(Draft* draft) {
   }
 }
 
-// In the syntax of server/config_file.h.
+// In the syntax of server/config/config_file.h.
 std::string SettingValueText(const std::string& value) {
   const bool plain = std::ranges::all_of(value, absl::ascii_isalnum);
   if (plain) return value;

@@ -1,0 +1,134 @@
+#include "config/config.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "base/status.h"
+#include "base/text.h"
+#include "config/flags.h"
+#include "config/settings.h"
+#include "model/memory.h"
+
+namespace pando::server {
+namespace {
+
+// Fills in the options that no flag is bound to: the settings that several modules share, and those
+// that follow from another setting.
+void CompleteModuleOptions(Config* config) {
+  api::Options& api = config->api;
+  peer::Options& peer = config->peer;
+  replica::Options& replica = config->replica;
+  zookeeper::Options& zookeeper = config->zookeeper;
+  api.server = peer.id = replica.id = zookeeper.server = config->id;
+  api.access = zookeeper.access = config->access;
+  api.value_bytes_max = replica.value_bytes_max = zookeeper.value_bytes_max =
+      config->value_bytes_max;
+
+  const Ports& ports = config->ports;
+  api.listen_address = ports.client.listen.ToString();
+  peer.listen_address = ports.peer.listen.ToString();
+  zookeeper.plain.listen_address = ports.zookeeper.listen.ToString();
+  if (ports.zookeeper_tls) zookeeper.secure = {ports.zookeeper_tls->ToString()};
+
+  api::FitBuffers(config->tree_bytes_max, &api);
+  zookeeper.tree_bytes_max = config->tree_bytes_max;
+  config->store.window_bytes =
+      model::BufferBytesMax(config->store.window_bytes, config->tree_bytes_max);
+
+  peer.ping_timeout = replica.raft.election_max = 2 * replica.raft.election_min;
+}
+
+absl::Status Complete(ParsedFlags* parsed) {
+  const Config& config = parsed->config;
+  const bool offline =
+      config.action != Config::Action::kServe && config.action != Config::Action::kCheckConfig &&
+      config.action != Config::Action::kRehearse && config.action != Config::Action::kRestore;
+  if (offline) return absl::OkStatus();
+  if (!config.id) {
+    return absl::InvalidArgumentError("--id is missing: give this server a number, such as --id 1");
+  }
+  if (config.data_dir.empty()) {
+    return absl::InvalidArgumentError(
+        "--data-dir is missing: name a directory for the data, such as --data-dir /var/lib/pando");
+  }
+  if (config.action == Config::Action::kRestore) return absl::OkStatus();
+  PANDO_RETURN_IF_ERROR(CompleteLimitFlags(parsed));
+  PANDO_RETURN_IF_ERROR(CheckTlsFlags(config));
+  PANDO_RETURN_IF_ERROR(CheckAuthenticationFlags(parsed));
+  PANDO_RETURN_IF_ERROR(CheckZooKeeperFlags(config));
+  PANDO_RETURN_IF_ERROR(CheckClientFlags(parsed));
+  PANDO_RETURN_IF_ERROR(CompleteMemberFlags(parsed));
+  CompleteModuleOptions(&parsed->config);
+  WarnOfLikelyMistakes(parsed);
+  return absl::OkStatus();
+}
+
+// Runs the setters in the order of AllFlags(), so that the same error always comes first.
+absl::Status Build(const std::vector<Flag>& flags, const Settings& settings, ParsedFlags* parsed) {
+  parsed->config.warnings = settings.warnings;
+  for (const Flag& flag : flags) {
+    const Setting& setting = settings.values.at(flag.name);
+    const bool is_set = !setting.value.empty();
+    if (is_set) parsed->given.insert(flag.name);
+    if (!is_set && setting.given && setting.origin.empty() && !setting.hides_another) {
+      parsed->config.warnings.push_back(
+          absl::StrCat("--", flag.name, " is empty and has no effect"));
+    }
+    const std::string& text = is_set ? setting.value : flag.binding.default_value;
+    if (text.empty()) continue;
+    const absl::Status status = flag.binding.set(text);
+    if (status.ok()) continue;
+    return absl::InvalidArgumentError(absl::StrCat(
+        setting.origin, setting.origin.empty() ? "--" : ": --", flag.name, " ", status.message()));
+  }
+  const absl::Status status = Complete(parsed);
+  if (status.ok()) return status;
+  // Flags that contradict each other may come from places that the operator has forgotten.
+  std::string message(status.message());
+  const std::vector<absl::string_view> words =
+      absl::StrSplit(status.message(), absl::ByAnyChar(" ,:"));
+  for (const Flag& flag : flags) {
+    const std::string name = absl::StrCat("--", flag.name);
+    const std::string& origin = settings.values.at(flag.name).origin;
+    if (origin.empty() || std::find(words.begin(), words.end(), name) == words.end()) continue;
+    absl::StrAppend(&message, " (", name, " is from ", origin, ")");
+  }
+  return absl::InvalidArgumentError(message);
+}
+
+Exit Usage(const absl::Status& problem) {
+  const std::string message = base::Printable(std::string(problem.message()));
+  return {2, absl::StrCat("pandod: ", message, message.ends_with('?') ? "" : ";",
+                          " 'pandod --help' lists the flags\n")};
+}
+
+}  // namespace
+
+std::vector<Flag> AllFlags(Config& config) {
+  std::vector<Flag> flags;
+  for (const std::vector<Flag>& topic :
+       {MemberFlags(config), MoveFlags(), TlsFlags(config), LimitFlags(config), ClientFlags(config),
+        AuthenticationFlags(config), ZooKeeperFlags(config), ActionFlags(config)}) {
+    flags.insert(flags.end(), topic.begin(), topic.end());
+  }
+  return flags;
+}
+
+std::variant<Config, Exit> ParseConfig(int argc, const char* const* argv) {
+  ParsedFlags parsed;
+  const std::vector<Flag> flags = AllFlags(parsed.config);
+  absl::StatusOr<Settings> settings = CollectSettings(flags, argc, argv);
+  if (!settings.ok()) return Usage(settings.status());
+  if (!settings->information.empty()) return Exit{0, settings->information};
+  absl::Status status = AddZooSettings(&*settings, &parsed.config);
+  if (status.ok()) status = Build(flags, *settings, &parsed);
+  if (!status.ok()) return Usage(status);
+  for (const Flag& flag : flags) {
+    if (flag.binding.show) parsed.config.shared_settings[flag.name] = flag.binding.show();
+  }
+  return std::move(parsed.config);
+}
+
+}  // namespace pando::server

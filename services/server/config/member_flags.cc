@@ -1,0 +1,219 @@
+// The flags that say who this server is, where it listens, and to which ensemble it belongs.
+#include <unistd.h>
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "base/text.h"
+#include "config/flags.h"
+#include "model/limits.h"
+
+namespace pando::server {
+namespace {
+
+absl::Status SetId(std::string_view text, model::ServerId* to) {
+  uint64_t id = 0;
+  PANDO_RETURN_IF_ERROR(BindCount(&id, 1, kServerIdMax).set(text));
+  *to = model::ServerId(id);
+  return absl::OkStatus();
+}
+
+absl::Status SetAddress(std::string_view text, Address* to) {
+  absl::StatusOr<Address> address = base::ParseAddress(text);
+  if (!address.ok()) return address.status();
+  *to = *std::move(address);
+  return absl::OkStatus();
+}
+
+Binding BindOptionalPort(std::optional<Address>* to) {
+  return {[to](std::string_view text) { return SetAddress(text, &to->emplace()); },
+          [to] { return SetOrNot(to->has_value()); }};
+}
+
+absl::Status SetAdvertise(std::string_view text, Address* to) {
+  PANDO_RETURN_IF_ERROR(SetAddress(text, to));
+  if (to->is_wildcard()) return InvalidValue(text, "must be a reachable address, not a wildcard");
+  return absl::OkStatus();
+}
+
+absl::Status SetAdvertiseZooKeeper(std::string_view text, Config* to) {
+  to->advertises_zookeeper = text != "none";
+  return text == "none" ? absl::OkStatus() : SetAdvertise(text, &to->ports.zookeeper.advertise);
+}
+
+absl::Status SetJoinAsVoter(std::string_view text, bool* to) {
+  *to = text == "voter";
+  return *to || text == "learner" ? absl::OkStatus()
+                                  : InvalidValue(text, "must be learner or voter");
+}
+
+// Parses a list of the form 1=HOST:PORT,2=HOST:PORT,…
+absl::Status SetInitialCluster(std::string_view text, std::vector<InitialMember>* to) {
+  PANDO_RETURN_IF_ERROR(CheckList(text));
+  for (const std::string_view part : base::SplitList(text)) {
+    const size_t equals = part.find('=');
+    if (equals == std::string_view::npos)
+      return InvalidValue(text, "expected ID=HOST:PORT,ID=HOST:PORT,…");
+    InitialMember member;
+    PANDO_RETURN_IF_ERROR(SetId(part.substr(0, equals), &member.id));
+    PANDO_RETURN_IF_ERROR(SetAdvertise(base::TrimBlanks(part.substr(equals + 1)), &member.peer));
+    for (const InitialMember& other : *to) {
+      if (other.id == member.id) return InvalidValue(text, "contains an id twice");
+      if (other.peer == member.peer) return InvalidValue(text, "contains an address twice");
+    }
+    to->push_back(std::move(member));
+  }
+  if (to->size() > model::kVotersMax) {
+    return InvalidValue(text,
+                        absl::StrCat("an ensemble has at most ", model::kVotersMax, " voters"));
+  }
+  std::sort(to->begin(), to->end(),
+            [](const InitialMember& a, const InitialMember& b) { return a.id < b.id; });
+  return absl::OkStatus();
+}
+
+// Parses a list of the form HOST:PORT,HOST:PORT,…
+absl::Status SetJoin(std::string_view text, std::vector<Address>* to) {
+  PANDO_RETURN_IF_ERROR(CheckList(text));
+  for (const std::string_view part : base::SplitList(text)) {
+    Address address;
+    PANDO_RETURN_IF_ERROR(SetAdvertise(part, &address));
+    if (std::find(to->begin(), to->end(), address) != to->end()) {
+      return InvalidValue(text, "contains an address twice");
+    }
+    to->push_back(std::move(address));
+  }
+  return absl::OkStatus();
+}
+
+// A server that listens on all interfaces is advertised by its host name.
+Address DefaultAdvertiseAddress(const Address& listen) {
+  if (!listen.is_wildcard()) return listen;
+  char host[256] = "localhost";
+  if (gethostname(host, sizeof host - 1) != 0 || host[0] == 0) return {"localhost", listen.port};
+  return {host, listen.port};
+}
+
+absl::Status CompletePorts(Config& config) {
+  struct ListeningPort {
+    Address listen;
+    const char* name;
+  };
+  std::vector<ListeningPort> ports;
+  for (const auto& [port, name] :
+       {std::pair(&config.ports.client, "client"), std::pair(&config.ports.peer, "peer"),
+        std::pair(&config.ports.http, "http"), std::pair(&config.ports.zookeeper, "zookeeper")}) {
+    // The port 0 means that the flag --advertise-… was not given: a given address never has it.
+    if (port->advertise.port == 0) port->advertise = DefaultAdvertiseAddress(port->listen);
+    ports.push_back({port->listen, name});
+  }
+  if (config.ports.zookeeper_tls) ports.push_back({*config.ports.zookeeper_tls, "zookeeper-tls"});
+  for (auto first = ports.begin(); first != ports.end(); ++first) {
+    for (auto other = first + 1; other != ports.end(); ++other) {
+      if (other->listen != first->listen) continue;
+      return absl::InvalidArgumentError(
+          absl::StrCat("--listen-", first->name, " and --listen-", other->name, " are both ",
+                       first->listen.ToString(), ": use different ports"));
+    }
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CompleteCluster(ParsedFlags* parsed) {
+  Config& config = parsed->config;
+  std::vector<InitialMember>& members = config.initial_cluster;
+  if (!config.join.empty()) {
+    if (!members.empty()) {
+      return absl::InvalidArgumentError(
+          "--join and --initial-cluster exclude each other: a server joins an ensemble or forms "
+          "one");
+    }
+    if (std::find(config.join.begin(), config.join.end(), config.ports.peer.advertise) !=
+        config.join.end()) {
+      return absl::InvalidArgumentError(
+          absl::StrCat("--join names ", config.ports.peer.advertise.ToString(),
+                       ", this server itself: it must name other servers"));
+    }
+    return absl::OkStatus();
+  }
+  if (members.empty()) members = {{config.id, config.ports.peer.advertise}};
+  const auto self = std::find_if(members.begin(), members.end(),
+                                 [&](const InitialMember& m) { return m.id == config.id; });
+  if (self == members.end()) {
+    return absl::InvalidArgumentError(absl::StrCat("--initial-cluster does not name --id ",
+                                                   config.id.value(), ": add ", config.id.value(),
+                                                   "=", config.ports.peer.advertise.ToString()));
+  }
+  if (!parsed->given.contains("advertise-peer")) config.ports.peer.advertise = self->peer;
+  if (self->peer != config.ports.peer.advertise) {
+    return absl::InvalidArgumentError(
+        absl::StrCat("--initial-cluster says ", config.id.value(), "=", self->peer.ToString(),
+                     " but --advertise-peer says ", config.ports.peer.advertise.ToString(),
+                     ": make them the same"));
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+std::vector<Flag> MemberFlags(Config& config) {
+  return {
+      {"id", "ID", Bind(&config.id, SetId),
+       "Number of this server, 1 to 65535. Must be unique in its ensemble, and cannot change once "
+       "the data directory exists"},
+      {"data-dir", "DIR", Bind(&config.data_dir, SetText),
+       "Directory for the server's data. Created if missing"},
+
+      {"listen-client", "HOST:PORT",
+       WithDefault("127.0.0.1:7400", Bind(&config.ports.client.listen, SetAddress)),
+       "Address for clients (gRPC)"},
+      {"listen-peer", "HOST:PORT",
+       WithDefault("127.0.0.1:7401", Bind(&config.ports.peer.listen, SetAddress)),
+       "Address for the other servers of the ensemble (gRPC)"},
+      {"listen-http", "HOST:PORT",
+       WithDefault("127.0.0.1:7402", Bind(&config.ports.http.listen, SetAddress)),
+       "Address for health checks and metrics (HTTP)"},
+      {"listen-zookeeper", "HOST:PORT",
+       WithDefault("127.0.0.1:7403", Bind(&config.ports.zookeeper.listen, SetAddress)),
+       "Address for ZooKeeper clients"},
+      {"listen-zookeeper-tls", "HOST:PORT", BindOptionalPort(&config.ports.zookeeper_tls),
+       "Address for ZooKeeper clients with TLS, which uses --tls-cert and --tls-client-ca. "
+       "Disabled by default"},
+      {"listen-zookeeper-admin", "HOST:PORT", BindOptionalPort(&config.ports.zookeeper_admin),
+       "Address for all of /commands, as on ZooKeeper's AdminServer: without TLS, and whatever "
+       "--zookeeper-words says. May be the same as --listen-http. Disabled by default"},
+      {"advertise-client", "HOST:PORT", Bind(&config.ports.client.advertise, SetAdvertise),
+       "Address at which others reach the client port. Default: --listen-client"},
+      {"advertise-peer", "HOST:PORT", Bind(&config.ports.peer.advertise, SetAdvertise),
+       "Address at which the other servers reach the peer port. Default: this server's address in "
+       "--initial-cluster, or else --listen-peer"},
+      {"advertise-http", "HOST:PORT", Bind(&config.ports.http.advertise, SetAdvertise),
+       "Address at which others reach the HTTP port. Default: --listen-http"},
+      {"advertise-zookeeper", "HOST:PORT", Bind(&config, SetAdvertiseZooKeeper),
+       "Address at which others reach the ZooKeeper port, or none to leave it out of "
+       "/zookeeper/config. Default: --listen-zookeeper"},
+      {"initial-cluster", "ID=HOST:PORT,…", Bind(&config.initial_cluster, SetInitialCluster),
+       "Peer addresses of the servers that form a new ensemble. Default: only this server. Used "
+       "only at the first start"},
+      {"join", "HOST:PORT,…", Bind(&config.join, SetJoin),
+       "Peer addresses of an existing ensemble to join as a learner, instead of --initial-cluster. "
+       "Ignored once this server is a member"},
+      {"join-as", "ROLE",
+       WithDefault(config.replica.joins_as_voter ? "voter" : "learner",
+                   Bind(&config.replica.joins_as_voter, SetJoinAsVoter)),
+       "With --join: learner, or voter to get a vote as soon as this server has caught up"},
+      {"self-repair", "SWITCH", BindSwitch(&config.replica.self_repair),
+       "Rebuild a lost or damaged data directory from its own files or from the other servers, and "
+       "take this member's place again: on or off"},
+  };
+}
+
+absl::Status CompleteMemberFlags(ParsedFlags* parsed) {
+  PANDO_RETURN_IF_ERROR(CompletePorts(parsed->config));
+  return CompleteCluster(parsed);
+}
+
+}  // namespace pando::server

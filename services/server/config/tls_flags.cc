@@ -1,0 +1,112 @@
+// The flags for TLS: certificates, keys, and whom to trust.
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "base/host_name.h"
+#include "base/text.h"
+#include "config/flags.h"
+
+namespace pando::server {
+namespace {
+
+// Parses a list of the form HOST,*.DOMAIN,…
+absl::Status SetNames(std::string_view text, std::vector<std::string>* to) {
+  PANDO_RETURN_IF_ERROR(CheckList(text));
+  for (const std::string_view part : base::SplitList(text)) {
+    const std::string_view pattern = part.starts_with("*.") ? "*." : "";
+    const std::string host = base::CanonicalHost(part.substr(pattern.size()));
+    const bool is_host = !host.empty() && std::all_of(host.begin(), host.end(), [](char c) {
+      return absl::ascii_isalnum(static_cast<unsigned char>(c)) || absl::StrContains("-_.:", c);
+    });
+    if (!is_host) return InvalidValue(text, "expected host names, or patterns like *.example.com");
+    to->push_back(absl::StrCat(base::View(pattern), host));
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+std::vector<Flag> TlsFlags(Config& config) {
+  return {
+      {"tls-cert", "FILE", BindFile(&config.client_tls.certificate),
+       "PEM certificate of this server for clients. Enables TLS on the client and HTTP ports. "
+       "Reloaded when it changes, and on SIGHUP"},
+      {"tls-key", "FILE", Bind(&config.client_tls.key, SetFile), "PEM private key of --tls-cert"},
+      {"tls-key-password", "SOURCE",
+       BindPassword(&config.client_tls.key_password, "ssl.keyStore.password"),
+       "Where the password of --tls-key is, if that is encrypted or a key store (JKS or PKCS #12): "
+       "file:PATH, env:NAME, or zookeeper:PATH of a zoo.cfg"},
+      {"tls-client-ca", "FILE", BindFile(&config.client_tls.ca),
+       "PEM certificates of CAs. Clients must present a certificate from one of them"},
+      {"tls-client-ca-password", "SOURCE",
+       BindPassword(&config.client_tls.ca_password, "ssl.trustStore.password"),
+       "Where the password of --tls-client-ca is, if that is a key store"},
+      {"tls-client-crl", "FILE", BindFile(&config.client_tls.crl),
+       "Revocation lists for the certificates of clients, with a current one from each CA. "
+       "Reloaded when it changes"},
+      {"http-tls", "SWITCH", BindSwitch(&config.http_uses_tls),
+       "Whether --tls-cert enables TLS on the HTTP port too: on or off"},
+      {"http-tls-client-ca", "FILE", BindFile(&config.http_client_ca),
+       "PEM certificates of CAs for clients of the HTTP port. Without it, anyone who can reach the "
+       "port can use it"},
+      {"peer-tls-cert", "FILE", BindFile(&config.peer_tls.certificate),
+       "PEM certificate of this server for the other servers. Its names must include the host of "
+       "--advertise-peer. Enables TLS between servers"},
+      {"peer-tls-key", "FILE", Bind(&config.peer_tls.key, SetFile),
+       "PEM private key of --peer-tls-cert"},
+      {"peer-tls-key-password", "SOURCE",
+       BindPassword(&config.peer_tls.key_password, "ssl.quorum.keyStore.password"),
+       "Where the password of --peer-tls-key is"},
+      {"peer-tls-ca", "FILE", Bind(&config.peer_tls.ca, SetFile),
+       "PEM certificates of the CAs that issued the servers' certificates"},
+      {"peer-tls-ca-password", "SOURCE",
+       BindPassword(&config.peer_tls.ca_password, "ssl.quorum.trustStore.password"),
+       "Where the password of --peer-tls-ca is"},
+      {"peer-tls-crl", "FILE", BindFile(&config.peer_tls.crl),
+       "Revocation lists for the certificates of servers"},
+      {"peer-tls-verify-hosts", "SWITCH", BindSwitch(&config.peer_tls.verify_hosts),
+       "Whether a server's certificate must name its host: on or off"},
+      {"peer-names", "NAME,…",
+       Bind(&config.peer.names, SetNames, [&] { return ItemCount(config.peer.names.size()); }),
+       "Host names, or *.DOMAIN, of which a peer's certificate must have one. Without it, anyone "
+       "with a certificate from --peer-tls-ca can act as a server"},
+  };
+}
+
+absl::Status CheckTlsFlags(const Config& config) {
+  const tls::Files& client = config.client_tls;
+  if (client.certificate.empty() != client.key.empty()) {
+    return absl::InvalidArgumentError("--tls-cert and --tls-key must be used together");
+  }
+  for (const auto& [ca, flag] : {std::pair(&client.ca, "--tls-client-ca"),
+                                 std::pair(&client.key_password, "--tls-key-password"),
+                                 std::pair(&config.http_client_ca, "--http-tls-client-ca")}) {
+    if (ca->empty() || !client.certificate.empty()) continue;
+    return absl::InvalidArgumentError(absl::StrCat(flag, " requires --tls-cert and --tls-key"));
+  }
+  if (client.ca.empty() && !(client.crl + client.ca_password).empty()) {
+    return absl::InvalidArgumentError(
+        "--tls-client-crl and --tls-client-ca-password require --tls-client-ca");
+  }
+  if (!config.http_uses_tls && !config.http_client_ca.empty()) {
+    return absl::InvalidArgumentError("--http-tls-client-ca cannot be used with --http-tls off");
+  }
+  if (config.ports.zookeeper_tls && client.certificate.empty()) {
+    return absl::InvalidArgumentError("--listen-zookeeper-tls requires --tls-cert and --tls-key");
+  }
+  const tls::Files& peer = config.peer_tls;
+  const bool all = !peer.certificate.empty() && !peer.key.empty() && !peer.ca.empty();
+  if (!config.peer.names.empty() && !all) {
+    return absl::InvalidArgumentError(
+        "--peer-names needs --peer-tls-cert, --peer-tls-key and --peer-tls-ca");
+  }
+  if (all || peer == tls::Files()) return absl::OkStatus();
+  return absl::InvalidArgumentError(
+      "--peer-tls-cert, --peer-tls-key and --peer-tls-ca must be used together");
+}
+
+}  // namespace pando::server

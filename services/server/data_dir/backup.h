@@ -1,0 +1,25 @@
+// Backup: makes a backup from the data dir of a server that is not running, without writing to it.
+#ifndef PANDO_DATA_DIR_BACKUP_H_
+#define PANDO_DATA_DIR_BACKUP_H_
+
+#include <cstdint>
+
+#include "config/config.h"
+
+namespace pando::server {
+
+enum class BackupOf : uint8_t {
+  // The backup has the stored tree with every later entry of the log applied to it. A server does
+  // not record which of those entries were committed, and leaving out the doubtful ones would lose
+  // acknowledged writes. If the tree is damaged, the newest snapshot takes its place.
+  kTreeAndLog,
+  kTree,  // the stored tree alone
+};
+
+// Runs pandod --backup and --backup-tree: writes the backup to stdout. Returns the exit status: 0,
+// or 1 after printing the reason.
+int BackUpDataDir(const Config& config, BackupOf what);
+
+}  // namespace pando::server
+
+#endif  // PANDO_DATA_DIR_BACKUP_H_

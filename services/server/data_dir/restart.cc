@@ -1,0 +1,121 @@
+#include "data_dir/restart.h"
+
+#include <dirent.h>
+#include <signal.h>
+#include <sys/prctl.h>
+#include <unistd.h>
+
+#include <array>
+#include <cerrno>
+#include <chrono>
+#include <cstdlib>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
+#include "base/check.h"
+#include "base/log.h"
+#include "posix/clock.h"
+#include "posix/descriptor.h"
+
+namespace pando::server {
+namespace {
+
+// The value of this environment variable has one line for each RestartField. The last field, kWhat,
+// may have several lines.
+constexpr char kRestartVariable[] = "PANDOD_RESTART";
+enum RestartField : size_t { kRestarts, kInherited, kProcessName, kPart, kWhat, kRestartFields };
+
+constexpr base::Duration kQuickRestart = std::chrono::minutes(1);
+
+std::vector<int> OpenDescriptors() {
+  std::vector<int> open;
+  DIR* const dir = ::opendir("/proc/self/fd");
+  if (dir == nullptr) return open;
+  while (const dirent* entry = ::readdir(dir)) {
+    int descriptor = 0;
+    if (absl::SimpleAtoi(entry->d_name, &descriptor) && descriptor != ::dirfd(dir)) {
+      open.push_back(descriptor);
+    }
+  }
+  ::closedir(dir);
+  return open;
+}
+
+// Closes all descriptors except those in the list `kept`. The new program has to do this, because
+// libraries open sockets without O_CLOEXEC, and other threads go on doing so until the exec.
+void CloseAllBut(const std::string& kept) {
+  const std::set<std::string> numbers = absl::StrSplit(kept, ',');
+  for (const int descriptor : OpenDescriptors()) {
+    if (!numbers.contains(absl::StrCat(descriptor))) ::close(descriptor);
+  }
+}
+
+}  // namespace
+
+Restart::Restart(char* const* argv) : argv_(argv), started_(posix::Now()) {
+  const char* const value = std::getenv(kRestartVariable);
+  const std::vector<std::string> fields =
+      absl::StrSplit(value != nullptr ? value : "", absl::MaxSplits('\n', kWhat));
+  ::unsetenv(kRestartVariable);
+  uint32_t part = 0;
+  if (fields.size() != kRestartFields || !absl::SimpleAtoi(fields[kRestarts], &restarts_) ||
+      !absl::SimpleAtoi(fields[kPart], &part) ||
+      part > static_cast<uint32_t>(DamagedPart::kIdentity)) {
+    inherited_ = absl::StrJoin(OpenDescriptors(), ",");
+    return;
+  }
+  inherited_ = fields[kInherited];
+  CloseAllBut(inherited_);
+  // The kernel has named this process "exe", after /proc/self/exe, so it gets its earlier name
+  // back.
+  ::prctl(PR_SET_NAME, fields[kProcessName].c_str());
+  cause_ = Damage{static_cast<DamagedPart>(part), fields[kWhat]};
+}
+
+void Restart::Request(Damage damage) {
+  {
+    const base::MutexLock lock(&mutex_);
+    if (!requested_) requested_ = damage;
+    ::kill(::getpid(), SIGHUP);
+    while (!forbidden_) forbidden_changed_.Wait(&mutex_);
+  }
+  base::Fatal(damage.what);
+}
+
+void Restart::Forbid() {
+  const base::MutexLock lock(&mutex_);
+  forbidden_ = true;
+  forbidden_changed_.NotifyAll();
+}
+
+void Restart::RunIfRequested() {
+  const base::MutexLock lock(&mutex_);
+  if (!requested_) return;
+  const std::string what = requested_->what.substr(0, base::kLogValueBytesMax);
+  const int restarts = posix::Now() - started_ < kQuickRestart ? restarts_ + 1 : 1;
+  if (restarts > kQuickRestartsMax) {
+    base::Fatal(absl::StrCat(what, "; damage has come back after each of ", kQuickRestartsMax,
+                             " repairs in a row: replace the disk"));
+  }
+  base::Log(base::Severity::kError, "restarting to repair the data directory", {{"damage", what}});
+  std::array<char, 16> name{};
+  ::prctl(PR_GET_NAME, name.data());
+  std::string variable =
+      absl::StrCat(kRestartVariable, "=", restarts, "\n", inherited_, "\n", name.data(), "\n",
+                   static_cast<int>(requested_->part), "\n", what);
+  // The variable is passed in a copy of the environment. setenv is not safe here, because other
+  // threads may be reading the environment.
+  std::vector<char*> variables = {variable.data()};
+  for (char** other = environ; *other != nullptr; ++other) variables.push_back(*other);
+  variables.push_back(nullptr);
+  ::execve("/proc/self/exe", argv_, variables.data());
+  const absl::Status failed = posix::ErrnoStatus(errno, "execute", "/proc/self/exe");
+  base::Fatal(absl::StrCat(what, "; cannot restart: ", failed.message()));
+}
+
+}  // namespace pando::server

@@ -1,0 +1,61 @@
+// Opens a data dir: lock, identity, tree and WAL, in this order, and loads what the replica starts
+// with. Parts that are damaged or do not match each other are repaired if --self-repair allows it
+// (docs/repair.md). Otherwise they are refused, and the error names them.
+#ifndef PANDO_DATA_DIR_START_H_
+#define PANDO_DATA_DIR_START_H_
+
+#include <functional>
+#include <memory>
+#include <optional>
+
+#include "base/status.h"
+#include "base/time.h"
+#include "config/config.h"
+#include "data_dir/damage.h"
+#include "model/ids.h"
+#include "posix/lock.h"
+#include "posix/posix_disk.h"
+#include "replica/replica.h"
+#include "store/data_dir.h"
+#include "store/state.h"
+#include "wal/wal.h"
+
+namespace pando::server {
+
+// Everything that was opened. Members are destroyed in reverse order: the lock is released last.
+struct Opened {
+  std::unique_ptr<posix::PosixDisk> disk;
+  std::unique_ptr<posix::Lock> lock;
+  std::unique_ptr<store::DataDir> data_dir;
+  store::State state;
+  std::unique_ptr<wal::Wal> wal;
+  model::StartCount start;
+  replica::Recovered recovered;
+  model::Revision last_entry;  // the last entry in the WAL
+};
+
+// A running server gives the `record` of its damage, which must outlive the state.
+store::StateOptions StateOptionsOf(const Config& config, DamageRecord* record = nullptr);
+
+struct OpenOptions {
+  // Called after every sync of the WAL with the time it took.
+  std::function<void(base::Duration)> on_sync;
+  // Hears of all damage but that in segments of the WAL which stay. Must outlive the result.
+  DamageRecord* record = nullptr;
+  // What made the server restart. A tree or log that it names is not used again.
+  std::optional<Damage> known;
+  // The state that this process has just restored into the data dir, or null.
+  std::unique_ptr<machine::Machine> restored;
+};
+
+// Opens the data dir, or creates it. Returns RESOURCE_EXHAUSTED if the disk is full, after deleting
+// what earlier crashes left.
+absl::StatusOr<Opened> OpenDataDir(const Config& config, OpenOptions options);
+
+// Run pandod --check and --recover. Return the exit status: 0, or 1 after printing what is damaged.
+int CheckDataDir(const Config& config);
+int RecoverDataDir(const Config& config);
+
+}  // namespace pando::server
+
+#endif  // PANDO_DATA_DIR_START_H_

@@ -1,0 +1,117 @@
+#include "from_zookeeper/waiting_ports.h"
+
+#include <optional>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "base/text.h"
+#include "posix/clock.h"
+#include "process/version.h"
+
+namespace pando::server {
+namespace {
+
+absl::StatusOr<net::TlsSockets::Source> LoadOnce(const tls::Files& files) {
+  if (files.certificate.empty()) return net::TlsSockets::Source();
+  const absl::StatusOr<tls::Material> loaded = tls::Load(files);
+  if (!loaded.ok()) return loaded.status();
+  const net::TlsSockets::Source source =
+      [material = std::make_shared<const tls::Material>(*loaded)] { return material; };
+  return source;
+}
+
+}  // namespace
+
+WaitingPorts::WaitingPorts(const Config* config)
+    : config_(*config), metrics_(kVersion, {}), refusals_("http", posix::Now) {}
+
+absl::Status WaitingPorts::Open() {
+  const migration::ReplacedServer& replaced = *config_.replaced;
+  // These ports are opened and closed again, only to check that they are free. Flags may have moved
+  // Pando's ports away from ZooKeeper's, but ZooKeeper's ports must be free all the same.
+  for (const std::optional<Address>& address :
+       {replaced.client, replaced.secure_client, std::optional(config_.ports.peer.listen),
+        std::optional(config_.ports.client.listen)}) {
+    if (address) PANDO_RETURN_IF_ERROR(Listen(*address, {}));
+    ports_.clear();
+  }
+  PANDO_RETURN_IF_ERROR(Listen(config_.ports.zookeeper.listen, {}));
+  if (config_.ports.zookeeper_tls)
+    PANDO_RETURN_IF_ERROR(Listen(*config_.ports.zookeeper_tls, config_.client_tls));
+  const auto tls = LoadOnce(config_.http_uses_tls ? config_.http_tls() : tls::Files());
+  if (!tls.ok()) return tls.status();
+  absl::StatusOr<HttpPorts> http = StartHttpPorts(
+      config_, {.metrics = &metrics_, .refusals = &refusals_, .now = posix::Now, .tls = *tls},
+      [this](zookeeper::CommandScope scope, const std::string& name, const CommandReply& reply) {
+        if (!GetOverview().serving()) return reply({503, "text/plain", "the server is starting\n"});
+        zookeeper::AdminCommands(config_.zookeeper.words, this).AnswerCommand(name, reply, scope);
+      });
+  if (!http.ok()) return http.status();
+  http_ = *std::move(http);
+  return absl::OkStatus();
+}
+
+absl::Status WaitingPorts::Listen(const Address& address, const tls::Files& files) {
+  const absl::StatusOr<net::TlsSockets::Source> tls = LoadOnce(files);
+  if (!tls.ok()) return tls.status();
+  const auto answer = [this](std::string_view input, X509*, const auto& reply) {
+    if (input.size() < zookeeper::kWordBytes) return false;
+    reply({AnswerWord(input)});
+    return true;
+  };
+  auto port = net::Responder::Start({.address = address.ToString(),
+                                     .name = "takeover",
+                                     .now = posix::Now,
+                                     .tls = *tls,
+                                     .answer = answer});
+  if (!port.ok()) {
+    return absl::UnavailableError(
+        absl::StrCat(port.status().message(), "; if ZooKeeper still runs, stop it first"));
+  }
+  ports_.push_back(*std::move(port));
+  return absl::OkStatus();
+}
+
+void WaitingPorts::SetReady(uint64_t zxid, std::string state) {
+  using Role = model::EnsembleStatus::Role;
+  const base::MutexLock lock(&mutex_);
+  state_ = std::move(state);
+  metrics_.RecordTurn(posix::Now());
+  metrics_.status().Publish({.role = config_.join.empty() ? Role::kFollower : Role::kLearner,
+                             .applied = model::Revision(zxid),
+                             .members = config_.replaced->servers.size()});
+}
+
+zookeeper::Overview WaitingPorts::GetOverview() {
+  const model::ServerStatus status = metrics_.status().Read(posix::Now()).server;
+  return {.facts = {.version = kVersion,
+                    .server = config_.id,
+                    .data_dir = config_.data_dir,
+                    .status = status,
+                    .serving = status.not_serving.empty()},
+          .zxid = status.applied,
+          .now = posix::WallNow(),
+          .port = config_.ports.zookeeper.listen.port,
+          .watches = &no_watches_};
+}
+
+std::string WaitingPorts::AnswerWord(std::string_view request) {
+  using zookeeper::Word;
+  const std::optional<Word> word = zookeeper::WordOf(request);
+  const base::MutexLock lock(&mutex_);
+  if (!word || state_.empty()) return "";
+  // `isro` is not answered with "rw", because a read-only client would then leave its server for
+  // this one, which cannot serve it.
+  if (word == Word::kIsro) return "null";
+  std::string answer;
+  zookeeper::AdminCommands(config_.zookeeper.words, this).AnswerWord(*word, [&](std::string text) {
+    answer = std::move(text);
+  });
+  if ((word == Word::kSrvr || word == Word::kStat) &&
+      zookeeper::IsEnabled(*word, config_.zookeeper.words)) {
+    absl::StrAppend(&answer, "Takeover: ", base::Printable(state_), "\n");
+  }
+  return answer;
+}
+
+}  // namespace pando::server

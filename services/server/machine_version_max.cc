@@ -1,9 +1,0 @@
-#include "model/machine_version.h"
-#include "server/machine_version.h"
-
-namespace pando::server {
-
-// Alone in its file: a binary that defines its own takes nothing from this one.
-const uint32_t kMachineVersionMax = model::kNewestVersion;
-
-}  // namespace pando::server

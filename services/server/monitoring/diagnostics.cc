@@ -1,0 +1,129 @@
+#include "monitoring/diagnostics.h"
+
+#include <algorithm>
+#include <chrono>
+#include <nlohmann/json.hpp>
+
+#include "absl/strings/str_cat.h"
+#include "acl/scheme.h"
+#include "admin/process.h"
+#include "posix/clock.h"
+#include "process/memory_limit.h"
+#include "tls/certificate.h"
+#include "tls/openssl.h"
+
+namespace pando::server {
+namespace {
+
+int64_t WholeMilliseconds(base::Duration duration) {
+  return duration / std::chrono::milliseconds(1);
+}
+
+// Adds to `list` when a port's own certificate expires, and when its CA does. If the file has
+// several CAs, the one that lasts longest counts, because the file also has the old CA while that
+// is being replaced.
+void AddCertificates(const tls::Material* material, const char* own_flag, const char* ca_flag,
+                     nlohmann::json* list) {
+  if (material == nullptr) return;
+  list->push_back({{"flag", own_flag}, {"until_ms", material->first_to_end.not_after.ms}});
+  if (material->CaEndsFirst()) list->back()["chain_ca"] = material->first_to_end.subject;
+  const auto authorities = tls::ReadCertificates(material->ca_pem);
+  if (!authorities.ok()) return;
+  base::WallTime until;
+  for (const tls::X509Certificate& authority : *authorities) {
+    until = std::max(until, tls::Describe(authority.get()).not_after);
+  }
+  list->push_back({{"flag", ca_flag}, {"until_ms", until.ms}});
+}
+
+nlohmann::json DamageJson(const DamageRecord::Summary& damage) {
+  nlohmann::json json = {{"files", damage.files},
+                         {"last_seconds_ago", nullptr},
+                         {"last_part", nullptr},
+                         {"set_aside", damage.set_aside}};
+  if (!damage.last_part) return json;
+  json["last_seconds_ago"] = (posix::Now() - damage.last_at) / std::chrono::seconds(1);
+  json["last_part"] = PartName(*damage.last_part);
+  return json;
+}
+
+bool EveryoneAdministers(const Config& config) {
+  return std::any_of(config.access.administrators.begin(), config.access.administrators.end(),
+                     [](const model::AclEntry& entry) { return entry.identity == acl::kAnyone; });
+}
+
+}  // namespace
+
+Diagnostics::Diagnostics(const Config* config) : config_(*config) {
+  const std::vector<std::string>& schemes = config_.access.required_schemes;
+  // Required authentication keeps strangers out only if the scheme digest is not enough, because
+  // any user name and password make a valid digest identity.
+  const bool required = !schemes.empty() && std::find(schemes.begin(), schemes.end(),
+                                                      acl::kDigestScheme) == schemes.end();
+  const bool has_client_ca = !config_.client_tls.ca.empty();
+  const auto add = [this](const char* name, const Address& listen, bool authenticates) {
+    ports_.push_back({name, listen, authenticates, FindReach(listen)});
+  };
+  add("client", config_.ports.client.listen, required || has_client_ca);
+  add("peer", config_.ports.peer.listen, !config_.peer_tls.certificate.empty());
+  add("zookeeper", config_.ports.zookeeper.listen, required);
+  if (config_.ports.zookeeper_tls)
+    add("zookeeper-tls", *config_.ports.zookeeper_tls, required || has_client_ca);
+}
+
+void Diagnostics::RecordSync(base::Duration taken) { syncs_.Record(posix::Now(), taken); }
+
+std::string Diagnostics::ToJson(const CurrentState& current) const {
+  const model::ServerStatus& server = current.status.server;
+  nlohmann::json ports = nlohmann::json::array();
+  for (const ListeningPort& port : ports_) {
+    // The reach of a wildcard is looked up again, because it includes the addresses that the
+    // machine has got since the start.
+    const Reach reach = port.listen.is_wildcard() ? FindReach(port.listen) : port.reach_at_start;
+    ports.push_back({{"name", port.name},
+                     {"listen", port.listen.ToString()},
+                     {"reach", ReachName(reach)},
+                     {"authenticates", port.authenticates}});
+  }
+  nlohmann::json certificates = nlohmann::json::array();
+  AddCertificates(current.client_tls.get(), "tls-cert", "tls-client-ca", &certificates);
+  AddCertificates(current.peer_tls.get(), "peer-tls-cert", "peer-tls-ca", &certificates);
+  const admin::RecentSyncs::Summary syncs = syncs_.Summarize();
+  const admin::OpenFiles files = admin::CountOpenFiles();
+  const MemoryLimit memory = FindMemoryLimit();
+  nlohmann::json all = {
+      {"id", config_.id.value()},
+      {"cluster_id", absl::StrCat(absl::Hex(current.cluster, absl::kZeroPad16))},
+      {"not_serving", current.status.alive() ? server.not_serving : "its core loop is stuck"},
+      {"overloaded", server.overloaded},
+      {"disk", {{"free_bytes", server.disk_free_bytes}}},
+      {"disk_wait_ms", server.disk_wait_ms},
+      {"rejoining", server.rejoining},
+      {"damage", DamageJson(current.damage)},
+      {"lost_write_refusals", current.lost_write_refusals},
+      {"syncs",
+       {{"count", syncs.count},
+        {"slow", syncs.slow},
+        {"slow_above_ms", WholeMilliseconds(admin::RecentSyncs::kSlow)},
+        {"longest_ms", WholeMilliseconds(syncs.longest)},
+        {"idle_ms", WholeMilliseconds(posix::Now() - syncs.last)}}},
+      {"memory",
+       {{"tree_bytes", server.tree_bytes},
+        {"tree_bytes_max", server.tree_bytes_max},
+        {"resident_bytes", admin::ReadProcessMemory().resident},
+        {"limit_bytes", memory.bytes},
+        {"limit_source", memory.source}}},
+      {"files", {{"open", files.open}, {"max", files.max}}},
+      {"certificates", certificates},
+      {"everyone_administers", EveryoneAdministers(config_)},
+      {"ports", ports},
+      {"settings", config_.shared_settings},
+      {"time_ms", posix::WallNow().ms}};
+  if (server.nodes > 0) {
+    all["backup"] = {{"last_ms", server.last_backup.time.ms},
+                     {"max_age_ms", server.last_backup.age_max.count()}};
+  }
+  return all.dump(1, ' ', false, nlohmann::json::error_handler_t::replace) + "\n";
+}
+
+}  // namespace pando::server
