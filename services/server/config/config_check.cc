@@ -8,6 +8,7 @@
 #include <cstring>
 #include <filesystem>
 #include <string>
+#include <system_error>
 
 #include "absl/strings/str_cat.h"
 #include "base/read_file.h"
@@ -61,6 +62,28 @@ absl::Status TryPeerTls(const Config& config) {
                                    "--advertise-peer and --peer-tls-verify-hosts"));
 }
 
+// Returns the same path for all ways to name a folder, whether or not the folder exists. The result
+// is empty if the folder cannot be looked up.
+std::filesystem::path CanonicalFolder(std::filesystem::path folder) {
+  std::error_code error;
+  // weakly_canonical does not follow a link whose target does not exist.
+  const std::filesystem::path target = std::filesystem::read_symlink(folder, error);
+  if (!error) folder = folder.parent_path() / target;
+  return std::filesystem::weakly_canonical(std::filesystem::absolute(folder, error), error) / "";
+}
+
+// Returns true if one of the folders in the path `file` is `folder`.
+bool LeadsThrough(const std::filesystem::path& file, const std::filesystem::path& folder) {
+  const std::filesystem::path wanted = CanonicalFolder(folder);
+  if (wanted.empty()) return false;
+  std::filesystem::path reached;
+  for (const std::filesystem::path& name : file.parent_path()) {
+    reached /= name;
+    if (CanonicalFolder(reached) == wanted) return true;
+  }
+  return false;
+}
+
 absl::Status TryAuditLog(const std::string& path) {
   if (path.empty() || path == "-" || ::access(path.c_str(), W_OK) == 0) return absl::OkStatus();
   if (errno != ENOENT) return UnusableFile(path, std::strerror(errno));
@@ -90,7 +113,7 @@ absl::Status TryConfig(const Config& config) {
   PANDO_RETURN_IF_ERROR(TryPeerTls(config));
   // An audit log inside the data directory is not tried. That directory may not exist yet, and the
   // server creates it before it opens the audit log.
-  if (!config.audit_log.starts_with(config.data_dir))
+  if (!LeadsThrough(config.audit_log, config.data_dir))
     PANDO_RETURN_IF_ERROR(TryAuditLog(config.audit_log));
   if (!config.sasl.enabled()) return absl::OkStatus();
   return sasl::Authenticator::Start(config.sasl).status();
