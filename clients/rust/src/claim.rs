@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use tokio::time::{timeout, Instant};
 
+use crate::credentials::DENIED_PAUSE;
 use crate::exit::ExitGuard;
 use crate::session::ENDLESS;
 use crate::successors::REFUSED_PAUSE;
@@ -34,9 +35,24 @@ impl Service {
         Ok(LockResponse { header, ownership_path, fencing_token })
     }
 
-    /// Repeats the request until it is answered or the session has ended.
+    /// Returns the first answer. After a denial it keeps trying in the background until the session
+    /// ends, because the heartbeats would otherwise keep a place that nobody uses.
     async fn leave(self, session: Session, request: UnlockRequest) -> Result<()> {
-        let request = &request;
+        let left = self.try_leave(&session, &request).await;
+        if left.as_ref().is_err_and(Error::is_denial) {
+            runtime::spawn(async move {
+                while timeout(DENIED_PAUSE, session.life().ended()).await.is_err() {
+                    if !self.try_leave(&session, &request).await.is_err_and(|why| why.is_denial()) {
+                        break;
+                    }
+                }
+            });
+        }
+        left
+    }
+
+    /// Repeats the request until it is answered or the session has ended.
+    async fn try_leave(self, session: &Session, request: &UnlockRequest) -> Result<()> {
         let once = |connection, header| async move {
             let UnlockRequest { ownership_path, name, claim_id, .. } = request.clone();
             let header = Some(header);
@@ -72,6 +88,9 @@ pub(crate) struct Claim {
     service: Service,
     /// None once it has left.
     leaving: Option<UnlockRequest>,
+    /// Such a claim does not repeat a denied attempt to leave. Otherwise each attempt of a client
+    /// that is shut out would add a repetition.
+    was_denied_entry: bool,
     /// Empty until it is granted.
     pub place: LockResponse,
 }
@@ -103,6 +122,7 @@ impl Claim {
                 session: session.for_background().with_timeout(ENDLESS),
                 service,
                 leaving: Some(UnlockRequest { name, claim_id, ..Default::default() }),
+                was_denied_entry: false,
                 place: LockResponse::default(),
             };
             let enter = |connection, header| {
@@ -112,7 +132,9 @@ impl Claim {
                 async move { service.enter(connection, request).await.map_err(mark_busy) }
             };
             let patient = session.with_timeout(left().map_or(ENDLESS, |left| left + grace));
-            claim.place = match patient.call_on_each_link(enter).await {
+            let entered = patient.call_on_each_link(enter).await;
+            claim.was_denied_entry = entered.as_ref().is_err_and(Error::is_denial);
+            claim.place = match entered {
                 Err(error) if error.reason == Reason::NoNode || is_outdated(&error) => continue,
                 Err(error) if error.reason == Reason::Timeout && until.is_none() => continue,
                 entered => entered.map_err(|error| outage_unless_busy(error, &request.name))?,
@@ -212,9 +234,16 @@ async fn deletion(mut watch: Watch) -> Error {
 impl Drop for Claim {
     fn drop(&mut self) {
         if let Some(request) = self.leaving.take() {
-            let (leave, guard) =
-                (self.service.leave(self.session.clone(), request), ExitGuard::new());
-            runtime::spawn(async move { drop((leave.await, guard)) });
+            let (service, session, guard) = (self.service, self.session.clone(), ExitGuard::new());
+            let was_denied_entry = self.was_denied_entry;
+            runtime::spawn(async move {
+                let left = if was_denied_entry {
+                    service.try_leave(&session, &request).await
+                } else {
+                    service.leave(session, request).await
+                };
+                drop((left, guard));
+            });
         }
     }
 }

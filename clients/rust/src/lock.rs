@@ -160,8 +160,8 @@ impl Lock {
         }
     }
 
-    /// Gives the place up. May be repeated, and does nothing after a loss. After TIMEOUT, the
-    /// release continues in the background.
+    /// Gives the place up. May be repeated, and does nothing after a loss. After TIMEOUT or a
+    /// denial, the release continues in the background.
     pub async fn release(&self) -> Result<()> {
         stop_holding(&self.state, State::Releasing { _guard: ExitGuard::new() });
         let mut changes = self.state.subscribe();

@@ -100,6 +100,20 @@ async fn a_candidate_that_has_only_waited_comes_back_in_a_new_session() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn claims_that_were_denied_entry_leave_no_work_behind() {
+    let mut world = World::new().await;
+    let (space, server) = (format!("{}/shop", world.root), world.leader());
+    let front = world.front(server);
+    world.ask(&format!("enclose {space}"));
+    let session = world.connect(Options::new([&front])).await;
+    for _ in 0..500 {
+        failed(session.lock(format!("{space}/lock")).await, Reason::PermissionDenied);
+    }
+    world.ask(&format!("calm {front}"));
+    world.end().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn objects_outlast_a_successor_that_is_refused() {
     let server = TestServer::new().unwrap();
     let identity = Arc::new(Mutex::new("digest:ann:secret"));

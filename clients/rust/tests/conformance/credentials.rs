@@ -6,13 +6,14 @@ use std::sync::atomic::{AtomicUsize, Ordering::SeqCst};
 use std::sync::{mpsc, Arc, Mutex};
 use std::time::{Duration, Instant};
 
+use pando::testing::TestServer;
 use pando::tonic::transport::ClientTlsConfig;
 use pando::v1::SetAclRequest;
 use pando::{parse_acl, Builder, CallbackResult, Event, Options, Reason, Session};
 use tokio::time::sleep;
 
 use crate::programs::{lines_with, logged};
-use crate::world::{eventually, failed, hasty, soon, took, until, World, PATIENCE};
+use crate::world::{eventually, exists, failed, hasty, soon, took, until, World, PATIENCE};
 
 const SECOND: Duration = Duration::from_secs(1);
 
@@ -193,6 +194,43 @@ async fn denials_renew_identities_calmly_and_keep_locks_and_waits() {
     });
     assert!(next.unwrap().is_held());
     assert_eq!(events.len(), 1);
+    world.end().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_denied_release_is_repeated() {
+    let world = World::new().await;
+    let users = IdentitiesFile::new(&world);
+    users.write("app:old");
+    let server = TestServer::with_flags([format!("--sasl-users={}", users.0.display())]).unwrap();
+    let vault = Arc::new(Mutex::new(("sasl:app:old", 0)));
+    let asked = vault.clone();
+    // The first heartbeat after the change comes long after the releases.
+    let options = Options { session_timeout: 3 * PATIENCE, ..server.options() };
+    let builder = Session::builder(options).identities_callback(move || {
+        let (identity, asks) = &mut *asked.lock().unwrap();
+        *asks += 1;
+        Ok(vec![identity.to_string()])
+    });
+    let session = builder.connect().await.unwrap();
+    let (released, dropped) =
+        (session.lock("/a").await.unwrap(), session.lock("/b").await.unwrap());
+    let places = [&released, &dropped].map(|lock| lock.ownership_path().to_owned());
+    users.write("app:newer");
+    let renewed = Options { identities: vec!["sasl:app:newer".into()], ..server.options() };
+    eventually("the server knows it", async || Session::connect(renewed.clone()).await.is_ok())
+        .await;
+
+    let asks = vault.lock().unwrap().1;
+    drop(dropped);
+    eventually("the drop is denied", async || vault.lock().unwrap().1 > asks).await;
+    failed(released.release().await, Reason::Unauthenticated);
+    vault.lock().unwrap().0 = "sasl:app:newer";
+    let other = Session::connect(renewed).await.unwrap();
+    for place in places {
+        eventually("the place is gone", async || !exists(&other, &place).await).await;
+    }
+    session.node("/").get().await.unwrap();
     world.end().await;
 }
 
