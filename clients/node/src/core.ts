@@ -26,13 +26,18 @@ import {
 import { RequestHeader, type ResponseHeader } from "./gen/pando/v1/common.js";
 import { GetRootRequest, NamespaceServiceService } from "./gen/pando/v1/namespace.js";
 import { SessionServiceService } from "./gen/pando/v1/session.js";
-import { WatchRequest, type WatchTarget } from "./gen/pando/v1/tree.js";
+import {
+  TreeServiceService,
+  WatchRequest,
+  type WatchTarget,
+  WhoAmIRequest,
+} from "./gen/pando/v1/tree.js";
 import type { Lease } from "./lease.js";
 import { Link } from "./link.js";
 import { type Answer, type Body, Operation } from "./operation.js";
 import { positive, type Settings } from "./options.js";
 import type { ReadOptions } from "./requests.js";
-import { findPreferred, type Move } from "./spreading.js";
+import { findPreferred, type Move, probe } from "./spreading.js";
 import { Connection } from "./stream.js";
 import { abortable, after, FOREVER, isEndless, onAbort, pause } from "./timers.js";
 import type { Watch } from "./watch.js";
@@ -221,13 +226,20 @@ export class Core implements Lease {
   }
 
   async #moveAfterDenial(link: Link, ended: AbortSignal): Promise<Move> {
+    const { settings } = this;
+    const address = this.#endpoints.current;
+    // The session must not give up a working link for identities that the server refuses.
+    const tryOut = (credentials: Credentials) => {
+      const [method, request] = [TreeServiceService.whoAmI, WhoAmIRequest.fromPartial({})];
+      return probe({ address, credentials }, settings, method, request, this.timeoutMs, ended);
+    };
     for (let denial = link.nextDenial(); ; ) {
       await abortable(denial, ended);
       denial = link.nextDenial(); // One that comes while the source is asked counts, too.
-      const credentials = await this.settings.credentials.renew(link.credentials, ended);
+      const credentials = await settings.credentials.renew(link.credentials, tryOut, ended);
       if (credentials !== undefined && !this.#closing) {
         this.#beginMove(link, "reconnects with new identities");
-        return { address: this.#endpoints.current, credentials };
+        return { address, credentials };
       }
     }
   }

@@ -1,9 +1,10 @@
 import { isDeepStrictEqual } from "node:util";
-import { LateAnswerError, lateAnswer, unavailable } from "./errors.js";
+import { LateAnswerError, type PandoError, UnauthenticatedError, unavailable } from "./errors.js";
 import { readIdentitiesFile, readTlsFiles } from "./files.js";
 import type { Log } from "./log.js";
 import type { Options } from "./options.js";
-import { abortable, after, pause } from "./timers.js";
+import { type Source, SourceCalls } from "./source.js";
+import { pause } from "./timers.js";
 import { Security } from "./tls.js";
 import { checkOptions, type Schema } from "./validation.js";
 
@@ -22,18 +23,10 @@ export interface Credentials {
   readonly identities: readonly string[];
 }
 
-/** Where the certificates or the identities come from. */
-interface Source<T> {
-  readonly kind: "fixed" | "file" | "callback";
-  /** The subject of its errors. */
-  readonly name: string;
-  get(): Promise<T>;
-}
-
 /** Gets the credentials for each connection of a session and of its successors. */
 export class CredentialSources {
-  readonly #tls: Source<Security>;
-  readonly #identities: Source<readonly string[]>;
+  readonly #tls: SourceCalls<Security>;
+  readonly #identities: SourceCalls<readonly string[]>;
   readonly #patienceMs: number;
   readonly #log: Log;
   /** The failure that was logged last. It is not logged again until a success. */
@@ -42,42 +35,63 @@ export class CredentialSources {
 
   /** `patienceMs` limits the wait for a source outside of an attempt to connect. */
   constructor(options: Options, patienceMs: number, log: Log) {
-    this.#tls = tlsSource(options);
-    this.#identities = identitiesSource(options);
+    this.#tls = new SourceCalls(tlsSource(options), patienceMs);
+    this.#identities = new SourceCalls(identitiesSource(options), patienceMs);
     this.#patienceMs = patienceMs;
     this.#log = log;
   }
 
   /** Whether a later connection may present other credentials. */
   get mayChange(): boolean {
-    return this.#tls.kind !== "fixed" || this.#identities.kind !== "fixed";
+    return this.#tls.source.kind !== "fixed" || this.#identities.source.kind !== "fixed";
   }
 
   /** Throws a RangeError that names a file which cannot be used. */
   async checkFiles(): Promise<void> {
-    for (const source of [this.#tls, this.#identities]) {
-      if (source.kind === "file") {
-        await within<unknown>(source, this.#patienceMs, new AbortController().signal);
+    for (const calls of [this.#tls, this.#identities]) {
+      if (calls.source.kind === "file") {
+        await calls.ask(this.#patienceMs, new AbortController().signal);
+        calls.forget();
       }
     }
   }
 
-  /** Asks both sources. Logs and throws UnavailableError if one fails or takes too long. */
+  /**
+   * Asks both sources. Logs and throws UnavailableError if one fails or takes too long. The next
+   * load takes an answer that has come too late for this one.
+   */
   async load(signal: AbortSignal, timeoutMs: number = this.#patienceMs): Promise<Credentials> {
     const [security, identities] = await Promise.all([
       this.#ask(this.#tls, timeoutMs, signal),
       this.#ask(this.#identities, timeoutMs, signal),
     ]);
+    this.#forgetCalls();
     this.#logged = undefined;
     return { security, identities };
   }
 
   /**
    * Asks for the identities after a denial of `denied`, until the source answers. Returns the
-   * credentials for a new connection, or undefined if the identities are the same.
+   * credentials for a new connection, or undefined if the identities are the same or `tryOut`
+   * returns an UnauthenticatedError for them.
    */
-  async renew(denied: Credentials, signal: AbortSignal): Promise<Credentials | undefined> {
-    while (this.#identities.kind !== "fixed") {
+  async renew(
+    denied: Credentials,
+    tryOut: (renewed: Credentials) => Promise<PandoError | undefined>,
+    signal: AbortSignal,
+  ): Promise<Credentials | undefined> {
+    const renewed = await this.#loadIfChanged(denied, signal);
+    const error = renewed && (await tryOut(renewed));
+    if (error instanceof UnauthenticatedError) {
+      this.#warn(`the server refuses the new identities: ${error.message}`);
+      return undefined;
+    }
+    this.#logged = undefined;
+    return renewed;
+  }
+
+  async #loadIfChanged(denied: Credentials, signal: AbortSignal): Promise<Credentials | undefined> {
+    while (this.#identities.source.kind !== "fixed") {
       const waitMs = this.#renewedAt + RENEWAL_PAUSE_MS - performance.now();
       await pause(Math.max(waitMs, 0), signal);
       this.#renewedAt = performance.now();
@@ -86,7 +100,7 @@ export class CredentialSources {
         const security = isDeepStrictEqual(identities, denied.identities)
           ? undefined
           : await this.#ask(this.#tls, this.#patienceMs, signal);
-        this.#logged = undefined;
+        this.#forgetCalls();
         return security && { security, identities };
       } catch {
         signal.throwIfAborted(); // Any other failure has been logged.
@@ -95,33 +109,33 @@ export class CredentialSources {
     return undefined;
   }
 
-  async #ask<T>(source: Source<T>, timeoutMs: number, signal: AbortSignal): Promise<T> {
+  async #ask<T>(calls: SourceCalls<T>, timeoutMs: number, signal: AbortSignal): Promise<T> {
     try {
-      return await within(source, timeoutMs, signal);
+      return await calls.ask(timeoutMs, signal);
     } catch (thrown) {
+      const isLate = thrown instanceof LateAnswerError;
+      if (!isLate) {
+        this.#forgetCalls();
+      }
       signal.throwIfAborted();
       const cause = thrown instanceof Error ? thrown.message : String(thrown);
-      const why =
-        thrown instanceof LateAnswerError ? thrown : unavailable(`${source.name} failed: ${cause}`);
-      if (why.message !== this.#logged) {
-        this.#logged = why.message;
-        this.#log("warn", `cannot get the credentials for a connection: ${why.message}`);
-      }
+      const why = isLate ? thrown : unavailable(`${calls.source.name} failed: ${cause}`);
+      this.#warn(why.message);
       throw why;
     }
   }
-}
 
-/** Returns the source's answer. One that comes too late is ignored. */
-async function within<T>(source: Source<T>, timeoutMs: number, signal: AbortSignal): Promise<T> {
-  let timer: NodeJS.Timeout | undefined;
-  const answer = new Promise<T>((resolve, reject) => {
-    timer = after(timeoutMs, () =>
-      reject(lateAnswer(`${source.name} did not finish within ${timeoutMs} ms`)),
-    );
-    source.get().then(resolve, reject);
-  });
-  return abortable(answer, signal).finally(() => clearTimeout(timer));
+  #forgetCalls(): void {
+    this.#tls.forget();
+    this.#identities.forget();
+  }
+
+  #warn(failure: string): void {
+    if (failure !== this.#logged) {
+      this.#logged = failure;
+      this.#log("warn", `cannot get the credentials for a connection: ${failure}`);
+    }
+  }
 }
 
 function tlsSource(options: Options): Source<Security> {

@@ -3,10 +3,11 @@
 import type { Address } from "./addresses.js";
 import type { Credentials } from "./credentials.js";
 import type { Endpoints } from "./endpoints.js";
+import type { PandoError } from "./errors.js";
 import { SyncRequest, TreeServiceService } from "./gen/pando/v1/tree.js";
 import type { Lease } from "./lease.js";
 import type { Settings } from "./options.js";
-import { Connection, Stream } from "./stream.js";
+import { Connection, type Method, Stream } from "./stream.js";
 import { abortable, pause } from "./timers.js";
 
 /**
@@ -41,19 +42,33 @@ export async function findPreferred(
 }
 
 /** Sync succeeds only on a server that has a leader and has caught up with it. */
-function serves(
-  { address, credentials }: Move,
+async function serves(
+  move: Move,
   settings: Settings,
   clusterId: bigint,
   signal: AbortSignal,
 ): Promise<boolean> {
+  const request = SyncRequest.fromPartial({ header: { clusterId } });
+  const { sync } = TreeServiceService;
+  const error = await probe(move, settings, sync, request, settings.attemptTimeoutMs, signal);
+  return error === undefined;
+}
+
+/** Makes one call on a connection of its own, without the session. Returns its error, if any. */
+export function probe<Q, A>(
+  { address, credentials }: Move,
+  settings: Settings,
+  method: Method<Q, A>,
+  request: Q,
+  timeoutMs: number,
+  signal: AbortSignal,
+): Promise<PandoError | undefined> {
   const connection = new Connection(address, settings, credentials, () => undefined);
-  const deadline = new Date(Date.now() + settings.attemptTimeoutMs);
-  let stream: Stream<SyncRequest, unknown> | undefined;
-  const answer = new Promise<boolean>((resolve) => {
-    const ended = (error?: Error) => resolve(error === undefined);
-    stream = new Stream(connection, TreeServiceService.sync, () => {}, ended, deadline);
-    stream.send(SyncRequest.fromPartial({ header: { clusterId } }));
+  const deadline = new Date(Date.now() + timeoutMs);
+  let stream: Stream<Q, A> | undefined;
+  const answer = new Promise<PandoError | undefined>((resolve) => {
+    stream = new Stream(connection, method, () => {}, resolve, deadline);
+    stream.send(request);
     stream.finish();
   });
   return abortable(answer, signal).finally(() => {

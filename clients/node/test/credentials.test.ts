@@ -6,6 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, test } from "node:test";
 import { setTimeout } from "node:timers/promises";
+import { CredentialSources } from "../src/credentials.js";
 import { readIdentitiesFile } from "../src/files.js";
 import {
   type Options,
@@ -148,6 +149,54 @@ test("a session outlasts identities that are refused at a reconnect", async () =
   assert.equal(session.state, "SUSPENDED");
   writeFileSync(identitiesFile, "digest:ann:secret");
   await until("RECONNECTED", session.events(), PATIENCE_MS);
+});
+
+test("a session keeps its link while new identities are refused", async () => {
+  const { ensemble, root } = world;
+  const shop = `${root}/shop`;
+  await ensemble.namespace("enclose", shop);
+  await ensemble.access("grant", shop, "ann:two");
+  const [identitiesFile, logger] = [newFile("digest:ann:one"), new Lines()];
+  const session = await world.connect(undefined, { ...PATIENT, identitiesFile, logger });
+  writeFileSync(identitiesFile, "digest:ann");
+  await failure(PermissionDeniedError, session.set(shop, "x"));
+  await eventually("a warning", () => logger.matching(/^warn/).length > 0);
+  assert.equal(session.state, "CONNECTED");
+  assert.match(`${logger.matching(/^warn/)}`, /refuses the new identities/);
+  await session.set(root, "x");
+
+  writeFileSync(identitiesFile, "digest:ann:two");
+  await eventually("a write", () => session.set(shop, "x").catch(() => false));
+  assert.equal(session.state, "CONNECTED");
+});
+
+test("an attempt takes the answer for which an earlier one has stopped waiting", async () => {
+  // Each call answers only once two more have begun, which is always after its own attempt.
+  const answers: (() => void)[] = [];
+  const identitiesCallback = () =>
+    new Promise<string[]>((resolve) => {
+      answers.push(() => resolve(["digest:ann:secret"]));
+      answers.at(-3)?.();
+    });
+  const options = { attemptTimeoutMs: 200, connectTimeoutMs: PATIENCE_MS, identitiesCallback };
+  await world.connect(undefined, options);
+});
+
+test("late answers of both callbacks are kept for the next connection, and no other", async () => {
+  const tls: ((answer: Tls) => void)[] = [];
+  const identities: ((answer: string[]) => void)[] = [];
+  const options = {
+    tlsCallback: () => new Promise<Tls>((resolve) => tls.push(resolve)),
+    identitiesCallback: () => new Promise<string[]>((resolve) => identities.push(resolve)),
+  };
+  const sources = new CredentialSources(options, PATIENCE_MS, () => {});
+  const load = () => sources.load(new AbortController().signal, 1);
+  await failure(UnavailableError, load());
+  identities[0]?.(["digest:ann:one"]);
+  await failure(UnavailableError, load());
+  tls[0]?.({});
+  assert.deepEqual((await load()).identities, ["digest:ann:one"]);
+  await failure(UnavailableError, load());
 });
 
 test("credentials_refused", async () => {
