@@ -87,15 +87,15 @@ absl::Status Claim::Release() {
   if (absl::Status status = core_->MayBlock(); !status.ok()) return status;
   const bool was_lost = lost_.stop_requested();
   released_ = true;
-  const absl::Status status =
-      core_->Await(core_->TimeoutOf(std::nullopt),
-                   [self = shared_from_this()](Core::Done done) { self->Leave(std::move(done)); });
+  const absl::Status status = core_->Await(
+      core_->TimeoutOf(std::nullopt),
+      [self = shared_from_this()](Core::Done done) { self->MakeWay(std::move(done)); });
   return was_lost || core_->has_ended() ? absl::OkStatus() : status;
 }
 
 void Claim::ReleaseAsync() {
   released_ = true;
-  core_->Post([self = shared_from_this()] { self->Leave([](const absl::Status&) {}); });
+  core_->Post([self = shared_from_this()] { self->MakeWay(); });
 }
 
 std::stop_token Claim::lost() {
@@ -109,6 +109,7 @@ std::stop_token Claim::lost() {
 void Claim::Wait() {
   if (core_->has_ended()) return Fail(core_->end());
   if (!options_.per_session) id_ = core_->NewClaimId();
+  InheritPlace();
   ownership_path_.clear();
   if (!mode_) return Wait(&v1::ElectionService::Stub::PrepareAsyncCampaign, v1::CampaignRequest());
   v1::LockRequest request;
@@ -146,6 +147,7 @@ void Claim::Wait(internal::UnaryMethod<Stub, Request, Response> method, Request 
     if (self->stopped_) return;
     if (status.ok()) return self->Granted(place->ownership_path(), place->fencing_token());
     if (ReasonOf(status) == Reason::kNoNode) return self->Wait();
+    self->was_denied_entry_ = IsDenial(status);
     self->Fail(ErrorOfWait(status, self->core_->Problem()));
   };
   const auto call = std::make_shared<RepeatedCall>(
@@ -267,10 +269,36 @@ void Claim::Stop() {
   if (auto call = wait_.lock()) core_->Post([call = std::move(call)] { call->End(Closed()); });
 }
 
-void Claim::MakeWay() {
-  Leave([self = shared_from_this()](const absl::Status& status) {
-    if (IsDenial(status)) self->core_->After(Access::kRetryPause, [self] { self->MakeWay(); });
+void Claim::MakeWay(Core::Done done) {
+  if (options_.per_session && !has_left_) {
+    InheritPlace();
+    core_->leaving_claims()[name_] = weak_from_this();
+  }
+  Leave([this, self = shared_from_this(), done = std::move(done)](const absl::Status& status) {
+    // Without this condition, each attempt of a client that is shut out would add a repetition.
+    const bool may_have_place = !was_denied_entry_ || has_inherited_place_;
+    if (!IsDenial(status) || !may_have_place) {
+      const auto leaving = core_->leaving_claims().find(name_);
+      if (leaving != core_->leaving_claims().end() && leaving->second.lock() == self) {
+        core_->leaving_claims().erase(leaving);
+      }
+    } else if (!std::exchange(is_repeat_scheduled_, true)) {
+      core_->After(Access::kRetryPause, [self] {
+        self->is_repeat_scheduled_ = false;
+        self->MakeWay();
+      });
+    }
+    if (done) done(status);
   });
+}
+
+void Claim::InheritPlace() {
+  if (!options_.per_session) return;
+  const auto leaving = core_->leaving_claims().extract(name_);
+  const std::shared_ptr<Claim> earlier = leaving ? leaving.mapped().lock() : nullptr;
+  if (earlier == nullptr || earlier.get() == this) return;
+  earlier->has_left_ = true;
+  has_inherited_place_ = true;
 }
 
 void Claim::Leave(Core::Done done) {

@@ -38,7 +38,7 @@ class Claim final : public std::enable_shared_from_this<Claim> {
   // Waits until it is held. After an error, the place is given up in the background. Call once.
   // `on_successor`: if the session is lost, waits for the next one and uses that.
   absl::Status Acquire(bool on_successor);
-  // Gives up the place, and waits for the answer.
+  // Gives up the place, and waits for the answer. After a denial, both go on in the background.
   absl::Status Release();
   void ReleaseAsync();
 
@@ -68,9 +68,13 @@ class Claim final : public std::enable_shared_from_this<Claim> {
   // Ends the wait, or reports the loss.
   void Fail(const absl::Status& why);
   void SignalLoss();
-  // Leaves the queue after a denial. A server of version 0.3.0 or older denies even that until the
-  // session has access again, so it is repeated.
-  void MakeWay();
+  // Leaves the queue, and passes the first answer to `done`. A server denies that while it refuses
+  // the session's password, and one of version 0.3.0 or older also while the session is shut out.
+  // The heartbeats would keep the place, so the request is repeated until the session ends.
+  void MakeWay(Core::Done done = nullptr);
+  // With per_session, all claims of a name share one place. Takes it over from an earlier claim
+  // that is still trying to leave it, whose next attempt would otherwise free it under this one.
+  void InheritPlace();
   // Stops to wait and to watch.
   void Stop();
   void Leave(Core::Done done);
@@ -89,7 +93,10 @@ class Claim final : public std::enable_shared_from_this<Claim> {
   std::shared_ptr<Subscription> watch_;
   bool was_held_ = false;
   bool stopped_ = false;
-  bool has_left_ = false;  // a server has confirmed it
+  bool has_left_ = false;  // a server has confirmed it, or a later claim has inherited the place
+  bool was_denied_entry_ = false;
+  bool has_inherited_place_ = false;
+  bool is_repeat_scheduled_ = false;  // of MakeWay
   Outcome acquired_;
   std::atomic<bool> released_{false};
   absl::Status loss_;  // set before lost_

@@ -185,12 +185,13 @@ void Core::LogLoad(const absl::Status& status) {
 
 void Core::OnDenied() {
   if (!options_.load_identities || link_ == nullptr) return;
-  search_.Reload([this](const Search::Credentials& loaded) {
+  const auto reloaded = [this](const Search::Credentials& loaded) {
     LogLoad(loaded.status);
     if (!loaded.status.ok() || loaded.identities == lease_.identities() || closing_) return;
     Log(absl::LogSeverity::kInfo, "the identities have changed: reconnecting with the new ones");
     link_->Fail(absl::OkStatus());
-  });
+  };
+  search_.Reload(link_->channel(), lease_.identities(), reloaded);
 }
 
 std::string Core::Problem() { return link_ != nullptr ? "" : search_.endpoints().Failures(); }

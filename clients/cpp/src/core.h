@@ -13,6 +13,7 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -39,6 +40,8 @@
 #include "watches.h"
 
 namespace pando::client {
+
+class Claim;
 
 class Core final : public std::enable_shared_from_this<Core> {
  public:
@@ -95,6 +98,8 @@ class Core final : public std::enable_shared_from_this<Core> {
   Lease& lease() { return lease_; }
   Succession& succession() { return succession_; }
   int64_t NewClaimId() { return ++last_claim_id_; }
+  // The claims with WaitOptions::per_session that are trying to leave their places, by name.
+  std::map<std::string, std::weak_ptr<Claim>>& leaving_claims() { return leaving_claims_; }
   void Log(absl::LogSeverity severity, const std::string& text);
   // Returns why the session has no server, or "" if it has one.
   std::string Problem();
@@ -113,7 +118,7 @@ class Core final : public std::enable_shared_from_this<Core> {
   void OnLoadFailed(const absl::Status& why);
   // Logs why the credentials could not be loaded, unless that has just been logged.
   void LogLoad(const absl::Status& status);
-  // Loads the identities again, and reconnects if they have changed.
+  // Loads the identities again, and reconnects if they have changed and the server accepts them.
   void OnDenied();
   // Leaves the server for `address`, without events. Returns false if that would do harm now.
   bool Move(const internal::Address& address);
@@ -159,6 +164,7 @@ class Core final : public std::enable_shared_from_this<Core> {
   Lease lease_;
   Succession succession_;
   int64_t last_claim_id_ = 0;
+  std::map<std::string, std::weak_ptr<Claim>> leaving_claims_;
   std::set<std::shared_ptr<RepeatedCall>> calls_;
   int waiting_calls_count_ = 0;
   absl::AnyInvocable<void(absl::Status)> opened_;  // null: it was called

@@ -4,12 +4,12 @@
 
 #include <atomic>
 #include <exception>
+#include <future>
 #include <thread>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "errors.h"
-#include "outcome.h"
 #include "pem.h"
 #include "utf8.h"
 
@@ -46,7 +46,6 @@ absl::Status LoadFailure(const char* what, const absl::Status& why) {
 struct CredentialsLoader::Callbacks {
   const LoadTls load_tls;
   const LoadIdentities load_identities;
-  std::atomic<size_t> running_count = 0;
 };
 
 // One call of both callbacks.
@@ -78,8 +77,11 @@ struct CredentialsLoader::Call {
 
   const std::chrono::steady_clock::time_point began = std::chrono::steady_clock::now();
   std::atomic<const char*> loading = "credentials";  // what the running callback returns
-  Loaded loaded;                                     // may be read once `outcome` is OK
-  Outcome outcome;
+  // These two may be read once the call has returned.
+  absl::Status status;
+  Loaded loaded;
+  std::promise<void> promise;
+  const std::future<void> returned = promise.get_future();
 };
 
 CredentialsLoader::CredentialsLoader(const Options& options)
@@ -89,33 +91,56 @@ CredentialsLoader::CredentialsLoader(const Options& options)
 absl::StatusOr<CredentialsLoader::Loaded> CredentialsLoader::Load(std::chrono::milliseconds timeout,
                                                                   const std::stop_token& stop) {
   if (!callbacks_->load_tls && !callbacks_->load_identities) return Loaded();
-  // An old call may never return, and what it has returned may have been renewed since.
-  if (call_ == nullptr || call_->age() > call_age_max_) {
-    if (callbacks_->running_count >= kRunningCallsMax) {
+  std::shared_ptr<Call> call = TakeLateCall();
+  if (call == nullptr) {
+    RemoveReturnedCalls();
+    const bool is_full = running_.size() >= kRunningCallsMax;
+    if (!is_full) StartCall();
+    call = returns_->Next(stop, timeout).value_or(nullptr);
+    if (call == nullptr && is_full) {
       return NoServer(absl::StrCat("cannot load the credentials: ", kRunningCallsMax,
                                    " calls of their callback have not returned"));
     }
-    ++callbacks_->running_count;
-    call_ = std::make_shared<Call>();
-    std::thread([callbacks = callbacks_, call = call_] {
-      pthread_setname_np(pthread_self(), "pando-load");
-      const absl::Status status = call->Run(*callbacks);
-      --callbacks->running_count;
-      call->outcome.Set(status);
-    }).detach();
+    if (call == nullptr) {
+      return LoadFailure(running_.back()->loading,
+                         NoServer("the callback has not returned in time"));
+    }
   }
-  const absl::Status status = call_->outcome.Wait(timeout, stop);
-  // A call's own errors have other codes than these, with which the wait ends early.
-  if (absl::IsDeadlineExceeded(status) || absl::IsCancelled(status)) {
-    return LoadFailure(call_->loading, NoServer("the callback has not returned in time"));
-  }
-  const std::shared_ptr<Call> call = std::exchange(call_, nullptr);
-  if (!status.ok()) return status;
+  returns_ = std::make_shared<Returns>();
+  if (!call->status.ok()) return call->status;
   return std::move(call->loaded);
 }
 
 void CredentialsLoader::Finish() {
-  if (call_ != nullptr) call_->outcome.Wait(kCallBlockedAfter - call_->age()).IgnoreError();
+  RemoveReturnedCalls();
+  for (const std::shared_ptr<Call>& call : running_) {
+    call->returned.wait_until(running_.front()->began + kCallBlockedAfter);
+  }
+}
+
+std::shared_ptr<CredentialsLoader::Call> CredentialsLoader::TakeLateCall() {
+  while (returns_->size() > 0) {
+    std::shared_ptr<Call> call = *returns_->Next();
+    // What an old call has returned may have been renewed since.
+    if (call->age() <= call_age_max_) return call;
+  }
+  return nullptr;
+}
+
+void CredentialsLoader::StartCall() {
+  running_.push_back(std::make_shared<Call>());
+  std::thread([callbacks = callbacks_, call = running_.back(), returns = returns_] {
+    pthread_setname_np(pthread_self(), "pando-load");
+    call->status = call->Run(*callbacks);
+    call->promise.set_value();
+    returns->Put({call});
+  }).detach();
+}
+
+void CredentialsLoader::RemoveReturnedCalls() {
+  std::erase_if(running_, [](const std::shared_ptr<Call>& call) {
+    return call->returned.wait_for(std::chrono::seconds(0)) == std::future_status::ready;
+  });
 }
 
 }  // namespace pando::client::internal

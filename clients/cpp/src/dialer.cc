@@ -3,6 +3,7 @@
 #include <optional>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "errors.h"
 #include "pando/client/internal/root.h"
 #include "pando/v1/namespace.grpc.pb.h"
@@ -95,6 +96,20 @@ bool Dialer::Probe(const Address& address, const v1::RequestHeader& header,
   *request.mutable_header() = header;
   v1::SyncResponse response;
   return v1::TreeService::Stub(*channel).Sync(&context, request, &response).ok();
+}
+
+absl::Status Dialer::CheckIdentitiesOn(const std::shared_ptr<grpc::Channel>& channel,
+                                       const std::stop_token& stop) const {
+  grpc::ClientContext context;
+  Sign(&context);
+  context.set_deadline(WallDeadline(Deadline::clock::now() + options_.connect_timeout));
+  const std::stop_callback cancel(stop, [&context] { context.TryCancel(); });
+  v1::WhoAmIResponse response;
+  const grpc::Status status =
+      v1::TreeService::Stub(channel).WhoAmI(&context, v1::WhoAmIRequest(), &response);
+  if (status.error_code() != grpc::StatusCode::UNAUTHENTICATED) return absl::OkStatus();
+  return MakeError(Reason::kUnauthenticated, absl::StatusCode::kUnauthenticated,
+                   absl::StrCat("the server refuses the new identities: ", status.error_message()));
 }
 
 Dialer::Dialed Dialer::Open(const Address& address, std::chrono::milliseconds timeout) {

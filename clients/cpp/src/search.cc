@@ -45,11 +45,15 @@ void Search::Dial(std::chrono::milliseconds pause, std::chrono::milliseconds tim
   });
 }
 
-void Search::Reload(const OnLoaded& done) {
+void Search::Reload(const std::shared_ptr<grpc::Channel>& channel,
+                    const std::vector<std::string>& current, const OnLoaded& done) {
   if (std::exchange(is_reloading_, true)) return;
   reload_ = threads_->loop.After(PauseAfterDenial(), [=, this] {
     Start([=, this](internal::Dialer& dialer, const std::stop_token& stop) -> Loop::Task {
-      const absl::Status status = dialer.LoadCredentials(dialer.options().connect_timeout, stop);
+      absl::Status status = dialer.LoadCredentials(dialer.options().connect_timeout, stop);
+      if (status.ok() && dialer.options().identities != current) {
+        status = dialer.CheckIdentitiesOn(channel, stop);
+      }
       return [=, this, loaded = status.ok() ? CredentialsOf(dialer) : Credentials{status}] {
         is_reloading_ = false;
         done(loaded);

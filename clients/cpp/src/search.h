@@ -7,6 +7,7 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <stop_token>
 #include <string>
 #include <vector>
@@ -47,8 +48,10 @@ class Search final {
   // Returns true if the attempt that the last Dial has begun has used up its timeout.
   bool HasTimedOut() const { return Loop::Clock::now() >= timed_out_at_; }
   // Loads the credentials after PauseAfterDenial, unless that is under way. It may be called during
-  // SeekPreferred.
-  void Reload(const OnLoaded& done);
+  // SeekPreferred. Identities other than `current` are an error if the server of `channel` refuses
+  // them, so that the session does not give up a working link for them.
+  void Reload(const std::shared_ptr<grpc::Channel>& channel,
+              const std::vector<std::string>& current, const OnLoaded& done);
   // Returns how long to wait before the credentials are loaded because of a denial, so that this
   // happens at most once a second. It counts on the caller to load them then.
   std::chrono::milliseconds PauseAfterDenial();

@@ -1,6 +1,8 @@
 // Certificates and passwords that change while a program runs.
 #include "pando/client/credentials.h"
 
+#include <grpcpp/support/client_interceptor.h>
+
 #include <atomic>
 #include <filesystem>
 #include <future>
@@ -10,8 +12,10 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "log_lines.h"
 #include "pando/client/discovery.h"
+#include "pando/client/internal/credentials_loader.h"
 #include "pando/client/lock.h"
 #include "pando/client/registration.h"
 #include "scratch_folder.h"
@@ -27,6 +31,24 @@ using testing::HasSubstr;
 using Identities = absl::StatusOr<std::vector<std::string>>;
 
 constexpr char kExpired[] = "the client certificate has expired: it was valid until 2[0-9-]{9} ";
+
+// Makes the server deny Unlock and Resign as it does after a change of the password, by adding an
+// identity that it refuses.
+struct ReleaseSpoiler : grpc::experimental::ClientInterceptorFactoryInterface {
+  grpc::experimental::Interceptor* CreateClientInterceptor(
+      grpc::experimental::ClientRpcInfo* rpc) override {
+    const bool is_release =
+        absl::EndsWith(rpc->method(), "/Unlock") || absl::EndsWith(rpc->method(), "/Resign");
+    if (is_release && is_on) {
+      rpc->client_context()->AddMetadata("pando-auth", "unknown:scheme");
+      ++spoiled_count;
+    }
+    return nullptr;
+  }
+
+  std::atomic<bool> is_on = true;
+  std::atomic<int> spoiled_count = 0;
+};
 
 class Renewal : public World {
  protected:
@@ -162,6 +184,68 @@ TEST_F(Renewal, SessionOutlivesIdentitiesThatAreRefusedAtAReconnect) {
   EXPECT_TRUE(Until(events.get(), SessionEvent::kReconnected, kPatience));
 }
 
+TEST_F(Renewal, SessionKeepsItsLinkWhileNewIdentitiesAreRefused) {
+  const std::string shop = root_ + "/shop";
+  Ask("enclose " + shop);
+  Ask("grant " + shop + " ann:two");
+  const auto session =
+      Connect({.endpoints = First(Leader()),
+               .session_timeout = kPatience,
+               .log = log_.Sink(),
+               .load_identities = IdentitiesFromFile(folder_.Write("auth", "digest:ann:one"))});
+  const auto events = session->Events();
+  folder_.Write("auth", "unknown:scheme");
+  EXPECT_THAT(session->Get(shop), FailedWith(Reason::kPermissionDenied));
+  EXPECT_TRUE(Eventually([&] { return log_.Count("refuses the new identities|SUSPENDED") > 0; }));
+  ASSERT_EQ(events->size(), 1U) << "CONNECTED is not the only event";
+  Must(session->Get(root_));
+
+  folder_.Write("auth", "digest:ann:two");
+  EXPECT_TRUE(Eventually([&] { return session->Get(shop).ok(); }));
+  EXPECT_EQ(events->size(), 1U) << "CONNECTED is not the only event";
+}
+
+TEST_F(Renewal, DeniedReleaseIsRepeated) {
+  const auto spoiler = std::make_shared<ReleaseSpoiler>();
+  const auto session = Connect({.session_timeout = kPatience, .interceptors = {spoiler}});
+  const auto released = Must(session->Lock(root_ + "/released"));
+  const auto resigned = Must(session->Campaign(root_ + "/resigned"));
+  Must(session->Lock(root_ + "/dropped"));
+  EXPECT_EQ(ReasonOf(released->Release()), Reason::kUnauthenticated);
+  EXPECT_EQ(ReasonOf(resigned->Resign()), Reason::kUnauthenticated);
+  EXPECT_TRUE(Eventually([&] { return spoiler->spoiled_count >= 3; }));
+  spoiler->is_on = false;
+  for (const std::string name : {"/released", "/resigned", "/dropped"}) {
+    ASSERT_TRUE(Eventually([&] { return Must(session->Children(root_ + name)).empty(); })) << name;
+  }
+}
+
+TEST_F(Renewal, ClaimThatWasDeniedEntryLeavesOnlyOnce) {
+  Ask("enclose " + root_ + "/shop");
+  const auto spoiler = std::make_shared<ReleaseSpoiler>();
+  const auto session = Connect(
+      {.endpoints = First(Leader()), .session_timeout = kPatience, .interceptors = {spoiler}});
+  EXPECT_THAT(session->Lock(root_ + "/shop/lock"), FailedWith(Reason::kPermissionDenied));
+  EXPECT_TRUE(Eventually([&] { return spoiler->spoiled_count > 0; }));
+  std::this_thread::sleep_for(seconds(2));
+  EXPECT_EQ(spoiler->spoiled_count, 1);
+}
+
+TEST_F(Renewal, RepeatedReleaseSparesAPlaceThatTheSessionHasTakenAgain) {
+  const auto spoiler = std::make_shared<ReleaseSpoiler>();
+  const auto session = Connect({.session_timeout = kPatience, .interceptors = {spoiler}});
+  auto first = Must(session->Lock(root_ + "/lock", {}, {.per_session = true}));
+  const auto later = Must(session->Lock(root_ + "/later"));
+  EXPECT_EQ(ReasonOf(first->Release()), Reason::kUnauthenticated);
+  const auto second = Must(session->Lock(root_ + "/lock", {}, {.per_session = true}));
+  EXPECT_EQ(ReasonOf(later->Release()), Reason::kUnauthenticated);
+  spoiler->is_on = false;
+  first = nullptr;
+  // The first release would be repeated before the later one.
+  ASSERT_TRUE(Eventually([&] { return !Exists(session.get(), later->ownership_path()); }));
+  EXPECT_TRUE(Exists(session.get(), second->ownership_path()));
+}
+
 TEST_F(Renewal, CredentialsRefused) {
   const nlohmann::json server = Ask("renewable");
   const std::string endpoint = server.at("endpoint");
@@ -228,6 +312,44 @@ TEST_F(Renewal, CallbackThatBlocksDelaysNoHeartbeatAndIsCalledAgain) {
   Ask("cut " + front);
   EXPECT_TRUE(Until(events.get(), SessionEvent::kReconnected, kPatience));
   EXPECT_TRUE(lock->is_held());
+  end.set_value();
+}
+
+TEST_F(Renewal, SessionOutlivesACallbackThatHangsOnceAtAReconnect) {
+  const std::string front = Front(1);
+  std::promise<void> end;
+  const auto hangs = std::make_shared<std::atomic<bool>>(false);
+  Options options{.endpoints = {front}, .session_timeout = kPatience};
+  options.connect_timeout = 10 * kPatience;
+  options.load_identities = [hangs, ended = end.get_future().share()] {
+    if (hangs->exchange(false)) ended.wait();
+    return std::vector<std::string>{"digest:ann:secret"};
+  };
+  const auto session = Connect(options);
+  const auto events = session->Events();
+  *hangs = true;
+  Ask("cut " + front);
+  EXPECT_TRUE(Until(events.get(), SessionEvent::kReconnected, kPatience));
+  end.set_value();
+}
+
+TEST(CredentialsLoader, TakesTheResultOfAnEarlierCallWhileLaterOnesHang) {
+  std::promise<void> answer, end;
+  const auto calls_count = std::make_shared<std::atomic<size_t>>();
+  Options options{.connect_timeout = 10 * kPatience};
+  options.load_identities = [calls_count, answered = answer.get_future().share(),
+                             ended = end.get_future().share()] {
+    (++*calls_count == 1 ? answered : ended).wait();
+    return std::vector<std::string>{"digest:ann:secret"};
+  };
+  internal::CredentialsLoader loader(options);
+  constexpr size_t kMax = internal::CredentialsLoader::kRunningCallsMax;
+  for (size_t i = 0; i <= kMax; ++i) {
+    EXPECT_THAT(loader.Load(milliseconds(1), {}), FailedWith(Reason::kNoServer));
+  }
+  EXPECT_TRUE(Eventually([&] { return *calls_count == kMax; })) << *calls_count;
+  answer.set_value();
+  EXPECT_THAT(Must(loader.Load(kPatience, {})).identities, ElementsAre("digest:ann:secret"));
   end.set_value();
 }
 

@@ -65,7 +65,7 @@ class Lock final : public Held {
                                                     std::string data = "");
 
   // Releases the lock and waits for the answer. Succeeds if the lock was already lost or released.
-  // After kTimeout, the release goes on in the background.
+  // After kTimeout, kUnauthenticated or kPermissionDenied, the release goes on in the background.
   absl::Status Release();
 
  private:

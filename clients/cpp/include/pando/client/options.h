@@ -45,8 +45,9 @@ struct Tls {
 // or has not returned within the attempt timeout, fails that attempt. Only an error with the code
 // INVALID_ARGUMENT, or a result that cannot be used, ends Session::Connect at once.
 //
-// A call that blocks is not waited for: a session ends without it once it has run for a second, and
-// makes another call beside it after the connect timeout. So a callback must own what it uses.
+// A call that blocks is not waited for: a session ends without it once it has run for a second. The
+// next attempt makes another call beside it, up to 8 at a time, and takes the first result. So a
+// callback must be thread-safe, and own what it uses.
 using LoadTls = std::function<absl::StatusOr<Tls>()>;
 using LoadIdentities = std::function<absl::StatusOr<std::vector<std::string>>()>;
 
@@ -100,8 +101,8 @@ struct Options {
   // Instead of `tls`, for certificates that are renewed while the program runs.
   LoadTls load_tls = {};
   // Returns identities that may change, which are sent beside `identities`. It is also called after
-  // kPermissionDenied or kUnauthenticated, at most once a second. If the identities have changed,
-  // the session reconnects with them, without an event.
+  // kPermissionDenied or kUnauthenticated, at most once a second. If the identities have changed
+  // and the server accepts them, the session reconnects with them, without an event.
   LoadIdentities load_identities = {};
 };
 

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "pando/client/feed.h"
 #include "pando/client/options.h"
 
 namespace pando::client::internal {
@@ -30,20 +31,30 @@ class CredentialsLoader final {
 
   explicit CredentialsLoader(const Options& options);
 
-  // Calls the callbacks, and waits for at most `timeout`. A call that takes longer goes on, and the
-  // next Load takes its result, unless the call is older than the connect timeout by then.
+  // Calls the callbacks, and waits for at most `timeout`. A call that takes longer goes on. The
+  // next Load takes its result if it is there and the call is not older than the connect timeout.
+  // Otherwise it makes another call, and takes the result of whichever returns first.
   // kInvalidArgument: the credentials cannot be used. kNoServer: a callback failed or is blocked.
   absl::StatusOr<Loaded> Load(std::chrono::milliseconds timeout, const std::stop_token& stop);
-  // Waits for a running callback, but only until it has run for a second.
+  // Waits for the running calls, but only until the oldest has run for a second.
   void Finish();
 
  private:
   struct Callbacks;
   struct Call;
+  using Returns = Feed<std::shared_ptr<Call>>;
+
+  // Returns a call that has returned since the last Load and is not too old, or null.
+  std::shared_ptr<Call> TakeLateCall();
+  void StartCall();
+  void RemoveReturnedCalls();
 
   const std::shared_ptr<Callbacks> callbacks_;  // shared with the threads
   const std::chrono::milliseconds call_age_max_;
-  std::shared_ptr<Call> call_;  // the call whose result has not been taken; null if there is none
+  std::vector<std::shared_ptr<Call>> running_;  // oldest first; some may have returned since
+  // Gets each call when it returns. It is replaced whenever a result is taken, so that no Load gets
+  // the result of a call that began before that.
+  std::shared_ptr<Returns> returns_ = std::make_shared<Returns>();
 };
 
 }  // namespace pando::client::internal

@@ -51,6 +51,10 @@ class Dialer final {
               const std::stop_token& stop);
   // Returns true if the server accepts `header`, and has caught up with its leader.
   bool Probe(const Address& address, const v1::RequestHeader& header, const std::stop_token& stop);
+  // Returns kUnauthenticated if the server of `channel` refuses the identities that were loaded
+  // last. Any other outcome is OK.
+  absl::Status CheckIdentitiesOn(const std::shared_ptr<grpc::Channel>& channel,
+                                 const std::stop_token& stop) const;
 
  private:
   Dialed Open(const Address& address, std::chrono::milliseconds timeout);
