@@ -50,12 +50,17 @@ func (s *core) explain(err error) string {
 	return s.endpoints.explain()
 }
 
-// outage turns the error of a try that the OperationTimeout has ended into NoServer, so that no
-// program takes it for a busy lock. `caller` is the context that the program has given.
+// outage turns the error of a try that no server has answered in time into NoServer, so that no
+// program takes it for a busy lock. `caller` is the context that the program has given. If that has
+// set the deadline, the error still matches context.DeadlineExceeded.
 func outage(caller context.Context, err error) error {
-	_, bounded := caller.Deadline()
-	if bounded || !errors.Is(err, Timeout) || errors.Is(err, LockBusy) {
+	if !errors.Is(err, Timeout) || errors.Is(err, LockBusy) {
 		return err
 	}
-	return noServer("%s", callFailure(err).Message)
+	failed := noServer("%s", callFailure(err).Message)
+	if _, bounded := caller.Deadline(); bounded {
+		// The server may report the deadline just before the context does, so endedBy cannot be used.
+		failed.Metadata = map[string]string{"context": context.DeadlineExceeded.Error()}
+	}
+	return failed
 }

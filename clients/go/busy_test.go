@@ -44,7 +44,14 @@ func TestLockBusy(t *testing.T) {
 	w.kill(1)
 	w.ask("cut %s", front)
 	unavailable(second(session.TryCampaign(ctx, election, nil)), front)
-	timedOut(second(session.TryLock(within(t, 300*time.Millisecond), w.root, exclusive)), false)
+	for _, err := range []error{
+		second(session.TryLock(within(t, 300*time.Millisecond), w.root, exclusive)),
+		second(session.TryCampaign(within(t, 300*time.Millisecond), election, nil)),
+	} {
+		failed(t, err, pando.NoServer)
+		same(t, errors.Is(err, pando.Timeout), false)
+		same(t, errors.Is(err, context.DeadlineExceeded), true)
+	}
 
 	// One server answers, but it has no leader.
 	alone := w.connect(pando.Options{Endpoints: w.endpoints[1:2],

@@ -57,8 +57,8 @@ func (s *Session) Lock(ctx context.Context, path string, options LockOptions) (*
 }
 
 // TryLock is like Lock, but fails with LockBusy, which is also a Timeout, instead of waiting for
-// another holder. If the context has no deadline and no server answers within the OperationTimeout,
-// it fails with NoServer.
+// another holder. If no server answers before the context's deadline, or without one within the
+// OperationTimeout, it fails with NoServer.
 func (s *Session) TryLock(ctx context.Context, path string, options LockOptions) (*Lock, error) {
 	limited, cancel := s.bound(ctx)
 	defer cancel()
