@@ -98,7 +98,7 @@ func (s *core) noticeDenial(err error) {
 }
 
 // renewIdentities asks for the identities after each denial, but at most once per deniedPause. When
-// they have changed, it returns a move to the same server.
+// they have changed and the server accepts them, it returns a move to the same server.
 func (l *link) renewIdentities() error {
 	s := l.session
 	for {
@@ -113,15 +113,31 @@ func (l *link) renewIdentities() error {
 		s.askedAt = time.Now()
 		identities, err := s.options.currentIdentities(l.ctx, s.timeout)
 		if err == nil && !slices.Equal(identities, l.credentials.identities) {
-			var config *tls.Config
-			if config, err = s.options.currentTLS(l.ctx, s.timeout); err == nil {
-				return move{s.endpoints.get(), credentials{config, identities}, "to use its new identities"}
+			var renewed credentials
+			if renewed, err = l.tryIdentities(identities); err == nil {
+				return move{s.endpoints.get(), renewed, "to use its new identities"}
 			}
 		}
 		if err != nil && l.ctx.Err() == nil {
 			s.warnAboutCredentials(err.Error())
 		}
 	}
+}
+
+// tryIdentities returns credentials with the identities, if the link's server accepts them. Without
+// this probe, identities that are refused would cost the session its link, and then its locks.
+func (l *link) tryIdentities(identities []string) (credentials, error) {
+	s := l.session
+	config, err := s.options.currentTLS(l.ctx, s.timeout)
+	if err != nil {
+		return credentials{}, err
+	}
+	renewed := credentials{config, identities}
+	if err := s.probe(l.ctx, s.endpoints.get(), renewed, s.options.ConnectTimeout); err != nil {
+		return credentials{}, fmt.Errorf(
+			"cannot connect with the new identities, and keeps the old ones: %w", callFailure(err))
+	}
+	return renewed, nil
 }
 
 // certificateProblem says that the client's certificate has expired or is not valid yet, or returns

@@ -207,6 +207,43 @@ func TestASessionOutlastsIdentitiesThatAreRefused(t *testing.T) {
 	same(t, must(events.Next(ctx))(t), pando.Reconnected)
 }
 
+func TestASessionKeepsItsConnectionIfNewIdentitiesAreRefused(t *testing.T) {
+	w, ctx := newWorld(t), within(t, patience)
+	w.enclose("ann:new")
+	file, log := filepath.Join(t.TempDir(), "auth"), new(journal)
+	swap(t, file, "digest:ann:old")
+	session := w.connect(pando.Options{
+		GetIdentities: pando.IdentitiesFromFile(file), Logger: log.logger()})
+	lock, events := must(session.Lock(ctx, w.root+"-lock", exclusive))(t), session.Events()
+	swap(t, file, "nonsense:ann")
+	eventually(t, "it has tried the identities", func() bool {
+		failed(t, session.SetData(ctx, w.root, nil), pando.PermissionDenied)
+		return log.count("keeps the old ones") > 0
+	})
+	swap(t, file, "digest:ann:new")
+	eventually(t, "it has access", func() bool { return session.SetData(ctx, w.root, nil) == nil })
+	same(t, lock.Held(), true)
+	same(t, must(events.Next(ctx))(t), pando.Connected)
+	same(t, events.Len(), 0)
+}
+
+func TestARegistrationReplacesANodeWhoseACLNamesTheOldPassword(t *testing.T) {
+	w, ctx := newWorld(t), within(t, 2*patience)
+	w.enclose("ann:old", "ann:new")
+	file, path := filepath.Join(t.TempDir(), "auth"), w.root+"/ann"
+	swap(t, file, "digest:ann:old")
+	session := w.connect(pando.Options{GetIdentities: pando.IdentitiesFromFile(file)})
+	check(t, session.Sync(ctx))
+	registration := must(session.Register(ctx, path, nil, "auth::cdrwa"))(t)
+	swap(t, file, "digest:ann:new")
+	w.ask("revoke %s ann:old", w.root)
+	other := w.connect(pando.Options{Identities: []string{"digest:ann:new"}})
+	eventually(t, "the new password may read the node", func() bool {
+		return second(other.GetNode(ctx, path)) == nil && registration.Registered()
+	})
+	check(t, registration.SetData(ctx, []byte("new")))
+}
+
 func TestAWaitGoesOnAfterAFailoverWithANewPassword(t *testing.T) {
 	w, ctx := newWorld(t), within(t, patience)
 	server, file := w.follower(), filepath.Join(t.TempDir(), "auth")

@@ -3,6 +3,7 @@ package pando
 import (
 	"context"
 	"math/rand/v2"
+	"time"
 
 	pandov1 "pando.test/client/gen/pando/v1"
 )
@@ -28,21 +29,23 @@ func (l *link) rebalance() error {
 		for _, better := range s.endpoints.preferred(l.ctx) {
 			current, err := s.options.credentials(l.ctx, s.timeout)
 			// A move could cost a call that waits for a lock its place in the queue.
-			if err == nil && s.probe(l.ctx, better, current) == nil && s.queued.Load() == 0 {
+			if err == nil && s.probe(l.ctx, better, current, s.options.AttemptTimeout) == nil &&
+				s.queued.Load() == 0 {
 				return move{better, current, "to the server that it prefers"}
 			}
 		}
 	}
 }
 
-// probe returns nil if a server of the session's ensemble serves at the endpoint.
-func (s *core) probe(ctx context.Context, at endpoint, with credentials) error {
+// probe returns nil if a server of the session's ensemble serves these credentials at the endpoint.
+func (s *core) probe(ctx context.Context, at endpoint, with credentials,
+	limit time.Duration) error {
 	connection, err := s.options.dial(at, with.tls)
 	if err != nil {
 		return err
 	}
 	defer connection.Close()
-	ctx, cancel := context.WithTimeout(s.sign(ctx, with), s.options.AttemptTimeout)
+	ctx, cancel := context.WithTimeout(s.sign(ctx, with), limit)
 	defer cancel()
 	_, err = pandov1.NewTreeServiceClient(connection).Sync(ctx,
 		&pandov1.SyncRequest{Header: &pandov1.RequestHeader{ClusterId: s.header().ClusterId}})

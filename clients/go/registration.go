@@ -301,7 +301,8 @@ func (r *Registration) awaitDeletion(watch *Watch, taken bool) error {
 // restore makes sure that the node exists in this session, with the data.
 func (r *Registration) restore(session *core) error {
 	own, err := r.own(session)
-	if err != nil && !errors.Is(err, PermissionDenied) { // A session may create what it may not read.
+	hidden := errors.Is(err, PermissionDenied)
+	if err != nil && !hidden { // A session may create what it may not read.
 		return err
 	}
 	if own != nil && own.EphemeralOwner == session.id {
@@ -320,6 +321,16 @@ func (r *Registration) restore(session *core) error {
 		txn = session.Txn().Then(create)
 	}
 	response, err := txn.Commit(r.ctx)
+	if hidden && (r.created != 0 || r.unsure[session.id]) && errors.Is(err, NodeExists) {
+		// The node may be its own, with an ACL that names an earlier password. If the compare is
+		// denied, it is another client's.
+		taken := err
+		response, err = session.Txn().If(r.isOwnHidden(session)).
+			Then(OpDelete(r.path), create).Else(create).Commit(r.ctx)
+		if errors.Is(err, PermissionDenied) {
+			return taken
+		}
+	}
 	if err == nil {
 		r.created = response.Results[len(response.Results)-1].GetCreate().GetStat().GetCreateRevision()
 		r.stale = false
@@ -346,6 +357,14 @@ func (r *Registration) own(session *core) (*pandov1.Stat, error) {
 	return nil, err
 }
 
+// isOwnHidden returns a compare that is true for its own node, if the session may not read that.
+func (r *Registration) isOwnHidden(session *core) *pandov1.Compare {
+	if r.unsure[session.id] { // The revision of a create that was not answered is unknown.
+		return equal(r.path, pandov1.CompareSubject_COMPARE_SUBJECT_EPHEMERAL_OWNER, session.id)
+	}
+	return IfCreateRevision(r.path, r.created)
+}
+
 func (r *Registration) set(ctx context.Context, session *core, data []byte) error {
 	_, err := session.Txn().If(IfCreateRevision(r.path, r.created)).
 		Then(OpSet(r.path, data)).Commit(ctx)
@@ -368,10 +387,8 @@ func (r *Registration) remove() error {
 		isOwn = IfCreateRevision(r.path, own.CreateRevision)
 	case !errors.Is(err, PermissionDenied):
 		return err
-	case r.unsure[session.id]:
-		isOwn = equal(r.path, pandov1.CompareSubject_COMPARE_SUBJECT_EPHEMERAL_OWNER, session.id)
 	default:
-		isOwn = IfCreateRevision(r.path, r.created)
+		isOwn = r.isOwnHidden(session)
 	}
 	// A session may compare and delete its own ephemeral node even if it may not read it. So after a
 	// denial it has no node there, and the node of a lost session expires by itself.
