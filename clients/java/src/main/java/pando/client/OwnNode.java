@@ -43,7 +43,8 @@ final class OwnNode {
   }
 
   CompletableFuture<Void> set(Core core, byte[] newData) {
-    return ifStill(core, created)
+    return new Transaction(core.tree())
+        .when(hasRevision(created))
         .set(path, newData)
         .commitAsync()
         .thenRun(
@@ -59,7 +60,8 @@ final class OwnNode {
         .thenCompose(
             own -> {
               if (own.isEmpty() || own.get().getEphemeralOwner() != core.id()) {
-                return create(core, own);
+                return create(core, own.map(old -> hasRevision(old.getCreateRevision())))
+                    .exceptionallyCompose(thrown -> replaceHidden(core, PandoException.of(thrown)));
               }
               created = own.get().getCreateRevision();
               return stale ? set(core, data) : CompletableFuture.completedFuture(null);
@@ -76,32 +78,44 @@ final class OwnNode {
         .thenCompose(core -> find(core).thenCompose(own -> delete(core, own)))
         .handle(
             (done, thrown) -> {
-              // A session may always delete its own node. After a denial, the node is gone, or it
-              // is that of a lost session and ends with that.
-              if (thrown != null && !PandoException.of(thrown).isDenial()) {
+              // After a denial the node may still exist, so it must be recognized later: servers
+              // of 0.3.0 do not let a session without access delete its own node.
+              if (thrown == null) {
+                created = 0;
+                unsure.clear();
+              } else if (!PandoException.of(thrown).isDenial()) {
                 throw PandoException.of(thrown);
               }
-              created = 0;
-              unsure.clear();
               return null;
             });
   }
 
   private CompletableFuture<Void> delete(Core core, Optional<Stat> own) {
     Compare isOwn =
-        Transaction.createRevision(path, own.map(Stat::getCreateRevision).orElse(created));
-    if (own.isEmpty() && unsure.contains(core.id())) {
-      // The revision of a create that was not answered is unknown.
-      isOwn =
-          isOwn.toBuilder()
-              .setSubject(CompareSubject.COMPARE_SUBJECT_EPHEMERAL_OWNER)
-              .setNumber(core.id())
-              .build();
-    }
+        own.map(stat -> hasRevision(stat.getCreateRevision())).orElseGet(() -> isOwnHidden(core));
     return new Transaction(core.tree()).when(isOwn).delete(path).commitAsync().thenRun(() -> {});
   }
 
-  private CompletableFuture<Void> create(Core core, Optional<Stat> old) {
+  /**
+   * Continues after a create has failed. If a node was in the way, it may be its own, with an ACL
+   * that names an earlier password. Then it replaces that node.
+   */
+  private CompletableFuture<Void> replaceHidden(Core core, PandoException failure) {
+    boolean mayBeOwn = created != 0 || unsure.contains(core.id());
+    if (!(failure instanceof PandoException.NodeExists && mayBeOwn)) {
+      return CompletableFuture.failedFuture(failure);
+    }
+    return create(core, Optional.of(isOwnHidden(core)))
+        .exceptionally(
+            thrown -> {
+              // A session may compare its own node, so after a denial the node is another client's.
+              PandoException error = PandoException.of(thrown);
+              throw error instanceof PandoException.PermissionDenied ? failure : error;
+            });
+  }
+
+  /** Creates the node. If the compare is true, it deletes the node that is there first. */
+  private CompletableFuture<Void> create(Core core, Optional<Compare> isOld) {
     CreateRequest create =
         CreateRequest.newBuilder()
             .setPath(path)
@@ -111,9 +125,13 @@ final class OwnNode {
             .build();
     // In one transaction, so that nobody sees the path without a node.
     Transaction transaction =
-        old.isEmpty()
+        isOld.isEmpty()
             ? new Transaction(core.tree())
-            : ifStill(core, old.get().getCreateRevision()).delete(path).create(create).otherwise();
+            : new Transaction(core.tree())
+                .when(isOld.get())
+                .delete(path)
+                .create(create)
+                .otherwise();
     return transaction
         .create(create)
         .commitAsync()
@@ -161,7 +179,19 @@ final class OwnNode {
     return created == 0 && unsure.isEmpty();
   }
 
-  private Transaction ifStill(Core core, long createRevision) {
-    return new Transaction(core.tree()).when(Transaction.createRevision(path, createRevision));
+  /** Returns a compare that is true for its own node, if the session may not read that. */
+  private Compare isOwnHidden(Core core) {
+    if (!unsure.contains(core.id())) {
+      return hasRevision(created);
+    }
+    // The revision of a create that was not answered is unknown.
+    return hasRevision(0).toBuilder()
+        .setSubject(CompareSubject.COMPARE_SUBJECT_EPHEMERAL_OWNER)
+        .setNumber(core.id())
+        .build();
+  }
+
+  private Compare hasRevision(long createRevision) {
+    return Transaction.createRevision(path, createRevision);
   }
 }

@@ -157,6 +157,21 @@ class CredentialsTest {
   }
 
   @Test
+  void aRegistrationReplacesANodeWhoseAclNamesTheOldPassword() throws Exception {
+    String shop = namespace("ann:old", "ann:new");
+    Session session =
+        world.connect(anywhere().identitiesFile(swap("digest:ann:old")).defaultAcl("auth::cdrwa"));
+    session.sync();
+    Registration registration = session.register(shop + "/ann", "");
+    pass(ms(1000)); // A session asks for its identities at most once a second.
+    swap("digest:ann:new");
+    world.ensemble.fault("revoke", shop + " ann:old");
+    Session other = world.connect(anywhere().identities("digest:ann:new"));
+    eventually(() -> registration.isRegistered() && mayRead(other, registration.path()));
+    registration.setData("new");
+  }
+
+  @Test
   void identitiesAreAskedForOnlyAfterADenialAndOnceASecond() {
     String shop = namespace();
     var calls = new AtomicInteger();
