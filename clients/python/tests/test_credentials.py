@@ -30,6 +30,22 @@ def texts_of(server: dict[str, Any]) -> pando.Tls:
     return pando.Tls(ca, certificate, key)
 
 
+def namespace(ensemble: Ensemble, root: str, *members: str) -> str:
+    """Returns a new namespace that these members, each USER:PASSWORD, may write to."""
+    ensemble.fault("enclose", f"{root}/shop")
+    for member in members:
+        ensemble.grant(f"{root}/shop", member)
+    return f"{root}/shop"
+
+
+def may_read(session: pando.Session, path: str) -> bool:
+    try:
+        session.get(path)
+    except (pando.PermissionDeniedError, pando.NoNodeError):
+        return False
+    return True
+
+
 def test_certificate_renewed(
     ensemble: Ensemble, connect: Connect, caplog: pytest.LogCaptureFixture
 ) -> None:
@@ -88,6 +104,7 @@ def test_password_renewed(
     session = connect(ensemble.endpoint(ensemble.leader()), identities=identities)
     first, events = session.id, session.events()
     registration, cache = session.register(f"{space}/member"), session.cache(space)
+    created = session.get(registration.path).stat.create_revision
     with ThreadPoolExecutor(1) as pool, connect().lock(f"{root}/lock"):
         waiting = pool.submit(session.lock, f"{root}/lock", timeout=PATIENCE)
         eventually(lambda: describe(session, f"{root}/lock").waiting)
@@ -99,6 +116,7 @@ def test_password_renewed(
         eventually(lambda: registration.registered)
         assert not waiting.done()
     assert waiting.result().held
+    assert session.get(registration.path).stat.create_revision == created
     assert session.set(f"{space}/later", "x").stat.version == 1
     assert session.id == first
     assert (events.get(0), len(events)) == (SessionEvent.CONNECTED, 0)
@@ -124,15 +142,80 @@ def test_identities_are_asked_for_only_after_denials_and_once_a_second(
     assert asked[3] - asked[1] > 1.8
 
 
-def test_a_session_outlasts_identities_that_are_refused(connect: Connect, root: str) -> None:
-    identities = ["digest:ann:one"]
-    session = connect(identities=lambda: identities)
-    events = session.events()
-    session.set_acl(root, "world:anyone:a")
+def test_a_session_keeps_its_connection_if_new_identities_are_refused(
+    ensemble: Ensemble, connect: Connect, root: str, caplog: pytest.LogCaptureFixture
+) -> None:
+    space, identities = namespace(ensemble, root, "ann:new"), ["digest:ann:old"]
+    session = connect(ensemble.endpoint(ensemble.leader()), identities=lambda: identities)
+    lock, events = session.lock(f"{root}/lock"), session.events()
+    identities = ["nonsense:ann"]
+    eventually(lambda: not may_read(session, space) and "keeps the old ones" in caplog.text)
+    identities = ["digest:ann:new"]
+    eventually(lambda: may_read(session, space))
+    assert lock.held
+    assert (events.get(0), len(events)) == (SessionEvent.CONNECTED, 0)
+
+
+def test_a_registration_keeps_its_node_while_a_slow_callback_renews_the_password(
+    ensemble: Ensemble, connect: Connect, root: str
+) -> None:
+    space, passwords = namespace(ensemble, root, "ann:old", "ann:new"), ["old"]
+
+    def identities() -> list[str]:
+        if passwords == ["new"]:
+            time.sleep(2.5)  # The registration is denied several times meanwhile.
+        return [f"digest:ann:{passwords[0]}"]
+
+    session = connect(
+        ensemble.endpoint(ensemble.leader()), identities=identities, connect_timeout=PATIENCE
+    )
+    registration = session.register(f"{space}/ann")
+    created = session.get(registration.path).stat.create_revision
+    passwords = ["new"]
+    ensemble.revoke(space, "ann:old")
+    eventually(lambda: registration.error)
+    eventually(lambda: registration.registered and not registration.error)
+    assert session.get(registration.path).stat.create_revision == created
+
+
+def test_a_registration_whose_password_is_not_renewed_removes_its_node(
+    ensemble: Ensemble, connect: Connect, root: str
+) -> None:
+    space = namespace(ensemble, root, "ann:one", "bob:two")
+    leader = ensemble.endpoint(ensemble.leader())
+    registration = connect(leader, identities=lambda: ["digest:ann:one"]).register(f"{space}/ann")
+    other = connect(leader, identities="digest:bob:two")
+    for _ in range(2):
+        ensemble.revoke(space, "ann:one")
+        eventually(lambda: not other.exists(registration.path))
+        ensemble.grant(space, "ann:one")
+        eventually(lambda: registration.registered and not registration.error)
+
+
+def test_a_registration_replaces_a_node_whose_acl_names_the_old_password(
+    ensemble: Ensemble, connect: Connect, root: str
+) -> None:
+    space, identities = namespace(ensemble, root, "ann:old", "ann:new"), ["digest:ann:old"]
+    session = connect(ensemble.endpoint(ensemble.leader()), identities=lambda: identities)
+    registration = session.register(f"{space}/ann", acl="auth::cdrwa")
+    identities = ["digest:ann:new"]
+    ensemble.revoke(space, "ann:old")
+    other = connect(identities=identities)
+    eventually(lambda: may_read(other, registration.path) and registration.registered)
+    registration.set_data("new")
+    assert session.get(registration.path).data == b"new"
+
+
+def test_a_session_outlasts_identities_that_are_refused(
+    ensemble: Ensemble, connect: Connect
+) -> None:
+    front, identities = ensemble.front(1), ["digest:ann:one"]
+    events = connect([front], identities=lambda: identities).events()
     identities = ["nonsense"]
-    with pytest.raises(pando.PermissionDeniedError):
-        session.get(root)
+    ensemble.fault("cut", front)
     until(SessionEvent.SUSPENDED, events, PATIENCE)
+    ensemble.fault("calm", front)
+    assert len(events) == 0
     identities = ["digest:ann:two"]
     assert events.get(PATIENCE) is SessionEvent.RECONNECTED
 
@@ -190,6 +273,39 @@ def test_a_callback_that_hangs_or_fails(connect: Connect, root: str) -> None:
                 connect(**{option: callback}, connect_timeout=1, attempt_timeout=0.2)
         assert next(calls) == 3
         assert session.state is SessionEvent.CONNECTED
+    finally:
+        may_return.set()
+
+
+def test_a_callback_is_called_again_after_many_calls_have_hung(connect: Connect) -> None:
+    may_return, calls = threading.Event(), itertools.count()
+
+    def hangs_five_times() -> list[str]:
+        if next(calls) < 5:
+            may_return.wait()
+        return []
+
+    try:
+        connect(identities=hangs_five_times, attempt_timeout=0.1, connect_timeout=PATIENCE)
+    finally:
+        may_return.set()
+
+
+def test_calls_that_hang_occupy_few_threads(
+    connect: Connect, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("pando._credentials._HUNG_PAUSE", 3600)
+    may_return, calls = threading.Event(), itertools.count()
+
+    def hangs() -> list[str]:
+        next(calls)
+        may_return.wait()
+        return []
+
+    try:
+        with pytest.raises(pando.UnavailableError):
+            connect(identities=hangs, attempt_timeout=0.01, connect_timeout=2)
+        assert next(calls) <= 4
     finally:
         may_return.set()
 

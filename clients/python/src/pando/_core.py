@@ -25,7 +25,7 @@ from pando._endpoints import Endpoints
 from pando._link import Link, Move, answered
 from pando._loop import SESSION_TASK
 from pando._operation import Operation
-from pando._spreading import find_preferred
+from pando._spreading import find_preferred, probe
 from pando._subscriptions import Subscription, Subscriptions
 from pando._worker import Log
 from pando.errors import (
@@ -129,6 +129,11 @@ class Core:
         Reads the clock, because after a pause of the process the caller may run before the loop.
         """
         return self._end is None and not self._closing and time.monotonic() < self._lease_end
+
+    @property
+    def renewals(self) -> int | None:
+        """See CredentialSource.renewals."""
+        return self._source.renewals
 
     # --- Life cycle ---------------------------------------------------------------------------
 
@@ -292,11 +297,20 @@ class Core:
                 return move
 
     async def _await_renewal(self) -> Move:
-        """Returns a move to the same server, once a denial has led to other identities."""
+        """Returns a move to the same server, once a denial has led to other identities.
+
+        It probes first, so that identities which the server refuses do not cost the session its
+        link, and then its locks.
+        """
         while True:
-            credentials = await self._source.renewed(self._credentials)
-            if not self._closing:
-                return Move(self._endpoints.current, credentials)
+            move = Move(self._endpoints.current, await self._source.renewed(self._credentials))
+            try:
+                await probe(move, self._options, self, self._options.connect_timeout)
+            except PandoError as error:
+                self._source.note_refusal(error)
+            else:
+                if not self._closing:
+                    return move
 
     def _begin_move(self, move: Move) -> None:
         stays = move.address == self._endpoints.current

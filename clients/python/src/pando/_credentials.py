@@ -18,16 +18,18 @@ from pando._files import FileCallback
 from pando._loop import creating_channel
 from pando._validity import validity_problem
 from pando._worker import Log, Worker
-from pando.errors import UnavailableError
+from pando.errors import PandoError, UnavailableError
 from pando.options import Options, Tls
 
 Value = TypeVar("Value")
 
 # Least seconds between two requests for identities that follow denials.
 _REFRESH_PAUSE = 1.0
-# Calls of one callback that have not returned. Each occupies a thread. More than one is allowed, so
-# that a single call which never returns does not cut the client off for good.
-_UNANSWERED_MAX = 4
+# Each call of a callback that has not returned occupies a thread. Once there are this many, the
+# next call waits for the pause in seconds, which doubles with each further one. So calls that never
+# return do not cut the client off for good, and yet a year of them takes fewer than 30 threads.
+_HUNG_CALLS_WITHOUT_PAUSE = 4
+_HUNG_PAUSE = 1.0
 
 
 @dataclass(frozen=True)
@@ -66,6 +68,16 @@ class CredentialSource:
         self._logged = ""  # The last warning, which is not repeated until a connection has worked.
         self._denied = asyncio.Event()
         self._next_refresh = -math.inf
+        self._renewals = 0
+
+    @property
+    def renewals(self) -> int | None:
+        """Counts the finished attempts to use current identities. None if they cannot change.
+
+        An attempt is finished when a connection has them, or when they have turned out to be
+        unchanged, unavailable or refused.
+        """
+        return self._renewals if isinstance(self._identities, _Callback) else None
 
     async def fetch(self, seconds: float) -> Credentials:
         """Asks the callbacks, for `seconds` each. Raises UnavailableError if one fails."""
@@ -80,6 +92,12 @@ class CredentialSource:
     def note_success(self) -> None:
         """Must be called when a server has accepted a connection."""
         self._logged = ""
+        self._renewals += 1
+
+    def note_refusal(self, error: PandoError) -> None:
+        """Must be called when the result of renewed() has failed its probe."""
+        self.warn(f"cannot connect with the new identities, and keeps the old ones: {error}")
+        self._renewals += 1
 
     def warn(self, problem: str) -> None:
         """Logs a problem of the credentials, unless it was the last that was logged."""
@@ -103,6 +121,7 @@ class CredentialSource:
                     return Credentials(await self._get(self._tls, self._patience), identities)
             except UnavailableError:
                 pass  # The problem is logged, and the session keeps its connection.
+            self._renewals += 1
 
     async def _get(self, source: _Callback[Value] | Value, seconds: float) -> Value:
         if not isinstance(source, _Callback):
@@ -124,10 +143,14 @@ class _Callback(Generic[Value]):
         self._function = function
         self._check = check
         self._unanswered: set[asyncio.Future[Value | UnavailableError]] = set()
+        self._called_at = -math.inf
 
     async def ask(self, seconds: float) -> Value:
         """Returns the next answer, which may be that of a slow earlier call."""
-        if len(self._unanswered) < _UNANSWERED_MAX:
+        now = asyncio.get_running_loop().time()
+        excess = len(self._unanswered) - _HUNG_CALLS_WITHOUT_PAUSE
+        if excess < 0 or now >= self._called_at + _HUNG_PAUSE * 2**excess:
+            self._called_at = now
             self._start_call()
         done, _ = await asyncio.wait(
             self._unanswered, timeout=seconds, return_when=asyncio.FIRST_COMPLETED

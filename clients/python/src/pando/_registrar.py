@@ -104,13 +104,28 @@ class Registrar(Survivor):
             except NodeExistsError:
                 if not may_wait:
                     raise
-                return False
+                if (replaced := await self._replace_hidden_node(client)) is None:
+                    return False
+                response = replaced
             stat = response.results[-1].create.stat
             self._owner, self._created = client, stat.create_revision
         if node.revision < stat.create_revision:  # its ACL hides it from the watch
             node.stat = stat
         self._mark_working()
         return True
+
+    async def _replace_hidden_node(self, client: Client) -> tree.TransactResponse | None:
+        """Replaces its own node, whose ACL may name an earlier password. None if it has no node."""
+        if not self._created:
+            return None
+        try:
+            response = await _commit(self._create(self._if_own(client).delete(self.path)))
+        except PandoError as error:
+            # A session may always compare and delete its own node, so this one is another's.
+            if _is_denial(error):
+                return None
+            raise
+        return response if response.compared_true else None
 
     async def _write(self, data: bytes | None) -> PandoError | None:
         async with self._writing:

@@ -25,17 +25,16 @@ async def find_preferred(
         for address in await endpoints.preferred():
             with contextlib.suppress(PandoError):
                 move = Move(address, await source.fetch(options.connect_timeout))
-                await _probe(move, options, lease)
+                await probe(move, options, lease, options.attempt_timeout)
                 return move
 
 
-async def _probe(move: Move, options: Options, lease: Lease) -> None:
-    """Raises PandoError unless the server has a leader and has caught up with it."""
+async def probe(move: Move, options: Options, lease: Lease, seconds: float) -> None:
+    """Raises PandoError unless the server accepts the credentials and is up to date."""
     request = tree.SyncRequest()
     request.header.cluster_id = lease.header().cluster_id
     metadata = move.credentials.metadata
     metadata.extend(entry for entry in lease.metadata if entry[0] == "pando-root-bin")
-    seconds = options.attempt_timeout
     async with move.credentials.channel(options, move.address, seconds) as channel:
         stub = tree_pb2_grpc.TreeServiceStub(channel)
         await answered(stub.Sync(request, metadata=metadata, timeout=seconds))

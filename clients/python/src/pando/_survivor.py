@@ -77,7 +77,7 @@ class Survivor(Resource):
         self._ready.set()
 
     async def _shut_out(self) -> None:
-        """Called when an object that has worked is first denied access."""
+        """Called once when an object has lost access, and new identities have not restored it."""
 
     def _ended(self) -> None:
         """Called once, when the object is closed or has failed."""
@@ -86,15 +86,25 @@ class Survivor(Resource):
         self.client.clean_up(self.close())
 
     async def _run(self) -> None:
+        core = self.client.core
+        denied_at = core.renewals  # The count at the first denial of the current series.
+        is_shut_out = False
         while True:
+            renewals = core.renewals
             try:
                 await self._follow_lineage()
             except PandoError as error:
                 if not (_is_denial(error) and self._ready.is_set()):
                     raise
-                had_access = self._denial.error is None
+                is_first = self._denial.error is None
+                if is_first:
+                    denied_at, is_shut_out = core.renewals, False
                 self._denial.note(error)
-                if had_access:
+                # If the identities can change, only an attempt that began after a renewal counts.
+                # Otherwise a new password would take all members of a service away at once.
+                is_final = renewals is None or (not is_first and renewals != denied_at)
+                if is_final and not is_shut_out:
+                    is_shut_out = True
                     await self._shut_out()
             await asyncio.sleep(DENIAL_PAUSE)
 
