@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "jute/field_codec.h"
 #include "jute/reader.h"
 
 namespace pando::jute {
@@ -100,13 +101,8 @@ bool IsResult(Opcode type) {
 }  // namespace
 
 bool DecodeConnectResponse(std::string_view payload, ConnectResponse* out) {
-  Reader in(payload);
-  (void)in.Int();  // the protocol's version, which is 0
-  out->timeout_ms = in.Int();
-  out->session_id = in.Long();
-  out->password = in.String();
-  out->read_only.reset();
-  if (in.ok() && in.left() > 0) out->read_only = in.Bool();
+  Decoder in(payload);
+  Fields(in, *out);
   return in.ok();
 }
 

@@ -4,6 +4,7 @@
 #include <limits>
 
 #include "base/check.h"
+#include "jute/field_codec.h"
 #include "jute/frame.h"
 
 namespace pando::jute {
@@ -115,12 +116,8 @@ void FrameWriter::MultiHeader(Opcode type, bool done, ErrorCode error) {
 
 void AppendConnectResponse(const ConnectResponse& response, std::string* out) {
   CHECK(response.password.size() == kPasswordBytes);
-  FrameWriter frame(out);
-  frame.Int(0);  // protocol version
-  frame.Int(response.timeout_ms);
-  frame.Long(response.session_id);
-  frame.String(response.password);
-  if (response.read_only) frame.Bool(*response.read_only);
+  Encoder frame(out);
+  Fields(frame, response);
 }
 
 void AppendReply(const ReplyHeader& header, std::string* out) { FrameWriter(out, header); }
