@@ -3,6 +3,7 @@
 #include <memory>
 #include <string>
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include "acl/scheme.h"
@@ -17,12 +18,15 @@ namespace {
 
 constexpr uint64_t kStreams = 1'000;
 
-class Outbox : public io::Stream {
+class Outbox : public io::MultiplexedStream {
  public:
-  bool TryWrite(model::StreamBatch batch) override {
-    selected_ += batch.selected.size();
+  bool TryWrite(model::WatchOutput&& output) override {
+    if (const auto* events = std::get_if<model::WatchEvents>(&output)) {
+      selected_ += events->batch.selected.size();
+    }
     return true;
   }
+  bool Write(model::WatchOutput) override { return true; }
   void End(model::Error) override { CHECK(false); }
 
   size_t selected() const { return selected_; }
@@ -36,12 +40,14 @@ class Watched : public io::Egress {
   Watched() : server_(this) {
     for (uint64_t id = 1; id <= kStreams; ++id) {
       outboxes_.push_back(std::make_shared<Outbox>());
-      io::WatchOpen open;
+      io::MultiplexedOpen open;
       open.stream = model::StreamId(id);
       open.outbox = outboxes_.back();
       open.identities = {acl::kAnyone};
-      open.targets = {
-          {.path = PathOf(0), .kind = model::WatchTarget::Kind::kNode, .with_data = true}};
+      open.only_watch = {
+          .watch = model::WatchId(1),
+          .targets = {
+              {.path = PathOf(0), .kind = model::WatchTarget::Kind::kNode, .with_data = true}}};
       server_.inbox()->Post(std::move(open));
     }
     server_.Run();

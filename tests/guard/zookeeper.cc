@@ -5,7 +5,6 @@
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
-#include "acl/permission.h"
 #include "acl/scheme.h"
 #include "base/check.h"
 #include "base/rng.h"
@@ -63,13 +62,7 @@ class Port : public zookeeper::Host, private zookeeper::Feed::Reader {
 
  private:
   void OpenStream() {
-    io::WatchOpen open;
-    open.stream = kStream;
-    open.outbox = intake_;
-    open.identities = {acl::kSuper};
-    open.is_internal = true;
-    open.targets = {{.path = "/", .kind = model::WatchTarget::Kind::kSubtree}};
-    server_.inbox()->Post(std::move(open));
+    server_.inbox()->Post(zookeeper::StreamOfAllChanges(kStream, intake_));
     Settle();
     CHECK(feed_.live());
   }

@@ -5,6 +5,8 @@
 #include <utility>
 #include <variant>
 
+#include "sim/single_watch.h"
+
 namespace pando::sim {
 namespace {
 
@@ -36,7 +38,7 @@ io::Request KeepAliveOf(model::SessionId session) {
 
 // --- Lock ---------------------------------------------------------------------------------------
 
-class LockCall::Outbox : public io::Stream {
+class LockCall::Outbox : public WatchReceiver {
  public:
   Outbox(std::shared_ptr<LockCall> call, recipe::Waiter::Watch watch)
       : call_(std::move(call)), stream_(*call_->stream_), watch_(std::move(watch)) {}
@@ -106,13 +108,14 @@ void LockCall::Post(io::Request request) {
 
 void LockCall::OpenWatch(recipe::Waiter::Watch watch) {
   stream_ = model::StreamId(++context_->last_id);
-  io::WatchOpen open{.stream = *stream_,
-                     .identities = {{"world", "anyone"}},
-                     .targets = watch.targets,
-                     .start_revision = watch.from,
-                     .ignores_acls = true};
+  SingleWatch open{.stream = *stream_,
+                   .identities = {{"world", "anyone"}},
+                   .targets = watch.targets,
+                   .start_revision = watch.from,
+                   .purpose = model::StreamPurpose::kWaiter,
+                   .is_in_open = true};
   open.outbox = std::make_shared<Outbox>(shared_from_this(), std::move(watch));
-  server_->Post(std::move(open));
+  sim::OpenWatch(server_, std::move(open));
 }
 
 void LockCall::Wake() {

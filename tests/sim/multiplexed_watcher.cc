@@ -25,7 +25,7 @@ class MultiplexedWatcher::Outbox : public io::MultiplexedStream {
   Outbox(MultiplexedWatcher* watcher, model::StreamId stream)
       : watcher_(watcher), stream_(stream) {}
 
-  bool TryWrite(model::WatchOutput output) override {
+  bool TryWrite(model::WatchOutput&& output) override {
     if (!HasRoom()) return false;
     Deliver(std::move(output));
     return true;

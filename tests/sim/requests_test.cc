@@ -532,13 +532,14 @@ TEST_F(RequestsTest, WatchResumesFromKeptRevision) {
 TEST_F(RequestsTest, GaugesExcludeInternalWatches) {
   Watch({{.path = "/", .kind = kSubtree}}, false);
   const auto recorder = std::make_shared<Recorder>();
-  io::WatchOpen own;
+  SingleWatch own;
   own.stream = model::StreamId(1'000);
   own.outbox = recorder;
   own.identities = {{"super", ""}};
   own.targets = {{.path = "/", .kind = kSubtree}};
-  own.is_internal = true;
-  server_.Post(own);
+  own.purpose = model::StreamPurpose::kInternal;
+  own.is_in_open = true;
+  OpenWatch(&server_, own);
   Do(model::Create{.path = "/a"});
   EXPECT_FALSE(recorder->events.empty());
   EXPECT_EQ(server_.gauges().streams, 1u);

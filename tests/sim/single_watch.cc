@@ -5,8 +5,6 @@
 #include <utility>
 #include <variant>
 
-#include "io/multiplexed_stream.h"
-
 namespace pando::sim {
 namespace {
 
@@ -14,7 +12,7 @@ class SingleWatchOutbox : public io::MultiplexedStream {
  public:
   explicit SingleWatchOutbox(SingleWatch watch) : watch_(std::move(watch)) {}
 
-  bool TryWrite(model::WatchOutput output) override {
+  bool TryWrite(model::WatchOutput&& output) override {
     if (auto* initial = std::get_if<model::WatchInitial>(&output))
       return watch_.outbox->TryWriteInitial(std::move(initial->part));
     if (auto* events = std::get_if<model::WatchEvents>(&output))
@@ -36,8 +34,6 @@ class SingleWatchOutbox : public io::MultiplexedStream {
     }
     return true;
   }
-  void Hurry(model::Revision) override {}
-  void UpdateDone() override {}
   void End(model::Error error) override {
     if (!std::exchange(ended_, true)) watch_.outbox->End(std::move(error));
   }
@@ -52,12 +48,15 @@ class SingleWatchOutbox : public io::MultiplexedStream {
 }  // namespace
 
 void OpenWatch(SimServer* server, SingleWatch watch) {
-  server->Post(io::MultiplexedOpen{watch.stream, std::make_shared<SingleWatchOutbox>(watch),
-                                   watch.session, watch.identities, watch.send_initial});
-  server->Post(io::WatchUpdate{.stream = watch.stream,
-                               .add = {{model::WatchId(1), std::move(watch.targets),
-                                        watch.start_revision, watch.send_initial}},
-                               .is_last = true});
+  io::MultiplexedOpen open{watch.stream,       std::make_shared<SingleWatchOutbox>(watch),
+                           watch.session,      watch.identities,
+                           watch.send_initial, watch.purpose};
+  const io::WatchUpdate::Add add{model::WatchId(1), std::move(watch.targets), watch.start_revision,
+                                 watch.send_initial};
+  if (watch.is_in_open) open.only_watch = add;
+  server->Post(std::move(open));
+  if (watch.is_in_open) return;
+  server->Post(io::WatchUpdate{.stream = watch.stream, .add = {add}, .is_last = true});
 }
 
 }  // namespace pando::sim

@@ -16,9 +16,8 @@
 
 namespace pando::sim {
 
-// The Outbox of either kind of stream. Refuses writes at random, as if it were full.
-class TenantWatcher::Watch : public io::Stream,
-                             public io::MultiplexedStream,
+// The Outbox of a stream. Refuses writes at random, as if it were full.
+class TenantWatcher::Watch : public io::MultiplexedStream,
                              public std::enable_shared_from_this<Watch> {
  public:
   static constexpr model::WatchId kId{1};
@@ -38,20 +37,13 @@ class TenantWatcher::Watch : public io::Stream,
   bool ended() const { return ended_; }
   bool TakeFull() { return std::exchange(full_, false); }
 
-  // --- io::Stream
-  bool TryWrite(model::StreamBatch batch) override {
-    if (!HasRoom()) return false;
-    OnBatch(std::move(batch));
-    return true;
-  }
+  // --- io::MultiplexedStream
   void End(model::Error error) override {
     ended_ = true;
     if (error.reason != model::Reason::kPermissionDenied) return;
     Later([this, applied = Applied()] { CheckDenial(applied); });
   }
-
-  // --- io::MultiplexedStream
-  bool TryWrite(model::WatchOutput output) override {
+  bool TryWrite(model::WatchOutput&& output) override {
     if (!HasRoom()) return false;
     Write(std::move(output));
     return true;
@@ -67,8 +59,6 @@ class TenantWatcher::Watch : public io::Stream,
                output);
     return HasRoom();
   }
-  void Hurry(model::Revision) override {}
-  void UpdateDone() override {}
 
  private:
   model::Revision Applied() const { return server_->replica().machine().applied(); }
@@ -183,7 +173,7 @@ class TenantWatcher::Watch : public io::Stream,
   base::Rng rng_;
   std::optional<model::Revision> seen_;  // none: it has not started
   std::map<std::string, Register> initial_;
-  bool started_ = false;  // on a multiplexed stream
+  bool started_ = false;
   bool ended_ = false;
   bool full_ = false;
 };
@@ -215,12 +205,14 @@ void TenantWatcher::Open() {
           ? model::Revision()
           : last + 1 - rng_.Between(0, std::min<uint64_t>(last.value(), 300));
   watch_ = std::make_shared<Watch>(this, target, start, send_initial);
+  io::MultiplexedOpen open{stream_, watch_, {}, {identity_}};
+  const io::WatchUpdate::Add add{Watch::kId, {target}, start, send_initial};
   if (rng_.Chance(500) && !send_initial) {
-    return server_->Post(io::WatchOpen{stream_, watch_, {}, {identity_}, {target}, start});
+    open.only_watch = add;
+    return server_->Post(std::move(open));
   }
-  server_->Post(io::MultiplexedOpen{stream_, watch_, {}, {identity_}});
-  server_->Post(
-      io::WatchUpdate{.stream = stream_, .add = {{Watch::kId, {target}, start, send_initial}}});
+  server_->Post(std::move(open));
+  server_->Post(io::WatchUpdate{.stream = stream_, .add = {add}});
 }
 
 }  // namespace pando::sim

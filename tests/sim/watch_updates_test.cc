@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/rng.h"
+#include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "model/limits.h"
 #include "sim/sim_server.h"
@@ -18,7 +19,7 @@ namespace pando::sim {
 namespace {
 
 struct MultiplexedRecorder : io::MultiplexedStream {
-  bool TryWrite(model::WatchOutput output) override {
+  bool TryWrite(model::WatchOutput&& output) override {
     if (outputs.size() >= room) return false;
     outputs.push_back(std::move(output));
     return true;
@@ -174,7 +175,7 @@ TEST_F(WatchUpdatesTest, WatchMissesNoChangeDuringItsScan) {
   EXPECT_EQ(nodes + 1, server_.replica().machine().counts().nodes);
   const auto events = stream_->All<model::WatchEvents>();
   ASSERT_EQ(events.size(), 1u);
-  EXPECT_EQ(events[0].ids, std::vector{model::WatchId(1)});
+  EXPECT_THAT(events[0].ids, testing::ElementsAre(model::WatchId(1)));
 }
 
 }  // namespace

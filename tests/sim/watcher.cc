@@ -113,10 +113,8 @@ void Watcher::Open() {
   open.targets = check_.targets();
   open.send_initial = rng_.Chance(150);
   if (!open.send_initial) open.start_revision = seen() + 1;
-  if (open.send_initial || stream_ % 2 == 0) return OpenWatch(server_, std::move(open));
-  // The ports open this kind of stream for their own use.
-  server_->Post(
-      io::WatchOpen{open.stream, outbox_, {}, open.identities, open.targets, open.start_revision});
+  open.is_in_open = !open.send_initial && stream_ % 2 == 1;
+  OpenWatch(server_, std::move(open));
 }
 
 void Watcher::CheckStream() {

@@ -1,5 +1,5 @@
 // The interface between the core and the adapters for clients (api, zookeeper): requests in,
-// replies and watch events out.
+// replies out. That for watches is in io/multiplexed_stream.h.
 #ifndef PANDO_IO_CLIENT_H_
 #define PANDO_IO_CLIENT_H_
 
@@ -125,8 +125,8 @@ struct RequestBatch {
 };
 
 // Passes the core's replies to the threads that write them. Thread-safe. The core calls Send once
-// at the end of every turn in which it produced replies or wrote to a Stream, after all such
-// writes.
+// at the end of every turn in which it produced replies or wrote to an internal watch stream, after
+// all such writes.
 class Egress {
  public:
   struct Batch {
@@ -135,35 +135,6 @@ class Egress {
   };
   virtual ~Egress() = default;
   virtual void Send(std::vector<Batch> batches) = 0;
-};
-
-// --- Watches ----------------------------------------------------------------------------------
-
-// The Outbox of a stream that a port opens for its own use. Those of clients are multiplexed
-// (multiplexed_stream.h). Thread-safe: used by the core thread (TryWrite, End) and its port's
-// thread.
-class Stream {
- public:
-  virtual ~Stream() = default;
-  // Returns false if the batch does not fit. Then nothing was taken, and a StreamDrained event
-  // follows once there is room. REQUIRES: revisions do not decrease.
-  virtual bool TryWrite(model::StreamBatch batch) = 0;
-  // Ends the stream with `error` after everything that was written. kOk: the server shuts down.
-  virtual void End(model::Error error) = 0;
-};
-
-struct WatchOpen {
-  model::StreamId stream;
-  std::shared_ptr<Stream> outbox;
-  model::SessionId session;
-  std::vector<model::Identity> identities;
-  std::vector<model::WatchTarget> targets;
-  model::Revision start_revision;  // none: from the next change on
-  // Opened by an adapter for itself; metrics do not count it as a client's.
-  bool is_internal = false;
-  // For a call that waits for a lock or an election, and passes no events on: the nodes' ACLs do
-  // not hide any, and a namespace's limit of watches does not refuse it. Membership still applies.
-  bool ignores_acls = false;
 };
 
 }  // namespace pando::io

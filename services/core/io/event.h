@@ -45,7 +45,7 @@ struct StreamDrained {
 struct InitialSent {
   model::StreamId stream;
   model::Revision revision;
-  std::shared_ptr<const model::Error> error;  // for a multiplexed stream: the scan was aborted
+  std::shared_ptr<const model::Error> error;  // the scan was aborted
 };
 
 // --- From the disk thread ---------------------------------------------------------------------
@@ -146,11 +146,11 @@ struct Shutdown {
   base::Instant answer_by = base::kNever;
 };
 
-using Event = std::variant<RequestBatch, LaneClosed, LaneDrained, WatchOpen, WatchClose,
-                           StreamDrained, InitialSent, MultiplexedOpen, WatchUpdate, Persisted,
-                           EntriesRead, DiskSpace, Stored, SnapshotTaken, ChangesRead, PeerOpened,
-                           PeerMessages, PeerClosed, PeerReady, PeerRefused, SnapshotSent,
-                           SnapshotReceived, Installed, JobDone, Shutdown>;
+using Event =
+    std::variant<RequestBatch, LaneClosed, LaneDrained, WatchClose, StreamDrained, InitialSent,
+                 MultiplexedOpen, WatchUpdate, Persisted, EntriesRead, DiskSpace, Stored,
+                 SnapshotTaken, ChangesRead, PeerOpened, PeerMessages, PeerClosed, PeerReady,
+                 PeerRefused, SnapshotSent, SnapshotReceived, Installed, JobDone, Shutdown>;
 
 }  // namespace pando::io
 

@@ -1,10 +1,12 @@
-// The interface between the core and an adapter for multiplexed streams: those whose watches are
-// added and cancelled while they are open. WatchClose and StreamDrained apply to them as well.
+// The interface between the core and an adapter for watch streams. A stream is multiplexed: it has
+// any number of watches, which are added and cancelled while it is open. io/event.h has the events
+// WatchClose and StreamDrained.
 #ifndef PANDO_IO_MULTIPLEXED_STREAM_H_
 #define PANDO_IO_MULTIPLEXED_STREAM_H_
 
 #include <cstddef>
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include "model/acl.h"
@@ -15,33 +17,23 @@
 
 namespace pando::io {
 
-// The Outbox of such a stream. Thread-safe: used by the core, a scan and the adapter. It sends
-// what it is given without waiting for Egress::Send.
+// The Outbox of a stream. Thread-safe: used by the core, a scan and the adapter. Only that of an
+// internal stream may wait for Egress::Send before it passes on what it is given.
 class MultiplexedStream {
  public:
   virtual ~MultiplexedStream() = default;
   // Returns false if the output does not fit. Then nothing was taken, and a StreamDrained event
   // follows once there is room.
-  virtual bool TryWrite(model::WatchOutput output) = 0;
+  virtual bool TryWrite(model::WatchOutput&& output) = 0;
   // Always takes the output. Returns false if the Outbox is full now; StreamDrained follows.
   virtual bool Write(model::WatchOutput output) = 0;
   // The client waits for the stream's progress to reach `revision`: do not hold output back.
-  virtual void Hurry(model::Revision revision) = 0;
+  virtual void Hurry(model::Revision /*revision*/) {}
   // The oldest WatchUpdate has been answered completely.
-  virtual void UpdateDone() = 0;
+  virtual void UpdateDone() {}
   // Ends the stream with `error` after everything that was written. kOk: the server shuts down, or
   // no watch is left after the last update.
   virtual void End(model::Error error) = 0;
-};
-
-struct MultiplexedOpen {
-  model::StreamId stream;
-  std::shared_ptr<MultiplexedStream> outbox;
-  model::SessionId session;
-  std::vector<model::Identity> identities;
-  // The stream counts as lagging until its first watch has started, so that replies to its session
-  // do not overtake the initial state of that watch.
-  bool lags_until_started = false;
 };
 
 // One request of the stream's client. Its fields take effect in their order, and only while the
@@ -61,6 +53,21 @@ struct WatchUpdate {
   model::Revision report;  // progress is written as soon as it has reached this revision
   bool is_last = false;    // the stream ends once it has no watch left
   size_t bytes = 0;        // estimate of the update's memory
+};
+
+struct MultiplexedOpen {
+  model::StreamId stream;
+  std::shared_ptr<MultiplexedStream> outbox;
+  model::SessionId session;
+  std::vector<model::Identity> identities;
+  // The stream counts as lagging until its first watch has started, so that replies to its session
+  // do not overtake the initial state of that watch.
+  bool lags_until_started = false;
+  model::StreamPurpose purpose = model::StreamPurpose::kClient;
+  // If set, the stream gets this watch and ends with it, and no WatchUpdate may follow. Unlike the
+  // watch of an update, it does not wait for its turn and is not charged to a tenant's allowance,
+  // so it is in place before any request that is posted later. REQUIRES: !send_initial.
+  std::optional<WatchUpdate::Add> only_watch;
 };
 
 }  // namespace pando::io

@@ -84,12 +84,11 @@ void Replica::Dispatch(io::Event& event) {
           },
           [&](io::LaneClosed& closed) { requests_.OnLaneClosed(closed.lane); },
           [&](io::LaneDrained& drained) { ctx_.lanes.Drained(drained.lane); },
-          [&](io::WatchOpen& open) { watches_.Open(open); },
           [&](io::WatchClose& close) { watches_.Close(close.stream); },
           [&](io::StreamDrained& drained) { watches_.Drained(drained.stream); },
-          [&](io::InitialSent& sent) { watches_.updates().OnInitialSent(sent); },
-          [&](io::MultiplexedOpen& open) { watches_.Open(open); },
-          [&](io::WatchUpdate& update) { watches_.updates().Add(std::move(update)); },
+          [&](io::InitialSent& sent) { watches_.OnInitialSent(sent); },
+          [&](io::MultiplexedOpen& open) { watches_.Open(std::move(open)); },
+          [&](io::WatchUpdate& update) { watches_.Add(std::move(update)); },
           [&](io::Persisted& persisted) {
             ctx_.raft.Persisted(ctx_.now, persisted.id);
             founding_.OnPersisted(persisted.id);
@@ -263,7 +262,7 @@ void Replica::Flush(base::Instant now, base::WallTime wall) {
   if (ctx_.stopped()) return;
   if (!ctx_.state.on_worker()) {
     admin_requests_.AnswerFinished();
-    watches_.updates().Work();
+    watches_.Work();
     namespace_gauges_.Update();
     ctx_.state.streams().SetLeader(bool{ctx_.raft.leader()}, ctx_.now);
     ctx_.state.streams().Tick(ctx_.now);
@@ -271,7 +270,7 @@ void Replica::Flush(base::Instant now, base::WallTime wall) {
   if (requests_.has_waiters()) requests_.UpdateLimiter();
   peers_.UpdatePeers();
   std::vector<io::Egress::Batch> batches = ctx_.lanes.TakeBatches();
-  const bool wrote = watches_.TakeWritten();
+  const bool wrote = watches_.TakeWroteInternal();
   if (wrote || !batches.empty()) ctx_.adapters.egress->Send(std::move(batches));
   ctx_.SendQueued();
   StartJob();
@@ -381,7 +380,7 @@ void Replica::UpdateServing() {
                  .last_recovered_write = ctx_.last_recovered_write});
   if (!was_readable && ctx_.serving.readable()) reads_.RunReady();
   if (!early_watches_.empty()) ReleaseEarlyWatches();
-  if (!was_stale && ctx_.serving.stale()) watches_.EndAll();
+  if (!was_stale && ctx_.serving.stale()) watches_.EndAllButInternal();
 }
 
 base::Instant Replica::NextDeadline() const {
@@ -393,7 +392,7 @@ base::Instant Replica::NextDeadline() const {
                                        : ctx_.state.streams().NextDeadline()});
   next = std::min(next, early_watches_until_);
   if (requests_.has_waiters()) next = std::min(next, requests_.NextDeadline());
-  if (!ctx_.state.on_worker()) next = std::min(next, watches_.updates().next_deadline());
+  if (!ctx_.state.on_worker()) next = std::min(next, watches_.next_deadline());
   if (ctx_.IsLeader()) next = std::min(next, leadership_->NextDeadline());
   if (ctx_.adapters.peers == nullptr) return next;
   next = std::min(

@@ -5,7 +5,7 @@
 // and randomness are arguments, so that a test can run a whole ensemble in one thread.
 //
 //        io::Event ──► Handle ──► raft, machine, watch ──► Flush ──► io::Log, io::Store, io::Peers,
-//                                                                    io::Egress, io::Stream
+//                                                                    io::Egress, Outboxes
 //
 // The driver handles all queued events and then flushes once: one append, one sync and one batch of
 // replies for all of them. This amounts to group commit. Every such turn is short, whatever the
@@ -41,7 +41,7 @@
 #include "replica/sessions.h"
 #include "replica/snapshots.h"
 #include "replica/storage.h"
-#include "replica/watch_outboxes.h"
+#include "replica/watch_updates.h"
 
 namespace pando::replica {
 
@@ -100,7 +100,7 @@ class Replica {
   void OnJobDone();
 
   // Each part uses only those above it, and the leadership.
-  WatchOutboxes watches_{&ctx_};
+  WatchUpdates watches_{&ctx_};
   Context ctx_;
   Jobs jobs_{ctx_};
   Storage storage_;

@@ -16,8 +16,7 @@ namespace pando::replica {
 
 bool Replica::NeedsState(const io::Event& event) const {
   return std::visit(base::Overloaded{
-                        [this](const io::WatchOpen& open) { return !watches_.Refuses(open); },
-                        [this](const io::MultiplexedOpen&) { return !ctx_.serving.outdated(); },
+                        [this](const io::MultiplexedOpen& open) { return !watches_.Refuses(open); },
                         [](const io::WatchUpdate&) { return true; },
                         [](const io::WatchClose&) { return true; },
                         [](const io::StreamDrained&) { return true; },
@@ -32,13 +31,15 @@ bool Replica::NeedsState(const io::Event& event) const {
 }
 
 // Returns true if the event must wait until the state is readable after a start. The opening of a
-// multiplexed stream waits, and later updates and closes wait behind it to keep their order. A
-// WatchOpen does not wait but is refused, because the watch of a lock must be in place before the
-// reads that follow it.
+// client's stream waits, and later updates and closes wait behind it to keep their order. That of a
+// waiter's stream does not wait but is refused, because the watch of a lock must be in place before
+// the reads that follow it.
 bool Replica::WaitsForStart(const io::Event& event) const {
   if (ctx_.shutting_down || ctx_.serving.cut_off()) return false;
   return std::visit(base::Overloaded{
-                        [](const io::MultiplexedOpen&) { return true; },
+                        [](const io::MultiplexedOpen& open) {
+                          return open.purpose == model::StreamPurpose::kClient;
+                        },
                         [this](const io::WatchUpdate&) { return !early_watches_.empty(); },
                         [this](const io::WatchClose&) { return !early_watches_.empty(); },
                         [](const auto&) { return false; },
@@ -69,7 +70,7 @@ bool Replica::HasWorkLeft() const {
   if (ctx_.state.on_worker()) return false;
   return ctx_.lanes.has_output() || !postponed_.empty() ||
          (requests_.has_waiters() && requests_.NextDeadline() <= ctx_.now) ||
-         !reads_.queue().empty() || applier_.MayApply() || watches_.updates().HasWork() ||
+         !reads_.queue().empty() || applier_.MayApply() || watches_.HasWork() ||
          ctx_.joins.any_wanted();
 }
 

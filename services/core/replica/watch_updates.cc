@@ -15,9 +15,21 @@ constexpr size_t kStepsInARowMax = 256;
 
 }  // namespace
 
-void WatchUpdates::Open(const io::MultiplexedOpen& open) {
-  clients_[open.stream] = {
-      .outbox = open.outbox, .session = open.session, .identities = open.identities};
+void WatchUpdates::Open(io::MultiplexedOpen open) {
+  const model::StreamId id = open.stream;
+  const bool is_internal = open.purpose == model::StreamPurpose::kInternal;
+  Client& client = clients_[id] = {.outbox = std::move(open.outbox),
+                                   .is_internal = is_internal,
+                                   .session = open.session,
+                                   .identities = open.identities};
+  if (Refuses(open)) return End(id, ctx_.NotServing());
+  watch::Streams& streams = ctx_.state.streams();
+  model::Error error = streams.Open(id, open.session, std::move(open.identities), open.purpose,
+                                    open.lags_until_started);
+  if (!error.ok()) return End(id, std::move(error));
+  if (!open.only_watch) return;
+  AddWatch(id, client, *std::move(open.only_watch));
+  streams.EndWhenEmpty(id);
 }
 
 void WatchUpdates::Add(io::WatchUpdate update) {
@@ -36,6 +48,7 @@ void WatchUpdates::Add(io::WatchUpdate update) {
 }
 
 void WatchUpdates::Drained(model::StreamId id) {
+  ctx_.state.streams().Drained(id);
   Client* client = Find(id);
   if (client == nullptr) return;
   client->full = false;
@@ -59,6 +72,11 @@ void WatchUpdates::OnInitialSent(const io::InitialSent& sent) {
 }
 
 void WatchUpdates::Close(model::StreamId id) {
+  ctx_.state.streams().Close(id);
+  Remove(id);
+}
+
+void WatchUpdates::Remove(model::StreamId id) {
   const Client* client = Find(id);
   if (client == nullptr) return;
   for (const io::WatchUpdate& update : client->updates) waiting_bytes_ -= update.bytes;
@@ -196,14 +214,18 @@ void WatchUpdates::FinishUpdate(model::StreamId id, Client& client) {
 
 // --- Outboxes ---------------------------------------------------------------------------------
 
-bool WatchUpdates::TryWrite(model::StreamId id, model::WatchOutput output) {
+// Flattened, because it runs once for each stream that a change matches (tests/guard).
+[[gnu::flatten]] bool WatchUpdates::TryWrite(model::StreamId id, model::WatchOutput&& output) {
   const Client* client = Find(id);
-  return client != nullptr && client->outbox->TryWrite(std::move(output));
+  if (client == nullptr) return false;
+  wrote_internal_ |= client->is_internal;
+  return client->outbox->TryWrite(std::move(output));
 }
 
 bool WatchUpdates::Write(model::StreamId id, model::WatchOutput output) {
   Client* client = Find(id);
   if (client == nullptr) return false;
+  wrote_internal_ |= client->is_internal;
   const bool accepts_more = client->outbox->Write(std::move(output));
   client->full |= !accepts_more;
   return accepts_more;
@@ -214,16 +236,39 @@ void WatchUpdates::Hurry(model::StreamId id, model::Revision revision) {
 }
 
 void WatchUpdates::End(model::StreamId id, model::Error error) {
-  if (const Client* client = Find(id); client != nullptr) client->outbox->End(std::move(error));
-  Close(id);
+  const Client* client = Find(id);
+  if (client == nullptr) return;
+  wrote_internal_ |= client->is_internal;
+  client->outbox->End(std::move(error));
+  Remove(id);
 }
 
-void WatchUpdates::EndAll(const model::Error& error) {
+// The Outboxes are ended directly and not through watch::Streams, which the worker may have. To
+// watch::Streams, these streams look full until their ports close them.
+void WatchUpdates::EndAllButInternal() {
   std::vector<model::StreamId> ids;
-  ids.reserve(clients_.size());
-  for (const auto& [id, client] : clients_) ids.push_back(id);
+  for (const auto& [id, client] : clients_) {
+    if (!client.is_internal) ids.push_back(id);
+  }
   std::sort(ids.begin(), ids.end());  // must not depend on hash order
+  const model::Error error = ctx_.NotServing();
   for (const model::StreamId id : ids) End(id, error);
+}
+
+// --- The change log and the namespaces --------------------------------------------------------
+
+void WatchUpdates::ReadChanges(model::Revision from) {
+  ctx_.adapters.store->ReadChanges(from, model::kChangesReadBytesMax);
+}
+
+model::Error WatchUpdates::TryAddWatches(const model::Namespace& space, int64_t count) {
+  model::Error error = ctx_.adapters.namespaces->TryAddWatches(space, count);
+  if (!error.ok()) ctx_.limiter.CountRefused(&space);
+  return error;
+}
+
+void WatchUpdates::AddWatches(model::NamespaceId space, int64_t count) {
+  ctx_.adapters.namespaces->AddWatches(space, count);
 }
 
 }  // namespace pando::replica

@@ -1,5 +1,5 @@
-// WatchUpdates adds and cancels watches as the clients of multiplexed streams request it, and holds
-// the Outboxes of those streams.
+// WatchUpdates connects the watch streams to the ports. It opens streams, adds and cancels watches
+// as their clients request it, and passes the output of watch::Streams on to the Outboxes.
 //
 // A stream's updates take effect in order, one watch at a time. They wait while the stream's Outbox
 // is full, while a scan sends a watch's initial state, while the tenant of the next watch is over
@@ -9,7 +9,7 @@
 // Invariant: `waiting_bytes_` is the size of the `updates` of all clients. A stream is in `ready_`
 // at most once.
 //
-// Owned by WatchOutboxes; core thread only.
+// Owned by the replica; core thread only.
 #ifndef PANDO_REPLICA_WATCH_UPDATES_H_
 #define PANDO_REPLICA_WATCH_UPDATES_H_
 
@@ -29,6 +29,7 @@
 #include "model/ids.h"
 #include "model/limits.h"
 #include "replica/context.h"
+#include "watch/streams.h"
 
 namespace pando::replica {
 
@@ -38,13 +39,17 @@ namespace pando::replica {
 inline constexpr size_t kWaitingUpdateBytesMax = 512 * model::kMiB;
 inline constexpr size_t kSmallUpdateBytesMax = 16 * model::kKiB;
 
-class WatchUpdates {
+class WatchUpdates final : public watch::Streams::Sink {
  public:
-  // The constructor does not use `ctx`, which need not be constructed yet.
+  // The constructor does not use `ctx`, so this object can be constructed before the Context, which
+  // needs it as the sink of the streams.
   explicit WatchUpdates(Context* ctx) : ctx_(*ctx) {}
 
-  // REQUIRES: Streams has just added the stream.
-  void Open(const io::MultiplexedOpen& open);
+  // Returns true if Open would refuse the stream without using the state.
+  bool Refuses(const io::MultiplexedOpen& open) const {
+    return ctx_.serving.outdated() && open.purpose != model::StreamPurpose::kInternal;
+  }
+  void Open(io::MultiplexedOpen open);
   // These four ignore unknown streams.
   void Add(io::WatchUpdate update);
   void Drained(model::StreamId id);
@@ -59,18 +64,25 @@ class WatchUpdates {
     return delayed_.empty() ? base::kNever : delayed_.begin()->first;
   }
 
-  // These four implement watch::Streams::Sink for multiplexed streams. A stream that EndAll has
-  // ended counts as full.
-  bool TryWrite(model::StreamId id, model::WatchOutput output);
-  bool Write(model::StreamId id, model::WatchOutput output);
-  void Hurry(model::StreamId id, model::Revision revision);
-  void End(model::StreamId id, model::Error error);
-  // Ends all streams with `error`. It may be called while the state is on the worker.
-  void EndAll(const model::Error& error);
+  // Ends the streams of clients and waiters, because this server has stopped serving. It may be
+  // called while the state is on the worker.
+  void EndAllButInternal();
+  // Returns true if an internal stream was written to or ended since the last call.
+  bool TakeWroteInternal() { return std::exchange(wrote_internal_, false); }
+
+  // watch::Streams::Sink
+  bool TryWrite(model::StreamId id, model::WatchOutput&& output) override;
+  bool Write(model::StreamId id, model::WatchOutput output) override;
+  void Hurry(model::StreamId id, model::Revision revision) override;
+  void End(model::StreamId id, model::Error error) override;
+  void ReadChanges(model::Revision from) override;
+  model::Error TryAddWatches(const model::Namespace& space, int64_t count) override;
+  void AddWatches(model::NamespaceId space, int64_t count) override;
 
  private:
   struct Client {
     std::shared_ptr<io::MultiplexedStream> outbox;
+    bool is_internal = false;
     model::SessionId session;
     std::vector<model::Identity> identities;
     std::list<io::WatchUpdate> updates;
@@ -93,6 +105,8 @@ class WatchUpdates {
   };
 
   Client* Find(model::StreamId id);
+  // Forgets the Outbox of a stream and its waiting updates.
+  void Remove(model::StreamId id);
   // Puts the stream into `ready_` if it can take a step and is not there yet.
   void Wake(model::StreamId id, Client& client);
   // Charges the watch to its tenant's allowance, once. Returns true if the watch has to wait for
@@ -113,6 +127,7 @@ class WatchUpdates {
   std::deque<model::StreamId> ready_;
   absl::btree_set<std::pair<base::Instant, model::StreamId>> delayed_;
   size_t waiting_bytes_ = 0;
+  bool wrote_internal_ = false;
 };
 
 }  // namespace pando::replica

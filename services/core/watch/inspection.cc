@@ -44,7 +44,7 @@ class InspectedPage {
 model::InspectedWatches Streams::Inspect(const model::WatchFilter& filter) const {
   InspectedPage page(filter.max);
   const auto is_wanted = [&](const Stream& stream) {
-    return !stream.is_internal && (!filter.session || stream.session == filter.session);
+    return !stream.is_internal() && (!filter.session || stream.session == filter.session);
   };
   if (filter.path.empty()) {
     for (const auto& [id, stream] : streams_) {

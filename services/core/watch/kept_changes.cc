@@ -43,14 +43,10 @@ model::Error Streams::Compacted(model::Revision oldest) {
           .oldest = oldest};
 }
 
-model::Error Streams::Compacted(const Stream& stream) const {
-  return Compacted(stream.multiplexing ? oldest() : OldestOf(*stream.watches.begin()->second));
-}
-
 model::Error Streams::CheckKept(const Watch& watch) const {
   const Stream& stream = *watch.stream;
-  model::Revision has = std::max(watch.after, stream.cursor);
-  if (stream.multiplexing) has = std::max(has, stream.multiplexing->rewinds.Through(watch.number));
+  const model::Revision has =
+      std::max({watch.after, stream.cursor, stream.rewinds.Through(watch.number)});
   if (has + 1 >= window_.run().from) return {};
   const model::Revision first = OldestOf(watch);
   return has + 1 < first ? Compacted(first) : model::Error();
@@ -63,13 +59,7 @@ bool Streams::MayRefillFromDisk(Stream& stream) {
       stream.cursor + 1 >= kept_.oldest()) {
     return true;
   }
-  if (stream.multiplexing != nullptr) {
-    Review(stream);
-    return false;
-  }
-  model::Error error = CheckKept(*stream.watches.begin()->second);
-  if (error.ok()) return true;
-  End(stream, std::move(error));
+  Review(stream);
   return false;
 }
 

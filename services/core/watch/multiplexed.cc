@@ -1,27 +1,14 @@
-// Multiplexed streams: how their watches are added, cancelled and lost.
+// How the watches of a stream are added, cancelled and lost.
 #include <algorithm>
 #include <memory>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "acl/permission.h"
 #include "base/check.h"
 #include "watch/streams.h"
 
 namespace pando::watch {
-
-model::Error Streams::AddMultiplexed(model::StreamId id, model::SessionId session,
-                                     std::vector<model::Identity> identities,
-                                     bool lags_until_started) {
-  if (model::Error error = CheckRoomForStream(); !error.ok()) return error;
-  Stream& stream = NewStream(id, session, std::move(identities), /*is_internal=*/false);
-  stream.multiplexing = std::make_unique<Multiplexing>(limits_.matches_per_revision_max);
-  if (session) multiplexed_.emplace(session, id);
-  Advance(stream, applied_);
-  if (!lags_until_started) SetPhase(stream, Phase::kLive);
-  return {};
-}
 
 bool Streams::HasWatch(model::StreamId stream, model::WatchId watch) const {
   return streams_.at(stream)->watches.contains(watch);
@@ -30,9 +17,9 @@ bool Streams::HasWatch(model::StreamId stream, model::WatchId watch) const {
 model::Error Streams::CheckWatch(model::StreamId stream,
                                  const std::vector<model::WatchTarget>& targets,
                                  model::Revision start_revision) const {
-  if (model::Error error = Check(streams_.at(stream)->identities, targets, start_revision);
-      !error.ok())
-    return error;
+  const Stream& checked = *streams_.at(stream);
+  model::Error error = Check(checked.identities, targets, start_revision);
+  if (!error.ok() || checked.purpose != model::StreamPurpose::kClient) return error;
   size_t path_bytes = index_.path_bytes();
   for (const model::WatchTarget& target : targets) path_bytes += target.path.size();
   if (targets_ + targets.size() <= limits_.targets_max && path_bytes <= limits_.path_bytes_max) {
@@ -47,16 +34,16 @@ model::Error Streams::CheckWatch(model::StreamId stream,
 void Streams::AddWatch(model::StreamId id, model::WatchId watch,
                        std::vector<model::WatchTarget> targets, model::Revision start_revision) {
   Stream& stream = *streams_.at(id);
-  const std::optional<Multiplexing::Loss>& loss = stream.multiplexing->loss;
+  const std::optional<Stream::Loss>& loss = stream.loss;
   model::Error error = CheckWatch(id, targets, start_revision);
   if (error.ok() && loss && start_revision && start_revision < loss->error->oldest) {
     error = *loss->error;
   }
-  if (!namespaces_->empty() && error.ok()) {
-    error = Reserve(targets, acl::IsSuper(stream.identities));
+  if (!namespaces_->empty() && error.ok() && !stream.is_internal()) {
+    error = Reserve(stream, targets);
   }
   if (!error.ok()) {
-    sink_->WriteOutput(id, model::WatchEnded{watch, std::make_shared<model::Error>(error)});
+    sink_->Write(id, model::WatchEnded{watch, std::make_shared<model::Error>(error)});
     return;
   }
   const model::Revision after = start_revision ? start_revision - 1 : applied_;
@@ -65,13 +52,13 @@ void Streams::AddWatch(model::StreamId id, model::WatchId watch,
   if (after < stream.cursor) Rewind(stream, after);
   NewWatch(stream, watch, std::move(targets)).after = after;
   stream.last_sent = stream.cursor;
-  sink_->WriteOutput(id, model::WatchStarted{watch, after, stream.cursor, applied_});
+  sink_->Write(id, model::WatchStarted{watch, after, stream.cursor, applied_});
 }
 
 void Streams::Rewind(Stream& stream, model::Revision revision) {
   const bool waits = stream.phase == Phase::kBlocked || stream.phase == Phase::kQueued;
   if (!waits) SetPhase(stream, Phase::kBlocked);  // readers_ is ordered by the cursor
-  stream.multiplexing->rewinds.Push(stream.next_number, stream.cursor);
+  stream.rewinds.Push(stream.next_number, stream.cursor);
   stream.cursor = revision;
   if (!waits) ScheduleRefill(stream);
 }
@@ -80,13 +67,13 @@ size_t Streams::CancelWatch(model::StreamId id, model::WatchId watch) {
   Stream& stream = *streams_.at(id);
   if (!stream.watches.contains(watch)) return 0;
   const size_t targets = RemoveWatch(stream, watch);
-  sink_->WriteOutput(id, model::WatchEnded{watch, nullptr});
+  sink_->Write(id, model::WatchEnded{watch, nullptr});
   return targets;
 }
 
 void Streams::EndWhenEmpty(model::StreamId id) {
   Stream& stream = *streams_.at(id);
-  stream.multiplexing->ends_when_empty = true;
+  stream.ends_when_empty = true;
   EndIfEmpty(stream);
 }
 
@@ -103,21 +90,20 @@ void Streams::Report(model::StreamId id, model::Revision revision) {
   sink_->Hurry(id, std::max(revision, stream.cursor));
   if (revision <= stream.cursor) {
     stream.last_sent = stream.cursor;
-    sink_->WriteOutput(id, model::WatchProgress{stream.cursor});
+    sink_->Write(id, model::WatchProgress{stream.cursor});
     return;
   }
-  Multiplexing& state = *stream.multiplexing;
-  reports_.erase({state.report_from, id});
-  state.report_from = state.report_from ? std::min(state.report_from, revision) : revision;
-  state.report_through = std::max(state.report_through, revision);
-  reports_.emplace(state.report_from, id);
+  reports_.erase({stream.report_from, id});
+  stream.report_from = stream.report_from ? std::min(stream.report_from, revision) : revision;
+  stream.report_through = std::max(stream.report_through, revision);
+  reports_.emplace(stream.report_from, id);
 }
 
 model::Revision Streams::BeforeReply(model::SessionId session) {
   const model::Revision barrier = ReplyBarrier(session);
   if (!barrier || std::exchange(sessions_.at(session).hurried, barrier) == barrier) return barrier;
-  for (auto it = multiplexed_.lower_bound({session, {}});
-       it != multiplexed_.end() && it->first == session; ++it) {
+  for (auto it = by_session_.lower_bound({session, {}});
+       it != by_session_.end() && it->first == session; ++it) {
     sink_->Hurry(it->second, barrier);
   }
   return barrier;
@@ -129,12 +115,11 @@ void Streams::WriteReports() {
     Stream& stream = *streams_.at(reports_.begin()->second);
     reports_.erase(reports_.begin());
     if (stream.phase == Phase::kLive && stream.last_sent < applied_) WriteMark(stream);
-    Multiplexing& state = *stream.multiplexing;
-    if (state.report_through > applied_) {
-      state.report_from = applied_ + 1;
-      reports_.emplace(state.report_from, stream.id);
+    if (stream.report_through > applied_) {
+      stream.report_from = applied_ + 1;
+      reports_.emplace(stream.report_from, stream.id);
     } else {
-      state.report_from = state.report_through = {};
+      stream.report_from = stream.report_through = {};
     }
   }
 }
@@ -143,28 +128,27 @@ void Streams::WriteReports() {
 
 // Ends the watches that need lost changes, and then moves the cursor past these.
 Streams::RefillResult Streams::EndLostWatches(Stream& stream, size_t* budget) {
-  Multiplexing& state = *stream.multiplexing;
-  const model::Revision last_lost = state.loss->error->oldest - 1;
+  const model::Revision last_lost = stream.loss->error->oldest - 1;
   CHECK(stream.cursor < last_lost);
   for (--*budget;;) {
-    const auto next = stream.watches.upper_bound(state.loss->done);
+    const auto next = stream.watches.upper_bound(stream.loss->done);
     if (next == stream.watches.end()) break;
     if (*budget == 0) return RefillResult::kBudgetExhausted;
     --*budget;
     const Watch& watch = *next->second;
-    const model::WatchId id = state.loss->done = watch.id;
-    if (std::max(watch.after, state.rewinds.Through(watch.number)) >= last_lost) continue;
-    std::shared_ptr<const model::Error> error = state.loss->error;
+    const model::WatchId id = stream.loss->done = watch.id;
+    if (std::max(watch.after, stream.rewinds.Through(watch.number)) >= last_lost) continue;
+    std::shared_ptr<const model::Error> error = stream.loss->error;
     if (const model::Revision own = OldestOf(watch); own > error->oldest) {
       error = std::make_shared<model::Error>(Compacted(own));
     }
     *budget -= std::min(*budget, RemoveWatch(stream, id));
-    if (!sink_->WriteOutput(stream.id, model::WatchEnded{id, std::move(error)})) {
+    if (!sink_->Write(stream.id, model::WatchEnded{id, std::move(error)})) {
       SetPhase(stream, Phase::kBlocked);
       return RefillResult::kStopped;
     }
   }
-  state.loss.reset();
+  stream.loss.reset();
   Advance(stream, last_lost);
   return EndIfEmpty(stream) ? RefillResult::kStopped : RefillResult::kCaughtUp;
 }

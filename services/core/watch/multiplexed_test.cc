@@ -1,4 +1,4 @@
-// Multiplexed streams, as transcripts. streams_random_test.cc checks their guarantee.
+// Streams with several watches, as transcripts. streams_random_test.cc checks their guarantee.
 #include "watch/testing/streams_fixture.h"
 
 namespace pando::watch {
@@ -12,7 +12,7 @@ class MultiplexedTest : public StreamsTest {
 
   void Reopen(Limits limits) {
     Restart(limits);
-    ASSERT_TRUE(streams_->AddMultiplexed(kOne, kSession, {}).ok());
+    ASSERT_TRUE(streams_->Open(kOne, kSession, {}).ok());
   }
   void AddWatch(uint64_t id, std::vector<WatchTarget> targets, uint64_t start = 0) {
     streams_->AddWatch(kOne, WatchId(id), std::move(targets), Revision(start));

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "acl/membership.h"
+#include "acl/permission.h"
 #include "base/check.h"
 #include "watch/streams.h"
 
@@ -16,7 +17,10 @@ namespace pando::watch {
 
 // --- Counting ---------------------------------------------------------------------------------
 
-model::Error Streams::Reserve(const std::vector<model::WatchTarget>& targets, bool beyond_limit) {
+model::Error Streams::Reserve(const Stream& stream,
+                              const std::vector<model::WatchTarget>& targets) {
+  const bool beyond_limit =
+      stream.purpose == model::StreamPurpose::kWaiter || acl::IsSuper(stream.identities);
   absl::btree_map<model::NamespaceId, int64_t> counts;
   for (const model::WatchTarget& target : targets) {
     if (const model::Namespace* space = namespaces_->Of(target.path)) ++counts[space->id];
@@ -38,7 +42,7 @@ model::Error Streams::Reserve(const std::vector<model::WatchTarget>& targets, bo
 
 model::Error Streams::CheckQuota(model::StreamId stream,
                                  const std::vector<model::WatchTarget>& targets) {
-  model::Error error = Reserve(targets, acl::IsSuper(streams_.at(stream)->identities));
+  model::Error error = Reserve(*streams_.at(stream), targets);
   if (!error.ok()) return error;
   for (const model::WatchTarget& target : targets) {
     if (const model::Namespace* space = namespaces_->Of(target.path))
@@ -85,7 +89,7 @@ void Streams::SetNamespaces(std::shared_ptr<const model::Namespaces> namespaces)
   }
   if (created) {
     for (const auto& [id, stream] : streams_) {
-      if (!stream->is_internal && !stream->watches.empty()) affected.insert(id);
+      if (!stream->is_internal() && !stream->watches.empty()) affected.insert(id);
     }
   }
   for (const model::StreamId id : affected) Review(*Find(id));
@@ -98,21 +102,16 @@ void Streams::MarkInternal() {
   }
 }
 
-// A multiplexed stream may have too many watches for one call. It lags until all are reviewed, so
+// A stream may have too many watches for one call. It lags until all are reviewed, so
 // that its progress does not pass events which one of them has been denied.
 void Streams::Review(Stream& stream) {
-  if (stream.multiplexing == nullptr) {
-    model::Error error = ReviewWatch(stream, *stream.watches.begin()->second);
-    if (!error.ok()) End(stream, std::move(error));
-    return;
-  }
-  stream.multiplexing->reviewed = model::WatchId();
+  stream.reviewed = model::WatchId();
   if (stream.phase == Phase::kLive) Advance(stream, applied_);
   if (stream.phase == Phase::kLive || stream.phase == Phase::kReading) ScheduleRefill(stream);
 }
 
 Streams::RefillResult Streams::ReviewWatches(Stream& stream, size_t* budget) {
-  std::optional<model::WatchId>& reviewed = stream.multiplexing->reviewed;
+  std::optional<model::WatchId>& reviewed = stream.reviewed;
   for (--*budget;;) {
     const auto next = stream.watches.upper_bound(*reviewed);
     if (next == stream.watches.end()) break;
@@ -125,7 +124,7 @@ Streams::RefillResult Streams::ReviewWatches(Stream& stream, size_t* budget) {
     if (error.ok()) continue;
     RemoveWatch(stream, id);
     const model::WatchEnded ended{id, std::make_shared<model::Error>(std::move(error))};
-    if (!sink_->WriteOutput(stream.id, ended)) {
+    if (!sink_->Write(stream.id, ended)) {
       SetPhase(stream, Phase::kBlocked);
       return RefillResult::kStopped;
     }

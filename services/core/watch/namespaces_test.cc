@@ -30,9 +30,9 @@ class WatchNamespacesTest : public StreamsTest {
     change.space = kApp;
     return change;
   }
-  // Opens a multiplexed stream with one watch of each path, numbered from 1.
+  // Opens a stream with one watch of each path, numbered from 1.
   void WatchMany(StreamId id, const std::vector<std::string>& paths) {
-    ASSERT_TRUE(streams_->AddMultiplexed(id, kSession, identities_).ok());
+    ASSERT_TRUE(streams_->Open(id, kSession, identities_).ok());
     model::WatchId watch;
     for (const std::string& path : paths) streams_->AddWatch(id, ++watch, {Node(path)}, {});
     Take(id);
@@ -80,12 +80,14 @@ TEST_F(WatchNamespacesTest, RevokeAndCreationEndWatchesInside) {
   const model::Identity bob{"digest", "bob"};
   Watch(kOne, {Node("/open"), Node("/app/a")});
   SetApp({bob});
+  Tick();
   EXPECT_THAT(Take(kOne), ElementsAre("end PERMISSION_DENIED"));
   SetApp({kAnn, bob});
   Watch(kTwo, {Node("/app/a")});
   identities_ = {bob};
   Watch(kThree, {Node("/app/a")});
   SetApp({bob});
+  Tick();
   EXPECT_THAT(Take(kTwo), ElementsAre("end PERMISSION_DENIED"));
   EXPECT_THAT(Take(kThree), IsEmpty());
   EXPECT_EQ(counts_[kApp], 1);
@@ -119,6 +121,7 @@ TEST_F(WatchNamespacesTest, ReviewWaitsForRoomInTheOutbox) {
 TEST_F(WatchNamespacesTest, TargetsAreCountedUpToTheLimit) {
   Watch(kOne, {Once(Node("/app/a")), Node("/open")});
   SetApp({kAnn}, /*watches_max=*/3);
+  Wait(milliseconds(1));
   EXPECT_EQ(counts_[kApp], 1);
   EXPECT_EQ(Add(kTwo, {Node("/app/a"), Node("/app/b"), Node("/app/c")}).reason,
             Reason::kQuotaExceeded);
@@ -135,26 +138,20 @@ TEST_F(WatchNamespacesTest, TargetsAreCountedUpToTheLimit) {
 
 TEST_F(WatchNamespacesTest, WatchOfALockIgnoresAclsAndTheLimitButNotARevoke) {
   SetApp({kAnn}, /*watches_max=*/1);
-  ASSERT_TRUE(streams_
-                  ->Add({.id = kOne,
-                         .identities = identities_,
-                         .targets = {Node("/app/a"), Node("/app/b")},
-                         .ignores_acls = true})
-                  .ok());
+  purpose_ = model::StreamPurpose::kWaiter;
+  ASSERT_TRUE(Add(kOne, {Node("/app/a"), Node("/app/b")}).ok());
   Change closed = Inside(Deleted("/app/a"));
   closed.acl = Acl({"digest", "bob"});
   Publish(11, {closed});
   SetApp({});
+  Tick();
   EXPECT_THAT(Take(kOne), ElementsAre("mark 10", "11 deleted /app/a", "end PERMISSION_DENIED"));
 }
 
 TEST_F(WatchNamespacesTest, InternalStreamGetsEverythingAndAMark) {
-  ASSERT_TRUE(streams_
-                  ->Add({.id = kOne,
-                         .identities = {acl::kSuper},
-                         .targets = {Subtree("/")},
-                         .is_internal = true})
-                  .ok());
+  purpose_ = model::StreamPurpose::kInternal;
+  identities_ = {acl::kSuper};
+  ASSERT_TRUE(Add(kOne, {Subtree("/")}).ok());
   SetApp({});
   PublishNothing(11);
   streams_->MarkInternal();
@@ -176,7 +173,7 @@ TEST_F(WatchNamespacesTest, CompactedDependsOnTheShareOfTheTarget) {
 TEST_F(WatchNamespacesTest, ChangesLostDuringAReadEndOnlyTheWatchesThatNeedThem) {
   SetApp({kAnn});
   ASSERT_TRUE(Add(kOne, {Node("/app/a")}, Revision(5)).ok());
-  ASSERT_TRUE(streams_->AddMultiplexed(kTwo, kSession, identities_).ok());
+  ASSERT_TRUE(streams_->Open(kTwo, kSession, identities_).ok());
   streams_->AddWatch(kTwo, model::WatchId(1), {Node("/app/a")}, Revision(5));
   streams_->AddWatch(kTwo, model::WatchId(2), {Node("/app/a")}, Revision(9));
   streams_->AddWatch(kTwo, model::WatchId(3), {Node("/open")}, Revision(5));

@@ -14,16 +14,10 @@ namespace {
 // So many targets that match a change cost as much of the budget as the change itself.
 constexpr size_t kTargetsPerChange = 8;
 
-bool HasLoss(const Stream& stream) { return stream.multiplexing && stream.multiplexing->loss; }
-bool IsUnderReview(const Stream& stream) {
-  return stream.multiplexing && stream.multiplexing->reviewed;
-}
-
 // Returns the number of the stream's first target that has not had `revision` before a rewind.
 uint64_t FirstTargetNeeding(Stream& stream, model::Revision revision) {
-  if (stream.multiplexing == nullptr) return 0;
-  stream.multiplexing->rewinds.Pass(revision - 1);
-  return stream.multiplexing->rewinds.first_behind();
+  stream.rewinds.Pass(revision - 1);
+  return stream.rewinds.first_behind();
 }
 
 }  // namespace
@@ -55,12 +49,14 @@ void Streams::Restart(model::Revision revision) {
     }
   }
   if (Is(model::Mutant::kEventsSkipped)) return;
-  for (Stream* stream : cut_off) Lose(*stream, Compacted(*stream));
+  for (Stream* stream : cut_off) Lose(*stream, Compacted(oldest()));
 }
 
 void Streams::Lose(Stream& stream, model::Error error) {
-  if (stream.multiplexing == nullptr) return End(stream, std::move(error));
-  stream.multiplexing->loss = {.error = std::make_shared<model::Error>(std::move(error))};
+  // An internal stream ends in this very turn. Its port orders replies by what the stream has
+  // delivered, and would otherwise send some that overtake the lost changes.
+  if (stream.is_internal()) return End(stream, std::move(error));
+  stream.loss = {.error = std::make_shared<model::Error>(std::move(error))};
   if (stream.phase == Phase::kLive || stream.phase == Phase::kReading) ScheduleRefill(stream);
 }
 
@@ -94,7 +90,7 @@ void Streams::ChangesRead(model::Revision from, model::Revision through,
 // Queues a stream that is not blocked for its next refill.
 void Streams::ScheduleRefill(Stream& stream) {
   CHECK(stream.cursor <= applied_);
-  if (stream.cursor + 1 < window_.run().from && !HasLoss(stream) && !IsUnderReview(stream)) {
+  if (stream.cursor + 1 < window_.run().from && !stream.loss && !stream.reviewed) {
     SetPhase(stream, Phase::kReading);
   } else {
     SetPhase(stream, Phase::kQueued);
@@ -115,7 +111,7 @@ void Streams::RefillFromDisk() {
   }
   while (!readers_.empty() && readers_.begin()->first < oldest()) {
     Stream& stream = *Find(readers_.begin()->second);
-    Lose(stream, Compacted(stream));
+    Lose(stream, Compacted(oldest()));
   }
   if (reading_ || readers_.empty()) return;
   // Read in ascending order, then start from the lowest again, so that every stream gets its turn.
@@ -132,11 +128,11 @@ void Streams::RefillFromWindow() {
     queue_.pop_front();
     if (stream == nullptr) continue;
     CHECK(stream->phase == Phase::kQueued);
-    if (IsUnderReview(*stream)) {
+    if (stream->reviewed) {
       if (ReviewWatches(*stream, &budget) != RefillResult::kStopped) ScheduleRefill(*stream);
       continue;
     }
-    if (HasLoss(*stream)) {
+    if (stream->loss) {
       if (EndLostWatches(*stream, &budget) != RefillResult::kStopped) ScheduleRefill(*stream);
       continue;
     }
@@ -179,7 +175,7 @@ Streams::RefillResult Streams::RefillStream(Stream& stream, const ChangeRun& run
       }
     }
     *budget -= std::min(*budget, batch->changes.size() + visited / kTargetsPerChange);
-    if (stream.selected.empty()) {
+    if (stream.pending.empty()) {
       Advance(stream, batch->revision);
     } else if (Write(stream, batch) != WriteResult::kAccepted) {
       return RefillResult::kStopped;

@@ -15,7 +15,7 @@
 #include "model/reply.h"
 #include "model/watch.h"
 #include "model/watch_output.h"
-#include "watch/match_lists.h"
+#include "watch/pending_events.h"
 #include "watch/rewinds.h"
 
 namespace pando::watch {
@@ -23,17 +23,16 @@ namespace pando::watch {
 // The states of a stream. All except kLive are lagging: nothing is buffered for the stream, and its
 // cursor does not advance with the applied revision.
 //
-//    Add                   → live if it starts now or in the future; queued or reading
-//    AddMultiplexed        → live, or initial until the first AddWatch
+//    Open                  → live, or initial until the first AddWatch
 //    live, write refused   → blocked           the Outbox is full
 //    live, AddWatch        → queued or reading if the watch starts in the past
-//    live, SetNamespaces   → queued            if it is multiplexed and has to be reviewed
+//    live, SetNamespaces   → queued            if it has to be reviewed
 //    blocked, Drained      → queued or reading
-//    reading               → queued or reading; blocked if refused; ended if compacted
+//    reading               → queued or reading; blocked if refused
 //    queued                → live at the applied revision; blocked if refused
 enum class Phase : uint8_t {
   kInitial,  // it waits for its first watch
-  kLive,     // written to as revisions are published; its start may be in the future
+  kLive,     // written to as revisions are published
   kBlocked,  // its Outbox refused a write; waits for Drained
   kQueued,   // will be refilled from the window
   kReading,  // needs changes that are only in the change log on disk
@@ -50,7 +49,7 @@ struct Watch {
   };
 
   Stream* stream = nullptr;
-  model::WatchId id;  // none unless the stream is multiplexed
+  model::WatchId id;
   // A stream numbers its targets in the order in which they are added. This is that of targets[0].
   uint64_t number = 0;
   model::Revision after;  // it wants no change up to this revision
@@ -59,44 +58,31 @@ struct Watch {
   uint64_t last_change = 0;  // the last one selected for it, as counted by Streams
 };
 
-// The state that only a multiplexed stream has.
-struct Multiplexing {
+struct Stream {
   // The watches that need changes before error->oldest are being ended, in the order of their ids.
   struct Loss {
     std::shared_ptr<const model::Error> error;
     model::WatchId done;  // the last watch visited
   };
 
-  explicit Multiplexing(size_t matches_max) : matches(matches_max) {}
+  explicit Stream(size_t matches_max) : pending(matches_max) {}
 
-  Rewinds rewinds;
-  MatchLists matches;  // for the current batch
-  std::optional<Loss> loss;
-  // Set while the watches are being reviewed, in the order of their ids: the last one visited.
-  std::optional<model::WatchId> reviewed;
-  // Progress is written for each revision in this range. None: no report is outstanding.
-  model::Revision report_from;
-  model::Revision report_through;
-  bool ends_when_empty = false;
-};
+  bool is_internal() const { return purpose == model::StreamPurpose::kInternal; }
 
-struct Stream {
   model::StreamId id;
   model::SessionId session;
   Phase phase = Phase::kInitial;
-  bool is_internal = false;                    // Streams::Open
-  bool ignores_acls = false;                   // Streams::Open
-  std::unique_ptr<Multiplexing> multiplexing;  // null: it has exactly one watch
+  model::StreamPurpose purpose = model::StreamPurpose::kClient;
+  bool ends_when_empty = false;
 
-  // Everything up to this revision has been written or does not concern the stream. It is in the
-  // future if the start of a stream that is not multiplexed is. While a stream is live, it is not
-  // advanced by revisions that do not concern the stream.
+  // Everything up to this revision has been written or does not concern the stream. While a stream
+  // is live, it is not advanced by revisions that do not concern the stream.
   model::Revision cursor;
   // The revision that the client knows: of the last event, progress mark or initial state.
   model::Revision last_sent;
 
   // For the current batch.
-  model::StreamBatch::Selection selected;
+  PendingEvents pending;
   std::vector<std::pair<Watch*, uint32_t>> ending;  // `once` targets that have their event in it
   // For the current change, which all watches share: whether the client may read its node and the
   // parent.
@@ -109,6 +95,14 @@ struct Stream {
   uint64_t kept_version = 0;  // Streams::kept_version_ when its watches were last checked
   uint64_t next_number = 0;   // Watch::number
   size_t targets = 0;         // that are in the index
+
+  Rewinds rewinds;
+  std::optional<Loss> loss;
+  // Set while the watches are being reviewed, in the order of their ids: the last one visited.
+  std::optional<model::WatchId> reviewed;
+  // Progress is written for each revision in this range. None: no report is outstanding.
+  model::Revision report_from;
+  model::Revision report_through;
 };
 
 }  // namespace pando::watch

@@ -34,7 +34,8 @@ model::Error TooManyMatches(model::Revision revision) {
 }
 
 bool AclAllows(const model::Acl& acl, const Stream& stream) {
-  return acl::Allows(acl, model::kRead, stream.identities) || stream.ignores_acls;
+  return acl::Allows(acl, model::kRead, stream.identities) ||
+         stream.purpose == model::StreamPurpose::kWaiter;
 }
 
 }  // namespace
@@ -56,11 +57,6 @@ Streams::Streams(Sink* sink, model::Revision applied, model::Revision oldest_cha
 Streams::~Streams() = default;
 
 // --- The life cycle of a stream ---------------------------------------------------------------
-
-model::Error Streams::CheckRoomForStream() const {
-  if (streams_.size() < limits_.streams_max) return {};
-  return {.reason = Reason::kOverloaded, .detail = "this server has too many watch streams"};
-}
 
 model::Error Streams::Check(const std::vector<model::Identity>& identities,
                             const std::vector<model::WatchTarget>& targets,
@@ -85,23 +81,31 @@ model::Error Streams::Check(const std::vector<model::Identity>& identities,
   return start_revision < first ? Compacted(first) : model::Error();
 }
 
-Stream& Streams::NewStream(model::StreamId id, model::SessionId session,
-                           std::vector<model::Identity> identities, bool is_internal) {
+model::Error Streams::Open(model::StreamId id, model::SessionId session,
+                           std::vector<model::Identity> identities, model::StreamPurpose purpose,
+                           bool lags_until_started) {
   CHECK(id);
-  const auto [place, added] = streams_.emplace(id, std::make_unique<Stream>());
+  if (streams_.size() >= limits_.streams_max) {
+    return {.reason = Reason::kOverloaded, .detail = "this server has too many watch streams"};
+  }
+  const auto [place, added] =
+      streams_.emplace(id, std::make_unique<Stream>(limits_.matches_per_revision_max));
   CHECK(added);
   Stream& stream = *place->second;
   stream.id = id;
   stream.session = session;
   stream.identities = std::move(identities);
-  stream.is_internal = is_internal;
-  if (is_internal) internal_.insert(id);
+  stream.purpose = purpose;
+  if (stream.is_internal()) internal_.insert(id);
   if (session) {
+    by_session_.emplace(session, id);
     Session& counts = sessions_[session];
     ++counts.streams;
     ++counts.lagging;  // every stream begins in kInitial, which counts as lagging
   }
-  return stream;
+  Advance(stream, applied_);
+  if (!lags_until_started) SetPhase(stream, Phase::kLive);
+  return {};
 }
 
 Watch& Streams::NewWatch(Stream& stream, model::WatchId id,
@@ -117,10 +121,10 @@ Watch& Streams::NewWatch(Stream& stream, model::WatchId id,
   for (model::WatchTarget& target : targets) {
     index_.Insert(target, {stream.id, stream.next_number++}, &watch);
     watch.targets.push_back({.watch = std::move(target)});
-    if (!namespaces_->empty() && !stream.is_internal) Tally(stream, &watch.targets.back());
+    if (!namespaces_->empty() && !stream.is_internal()) Tally(stream, &watch.targets.back());
   }
   stream.targets += targets.size();
-  if (!stream.is_internal) targets_ += targets.size();
+  if (!stream.is_internal()) targets_ += targets.size();
   return watch;
 }
 
@@ -144,32 +148,7 @@ size_t Streams::Unindex(const Watch& watch) {
 void Streams::Uncount(Stream& stream, size_t targets) {
   CHECK(stream.targets >= targets);
   stream.targets -= targets;
-  if (!stream.is_internal) targets_ -= targets;
-}
-
-model::Error Streams::Add(Open open) {
-  model::Error error = CheckRoomForStream();
-  if (error.ok()) error = Check(open.identities, open.targets, open.start_revision);
-  if (!namespaces_->empty() && error.ok() && !open.is_internal) {
-    error = Reserve(open.targets, open.ignores_acls || acl::IsSuper(open.identities));
-  }
-  if (!error.ok()) return error;
-  Stream& stream = NewStream(open.id, open.session, std::move(open.identities), open.is_internal);
-  stream.ignores_acls = open.ignores_acls;
-  NewWatch(stream, {}, std::move(open.targets));
-
-  if (!open.start_revision) {
-    Advance(stream, applied_);
-    BecomeLive(stream);
-  } else {
-    Advance(stream, open.start_revision - 1);
-    if (open.start_revision > applied_) {
-      SetPhase(stream, Phase::kLive);
-    } else {
-      ScheduleRefill(stream);
-    }
-  }
-  return {};
+  if (!stream.is_internal()) targets_ -= targets;
 }
 
 void Streams::Close(model::StreamId id) {
@@ -186,9 +165,7 @@ void Streams::Close(model::StreamId id) {
 void Streams::Shutdown() {
   shut_down_ = true;
   for (const auto& [id, stream] : streams_) {
-    // A stream that waits for a future revision gets no mark: that would move its cursor back.
-    const bool reached = stream->phase == Phase::kLive && stream->cursor <= applied_;
-    if (reached && stream->last_sent < applied_) WriteMark(*stream);
+    if (stream->phase == Phase::kLive && stream->last_sent < applied_) WriteMark(*stream);
   }
   EndAll({});
 }
@@ -211,8 +188,7 @@ void Streams::End(Stream& stream, model::Error error) {
 }
 
 bool Streams::EndIfEmpty(Stream& stream) {
-  if (!stream.watches.empty()) return false;
-  if (stream.multiplexing != nullptr && !stream.multiplexing->ends_when_empty) return false;
+  if (!stream.watches.empty() || !stream.ends_when_empty) return false;
   End(stream, {});
   return true;
 }
@@ -223,17 +199,13 @@ void Streams::EndAll(const model::Error& error) {
 
 void Streams::Remove(Stream& stream) {
   SetPhase(stream, Phase::kLive);  // removes it from readers_ and from the lagging count
-  if (stream.is_internal) internal_.erase(stream.id);
+  if (stream.is_internal()) internal_.erase(stream.id);
   Uncount(stream, stream.targets);
+  by_session_.erase({stream.session, stream.id});
+  reports_.erase({stream.report_from, stream.id});
+  stream.phase = Phase::kBlocked;  // so that Match passes over its watches
   const auto found = streams_.find(stream.id);
-  if (stream.multiplexing == nullptr) {
-    for (const auto& [id, watch] : stream.watches) Unindex(*watch);
-  } else {
-    multiplexed_.erase({stream.session, stream.id});
-    reports_.erase({stream.multiplexing->report_from, stream.id});
-    stream.phase = Phase::kBlocked;  // so that Match passes over its watches
-    removed_.push_back(std::move(found->second));
-  }
+  removed_.push_back(std::move(found->second));
   streams_.erase(found);
 }
 
@@ -285,7 +257,8 @@ void Streams::Publish(model::Revision revision, std::shared_ptr<const model::Cha
   if (!reports_.empty()) WriteReports();
 }
 
-void Streams::Match(model::Revision revision, const ChangeBatchPtr& batch) {
+// Flattened, because its inner loop runs once for each watch that a change matches (tests/guard).
+[[gnu::flatten]] void Streams::Match(model::Revision revision, const ChangeBatchPtr& batch) {
   matched_ = revision;
   touched_.clear();
   if (batch == nullptr) return;
@@ -294,10 +267,10 @@ void Streams::Match(model::Revision revision, const ChangeBatchPtr& batch) {
     for (const TargetIndex::Targets* targets : found_) {
       for (const auto& [place, watch] : *targets) {
         Stream* const stream = watch->stream;
-        if (stream->phase != Phase::kLive || stream->cursor >= revision) continue;
-        const bool first = stream->selected.empty();
+        if (stream->phase != Phase::kLive) continue;
+        const bool first = stream->pending.empty();
         Select(*watch, place.target, i, batch->changes[i]);
-        if (first && !stream->selected.empty()) touched_.push_back(stream);
+        if (first && !stream->pending.empty()) touched_.push_back(stream);
       }
     }
   }
@@ -355,40 +328,25 @@ void Streams::Select(Watch& watch, uint64_t number, uint32_t change_index,
                            : MayRead(stream, change);
   if (!visible && !IsOwnNodeDeleted(stream, target.watch, change)) return;
 
-  MatchLists* const matches = stream.multiplexing ? &stream.multiplexing->matches : nullptr;
-  if (stream.selected.empty() || stream.selected.back().change != change_index) {
-    stream.selected.push_back({.change = change_index, .owner_only = !visible});
-    if (matches != nullptr) matches->BeginEvent();
-  } else if (visible) {
-    stream.selected.back().owner_only = false;
-  }
-  if (target.watch.with_data && MayRead(stream, change)) {
-    stream.selected.back().with_data = true;
-  }
-  if (matches != nullptr && std::exchange(watch.last_change, change_) != change_) {
-    matches->Add(watch.id);
-  }
+  model::StreamBatch::Selected& event = stream.pending.EventFor(change_index);
+  if (visible) event.owner_only = false;
+  if (target.watch.with_data && MayRead(stream, change)) event.with_data = true;
+  if (std::exchange(watch.last_change, change_) != change_) stream.pending.Add(watch.id);
   if (!target.watch.once) return;
   target.ended = true;
   stream.ending.emplace_back(&watch, index);
-  if (--watch.targets_left == 0 && matches != nullptr) matches->End(watch.id);
+  if (--watch.targets_left == 0) stream.pending.End(watch.id);
 }
 
 Streams::WriteResult Streams::Write(Stream& stream, const ChangeBatchPtr& batch) {
   const model::Revision revision = batch->revision;
   CHECK(revision > stream.last_sent);
   CHECK(revision > stream.cursor);
-  CHECK(!stream.selected.empty());
-  model::StreamBatch selected{revision, batch, std::exchange(stream.selected, {})};
-  bool sendable = true;
-  bool taken = false;
-  if (stream.multiplexing == nullptr) {
-    taken = sink_->TryWrite(stream.id, std::move(selected));
-  } else {
-    model::WatchEvents events{.batch = std::move(selected)};
-    sendable = stream.multiplexing->matches.MoveTo(&events);
-    taken = sendable && sink_->TryWriteOutput(stream.id, std::move(events));
-  }
+  CHECK(!stream.pending.empty());
+  model::WatchOutput* const output = stream.pending.Finish(batch);
+  const bool sendable = output != nullptr;
+  const bool taken = sendable && sink_->TryWrite(stream.id, std::move(*output));
+  stream.pending.Clear();
   if (!taken) {
     for (const auto& [watch, index] : std::exchange(stream.ending, {})) {
       watch->targets[index].ended = false;
@@ -429,11 +387,7 @@ void Streams::RemoveEndingTargets(Stream& stream) {
 // Returns false if the mark was refused; the stream then lags.
 bool Streams::WriteMark(Stream& stream) {
   CHECK(applied_ > stream.last_sent);
-  const bool taken =
-      stream.multiplexing != nullptr
-          ? sink_->TryWriteOutput(stream.id, model::WatchProgress{applied_})
-          : sink_->TryWrite(stream.id, {.revision = applied_, .batch = nullptr, .selected = {}});
-  if (!taken) {
+  if (!sink_->TryWrite(stream.id, model::WatchProgress{applied_})) {
     SetPhase(stream, Phase::kBlocked);
     return false;
   }

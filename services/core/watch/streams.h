@@ -1,13 +1,13 @@
 // Streams: the watch streams of this server, the newest changes in memory, and a cursor per stream.
 //
-// Every stream gets exactly the committed changes that match its targets, from its start on: each
+// Every watch gets exactly the committed changes that match its targets, from its start on: each
 // once and in order, or the error COMPACTED. Publish writes to live streams. A stream whose Outbox
 // is full lags: nothing is buffered for it. When it drains, it is refilled from its cursor on, with
 // changes from the window in memory or, if they are older, from the change log on disk.
 //
-// A multiplexed stream has any number of watches, which are added and cancelled while it is open,
-// and each of which has this guarantee. They share the cursor: a watch that starts in the past
-// moves it back, and the others get nothing until it has reached them again.
+// A stream has any number of watches, which are added and cancelled while it is open. They share
+// the cursor: a watch that starts in the past moves it back, and the others get nothing until it
+// has reached them again.
 //
 // A client gets no change that the present namespaces hide from it, however old the change is. A
 // watch with a target in a namespace ends with PERMISSION_DENIED once its client is not a member.
@@ -52,11 +52,11 @@ struct Limits {
   // Limit of changes that one Tick examines for lagging streams, in the window and in the change
   // log each.
   size_t refill_changes_per_tick = 4'096;
-  // A watch is not added to a multiplexed stream if all streams together would have more targets,
+  // A watch is not added to a client's stream if all streams together would have more targets,
   // or more bytes in their paths.
   size_t targets_max = 2'000'000;
   size_t path_bytes_max = 256 * model::kMiB;
-  // Limit of the watch ids in the events of one revision for one stream (MatchLists). Beyond it,
+  // Limit of the watch ids in the events of one revision for one stream (PendingEvents). Beyond it,
   // the stream's watches end with COMPACTED, so that their client reads the state again.
   size_t matches_per_revision_max = 4'000'000;
 };
@@ -68,15 +68,13 @@ class Streams {
     virtual ~Sink() = default;
     // Returns false if the Outbox is full: nothing was taken, and Drained follows when there is
     // space.
-    virtual bool TryWrite(model::StreamId stream, model::StreamBatch batch) = 0;
-    // The same for a multiplexed stream.
-    virtual bool TryWriteOutput(model::StreamId stream, model::WatchOutput output) = 0;
+    virtual bool TryWrite(model::StreamId stream, model::WatchOutput&& output) = 0;
     // Always takes the output. Returns false if the Outbox is full now; Drained follows.
-    virtual bool WriteOutput(model::StreamId stream, model::WatchOutput output) = 0;
-    // The client of a multiplexed stream waits for its progress to reach `revision`.
+    virtual bool Write(model::StreamId stream, model::WatchOutput output) = 0;
+    // The client of the stream waits for its progress to reach `revision`.
     virtual void Hurry(model::StreamId /*stream*/, model::Revision /*revision*/) {}
-    // The last call for this stream. kOk: its last target has ended, or the server is shutting
-    // down.
+    // The last call for this stream. kOk: its last watch has ended after EndWhenEmpty, or the
+    // server is shutting down.
     virtual void End(model::StreamId stream, model::Error error) = 0;
     // Answered by ChangesRead. At most one is in flight.
     virtual void ReadChanges(model::Revision from) = 0;
@@ -87,16 +85,6 @@ class Streams {
     virtual void AddWatches(model::NamespaceId /*space*/, int64_t /*count*/) {}
   };
 
-  struct Open {
-    model::StreamId id;        // never used before
-    model::SessionId session;  // may be none
-    std::vector<model::Identity> identities;
-    std::vector<model::WatchTarget> targets;
-    model::Revision start_revision;  // inclusive; none: from the next change on
-    bool is_internal = false;   // used by the server itself; size() and targets() do not count it
-    bool ignores_acls = false;  // io::WatchOpen
-  };
-
   // `sink` must outlive this object. The state is at revision `applied`, and the change log on disk
   // holds every change in [oldest_change, applied]. Here and below, `kept` says how much further
   // back the changes of each namespace reach; null: none do.
@@ -105,31 +93,30 @@ class Streams {
           const model::KeptHistory* kept = nullptr);
   ~Streams();
 
-  // Adds a stream. On an error the stream is not added: INVALID_PATH; INVALID_ARGUMENT for no
-  // target or more than kTargetsPerStreamMax; OVERLOADED;
-  // COMPACTED with Error.oldest. A stream with a start in the future waits for it. A stream without
-  // a start gets a progress mark at once. QUOTA_EXCEEDED for a namespace's limit of watches.
-  // REQUIRES, as does AddWatch: the client is a member of the namespaces of the targets.
-  [[nodiscard]] model::Error Add(Open open);
+  // Adds a stream without watches, and writes nothing yet. Its id must never have been used before,
+  // and `session` may be none. Errors: OVERLOADED.
+  [[nodiscard]] model::Error Open(model::StreamId stream, model::SessionId session,
+                                  std::vector<model::Identity> identities,
+                                  model::StreamPurpose purpose = model::StreamPurpose::kClient,
+                                  bool lags_until_started = false);
   // The client has closed the stream. If Streams ended it, call this when the client has received
   // everything: until then ReplyBarrier includes the stream. Unknown streams are ignored.
   void Close(model::StreamId stream);
 
-  // Adds a multiplexed stream without watches, and writes nothing yet. Errors: OVERLOADED.
-  [[nodiscard]] model::Error AddMultiplexed(model::StreamId stream, model::SessionId session,
-                                            std::vector<model::Identity> identities,
-                                            bool lags_until_started = false);
-  // Returns the error with which AddWatch would refuse a watch: those of Add.
+  // Returns the error with which AddWatch would refuse a watch: INVALID_PATH; INVALID_ARGUMENT for
+  // no target or more than kTargetsPerStreamMax; OVERLOADED; COMPACTED with Error.oldest.
   [[nodiscard]] model::Error CheckWatch(model::StreamId stream,
                                         const std::vector<model::WatchTarget>& targets,
                                         model::Revision start_revision) const;
   // Returns QUOTA_EXCEEDED if a namespace cannot have these targets as well.
   [[nodiscard]] model::Error CheckQuota(model::StreamId stream,
                                         const std::vector<model::WatchTarget>& targets);
-  // The next six REQUIRE a multiplexed stream that has neither ended nor been closed. They write
+  // The next six REQUIRE a stream that has neither ended nor been closed. They write
   // to a full Outbox too, so the caller must wait for room.
   bool HasWatch(model::StreamId stream, model::WatchId watch) const;
-  // Writes WatchStarted, or WatchEnded if the watch is refused. REQUIRES: !HasWatch.
+  // Writes WatchStarted, or WatchEnded if the watch is refused. `start_revision` is inclusive and
+  // may be in the future; none means from the next change on. REQUIRES: !HasWatch, and the client
+  // is a member of the namespaces of the targets.
   void AddWatch(model::StreamId stream, model::WatchId watch,
                 std::vector<model::WatchTarget> targets, model::Revision start_revision);
   // Writes WatchEnded, unless the watch is unknown. Returns how many targets it had.
@@ -166,8 +153,8 @@ class Streams {
   void Stored(model::Revision revision, model::Revision oldest_change,
               const model::KeptHistory* kept = nullptr);
 
-  // The state was replaced by that of `revision`, and the changes in between are not known. Streams
-  // that need them end with COMPACTED; of a multiplexed stream, the watches that need them.
+  // The state was replaced by that of `revision`, and the changes in between are not known. Watches
+  // that need them end with COMPACTED.
   void Restart(model::Revision revision);
 
   // Until the first call, no leader is known.
@@ -188,14 +175,14 @@ class Streams {
   // sent its initial state. None if the session has no streams or they had no events. Events of a
   // closed stream may count until the session's last stream is closed.
   model::Revision ReplyBarrier(model::SessionId session) const;
-  // Returns the same for a reply that is being sent, and hurries the session's multiplexed streams.
+  // Returns the same for a reply that is being sent, and hurries the session's streams.
   model::Revision BeforeReply(model::SessionId session);
 
   // Both take time linear in the number of streams. REQUIRES: the filter's path is valid or empty.
   model::InspectedWatches Inspect(const model::WatchFilter& filter) const;
   absl::btree_map<model::SessionId, int64_t> TargetsBySession() const;
 
-  // Count clients' streams only.
+  // These two do not count internal streams.
   size_t size() const { return streams_.size() - internal_.size(); }
   size_t targets() const { return targets_; }
   // The streams that the last published changes were for.
@@ -216,12 +203,9 @@ class Streams {
   enum class RefillResult { kCaughtUp, kBudgetExhausted, kStopped };
 
   // streams.cc: the life cycle of a stream
-  model::Error CheckRoomForStream() const;
   model::Error Check(const std::vector<model::Identity>& identities,
                      const std::vector<model::WatchTarget>& targets,
                      model::Revision start_revision) const;
-  Stream& NewStream(model::StreamId id, model::SessionId session,
-                    std::vector<model::Identity> identities, bool is_internal);
   Watch& NewWatch(Stream& stream, model::WatchId id, std::vector<model::WatchTarget> targets);
   // Both return the number of targets that the watch had left.
   size_t RemoveWatch(Stream& stream, model::WatchId id);
@@ -259,7 +243,7 @@ class Streams {
 
   // namespaces.cc
   // Counts the targets of a watch that is about to be added with the Sink: all or none.
-  model::Error Reserve(const std::vector<model::WatchTarget>& targets, bool beyond_limit);
+  model::Error Reserve(const Stream& stream, const std::vector<model::WatchTarget>& targets);
   void Tally(const Stream& stream, Watch::Target* target);
   // Undoes both for one target.
   void Release(const Stream& stream, model::NamespaceId space);
@@ -277,11 +261,9 @@ class Streams {
                            const std::vector<model::Identity>& identities) const;
   model::Revision OldestOf(const Watch& watch) const;
   static model::Error Compacted(model::Revision oldest);
-  // For a stream that needs changes before oldest().
-  model::Error Compacted(const Stream& stream) const;
   // Returns COMPACTED if a watch of a lagging stream needs changes that are lost.
   model::Error CheckKept(const Watch& watch) const;
-  // Returns false if the stream is not in Phase::kReading any more: it has ended, or is reviewed.
+  // Returns false if the stream is not in Phase::kReading any more, because it is reviewed.
   bool MayRefillFromDisk(Stream& stream);
 
   // refill.cc
@@ -308,11 +290,11 @@ class Streams {
   absl::flat_hash_map<model::SessionId, Session> sessions_;
   // Streams that were ended but not closed. Beyond streams_max, the oldest are forgotten.
   absl::btree_map<model::StreamId, model::SessionId> ended_;
-  // Multiplexed streams that are gone, and whose watches are still in the index.
+  // Streams that are gone, and whose watches are still in the index.
   std::deque<std::unique_ptr<Stream>> removed_;
-  // Multiplexed streams that have a session.
-  absl::btree_set<std::pair<model::SessionId, model::StreamId>> multiplexed_;
-  // Streams by their Multiplexing::report_from.
+  // Streams that have a session.
+  absl::btree_set<std::pair<model::SessionId, model::StreamId>> by_session_;
+  // Streams by their Stream::report_from.
   absl::btree_set<std::pair<model::Revision, model::StreamId>> reports_;
   TargetIndex index_;
   size_t targets_ = 0;  // of clients' streams; without those that have ended

@@ -37,9 +37,11 @@ TEST_F(StreamsTest, FullOutboxDoesNotDelayOtherStreams) {
 }
 
 TEST_F(StreamsTest, RefusedMarkIsSentAfterDrain) {
+  Watch(kOne, {Node("/a")});
   Room(kOne, 0);
-  ASSERT_TRUE(Add(kOne, {Node("/a")}).ok());
   Publish(11, {Set("/b")});
+  Wait(seconds(1));
+  EXPECT_EQ(refused_, 1u);
   Drain(kOne);
   EXPECT_THAT(Take(kOne), ElementsAre("mark 11"));
 }
@@ -300,10 +302,16 @@ TEST_F(StreamsTest, ShutdownSendsFinalMark) {
 }
 
 TEST_F(StreamsTest, ShutdownEndsAStreamThatWaitsForAFutureRevision) {
-  ASSERT_TRUE(
-      streams_->Add({.id = kOne, .targets = {Node("/a")}, .start_revision = Revision(1'000)}).ok());
+  ASSERT_TRUE(Add(kOne, {Node("/a")}, Revision(1'000)).ok());
   streams_->Shutdown();
   EXPECT_THAT(Take(kOne), ElementsAre("end OK"));
+}
+
+TEST_F(StreamsTest, NewStateEndsAnInternalStreamWithoutWaitingForATick) {
+  purpose_ = model::StreamPurpose::kInternal;
+  Watch(kOne, {Subtree("/")});
+  streams_->Restart(Revision(20));
+  EXPECT_THAT(Take(kOne), ElementsAre("end COMPACTED 21"));
 }
 
 TEST_F(StreamsTest, ClosedStreamGetsNothing) {
@@ -315,6 +323,7 @@ TEST_F(StreamsTest, ClosedStreamGetsNothing) {
   EXPECT_THAT(Take(kOne), IsEmpty());
   EXPECT_EQ(streams_->size(), 0u);
   EXPECT_EQ(streams_->targets(), 0u);
+  Tick();
   EXPECT_EQ(streams_->NextDeadline(), base::kNever);
 }
 
@@ -374,13 +383,8 @@ TEST_F(StreamsTest, FinalEventIsDueUntilTheStreamIsClosed) {
 TEST_F(StreamsTest, OldestEndedStreamsAreForgotten) {
   Restart({.streams_max = 2});
   for (uint64_t i = 1; i <= 3; ++i) {
-    ASSERT_TRUE(streams_
-                    ->Add({.id = StreamId(i),
-                           .session = SessionId(i),
-                           .identities = {},
-                           .targets = {Once(Node("/a"))},
-                           .start_revision = {}})
-                    .ok());
+    session_ = SessionId(i);
+    ASSERT_TRUE(Add(StreamId(i), {Once(Node("/a"))}).ok());
     Publish(10 + i, {Set("/a")});
   }
   EXPECT_EQ(streams_->ReplyBarrier(SessionId(1)), Revision());
@@ -407,6 +411,16 @@ TEST_F(StreamsTest, LimitsTargetsPerStream) {
   EXPECT_EQ(Add(kTwo, targets).reason, Reason::kInvalidArgument);
 }
 
+TEST_F(StreamsTest, LimitOfTargetsPerServerRefusesOnlyClients) {
+  Restart({.targets_max = 1});
+  Watch(kOne, {Node("/a")});
+  EXPECT_EQ(Add(kTwo, {Node("/a")}).reason, Reason::kOverloaded);
+  purpose_ = model::StreamPurpose::kWaiter;
+  EXPECT_TRUE(Add(kThree, {Node("/a")}).ok());
+  purpose_ = model::StreamPurpose::kInternal;
+  EXPECT_TRUE(Add(StreamId(4), {Node("/a")}).ok());
+}
+
 TEST_F(StreamsTest, LimitsStreamsPerServer) {
   for (uint64_t id = 1; id <= model::kStreamsMax; ++id) {
     ASSERT_TRUE(Add(StreamId(id), {Node("/a")}).ok());
@@ -418,8 +432,10 @@ TEST_F(StreamsTest, LimitsStreamsPerServer) {
 
 TEST_F(StreamsTest, EmptyServerSendsNoMark) {
   streams_ = std::make_unique<Streams>(this, Revision(), Revision(1), seconds(5));
+  applied_ = {};
   streams_->SetLeader(true, now_);
   ASSERT_TRUE(Add(kOne, {Node("/a")}).ok());
+  Wait(seconds(1));
   EXPECT_THAT(Take(kOne), IsEmpty());
   Publish(1, {Created("/a")});
   EXPECT_THAT(Take(kOne), ElementsAre("1 created /a"));

@@ -54,7 +54,17 @@ struct Tally {
   size_t compacted_alone = 0;
 };
 
-// A multiplexed stream. Each of its watches is a Client, whose id is that of the watch.
+// The random choices for a new stream or watch.
+struct Opening {
+  StreamId id;
+  SessionId session;
+  std::vector<model::Identity> identities;
+  std::vector<WatchTarget> targets;
+  Revision start_revision;
+};
+
+// A stream with any number of watches. Each of its watches is a Client, whose id is that of the
+// watch.
 struct Multiplexer {
   SessionId session;
   std::vector<model::Identity> identities;
@@ -104,28 +114,17 @@ class World : public Streams::Sink {
   }
 
   // Streams::Sink
-  bool TryWrite(StreamId id, StreamBatch batch) override {
-    Client& client = clients_.at(id);
-    EXPECT_TRUE(client.open()) << id;
-    EXPECT_FALSE(client.refused) << id << " was written to before it drained";
-    if (client.room == 0 || rng_.Chance(random_refusals_)) {
-      client.refused = client.may_lag = true;
-      ++tally_->refusals;
-      return false;
-    }
-    --client.room;
-    // The first mark of a stream without a start has the revision just before its start.
-    EXPECT_GE(batch.revision + (client.received.empty() ? 1 : 0), client.last_revision() + 1) << id;
-    EXPECT_LE(batch.revision, applied_) << id;
-    client.received.push_back(std::move(batch));
-    return true;
-  }
-  bool TryWriteOutput(StreamId id, model::WatchOutput output) override {
+  bool TryWrite(StreamId id, model::WatchOutput&& output) override {
+    if (!multiplexers_.contains(id)) return TryWriteToOwnStream(id, output);
     if (!TakeRoom(id)) return false;
     std::visit([&](const auto& one) { Receive(id, one); }, output);
     return true;
   }
-  bool WriteOutput(StreamId id, model::WatchOutput output) override {
+  bool Write(StreamId id, model::WatchOutput output) override {
+    if (!multiplexers_.contains(id)) {
+      WriteToOwnStream(id, output);
+      return true;
+    }
     std::visit([&](const auto& one) { Receive(id, one); }, output);
     return TakeRoom(id);
   }
@@ -136,8 +135,9 @@ class World : public Streams::Sink {
       return;
     }
     Client& client = clients_.at(id);
-    EXPECT_TRUE(client.open()) << id;
-    client.end = std::move(error);
+    // If the watch has ended with an error, the stream follows it with kOk.
+    EXPECT_TRUE(client.open() || (!client.closed && error.ok())) << id;
+    if (!client.end) client.end = std::move(error);
   }
   void ReadChanges(Revision from) override {
     EXPECT_FALSE(reading_) << "two reads in flight";
@@ -147,7 +147,42 @@ class World : public Streams::Sink {
   }
 
  private:
-  // --- The client of a multiplexed stream
+  // --- The client of a stream that has one watch and ends with it
+
+  bool TryWriteToOwnStream(StreamId id, const model::WatchOutput& output) {
+    Client& client = clients_.at(id);
+    EXPECT_TRUE(client.open()) << id;
+    EXPECT_FALSE(client.refused) << id << " was written to before it drained";
+    if (client.room == 0 || rng_.Chance(random_refusals_)) {
+      client.refused = client.may_lag = true;
+      ++tally_->refusals;
+      return false;
+    }
+    --client.room;
+    const auto* events = std::get_if<model::WatchEvents>(&output);
+    StreamBatch batch = events != nullptr
+                            ? events->batch
+                            : StreamBatch{std::get<model::WatchProgress>(output).revision};
+    EXPECT_LE(batch.revision, applied_) << id;
+    // A stream gets marks while its watch waits for a start in the future.
+    if (events == nullptr && client.received.empty() && batch.revision + 1 < client.start)
+      return true;
+    EXPECT_GE(batch.revision + (client.received.empty() ? 1 : 0), client.last_revision() + 1) << id;
+    client.received.push_back(std::move(batch));
+    return true;
+  }
+  void WriteToOwnStream(StreamId id, const model::WatchOutput& output) {
+    Client& client = clients_.at(id);
+    EXPECT_TRUE(client.open()) << id;
+    if (const auto* started = std::get_if<model::WatchStarted>(&output)) {
+      EXPECT_EQ(started->after + 1, client.start) << id;
+      if (started->after == applied_) client.received.push_back({applied_});
+    } else {
+      client.end = *std::get<model::WatchEnded>(output).error;
+    }
+  }
+
+  // --- The client of a stream with any number of watches
 
   bool TakeRoom(StreamId id) {
     Multiplexer& stream = multiplexers_.at(id);
@@ -348,8 +383,8 @@ class World : public Streams::Sink {
     streams_->ChangesRead(from, through, log_oldest_, std::move(batches));
   }
 
-  Streams::Open RandomOpen() {
-    Streams::Open open;
+  Opening RandomOpen() {
+    Opening open;
     open.id = StreamId(++last_stream_);
     open.session = SessionId(rng_.Below(4));
     if (rng_.Chance(500)) open.identities.push_back({"digest", "ann"});
@@ -368,7 +403,7 @@ class World : public Streams::Sink {
   }
 
   void OpenStream() {
-    Streams::Open open = RandomOpen();
+    Opening open = RandomOpen();
     Client& client = clients_[open.id];
     client.id = open.id;
     client.session = open.session;
@@ -379,8 +414,11 @@ class World : public Streams::Sink {
     client.start = open.start_revision ? open.start_revision : applied_ + 1;
     client.may_lag = client.start <= applied_;
     const Revision start = client.start;
-    const model::Error error = streams_->Add(std::move(open));
-    if (error.ok()) return;
+    ASSERT_TRUE(streams_->Open(open.id, open.session, open.identities).ok());
+    streams_->AddWatch(open.id, model::WatchId(1), std::move(open.targets), open.start_revision);
+    if (!client.end) return streams_->EndWhenEmpty(open.id);
+    const model::Error error = *client.end;
+    streams_->Close(open.id);
     ++tally_->refused_starts;
     EXPECT_EQ(error.reason, Reason::kCompacted);
     EXPECT_LT(start, error.oldest);
@@ -394,9 +432,9 @@ class World : public Streams::Sink {
       if (stream.open) open.push_back(id);
     }
     if (open.size() < 2) {
-      const Streams::Open some = RandomOpen();
+      const Opening some = RandomOpen();
       multiplexers_[some.id] = {.session = some.session, .identities = some.identities};
-      ASSERT_TRUE(streams_->AddMultiplexed(some.id, some.session, some.identities).ok());
+      ASSERT_TRUE(streams_->Open(some.id, some.session, some.identities).ok());
       return;
     }
     const StreamId id = open[rng_.Below(open.size())];
@@ -424,7 +462,7 @@ class World : public Streams::Sink {
   }
 
   void AddWatch(StreamId stream) {
-    Streams::Open open = RandomOpen();
+    Opening open = RandomOpen();
     if (rng_.Chance(500))
       open.start_revision = applied_ + 1 - rng_.Below(std::min<uint64_t>(applied_.value() + 1, 20));
     clients_[open.id] = {.id = open.id,

@@ -172,7 +172,7 @@ TEST_F(StreamsTest, WaitsForFutureStartRevision) {
   Wait(seconds(3));
   PublishNothing(12);
   Wait(seconds(3));
-  EXPECT_THAT(Take(kOne), IsEmpty());
+  EXPECT_THAT(Take(kOne), ElementsAre("mark 11", "mark 12"));
   Publish(13, {Set("/a")});
   EXPECT_THAT(Take(kOne), ElementsAre("13 data /a"));
 }

@@ -1,5 +1,4 @@
-// What the core tells the client of a multiplexed stream: one whose watches are added and cancelled
-// while it is open (WatchMany).
+// What the core tells the client of a watch stream.
 #ifndef PANDO_MODEL_WATCH_OUTPUT_H_
 #define PANDO_MODEL_WATCH_OUTPUT_H_
 
@@ -17,6 +16,18 @@
 
 namespace pando::model {
 
+// What a stream is opened for.
+enum class StreamPurpose : uint8_t {
+  // Its events go to a client.
+  kClient,
+  // A call waits for a lock or an election, and passes no events on. The nodes' ACLs do not hide
+  // any event, and no limit of watches refuses a watch. Membership in a namespace is still needed.
+  kWaiter,
+  // A port follows the tree for its own use. Metrics and limits of watches do not count the stream,
+  // and it stays open while the server is not serving.
+  kInternal,
+};
+
 // One watch of a stream. Chosen by the client.
 using WatchId = base::Strong<struct WatchIdTag>;
 
@@ -29,7 +40,7 @@ struct WatchEvents {
   };
   StreamBatch batch;                      // not a mark
   absl::InlinedVector<Match, 2> matches;  // one for each of batch.selected
-  std::vector<WatchId> ids;
+  absl::InlinedVector<WatchId, 2> ids;
   std::vector<WatchId> ended;  // their last `once` target has its event here
 };
 

@@ -8,11 +8,13 @@
 
 #include <cstddef>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <vector>
 
 #include "base/mutex.h"
 #include "io/client.h"
+#include "io/multiplexed_stream.h"
 #include "model/reply.h"
 #include "model/watch.h"
 
@@ -28,7 +30,7 @@ struct Turn {
   std::optional<model::Error> stream_ended;  // after `batches`
 };
 
-class Intake : public io::Egress, public io::Stream, public io::ReplySink {
+class Intake : public io::Egress, public io::MultiplexedStream, public io::ReplySink {
  public:
   // Limit of changes that were not taken yet. Above it the stream lags. The batch that crosses it
   // is accepted: the core would have to match a refused one again, and keeps it in memory anyway.
@@ -51,7 +53,8 @@ class Intake : public io::Egress, public io::Stream, public io::ReplySink {
 
   // Called by the core. All batches are for this port.
   void Send(std::vector<Batch> batches) override PANDO_EXCLUDES(mutex_);
-  bool TryWrite(model::StreamBatch batch) override PANDO_EXCLUDES(mutex_);
+  bool TryWrite(model::WatchOutput&& output) override PANDO_EXCLUDES(mutex_);
+  bool Write(model::WatchOutput output) override PANDO_EXCLUDES(mutex_);
   void End(model::Error error) override PANDO_EXCLUDES(mutex_);
   void Deliver(std::vector<io::Completion> completions) override;
 
@@ -65,6 +68,10 @@ class Intake : public io::Egress, public io::Stream, public io::ReplySink {
   bool idle_ PANDO_GUARDED_BY(mutex_) = true;
   bool woken_ PANDO_GUARDED_BY(mutex_) = false;
 };
+
+// Returns the event that makes the core write all changes of the tree to `intake`, from the next
+// one on.
+io::MultiplexedOpen StreamOfAllChanges(model::StreamId stream, std::shared_ptr<Intake> intake);
 
 }  // namespace pando::zookeeper
 

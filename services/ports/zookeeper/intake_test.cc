@@ -15,7 +15,8 @@ class IntakeTest : public testing::Test {
   void Change(size_t bytes = 1) {
     auto batch = std::make_shared<model::ChangeBatch>();
     batch->changes.push_back({.path = "/a", .data = std::string(bytes, 'a')});
-    ASSERT_TRUE(intake_.TryWrite({.batch = std::move(batch), .selected = {{}}}));
+    ASSERT_TRUE(intake_.TryWrite(
+        model::WatchEvents{.batch = {.batch = std::move(batch), .selected = {{}}}}));
     intake_.Send({});
   }
   void Answer() { intake_.Send({{.sink = nullptr, .completions = {io::Completion()}}}); }

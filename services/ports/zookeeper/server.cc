@@ -11,7 +11,6 @@
 #include <utility>
 #include <vector>
 
-#include "acl/permission.h"
 #include "base/log.h"
 #include "base/mutex.h"
 #include "jute/encode.h"
@@ -205,13 +204,7 @@ class Server::Impl : private AdminCommands::Host, private Feed::Reader {
 
   void OpenStream() {
     stream_ = model::StreamId(state_.NextId());
-    io::WatchOpen open;
-    open.stream = stream_;
-    open.outbox = intake_;
-    open.identities = {acl::kSuper};
-    open.is_internal = true;
-    open.targets = {{.path = "/", .kind = model::WatchTarget::Kind::kSubtree}};
-    inbox_->Post(std::move(open));
+    inbox_->Post(StreamOfAllChanges(stream_, intake_));
   }
 
   void ProcessIntake() {

@@ -125,9 +125,8 @@ class PartTest : public testing::Test {
 
  private:
   struct NoWatches : watch::Streams::Sink {
-    bool TryWrite(model::StreamId, model::StreamBatch) override { return false; }
-    bool TryWriteOutput(model::StreamId, model::WatchOutput) override { return false; }
-    bool WriteOutput(model::StreamId, model::WatchOutput) override { return false; }
+    bool TryWrite(model::StreamId, model::WatchOutput&&) override { return false; }
+    bool Write(model::StreamId, model::WatchOutput) override { return false; }
     void End(model::StreamId, model::Error) override {}
     void ReadChanges(model::Revision) override {}
   };

@@ -6,6 +6,7 @@
 #include <chrono>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 #include <variant>
@@ -73,7 +74,7 @@ inline WatchTarget Once(WatchTarget target) {
   return target;
 }
 
-// The output of a multiplexed stream, as a line.
+// The output of a stream, as a line that names its watches.
 inline std::string Describe(const model::WatchProgress& progress) {
   return absl::StrCat("mark ", progress.revision.value());
 }
@@ -116,12 +117,21 @@ class StreamsTest : public testing::Test, public Streams::Sink {
     Tick();
   }
 
+  // Opens a stream that has one watch and ends with it. Returns the error if either is refused. The
+  // lines of such a stream name no watch, and show the start of a watch from now on as a mark.
   model::Error Add(StreamId id, std::vector<WatchTarget> targets, Revision start = {}) {
-    return streams_->Add({.id = id,
-                          .session = kSession,
-                          .identities = identities_,
-                          .targets = std::move(targets),
-                          .start_revision = start});
+    model::Error error = streams_->Open(id, session_, identities_, purpose_);
+    if (!error.ok()) return error;
+    streams_->AddWatch(id, model::WatchId(1), std::move(targets), start);
+    Take(id);
+    if (!streams_->HasWatch(id, model::WatchId(1))) {
+      streams_->Close(id);
+      return watch_errors_.extract(id).mapped();
+    }
+    single_.insert(id);
+    if (!start && applied_) sent_[id].push_back(Describe(model::WatchProgress{applied_}));
+    streams_->EndWhenEmpty(id);
+    return {};
   }
   // Adds a live stream and removes its first mark.
   void Watch(StreamId id, std::vector<WatchTarget> targets) {
@@ -129,7 +139,7 @@ class StreamsTest : public testing::Test, public Streams::Sink {
     ASSERT_THAT(Take(id), ElementsAre(absl::StrCat("mark ", applied_.value())));
   }
   void WatchInitial(StreamId id) {
-    ASSERT_TRUE(streams_->AddMultiplexed(id, kSession, {}, /*lags_until_started=*/true).ok());
+    ASSERT_TRUE(streams_->Open(id, kSession, {}, purpose_, /*lags_until_started=*/true).ok());
   }
 
   std::shared_ptr<model::ChangeBatch> Batch(uint64_t revision, std::vector<Change> changes) {
@@ -187,14 +197,7 @@ class StreamsTest : public testing::Test, public Streams::Sink {
     return true;
   }
 
-  // Streams::Sink
-  bool TryWrite(StreamId id, model::StreamBatch batch) override {
-    if (!TakeRoom(id)) return false;
-    if (batch.batch == nullptr) {
-      EXPECT_TRUE(batch.selected.empty());
-      sent_[id].push_back(absl::StrCat("mark ", batch.revision.value()));
-      return true;
-    }
+  static std::string DescribeChanges(const model::StreamBatch& batch) {
     EXPECT_EQ(batch.revision, batch.batch->revision);
     std::string line = absl::StrCat(batch.revision.value());
     for (const model::StreamBatch::Selected& selected : batch.selected) {
@@ -203,19 +206,30 @@ class StreamsTest : public testing::Test, public Streams::Sink {
       absl::StrAppend(&line, " ", kNames[static_cast<size_t>(change.kind)], " ", change.path);
       if (selected.with_data) absl::StrAppend(&line, "=", change.data.Copy().value_or("null"));
     }
-    sent_[id].push_back(line);
-    return true;
+    return line;
   }
-  bool TryWriteOutput(StreamId id, model::WatchOutput output) override {
+  void Record(StreamId id, const model::WatchOutput& output) {
+    const auto* events = std::get_if<model::WatchEvents>(&output);
+    const auto* ended = std::get_if<model::WatchEnded>(&output);
+    if (ended != nullptr && ended->error != nullptr) watch_errors_[id] = *ended->error;
+    if (single_.contains(id) && ended != nullptr) return;  // End reports its error
+    sent_[id].push_back(single_.contains(id) && events != nullptr
+                            ? DescribeChanges(events->batch)
+                            : std::visit([](const auto& one) { return Describe(one); }, output));
+  }
+
+  // Streams::Sink
+  bool TryWrite(StreamId id, model::WatchOutput&& output) override {
     if (!TakeRoom(id)) return false;
-    sent_[id].push_back(std::visit([](const auto& one) { return Describe(one); }, output));
+    Record(id, output);
     return true;
   }
-  bool WriteOutput(StreamId id, model::WatchOutput output) override {
-    sent_[id].push_back(std::visit([](const auto& one) { return Describe(one); }, output));
+  bool Write(StreamId id, model::WatchOutput output) override {
+    Record(id, output);
     return TakeRoom(id);
   }
   void End(StreamId id, model::Error error) override {
+    if (single_.contains(id) && watch_errors_.contains(id)) error = watch_errors_.at(id);
     std::string line = absl::StrCat("end ", model::ReasonName(error.reason));
     if (error.oldest) absl::StrAppend(&line, " ", error.oldest.value());
     sent_[id].push_back(line);
@@ -224,9 +238,13 @@ class StreamsTest : public testing::Test, public Streams::Sink {
 
   base::Instant now_{seconds(1000)};
   std::unique_ptr<Streams> streams_;
+  SessionId session_ = kSession;
   std::vector<model::Identity> identities_;
+  model::StreamPurpose purpose_ = model::StreamPurpose::kClient;
   Revision applied_;
   std::map<StreamId, std::vector<std::string>> sent_;
+  std::set<StreamId> single_;                      // opened by Add
+  std::map<StreamId, model::Error> watch_errors_;  // of the last watch that has ended with one
   std::map<StreamId, size_t> room_;
   size_t refused_ = 0;
   std::vector<Revision> reads_;

@@ -2,6 +2,7 @@
 
 #include <memory>
 #include <utility>
+#include <variant>
 #include <vector>
 
 namespace pando::api {
@@ -20,19 +21,23 @@ model::Error ObserveCall::Serve(const v1::ObserveRequest& request) {
   PANDO_RETURN_IF_INVALID(CountStream());
   // The watch ignores ACLs, because it only triggers listings, and those are checked. It is opened
   // first, so that no change between the two is missed.
-  io::WatchOpen open;
+  io::MultiplexedOpen open;
   open.stream = stream_ = model::StreamId(server_->NextId());
   open.outbox = std::static_pointer_cast<ObserveCall>(shared_from_this());
   open.identities = caller_.identities;
-  open.ignores_acls = true;
-  open.targets = {{.path = name_, .kind = model::WatchTarget::Kind::kSubtree}};
+  open.purpose = model::StreamPurpose::kWaiter;
+  open.only_watch = {.watch = model::WatchId(1),
+                     .targets = {{.path = name_, .kind = model::WatchTarget::Kind::kSubtree}}};
   server_->inbox()->Post(std::move(open));
   return {};
 }
 
 // The empty task makes the loop call Advance.
-bool ObserveCall::TryWrite(model::StreamBatch batch) {
-  if (!batch.selected.empty() && !changed_.exchange(true)) RunOnLoop([] {});
+bool ObserveCall::Write(model::WatchOutput output) {
+  if (const auto* ended = std::get_if<model::WatchEnded>(&output)) End(*ended->error);
+  if (std::holds_alternative<model::WatchEvents>(output) && !changed_.exchange(true)) {
+    RunOnLoop([] {});
+  }
   return true;
 }
 

@@ -9,8 +9,10 @@
 #include <atomic>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "api/call.h"
+#include "io/multiplexed_stream.h"
 #include "pando/v1/election.pb.h"
 #include "recipe/queue.h"
 
@@ -18,12 +20,13 @@ namespace pando::api {
 
 void ToProto(const recipe::Place& in, v1::ElectionLeader* out);
 
-class ObserveCall : public Call, public io::Stream {
+class ObserveCall : public Call, public io::MultiplexedStream {
  public:
   explicit ObserveCall(CallContext* context) : Call(context, Lifetime::kWhileServing) {}
 
   model::Error Serve(const v1::ObserveRequest& request);
-  bool TryWrite(model::StreamBatch batch) override;
+  bool TryWrite(model::WatchOutput&& output) override { return Write(std::move(output)); }
+  bool Write(model::WatchOutput output) override;
   void End(model::Error error) override;
 
  private:

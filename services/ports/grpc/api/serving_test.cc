@@ -56,7 +56,7 @@ TEST_F(NotServingServer, EndsTheStreamsThatKeepAClientAtIt) {
   v1::ObserveRequest observe;
   observe.set_name("/election");
   const auto observer = v1::ElectionService::NewStub(channel_)->Observe(NewContext(), observe);
-  Next<io::WatchOpen>();
+  Next<io::MultiplexedOpen>();
   NextRequests();
 
   server_->SetServing(false);

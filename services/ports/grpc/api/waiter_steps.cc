@@ -13,6 +13,7 @@
 #include "acl/place.h"
 #include "acl/scheme.h"
 #include "base/check.h"
+#include "io/multiplexed_stream.h"
 #include "model/limits.h"
 
 namespace pando::api {
@@ -88,7 +89,7 @@ io::Request RequestOf(const ServerState& server, const Caller& caller, recipe::W
 
 // Outbox receives the events of one watch from the core, which is its only user. The first event
 // that wakes the waiter fires the watch, and later events are ignored.
-class WaiterWatch::Outbox : public io::Stream {
+class WaiterWatch::Outbox : public io::MultiplexedStream {
  public:
   Outbox(WaiterWatch* owner, recipe::Waiter::Watch watch)
       : owner_(owner),
@@ -96,7 +97,12 @@ class WaiterWatch::Outbox : public io::Stream {
         stream_(*owner->stream_),
         watch_(std::move(watch)) {}
 
-  bool TryWrite(model::StreamBatch batch) override {
+  bool TryWrite(model::WatchOutput&& output) override { return Write(std::move(output)); }
+  bool Write(model::WatchOutput output) override {
+    if (const auto* ended = std::get_if<model::WatchEnded>(&output)) End(*ended->error);
+    const auto* events = std::get_if<model::WatchEvents>(&output);
+    if (events == nullptr) return true;
+    const model::StreamBatch& batch = events->batch;
     for (const model::StreamBatch::Selected& selected : batch.selected) {
       if (watch_.Wakes(batch.batch->changes[selected.change])) Fire({});
     }
@@ -127,12 +133,12 @@ class WaiterWatch::Outbox : public io::Stream {
 
 void WaiterWatch::Open(recipe::Waiter::Watch watch) {
   stream_ = model::StreamId(call_->server()->NextId());
-  io::WatchOpen open;
+  io::MultiplexedOpen open;
   open.stream = *stream_;
   open.identities = call_->caller().identities;
-  open.ignores_acls = true;
-  open.targets = watch.targets;
-  open.start_revision = watch.from;
+  open.purpose = model::StreamPurpose::kWaiter;
+  open.only_watch = {
+      .watch = model::WatchId(1), .targets = watch.targets, .start_revision = watch.from};
   open.outbox = std::make_shared<Outbox>(this, std::move(watch));
   call_->server()->inbox()->Post(std::move(open));
 }

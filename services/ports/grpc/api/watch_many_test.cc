@@ -111,7 +111,7 @@ TEST_F(WatchMany, FullOutboxDrainsWhenTheClientReads) {
   EXPECT_EQ(Next<io::StreamDrained>().stream, first.stream);
   // gRPC itself buffers some megabytes.
   int taken = 0;
-  while (taken < 100 && outbox_->TryWrite(large)) ++taken;
+  while (taken < 100 && outbox_->TryWrite(model::WatchOutput(large))) ++taken;
   EXPECT_LT(taken, 100);
 }
 

@@ -27,7 +27,7 @@ class WatchQueueTest : public testing::Test {
                                    size_t bytes = 1) {
     auto batch = std::make_shared<model::ChangeBatch>();
     batch->revision = Revision(revision);
-    model::WatchEvents events{.batch = {batch->revision, batch}, .ids = std::move(ids)};
+    model::WatchEvents events{.batch = {batch->revision, batch}, .ids = {ids.begin(), ids.end()}};
     for (uint32_t i = 0; i < count; ++i) {
       batch->changes.push_back(
           {.revision = batch->revision, .path = "/a", .data = std::string(bytes, 'x')});

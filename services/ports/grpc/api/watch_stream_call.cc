@@ -60,7 +60,7 @@ bool WatchStreamCall::Fits(size_t bytes) {
   return fits;
 }
 
-bool WatchStreamCall::TryWrite(model::WatchOutput output) {
+bool WatchStreamCall::TryWrite(model::WatchOutput&& output) {
   const size_t bytes = WatchQueue::BytesOf(output);
   const base::MutexLock lock(&mutex_);
   if (!DropsOutput() && !Fits(bytes)) return false;

@@ -27,7 +27,7 @@ namespace pando::api {
 
 class WatchStreamCall : public Call, public io::MultiplexedStream {
  public:
-  bool TryWrite(model::WatchOutput output) final PANDO_EXCLUDES(mutex_);
+  bool TryWrite(model::WatchOutput&& output) final PANDO_EXCLUDES(mutex_);
   bool Write(model::WatchOutput output) override PANDO_EXCLUDES(mutex_);
   void Hurry(model::Revision revision) final PANDO_EXCLUDES(mutex_);
   void UpdateDone() override {}

@@ -61,7 +61,7 @@ class Watch : public Loopback {
   // Retries like the core: data that the client has already read may be in the outbox a moment
   // longer.
   void WriteOnceThereIsRoom(const io::MultiplexedOpen& open, const model::WatchOutput& batch) {
-    while (!open.outbox->TryWrite(batch)) {
+    while (!open.outbox->TryWrite(model::WatchOutput(batch))) {
       EXPECT_EQ(Next<io::StreamDrained>().stream, open.stream);
     }
   }
@@ -79,7 +79,8 @@ class Watch : public Loopback {
     request.set_batch_revisions(batch_revisions);
     const io::MultiplexedOpen open = Open(request);
     RunOnLoop([open, batches] {
-      for (const model::WatchOutput& batch : batches) EXPECT_TRUE(open.outbox->TryWrite(batch));
+      for (const model::WatchOutput& batch : batches)
+        EXPECT_TRUE(open.outbox->TryWrite(model::WatchOutput(batch)));
       open.outbox->End({});
     });
 
