@@ -1,11 +1,11 @@
 #include "codec/command.h"
 
 #include <algorithm>
-#include <concepts>
 #include <cstring>
 #include <type_traits>
 #include <utility>
 
+#include "base/fields.h"
 #include "base/hash.h"
 #include "base/wire.h"
 #include "codec/parts.h"
@@ -25,9 +25,7 @@ constexpr size_t kUsualBytes = 256;
 
 // --- The fields of each struct, listed once for writing and reading ----------------------------
 
-// `v` is a CommandEncoder, for which `m` is const, or a CommandDecoder.
-template <class M, class T>
-concept Of = std::same_as<std::remove_const_t<M>, T>;
+using base::Of;
 
 // The head is the part of a command between its format and its body.
 auto HeadFields(auto& v, Of<model::Command> auto& m) {

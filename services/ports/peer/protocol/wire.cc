@@ -1,6 +1,5 @@
 #include "protocol/wire.h"
 
-#include <concepts>
 #include <limits>
 #include <memory>
 #include <optional>
@@ -9,6 +8,7 @@
 #include <variant>
 
 #include "base/check.h"
+#include "base/fields.h"
 #include "base/wire.h"
 #include "codec/membership.h"
 #include "model/limits.h"
@@ -21,8 +21,7 @@ static_assert(std::variant_size_v<io::PeerMessage> == 12 && std::variant_size_v<
 
 // --- The fields of each struct, listed once for writing and reading ----------------------------
 
-template <class M, class T>
-concept Of = std::same_as<std::remove_const_t<M>, T>;
+using base::Of;
 
 void Fields(auto& v, Of<raft::VoteRequest> auto& m) {
   v(m.term, m.pre_vote, m.transfer, m.last, m.last_term);

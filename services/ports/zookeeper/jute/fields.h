@@ -13,12 +13,12 @@
 #include <type_traits>
 #include <variant>
 
+#include "base/fields.h"
 #include "jute/records.h"
 
 namespace pando::jute {
 
-template <class M, class T>
-concept Of = std::same_as<std::remove_const_t<M>, T>;
+using base::Of;
 
 // Marks a string or an ACL for which null makes the request malformed, if `applies`. In any other
 // field, null is read as empty.
