@@ -4,7 +4,7 @@
 
 namespace pando::frontend {
 
-bool TenantQuota::HasRoom(Tenant tenant, size_t amount) const {
+bool TenantQuota::Allows(Tenant tenant, size_t amount) const {
   const size_t own = held(tenant);
   return total_ + amount + (own == 0 ? 0 : own + amount) <= max_;
 }

@@ -23,7 +23,7 @@ class TenantQuota {
   explicit TenantQuota(size_t max) : max_(max) {}
 
   // A tenant that holds nothing may take all that is free, and so may a caller without a tenant.
-  bool HasRoom(Tenant tenant, size_t amount) const;
+  bool Allows(Tenant tenant, size_t amount) const;
   // Also beyond the limit.
   void Add(Tenant tenant, size_t amount);
   // REQUIRES: as much was added for this tenant.

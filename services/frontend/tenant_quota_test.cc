@@ -13,7 +13,7 @@ constexpr model::NamespaceId kSpaceB(2);
 
 size_t FillQuota(TenantQuota* quota, Tenant tenant) {
   size_t taken = 0;
-  for (; quota->HasRoom(tenant, 1); ++taken) quota->Add(tenant, 1);
+  for (; quota->Allows(tenant, 1); ++taken) quota->Add(tenant, 1);
   return taken;
 }
 

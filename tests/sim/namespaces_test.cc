@@ -79,7 +79,8 @@ class NamespacesTest : public EnsembleTest {
   }
   // Sends `count` copies of the request on one lane, and counts those that succeed.
   std::shared_ptr<int> Flood(uint64_t id, const io::Request& request, int count) {
-    const auto calls = std::make_shared<Calls>(servers_.at(id).get(), /*waits_for_room=*/true);
+    const auto calls =
+        std::make_shared<Calls>(servers_.at(id).get(), /*waits_when_overloaded=*/true);
     auto done = std::make_shared<int>(0);
     ++last_lane_;
     for (int i = 0; i < count; ++i) {

@@ -148,7 +148,8 @@ TEST_F(ServingTest, ALaneThatWaitsForRoomIsSlowedAndKeepsItsOrder) {
   options_.raft.uncommitted_bytes_max = 50'000;
   StartThree();
   for (const uint64_t id : {leader_, follower_}) {
-    const auto calls = std::make_shared<Calls>(servers_.at(id).get(), /*waits_for_room=*/true);
+    const auto calls =
+        std::make_shared<Calls>(servers_.at(id).get(), /*waits_when_overloaded=*/true);
     std::vector<model::Revision> revisions;
     for (int i = 0; i < 100; ++i) {
       model::Command command;

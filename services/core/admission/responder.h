@@ -25,7 +25,7 @@ struct Arrival {
   // The size of the whole io::RequestBatch that contained the request.
   size_t batch_bytes = 0;
   // While the ensemble is overloaded, the command waits in its lane instead of being refused.
-  bool waits_for_room = false;
+  bool waits_when_overloaded = false;
   // An administrator has sent the request. Unlike the fields above, this is not one of the batch.
   bool by_administrator = false;
 };

@@ -119,7 +119,7 @@ struct RequestBatch {
   size_t bytes = 0;  // size of the batch as counted by the Inbox
   // While the ensemble is overloaded, the lane's commands wait in their order instead of being
   // refused. The adapter must limit how many it has in flight.
-  bool waits_for_room = false;
+  bool waits_when_overloaded = false;
   // The first requests of a connection. Their namespace is charged for what it cost to accept it.
   bool from_new_connection = false;
 };

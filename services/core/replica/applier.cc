@@ -124,7 +124,7 @@ void Applier::StartJob() {
   const std::shared_ptr<const model::Command> command = std::move(long_command_);
   const auto applied = std::make_shared<machine::Applied>();
   jobs_.Start(
-      [entry, command, applied](LendableState::Contents& contents) {
+      [entry, command, applied](AppliedState::Contents& contents) {
         const std::shared_ptr<const model::Namespaces> before = contents.machine->namespaces();
         *applied = contents.machine->ApplyWithKeyReferences(entry->index, *command);
         if (contents.machine->namespaces() != before) return;

@@ -86,7 +86,7 @@ Context::Context(Options given_options, Recovered* recovered, Adapters given_ada
       raft(RaftConfig(options),
            WithMembership(options, adapters, *recovered, std::move(recovered->raft)),
            base::Rng(rng.Next()), now),
-      state(std::make_shared<LendableState::Contents>(
+      state(std::make_shared<AppliedState::Contents>(
           std::move(recovered->machine), sink, recovered->oldest_change, options.watch_no_leader,
           recovered->kept.get())),
       lost_data(recovered->lost_data && !Is(model::Mutant::kLostDataFounds)),

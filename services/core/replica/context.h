@@ -26,11 +26,11 @@
 #include "model/membership.h"
 #include "model/reply.h"
 #include "raft/raft.h"
+#include "replica/applied_state.h"
 #include "replica/ensemble_time.h"
 #include "replica/formation.h"
 #include "replica/joins.h"
 #include "replica/lanes.h"
-#include "replica/lendable_state.h"
 #include "replica/observer.h"
 #include "replica/options.h"
 #include "replica/serving.h"
@@ -132,7 +132,7 @@ class Context {
   base::WallTime wall;
 
   raft::Raft raft;
-  LendableState state;
+  AppliedState state;
   EnsembleTime ensemble_time;
   // Set while this server takes part in forming a new ensemble. It is not set if the ensemble is
   // formed, or if this server joins an existing one.

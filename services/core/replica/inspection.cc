@@ -9,7 +9,7 @@
 
 namespace pando::replica {
 
-model::Reply InspectWatches(const LendableState& state, const model::WatchFilter& filter) {
+model::Reply InspectWatches(const AppliedState& state, const model::WatchFilter& filter) {
   const absl::Status valid =
       filter.path.empty() ? absl::OkStatus() : model::ValidatePath(filter.path);
   if (!valid.ok()) {
@@ -21,7 +21,7 @@ model::Reply InspectWatches(const LendableState& state, const model::WatchFilter
   return {.revision = state.applied(), .result = state.streams().Inspect(filter)};
 }
 
-model::Reply InspectActivity(const LendableState& state, size_t sessions_max) {
+model::Reply InspectActivity(const AppliedState& state, size_t sessions_max) {
   using Row = model::SessionActivity::Row;
   const auto watches = state.streams().TargetsBySession();
   std::vector<Row> rows;

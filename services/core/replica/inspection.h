@@ -7,15 +7,15 @@
 
 #include "model/inspection.h"
 #include "model/reply.h"
-#include "replica/lendable_state.h"
+#include "replica/applied_state.h"
 
 namespace pando::replica {
 
 // InspectActivity reports at most this many sessions: those with the most requests.
 inline constexpr size_t kActiveSessionsMax = 100'000;
 
-model::Reply InspectWatches(const LendableState& state, const model::WatchFilter& filter);
-model::Reply InspectActivity(const LendableState& state, size_t sessions_max = kActiveSessionsMax);
+model::Reply InspectWatches(const AppliedState& state, const model::WatchFilter& filter);
+model::Reply InspectActivity(const AppliedState& state, size_t sessions_max = kActiveSessionsMax);
 
 }  // namespace pando::replica
 

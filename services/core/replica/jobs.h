@@ -13,8 +13,8 @@
 
 #include "base/check.h"
 #include "base/time.h"
+#include "replica/applied_state.h"
 #include "replica/context.h"
-#include "replica/lendable_state.h"
 
 namespace pando::replica {
 
@@ -27,7 +27,7 @@ class Jobs {
     return cost >= ctx_.options.long_job_cost && ctx_.adapters.worker != nullptr;
   }
   // `work` runs on the worker, and may outlive the replica. `finish` then runs on the core.
-  void Start(std::function<void(LendableState::Contents&)> work, std::function<void()> finish) {
+  void Start(std::function<void(AppliedState::Contents&)> work, std::function<void()> finish) {
     started_ = ctx_.now;
     finish_ = std::move(finish);
     ctx_.adapters.worker->Run(

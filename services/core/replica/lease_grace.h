@@ -25,7 +25,7 @@
 #include "model/command.h"
 #include "model/machine_version.h"
 #include "model/mutant.h"
-#include "replica/lendable_state.h"
+#include "replica/applied_state.h"
 
 namespace pando::replica {
 
@@ -37,16 +37,16 @@ class LeaseGrace {
       : own_(std::chrono::ceil<std::chrono::milliseconds>(own)), elected_(elected) {}
 
   // Returns how long this leader may renew sessions after a majority has last confirmed it.
-  base::Duration ForRenewals(const LendableState::Summary& state) const {
+  base::Duration ForRenewals(const AppliedState::Summary& state) const {
     return std::min(own_, Logged(state));
   }
   // Returns how long this leader waits before the sessions' timeouts begin to count.
-  base::Duration BeforeExpiry(const LendableState::Summary& state) const {
+  base::Duration BeforeExpiry(const AppliedState::Summary& state) const {
     return std::max(own_, Logged(state));
   }
   // Returns the command that makes the logged grace this server's own, if it is due. It is returned
   // only once.
-  std::optional<model::SetLeaseGrace> TakeChange(const LendableState::Summary& state,
+  std::optional<model::SetLeaseGrace> TakeChange(const AppliedState::Summary& state,
                                                  base::Instant now) {
     const std::chrono::milliseconds logged = Logged(state);
     if (proposed_ || own_ == logged || (own_ < logged && now < elected_ + logged)) return {};
@@ -57,7 +57,7 @@ class LeaseGrace {
  private:
   // Returns the grace that is in the log. Before kLeaseGraceVersion the log has none, and servers
   // of older releases use their own value, so this server uses its own too.
-  std::chrono::milliseconds Logged(const LendableState::Summary& state) const {
+  std::chrono::milliseconds Logged(const AppliedState::Summary& state) const {
     const bool is_logged =
         state.version >= model::kLeaseGraceVersion && !Is(model::Mutant::kLeaseGraceNotLogged);
     return is_logged ? std::chrono::milliseconds(state.lease_grace_ms) : own_;

@@ -13,8 +13,8 @@ class LeaseGraceTest : public testing::Test {
   static constexpr base::Duration kLong = std::chrono::seconds(6);
   static constexpr base::Instant kElected{std::chrono::seconds(100)};
 
-  static LendableState::Summary Logged(base::Duration grace,
-                                       uint32_t version = model::kLeaseGraceVersion) {
+  static AppliedState::Summary Logged(base::Duration grace,
+                                      uint32_t version = model::kLeaseGraceVersion) {
     return {.version = version,
             .lease_grace_ms = static_cast<uint32_t>(grace / std::chrono::milliseconds(1))};
   }
@@ -38,7 +38,7 @@ TEST_F(LeaseGraceTest, LeaderWaitsOutItsPredecessorsBeforeItLogsALowerValue) {
 
 TEST_F(LeaseGraceTest, NothingIsLoggedThatOlderServersCannotRead) {
   LeaseGrace grace(kLong, kElected);
-  const LendableState::Summary old = Logged(kShort, model::kLeaseGraceVersion - 1);
+  const AppliedState::Summary old = Logged(kShort, model::kLeaseGraceVersion - 1);
   EXPECT_FALSE(grace.TakeChange(old, kElected + kLong));
   EXPECT_EQ(grace.ForRenewals(old), kLong);
 }

@@ -242,7 +242,7 @@ void ReadPath::StartJob(Read&& queued) {
       std::make_shared<const model::Query>(std::get<model::Query>(std::move(queued.request.body)));
   const auto reply = std::make_shared<model::Reply>();
   jobs_.Start(
-      [query, reply](LendableState::Contents& state) { *reply = state.machine->Query(*query); },
+      [query, reply](AppliedState::Contents& state) { *reply = state.machine->Query(*query); },
       [this, responder = queued.responder, query, reply] {
         AnswerQuery(responder, *query, std::move(*reply));
       });

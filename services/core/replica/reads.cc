@@ -49,15 +49,15 @@ std::optional<uint64_t> Reads::StartRound() {
 
 std::vector<Read> Reads::Grant(uint64_t round, model::Revision index,
                                std::optional<model::Revision> last) {
-  std::vector<Read> in_vain;
+  std::vector<Read> unsatisfiable;
   const auto keys = rounds_.find(round);
-  if (keys == rounds_.end()) return in_vain;
+  if (keys == rounds_.end()) return unsatisfiable;
   for (const Key key : keys->second) {
     const auto found = reads_.find(key);
     if (found == reads_.end()) continue;
     Read& read = found->second;
     if (last && read.needs > *last) {
-      in_vain.push_back(Take(key));
+      unsatisfiable.push_back(Take(key));
       continue;
     }
     read.granted = true;
@@ -65,7 +65,7 @@ std::vector<Read> Reads::Grant(uint64_t round, model::Revision index,
     Index(key, read);
   }
   rounds_.erase(keys);
-  return in_vain;
+  return unsatisfiable;
 }
 
 std::vector<Read> Reads::TakeReady(model::Revision applied) {

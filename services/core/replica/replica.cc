@@ -407,7 +407,7 @@ bool Replica::finished() const {
 }
 
 Gauges Replica::gauges() const {
-  const LendableState::Summary summary = ctx_.state.summary();
+  const AppliedState::Summary summary = ctx_.state.summary();
   const machine::Machine::Counts& counts = summary.counts;
   Gauges gauges;
   if (ctx_.serving.state() != Serving::State::kServing)

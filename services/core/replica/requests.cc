@@ -28,7 +28,7 @@ constexpr base::Duration kWaitStep = std::chrono::milliseconds(1);
 
 void Requests::OnRequests(io::RequestBatch batch, bool must_wait) {
   (void)TakeReleased();  // released requests come first
-  const Arrival arrival{batch.bytes, batch.waits_for_room && batch.lane};
+  const Arrival arrival{batch.bytes, batch.waits_when_overloaded && batch.lane};
   const bool has_tenants = !ctx_.state.namespaces().empty();
   if (has_tenants) UpdateLimiter();
   for (io::Request& request : batch.requests) {
@@ -62,7 +62,7 @@ void Requests::PassOrQueue(Waiter&& waiter, bool busy) {
     return Pass(std::move(waiter));
   }
   // A port that asks for backpressure limits what it has in flight itself.
-  if (!waiter.arrival.waits_for_room && !queue_.FitsMemoryLimit(waiter)) {
+  if (!waiter.arrival.waits_when_overloaded && !queue_.FitsMemoryLimit(waiter)) {
     return ctx_.Refuse(
         waiter.responder,
         {.reason = Reason::kOverloaded,
@@ -220,7 +220,8 @@ void Requests::OnCommand(model::Command&& command, base::Instant deadline, Respo
   if (Error error = CheckCommand(command, arrival, &growth); !error.ok()) {
     // A command waits only if CheckOverload has refused it. NextReleased tests nothing else, so any
     // other would be released at once and loop.
-    if (error.reason != Reason::kOverloaded || !arrival.waits_for_room || CheckOverload().ok()) {
+    if (error.reason != Reason::kOverloaded || !arrival.waits_when_overloaded ||
+        CheckOverload().ok()) {
       return ctx_.Refuse(responder, std::move(error));
     }
     return ctx_.lanes.HoldWhileOverloaded(

@@ -26,10 +26,10 @@ model::SessionId SessionOf(const io::Request& request) {
 // A session's id is a revision, so an unknown id above the applied revision means that this server
 // is behind, and not that the session has ended.
 inline model::Error Sessions::CheckAndRenew(const io::Request& request,
-                                            const LendableState::Session** renewed) {
+                                            const AppliedState::Session** renewed) {
   const model::SessionId id = SessionOf(request);
   if (!id) return {};
-  const LendableState::Session* session = ctx_.state.FindSession(id);
+  const AppliedState::Session* session = ctx_.state.FindSession(id);
   if (session == nullptr) {
     if (id.value() > ctx_.state.applied().value()) {
       return {.reason = model::Reason::kBehind,
@@ -59,12 +59,12 @@ inline model::Error Sessions::CheckAndRenew(const io::Request& request,
 }
 
 model::Error Sessions::Renew(const io::Request& request) {
-  const LendableState::Session* renewed = nullptr;
+  const AppliedState::Session* renewed = nullptr;
   return CheckAndRenew(request, &renewed);
 }
 
 model::Error Sessions::RenewAndCount(const io::Request& request) {
-  const LendableState::Session* renewed = nullptr;
+  const AppliedState::Session* renewed = nullptr;
   model::Error error = CheckAndRenew(request, &renewed);
   if (renewed != nullptr && !std::holds_alternative<io::KeepAlive>(request.body)) {
     ++renewed->requests;

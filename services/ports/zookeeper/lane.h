@@ -31,7 +31,7 @@ class Lane {
   void Flush() {
     if (batch_.requests.empty() || blocked_) return;
     batch_.lane = model::LaneId(id_.value());
-    batch_.waits_for_room = true;
+    batch_.waits_when_overloaded = true;
     for (io::Request& request : batch_.requests) request.tag = id_.value();
     blocked_ = !host_->Post(connection_, std::move(batch_));
     if (!blocked_) batch_ = {};

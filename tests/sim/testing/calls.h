@@ -19,8 +19,8 @@ class Calls : public io::ReplySink, public std::enable_shared_from_this<Calls> {
  public:
   using Callback = std::function<void(const model::Reply&)>;
 
-  explicit Calls(SimServer* server, bool waits_for_room = false)
-      : server_(server), waits_for_room_(waits_for_room) {}
+  explicit Calls(SimServer* server, bool waits_when_overloaded = false)
+      : server_(server), waits_when_overloaded_(waits_when_overloaded) {}
 
   void Send(io::Request request, model::LaneId lane, Callback callback) {
     request.tag = ++last_tag_;
@@ -28,7 +28,7 @@ class Calls : public io::ReplySink, public std::enable_shared_from_this<Calls> {
     io::RequestBatch batch;
     batch.sink = shared_from_this();
     batch.lane = lane;
-    batch.waits_for_room = waits_for_room_;
+    batch.waits_when_overloaded = waits_when_overloaded_;
     batch.requests.push_back(std::move(request));
     server_->Post(std::move(batch));
   }
@@ -45,7 +45,7 @@ class Calls : public io::ReplySink, public std::enable_shared_from_this<Calls> {
 
  private:
   SimServer* const server_;
-  const bool waits_for_room_;
+  const bool waits_when_overloaded_;
   uint64_t last_tag_ = 0;
   std::map<uint64_t, Callback> callbacks_;
 };

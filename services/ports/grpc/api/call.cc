@@ -311,7 +311,7 @@ void Call::SetTenant(std::string_view path) {
 
 model::Error Call::CountStream() {
   if (!tenant_) return {};
-  if (!server_->stream_quota()->HasRoom(tenant_, 1)) {
+  if (!server_->stream_quota()->Allows(tenant_, 1)) {
     return {.reason = model::Reason::kOverloaded,
             .detail =
                 "the namespace has used its share of this server's streams: put many watches on "

@@ -73,7 +73,7 @@ bool InboxQuota::AdmitOrAddWaiter(const Charge& charge, const std::weak_ptr<Writ
   const size_t bytes =
       charge.bytes + (waits ? model::kInboxRequestBytesMax / kCallReserveDivisor : 0);
   if (held == 0 ||
-      (requests_.HasRoom(charge.tenant, requests) && bytes_.HasRoom(charge.tenant, bytes))) {
+      (requests_.Allows(charge.tenant, requests) && bytes_.Allows(charge.tenant, bytes))) {
     return true;
   }
   if (waits) {

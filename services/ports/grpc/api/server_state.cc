@@ -15,7 +15,7 @@ std::set<std::string> ServerState::Services() const {
 
 bool ServerState::AddResponse(size_t bytes, frontend::Tenant tenant) {
   if (bytes < model::kLargeResponseBytes) return true;
-  if (!unread_bytes_.HasRoom(tenant, bytes)) return false;
+  if (!unread_bytes_.Allows(tenant, bytes)) return false;
   unread_bytes_.Add(tenant, bytes);
   return true;
 }

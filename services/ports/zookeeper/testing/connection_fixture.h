@@ -63,7 +63,7 @@ class ConnectionTest : public testing::Test, public Host {
   bool Post(Connection*, io::RequestBatch&& batch) override {
     if (full_) return false;
     EXPECT_EQ(batch.lane.value(), kId.value());
-    EXPECT_TRUE(batch.waits_for_room);
+    EXPECT_TRUE(batch.waits_when_overloaded);
     for (io::Request& request : batch.requests) asked_.push_back(std::move(request));
     return true;
   }

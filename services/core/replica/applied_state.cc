@@ -1,25 +1,25 @@
-#include "replica/lendable_state.h"
+#include "replica/applied_state.h"
 
 namespace pando::replica {
 
-LendableState::LendableState(std::shared_ptr<Contents> contents)
+AppliedState::AppliedState(std::shared_ptr<Contents> contents)
     : contents_(std::move(contents)), namespaces_(machine().namespaces()) {
   CopySessions();
 }
 
-std::shared_ptr<LendableState::Contents> LendableState::HandToWorker() {
+std::shared_ptr<AppliedState::Contents> AppliedState::HandToWorker() {
   CHECK(!on_worker());
   summary_before_job_ = summary();
   return contents_;
 }
 
-void LendableState::ReplaceMachine(std::unique_ptr<machine::Machine> machine) {
+void AppliedState::ReplaceMachine(std::unique_ptr<machine::Machine> machine) {
   CHECK(!on_worker());
   contents_->machine = std::move(machine);
   CopySessions();
 }
 
-void LendableState::UpdateSession(model::SessionId id) {
+void AppliedState::UpdateSession(model::SessionId id) {
   if (const session::Session* session = machine().FindSession(id)) {
     static_cast<codec::SessionRecord&>(sessions_[id]) = session->record;
   } else {
@@ -27,7 +27,7 @@ void LendableState::UpdateSession(model::SessionId id) {
   }
 }
 
-LendableState::Summary LendableState::summary() const {
+AppliedState::Summary AppliedState::summary() const {
   if (summary_before_job_) return *summary_before_job_;
   const machine::Machine& machine = *contents_->machine;
   return {.applied = machine.applied(),
@@ -43,7 +43,7 @@ LendableState::Summary LendableState::summary() const {
           .watches = contents_->streams.targets()};
 }
 
-void LendableState::CopySessions() {
+void AppliedState::CopySessions() {
   const Sessions before = std::exchange(sessions_, {});
   for (const auto& [id, session] : machine().sessions()) {
     const auto old = before.find(id);

@@ -1,4 +1,4 @@
-// LendableState holds the machine and the watch streams, which the core hands to the worker thread
+// AppliedState holds the machine and the watch streams, which the core hands to the worker thread
 // for one long command or query. During such a job the core must not touch them, and their
 // accessors CHECK that. The core then uses copies of the few facts that heartbeats, votes and the
 // renewal of sessions need.
@@ -7,8 +7,8 @@
 // from before the job.
 //
 // Owned by the replica; core thread only.
-#ifndef PANDO_REPLICA_LENDABLE_STATE_H_
-#define PANDO_REPLICA_LENDABLE_STATE_H_
+#ifndef PANDO_REPLICA_APPLIED_STATE_H_
+#define PANDO_REPLICA_APPLIED_STATE_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -28,7 +28,7 @@
 
 namespace pando::replica {
 
-class LendableState {
+class AppliedState {
  public:
   // What the worker gets. A job shares the ownership of it, because the job may outlive the
   // replica.
@@ -62,7 +62,7 @@ class LendableState {
   };
   using Sessions = absl::flat_hash_map<model::SessionId, Session>;
 
-  explicit LendableState(std::shared_ptr<Contents> contents);
+  explicit AppliedState(std::shared_ptr<Contents> contents);
 
   std::shared_ptr<Contents> HandToWorker();
   void TakeFromWorker() { summary_before_job_.reset(); }
@@ -125,4 +125,4 @@ class LendableState {
 
 }  // namespace pando::replica
 
-#endif  // PANDO_REPLICA_LENDABLE_STATE_H_
+#endif  // PANDO_REPLICA_APPLIED_STATE_H_
