@@ -186,6 +186,7 @@ void Core::LogLoad(const absl::Status& status) {
 void Core::OnDenied() {
   if (!options_.load_identities || link_ == nullptr) return;
   const auto reloaded = [this](const Search::Credentials& loaded) {
+    ++renewals_count_;
     LogLoad(loaded.status);
     if (!loaded.status.ok() || loaded.identities == lease_.identities() || closing_) return;
     Log(absl::LogSeverity::kInfo, "the identities have changed: reconnecting with the new ones");

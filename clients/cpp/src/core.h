@@ -96,6 +96,8 @@ class Core final : public std::enable_shared_from_this<Core> {
   // --- For the session's thread -----------------------------------------------------------------
 
   Lease& lease() { return lease_; }
+  // How often it has loaded the identities after a denial, whatever the outcome was.
+  int64_t renewals_count() const { return renewals_count_; }
   Succession& succession() { return succession_; }
   int64_t NewClaimId() { return ++last_claim_id_; }
   // The claims with WaitOptions::per_session that are trying to leave their places, by name.
@@ -179,6 +181,7 @@ class Core final : public std::enable_shared_from_this<Core> {
   // Without a session: since when no server has been useful, and the last error of one.
   Loop::Clock::time_point stalled_since_;
   absl::Status refusal_;
+  int64_t renewals_count_ = 0;
   bool closing_ = false;
   bool is_connected_ = false;  // stays true during a Move
   std::atomic<bool> is_behind_{false};

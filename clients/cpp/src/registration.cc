@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <mutex>
 #include <set>
+#include <string>
 #include <vector>
 
 #include "calls.h"
@@ -64,6 +65,10 @@ class Registration::State final : public Survivor {
   }
 
  private:
+  // A denial is final after this many renewals of the identities. The first of them may have begun
+  // before the password was changed.
+  static constexpr int64_t kRenewalsBeforeWithdrawal = 2;
+
   void OnBegin() override {
     // In a restored ensemble, these ids may belong to other clients.
     const uint64_t cluster_id = session()->lease().cluster_id();
@@ -92,6 +97,7 @@ class Registration::State final : public Survivor {
 
   void Watch() {
     if (is_idle()) return;
+    renewals_at_watch_ = session()->renewals_count();
     v1::WatchTarget target = WatchNode(path_);
     target.set_with_data(false);
     watch_ = Subscribe(std::move(target), /*send_initial=*/false);
@@ -122,12 +128,15 @@ class Registration::State final : public Survivor {
       shut_out_ = absl::OkStatus();
       return Check();
     }
-    const bool was_shut_out = !std::exchange(shut_out_, status).ok();
-    if (!was_shut_out) has_withdrawn_ = false;
+    if (std::exchange(shut_out_, status).ok()) {
+      has_withdrawn_ = false;
+      renewals_at_denial_ = session()->renewals_count();
+    }
     SetRegistered(false);
     Denied(status);
-    // A new password gets one try first, so that others do not see the node go at each renewal.
-    if (!was_shut_out && session()->options().load_identities) return;
+    // A new password is tried first, so that others do not see the node go at each renewal.
+    const bool is_final = renewals_at_watch_ >= renewals_at_denial_ + kRenewalsBeforeWithdrawal;
+    if (!is_final && session()->options().load_identities) return;
     if (!std::exchange(has_withdrawn_, true)) DeleteNode();
   }
 
@@ -160,7 +169,10 @@ class Registration::State final : public Survivor {
       return EndRound(MakeError(Reason::kNodeExists, absl::StatusCode::kAlreadyExists,
                                 path_ + " exists already (NODE_EXISTS)", {{"path", path_}}));
     }
-    if (owner != id) return Write(Transaction().If(OwnerIs(owner)).Delete(path_).Create(NewNode()));
+    // The ACL of a node that it may not read may name an earlier password.
+    if (owner != id || (!node.ok() && created_with_ != session()->lease().identities())) {
+      return Write(Transaction().If(OwnerIs(owner)).Delete(path_).Create(NewNode()));
+    }
     if (data_is_new_) return Write(Transaction().If(OwnerIs(id)).Set(path_, data_));
     SetRegistered(true);
     EndRound(absl::OkStatus());
@@ -179,11 +191,14 @@ class Registration::State final : public Survivor {
     data_is_new_ = false;
     // The write has the data of those who have called since the round began, too.
     for (Core::Done& done : std::exchange(next_callers_, {})) callers_.push_back(std::move(done));
+    const bool creates = request.then_operations().rbegin()->has_create();
     const auto written = [self = Share(this), id, is_first,
+                          created_with = creates ? session()->lease().identities() : created_with_,
                           data = data_](const absl::StatusOr<v1::TransactResponse>& response) {
       if (response.ok() && response->compared_true()) {
         self->accepted_data_ = data;
         self->owners_ = {id};
+        self->created_with_ = created_with;
         if (!self->has_ended() && !self->is_shut_out()) self->SetRegistered(true);
         return self->EndRound(absl::OkStatus());
       }
@@ -261,6 +276,11 @@ class Registration::State final : public Survivor {
   std::string accepted_data_;  // what a server has taken last
   bool data_is_new_ = false;   // the node may lack data_
   std::set<int64_t> owners_;   // the sessions in which it may have created the node
+  // The identities with which it has created the node.
+  std::vector<std::string> created_with_;
+  // The session's count of renewals when the last watch began, and when it was shut out.
+  int64_t renewals_at_watch_ = 0;
+  int64_t renewals_at_denial_ = 0;
   std::shared_ptr<Subscription> watch_;
   absl::Status shut_out_;       // the denial of the last watch; OK if that was not denied
   bool has_withdrawn_ = false;  // while it is shut out: the node's deletion has been requested

@@ -151,6 +151,65 @@ TEST_F(Renewal, PasswordRenewed) {
   EXPECT_GE(Clock::now() - began, milliseconds(1900));
 }
 
+TEST_F(Renewal, RegistrationKeepsItsNodeWhileASlowCallbackRenewsThePassword) {
+  const std::string shop = root_ + "/shop";
+  Ask("enclose " + shop);
+  Ask("grant " + shop + " ann:old");
+  Ask("grant " + shop + " ann:new");
+  const auto is_renewed = std::make_shared<std::atomic<bool>>(false);
+  Options options{.endpoints = First(Leader()), .session_timeout = kPatience};
+  options.connect_timeout = kPatience;
+  options.load_identities = [is_renewed] {
+    if (!*is_renewed) return std::vector<std::string>{"digest:ann:old"};
+    std::this_thread::sleep_for(milliseconds(2500));  // The registration is denied again meanwhile.
+    return std::vector<std::string>{"digest:ann:new"};
+  };
+  const auto session = Connect(options);
+  const auto registration = Must(session->Register(shop + "/ann"));
+  const int64_t created = Must(session->Get(shop + "/ann")).stat().create_revision();
+  *is_renewed = true;
+  Ask("revoke " + shop + " ann:old");
+  ASSERT_TRUE(Eventually([&] { return session->Get(shop).ok() && registration->is_registered(); }));
+  EXPECT_TRUE(Eventually([&] { return registration->SetData("new").ok(); }));
+  EXPECT_EQ(Must(session->Get(shop + "/ann")).stat().create_revision(), created);
+}
+
+TEST_F(Renewal, RegistrationWhosePasswordIsNotRenewedRemovesItsNode) {
+  const std::string shop = root_ + "/shop";
+  Ask("enclose " + shop);
+  Ask("grant " + shop + " ann:one");
+  Ask("grant " + shop + " bob:two");
+  const auto other = Connect({.endpoints = First(Leader()), .identities = {"digest:bob:two"}});
+  const auto session =
+      Connect({.endpoints = First(Leader()),
+               .load_identities = IdentitiesFromFile(folder_.Write("auth", "digest:ann:one"))});
+  const auto registration = Must(session->Register(shop + "/ann"));
+  for (int i = 0; i < 2; ++i) {
+    Ask("revoke " + shop + " ann:one");
+    ASSERT_TRUE(Eventually([&] { return !Exists(other.get(), shop + "/ann"); }));
+    Ask("grant " + shop + " ann:one");
+    ASSERT_TRUE(Eventually([&] { return registration->is_registered(); }));
+  }
+}
+
+TEST_F(Renewal, RegistrationReplacesANodeWhoseAclNamesTheOldPassword) {
+  const std::string shop = root_ + "/shop";
+  Ask("enclose " + shop);
+  Ask("grant " + shop + " ann:old");
+  Ask("grant " + shop + " ann:new");
+  Options options{.endpoints = First(Leader())};
+  options.default_acl = {"auth::cdrwa"};
+  options.load_identities = IdentitiesFromFile(folder_.Write("auth", "digest:ann:old"));
+  const auto session = Connect(options);
+  const auto registration = Must(session->Register(shop + "/ann"));
+  folder_.Write("auth", "digest:ann:new");
+  Ask("revoke " + shop + " ann:old");
+  const auto other = Connect({.endpoints = First(Leader()), .identities = {"digest:ann:new"}});
+  EXPECT_TRUE(Eventually([&] { return other->Get(shop + "/ann").ok(); }));
+  EXPECT_TRUE(Eventually([&] { return registration->is_registered(); }));
+  EXPECT_TRUE(registration->SetData("new").ok());
+}
+
 TEST_F(Renewal, EachKindOfDenialLoadsTheIdentities) {
   const std::string shop = root_ + "/shop";
   Ask("enclose " + shop);

@@ -26,7 +26,8 @@ class Registration final {
   bool is_registered() const;
   // OK until it is closed, or an error has ended it. kPermissionDenied and kUnauthenticated do not
   // end it: while a namespace shuts the session out, or the node may not be created again, it has
-  // no node and tries once a second.
+  // no node and tries once a second. With Options::load_identities, it keeps the node until loading
+  // them again has not helped.
   absl::Status status() const;
   // Replaces the node's data, now and whenever it is created again. Data that the servers refuse is
   // not kept; after kTimeout, it is.
