@@ -32,6 +32,7 @@ export class CredentialSources {
   /** The failure that was logged last. It is not logged again until a success. */
   #logged: string | undefined;
   #renewedAt = Number.NEGATIVE_INFINITY;
+  #renewalsCount = 0;
 
   /** `patienceMs` limits the wait for a source outside of an attempt to connect. */
   constructor(options: Options, patienceMs: number, log: Log) {
@@ -44,6 +45,11 @@ export class CredentialSources {
   /** Whether a later connection may present other credentials. */
   get mayChange(): boolean {
     return this.#tls.source.kind !== "fixed" || this.#identities.source.kind !== "fixed";
+  }
+
+  /** How often denials have made it ask for the identities. Undefined if those are fixed. */
+  get renewalsCount(): number | undefined {
+    return this.#identities.source.kind === "fixed" ? undefined : this.#renewalsCount;
   }
 
   /** Throws a RangeError that names a file which cannot be used. */
@@ -82,6 +88,7 @@ export class CredentialSources {
   ): Promise<Credentials | undefined> {
     const renewed = await this.#loadIfChanged(denied, signal);
     const error = renewed && (await tryOut(renewed));
+    this.#renewalsCount++;
     if (error instanceof UnauthenticatedError) {
       this.#warn(`the server refuses the new identities: ${error.message}`);
       return undefined;
@@ -104,6 +111,7 @@ export class CredentialSources {
         return security && { security, identities };
       } catch {
         signal.throwIfAborted(); // Any other failure has been logged.
+        this.#renewalsCount++;
       }
     }
     return undefined;

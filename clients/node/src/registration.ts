@@ -12,7 +12,7 @@ import {
   WrongClusterError,
 } from "./errors.js";
 import { type AclEntry, NodeKind, type Stat } from "./gen/pando/v1/common.js";
-import { CompareSubject, EventKind } from "./gen/pando/v1/tree.js";
+import { CompareSubject, EventKind, type TransactResponse } from "./gen/pando/v1/tree.js";
 import { bytes, type CallOptions, type Data } from "./requests.js";
 import type { Standing } from "./standing.js";
 import { statOf } from "./stat.js";
@@ -23,6 +23,10 @@ import { node } from "./watch.js";
 
 // A write without a timeout is answered unless its session ends, so its outcome is never in doubt.
 const UNTIL_ANSWERED = { timeoutMs: FOREVER };
+
+// A denial is final after this many renewals of the identities. The first of them may have begun
+// before the password was changed.
+const RENEWALS_BEFORE_WITHDRAWAL = 2;
 
 /** The options of Session.register(). */
 export interface RegisterOptions extends CallOptions {
@@ -35,7 +39,7 @@ export interface RegisterOptions extends CallOptions {
 /**
  * An ephemeral node that comes back by itself after it is deleted or its session is lost. If another
  * client has taken the path meanwhile, it waits until that node is gone. While it is shut out, it
- * has no node.
+ * has no node, but it keeps the node until asking for new identities has not helped.
  */
 export class Registration {
   readonly path: string;
@@ -51,6 +55,10 @@ export class Registration {
   #node: { core: Core; createRevision: bigint } | undefined;
   /** Whether #node is known to exist. */
   #isPresent = false;
+  /** Whether #data was replaced while #node could not be written. */
+  #isStale = false;
+  /** The count of renewals at the first of the latest denials in a row. */
+  #renewalsAtDenial = 0;
   /** Settles after the last write. Each write waits for the one before it. */
   #writes: Promise<unknown> = Promise.resolve();
   #closed: Promise<void> | undefined;
@@ -87,11 +95,7 @@ export class Registration {
         timer = after(timeoutMs, () => failed(timedOut(timeoutMs)));
         forget = onAbort(options.signal, failed);
         successors
-          .run(
-            signal,
-            (core) => made.#keep(core, opened).catch((why) => made.#withdrawIfDenied(why)),
-            made.#standing,
-          )
+          .run(signal, (core) => made.#keepOrWithdraw(core, opened), made.#standing)
           .catch((why) => {
             failed(why);
             if (made.#standing.isOpen) {
@@ -130,6 +134,8 @@ export class Registration {
       this.#mustBeOpen();
       if (this.#isPresent) {
         await this.#ifOwn((transaction) => transaction.set(this.path, copy ?? null));
+      } else {
+        this.#isStale = true;
       }
       this.#data = copy;
     });
@@ -154,14 +160,25 @@ export class Registration {
     }
   }
 
-  /** Throws `why`. After a denial it first removes the node, which it can no longer look after. */
-  async #withdrawIfDenied(why: unknown): Promise<never> {
-    if (isDenial(why)) {
-      this.#isPresent = false;
-      this.#standing.markDenied(why as PandoError);
-      await this.#remove().catch(() => {}); // The next denial repeats a removal that has failed.
+  /** Runs #keep. After a final denial it removes the node, which it can no longer look after. */
+  async #keepOrWithdraw(core: Core, opened: () => void): Promise<void> {
+    const { credentials } = core.settings;
+    const renewals = credentials.renewalsCount ?? Number.POSITIVE_INFINITY;
+    try {
+      await this.#keep(core, opened);
+    } catch (why) {
+      if (isDenial(why)) {
+        if (!isDenial(this.error)) {
+          this.#renewalsAtDenial = credentials.renewalsCount ?? 0;
+        }
+        this.#isPresent = false;
+        this.#standing.markDenied(why as PandoError);
+        if (renewals >= this.#renewalsAtDenial + RENEWALS_BEFORE_WITHDRAWAL) {
+          await this.#remove().catch(() => {}); // The next denial repeats a removal that has failed.
+        }
+      }
+      throw why;
     }
-    throw why;
   }
 
   #remove(): Promise<void> {
@@ -224,7 +241,8 @@ export class Registration {
   /** Restores the node unless `stat` shows it, or that of another client who must go first. */
   async #mend(core: Core, stat: Stat | undefined): Promise<void> {
     this.#isPresent = stat !== undefined && stat.createRevision === this.#node?.createRevision;
-    if (stat !== undefined && this.#successors.hasEnded(stat.ephemeralOwner)) {
+    const hasOldData = this.#isPresent && this.#isStale;
+    if (stat !== undefined && (hasOldData || this.#successors.hasEnded(stat.ephemeralOwner))) {
       await this.#restore(core, stat.ephemeralOwner);
     } else if (stat === undefined || !this.#standing.isOpen) {
       await this.#restore(core, undefined);
@@ -260,16 +278,46 @@ export class Registration {
       this.#mustBeOpen();
       const { path } = this;
       const how = { kind: NodeKind.EPHEMERAL, createParents: true, acl: this.#acl };
+      const create = (transaction: Transaction) => transaction.create(path, this.#data, how);
       const transaction = new Transaction(core);
       if (owner !== undefined) {
         transaction.if(equals(path, CompareSubject.EPHEMERAL_OWNER, owner));
-        transaction.delete(path).create(path, this.#data, how).else();
+        create(transaction.delete(path)).else();
       }
-      const { header } = await transaction.create(path, this.#data, how).commit(UNTIL_ANSWERED);
+      const { header } = await create(transaction)
+        .commit(UNTIL_ANSWERED)
+        .catch((why) => this.#replaceHidden(core, create, why));
       this.#node = { core, createRevision: header?.revision ?? 0n };
       this.#isPresent = true;
+      this.#isStale = false;
       this.#standing.markWorking();
     });
+  }
+
+  /**
+   * Continues after a create has failed. A node that was in the way may be its own, with an ACL that
+   * names an earlier password. Then it replaces that node. Otherwise it throws `failure`.
+   */
+  async #replaceHidden(
+    core: Core,
+    create: (transaction: Transaction) => Transaction,
+    failure: unknown,
+  ): Promise<TransactResponse> {
+    if (!(failure instanceof NodeExistsError) || this.#node?.core !== core) {
+      throw failure;
+    }
+    const own = equals(this.path, CompareSubject.CREATE_REVISION, this.#node.createRevision);
+    const response = await create(new Transaction(core).if(own).delete(this.path))
+      .commit(UNTIL_ANSWERED)
+      .catch((why) => {
+        // A session may compare its own node, so after a denial the node is another client's.
+        throw why instanceof PermissionDeniedError ? failure : why;
+      });
+    if (!response.comparedTrue) {
+      this.#node = undefined;
+      throw failure;
+    }
+    return response;
   }
 
   async #ifOwn(operation: (transaction: Transaction) => Transaction): Promise<void> {

@@ -11,6 +11,7 @@ import { readIdentitiesFile } from "../src/files.js";
 import {
   type Options,
   PermissionDeniedError,
+  type RegisterOptions,
   type Tls,
   type TlsFiles,
   UnauthenticatedError,
@@ -109,6 +110,67 @@ test("password_renewed", async () => {
   assert.deepEqual([byFile.state, byCallback.state, held.held], ["CONNECTED", "CONNECTED", true]);
   await held.release();
   assert.ok((await waiting).held);
+});
+
+/** Registers in a namespace that admits two passwords. The new one is slow to arrive. */
+async function registerWithOldPassword(options: RegisterOptions = {}) {
+  const shop = `${world.root}/shop`;
+  await world.ensemble.namespace("enclose", shop);
+  await world.ensemble.access("grant", shop, "ann:old");
+  await world.ensemble.access("grant", shop, "ann:new");
+  let password = Promise.resolve("old");
+  const identitiesCallback = async () => [`digest:ann:${await password}`];
+  const session = await world.connect(undefined, { ...PATIENT, identitiesCallback });
+  const other = await world.connect(undefined, { ...PATIENT, identities: ["digest:ann:new"] });
+  await session.sync();
+  const registration = await session.register(`${shop}/ann`, "old", options);
+  await other.sync();
+  /** Returns once the registration has been denied. It is denied again while the callback waits. */
+  const changePassword = async () => {
+    const denied = eventually("a denial", () => registration.error !== undefined);
+    password = denied.then(() => setTimeout(2500, "new"));
+    await world.ensemble.access("revoke", shop, "ann:old");
+    await denied;
+  };
+  return { shop, changePassword, registration, other };
+}
+
+test("a registration keeps its node while a slow callback renews the password", async () => {
+  const { changePassword, registration, other } = await registerWithOldPassword();
+  const created = async () => (await other.get(registration.path)).stat?.createRevision;
+  const before = await created();
+  await changePassword();
+  await eventually("access", () => registration.registered);
+  await other.sync();
+  assert.equal(await created(), before);
+});
+
+test("data that is set while the password is renewed reaches the node", async () => {
+  const { changePassword, registration, other } = await registerWithOldPassword();
+  await changePassword();
+  await registration.setData("new");
+  const data = async () => `${(await other.get(registration.path)).data}`;
+  await eventually("the data", async () => (await data()) === "new");
+});
+
+test("a registration whose password is not renewed removes its node", async () => {
+  const { shop, registration, other } = await registerWithOldPassword();
+  for (let i = 0; i < 2; i++) {
+    await world.ensemble.access("revoke", shop, "ann:old");
+    await eventually("no node", async () => !(await other.exists(registration.path)));
+    await world.ensemble.access("grant", shop, "ann:old");
+    await eventually("the node", () => registration.registered);
+    await other.sync();
+  }
+});
+
+test("a registration replaces a node whose ACL names the old password", async () => {
+  const options = { acl: ["auth::cdrwa"] };
+  const { changePassword, registration, other } = await registerWithOldPassword(options);
+  await changePassword();
+  await eventually("a read", () => other.get(registration.path).catch(() => false));
+  await eventually("the node", () => registration.registered);
+  await registration.setData("new");
 });
 
 test("denials ask for the identities at most once a second", async () => {
