@@ -1,6 +1,7 @@
 //! Gets the certificates and identities for each connection of a session, and new identities after
 //! a server has denied a request.
 
+use std::sync::atomic::Ordering::SeqCst;
 use std::sync::Mutex;
 use std::time::{Duration, SystemTime};
 
@@ -68,7 +69,9 @@ impl<'a> Supply<'a> {
             let next_renewal = *self.next_renewal.lock().unwrap();
             sleep_until(next_renewal).await;
             *self.next_renewal.lock().unwrap() = Instant::now() + DENIED_PAUSE;
-            match self.report(self.renew(current, channel).await) {
+            let outcome = self.report(self.renew(current, channel).await);
+            self.life.renewals_count.fetch_add(1, SeqCst);
+            match outcome {
                 Ok(Some(renewed)) if !self.life.is_closing() => return renewed,
                 _ => {}
             }

@@ -1,5 +1,6 @@
 //! The state of a session: connecting, attached to one server at a time, lost.
 
+use std::sync::atomic::AtomicU64;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -50,6 +51,8 @@ pub(crate) struct Life {
     pub closing: Notify,
     /// Notified when a server has denied a request, so that the identities are asked for again.
     pub denied: Notify,
+    /// How often denials have made it ask for the identities, whatever the outcome was.
+    pub renewals_count: AtomicU64,
     /// Changes when a connection is made or lost, and when the session ends.
     pub turned: watch::Sender<()>,
     /// When the session ends unless a server confirms it.
@@ -80,6 +83,7 @@ impl Life {
             watches: Arc::default(),
             closing: Notify::new(),
             denied: Notify::new(),
+            renewals_count: AtomicU64::new(0),
             turned: watch::Sender::new(()),
             lease: watch::Sender::new(Instant::now() + pause + options.connect_timeout),
             standing: Mutex::new(standing),

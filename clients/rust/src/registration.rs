@@ -12,9 +12,14 @@ use crate::successors::REFUSED_PAUSE;
 use crate::transaction::equals;
 use crate::v1::transact_operation::Operation;
 use crate::v1::{
-    CompareSubject, CreateRequest, EventKind, GetRequest, NodeKind, Stat, WatchTarget,
+    CompareSubject, CreateRequest, EventKind, GetRequest, NodeKind, Stat, TransactResponse,
+    WatchTarget,
 };
 use crate::{runtime, watch_node, Error, Reason, Result, Session, Transaction};
+
+/// A denial is final after this many renewals of the identities. The first of them may have begun
+/// before the password was changed.
+const RENEWALS_BEFORE_WITHDRAWAL: u64 = 2;
 
 impl Session {
     /// Creates an ephemeral node, with its parents, that comes back after it is deleted or the
@@ -61,6 +66,7 @@ impl Session {
 /// An ephemeral node that comes back by itself after it is deleted or its session is lost. If
 /// another client has taken the path meanwhile, it waits until that node is gone. If it may no
 /// longer watch or create its node, it deletes the node, and comes back when it has access again.
+/// If the session's identities can change, it keeps the node until asking for them has not helped.
 /// Dropping it closes it in the background.
 #[must_use = "dropping a registration deletes its node"]
 pub struct Registration {
@@ -93,7 +99,12 @@ impl Registration {
         if self.keeper.status.borrow().closing {
             return Err(Error { message: "the registration was closed".into(), ..Error::closed() });
         }
-        if self.keeper.status.borrow().is_present {
+        let mut is_present = false;
+        self.keeper.status.send_modify(|status| {
+            is_present = status.is_present;
+            status.is_stale |= !is_present;
+        });
+        if is_present {
             self.keeper.if_own(|transaction| transaction.set(self.path(), data.clone())).await?;
         }
         *wanted = data;
@@ -125,6 +136,8 @@ struct Status {
     own: Option<(Session, i64)>,
     /// Whether that node was there when the registration last looked.
     is_present: bool,
+    /// Whether the data was replaced while that node could not be written.
+    is_stale: bool,
     error: Option<Error>,
     closing: bool,
     closed: Option<Result<()>>,
@@ -165,12 +178,22 @@ impl Keeper {
         mut sessions: Succession,
         first: &mut Option<oneshot::Sender<()>>,
     ) -> Result<Infallible> {
+        // The count of renewals from which on a denial is final. None after the node's withdrawal.
+        let mut final_from = None;
         loop {
+            let renewals = sessions.renewals_count().unwrap_or(u64::MAX);
             let Err(error) = self.keep(&mut sessions, first).await;
             self.status.send_modify(|status| status.error = Some(error.clone()));
-            if error.is_denial() && !sessions.is_denied() {
-                // If this fails, the node stays until `close` tries again or its session ends.
-                let _ = self.delete().await;
+            if error.is_denial() {
+                self.note_node(None);
+                if !sessions.is_denied() {
+                    let so_far = sessions.renewals_count().unwrap_or(0);
+                    final_from = Some(so_far + RENEWALS_BEFORE_WITHDRAWAL);
+                }
+                if final_from.take_if(|count| renewals >= *count).is_some() {
+                    // If this fails, the node stays until `close` tries again or its session ends.
+                    let _ = self.delete().await;
+                }
             }
             sessions.recover(error, first.is_none()).await?;
         }
@@ -190,6 +213,9 @@ impl Keeper {
         let settle = async |stat: Option<Stat>| {
             self.note_node(stat.map(|stat| stat.create_revision));
             match (stat, left_by(stat)) {
+                (Some(own), _) if self.has_old_data() => {
+                    self.restore(session, Some(own.ephemeral_owner)).await?;
+                }
                 (Some(_), None) => {}
                 (_, owner) => self.restore(session, owner).await?,
             }
@@ -248,6 +274,11 @@ impl Keeper {
         });
     }
 
+    fn has_old_data(&self) -> bool {
+        let status = self.status.borrow();
+        status.is_present && status.is_stale
+    }
+
     /// Returns when the path has a node: this registration's or another's.
     async fn restore(&self, session: &Session, owner: Option<i64>) -> Result<()> {
         while let Err(error) = self.create(session, owner).await {
@@ -283,12 +314,43 @@ impl Keeper {
             let replace = transaction.when(left_over).delete(&self.path).operation(create.clone());
             transaction = replace.otherwise();
         }
-        let header = transaction.operation(create).commit().await?.header.unwrap_or_default();
-        let own = Some((session.clone(), header.revision));
+        let response = match transaction.operation(create.clone()).commit().await {
+            Err(taken) if taken.reason == Reason::NodeExists => {
+                self.replace_hidden(session, create).await?.ok_or(taken)?
+            }
+            response => response?,
+        };
+        let own = Some((session.clone(), response.header.unwrap_or_default().revision));
         self.status.send_modify(|status| {
-            (status.own, status.is_present, status.error) = (own, true, None)
+            (status.own, status.is_present, status.is_stale, status.error) =
+                (own, true, false, None)
         });
         Ok(())
+    }
+
+    /// Replaces the node that it has created in this session, whose ACL may name an earlier
+    /// password. Returns None if the path does not have that node.
+    async fn replace_hidden(
+        &self,
+        session: &Session,
+        create: Operation,
+    ) -> Result<Option<TransactResponse>> {
+        let own = self.status.borrow().own.clone();
+        let own = own.filter(|(by, _)| Arc::ptr_eq(&by.life(), &session.life()));
+        let Some((_, create_revision)) = own else {
+            return Ok(None);
+        };
+        let is_own = equals(&self.path, CompareSubject::CreateRevision, create_revision);
+        let replace = session.transaction().when(is_own).delete(&self.path).operation(create);
+        match replace.commit().await {
+            // A session may compare its own node, so after a denial the node is another client's.
+            Err(error) if error.reason == Reason::PermissionDenied => Ok(None),
+            Ok(response) if !response.compared_true => {
+                self.status.send_modify(|status| status.own = None);
+                Ok(None)
+            }
+            replaced => replaced.map(Some),
+        }
     }
 
     /// Deletes the node if it is this registration's own. A session may do that without any access,

@@ -1,5 +1,7 @@
 //! Gives an object that outlives a lost session the session to use next.
 
+use std::sync::atomic::Ordering::SeqCst;
+
 use log::Level;
 use tokio::sync::watch;
 use tokio::time::sleep;
@@ -52,6 +54,13 @@ impl Succession {
 
     pub fn is_denied(&self) -> bool {
         self.denial.borrow().is_some()
+    }
+
+    /// Returns how often the current session has asked for identities after a denial, or None if its
+    /// identities are fixed.
+    pub fn renewals_count(&self) -> Option<u64> {
+        let life = self.current.life();
+        life.config.identities_source.as_ref().map(|_| life.renewals_count.load(SeqCst))
     }
 
     /// Notes that the object has access.

@@ -2,14 +2,14 @@
 
 use std::fs;
 use std::path::PathBuf;
-use std::sync::atomic::{AtomicUsize, Ordering::SeqCst};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering::SeqCst};
 use std::sync::{mpsc, Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use pando::testing::TestServer;
 use pando::tonic::transport::ClientTlsConfig;
 use pando::v1::SetAclRequest;
-use pando::{parse_acl, Builder, CallbackResult, Event, Options, Reason, Session};
+use pando::{parse_acl, Builder, CallbackResult, Event, Options, Reason, Registration, Session};
 use tokio::time::sleep;
 
 use crate::programs::{lines_with, logged};
@@ -152,6 +152,102 @@ async fn password_renewed() {
         session.close().await;
         world.ask(&format!("revoke {space} shop:new"));
     }
+    world.end().await;
+}
+
+/// A registration with the old password, in a namespace that also admits the new one.
+struct Member {
+    space: String,
+    registration: Registration,
+    /// Once this is set, the callback returns the new password, but slowly.
+    is_renewed: Arc<AtomicBool>,
+    /// The callback waits while this is locked.
+    gate: Arc<tokio::sync::Mutex<()>>,
+    /// A session with the new password.
+    other: Session,
+}
+
+impl Member {
+    async fn new(world: &mut World, acl: &str) -> Self {
+        let (space, server) = (format!("{}/shop", world.root), world.leader());
+        world.ask(&format!("enclose {space}"));
+        world.ask(&format!("grant {space} ann:old"));
+        world.ask(&format!("grant {space} ann:new"));
+        let endpoint = format!("{}{space}", world.endpoints()[server - 1]);
+        let options = Options { session_timeout: PATIENCE, ..Options::new([endpoint]) };
+        let is_renewed = Arc::new(AtomicBool::new(false));
+        let gate = Arc::new(tokio::sync::Mutex::new(()));
+        let (seen, passed) = (is_renewed.clone(), gate.clone());
+        let builder = Session::builder(options.clone()).identities_callback(move || {
+            if !seen.load(SeqCst) {
+                return Ok(vec!["digest:ann:old".into()]);
+            }
+            drop(passed.blocking_lock());
+            // The registration is denied again meanwhile.
+            std::thread::sleep(SECOND * 5 / 2);
+            Ok(vec!["digest:ann:new".into()])
+        });
+        let session = builder.connect().await.unwrap().with_default_acl(parse_acl([acl]).unwrap());
+        let registration = session.register("/ann", "old").await.unwrap();
+        let identities = vec!["digest:ann:new".into()];
+        let other = world.connect(Options { identities, ..options }).await;
+        Self { space, registration, is_renewed, gate, other }
+    }
+
+    /// Returns once the registration has been denied.
+    async fn change_password(&self, world: &mut World) {
+        let _closed = self.gate.lock().await;
+        self.is_renewed.store(true, SeqCst);
+        world.ask(&format!("revoke {} ann:old", self.space));
+        eventually("a denial", async || !self.registration.is_registered()).await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_registration_keeps_its_node_while_a_slow_callback_renews_the_password() {
+    let mut world = World::new().await;
+    let member = Member::new(&mut world, "world:anyone:cdrwa").await;
+    let node = member.other.node("/ann");
+    let created = async || node.get().await.unwrap().1.create_revision;
+    let before = created().await;
+    member.change_password(&mut world).await;
+    eventually("it is registered", async || member.registration.is_registered()).await;
+    assert_eq!(created().await, before);
+    world.end().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn data_that_is_set_while_the_password_is_renewed_reaches_the_node() {
+    let mut world = World::new().await;
+    let member = Member::new(&mut world, "world:anyone:cdrwa").await;
+    member.change_password(&mut world).await;
+    member.registration.set_data("new").await.unwrap();
+    let node = member.other.node("/ann");
+    eventually("the data", async || node.get().await.unwrap().0 == b"new").await;
+    world.end().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_registration_whose_password_is_not_renewed_removes_its_node() {
+    let mut world = World::new().await;
+    let member = Member::new(&mut world, "world:anyone:cdrwa").await;
+    for _ in 0..2 {
+        world.ask(&format!("revoke {} ann:old", member.space));
+        eventually("its node is gone", async || !exists(&member.other, "/ann").await).await;
+        world.ask(&format!("grant {} ann:old", member.space));
+        eventually("it is registered", async || member.registration.is_registered()).await;
+    }
+    world.end().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_registration_replaces_a_node_whose_acl_names_the_old_password() {
+    let mut world = World::new().await;
+    let member = Member::new(&mut world, "auth::cdrwa").await;
+    member.change_password(&mut world).await;
+    eventually("it is registered", async || member.registration.is_registered()).await;
+    member.registration.set_data("new").await.unwrap();
+    assert_eq!(member.other.node("/ann").get().await.unwrap().0, b"new");
     world.end().await;
 }
 
