@@ -5,6 +5,7 @@ import (
 	"errors"
 	"log/slog"
 	"math"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -330,6 +331,9 @@ func (s *core) setLink(link *link) {
 		return
 	}
 	close(s.linked)
+	if !slices.Equal(s.identities, link.credentials.identities) {
+		s.lineage.renewals.Add(1) // Only now can no request be sent with the old identities.
+	}
 	s.identities = link.credentials.identities
 	if s.end == nil && s.state == "" {
 		s.upToDate.Store(true)

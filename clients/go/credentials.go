@@ -118,9 +118,13 @@ func (l *link) renewIdentities() error {
 				return move{s.endpoints.get(), renewed, "to use its new identities"}
 			}
 		}
-		if err != nil && l.ctx.Err() == nil {
+		if l.ctx.Err() != nil {
+			return l.ctx.Err()
+		}
+		if err != nil {
 			s.warnAboutCredentials(err.Error())
 		}
+		s.lineage.renewals.Add(1)
 	}
 }
 

@@ -244,6 +244,40 @@ func TestARegistrationReplacesANodeWhoseACLNamesTheOldPassword(t *testing.T) {
 	check(t, registration.SetData(ctx, []byte("new")))
 }
 
+func TestARegistrationKeepsItsNodeDuringASlowRenewal(t *testing.T) {
+	w, ctx := newWorld(t), within(t, 2*patience)
+	w.enclose("ann:old", "ann:new")
+	var changed atomic.Bool
+	var watches atomic.Int64
+	path, answer := w.root+"/ann", make(chan struct{})
+	session := w.connect(pando.Options{SessionTimeout: patience,
+		StreamInterceptors: countWatches(&watches),
+		GetIdentities: func(context.Context) ([]string, error) {
+			if !changed.Load() {
+				return []string{"digest:ann:old"}, nil
+			}
+			<-answer
+			return []string{"digest:ann:new"}, nil
+		}})
+	check(t, session.Sync(ctx))
+	registration := must(session.Register(ctx, path, nil))(t)
+	created, first := must(session.GetNode(ctx, path))(t).CreateRevision, watches.Load()
+	changed.Store(true)
+	w.ask("revoke %s ann:old", w.root)
+	eventually(t, "it was denied three times", func() bool { return watches.Load() >= first+3 })
+	close(answer)
+	eventually(t, "it is back", registration.Registered)
+	same(t, must(session.GetNode(ctx, path))(t).CreateRevision, created)
+
+	// The node goes if a renewal does not help.
+	w.ask("grant %s bob:secret", w.root)
+	other := w.connect(pando.Options{Identities: []string{"digest:bob:secret"}})
+	w.ask("revoke %s ann:new", w.root)
+	eventually(t, "the node is gone", func() bool {
+		return errors.Is(second(other.GetNode(ctx, path)), pando.NoNode)
+	})
+}
+
 func TestAWaitGoesOnAfterAFailoverWithANewPassword(t *testing.T) {
 	w, ctx := newWorld(t), within(t, patience)
 	server, file := w.follower(), filepath.Join(t.TempDir(), "auth")

@@ -31,8 +31,9 @@ type lineage struct {
 	shown      atomic.Pointer[core] // the session that the last of the events was about
 	first      *core
 	began      time.Time
-	shutOut    atomic.Bool // the last successor was denied, which has been logged
-	elections  sync.Map    // its keys are the *denial of each loop over Leaderships or Observe
+	shutOut    atomic.Bool  // the last successor was denied, which has been logged
+	renewals   atomic.Int64 // how often its sessions have finished renewing their identities
+	elections  sync.Map     // its keys are the *denial of each loop over Leaderships or Observe
 
 	mutex  sync.Mutex
 	newest *core                    // perhaps not open yet

@@ -3,6 +3,9 @@ package pando_test
 import (
 	"context"
 	"errors"
+	"fmt"
+	"strings"
+	"sync/atomic"
 	"testing"
 
 	"google.golang.org/grpc"
@@ -22,6 +25,54 @@ func (w *world) crowd(paths ...string) *pando.Session {
 		must(hog.Watch(w.Context(), watchOf(pando.WatchNode(path))))(w.T)
 	}
 	return hog
+}
+
+// countWatches returns interceptors that count the attempts to start a watch.
+func countWatches(count *atomic.Int64) []grpc.StreamClientInterceptor {
+	return []grpc.StreamClientInterceptor{func(ctx context.Context, stream *grpc.StreamDesc,
+		on *grpc.ClientConn, method string, next grpc.Streamer, options ...grpc.CallOption) (
+		grpc.ClientStream, error) {
+		opened, err := next(ctx, stream, on, method, options...)
+		if err != nil || !strings.Contains(method, "/Watch") {
+			return opened, err
+		}
+		return countedWatches{opened, count}, nil
+	}}
+}
+
+type countedWatches struct {
+	grpc.ClientStream
+	count *atomic.Int64
+}
+
+func (c countedWatches) SendMsg(message any) error {
+	if strings.Contains(fmt.Sprint(message), "WATCH_KIND_NODE") {
+		c.count.Add(1)
+	}
+	return c.ClientStream.SendMsg(message)
+}
+
+func TestARegistrationWithoutAWatchKeepsANodeThatItMayNotRead(t *testing.T) {
+	w, ctx := newWorld(t), within(t, 2*patience)
+	members := w.root + "/members"
+	hog, front, crowded := w.crowd(members), w.front(1), w.front(2)
+	var watches atomic.Int64
+	session := w.connect(pando.Options{Endpoints: []string{front, crowded},
+		AttemptTimeout: slowAttempt, StreamInterceptors: countWatches(&watches)})
+	check(t, session.Sync(ctx))
+	registration := must(session.Register(ctx, members+"/ann", nil, "world:anyone:w"))(t)
+	parent := func() string {
+		return must(hog.Get(ctx,
+			&pandov1.GetRequest{Header: pando.Linearizable(), Path: members}))(t).Stat.String()
+	}
+	before, events := parent(), session.Events()
+	w.ask("cut %s", front)
+	until(t, events, pando.Reconnected, patience)
+	w.ask("calm %s", crowded)
+	first := watches.Load()
+	eventually(t, "it has tried again", func() bool { return watches.Load() >= first+2 })
+	same(t, parent(), before)
+	same(t, registration.Registered(), true)
 }
 
 func TestWatchRefusedAfterFailover(t *testing.T) {

@@ -5,12 +5,17 @@ import (
 	"context"
 	"errors"
 	"io"
+	"slices"
 	"sync"
 
 	"google.golang.org/grpc/codes"
 
 	pandov1 "pando.test/client/gen/pando/v1"
 )
+
+// A denial is final after this many renewals of the identities. The first of them may have begun
+// before the password was changed.
+const renewalsBeforeWithdrawal = 2
 
 // Registration is an ephemeral node that comes back by itself: after it was deleted, and after its
 // session was lost. If another client has taken the path meanwhile, it waits until that has left.
@@ -27,10 +32,14 @@ type Registration struct {
 	removal error         // the outcome of that
 	denial  *denial
 
+	renewalsAtDenial int64 // lineage.renewals at the first denial in a row; used only by run
+
 	turn      chan struct{} // has an item while someone changes the node; guards the fields below
 	data      []byte
 	stale     bool           // the node may not have the data
 	created   int64          // create_revision of the last node that it made; 0: none so far
+	creator   *core          // the session that made that node; nil if a later create was not answered
+	createdAs []string       // the identities with which it made that node
 	unsure    map[int64]bool // sessions in which a create may have been applied
 	watch     *Watch         // nil while the server has no room for it
 	withdrawn bool           // it has removed its node after a denial, and has made none since
@@ -179,6 +188,7 @@ func (r *Registration) answer(err error) {
 func (r *Registration) run() {
 	defer close(r.done)
 	for r.ctx.Err() == nil {
+		renewals := r.lineage.renewals.Load()
 		err := r.keep()
 		if errors.Is(err, io.EOF) || r.ctx.Err() != nil {
 			continue
@@ -197,7 +207,7 @@ func (r *Registration) run() {
 			continue
 		}
 		if denied(err) {
-			r.withdraw(err)
+			r.withdraw(err, renewals)
 		}
 		if !r.lineage.outwait(r.ctx, err) {
 			_ = sleep(r.ctx, refusedPause)
@@ -214,14 +224,18 @@ func (r *Registration) run() {
 	}
 }
 
-// withdraw removes the node after a denial. If the identities can change, it waits for the second
-// denial in a row: a new password must not take all servers of a service out of discovery at once.
-func (r *Registration) withdraw(cause error) {
-	again := r.denial.err() != nil
+// withdraw removes the node after a denial. If the identities can change, it waits until renewing
+// them has not helped: a new password must not take all servers of a service out of discovery at
+// once. `renewals` is how many renewals had finished when the denied attempt began.
+func (r *Registration) withdraw(cause error, renewals int64) {
+	if r.denial.err() == nil {
+		r.renewalsAtDenial = r.lineage.renewals.Load()
+	}
+	final := renewals >= r.renewalsAtDenial+renewalsBeforeWithdrawal
 	r.denial.note(cause)
 	r.turn <- struct{}{}
 	defer func() { <-r.turn }()
-	if !r.withdrawn && (again || r.lineage.options.GetIdentities == nil) {
+	if !r.withdrawn && (final || r.lineage.options.GetIdentities == nil) {
 		r.withdrawn = r.remove() == nil
 	}
 }
@@ -306,12 +320,10 @@ func (r *Registration) restore(session *core) error {
 		return err
 	}
 	if own != nil && own.EphemeralOwner == session.id {
-		if r.created = own.CreateRevision; r.stale {
-			err = r.set(r.ctx, session, r.data)
-			r.stale = err != nil
-		}
-		return err
+		r.created = own.CreateRevision
+		return r.setIfStale(session)
 	}
+	identities := session.lastIdentities()
 	create := Op(&pandov1.CreateRequest{Path: r.path, Data: r.data, CreateParents: true,
 		Kind: pandov1.NodeKind_NODE_KIND_EPHEMERAL, Acl: r.acl})
 	// In one transaction, so that nobody sees the path without a node.
@@ -322,20 +334,26 @@ func (r *Registration) restore(session *core) error {
 	}
 	response, err := txn.Commit(r.ctx)
 	if hidden && (r.created != 0 || r.unsure[session.id]) && errors.Is(err, NodeExists) {
-		// The node may be its own, with an ACL that names an earlier password. If the compare is
-		// denied, it is another client's.
+		// The node may be its own. If the compare is denied, it is another client's.
 		taken := err
-		response, err = session.Txn().If(r.isOwnHidden(session)).
-			Then(OpDelete(r.path), create).Else(create).Commit(r.ctx)
+		keeps := r.creator == session && slices.Equal(r.createdAs, identities)
+		txn = session.Txn().If(r.isOwnHidden(session))
+		if !keeps { // Its ACL may name an earlier password, or its revision is unknown.
+			txn = txn.Then(OpDelete(r.path), create)
+		}
+		response, err = txn.Else(create).Commit(r.ctx)
 		if errors.Is(err, PermissionDenied) {
 			return taken
+		}
+		if keeps && response.GetComparedTrue() {
+			return r.setIfStale(session)
 		}
 	}
 	if err == nil {
 		r.created = response.Results[len(response.Results)-1].GetCreate().GetStat().GetCreateRevision()
-		r.stale = false
+		r.creator, r.createdAs, r.stale = session, identities, false
 	} else if callFailure(err).MaybeApplied() {
-		r.unsure[session.id], r.withdrawn = true, false
+		r.unsure[session.id], r.creator, r.withdrawn = true, nil, false
 	}
 	return err
 }
@@ -363,6 +381,15 @@ func (r *Registration) isOwnHidden(session *core) *pandov1.Compare {
 		return equal(r.path, pandov1.CompareSubject_COMPARE_SUBJECT_EPHEMERAL_OWNER, session.id)
 	}
 	return IfCreateRevision(r.path, r.created)
+}
+
+func (r *Registration) setIfStale(session *core) error {
+	if !r.stale {
+		return nil
+	}
+	err := r.set(r.ctx, session, r.data)
+	r.stale = err != nil
+	return err
 }
 
 func (r *Registration) set(ctx context.Context, session *core, data []byte) error {
