@@ -70,6 +70,7 @@ final class Core implements Lease {
   private Link attempt;
   private Loop.Timer attemptTimer = () -> {};
   private Link link; // null: none
+  private List<String> identities = List.of();
   private long linkedAt;
   private boolean watchesDue; // a task will send their changes
   private long lastClaimId;
@@ -247,7 +248,8 @@ final class Core implements Lease {
         .thenCompose(
             open -> {
               long sentAt = System.nanoTime();
-              return made.attach(backlog).thenAccept(header -> attached(made, sentAt, header));
+              return made.attach(backlog)
+                  .thenAccept(header -> attached(made, credentials, sentAt, header));
             })
         .exceptionally(
             error -> {
@@ -314,7 +316,13 @@ final class Core implements Lease {
             });
   }
 
-  private void attached(Link made, long sentAt, ResponseHeader header) {
+  /** Returns the identities with which the session has last attached. */
+  List<String> identities() {
+    return identities;
+  }
+
+  private void attached(Link made, Credentials shown, long sentAt, ResponseHeader header) {
+    identities = shown.identities;
     attemptTimer.cancel();
     endpoints.markReached();
     renew(sentAt, timeout);

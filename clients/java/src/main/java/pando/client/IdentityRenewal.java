@@ -43,7 +43,11 @@ final class IdentityRenewal {
         .identities
         .ask(core.options.connectTimeout)
         .thenCompose(this::reconnectIfChanged)
-        .whenComplete((done, thrown) -> running = false);
+        .whenComplete(
+            (done, thrown) -> {
+              running = false;
+              core.lineage.renewals++;
+            });
   }
 
   private CompletableFuture<Void> reconnectIfChanged(List<String> identities) {

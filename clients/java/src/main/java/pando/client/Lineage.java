@@ -28,6 +28,7 @@ final class Lineage {
   final Names names;
   final Renewable<Security> security;
   final Renewable<List<String>> identities;
+  long renewals; // how often its sessions have finished renewing their identities
   // Thread-safe.
   final Options options;
   final Loop loop = new Loop(this::fault);

@@ -2,6 +2,7 @@ package pando.client;
 
 import com.google.protobuf.ByteString;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -11,6 +12,7 @@ import pando.v1.CreateRequest;
 import pando.v1.GetRequest;
 import pando.v1.NodeKind;
 import pando.v1.Stat;
+import pando.v1.TransactResponse;
 
 /**
  * The node of a {@link Registration}, and the steps that change it. They touch only a node that an
@@ -23,6 +25,8 @@ final class OwnNode {
   private final Lineage lineage;
   private final Set<Long> unsure = new HashSet<>(); // sessions in which a create may be applied
   private long created; // create_revision of the last node that it made; 0: none, or removed
+  private long creator; // the session that made that node; 0 if a later create was not answered
+  private List<String> createdAs = List.of(); // the identities with which it made that node
   private byte[] data;
   private boolean stale; // the node may not have the data
 
@@ -61,10 +65,10 @@ final class OwnNode {
             own -> {
               if (own.isEmpty() || own.get().getEphemeralOwner() != core.id()) {
                 return create(core, own.map(old -> hasRevision(old.getCreateRevision())))
-                    .exceptionallyCompose(thrown -> replaceHidden(core, PandoException.of(thrown)));
+                    .exceptionallyCompose(thrown -> restoreHidden(core, PandoException.of(thrown)));
               }
               created = own.get().getCreateRevision();
-              return stale ? set(core, data) : CompletableFuture.completedFuture(null);
+              return setIfStale(core);
             });
   }
 
@@ -90,6 +94,10 @@ final class OwnNode {
             });
   }
 
+  private CompletableFuture<Void> setIfStale(Core core) {
+    return stale ? set(core, data) : CompletableFuture.completedFuture(null);
+  }
+
   private CompletableFuture<Void> delete(Core core, Optional<Stat> own) {
     Compare isOwn =
         own.map(stat -> hasRevision(stat.getCreateRevision())).orElseGet(() -> isOwnHidden(core));
@@ -97,25 +105,39 @@ final class OwnNode {
   }
 
   /**
-   * Continues after a create has failed. If a node was in the way, it may be its own, with an ACL
-   * that names an earlier password. Then it replaces that node.
+   * Continues after a create has failed. If a node was in the way, it may be its own, which it may
+   * not read. It replaces that node if the ACL may name an earlier password, or if the node's
+   * revision is unknown.
    */
-  private CompletableFuture<Void> replaceHidden(Core core, PandoException failure) {
+  private CompletableFuture<Void> restoreHidden(Core core, PandoException failure) {
     boolean mayBeOwn = created != 0 || unsure.contains(core.id());
     if (!(failure instanceof PandoException.NodeExists && mayBeOwn)) {
       return CompletableFuture.failedFuture(failure);
     }
-    return create(core, Optional.of(isOwnHidden(core)))
-        .exceptionally(
-            thrown -> {
-              // A session may compare its own node, so after a denial the node is another client's.
-              PandoException error = PandoException.of(thrown);
-              throw error instanceof PandoException.PermissionDenied ? failure : error;
-            });
+    if (creator != core.id() || !createdAs.equals(core.identities())) {
+      return takenIfDenied(create(core, Optional.of(isOwnHidden(core))), failure);
+    }
+    CompletableFuture<TransactResponse> compared =
+        new Transaction(core.tree()).when(hasRevision(created)).commitAsync();
+    return takenIfDenied(compared, failure)
+        .thenCompose(
+            response ->
+                response.getComparedTrue() ? setIfStale(core) : create(core, Optional.empty()));
+  }
+
+  /** A session may compare its own node, so after a denial the node is another client's. */
+  private static <T> CompletableFuture<T> takenIfDenied(
+      CompletableFuture<T> compared, PandoException taken) {
+    return compared.exceptionally(
+        thrown -> {
+          PandoException error = PandoException.of(thrown);
+          throw error instanceof PandoException.PermissionDenied ? taken : error;
+        });
   }
 
   /** Creates the node. If the compare is true, it deletes the node that is there first. */
   private CompletableFuture<Void> create(Core core, Optional<Compare> isOld) {
+    List<String> identities = core.identities();
     CreateRequest create =
         CreateRequest.newBuilder()
             .setPath(path)
@@ -139,12 +161,15 @@ final class OwnNode {
             (response, thrown) -> {
               if (thrown != null && PandoException.of(thrown).maybeApplied()) {
                 unsure.add(core.id());
+                creator = 0;
               }
             })
         .thenAccept(
             response -> {
               var result = response.getResults(response.getResultsCount() - 1).getCreate();
               created = result.getStat().getCreateRevision();
+              creator = core.id();
+              createdAs = identities;
               stale = false;
             });
   }

@@ -18,6 +18,10 @@ import pando.v1.WatchEvent;
  * another ensemble has replaced its own. Thread-safe.
  */
 public final class Registration implements AutoCloseable {
+  // A denial is final after this many renewals of the identities. The first of them may have begun
+  // before the password was changed.
+  private static final int RENEWALS_BEFORE_WITHDRAWAL = 2;
+
   private final Lineage lineage;
   private final OwnNode node;
   private final Problem problem;
@@ -31,6 +35,9 @@ public final class Registration implements AutoCloseable {
   private CompletableFuture<?> turn = CompletableFuture.completedFuture(null);
   private Keeper keeper;
   private boolean stopped;
+  private boolean denied; // since the node was last restored
+  private long renewalsAtDenial; // Lineage.renewals at the first of those denials
+  private long renewalsAtAttempt; // Lineage.renewals when the latest attempt began
 
   private Registration(Lineage lineage, OwnNode node, boolean waits) {
     this.waits = waits;
@@ -149,6 +156,7 @@ public final class Registration implements AutoCloseable {
 
   private void keep() {
     if (!stopped) {
+      renewalsAtAttempt = lineage.renewals;
       lineage
           .session()
           .whenComplete(
@@ -164,6 +172,10 @@ public final class Registration implements AutoCloseable {
   }
 
   private void failed(PandoException why) {
+    if (why.isDenial() && !denied) {
+      denied = true;
+      renewalsAtDenial = lineage.renewals;
+    }
     if (!started.isDone() && !Lineage.passes(why, false)) {
       started.completeExceptionally(why);
       stop(why);
@@ -182,12 +194,12 @@ public final class Registration implements AutoCloseable {
   }
 
   /**
-   * Returns whether new identities may end a denial before the next attempt. The node stays for
-   * that long, so that a change of password does not take a server out of its service.
+   * Returns whether new identities may still end a denial. The node stays for that long, so that a
+   * change of password does not take a server out of its service.
    */
   private boolean mayBeRenewed() {
     return lineage.identities.mayChange()
-        && problem.get().filter(PandoException::isDenial).isEmpty();
+        && renewalsAtAttempt < renewalsAtDenial + RENEWALS_BEFORE_WITHDRAWAL;
   }
 
   private void dismissKeeper() {
@@ -316,6 +328,7 @@ public final class Registration implements AutoCloseable {
         } else {
           problem.retries(refusal);
         }
+        denied = false;
         owner = core;
         started.complete(Registration.this);
       } else if (error instanceof PandoException.NodeExists) {

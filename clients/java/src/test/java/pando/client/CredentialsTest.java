@@ -23,6 +23,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
@@ -169,6 +170,32 @@ class CredentialsTest {
     Session other = world.connect(anywhere().identities("digest:ann:new"));
     eventually(() -> registration.isRegistered() && mayRead(other, registration.path()));
     registration.setData("new");
+  }
+
+  @Test
+  void aRegistrationKeepsItsNodeDuringASlowRenewal() {
+    String shop = namespace("ann:old", "ann:new", "bob:secret");
+    var password = new AtomicReference<>(CompletableFuture.completedFuture("digest:ann:old"));
+    Session session =
+        world.connect(
+            anywhere()
+                .connectTimeout(PATIENCE)
+                .identitiesCallback(() -> List.of(password.get().join())));
+    Tree other = world.connect(anywhere().identities("digest:bob:secret")).linearizable();
+    session.sync();
+    Registration registration = session.register(shop + "/ann", "");
+    long created = other.get(registration.path()).getStat().getCreateRevision();
+    password.set(new CompletableFuture<>());
+    world.ensemble.fault("revoke", shop + " ann:old");
+    eventually(() -> registration.problem().isPresent());
+    pass(ms(3000)); // The registration is denied again each second.
+    password.get().complete("digest:ann:new");
+    eventually(registration::isRegistered);
+    assertEquals(created, other.get(registration.path()).getStat().getCreateRevision());
+
+    // The node goes if a renewal does not help.
+    world.ensemble.fault("revoke", shop + " ann:new");
+    eventually(() -> !other.exists(registration.path()));
   }
 
   @Test

@@ -83,6 +83,28 @@ class RefusalsTest {
   }
 
   @Test
+  void aRegistrationWithoutAWatchKeepsANodeThatItMayNotRead() {
+    String web = rationed("web");
+    String roomy = world.ensemble.front(1);
+    String full = world.ensemble.front(2);
+    Session session =
+        world.connect(
+            options(List.of(roomy, full)).attemptTimeout(PATIENCE).defaultAcl("world:anyone:w"));
+    Tree other = world.connect(world.ensemble.endpoints().get(1)).linearizable();
+    session.sync();
+    other.sync();
+    Watch allRoom = other.watch(Watch.node(web));
+    Registration registration = session.register(web + "/a", "");
+    var before = other.get(web).getStat();
+    world.ensemble.fault("cut", roomy);
+    awaitProblem(registration, "QUOTA_EXCEEDED");
+    world.ensemble.fault("calm", full);
+    assertEquals(before, other.get(web).getStat());
+    assertTrue(registration.isRegistered());
+    allRoom.close();
+  }
+
+  @Test
   void aSuccessorWaitsForRoomInANamespace() {
     String web = rationed("web");
     var limits = NamespaceLimits.newBuilder().setMaxSessions(1).setMaxWatches(10);
