@@ -41,7 +41,10 @@ FLOODS = {
     "watches": ("watch", "--connections", 300),
     # Over ZooKeeper's protocol each session has a new connection. For gRPC, see reconnect().
     "connections": ("session", "--connections", 100),
+    # This one keeps more requests in flight than a server's inbox takes (api/inbox_quota.h).
+    "overload": ("set", *NODES, "--prepared", "--connections", 300, "--outstanding", 1_000),
 }
+DEFAULT_FLOODS = [name for name in FLOODS if name != "overload"]
 HELD_CONNECTIONS = 500
 SESSION_TIMEOUT_S = 4
 PING_XID = -2
@@ -53,7 +56,7 @@ def add_options(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("--repeat", type=int, default=3)
     parser.add_argument("--seconds", type=float, default=2.5)
     parser.add_argument("--protocol", nargs="+", choices=NAMES, default=NAMES)
-    parser.add_argument("--only", nargs="+", choices=FLOODS, default=FLOODS)
+    parser.add_argument("--only", nargs="+", choices=FLOODS, default=DEFAULT_FLOODS)
 
 
 def duration(seconds: float) -> str:
@@ -154,7 +157,7 @@ def run(options: argparse.Namespace, results: Results) -> None:
         for root in ("/quiet", "/flood"):
             system.ensemble.pando("namespace", "create", root)
             system.ensemble.pando("namespace", "grant", root, "ip:127.0.0.1", "write")
-            systems.load(system, "pipeline", "get", "--root", root, *NODES, "--warmup", "0s",
+            systems.load(system, "pipeline", "set", "--root", root, *NODES, "--warmup", "0s",
                          "--duration", "200ms")
         for _, protocol, name in itertools.product(range(options.repeat), options.protocol,
                                                    options.only):
