@@ -92,7 +92,18 @@ void Streams::SetNamespaces(std::shared_ptr<const model::Namespaces> namespaces)
       if (!stream->is_internal() && !stream->watches.empty()) affected.insert(id);
     }
   }
-  for (const model::StreamId id : affected) Review(*Find(id));
+  for (const model::StreamId id : affected) {
+    Stream& stream = *Find(id);
+    // A waiter has one small watch, so it is reviewed here and stays live. If thousands of waiters
+    // lagged at once, each would replay all changes, and a lock would reach its next holder late.
+    const bool is_live_waiter =
+        stream.purpose == model::StreamPurpose::kWaiter && stream.phase == Phase::kLive;
+    if (is_live_waiter && !stream.watches.empty() &&
+        ReviewWatch(stream, *stream.watches.begin()->second).ok()) {
+      continue;
+    }
+    Review(stream);
+  }
 }
 
 void Streams::MarkInternal() {
@@ -102,8 +113,8 @@ void Streams::MarkInternal() {
   }
 }
 
-// A stream may have too many watches for one call. It lags until all are reviewed, so
-// that its progress does not pass events which one of them has been denied.
+// A stream may have too many watches for one call. It lags until all are reviewed, so that its
+// progress does not pass events which one of them has been denied.
 void Streams::Review(Stream& stream) {
   stream.reviewed = model::WatchId();
   if (stream.phase == Phase::kLive) Advance(stream, applied_);

@@ -148,6 +148,15 @@ TEST_F(WatchNamespacesTest, WatchOfALockIgnoresAclsAndTheLimitButNotARevoke) {
   EXPECT_THAT(Take(kOne), ElementsAre("mark 10", "11 deleted /app/a", "end PERMISSION_DENIED"));
 }
 
+TEST_F(WatchNamespacesTest, WaiterDoesNotLagWhenANamespaceIsCreated) {
+  purpose_ = model::StreamPurpose::kWaiter;
+  Watch(kOne, {Node("/app/a")});
+  SetApp({kAnn});
+  Publish(11, {Inside(Deleted("/app/a"))});
+  EXPECT_THAT(Take(kOne), ElementsAre("11 deleted /app/a"));
+  EXPECT_EQ(counts_[kApp], 1);
+}
+
 TEST_F(WatchNamespacesTest, InternalStreamGetsEverythingAndAMark) {
   purpose_ = model::StreamPurpose::kInternal;
   identities_ = {acl::kSuper};
