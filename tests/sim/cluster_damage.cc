@@ -172,6 +172,15 @@ void Cluster::CheckRepairs(const raft::Raft& leader) {
       FailInvariant(absl::StrCat("server ", member.id.value(),
                                  " is a voter again, but lacks revision ", server.owed.value()));
     }
+    // A replacement has acknowledged nothing of what the server before it has. Only the leader of a
+    // later term could have shortened its log.
+    const raft::Progress* progress = leader.FindProgress(member.id);
+    if (server.repairing && !server.damaged && progress != nullptr && one.running() &&
+        member.storage == one.storage() && one.replica().raft().term() <= leader.term() &&
+        one.replica().raft().last_index() < progress->match()) {
+      FailInvariant(absl::StrCat("the leader believes that the repaired server ", member.id.value(),
+                                 " has revision ", progress->match().value()));
+    }
   }
 }
 
