@@ -10,8 +10,9 @@ namespace pando::server {
 namespace {
 
 // LevelDB keeps up to 74 files open, and a second database exists while a snapshot is installed.
+// Up to 32 deleted files stay open until their space is freed.
 // The rest is for the WAL, the change log, snapshots, listening sockets and event loops.
-constexpr uint64_t kFileDescriptors = 192;
+constexpr uint64_t kFileDescriptors = 224;
 
 // Returns the soft limit.
 uint64_t RaiseOpenFileLimit() {

@@ -22,7 +22,7 @@ size_t ConnectionsOfFullServer(const DescriptorBudget& budget) {
 
 TEST(DescriptorBudget, FullPortsLeaveRoomForFiles) {
   for (const uint64_t descriptors : {384u, 512u, 1'024u, 4'096u, 20'000u, 65'536u}) {
-    EXPECT_LE(ConnectionsOfFullServer(DivideDescriptors(descriptors, 1'000'000)) + 192, descriptors)
+    EXPECT_LE(ConnectionsOfFullServer(DivideDescriptors(descriptors, 1'000'000)) + 224, descriptors)
         << descriptors;
   }
   EXPECT_LE(ConnectionsOfFullServer(DivideDescriptors(128, 10'000)), 64u);
@@ -31,7 +31,7 @@ TEST(DescriptorBudget, FullPortsLeaveRoomForFiles) {
 TEST(DescriptorBudget, ReserveHasDescriptorsOfItsOwn) {
   for (const uint64_t descriptors : {384u, 1'024u, 65'536u}) {
     const DescriptorBudget budget = DivideDescriptors(descriptors, 1'000'000, {.reserve = 16});
-    EXPECT_LE(ConnectionsOfFullServer(budget) + 192, descriptors);
+    EXPECT_LE(ConnectionsOfFullServer(budget) + 224, descriptors);
     EXPECT_TRUE(budget.grpc.TryAcquireReserve());
     EXPECT_GT(budget.zookeeper.clients().provisional, 0u);
   }

@@ -365,7 +365,13 @@ absl::Status PosixDisk::Rename(const std::string& from, const std::string& to) {
 
 absl::Status PosixDisk::Delete(const std::string& path) {
   CHECK(IsRelative(path));
-  return Try("delete", path, [&] { return ErrorOf(::unlinkat(dir_.get(), path.c_str(), 0)); });
+  // A file that cannot be opened is freed at once.
+  Descriptor file(
+      ::openat(dir_.get(), path.c_str(), O_WRONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
+  PANDO_RETURN_IF_ERROR(
+      Try("delete", path, [&] { return ErrorOf(::unlinkat(dir_.get(), path.c_str(), 0)); }));
+  if (file.ok()) reclaimer_.Add(std::move(file));
+  return absl::OkStatus();
 }
 
 absl::Status PosixDisk::DeleteTree(const std::string& dir) {

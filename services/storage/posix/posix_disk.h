@@ -22,6 +22,7 @@
 #include "base/status.h"
 #include "io/disk.h"
 #include "posix/descriptor.h"
+#include "posix/reclaimer.h"
 
 namespace pando::posix {
 
@@ -45,6 +46,7 @@ class PosixDisk : public io::Disk {
   absl::StatusOr<std::vector<std::string>> List(const std::string& dir) override;
   absl::Status MakeDir(const std::string& dir) override;
   absl::Status Rename(const std::string& from, const std::string& to) override;
+  // On a volume with plenty of room, the space of a large file returns gradually (reclaimer.h).
   absl::Status Delete(const std::string& path) override;
   absl::Status DeleteTree(const std::string& dir) override;
   absl::Status SyncDir(const std::string& dir) override;
@@ -93,6 +95,8 @@ class PosixDisk : public io::Disk {
   const uint64_t reserve_bytes_;
   std::atomic<bool> fits_reserve_ = false;
   std::atomic<bool> waits_without_limit_ = false;
+  // Declared last, because its thread uses the members above.
+  Reclaimer reclaimer_{[this] { return PosixDisk::FreeBytes().value_or(0); }};
 };
 
 }  // namespace pando::posix
