@@ -86,7 +86,11 @@ class ScanThread::SnapshotSink final : public io::ScanSink {
     const std::chrono::duration<double> passed = now - std::exchange(allowed_at_, now);
     const uint64_t rate = urgent_ ? options_.bytes_per_second : options_.routine_bytes_per_second;
     allowed_bytes_ += static_cast<uint64_t>(passed.count() * static_cast<double>(rate));
-    if (writer_->bytes() > allowed_bytes_) return io::TakeResult::kFull;
+    const uint64_t wal_growth =
+        options_.wal_bytes_written ? options_.wal_bytes_written() - wal_bytes_ : 0;
+    if (writer_->bytes() > allowed_bytes_ + wal_growth * options_.bytes_per_wal_byte) {
+      return io::TakeResult::kFull;
+    }
     for (const model::RecordWrite& record : records) {
       if (options_.digest) digest_ += options_.digest(record.key, *record.value);
       status_ = writer_->Add(record.key, *record.value);
@@ -371,19 +375,28 @@ uint64_t ScanThread::WalGrowth() const {
   return wal_bytes_at_start_ + options_.wal_bytes_written() - snapshot_wal_bytes_;
 }
 
-bool ScanThread::SnapshotIsUrgent() const {
-  const uint64_t growth = WalGrowth();
+bool ScanThread::SnapshotIsWanted() const {
   const model::Revision wanted = options_.wanted ? options_.wanted() : model::Revision();
   const base::MutexLock lock(&mutex_);
-  return wal_has_gap_ || growth >= wal_growth_max_ || !damaged_snapshots_.empty() ||
-         newest_snapshot_ < wanted;
+  return wal_has_gap_ || !damaged_snapshots_.empty() || newest_snapshot_ < wanted;
+}
+
+bool ScanThread::WalIsLong() const {
+  const uint64_t growth = WalGrowth();
+  const base::MutexLock lock(&mutex_);
+  return growth >= wal_growth_max_;
+}
+
+// A long WAL alone is no reason to hurry, as long as the disk has room for as much again.
+bool ScanThread::SnapshotIsUrgent() const {
+  return SnapshotIsWanted() || (WalIsLong() && disk_->FreeBytes().value_or(0) < WalGrowth());
 }
 
 void ScanThread::StartSnapshotIfDue() {
   if (snapshot_) return;
   const base::Instant now = Now();
   const uint64_t wal_bytes = options_.wal_bytes_written ? options_.wal_bytes_written() : 0;
-  const bool due = SnapshotIsUrgent() || now >= snapshot_at_ + options_.interval;
+  const bool due = SnapshotIsWanted() || WalIsLong() || now >= snapshot_at_ + options_.interval;
   {
     const base::MutexLock lock(&mutex_);
     const bool replaces = !damaged_snapshots_.empty();

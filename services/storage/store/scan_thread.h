@@ -54,9 +54,13 @@ struct SnapshotOptions {
   // Returns the size of the state in memory. A snapshot is expected to need that much space, or the
   // size of LevelDB's tables if that is less: they also hold overwritten values. May be null.
   std::function<uint64_t()> state_bytes;
+  // The rate of a snapshot that a repair waits for, or that has to free space on the disk.
   uint64_t bytes_per_second = uint64_t{32} << 20;
-  // A snapshot that is due only by `interval` is written at this rate, which delays writes less.
+  // The rate of any other, which delays writes less.
   uint64_t routine_bytes_per_second = uint64_t{8} << 20;
+  // A snapshot also advances by this much for each byte that the WAL grows meanwhile. So the log
+  // grows by a bounded share of the tree's size, however fast it is written.
+  uint64_t bytes_per_wal_byte = 4;
   // Take one right after the start. Set if the WAL does not reach back to the newest snapshot:
   // until there is a newer one, the state could not be rebuilt.
   bool at_once = false;
@@ -156,7 +160,11 @@ class ScanThread {
   void SwitchIfAsked() PANDO_EXCLUDES(mutex_);
   // Returns by how much the WAL has grown since the last snapshot.
   uint64_t WalGrowth() const;
-  // Returns whether more than the passing of time calls for a snapshot.
+  // Returns whether the state could not be rebuilt, or somebody waits for a snapshot.
+  bool SnapshotIsWanted() const PANDO_EXCLUDES(mutex_);
+  // Returns whether the WAL has grown enough for a snapshot.
+  bool WalIsLong() const PANDO_EXCLUDES(mutex_);
+  // Returns whether the running snapshot has to be written at the higher rate.
   bool SnapshotIsUrgent() const PANDO_EXCLUDES(mutex_);
   void StartSnapshotIfDue() PANDO_EXCLUDES(mutex_);
   // Does one chunk of work. Returns true if the scan made progress.

@@ -252,7 +252,24 @@ TEST_F(StalledScans, DoNotDelayABackup) {
   EXPECT_EQ(CountEnded(), 0u);
 }
 
-TEST_F(ScanThreadTest, RoutineSnapshotIsSlowUntilTheWalHasGrown) {
+TEST_F(ScanThreadTest, SnapshotOfALongWalHurriesOnlyIfTheDiskGetsFull) {
+  int rounds = 0;
+  options_.wal_bytes = options_.wal_bytes_at_start = 10'000'000;
+  options_.routine_bytes_per_second = 1;
+  options_.cluster = [] { return model::ClusterId(3); };
+  options_.wal_bytes_written = [&] {
+    Change([&] { ++rounds; });
+    return uint64_t{0};
+  };
+  Start();
+  Await([&] { return rounds > 200 || snapshots_ > 0; });
+  Change([&] { EXPECT_EQ(snapshots_, 0); });
+  disk_.SetFreeBytes(5'000'000);
+  Await([this] { return snapshots_ == 1; });
+  scans_.reset();
+}
+
+TEST_F(ScanThreadTest, RoutineSnapshotKeepsPaceWithTheWal) {
   int rounds = 0;
   uint64_t wal_bytes = 0;
   options_.interval = base::Duration(0);
@@ -267,7 +284,7 @@ TEST_F(ScanThreadTest, RoutineSnapshotIsSlowUntilTheWalHasGrown) {
   Await([&] { return rounds > 40 || snapshots_ > 0; });
   Change([&] {
     EXPECT_EQ(snapshots_, 0);
-    wal_bytes = options_.wal_bytes;
+    wal_bytes = 200'000;  // a quarter of the state
   });
   Await([this] { return snapshots_ == 1; });
   scans_.reset();

@@ -32,6 +32,9 @@ class Pando(systems.Pando):
     def take_snapshots(self):
         self.restart_all("--snapshot-interval=1s")
 
+    def take_urgent_snapshots(self):
+        self.restart_all("--snapshot-wal-bytes=1MiB")
+
     def snapshots(self):
         return sum(server.metrics()["pando_store_snapshots_total"]
                    for server in self.ensemble.servers.values())
@@ -99,10 +102,14 @@ def play(system, nodes, duration):
     start()
     yield "restart of a follower", {"s": time.monotonic() - began}
     yield f"{RATE:,} sets/s", paced_sets(system, nodes, duration)
-    system.take_snapshots()
-    before = system.snapshots()
-    yield f"{RATE:,} sets/s during snapshots", {**paced_sets(system, nodes, duration),
-                                                "snapshots": system.snapshots() - before}
+    kinds = {"snapshots": system.take_snapshots}
+    if isinstance(system, Pando):
+        kinds["snapshots of a long log"] = system.take_urgent_snapshots
+    for name, begin in kinds.items():
+        begin()
+        before = system.snapshots()
+        yield f"{RATE:,} sets/s during {name}", {**paced_sets(system, nodes, duration),
+                                                 "snapshots": system.snapshots() - before}
 
 
 def run(options, results):
