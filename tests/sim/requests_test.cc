@@ -11,6 +11,7 @@
 #include "base/rng.h"
 #include "gtest/gtest.h"
 #include "model/limits.h"
+#include "replica/session_end_pace.h"
 #include "sim/sim_server.h"
 #include "sim/single_watch.h"
 #include "sim/testing/calls.h"
@@ -408,6 +409,63 @@ TEST_F(RequestsTest, SilentSessionExpiresWithItsEphemerals) {
   EXPECT_EQ(Do(model::Set{"/", "x"}).error.reason, Reason::kSessionExpired);
   session_ = {};
   EXPECT_FALSE(Exists("/e"));
+}
+
+class LargeSessionsTest : public RequestsTest {
+ protected:
+  // Opens a session whose end takes the whole budget of SessionEndPace.
+  model::SessionId OpenLargeSession() {
+    constexpr uint64_t kNodesAtOnce = 5'000;
+    session_ = {};
+    OpenSession(60'000);
+    model::Transaction create;
+    create.then_operations.assign(
+        kNodesAtOnce,
+        model::Create{.path = "/e", .kind = model::NodeKind::kEphemeral, .sequential = true});
+    for (uint64_t nodes = 0; nodes < replica::SessionEndPace::kCostMax; nodes += kNodesAtOnce) {
+      EXPECT_TRUE(Do(create).ok());
+    }
+    return std::exchange(session_, {});
+  }
+  void RunUntilSessionsAre(uint64_t count) {
+    const base::Instant end = schedule_.now() + seconds(200);
+    while (server_.gauges().sessions > count && schedule_.Step(end)) {
+    }
+    ASSERT_EQ(server_.gauges().sessions, count);
+  }
+};
+
+TEST_F(LargeSessionsTest, WritePassesTheCloseThatWaits) {
+  std::vector<std::string> order;
+  const auto send = [&](const char* name, model::CommandBody body, model::LaneId lane) {
+    io::Request request = Write(std::move(body));
+    if (std::string_view(name) == "third close") request.deadline = schedule_.now();
+    calls_->Send(std::move(request), lane, [&order, name](const Reply& reply) {
+      EXPECT_TRUE(reply.ok()) << name;
+      order.emplace_back(name);
+    });
+  };
+  const model::SessionId sessions[] = {OpenLargeSession(), OpenLargeSession(), OpenLargeSession()};
+  send("first close", model::CloseSession{sessions[0]}, {});
+  send("second close", model::CloseSession{sessions[1]}, model::LaneId(1));
+  send("write behind it", model::Set{"/", "x"}, model::LaneId(1));
+  send("third close", model::CloseSession{sessions[2]}, {});
+  send("other write", model::Set{"/", "y"}, model::LaneId(2));
+  schedule_.RunFor(seconds(10));
+  EXPECT_EQ(order, (std::vector<std::string>{"first close", "other write", "second close",
+                                             "write behind it", "third close"}));
+  EXPECT_EQ(std::get<model::OperationResult>(Call(Query(model::Get{"/"}))->result).data, "x");
+}
+
+TEST_F(LargeSessionsTest, ExpiryWaitsUntilTheOneBeforeIsStored) {
+  OpenLargeSession();
+  OpenLargeSession();
+  OpenSession(60'000);
+  Restart();  // All sessions now expire at the same moment. The small one does not wait.
+  RunUntilSessionsAre(1);
+  const model::Revision first = server_.gauges().applied;
+  RunUntilSessionsAre(0);
+  EXPECT_GE(server_.gauges().stored, first);
 }
 
 TEST_F(RequestsTest, RestartRenewsSessions) {

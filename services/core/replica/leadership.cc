@@ -23,9 +23,9 @@ namespace pando::replica {
 namespace {
 
 // Limits for one ExpireSessions or Reap command. What exceeds them is left to the next command. The
-// last session of a command may take it over kEphemeralsAtOnceMax.
+// last session of a command may take it over kExpiryCostMax.
 constexpr size_t kExpiredAtOnceMax = 1'000;
-constexpr size_t kEphemeralsAtOnceMax = 10'000;
+constexpr uint64_t kExpiryCostMax = 10'000;
 constexpr size_t kReapedAtOnceMax = 1'000;
 // A command grows by at most this much after its size was checked, when it gets its source and its
 // number.
@@ -98,6 +98,7 @@ void Leadership::Tick() {
     if (!leases_cover_earlier_terms_) StartLeases();
     ChangeLeaseGrace();
     ExpireSessions();
+    ExpireLargeSessions();
   }
   ReapNodes();
 }
@@ -237,15 +238,34 @@ void Leadership::ExpireSessions() {
   }
   expiry_confirmed_ = false;
   model::ExpireSessions expire;
-  size_t nodes = 0;
-  while (expire.sessions.size() < kExpiredAtOnceMax && nodes < kEphemeralsAtOnceMax) {
+  uint64_t total = 0;
+  while (expire.sessions.size() < kExpiredAtOnceMax && total < kExpiryCostMax) {
     const std::vector<model::SessionId> due = leases_.TakeDue(ctx_.now, 1);
     if (due.empty()) break;
-    expire.sessions.push_back(due.front());
-    const session::Session* session = ctx_.state.machine().FindSession(due.front());
-    if (session != nullptr) nodes += session->ephemerals.size();
+    if (const uint64_t cost = CostOfEnding(due.front()); cost >= ctx_.options.long_job_cost) {
+      expiring_.push_back(due.front());
+    } else {
+      expire.sessions.push_back(due.front());
+      total += cost;
+    }
   }
-  if (expire.sessions.empty()) return;
+  if (!expire.sessions.empty()) ProposeExpiry(std::move(expire));
+}
+
+void Leadership::ExpireLargeSessions() {
+  expiry_pace_.Update(storage_.stored(), ctx_.now);
+  for (; !expiring_.empty() && expiry_pace_.HasRoom(); expiring_.pop_front()) {
+    expiry_pace_.Add(CostOfEnding(expiring_.front()), ctx_.now);
+    ProposeExpiry({.sessions = {expiring_.front()}});
+    expiry_pace_.SetRevision(ctx_.raft.last_index());
+  }
+}
+
+uint64_t Leadership::CostOfEnding(model::SessionId session) const {
+  return ctx_.state.machine().CostOf(model::Command{.body = model::CloseSession{session}});
+}
+
+void Leadership::ProposeExpiry(model::ExpireSessions expire) {
   if (ctx_.observer.on_event) {
     ctx_.observer.on_event(absl::StrCat(expire.sessions.size(), expire.sessions.size() == 1
                                                                     ? " session expires"

@@ -30,6 +30,7 @@
 #include "replica/membership_changes.h"
 #include "replica/peer_directory.h"
 #include "replica/pending.h"
+#include "replica/session_end_pace.h"
 #include "replica/slow_leader.h"
 #include "replica/storage.h"
 #include "replica/turn_budget.h"
@@ -83,6 +84,9 @@ class Leadership {
   void FollowWallClock();
   void ChangeLeaseGrace();
   void ExpireSessions();
+  void ExpireLargeSessions();
+  uint64_t CostOfEnding(model::SessionId session) const;
+  void ProposeExpiry(model::ExpireSessions expire);
   void ReapNodes();
 
   Context& ctx_;
@@ -95,6 +99,9 @@ class Leadership {
   bool leases_cover_earlier_terms_ = false;
   bool expiry_round_ = false;      // kExpiryRead is in flight
   bool expiry_confirmed_ = false;  // kExpiryRead was granted
+  // The large sessions whose leases have run out for good, and that wait for `expiry_pace_`.
+  std::deque<model::SessionId> expiring_;
+  SessionEndPace expiry_pace_;
   // For each server that forwards commands: its newest start, and the number of the next command
   // that is accepted from that start.
   absl::btree_map<model::StorageId, std::pair<model::StartCount, model::SourceNumber>>

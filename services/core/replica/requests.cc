@@ -234,6 +234,17 @@ void Requests::OnCommand(model::Command&& command, base::Instant deadline, Respo
     return ctx_.lanes.HoldWhileOverloaded(
         {std::move(command), deadline, std::move(responder), arrival});
   }
+  if (const uint64_t cost = CostOfLongClose(command); cost > 0) {
+    if (!close_pace_.HasRoom()) {
+      ctx_.lanes.HoldBack(responder);
+      // It loses its deadline. Clients wait only briefly for a close, and if it were given up, the
+      // session's nodes would stay until it expires.
+      waiting_closes_.push_back({std::move(command), base::kNever, std::move(responder), arrival});
+      return;
+    }
+    close_pace_.Add(cost, ctx_.now);
+    last_close_ = pending_.end_number();
+  }
   // It is sent with the next Flush, together with the others of this turn.
   if (admission::MayReturnData(command.body)) ctx_.lanes.HoldBackIfFar(responder);
   const size_t bytes = admission::BytesOf(command.body);
@@ -287,9 +298,38 @@ std::optional<Lanes::Held> Requests::NextReleased() {
   }
 }
 
+uint64_t Requests::CostOfLongClose(const model::Command& command) const {
+  if (!std::holds_alternative<model::CloseSession>(command.body) &&
+      !std::holds_alternative<model::ExpireSessions>(command.body)) {
+    return 0;
+  }
+  const uint64_t cost = ctx_.state.machine().CostOf(command);
+  return cost >= ctx_.options.long_job_cost ? cost : 0;
+}
+
+bool Requests::TakeWaitingCloses() {
+  if (close_pace_.lacks_revision() && last_close_ < pending_.first_number()) {
+    close_pace_.SetRevision(ctx_.state.applied());
+  }
+  close_pace_.Update(storage_.stored(), ctx_.now);
+  bool any = false;
+  while (!waiting_closes_.empty() && (close_pace_.HasRoom() || RefusesWrites())) {
+    any = true;
+    Lanes::Held close = std::move(waiting_closes_.front());
+    waiting_closes_.pop_front();
+    if (RefusesWrites()) {
+      ctx_.Refuse(close.responder, ctx_.NotServing());
+    } else {
+      OnCommand(std::move(close.command), close.deadline, std::move(close.responder),
+                close.arrival);
+    }
+  }
+  return any;
+}
+
 bool Requests::TakeReleased() {
   if (ctx_.state.on_worker()) return false;
-  bool any = false;
+  bool any = TakeWaitingCloses();
   while (std::optional<Lanes::Held> held = NextReleased()) {
     any = true;
     if (ctx_.shutting_down || ctx_.serving.cut_off()) {

@@ -5,7 +5,8 @@
 //
 // A request waits in the WaitQueue until the core has time and its tenant's limits allow it. After
 // that, a command may wait in its lane: for the reads before it, for its client to read earlier
-// replies, or for an overload of the ensemble to end.
+// replies, or for an overload of the ensemble to end. The close of a large session also waits for
+// earlier ones (session_end_pace.h).
 //
 // Invariant: a command gets its number only after it has passed this server's limits, because a
 // numbered command cannot be withdrawn.
@@ -16,6 +17,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <optional>
 
 #include "admission/wait_queue.h"
@@ -30,6 +32,7 @@
 #include "replica/pending.h"
 #include "replica/quorum_recovery.h"
 #include "replica/read_path.h"
+#include "replica/session_end_pace.h"
 #include "replica/session_limits.h"
 #include "replica/sessions.h"
 #include "replica/storage.h"
@@ -101,6 +104,10 @@ class Requests {
   // Returns false if it has answered the command, which must then not be numbered.
   bool PrepareSessionCommand(model::Command* command, const Responder& responder, Arrival arrival);
   std::optional<Lanes::Held> NextReleased();
+  // Returns the cost of a command that closes a large session, and 0 for any other.
+  uint64_t CostOfLongClose(const model::Command& command) const;
+  // Admits or refuses the closes that need not wait any longer. Returns true if there were any.
+  bool TakeWaitingCloses();
 
   Context& ctx_;
   const Storage& storage_;
@@ -110,6 +117,9 @@ class Requests {
   const Administration administration_;
   SessionLimits session_limits_;
   admission::WaitQueue queue_;
+  SessionEndPace close_pace_;
+  model::SourceNumber last_close_;  // the number of the last command that `close_pace_` has counted
+  std::deque<Lanes::Held> waiting_closes_;
 };
 
 }  // namespace pando::replica
