@@ -21,6 +21,7 @@ struct Named {
 };
 constexpr Named kWorkloads[] = {
     {"set", MakeSet},
+    {"multi", MakeMulti},
     {"get", MakeGet},
     {"list", MakeList},
     {"zookeeper_get", MakeZooKeeperGet},

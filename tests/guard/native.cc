@@ -101,6 +101,17 @@ Workload MakeSet() {
   });
 }
 
+Workload MakeMulti() {
+  base::Rng rng(2);
+  return MakePipeline([&rng](const std::string&, v1::PipelineOperation* operation) {
+    for (int i = 0; i < 10; ++i) {
+      auto* const set = operation->mutable_transact()->add_then_operations()->mutable_set();
+      set->set_path(PathOf(rng.Below(kNodes)));
+      set->set_data(std::string(kValueBytes, 'e'));
+    }
+  });
+}
+
 Workload MakeGet() {
   return MakePipeline([](const std::string& path, v1::PipelineOperation* operation) {
     operation->mutable_get()->set_path(path);

@@ -20,6 +20,8 @@ inline constexpr size_t kRequestsInTurn = 16;
 // Sets and local gets on a Pipeline: from the bytes of the request to those of the response.
 Workload MakeSet();
 Workload MakeGet();
+// The same for a transaction of ten sets.
+Workload MakeMulti();
 // The same for a list of 100 names.
 Workload MakeList();
 // getData of a ZooKeeper client: from the frames of the requests to those of the replies.

@@ -103,6 +103,21 @@ codec::SourceRecord State::SourceOf(model::StorageId storage) const {
 
 // --- Writing ----------------------------------------------------------------------------------
 
+bool State::MustStage(size_t bytes) const {
+  constexpr size_t kUnstagedBytesMax = 64 * model::kKiB;
+  return in_transaction_ &&
+         (!staged_.empty() ||
+          delta_->bytes() + unstaged_journal_.size() + bytes > kUnstagedBytesMax);
+}
+
+void State::NoteUnstaged(std::string_view key, std::optional<std::string_view> before) {
+  if (!in_transaction_) return;
+  base::Writer writer(&unstaged_journal_);
+  writer.Bytes(key);
+  writer.Bool(before.has_value());
+  if (before) writer.Bytes(*before);
+}
+
 const std::optional<std::string>& State::Stage(std::string&& key,
                                                std::optional<std::string_view> before,
                                                std::optional<std::string>&& after) {
@@ -130,11 +145,12 @@ void State::AddToDelta(codec::KeyReference key, std::string_view path,
 void State::Record(std::string&& key, std::optional<std::string_view> before,
                    std::optional<std::string>&& after) {
   CHECK(before || after);
-  if (in_transaction_) {
+  if (MustStage(key.size() + model::DataBytes(before) + model::DataBytes(after))) {
     journal_.push_back({.key = key, .before = std::optional<std::string>(before)});
     Stage(std::move(key), before, std::move(after));
     return;
   }
+  NoteUnstaged(key, before);
   digest_ += codec::DigestOfWrite(key, before, after);
   delta_->Add(key, after);
 }
@@ -146,7 +162,8 @@ const tree::Node* State::RecordNode(std::string_view path, const tree::Node* old
   const auto before = old != nullptr ? std::optional(old->value()) : std::nullopt;
   tree::DetachedNode* replaced = keeper.get();
   std::optional<std::string_view> after;
-  if (in_transaction_) {
+  if (MustStage(path.size() + model::DataBytes(before) +
+                (node != nullptr ? model::DataBytes(node->data) : 0))) {
     Undo& undo = journal_.emplace_back(Undo{.key = codec::NodeKey(path)});
     if (!written_.contains(undo.key)) {
       replaced = &undo.node;
@@ -168,6 +185,7 @@ const tree::Node* State::RecordNode(std::string_view path, const tree::Node* old
       key = delta_->Append(key_bytes, std::nullopt);
     }
     codec::PutNodeKey(path, key);
+    NoteUnstaged({key, key_bytes}, before);
     digest_ += codec::DigestOfWrite({key, key_bytes}, before, after);
   }
   if (old != nullptr && node != nullptr && replaced == nullptr && KeepsIndexes(path, *old, *node) &&
@@ -357,6 +375,7 @@ void State::Begin() {
   CHECK(!in_transaction_);
   in_transaction_ = true;
   digest_before_ = digest_;
+  delta_before_ = *delta_;
 }
 
 void State::Commit() {
@@ -369,11 +388,18 @@ void State::Commit() {
   staged_.clear();
   journal_.clear();
   written_.clear();
+  unstaged_journal_.clear();
 }
 
 void State::Rollback() {
   CHECK(in_transaction_);
   in_transaction_ = false;
+  UndoStaged();
+  UndoUnstaged();
+  digest_ = digest_before_;
+}
+
+void State::UndoStaged() {
   for (; !journal_.empty(); journal_.pop_back()) {
     Undo& undo = journal_.back();
     if (undo.node == nullptr) {
@@ -386,7 +412,20 @@ void State::Rollback() {
   }
   written_.clear();
   staged_.clear();
-  digest_ = digest_before_;
+}
+
+void State::UndoUnstaged() {
+  std::vector<model::RecordView> previous;
+  for (base::Reader reader(unstaged_journal_); !reader.done();) {
+    model::RecordView& record = previous.emplace_back();
+    record.key = reader.Bytes();
+    if (reader.Bool()) record.value = reader.Bytes();
+  }
+  for (; !previous.empty(); previous.pop_back()) {
+    CHECK(ApplyRecord(previous.back().key, previous.back().value));
+  }
+  unstaged_journal_.clear();
+  *delta_ = std::move(delta_before_);
 }
 
 // --- In memory --------------------------------------------------------------------------------

@@ -188,6 +188,14 @@ class State {
     NodeKeeper keeper;  // gets `node` at the commit
   };
 
+  // Returns true if the next write, whose key and values have `bytes`, has to be staged. The first
+  // writes of a transaction go to the delta at once, which costs less. From kUnstagedBytesMax on,
+  // all are staged.
+  bool MustStage(size_t bytes) const;
+  // Notes how to undo a write that is not staged. Does nothing outside of a transaction.
+  void NoteUnstaged(std::string_view key, std::optional<std::string_view> before);
+  void UndoStaged();
+  void UndoUnstaged();
   // Updates the digest, and keeps the write until the transaction commits. Returns the place where
   // `after` is stored; valid until the next write.
   const std::optional<std::string>& Stage(std::string&& key, std::optional<std::string_view> before,
@@ -281,7 +289,10 @@ class State {
   bool key_references_allowed_ = false;
   bool in_transaction_ = false;
   uint64_t digest_before_ = 0;  // when the transaction began
-  std::vector<Undo> journal_;
+  model::Delta delta_before_;   // when the transaction began
+  // The key and the previous value of each write of the transaction that is not staged, encoded.
+  std::string unstaged_journal_;
+  std::vector<Undo> journal_;  // of the staged writes, which all follow the others
   std::vector<model::RecordWrite> staged_;
   // By key, the index in staged_ of each record that the transaction has written. Writing a record
   // again replaces its entry there: a small transaction may write a large node thousands of times.

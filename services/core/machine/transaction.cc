@@ -1,4 +1,5 @@
 // Transactions: evaluate the compares, then apply all operations of one branch or none.
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -47,6 +48,19 @@ int64_t NumberOf(Compare::Subject subject, const tree::Node& node) {
       break;
   }
   return 1;
+}
+
+// Returns how many changes the operations make at least if they succeed. Reserving room for these
+// saves moving them. Room that stayed unused would not be charged to the queues that keep changes.
+size_t ExpectedChanges(const std::vector<model::Operation>& operations) {
+  const auto writes = std::ranges::count_if(operations, [](const model::Operation& operation) {
+    if (const auto* create = std::get_if<model::Create>(&operation)) return !create->if_not_exists;
+    if (const auto* del = std::get_if<model::Delete>(&operation)) {
+      return !del->if_possible && del->nodes_max == 0;
+    }
+    return std::holds_alternative<model::Set>(operation);
+  });
+  return static_cast<size_t>(writes);
 }
 
 }  // namespace
@@ -122,6 +136,7 @@ model::Reply Execution::Execute(const model::Transaction& transaction) {
   state_->Begin();
   const std::vector<model::Operation>& branch =
       result.compared_true ? transaction.then_operations : transaction.else_operations;
+  changes_->reserve(changes_before + ExpectedChanges(branch));
   Error error = RunOperations(branch, &result);
   if (error.ok()) {
     state_->Commit();

@@ -1,9 +1,11 @@
 // Creates, sets, deletes and transactions.
+#include <map>
 #include <string>
 #include <variant>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "base/rng.h"
 #include "gtest/gtest.h"
 #include "machine/testing/machine_fixture.h"
 #include "model/limits.h"
@@ -242,6 +244,42 @@ TEST_F(WritesTest, TransactionSeesItsOwnWrites) {
   EXPECT_EQ(changes_, (Changes{"created /a", "created /a/b", "data /a"}));
   EXPECT_EQ(StatOf("/a").version, 1);
   EXPECT_EQ(StatOf("/a").create_revision, StatOf("/a/b").create_revision);
+}
+
+// The state keeps the writes of a transaction in two ways, and changes over when they get large.
+TEST_F(WritesTest, TransactionsOfAnySizeApplyWhollyOrNotAtAll) {
+  constexpr size_t kSizes[] = {0, 10, 10, 300, 9'000, 40'000, 70'000};
+  constexpr uint64_t kSeed = 1;
+  base::Rng rng(kSeed);
+  session_ = Open();
+  for (int round = 0; round < 300; ++round) {
+    model::Transaction transaction;
+    std::map<std::string, model::NodeBytes> expected;
+    for (uint64_t left = rng.Between(1, 8); left > 0; --left) {
+      const std::string path = {'/', static_cast<char>('a' + rng.Below(3))};
+      const std::string data(kSizes[rng.Below(std::size(kSizes))], static_cast<char>(round));
+      auto& operations = transaction.then_operations;
+      if (rng.Below(3) == 0) {
+        operations.emplace_back(model::Delete{.path = path, .if_possible = true});
+      }
+      const NodeKind kind = rng.Below(2) == 0 ? NodeKind::kPersistent : NodeKind::kEphemeral;
+      operations.emplace_back(model::Create{.path = path, .kind = kind, .if_not_exists = true});
+      operations.emplace_back(model::Set{path, data});
+      const model::Acl acl = {{model::kRead, {"digest", path + ":" + std::to_string(left)}}};
+      if (rng.Below(3) == 0) operations.emplace_back(model::SetAcl{.path = path, .acl = acl});
+      expected[path] = data;
+    }
+    const bool fails = rng.Below(2) == 0;
+    if (fails) transaction.then_operations.emplace_back(model::Check{"/missing", {}});
+    const Records before = records_;
+    ASSERT_EQ(Do(transaction).ok(), !fails) << "round " << round;
+    if (fails) {
+      ASSERT_EQ(records_, before) << "round " << round;
+      // The fixture compares the digest, and the next rounds read what is in memory.
+      continue;
+    }
+    for (const auto& [path, data] : expected) ASSERT_EQ(Data(path), data) << "round " << round;
+  }
 }
 
 TEST_F(WritesTest, FailedTransactionChangesNothing) {
