@@ -92,7 +92,7 @@ bench: release
 compare: release
 	@scripts/install-deps java
 	@scripts/optimize
-	@for suite in compare clients watchers growth large-tree; do \
+	@for suite in compare clients watchers growth large-tree large-values; do \
 	  PANDO_BIN=$(CURDIR)/build/optimized/bin scripts/bench $$suite --save || exit; done
 
 check:

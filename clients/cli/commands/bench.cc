@@ -250,7 +250,7 @@ void AddBench(CommandLine* line) {
   constexpr size_t kConnectionsMax = 100'000;
   constexpr size_t kOutstandingMax = 1'000'000;
   constexpr size_t kIdleWatchesMax = 10'000'000;
-  constexpr size_t kDataBytesMax = 1 << 20;
+  constexpr size_t kDataBytesMax = 16 << 20;
   constexpr size_t kMultiWritesMax = 128;  // etcd's limit, without a flag of its own
   constexpr double kRateMax = 1e8;
   const auto arguments = std::make_shared<BenchArguments>();

@@ -113,8 +113,8 @@ TEST_F(CommandLineTest, NumbersAreDecimalAndNeverEmpty) {
   EXPECT_FALSE(Parse({"set", "/a", "x", "--if-version", ""}));
   EXPECT_FALSE(Parse({"rm", "/a", "--if-version", ""}));
   EXPECT_FALSE(Parse({"create", "/a", "--file", ""}));
-  EXPECT_TRUE(Parse({"bench", "set", "--data-bytes", "1Mi"})) << error_;
-  EXPECT_FALSE(Parse({"bench", "set", "--data-bytes", "1025KiB"}));
+  EXPECT_TRUE(Parse({"bench", "set", "--data-bytes", "16Mi"})) << error_;
+  EXPECT_FALSE(Parse({"bench", "set", "--data-bytes", "16385KiB"}));
 }
 
 TEST_F(CommandLineTest, SlipsGetASuggestion) {

@@ -10,11 +10,11 @@ import argparse
 import datetime
 import sys
 
-from . import (catchup, clients, compare, failover, floor, growth, isolation, large_tree, latency,
-               long_requests, page, results, server, systems, watchers)
+from . import (catchup, clients, compare, failover, floor, growth, isolation, large_tree,
+               large_values, latency, long_requests, page, results, server, systems, watchers)
 
 SUITES = {"compare": compare, "clients": clients,
-          "growth": growth, "large-tree": large_tree, "server": server,
+          "growth": growth, "large-tree": large_tree, "large-values": large_values, "server": server,
           "failover": failover, "catchup": catchup, "long-requests": long_requests,
           "latency": latency, "floor": floor, "watchers": watchers, "isolation": isolation}
 
