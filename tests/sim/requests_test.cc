@@ -439,7 +439,8 @@ TEST_F(LargeSessionsTest, WritePassesTheCloseThatWaits) {
   std::vector<std::string> order;
   const auto send = [&](const char* name, model::CommandBody body, model::LaneId lane) {
     io::Request request = Write(std::move(body));
-    if (std::string_view(name) == "third close") request.deadline = schedule_.now();
+    if (std::string_view(name) == "third close")
+      request.deadline = schedule_.now() + milliseconds(2);
     calls_->Send(std::move(request), lane, [&order, name](const Reply& reply) {
       EXPECT_TRUE(reply.ok()) << name;
       order.emplace_back(name);

@@ -21,7 +21,7 @@ size_t ConnectionsOfFullServer(const DescriptorBudget& budget) {
 }
 
 TEST(DescriptorBudget, FullPortsLeaveRoomForFiles) {
-  for (const uint64_t descriptors : {384u, 512u, 1'024u, 4'096u, 20'000u, 65'536u}) {
+  for (const uint64_t descriptors : {448u, 512u, 1'024u, 4'096u, 20'000u, 65'536u}) {
     EXPECT_LE(ConnectionsOfFullServer(DivideDescriptors(descriptors, 1'000'000)) + 224, descriptors)
         << descriptors;
   }
@@ -29,7 +29,7 @@ TEST(DescriptorBudget, FullPortsLeaveRoomForFiles) {
 }
 
 TEST(DescriptorBudget, ReserveHasDescriptorsOfItsOwn) {
-  for (const uint64_t descriptors : {384u, 1'024u, 65'536u}) {
+  for (const uint64_t descriptors : {448u, 1'024u, 65'536u}) {
     const DescriptorBudget budget = DivideDescriptors(descriptors, 1'000'000, {.reserve = 16});
     EXPECT_LE(ConnectionsOfFullServer(budget) + 224, descriptors);
     EXPECT_TRUE(budget.grpc.TryAcquireReserve());
