@@ -264,5 +264,5 @@ objectStorage:
   caSecret: ""
   # Flags of rclone by name, such as `s3-provider: AWS` or `s3-server-side-encryption: AES256`.
   options: {}
-  # An image with a shell and a statically linked rclone, which the backup job copies into Pando's container.
+  # An image with a shell and rclone.
   image: rclone/rclone:1.73.3

@@ -82,6 +82,20 @@ class Embedded(unittest.TestCase):
             self.assertRegex(render({"backup": {"enabled": True, "schedule": schedule}}),
                              rf"name: PANDO_BACKUP_MAX_AGE\s+value: {age}\n")
 
+    def test_servers_of_an_old_image_are_backed_up_by_the_version_of_the_chart(self):
+        version = yaml.safe_load((CHART / "Chart.yaml").read_text())["appVersion"]
+        digest = "sha256:" + "0" * 64
+        storage = {"endpoint": "https://s3.example", "existingSecret": "s3", "image": "my/rclone"}
+        for tag, used in (("0.3.0", version), ("9.0.0", f"9.0.0@{digest}")):
+            values = {"image": {"repository": "my/pando", "tag": tag, "digest": digest},
+                      "backup": {"enabled": True}}
+            for more, images in (({}, []), ({"backup": {"url": "s3://bucket"},
+                                             "objectStorage": storage}, ["my/rclone"])):
+                pod, _ = pod_of(one(documents(render(merged(values, more))), "CronJob"))
+                containers = pod.get("initContainers", []) + pod["containers"]
+                self.assertEqual([container["image"] for container in containers],
+                                 [f"my/pando:{used}", *images])
+
     def test_as_a_subchart(self):
         parent = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         shutil.copytree(CHART, parent / "charts/pando")
@@ -118,7 +132,6 @@ class Refusals(unittest.TestCase):
             "zookeeper.enabled=true,service.ports.client=7403": "another number",
             "serviceAccount.annotations.role=mine": "needs serviceAccount.create",
             "backup.url=s3://bucket": "needs backup.enabled",
-            "backup.enabled=true,image.tag=0.3.0": "an image.tag of 0.4.0 or later",
             "backup.keepDaily=7": "needs backup.enabled",
             "backup.persistence.existingClaim=mine": "needs backup.enabled",
             "backup.url=s3://bucket,backup.persistence.existingClaim=mine": "one place",

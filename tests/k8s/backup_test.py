@@ -3,6 +3,10 @@
 import base64
 import hashlib
 import json
+import os
+import pathlib
+import subprocess
+import tempfile
 import unittest
 
 import object_storage
@@ -17,6 +21,18 @@ SECURE = {"tls.enabled": "true", "admin.existingSecret": "operators"}
 S3 = {"objectStorage.endpoint": object_storage.HTTPS, "objectStorage.existingSecret": "s3",
       "objectStorage.caSecret": "s3-ca"}
 OLD = [f"pando-2020{day}T031700Z.snapshot" for day in ("0131", "0201", "0229", "0301", "0302")]
+
+
+class CopyOfPando(unittest.TestCase):
+    def test_it_runs_in_an_image_that_has_no_libraries(self):
+        image = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        for _ in range(2):  # Kubernetes may repeat an init container
+            subprocess.run(["sh", "-eu", ROOT / "helm/pando/files/copy-pando.sh"], check=True,
+                           env={"PATH": f"{BIN}:{os.environ['PATH']}", "TMPDIR": image})
+        (loader,) = image.glob("pando/ld-*")
+        self.assertIn("--keep", subprocess.check_output(
+            ["chroot", image, f"/pando/{loader.name}", "--library-path", "/pando", "/pando/pando",
+             "backup", "--help"], text=True))
 
 
 class Backups(unittest.TestCase):
@@ -66,13 +82,11 @@ class Backups(unittest.TestCase):
         (job,) = [d for d in render(self.values | values | {"backup.enabled": "true"})
                   if d["kind"] == "CronJob"]
         pod = job["spec"]["jobTemplate"]["spec"]["template"]["spec"]
-        pod["containers"][0]["image"] = "beside the storage"
-        self.cluster.images["beside the storage"] = self.storage.namespace, []
         status, output = self.cluster.run_job("backup", pod, 90)
         self.assertEqual(status == 0, error is None, output)
         self.assertIn(error or "", output)
 
-    def store(self, name, content=b"old"):
+    def store(self, name, content):
         self.storage.rclone("rcat", f":s3:{self.folder}/{name}", given=content)
 
     def stored(self):
@@ -89,8 +103,11 @@ class Backups(unittest.TestCase):
         others = ["by hand.snapshot", "pando-20190101T031700Z-0123456789abcdef.snapshot",
                   "pando-20190102T031700Z.snapshot"]
         before = [*others, *own]
+        self.back_up({})
+        (saved,) = self.claim.iterdir()
+        self.pando("rm", "/zookeeper/backup")
         for name in before:
-            self.store(name)
+            self.store(name, saved.read_bytes() if name in own else b"old")
         values = self.to_s3 | {"backup.keep": 1, "backup.keepMonthly": 3}
         self.cluster.secrets["wrong"] = self.cluster.secrets["s3"] | {"AWS_SECRET_ACCESS_KEY": b"x"}
         self.back_up(values | {"objectStorage.existingSecret": "wrong"}, error="403")
@@ -134,7 +151,8 @@ class Backups(unittest.TestCase):
     def test_a_file_or_a_url_is_restored_and_a_bad_one_starts_no_server(self):
         self.install(ONE)
         self.pando("create", "/state", "saved")
-        (self.claim / OLD[0]).touch()
+        self.back_up({})
+        next(self.claim.iterdir()).rename(self.claim / OLD[0])
         self.back_up({"backup.keep": 1})
         self.assertEqual(self.findings(), [])
         (file,) = self.claim.iterdir()

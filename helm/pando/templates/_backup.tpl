@@ -11,3 +11,14 @@
 31d2h
 {{- end -}}
 {{- end -}}
+
+{{/* A container of the backup job that has `pando backup`. An older image lacks that command, but its servers can be backed up
+by the chart's own version. */}}
+{{- define "pando.backupContainer" -}}
+{{- if include "pando.hasOldImage" . -}}
+image: {{ printf "%s:%s" .Values.image.repository (.Chart.AppVersion | replace "+" "_") | quote }}
+{{ include "pando.smallContainer" . }}
+{{- else -}}
+{{ include "pando.jobContainer" . }}
+{{- end -}}
+{{- end -}}

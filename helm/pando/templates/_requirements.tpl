@@ -27,7 +27,6 @@
   (list $ingress.enabled "console.ingress" $console.enabled "console.enabled=true")
   (list $ingress.enabled "console.ingress" $console.hosts "console.hosts")
   (list (and $ingress.enabled .Values.networkPolicy.enabled) "console.ingress" $console.clients "console.clients to admit its controller")
-  (list $backup.enabled "backup.enabled" (not (include "pando.hasOldImage" .)) "an image.tag of 0.4.0 or later, which has `pando backup`: upgrade the image together with the chart")
   (list $backup.url "backup.url" $backup.enabled "backup.enabled=true")
   (list (or $backup.keepDaily $backup.keepWeekly $backup.keepMonthly $backup.maxAge) "backup.keepDaily, keepWeekly, keepMonthly or maxAge" $backup.enabled "backup.enabled=true")
   (list $backup.persistence.existingClaim "backup.persistence.existingClaim" $backup.enabled "backup.enabled=true")

@@ -24,9 +24,9 @@ spec:
           {{- include "pando.jobPod" . | nindent 10 }}
           {{- if $url }}
           initContainers:
-            - name: copy-rclone
-              {{- include "pando.shell" (list . "copy-rclone") | nindent 14 }}
-              {{- include "pando.rcloneContainer" . | nindent 14 }}
+            - name: copy-pando
+              {{- include "pando.shell" (list . "copy-pando") | nindent 14 }}
+              {{- include "pando.backupContainer" . | nindent 14 }}
               env:
                 - name: TMPDIR
                   value: /var/lib/backup
@@ -36,18 +36,22 @@ spec:
           {{- end }}
           containers:
             - name: backup
-              {{- include "pando.jobContainer" . | nindent 14 }}
               command: [/bin/sh, -euc]
+              {{- if $url }}
               args:
-                - {{ if $url }}PATH=$TMPDIR:$PATH {{ end }}exec pando backup
+                - exec "$TMPDIR"/pando/ld-* --library-path "$TMPDIR/pando" "$TMPDIR/pando/pando" backup
+              {{- include "pando.rcloneContainer" . | nindent 14 }}
+              {{- else }}
+              args:
+                - exec pando backup
+              {{- include "pando.backupContainer" . | nindent 14 }}
+              {{- end }}
               env:
                 {{- if $url }}
                 - name: PANDO_BACKUP_TO
                   value: {{ include "pando.literal" (printf ":s3:%s" (trimPrefix "s3://" $url)) }}
                 - name: TMPDIR
                   value: /var/lib/backup
-                - name: SSL_CERT_FILE
-                  value: /var/lib/backup/ca-certificates.crt
                 {{- include "pando.rcloneEnv" . | trim | nindent 16 }}
                 {{- else }}
                 - name: PANDO_BACKUP_TO
