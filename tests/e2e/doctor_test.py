@@ -122,6 +122,14 @@ class Founding(DoctorCase):
         report = self.expect({"not-formed": []}, ensemble, "members")
         self.assertIn("and run `pando bootstrap`", report.text("not-formed"))
 
+    def test_a_server_that_waits_to_join_is_not_told_to_found_an_ensemble(self):
+        (port,) = harness.free_ports(1)
+        server = self.server("--cluster-id=0123456789abcdef", f"--join=127.0.0.1:{port}").spawn()
+        report = self.examine_until(lambda report: "not-formed" in report.codes(), server,
+                                    "--only=members", "--timeout=30s")
+        self.assertIn("waits for a server of its --join", report.text("not-formed"))
+        self.assertNotIn("bootstrap", report.text("not-formed"))
+
     def test_a_server_that_returns_without_its_data(self):
         ensemble = self.ensemble().start()
         wiped = ensemble.followers()[0]
@@ -222,6 +230,16 @@ class OneServer(DoctorCase):
         self.expect({"backup-overdue": []}, server, "backups")
         server.pando("set", "-p", "/zookeeper/backup", "1h")
         self.expect({}, server, "backups")
+
+    def test_a_long_path_is_cut_for_people_and_whole_for_programs(self):
+        server = self.server().start()
+        path = "/" + "é" * 30_000
+        server.pando("create", path, "data")
+        text = server.pando("doctor", "--only=subtrees").stdout
+        self.assertIn("éé…\n", text)
+        self.assertLess(len(text), 2_000)
+        self.assertEqual(self.examine(server, "--only=subtrees")["subtrees_by_bytes"][0]["path"],
+                         path)
 
     def test_sequence_numbers_near_their_end(self):
         server = self.server().start()

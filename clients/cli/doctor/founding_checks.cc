@@ -41,9 +41,11 @@ std::string ClusterIdSetting(const v1::ServerState& server) {
 std::string AdviceOnForming(const StatesById& servers) {
   ServersByValue settings;
   bool has_lost_data = false;
+  bool needs_bootstrap = false;
   for (const auto& [id, server] : servers) {
     settings[ClusterIdSetting(server)].push_back(id);
     has_lost_data = has_lost_data || server.lost_data();
+    needs_bootstrap = needs_bootstrap || server.needs_bootstrap();
   }
   if (has_lost_data) {
     return "The ensemble has existed, and its data is missing here. Check that the volumes are "
@@ -54,7 +56,7 @@ std::string AdviceOnForming(const StatesById& servers) {
     return absl::StrCat("Give all servers the same --cluster-id. It is ", DifferenceText(settings),
                         ".");
   }
-  if (!servers.empty() && servers.begin()->second.needs_bootstrap()) {
+  if (needs_bootstrap) {
     return "If the ensemble is new, start every server with the same --initial-cluster, and run "
            "`pando bootstrap`. If it has had data, do not: check that the volumes are mounted, "
            "start the other servers, and name them all in --endpoints.";

@@ -14,6 +14,7 @@
 #include "base/status.h"
 #include "cli/doctor/checks.h"
 #include "cli/doctor/usage.h"
+#include "cli/doctor/wording.h"
 #include "cli/ensemble/inspection.h"
 #include "pando/v1/inspection.grpc.pb.h"
 
@@ -91,8 +92,8 @@ void AddSessionRow(const SessionLoad& load, const v1::SessionDetails& client, Li
   const std::vector<std::string> identities = IdentityTexts(client.identities());
   listing->table.Add({absl::StrCat(load.id), absl::StrCat(load.requests_per_second),
                       absl::StrCat(load.requests), absl::StrCat(load.watches),
-                      absl::StrCat(client.ephemerals_count()), client.address(), client.name(),
-                      absl::StrJoin(identities, " ")});
+                      absl::StrCat(client.ephemerals_count()), client.address(),
+                      ShortText(client.name()), ShortText(absl::StrJoin(identities, " "))});
   listing->rows.push_back({{"id", load.id},
                            {"requests_per_second", load.requests_per_second},
                            {"requests", load.requests},

@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "cli/doctor/checks.h"
 #include "cli/doctor/usage.h"
+#include "cli/doctor/wording.h"
 #include "cli/subtree/sizes.h"
 #include "cli/subtree/sorted_tree.h"
 
@@ -45,7 +46,7 @@ class Ranking {
 Listing SubtreeListing(const std::vector<SubtreeSize>& sizes, const char* key, const char* title) {
   Listing listing = {key, title, Table({{"NODES", true}, {"DATA", true}, {"PATH"}}), Json::array()};
   for (const SubtreeSize& size : sizes) {
-    listing.table.Add({absl::StrCat(size.nodes), BytesText(size.bytes), size.path});
+    listing.table.Add({absl::StrCat(size.nodes), BytesText(size.bytes), ShortText(size.path)});
     listing.rows.push_back({{"path", size.path}, {"nodes", size.nodes}, {"bytes", size.bytes}});
   }
   return listing;

@@ -2,6 +2,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "base/text.h"
 #include "cli/output/output.h"
 
 namespace pando::cli::doctor {
@@ -17,6 +18,12 @@ std::string SpanText(int64_t ms) {
 }
 
 std::string SizeText(int64_t bytes) { return BytesText(static_cast<uint64_t>(bytes)); }
+
+std::string ShortText(const std::string& text) {
+  if (text.size() <= base::kQuotedBytesMax) return text;
+  const std::string quoted = base::Quoted(text);
+  return quoted.substr(1, quoted.size() - 2);
+}
 
 bool IsAbove(int64_t used, int64_t percent, int64_t limit) {
   // Without a product that could overflow.

@@ -15,6 +15,9 @@ std::string SpanText(int64_t ms);
 // "1.5 MiB". REQUIRES: `bytes` is not negative.
 std::string SizeText(int64_t bytes);
 
+// Returns `text` for a table. Like base::Quoted, it cuts a long one and ends it with "…".
+std::string ShortText(const std::string& text);
+
 // Whether `used` is more than `percent` of `limit`. False if `limit` is 0, which means none.
 bool IsAbove(int64_t used, int64_t percent, int64_t limit);
 

@@ -179,6 +179,10 @@ std::string Context::DescribeNotServing() const {
         "start all voters with their data, since one of them may have the only copy of that write. "
         "If a voter's data is lost for good, stop this server and delete wal/doubtful-tail-* in "
         "its data directory, which may lose that write";
+  } else if (!options.join_addresses.empty() && !state.cluster() && !claimed_by) {
+    text =
+        "this server has no data, and waits for a server of its --join to add it to their "
+        "ensemble. Check that those servers run and have a leader";
   }
   return claimed_by && !state.cluster() ? absl::StrCat(text, "; ", DescribeClaim()) : text;
 }

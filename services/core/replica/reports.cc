@@ -113,7 +113,7 @@ model::EnsembleStatus::Server Reports::OwnState() const {
           .storage = ctx_.options.storage,
           .not_serving = serves ? "" : ctx_.NotServing().detail,
           .lost_data = ctx_.lost_data,
-          .needs_bootstrap = ctx_.options.needs_bootstrap,
+          .needs_bootstrap = ctx_.options.needs_bootstrap && ctx_.options.join_addresses.empty(),
           .configured_cluster = ctx_.options.cluster,
           .last_log_term = ctx_.raft.last_term(),
           .last_log_revision = ctx_.LastKnown()};
