@@ -1,6 +1,7 @@
 """Tests `pando backup` with a folder, and who may record a backup. tests/k8s covers rclone."""
 
 import json
+import shutil
 import signal
 import subprocess
 import unittest
@@ -10,6 +11,11 @@ from harness import zookeeper_client
 
 RECORD = "/zookeeper/backup"
 LAST_SUCCESS = "pando_backup_last_success_timestamp_seconds"
+ID = "5f3a9c01d27be845"
+
+
+def name_of_day(day):
+    return f"pando-202001{day:02}T000000Z-{ID}.snapshot"
 
 
 class Job(harness.TestCase):
@@ -23,18 +29,20 @@ class Job(harness.TestCase):
     def stored(self):
         return sorted(file.name for file in self.backups.iterdir())
 
+    def save_as(self, server, *names):
+        self.backups.mkdir(exist_ok=True)
+        for name in names:
+            server.pando("snapshot", "save", self.backups / name)
+
     def test_it_deletes_only_expired_backups_of_its_ensemble_and_tag(self):
         server = self.server().start()
         cluster = json.loads(server.pando("status", "-o", "json").stdout)["cluster_id"]
-        self.backups.mkdir()
         stranger = self.server(server_id=2, data_dir=self.folder / "stranger").start()
-        stranger.pando("snapshot", "save", self.backups / "pando-20190101T000000Z.snapshot")
-        server.pando("snapshot", "save", self.backups / "pando-20190102T000000Z.snapshot")
+        self.save_as(stranger, "pando-20190101T000000Z.snapshot")
         others = ["by hand.snapshot", "pando-20190103T000000Z-0123456789abcdef.snapshot",
                   f"pando-20190104T000000Z-{cluster}-b.example.snapshot"]
         own = [f"pando-2020{day}T000000Z-{cluster}.snapshot" for day in ("0201", "0229", "0301")]
-        for name in (*others, *own):
-            (self.backups / name).touch()
+        self.save_as(server, "pando-20190102T000000Z.snapshot", *others, *own)
 
         done = json.loads(self.back_up(server, "--keep=1", "--keep-monthly=3").stdout)
         self.assertEqual(done["deleted"], [own[0], "pando-20190102T000000Z.snapshot"])
@@ -46,6 +54,48 @@ class Job(harness.TestCase):
         variables = {"PANDO_BACKUP_TAG": "b.example", "PANDO_BACKUP_KEEP": "1"}
         done = json.loads(self.back_up(server, env=server.environment() | variables).stdout)
         self.assertEqual(done["deleted"], [others[2]])
+
+    def test_an_ensemble_that_is_founded_again_leaves_the_backups_of_the_first(self):
+        first, second = (self.server(f"--cluster-id={ID}", data_dir=self.folder / name)
+                         for name in ("first", "second"))
+        for server, days in ((first, (1, 2, 5)), (second, (3, 4))):
+            server.spawn().pando("--timeout=60s", "bootstrap")
+            self.save_as(server, *map(name_of_day, days))
+        for _ in range(10):  # so that the revisions do not tell them apart
+            second.pando("set", "-p", "/new", "")
+        done = self.back_up(second, "--keep=2")
+        self.assertEqual(json.loads(done.stdout)["deleted"], [name_of_day(3)])
+        self.assertEqual(done.stderr.count("founded with the same cluster id"), 3, done.stderr)
+        (self.backups / json.loads(done.stdout)["name"]).unlink()
+        done = self.back_up(first, "--keep=3")
+        self.assertEqual(json.loads(done.stdout)["deleted"], [name_of_day(1)])
+
+    def test_a_backup_stays_if_it_is_unreadable_or_has_what_the_ensemble_has_lost(self):
+        server = self.server(f"--cluster-id={ID}").spawn()
+        server.pando("--timeout=60s", "bootstrap")
+        self.save_as(server, name_of_day(1))
+        (self.backups / name_of_day(2)).write_bytes((self.backups / name_of_day(1)).read_bytes()[:99])
+        server.stop()
+        copy = shutil.copytree(server.data_dir, self.folder / "copy")
+        server.start()
+        for _ in range(10):
+            server.pando("set", "-p", "/lost", "")
+        self.save_as(server, name_of_day(3))
+        done = self.back_up(self.server(data_dir=copy).start(), "--keep=1")
+        self.assertEqual(json.loads(done.stdout)["deleted"], [name_of_day(1)])
+        self.assertIn(f"{name_of_day(2)} does not expire: it is damaged", done.stderr)
+        self.assertIn(f"{name_of_day(3)} does not expire: it has changes", done.stderr)
+
+    def test_a_place_that_can_hold_a_key_is_refused_and_not_shown(self):
+        server = self.server()
+        for place in (":s3,secret_access_key=hush:bucket", "far,pass=hush/hush:backups",
+                      'far,env_auth,pass="hush:hush":', "sftp://ann:hush@far/backups"):
+            for words in (("backup", "--to"), ("init", "a", "--backup-to")):
+                with self.subTest((words, place)):
+                    done = server.pando(*words, place, "--timeout=1s", check=False, cwd=self.folder)
+                    self.assertEqual(done.returncode, 2, done.stderr)
+                    self.assertIn("rclone's configuration file", done.stderr)
+                    self.assertNotIn("hush", done.stdout + done.stderr)
 
     def test_a_job_that_fails_records_nothing(self):
         server = self.server().start()

@@ -18,6 +18,7 @@
 #include "cli/files/files.h"
 #include "cli/files/new_file.h"
 #include "cli/output/progress.h"
+#include "cli/snapshot/snapshot_check.h"
 #include "cli/snapshot/snapshot_save.h"
 
 namespace pando::cli {
@@ -31,9 +32,7 @@ absl::Status SaveBackupFile(Connection* connection, const std::string& path) {
 }  // namespace
 
 Destination::Destination(std::string location, Signals* signals)
-    : location_(std::move(location)),
-      is_remote_(location_.find(':') < location_.find('/')),
-      signals_(signals) {}
+    : location_(std::move(location)), is_remote_(IsRemote(location_)), signals_(signals) {}
 
 std::string Destination::PathOf(const BackupName& name) const {
   const bool is_top = location_.ends_with('/') || (is_remote_ && location_.ends_with(':'));
@@ -64,21 +63,15 @@ absl::StatusOr<std::vector<std::string>> Destination::ListFiles() const {
   return LocalError("cannot read", location_, error.value());
 }
 
-// A name without a cluster id does not tell whose backup it is. A local file is read to find out,
-// and expires like the others if it is damaged. A remote one is not worth a download in every run.
-bool Destination::IsOfEnsemble(const BackupName& name, uint64_t cluster) const {
-  if (name.cluster != 0 || is_remote_) return name.cluster == cluster;
-  const absl::StatusOr<SnapshotFacts> facts = Read(name);
-  return facts.ok() ? facts->header.cluster.value() == cluster : absl::IsDataLoss(facts.status());
-}
-
 absl::StatusOr<std::vector<BackupName>> Destination::ListLike(const BackupName& own) const {
   const absl::StatusOr<std::vector<std::string>> files = ListFiles();
   if (!files.ok()) return files.status();
   std::vector<BackupName> backups;
   for (const std::string& file : *files) {
     const std::optional<BackupName> name = BackupName::Parse(file);
-    if (name && name->tag == own.tag && IsOfEnsemble(*name, own.cluster)) backups.push_back(*name);
+    if (name && name->tag == own.tag && (name->cluster == own.cluster || name->cluster == 0)) {
+      backups.push_back(*name);
+    }
   }
   return backups;
 }
@@ -105,16 +98,19 @@ absl::Status Destination::Save(Connection* connection, const BackupName& name) c
   return RunRclone({"copyto", "--", file, PathOf(name)}, signals_);
 }
 
-absl::StatusOr<SnapshotFacts> Destination::Read(const BackupName& name) const {
-  if (!is_remote_) return CheckSnapshotFile(PathOf(name));
-  SnapshotCheck check(name.ToString());
-  PANDO_RETURN_IF_ERROR(RunRclone({"cat", "--", PathOf(name)}, signals_,
-                                  [&check](std::string_view part) { return check.Feed(part); }));
-  return check.Finish();
+absl::Status Destination::Read(const BackupName& name, const TakeBytes& take) const {
+  if (!is_remote_) return ReadInParts(PathOf(name), take);
+  return RunRclone({"cat", "--", PathOf(name)}, signals_, take);
+}
+
+absl::StatusOr<Ancestry> Destination::AncestryOf(const BackupName& name) const {
+  return ReadAncestry([&](const TakeBytes& take) { return Read(name, take); });
 }
 
 absl::Status Destination::Verify(const BackupName& name) const {
-  const absl::StatusOr<SnapshotFacts> facts = Read(name);
+  SnapshotCheck check(name.ToString());
+  PANDO_RETURN_IF_ERROR(Read(name, [&check](std::string_view part) { return check.Feed(part); }));
+  const absl::StatusOr<SnapshotFacts> facts = check.Finish();
   if (!facts.ok() || facts->header.cluster.value() == name.cluster) return facts.status();
   return absl::DataLossError(name.ToString() + " is a backup of another ensemble");
 }

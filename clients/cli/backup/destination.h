@@ -7,38 +7,36 @@
 #ifndef PANDO_CLIENTS_CLI_BACKUP_DESTINATION_H_
 #define PANDO_CLIENTS_CLI_BACKUP_DESTINATION_H_
 
-#include <cstdint>
 #include <string>
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "cli/backup/ancestry.h"
 #include "cli/backup/retention.h"
 #include "cli/connection/connection.h"
 #include "cli/process/signals.h"
-#include "cli/snapshot/snapshot_check.h"
 
 namespace pando::cli {
 
 class Destination {
  public:
-  // As for rclone, `location` is a remote if it has a colon before any slash. `signals` must
-  // outlive this object.
+  // `location` is a folder or a remote (rclone.h). `signals` must outlive this object.
   Destination(std::string location, Signals* signals);
 
-  // Returns the backups that have the ensemble and the tag of `own`.
+  // Returns the backups whose names have the tag of `own`, and its cluster id or none.
   absl::StatusOr<std::vector<BackupName>> ListLike(const BackupName& own) const;
   // Saves a backup of the ensemble as `name`. It creates the folder, but a local one only if its
   // parent exists. A backup for a remote passes through TMPDIR.
   absl::Status Save(Connection* connection, const BackupName& name) const;
   // Reads the whole file, and fails unless it is an intact backup of the ensemble in its name.
   absl::Status Verify(const BackupName& name) const;
+  absl::StatusOr<Ancestry> AncestryOf(const BackupName& name) const;
   absl::Status Delete(const BackupName& name) const;
 
  private:
   std::string PathOf(const BackupName& name) const;
   absl::StatusOr<std::vector<std::string>> ListFiles() const;
-  absl::StatusOr<SnapshotFacts> Read(const BackupName& name) const;
-  bool IsOfEnsemble(const BackupName& name, uint64_t cluster) const;
+  absl::Status Read(const BackupName& name, const TakeBytes& take) const;
 
   const std::string location_;
   const bool is_remote_;

@@ -53,10 +53,34 @@ absl::Status SaveVerifiedBackup(Connection* connection, const Destination& desti
                    is_deleted ? ", and is deleted: " : " or deleted: ", verified.message()));
 }
 
+// Returns the backups whose contents prove that they are earlier states of `verified`. Any other is
+// neither deleted nor counted, so a file that cannot be read only makes more backups stay.
+absl::StatusOr<std::vector<BackupName>> ListAncestors(const Destination& destination,
+                                                      const BackupName& verified) {
+  const absl::StatusOr<Ancestry> newest = destination.AncestryOf(verified);
+  if (!newest.ok()) return newest.status();
+  const absl::StatusOr<std::vector<BackupName>> backups = destination.ListLike(verified);
+  if (!backups.ok()) return backups.status();
+  std::vector<BackupName> ancestors;
+  for (const BackupName& name : *backups) {
+    if (name.time >= verified.time) continue;
+    const absl::StatusOr<Ancestry> ancestry = destination.AncestryOf(name);
+    const absl::Status proof =
+        ancestry.ok() ? CheckIsAncestor(*ancestry, *newest) : ancestry.status();
+    if (absl::IsCancelled(proof)) return proof;
+    if (proof.ok()) {
+      ancestors.push_back(name);
+    } else {
+      Note(absl::StrCat(name.ToString(), " does not expire: ", proof.message()));
+    }
+  }
+  return ancestors;
+}
+
 absl::StatusOr<std::vector<BackupName>> DeleteExpiredBackups(const Destination& destination,
                                                              const BackupName& verified,
                                                              const Retention& retention) {
-  const absl::StatusOr<std::vector<BackupName>> backups = destination.ListLike(verified);
+  const absl::StatusOr<std::vector<BackupName>> backups = ListAncestors(destination, verified);
   if (!backups.ok()) return backups.status();
   std::vector<BackupName> expired = ExpiredBackups(*backups, verified, retention);
   for (const BackupName& name : expired) PANDO_RETURN_IF_ERROR(destination.Delete(name));

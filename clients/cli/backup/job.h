@@ -4,6 +4,7 @@
 //
 // It deletes and records nothing unless it has verified a new backup at its destination. Several
 // hosts may share a destination if each has a tag, because a job deletes only backups with its own.
+// Of those, it deletes only earlier states of the ensemble that it has just saved (ancestry.h).
 #ifndef PANDO_CLIENTS_CLI_BACKUP_JOB_H_
 #define PANDO_CLIENTS_CLI_BACKUP_JOB_H_
 

@@ -34,6 +34,21 @@ absl::Status ReadRcloneOutput(int fd, Signals* signals,
 
 }  // namespace
 
+bool IsRemote(std::string_view location) { return location.find(':') < location.find('/'); }
+
+absl::Status CheckHasNoKeys(const char* option, std::string_view location) {
+  // The name of a remote ends here. A colon in front of it makes it the name of a backend.
+  const size_t end = location.find_first_of(",:/", 1);
+  if (location.starts_with('/') || end == location.npos) return absl::OkStatus();
+  const std::string_view rest = location.substr(end);
+  const bool has_parameters = rest.starts_with(',') && rest.find('=') != rest.npos;
+  if (!has_parameters && !rest.starts_with("://")) return absl::OkStatus();
+  return absl::InvalidArgumentError(absl::StrCat(
+      option,
+      " must be REMOTE:FOLDER, and neither a URL nor a remote with parameters, because `ps` and "
+      "logs would show their keys: define the remote in rclone's configuration file"));
+}
+
 absl::Status RunRclone(const std::vector<std::string>& arguments, Signals* signals,
                        const std::function<absl::Status(std::string_view)>& take) {
   const std::string binary = FindProgram("rclone");

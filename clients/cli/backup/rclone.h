@@ -12,6 +12,14 @@
 
 namespace pando::cli {
 
+// As for rclone, a location is a remote if it has a colon before any slash.
+bool IsRemote(std::string_view location);
+
+// Refuses a location that can hold a key, such as :s3,secret_access_key=KEY:bucket. Every user of
+// the machine could read it in the arguments of rclone, which also repeats it in its errors. The
+// error names `option`, and has no part of `location`.
+absl::Status CheckHasNoKeys(const char* option, std::string_view location);
+
 // Runs the rclone in PATH with `arguments`, of which the first is its command, and passes its
 // output to `take` in pieces. Its error messages go to the standard error. If `take` fails, rclone
 // is stopped and that error is returned.

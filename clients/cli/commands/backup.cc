@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/status.h"
 #include "cli/backup/job.h"
+#include "cli/backup/rclone.h"
 #include "cli/commands/command.h"
 
 namespace pando::cli {
@@ -46,6 +47,7 @@ absl::Status CheckBackupArguments(const BackupArguments& arguments) {
     return absl::InvalidArgumentError(
         "backup needs a folder or a remote of rclone, in --to or PANDO_BACKUP_TO");
   }
+  PANDO_RETURN_IF_ERROR(CheckHasNoKeys("--to", job.to));
   const bool is_plain = std::all_of(job.tag.begin(), job.tag.end(), [](unsigned char c) {
     return absl::ascii_isalnum(c) || c == '.' || c == '-' || c == '_';
   });
@@ -126,8 +128,7 @@ void AddBackup(CommandLine* line) {
               "Keep running, and save the next backup after this time. Implies --wait");
   command->footer(
       "Backups are named pando-TIME-CLUSTER_ID[-TAG].snapshot, and all times are in UTC. It "
-      "deletes "
-      "only backups of this\nensemble and tag. See docs/backups.md.");
+      "deletes only backups of this\nensemble and tag. See docs/backups.md.");
 }
 
 }  // namespace pando::cli

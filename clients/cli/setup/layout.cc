@@ -17,6 +17,7 @@
 #include "base/quantity.h"
 #include "base/status.h"
 #include "base/text.h"
+#include "cli/backup/rclone.h"
 
 namespace pando::cli::setup {
 namespace {
@@ -165,7 +166,8 @@ absl::Status CheckLayout(const Layout& layout) {
   PANDO_RETURN_IF_ERROR(CheckFolderOfService("--data-dir", layout.data_dir));
   const std::string& to = layout.backup_to;
   if (to.starts_with('/')) return CheckFolderOfService("--backup-to", to);
-  if (to.empty() || (HasOnly(to, "/.-_:@+=,") && to.find(':') != to.npos)) return absl::OkStatus();
+  PANDO_RETURN_IF_ERROR(CheckHasNoKeys("--backup-to", to));
+  if (to.empty() || (HasOnly(to, "/.-_:@+=,") && IsRemote(to))) return absl::OkStatus();
   return absl::InvalidArgumentError(
       "--backup-to must be an absolute path or rclone's REMOTE:PATH, without blanks or quotes");
 }
