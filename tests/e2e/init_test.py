@@ -108,6 +108,18 @@ class Ensembles(Case):
             60, "five voters")
         self.assertIn(f"127.0.0.5:{self.base}/shop\n", shop.read_text())
 
+    def test_doctor_waits_for_the_first_backup_and_reports_one_that_does_not_come(self):
+        self.found(HOSTS)
+        harness.wait_until(lambda: "no-backup" in self.pando(
+            "--profile", self.dir / "admin.profile", "doctor", "--timeout=1s", "--only=backups",
+            "-o", "raw", status=None).stdout, 60, "the finding")
+        doctor = self.popen([harness.PANDO, "--profile", self.dir / "admin.profile", "doctor",
+                             "--timeout=60s", "--only=backups", "-o", "raw"],
+                            stdout=subprocess.PIPE, stderr=subprocess.PIPE)
+        self.assertIn("waiting for its first backup", doctor.stderr.readline())
+        self.admin.pando("backup", "--to", self.folder / "backups")
+        self.assertEqual((doctor.stdout.read(), doctor.wait(60)), ("", 0))
+
     def test_each_step_of_a_rotation_waits_for_all_servers(self):
         self.found(HOSTS)
         self.pando("add-app", "shop")
@@ -184,6 +196,20 @@ class Folders(Case):
         self.assertIn("/etc/pando/admin.profile", self.pando("renew", status=REFUSED).stderr)
         shutil.copy(self.dir / "hosts/a/admin.profile", self.dir)
         self.pando("renew")
+
+    def test_each_host_gets_the_remote_of_its_backups_and_a_renewal_replaces_it(self):
+        remotes = self.folder / "remotes"
+        remotes.write_text("[far]\ntype = s3\nsecret_access_key = first\n")
+        for words in ((), ("--backup-to=/backups",), ("--backup-to=fra:bucket",)):
+            said = self.pando("init", "a", "--rclone-config", remotes, *words, status=USAGE).stderr
+            self.assertIn("with a remote that", said)
+        self.pando("init", "a", "--rclone-config", remotes, "--backup-to=far:bucket")
+        self.pando("add-server", "b")
+        self.assertEqual({name for name, text in self.files().items() if "= first" in text},
+                         {"rclone.conf", "hosts/a/rclone.conf", "hosts/b/rclone.conf"})
+        (self.dir / "rclone.conf").write_text(remotes.read_text().replace("first", "second"))
+        self.pando("renew")
+        self.assertIn("= second", self.files()["hosts/a/rclone.conf"])
 
     def test_the_id_of_a_removed_server_is_not_given_out_again(self):
         self.pando("init", "a", "b")

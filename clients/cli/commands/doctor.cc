@@ -10,6 +10,7 @@
 #include "base/text.h"
 #include "cli/commands/command.h"
 #include "cli/doctor/checks.h"
+#include "cli/doctor/first_backup.h"
 #include "cli/doctor/usage.h"
 
 namespace pando::cli {
@@ -56,8 +57,12 @@ absl::Status RunDoctor(const Globals& globals, const Arguments& arguments) {
   if (!wanted.ok()) return wanted.status();
   // The ensemble is examined as a whole. A connection with a root would also need a leader.
   Connection connection = globals.ConnectWithoutRoot();
-  const absl::StatusOr<Examination> examination =
-      Examine(&connection, arguments.http, arguments.plain_http);
+  const auto examine = [&] { return Examine(&connection, arguments.http, arguments.plain_http); };
+  absl::StatusOr<Examination> examination = examine();
+  if (examination.ok() && wanted->contains("backups") &&
+      AwaitFirstBackup(&connection, *examination)) {
+    examination = examine();
+  }
   if (!examination.ok()) {
     Report waits;
     for (const std::string& state : FindTakeoverWaits(connection))

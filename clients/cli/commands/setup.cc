@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/status.h"
+#include "cli/backup/rclone.h"
 #include "cli/commands/command.h"
 #include "cli/setup/ensemble_folder.h"
 #include "cli/setup/install.h"
@@ -20,6 +21,7 @@ struct FolderArguments {
   std::string name;
   Layout layout;
   OwnCa own_ca;
+  std::string rclone_config_file;
 };
 
 std::string HowToInstall(const EnsembleFolder& folder) {
@@ -35,13 +37,28 @@ std::string HowToDistribute(const EnsembleFolder& folder) {
   return HowToInstall(folder) + "Give the applications and the monitoring their new profiles.\n";
 }
 
+// Returns "" if the hosts get no such file.
+absl::StatusOr<std::string> ReadRcloneConfig(const FolderArguments& arguments) {
+  if (arguments.rclone_config_file.empty()) return "";
+  absl::StatusOr<std::string> text = ReadText(arguments.rclone_config_file);
+  if (!text.ok()) return absl::InvalidArgumentError(text.status().message());
+  const std::string& to = arguments.layout.backup_to;
+  PANDO_RETURN_IF_ERROR(CheckHasNoKeys("--backup-to", to));
+  if (IsRemote(to) && text->find("[" + to.substr(0, to.find(':')) + "]") != text->npos) return text;
+  return absl::InvalidArgumentError(
+      absl::StrCat("--backup-to must be REMOTE:PATH with a remote that ",
+                   arguments.rclone_config_file, " defines, and that file must not be encrypted"));
+}
+
 absl::Status RunInit(const Globals& /*globals*/, const FolderArguments& arguments) {
   if (arguments.hosts.empty() || arguments.hosts.size() > model::kVotersMax) {
     return absl::InvalidArgumentError(absl::StrCat("name 1 to ", model::kVotersMax, " hosts"));
   }
   Layout layout = arguments.layout;
   for (const std::string& host : arguments.hosts) PANDO_RETURN_IF_ERROR(layout.Add(host));
-  const auto folder = EnsembleFolder::Create(arguments.dir, layout, arguments.own_ca);
+  const absl::StatusOr<std::string> remotes = ReadRcloneConfig(arguments);
+  if (!remotes.ok()) return remotes.status();
+  const auto folder = EnsembleFolder::Create(arguments.dir, layout, arguments.own_ca, *remotes);
   if (!folder.ok()) return folder.status();
   Print(absl::StrCat("Keep ", arguments.dir,
                      " safe: it has the CA's key and the administrator's password.\n",
@@ -150,6 +167,10 @@ void AddInit(CommandLine* line) {
       ->add_option("--backup-to", layout.backup_to,
                    "Folder on each host, or remote of rclone (default /var/lib/pando/backups)")
       ->type_name("PLACE");
+  init.command
+      ->add_option("--rclone-config", init.arguments->rclone_config_file,
+                   "File of rclone that defines that remote; each host gets a copy")
+      ->type_name("FILE");
   init.command
       ->add_option("--base-port", layout.base_port,
                    "First of each server's four ports (default 7400)")

@@ -78,7 +78,8 @@ absl::Status RenameIn(const std::string& folder, const std::string& from, const 
 // --- Creating and opening ---------------------------------------------------------------------
 
 absl::StatusOr<EnsembleFolder> EnsembleFolder::Create(const std::string& dir, Layout layout,
-                                                      const OwnCa& own) {
+                                                      const OwnCa& own,
+                                                      const std::string& rclone_config) {
   PANDO_RETURN_IF_ERROR(CheckLayout(layout));
   layout.cluster_id = RandomHex(sizeof(uint64_t));
   absl::StatusOr<Issuer> issuer = MakeIssuer(own, OrganizationOf(layout));
@@ -86,13 +87,16 @@ absl::StatusOr<EnsembleFolder> EnsembleFolder::Create(const std::string& dir, La
   PANDO_RETURN_IF_ERROR(MakePrivateFolder(dir));
   EnsembleFolder folder(dir, std::move(layout), *std::move(issuer),
                         "digest:admin:" + RandomHex(kPasswordBytes));
-  const absl::Status written = folder.WriteFiles();
+  const absl::Status written = folder.WriteFiles(rclone_config);
   if (written.ok()) return folder;
   DeleteAll(dir);
   return written;
 }
 
-absl::Status EnsembleFolder::WriteFiles() {
+absl::Status EnsembleFolder::WriteFiles(const std::string& rclone_config) {
+  if (!rclone_config.empty()) {
+    PANDO_RETURN_IF_ERROR(ReplaceText(In(dir_, kRcloneConfigFile), rclone_config));
+  }
   PANDO_RETURN_IF_ERROR(ReplaceText(In(dir_, kIssuerFile), issuer_.Text()));
   PANDO_RETURN_IF_ERROR(MakePrivateFolder(In(dir_, "apps")));
   PANDO_RETURN_IF_ERROR(MakePrivateFolder(In(dir_, "hosts")));
@@ -204,6 +208,9 @@ absl::Status EnsembleFolder::RenewHost(int64_t id, const std::string& folder) {
   PANDO_RETURN_IF_ERROR(ReplaceText(
       In(folder, kAdminProfileFile),
       ProfileText(Endpoints(), {credential_}, pair.key + pair.certificate + Trusted())));
+  const absl::StatusOr<std::string> remotes = ReadText(In(dir_, kRcloneConfigFile));
+  if (!remotes.ok() && !absl::IsNotFound(remotes.status())) return remotes.status();
+  if (remotes.ok()) PANDO_RETURN_IF_ERROR(ReplaceText(In(folder, kRcloneConfigFile), *remotes));
   return LoadHostCertificates(folder).status();
 }
 

@@ -5,6 +5,7 @@
 //   next-ca.pem          during a rotation: the CA that is trusted, but does not sign yet
 //   old-ca.crt           during a rotation: the CA that signs no more, but is still trusted
 //   admin.profile        the administrator's profile, which has the only copy of the password here
+//   rclone.conf          optional: the remotes for backups, of which each host gets a copy
 //   monitoring.profile   a certificate without any rights, for the HTTP port
 //   apps/NAME.profile    the profile of each application
 //   hosts/HOST/          a host folder for each server
@@ -35,8 +36,9 @@ class EnsembleFolder {
   enum class RotationStep : uint8_t { kTrustNewCa = 1, kSignWithNewCa, kDropOldCa };
 
   // Chooses the id of `layout`, and writes a new folder. After an error, there is no folder.
+  // `rclone_config` is the text of rclone.conf, or empty.
   static absl::StatusOr<EnsembleFolder> Create(const std::string& dir, Layout layout,
-                                               const OwnCa& own);
+                                               const OwnCa& own, const std::string& rclone_config);
   static absl::StatusOr<EnsembleFolder> Open(const std::string& dir);
 
   const Layout& layout() const { return layout_; }
@@ -62,7 +64,7 @@ class EnsembleFolder {
         issuer_(std::move(issuer)),
         credential_(std::move(credential)) {}
 
-  absl::Status WriteFiles();
+  absl::Status WriteFiles(const std::string& rclone_config);
   absl::Status ReadHosts();
   absl::Status ReadRotation();
   // Returns the certificates of all CAs that are trusted, with those of `issuer_` first.

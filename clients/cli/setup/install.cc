@@ -14,6 +14,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/host_port.h"
 #include "base/status.h"
+#include "cli/backup/rclone.h"
 #include "cli/files/files.h"
 #include "cli/output/output.h"
 #include "cli/process/child.h"
@@ -83,6 +84,15 @@ absl::Status CheckFirstInstall(const InstallOptions& options, const std::string&
       absl::StrCat(options.folder, " is for ", host,
                    ", which is not an address of this machine. If the others reach this machine by "
                    "it all the same, as through NAT, add --any-host"));
+}
+
+absl::Status CheckHasRclone(const std::string& folder) {
+  const std::string backups = ReadText(In(folder, kBackupConfigFile)).value_or("");
+  if (!IsRemote(FindSetting(backups, "PANDO_BACKUP_TO")) || !FindProgram("rclone").empty()) {
+    return absl::OkStatus();
+  }
+  return absl::FailedPreconditionError(
+      "this host's backups go to a remote, so it needs rclone: run `apt install rclone` first");
 }
 
 // An older folder may trust only a CA that the other servers have dropped.
@@ -185,11 +195,13 @@ absl::Status Install(const InstallOptions& options) {
   // The CAs come before the certificate that may need them. The configuration is the last, so that
   // a command that was interrupted does not pass for a complete one.
   std::vector<std::string> names = {kCaFile, kKeyFile, kCertificateFile, kAdminProfileFile};
+  if (IsPresent(In(options.folder, kRcloneConfigFile))) names.emplace_back(kRcloneConfigFile);
   if (is_renewal) {
     PANDO_RETURN_IF_ERROR(CheckIsNotOlder(options.folder, *material));
   } else {
     PANDO_RETURN_IF_ERROR(CheckIsUnusedConfig(installed, runs));
     PANDO_RETURN_IF_ERROR(CheckFirstInstall(options, *config));
+    PANDO_RETURN_IF_ERROR(CheckHasRclone(options.folder));
     names.insert(names.end(), {kBackupConfigFile, kServerConfigFile});
   }
   // The service must be able to enter the folders that are made here, whatever root's umask is.

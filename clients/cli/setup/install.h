@@ -14,8 +14,9 @@ struct InstallOptions {
   bool any_host = false;
 };
 
-// For a server that is installed already, this replaces only the certificates and the profile, and
-// does not restart it. It never replaces the configuration of another server that has data.
+// For a server that is installed already, this replaces only the certificates, the profile and
+// rclone.conf, and does not restart it. It never replaces the configuration of another server that
+// has data.
 absl::Status Install(const InstallOptions& options);
 
 }  // namespace pando::cli::setup

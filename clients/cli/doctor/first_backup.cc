@@ -1,0 +1,47 @@
+#include "cli/doctor/first_backup.h"
+
+#include <algorithm>
+#include <chrono>
+#include <cstdint>
+#include <string>
+#include <thread>
+
+#include "cli/output/output.h"
+#include "cli/subtree/reads.h"
+#include "model/last_backup.h"
+
+namespace pando::cli::doctor {
+namespace {
+
+// An ensemble that is older has had the time for its first backup.
+constexpr int64_t kFirstBackupAgeMsMax = 120'000;
+constexpr std::chrono::milliseconds kFirstBackupPause{100};
+
+// The servers know nothing of the timer, but `pando init` also gives them --closed-root. Others are
+// not kept waiting for a backup that nobody has scheduled.
+bool ExpectsFirstBackup(const ServerState& server) {
+  const auto closed_root = server.says.settings.find("closed-root");
+  return closed_root != server.says.settings.end() && closed_root->second == "on" &&
+         server.says.backup.last_ms == 0;
+}
+
+}  // namespace
+
+bool AwaitFirstBackup(Connection* connection, const Examination& examination) {
+  if (examination.leader == 0 || examination.servers.empty() ||
+      !std::ranges::all_of(examination.servers, ExpectsFirstBackup)) {
+    return false;
+  }
+  const absl::StatusOr<v1::GetResponse> root = FetchNode(connection, "/", /*without_data=*/true);
+  const int64_t now_ms = examination.servers.front().says.time_ms;
+  if (!root.ok() || now_ms - root->stat().ctime_ms() > kFirstBackupAgeMsMax) return false;
+  Note("the ensemble is new: waiting for its first backup");
+  const auto deadline = Connection::Clock::now() + connection->options().timeout;
+  for (; Connection::Clock::now() < deadline; std::this_thread::sleep_for(kFirstBackupPause)) {
+    const absl::StatusOr<bool> recorded = NodeExists(connection, std::string(model::kBackupPath));
+    if (!recorded.ok() || *recorded) return recorded.ok();
+  }
+  return false;
+}
+
+}  // namespace pando::cli::doctor
