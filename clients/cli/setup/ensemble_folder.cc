@@ -98,6 +98,8 @@ absl::Status EnsembleFolder::WriteFiles(const std::string& rclone_config) {
     PANDO_RETURN_IF_ERROR(ReplaceText(In(dir_, kRcloneConfigFile), rclone_config));
   }
   PANDO_RETURN_IF_ERROR(ReplaceText(In(dir_, kIssuerFile), issuer_.Text()));
+  PANDO_RETURN_IF_ERROR(
+      ReplaceText(In(dir_, kRotationsFile), "# Each step of `pando rotate-ca` adds a line.\n"));
   PANDO_RETURN_IF_ERROR(MakePrivateFolder(In(dir_, "apps")));
   PANDO_RETURN_IF_ERROR(MakePrivateFolder(In(dir_, "hosts")));
   for (const auto& [id, host] : layout_.hosts) {
@@ -208,6 +210,9 @@ absl::Status EnsembleFolder::RenewHost(int64_t id, const std::string& folder) {
   PANDO_RETURN_IF_ERROR(ReplaceText(
       In(folder, kAdminProfileFile),
       ProfileText(Endpoints(), {credential_}, pair.key + pair.certificate + Trusted())));
+  const absl::StatusOr<std::string> rotations = ReadText(In(dir_, kRotationsFile));
+  if (!rotations.ok()) return rotations.status();
+  PANDO_RETURN_IF_ERROR(ReplaceText(In(folder, kRotationsFile), *rotations));
   const absl::StatusOr<std::string> remotes = ReadText(In(dir_, kRcloneConfigFile));
   if (!remotes.ok() && !absl::IsNotFound(remotes.status())) return remotes.status();
   if (remotes.ok()) PANDO_RETURN_IF_ERROR(ReplaceText(In(folder, kRcloneConfigFile), *remotes));
@@ -313,8 +318,16 @@ absl::StatusOr<EnsembleFolder::RotationStep> EnsembleFolder::RotateCa(
     if (std::remove(file.c_str()) != 0) return LocalError("cannot delete", file, errno);
     old_chain_.clear();
   }
+  PANDO_RETURN_IF_ERROR(RecordRotationStep());
   PANDO_RETURN_IF_ERROR(Renew());
   return step;
+}
+
+absl::Status EnsembleFolder::RecordRotationStep() {
+  const absl::StatusOr<std::string> steps = ReadText(In(dir_, kRotationsFile));
+  if (!steps.ok()) return steps.status();
+  return ReplaceText(In(dir_, kRotationsFile),
+                     absl::StrCat(*steps, RandomHex(sizeof(uint64_t)), "\n"));
 }
 
 absl::Status EnsembleFolder::ProbeServers(Issuer* signer, const std::string& also_trusted,

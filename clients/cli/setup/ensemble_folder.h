@@ -4,13 +4,15 @@
 //   ca.pem               the CA that signs, with its key
 //   next-ca.pem          during a rotation: the CA that is trusted, but does not sign yet
 //   old-ca.crt           during a rotation: the CA that signs no more, but is still trusted
+//   rotations            a random line for each step of a rotation so far, so that a host can tell
+//                        this folder from a copy that has missed a step
 //   admin.profile        the administrator's profile, which has the only copy of the password here
 //   rclone.conf          optional: the remotes for backups, of which each host gets a copy
 //   monitoring.profile   a certificate without any rights, for the HTTP port
 //   apps/NAME.profile    the profile of each application
 //   hosts/HOST/          a host folder for each server
 //
-// Each file is replaced in one step. Every certificate and profile follows from the first five
+// Each file is replaced in one step. Every certificate and profile follows from the first seven
 // files, so Renew completes any command that was interrupted.
 //
 // Invariant: the fields are what the files held at Open, or have been written since.
@@ -67,6 +69,7 @@ class EnsembleFolder {
   absl::Status WriteFiles(const std::string& rclone_config);
   absl::Status ReadHosts();
   absl::Status ReadRotation();
+  absl::Status RecordRotationStep();
   // Returns the certificates of all CAs that are trusted, with those of `issuer_` first.
   std::string Trusted() const;
   std::vector<std::string> Endpoints() const;

@@ -5,6 +5,7 @@
 //   backup.env       the settings of pando-backup.service
 //   admin.profile    the administrator's password, with this server's certificate
 //   rclone.conf      the remotes for backups, if the ensemble's folder has that file
+//   rotations        a copy of that file of the ensemble's folder
 //   tls/ca.crt tls/tls.crt tls/tls.key
 //
 // The first two are written once, and belong to the operator from then on. A renewal replaces the
@@ -27,6 +28,7 @@ inline constexpr char kServerConfigFile[] = "pandod.conf";
 inline constexpr char kBackupConfigFile[] = "backup.env";
 inline constexpr char kAdminProfileFile[] = "admin.profile";
 inline constexpr char kRcloneConfigFile[] = "rclone.conf";
+inline constexpr char kRotationsFile[] = "rotations";
 inline constexpr char kCaFile[] = "tls/ca.crt";
 inline constexpr char kCertificateFile[] = "tls/tls.crt";
 inline constexpr char kKeyFile[] = "tls/tls.key";

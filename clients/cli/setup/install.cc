@@ -95,14 +95,31 @@ absl::Status CheckHasRclone(const std::string& folder) {
       "this host's backups go to a remote, so it needs rclone: run `apt install rclone` first");
 }
 
-// An older folder may trust only a CA that the other servers have dropped.
+// A folder that has missed a step of a rotation would cut this server off from the others, and
+// trust a withdrawn CA again. Its certificate can be new all the same, from `pando renew` in an old
+// copy of the ensemble's folder.
+absl::Status CheckHasInstalledRotations(const std::string& folder) {
+  const std::string file = In(kInstalledFolder, kRotationsFile);
+  const absl::StatusOr<std::string> installed = ReadText(file);
+  if (!installed.ok())
+    return absl::IsNotFound(installed.status()) ? absl::OkStatus() : installed.status();
+  const absl::StatusOr<std::string> offered = ReadText(In(folder, kRotationsFile));
+  if (!offered.ok() || offered->starts_with(*installed)) return offered.status();
+  return absl::FailedPreconditionError(absl::StrCat(
+      folder,
+      " lacks a step of `pando rotate-ca` that this server has, so nothing was changed. Copy it "
+      "from the ensemble's folder in which that command ran. If that is lost, delete ",
+      file, " on all hosts first; the servers refuse each other until all have the same CA"));
+}
+
 absl::Status CheckIsNotOlder(const std::string& folder, const tls::Material& material) {
   const absl::StatusOr<tls::Material> installed = LoadHostCertificates(kInstalledFolder);
   if (!installed.ok() || installed->own.not_before <= material.own.not_before) {
     return absl::OkStatus();
   }
   return absl::FailedPreconditionError(absl::StrCat(
-      "the certificate in ", folder, " is older than the installed one: copy the folder again"));
+      "the certificate in ", folder,
+      " is older than the installed one: copy the folder again, or run `pando renew` first"));
 }
 
 absl::Status GiveTo(const std::string& path, uid_t owner, gid_t group, mode_t mode) {
@@ -194,13 +211,16 @@ absl::Status Install(const InstallOptions& options) {
   const bool runs = RunCommand("systemctl is-active --quiet pandod.service").ok();
   // The CAs come before the certificate that may need them. The configuration is the last, so that
   // a command that was interrupted does not pass for a complete one.
-  std::vector<std::string> names = {kCaFile, kKeyFile, kCertificateFile, kAdminProfileFile};
+  std::vector<std::string> names = {kCaFile, kKeyFile, kCertificateFile, kAdminProfileFile,
+                                    kRotationsFile};
   if (IsPresent(In(options.folder, kRcloneConfigFile))) names.emplace_back(kRcloneConfigFile);
   if (is_renewal) {
     PANDO_RETURN_IF_ERROR(CheckIsNotOlder(options.folder, *material));
+    PANDO_RETURN_IF_ERROR(CheckHasInstalledRotations(options.folder));
   } else {
-    PANDO_RETURN_IF_ERROR(CheckIsUnusedConfig(installed, runs));
+    // The host comes first, so that a mixed-up folder does not get the advice to replace a server.
     PANDO_RETURN_IF_ERROR(CheckFirstInstall(options, *config));
+    PANDO_RETURN_IF_ERROR(CheckIsUnusedConfig(installed, runs));
     PANDO_RETURN_IF_ERROR(CheckHasRclone(options.folder));
     names.insert(names.end(), {kBackupConfigFile, kServerConfigFile});
   }
