@@ -7,12 +7,12 @@ rule_files:
 scrape_configs:
   - job_name: pando
     scheme: https
-    # Prometheus needs its own copies, because its user cannot read the servers' files.
+    # `pando init` writes this file. Put a copy here that Prometheus can read. With other certificates, name their PEM files;
+    # the last two are needed only if the servers have --http-tls-client-ca.
     tls_config:
-      ca_file: /etc/prometheus/pando/ca.crt
-      # These two are needed only if the servers have --http-tls-client-ca.
-      cert_file: /etc/prometheus/pando/client.crt
-      key_file: /etc/prometheus/pando/client.key
+      ca_file: monitoring.profile
+      cert_file: monitoring.profile
+      key_file: monitoring.profile
     static_configs:
       - targets: [a.example:7402, b.example:7402, c.example:7402]
         labels:

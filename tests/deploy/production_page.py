@@ -101,8 +101,11 @@ class ProductionPage(unittest.TestCase):
             cp -r ensemble/hosts/a wrong && echo 'tls-cer = x' >>wrong/pandod.conf
             pando install wrong""", "tls-cer")
         self.admin.output("sed -i /^tls-cer\\ /d /etc/pando/pandod.conf")
+        self.assert_refused("d", "pando init d --backup-to :s3:b && pando install ensemble/hosts/d",
+                            "needs rclone")
         self.follow(INSTALL, "3. Found the ensemble")
-        self.assert_findings()
+        report = json.loads(self.admin.output(f"{DOCTOR} --timeout 60s"))
+        self.assertEqual((report["findings"], report["unchecked"]), ([], []))
         self.follow("Add an application")
         for machine in list(self.hosts.values())[:3]:
             self.assertEqual(machine.state("pando-backup.timer"), "active")
@@ -139,6 +142,11 @@ class ProductionPage(unittest.TestCase):
             cp "$(ls /var/lib/pando/backups/*.snapshot | tail -n 1)" last.backup
             {SHOP} set /greeting lost""")
         self.follow("Restore a backup")
+        self.admin.wait_for(f"{ADMIN} member check-voters 4")
+        self.assertEqual(self.admin.output(f"{SHOP} get --linearizable /greeting"), "hello")
+        for machine in self.hosts.values():
+            machine.output("systemctl stop pandod && rm -r /data/pando")
+        self.follow(INSTALL, "Restore a backup")
         self.admin.wait_for(f"{ADMIN} member check-voters 4")
         self.assertEqual(self.admin.output(f"{SHOP} get --linearizable /greeting"), "hello")
         self.assert_refused("a", "pando --profile ensemble/monitoring.profile create /mine",

@@ -21,12 +21,10 @@ def targets(servers):
     return "[" + ", ".join(f"127.0.0.1:{server.ports[2]}" for server in servers) + "]"
 
 
-def configuration(servers, others, rules, certs):
-    """Returns the example configuration for `servers`, and for the ensemble `others`. With `certs`,
-    it is the one for TLS."""
-    text = (FOLDER / ("prometheus-tls.yaml" if certs else "prometheus.yaml")).read_text()
-    if certs:
-        text = text.replace("/etc/prometheus/pando", str(certs.folder))
+def configuration(servers, others, rules, tls):
+    """Returns the example configuration for `servers`, and for the ensemble `others`. With `tls`,
+    it is the one that reads monitoring.profile beside it."""
+    text = (FOLDER / ("prometheus-tls.yaml" if tls else "prometheus.yaml")).read_text()
     for what in (EXAMPLE_TARGETS, EXAMPLE_INTERVAL, "[alerts.yaml]", "- alerts.yaml"):
         assert text.count(what) <= 2, what
     assert EXAMPLE_TARGETS in text and EXAMPLE_INTERVAL in text and "- alerts.yaml" in text
@@ -39,13 +37,13 @@ def configuration(servers, others, rules, certs):
 class Prometheus:
     """Uses the alerts of the project, with shorter delays (hasten.py)."""
 
-    def __init__(self, folder, servers, others, certs=None):
+    def __init__(self, folder, servers, others, tls=False):
         (port,) = harness.free_ports(1)
         self.url = f"http://127.0.0.1:{port}/api/v1/"
         rules = folder / "alerts.yaml"
         rules.write_text(hasten.hasten((FOLDER / "alerts.yaml").read_text()))
         config = folder / "prometheus.yaml"
-        config.write_text(configuration(servers, others, rules, certs))
+        config.write_text(configuration(servers, others, rules, tls))
         self.log = folder / "prometheus.log"
         with open(self.log, "wb") as log:
             self.process = subprocess.Popen(

@@ -7,6 +7,7 @@ all rules, and has data for all of their metrics and for all panels.
 import json
 import math
 import re
+import subprocess
 import unittest
 
 import names_test
@@ -117,10 +118,13 @@ class Scraped(harness.TestCase):
 
 class ScrapedOverTls(harness.TestCase):
     def test_a_port_that_demands_a_certificate_is_scraped(self):
-        certs = Certs(self.folder / "certs")
-        server = self.server(*certs.server_flags(), f"--http-tls-client-ca={certs.path('ca.crt')}")
-        server.spawn()
-        scraper = prometheus.Prometheus(self.folder, [server], [], certs)
+        ensemble = self.folder / "ensemble"
+        subprocess.run([harness.PANDO, "init", "127.0.0.1", "--dir", ensemble], check=True,
+                       stdout=subprocess.DEVNULL)
+        tls = ensemble / "hosts/127.0.0.1/tls"
+        server = self.server(f"--tls-cert={tls}/tls.crt", f"--tls-key={tls}/tls.key",
+                             f"--http-tls-client-ca={tls}/ca.crt").spawn()
+        scraper = prometheus.Prometheus(ensemble, [server], [], tls=True)
         self.addCleanup(scraper.close)
         harness.wait_until(lambda: scraper.scrapes(1), 60, "scraped")
 
