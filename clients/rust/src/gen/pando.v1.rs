@@ -445,7 +445,7 @@ pub struct ServerState {
     /// Whether it knows that it has lost its data, and has not got its place back yet.
     #[prost(bool, tag = "4")]
     pub lost_data: bool,
-    /// Whether it has --cluster-id, and so founds an ensemble only through Bootstrap.
+    /// Whether it has --cluster-id but no --join, and so founds an ensemble through Bootstrap.
     #[prost(bool, tag = "5")]
     pub needs_bootstrap: bool,
     /// The id that its --cluster-id names. 0: none.
