@@ -22,6 +22,7 @@
 #include "model/lineage.h"
 #include "model/memory.h"
 #include "monitoring/metric_sources.h"
+#include "monitoring/tls_change.h"
 #include "posix/clock.h"
 #include "posix/random.h"
 #include "process/service_manager.h"
@@ -101,6 +102,9 @@ Server::~Server() = default;
 absl::StatusOr<std::unique_ptr<Server>> Server::Start(const Config& config, Restart* restart,
                                                       std::unique_ptr<machine::Machine> restored) {
   auto server = std::unique_ptr<Server>(new Server(config, restart));
+  // A server that has just taken over from ZooKeeper cannot wait for all peers, because some of
+  // them are replaced only once it is ready.
+  server->checks_tls_change_ = !config.tls_optional.peer && restored == nullptr;
   PANDO_RETURN_IF_ERROR(server->StartTls());
   PANDO_RETURN_IF_ERROR(server->StartSasl());
   PANDO_RETURN_IF_ERROR(server->StartHttp());
@@ -289,10 +293,8 @@ absl::Status Server::StartApi() {
 absl::Status Server::ListenZooKeeper() {
   zookeeper::Options options = config_.zookeeper;
   options.plain.refusals = &zookeeper_refusals_;
-  if (options.secure) {
-    options.secure->refusals = &secure_zookeeper_refusals_;
-    options.material = [this] { return client_tls_->current(); };
-  }
+  if (options.secure) options.secure->refusals = &secure_zookeeper_refusals_;
+  if (client_tls_ != nullptr) options.material = [this] { return client_tls_->current(); };
   options.connections = descriptors_.zookeeper;
   options.watch_budget = &watch_budget_;
   options.namespaces = &namespaces_;
@@ -502,10 +504,13 @@ absl::Status Server::StartPeers() {
 
 void Server::CollectMetrics(admin::Exposition* out) const {
   const auto current = [](const auto& tls) { return tls != nullptr ? tls->current() : nullptr; };
-  std::vector<PortStats> ports = {{&client_refusals_, api_->connections(), current(client_tls_)},
-                                  {&peer_refusals_, peers_->connections(), current(peer_tls_)},
-                                  {&http_refusals_, std::nullopt, current(http_tls_)},
-                                  {&zookeeper_refusals_, zookeeper_->connections(), nullptr}};
+  std::vector<PortStats> ports = {
+      {&client_refusals_, api_->connections(), current(client_tls_), api_->plaintext_connections()},
+      {&peer_refusals_, peers_->connections(), current(peer_tls_)},
+      {&http_refusals_, std::nullopt, current(http_tls_)},
+      {&zookeeper_refusals_, zookeeper_->connections(),
+       config_.tls_optional.zookeeper ? current(client_tls_) : nullptr,
+       zookeeper_->plaintext_connections()}};
   if (config_.ports.zookeeper_tls) {
     ports.push_back(
         {&secure_zookeeper_refusals_, zookeeper_->secure_connections(), current(client_tls_)});
@@ -636,7 +641,8 @@ void Server::Publish(const replica::Gauges& gauges) {
   const posix::DiskGauges disk = disk_thread_->gauges();
   metrics_.SetTotal(Counter::kWalBytes, disk.written_bytes);
   metrics_.SetTotal(Counter::kWalSegmentsDeleted, disk.retired_segments);
-  serving_->Update({.reason = gauges.not_serving,
+  const std::string start_reason = checks_tls_change_ ? CheckTlsChange(gauges) : "";
+  serving_->Update({.reason = start_reason.empty() ? gauges.not_serving : start_reason,
                     .has_leader = bool{gauges.leader},
                     .has_tree = gauges.readable},
                    posix::Now());
@@ -645,6 +651,20 @@ void Server::Publish(const replica::Gauges& gauges) {
   status.not_serving = serving_->reason();
   status.tree_bytes_max = tree_limit_.bytes();
   metrics_.status().Publish(std::move(status));
+}
+
+std::string Server::CheckTlsChange(const replica::Gauges& gauges) {
+  using Refusal = net::Refusals::Reason;
+  const bool requires_tls = peer_tls_ != nullptr;
+  std::string reason = WhyNotReadyAfterStart(
+      {.requires_tls = requires_tls,
+       .has_refused_other_kind =
+           peer_refusals_.count(requires_tls ? Refusal::kPlaintext : Refusal::kTls) > 0,
+       .not_serving = gauges.not_serving,
+       .leader = gauges.leader,
+       .peers = peers_->Statuses()});
+  checks_tls_change_ = !reason.empty();
+  return reason;
 }
 
 Serving::Outputs Server::ServingOutputs() {

@@ -81,6 +81,8 @@ class Server {
   replica::Options ReplicaOptions() const;
   replica::Observer Observe();
   void Publish(const replica::Gauges& gauges);
+  // Returns why the server must not become ready yet, or "". REQUIRES: checks_tls_change_.
+  std::string CheckTlsChange(const replica::Gauges& gauges);
   Serving::Outputs ServingOutputs();
   void CollectMetrics(admin::Exposition* out) const;
   absl::Status StartApi();
@@ -136,6 +138,8 @@ class Server {
   HttpPorts http_;
   std::unique_ptr<Serving> serving_;
   std::unique_ptr<WorkerThread> worker_;
+  // This is true while monitoring/tls_change.h applies. Once the core runs, only it uses this.
+  bool checks_tls_change_ = false;
   bool awaits_repair_ = false;              // files are set aside; core thread only
   std::unique_ptr<posix::Thread> cleaner_;  // deletes them
   std::atomic<bool> may_put_back_ = false;  // as store::MayPutBack

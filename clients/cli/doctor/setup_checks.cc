@@ -72,7 +72,8 @@ void JudgeClientPorts(const ServerDiagnostics& says, Findings* findings) {
       absl::StrCat("open on ", NetworkText(is_public), " (", absl::StrJoin(open, ", "), "): ");
   const std::string close =
       "Require authentication with --tls-client-ca or --require-auth, which alone covers "
-      "--listen-zookeeper, or listen where only your applications can connect.";
+      "--listen-zookeeper and the ports of --tls-optional, or listen where only your applications "
+      "can connect.";
   if (says.everyone_administers) {
     findings->push_back(
         {is_public ? Severity::kCritical : Severity::kWarning,
@@ -102,7 +103,8 @@ void JudgePeerPort(const ServerDiagnostics& says, Findings* findings) {
          {says.id},
          absl::StrCat("open on ", NetworkText(is_public), " (--listen-peer ", port.listen,
                       "): anyone who connects can act as a server, and read and change everything"),
-         "Set --peer-tls-cert, --peer-tls-key and --peer-tls-ca on all servers (docs/security.md), "
+         "Set --peer-tls-cert, --peer-tls-key and --peer-tls-ca on all servers, in the end without "
+         "--tls-optional peer (docs/security.md), "
          "or let a firewall admit only the servers."});
   }
 }

@@ -56,8 +56,9 @@ void Responder::Accept(asio::ip::tcp::socket accepted) {
   Caller& caller = callers_.try_emplace(id, context_).first->second;
   caller.last_progress = id;
   caller.address = RemoteAddress(accepted);
-  caller.socket =
-      options_.tls ? tls_sockets_.Make(std::move(accepted)) : MakePlainSocket(std::move(accepted));
+  caller.socket = !options_.tls              ? MakePlainSocket(std::move(accepted))
+                  : options_.tls_is_optional ? tls_sockets_.MakeOptional(std::move(accepted))
+                                             : tls_sockets_.Make(std::move(accepted));
   EndAfter(options_.request_time, id);
   caller.socket->Start(
       {.on_certificate = [&caller](X509* shown) { caller.certificate.reset(X509_dup(shown)); },

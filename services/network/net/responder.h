@@ -40,6 +40,7 @@ class Responder {
     std::string name;     // of the port in log lines, and of its thread after "pando-"
     std::function<base::Instant()> now;
     TlsSockets::Source tls;        // null: plaintext
+    bool tls_is_optional = false;  // with `tls`, the port also takes plaintext
     Refusals* refusals = nullptr;  // may be null; must outlive the responder
     size_t connections_max = 16;
     // From the connection until the whole request has arrived, and for each piece of the response.

@@ -27,6 +27,8 @@ class Socket {
     std::function<void()> on_written;  // everything given to Write was sent
     // Called once, with the error; empty if the client closed the connection.
     std::function<void(std::string)> on_end;
+    // Only where TLS is optional: the client does not use it. Comes before any input. May be null.
+    std::function<void()> on_plaintext = nullptr;
   };
   virtual ~Socket() = default;
 

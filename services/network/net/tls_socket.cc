@@ -12,7 +12,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
-#include "net/first_byte.h"
+#include "net/detect_tls.h"
 #include "tls/verify_error.h"
 
 namespace pando::net {
@@ -45,8 +45,8 @@ class TlsSocket : public Socket {
   void Start(Events events) override {
     state_->events = std::move(events);
     state_->reading = true;
-    PeekFirstByte(&state_->socket, [state = state_](std::optional<unsigned char> first) {
-      if (!state->closed) state->CheckFirstByte(first);
+    DetectTls(&state_->socket, [state = state_](std::optional<bool> uses_tls) {
+      if (!state->closed) state->OnFirstByte(uses_tls);
     });
   }
   std::string* input() override { return &state_->input; }
@@ -95,9 +95,9 @@ class TlsSocket : public Socket {
 
     // --- Steps, each called by the io_context ---------------------------------------------------
 
-    void CheckFirstByte(std::optional<unsigned char> first) {
-      if (!first) return Ended({});  // closed before it sent anything
-      if (first != SSL3_RT_HANDSHAKE) {
+    void OnFirstByte(std::optional<bool> uses_tls) {
+      if (!uses_tls) return Ended({});  // closed before it sent anything
+      if (!*uses_tls) {
         return Refuse(Reason::kPlaintext,
                       "the caller does not speak TLS, but this port requires it");
       }

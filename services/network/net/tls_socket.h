@@ -51,6 +51,8 @@ class TlsSockets {
       : current_(std::move(current)), make_context_(std::move(make_context)) {}
 
   std::unique_ptr<Socket> Make(asio::ip::tcp::socket socket);
+  // Returns a socket that uses TLS if the client begins with it, and plaintext otherwise.
+  std::unique_ptr<Socket> MakeOptional(asio::ip::tcp::socket socket);
 
  private:
   const Source current_;

@@ -8,6 +8,7 @@
 #include "base/check.h"
 #include "base/log.h"
 #include "model/limits.h"
+#include "net/detect_tls.h"
 #include "pando/internal/v1/peer.pb.h"
 #include "protocol/wire.h"
 
@@ -58,6 +59,7 @@ void Connection::Start() {
     X509_up_ref(certificate);
     certificate_.reset(certificate);
   };
+  events.on_plaintext = [this] { is_plaintext_ = true; };
   events.on_refused = [this](net::Refusals::Reason reason, const std::string& why) {
     shared_->options.connection_refusals->Record(reason, caller_, why);
   };
@@ -70,7 +72,7 @@ void Connection::Start() {
 void Connection::OnInput() {
   std::string* const input = socket_->input();
   const bool first = std::exchange(last_input_, shared_->options.now()) == base::kNever;
-  if (first && input->front() == SSL3_RT_HANDSHAKE && shared_->options.tls == nullptr) {
+  if (first && net::BeginsTls(input->front()) && shared_->options.tls == nullptr) {
     shared_->options.connection_refusals->Record(
         net::Refusals::Reason::kTls, caller_,
         "the caller speaks TLS, but this port has no certificate configured");
@@ -240,7 +242,7 @@ void Connection::ReleaseWindow(rpc::CallId id, size_t bytes) {
 }
 
 absl::Status Connection::CheckCertificate(const io::PeerHello& hello) const {
-  if (shared_->options.tls == nullptr) return absl::OkStatus();
+  if (shared_->options.tls == nullptr || is_plaintext_) return absl::OkStatus();
   return shared_->names.Check(certificate_.get(), hello);
 }
 
@@ -293,6 +295,7 @@ void Connection::OnHello(rpc::CallId id, Call* call, std::string_view message) {
   server_.SendInitialMetadata(
       id, {{protocol::kReadyMetadata, "1"},
            {protocol::kFragmentsMetadata, "1"},
+           {protocol::kTlsOptionalMetadata, shared_->options.tls_is_optional ? "1" : "0"},
            {protocol::kClusterMetadata, absl::StrCat(shared_->cluster.load())}});
   if (const auto older = shared_->callers.OldestExcessChannelOf(caller)) {
     older->connection->Refuse(older->id, Refusals::Reason::kCrowded,

@@ -128,6 +128,7 @@ class Connection : private rpc::Server::Service {
   size_t unfinished_bytes_ = 0;
   base::Instant idle_since_;
   base::Instant last_input_ = base::kNever;
+  bool is_plaintext_ = false;  // TLS is optional, and the caller does not use it
   bool called_ = false;
   bool reading_ = false;  // during server_.Read, when Flush must not write
   bool closing_ = false;  // close once everything is written

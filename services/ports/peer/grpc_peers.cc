@@ -10,6 +10,12 @@
 #include "protocol/wire.h"
 
 namespace pando::peer {
+namespace {
+
+// A caller can say any id in its Hello, so only this many that are not peers are remembered.
+constexpr size_t kUnknownCallersMax = 256;
+
+}  // namespace
 
 absl::StatusOr<std::unique_ptr<GrpcPeers>> GrpcPeers::Start(Options options, io::Inbox* inbox) {
   CHECK(options.now && options.id && options.connection_refusals != nullptr);
@@ -28,9 +34,7 @@ GrpcPeers::GrpcPeers(Options options, io::Inbox* inbox)
       inbox_(inbox),
       shared_{options_, context_, inbox_, &counters_, [this] { return hello(); }},
       listener_(context_.get(), options_, inbox, &counters_,
-                [this](model::ServerId server) {
-                  if (const std::shared_ptr<Link> link = LinkTo(server)) link->OnUp();
-                }),
+                [this](model::ServerId server) { OnHello(server); }),
       rng_(options_.seed) {}
 
 GrpcPeers::~GrpcPeers() { Shutdown(); }
@@ -73,6 +77,13 @@ void GrpcPeers::SetPeers(io::PeerHello hello, std::vector<io::PeerAddress> peers
   }
 }
 
+void GrpcPeers::OnHello(model::ServerId from) {
+  const std::shared_ptr<Link> link = LinkTo(from);
+  if (link != nullptr) link->OnUp();
+  const base::MutexLock lock(&mutex_);
+  if (link != nullptr || callers_.size() < kUnknownCallersMax) callers_.insert(from);
+}
+
 io::PeerHello GrpcPeers::hello() {
   const base::MutexLock lock(&mutex_);
   return hello_;
@@ -100,9 +111,11 @@ bool GrpcPeers::IsCongested(model::ServerId to) {
 
 std::vector<PeerStatus> GrpcPeers::Statuses() {
   std::vector<std::shared_ptr<Link>> links;
+  std::set<model::ServerId> callers;
   {
     const base::MutexLock lock(&mutex_);
     links = links_;
+    callers = callers_;
   }
   std::vector<PeerStatus> statuses;
   for (const std::shared_ptr<Link>& link : links) {
@@ -111,7 +124,9 @@ std::vector<PeerStatus> GrpcPeers::Statuses() {
     statuses.push_back({.id = link->address().id,
                         .connected = link->open(),
                         .queued_bytes = link->queued_bytes(),
-                        .counters = counters_.Of(link->address().id)});
+                        .counters = counters_.Of(link->address().id),
+                        .has_called = callers.contains(link->address().id),
+                        .tls_is_optional = link->peer_tls_is_optional()});
   }
   return statuses;
 }
@@ -131,13 +146,14 @@ std::shared_ptr<OutgoingCall> GrpcPeers::MakeSnapshotCall(model::ServerId to) {
   const std::shared_ptr<Link> link = LinkTo(to);
   if (link == nullptr) return nullptr;
   const std::optional<base::Duration> round_trip = link->round_trip_min();
+  const bool is_plaintext = link->is_plaintext();
   const base::MutexLock lock(&mutex_);
   if (stopping_) return nullptr;
   const auto call = std::make_shared<OutgoingCall>(
       context_, OutgoingCall::Options{.address = link->address().address,
                                       .known = link->known_addresses(),
                                       .method = SnapshotSink::method(),
-                                      .tls = options_.current_tls(),
+                                      .tls = is_plaintext ? nullptr : options_.current_tls(),
                                       .ping_timeout = options_.ping_timeout,
                                       .paced_round_trip = round_trip});
   std::erase_if(snapshot_calls_, [](const auto& weak) { return weak.expired(); });

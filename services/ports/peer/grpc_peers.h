@@ -12,6 +12,7 @@
 #include <asio.hpp>
 #include <cstddef>
 #include <memory>
+#include <set>
 #include <string>
 #include <thread>
 #include <vector>
@@ -35,6 +36,8 @@ struct PeerStatus {
   bool connected = false;
   size_t queued_bytes = 0;
   std::shared_ptr<const Counters> counters;
+  bool has_called = false;       // it has opened a channel to this server since the start
+  bool tls_is_optional = false;  // it is connected, and its port takes both TLS and plaintext
 };
 
 class GrpcPeers : public io::Peers {
@@ -68,6 +71,7 @@ class GrpcPeers : public io::Peers {
 
  private:
   GrpcPeers(Options options, io::Inbox* inbox);
+  void OnHello(model::ServerId from) PANDO_EXCLUDES(mutex_);
   io::PeerHello hello() PANDO_EXCLUDES(mutex_);
   std::shared_ptr<Link> LinkTo(model::ServerId to) PANDO_EXCLUDES(mutex_);
   std::shared_ptr<OutgoingCall> MakeSnapshotCall(model::ServerId to) PANDO_EXCLUDES(mutex_);
@@ -85,6 +89,8 @@ class GrpcPeers : public io::Peers {
   io::PeerHello hello_ PANDO_GUARDED_BY(mutex_);
   std::vector<std::shared_ptr<Link>> links_ PANDO_GUARDED_BY(mutex_);
   std::vector<std::weak_ptr<OutgoingCall>> snapshot_calls_ PANDO_GUARDED_BY(mutex_);
+  // These servers have said Hello since the start, which they may do before the first SetPeers.
+  std::set<model::ServerId> callers_ PANDO_GUARDED_BY(mutex_);
   bool stopping_ PANDO_GUARDED_BY(mutex_) = false;
   std::thread thread_;  // last, because it uses the members above
 };

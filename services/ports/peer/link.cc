@@ -121,6 +121,16 @@ PeerAddresses Link::known_addresses() const {
   return known_;
 }
 
+bool Link::is_plaintext() const {
+  const std::shared_ptr<OutgoingCall> call = open_call();
+  return call != nullptr && !call->uses_tls();
+}
+
+bool Link::peer_tls_is_optional() const {
+  const std::shared_ptr<OutgoingCall> call = open_call();
+  return call != nullptr && call->peer_tls_is_optional();
+}
+
 size_t Link::queued_bytes() const {
   const std::shared_ptr<OutgoingCall> call = open_call();
   return call == nullptr ? 0 : call->unsent_bytes();
@@ -156,11 +166,12 @@ void Link::Connect() {
   refused_ = false;
   opened_at_ = {};
   call_ = std::make_shared<OutgoingCall>(
-      shared_.context, OutgoingCall::Options{.address = address_.address,
-                                             .known = known_addresses(),
-                                             .method = kMethod,
-                                             .tls = shared_.options.current_tls(),
-                                             .ping_timeout = shared_.options.ping_timeout});
+      shared_.context,
+      OutgoingCall::Options{.address = address_.address,
+                            .known = known_addresses(),
+                            .method = kMethod,
+                            .tls = tls_failure_ ? nullptr : shared_.options.current_tls(),
+                            .ping_timeout = shared_.options.ping_timeout});
   const auto self = shared_from_this();
   call_->Start({.on_ready = [self] { self->OnReady(); },
                 .on_message = [self](std::string_view answer) { self->OnAnswer(answer); },
@@ -175,6 +186,11 @@ void Link::OnReady() {
     base::Log(base::Severity::kInfo, "connected to peer",
               {{"peer", address_.id}, {"address", address_.address}});
   }
+  if (tls_failure_ && *tls_failure_ != logged_tls_failure_) {
+    base::Log(base::Severity::kWarning, "connected to a peer without TLS, because TLS has failed",
+              {{"peer", address_.id}, {"address", address_.address}, {"why", *tls_failure_}});
+  }
+  logged_tls_failure_ = std::exchange(tls_failure_, std::nullopt).value_or("");
   {
     const base::MutexLock lock(&mutex_);
     open_call_ = call_;
@@ -197,8 +213,17 @@ void Link::OnAnswer(std::string_view answer) {
 void Link::OnEnd(const absl::Status& status) {
   MarkBroken();
   const std::optional<asio::ip::tcp::endpoint> connected_to = call_->connected_to();
+  const bool used_tls = call_->uses_tls();
+  const std::optional<std::string> tls_failure = std::exchange(tls_failure_, std::nullopt);
   call_ = nullptr;
   if (closed_) return;
+  std::string why(status.message());
+  // Silence says nothing about TLS: a port without it closes the connection at once.
+  if (shared_.options.tls_is_optional && used_tls && connected_to && !refused_ &&
+      opened_at_ == base::Instant() && !absl::IsDeadlineExceeded(status)) {
+    tls_failure_ = std::move(why);
+    return Connect();
+  }
   if (connected_to && (refused_ || opened_at_ == base::Instant())) {
     const base::MutexLock lock(&mutex_);
     known_.OnFailed(*connected_to);
@@ -211,7 +236,7 @@ void Link::OnEnd(const absl::Status& status) {
               {{"peer", address_.id}, {"address", address_.address}});
     return Connect();
   }
-  const std::string why(status.message());
+  if (tls_failure) why = absl::StrCat("with TLS: ", *tls_failure, "; without TLS: ", why);
   // The core logs a refusal, with the peer's reason.
   const bool warn = !refused_ && outage_.OnFailure(shared_.options.now(), why);
   base::Log(warn ? base::Severity::kWarning : base::Severity::kDebug, "no channel to peer",

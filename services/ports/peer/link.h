@@ -5,6 +5,10 @@
 //      ▲             │                                                     │
 //      └── backoff ──┴──────────── the call has ended ◄────────────────────┘
 //
+// If TLS is optional, every attempt begins with TLS. If the peer takes the connection but the call
+// fails, it is repeated at once without TLS. That admits nobody whom this server's own port would
+// keep out.
+//
 // Send is called by the core, everything else by the thread that runs the context. Thread-safe.
 #ifndef PANDO_PEER_LINK_H_
 #define PANDO_PEER_LINK_H_
@@ -59,6 +63,9 @@ class Link : public std::enable_shared_from_this<Link> {
   void Close();
 
   bool open() const PANDO_EXCLUDES(mutex_) { return open_call() != nullptr; }
+  // These two return false unless the channel is open.
+  bool is_plaintext() const PANDO_EXCLUDES(mutex_);
+  bool peer_tls_is_optional() const PANDO_EXCLUDES(mutex_);
   // Bytes that the network or the peer has not taken yet.
   size_t queued_bytes() const PANDO_EXCLUDES(mutex_);
   // The shortest round trip, or nothing unless the channel is open and paced.
@@ -92,6 +99,10 @@ class Link : public std::enable_shared_from_this<Link> {
   base::Instant opened_at_;  // zero if the last call never opened
   bool closed_ = false;
   bool refused_ = false;
+  // This says why the call with TLS has failed. It is set only during the call without TLS that
+  // follows it.
+  std::optional<std::string> tls_failure_;
+  std::string logged_tls_failure_;  // empty if the last open channel had TLS
   Outage outage_;
   std::shared_ptr<OutgoingCall> call_;  // null while waiting to retry
 

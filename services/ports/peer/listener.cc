@@ -89,8 +89,9 @@ void Listener::Accept(tcp::socket socket) {
     return;
   }
   net::EnableKeepalive(socket.native_handle());
-  auto made = options.tls == nullptr ? net::MakePlainSocket(std::move(socket))
-                                     : tls_sockets_.Make(std::move(socket));
+  auto made = options.tls == nullptr    ? net::MakePlainSocket(std::move(socket))
+              : options.tls_is_optional ? tls_sockets_.MakeOptional(std::move(socket))
+                                        : tls_sockets_.Make(std::move(socket));
   const uint64_t id = ++last_id_;
   const auto on_end = [this, id] {
     connections_.erase(id);

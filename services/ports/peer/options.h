@@ -51,6 +51,9 @@ struct Options {
   // Returns the current certificates for both ends of every connection; called from any thread.
   // Null: no TLS. With TLS, a peer's certificate must have its host name.
   std::function<std::shared_ptr<const tls::Material>()> tls;
+  // With `tls`: the port also takes plaintext, from anyone, and a peer that cannot be called with
+  // TLS is called without it.
+  bool tls_is_optional = false;
   std::vector<std::string> names;  // see MemberNames; used with TLS only
   std::shared_ptr<const tls::Material> current_tls() const { return tls ? tls() : nullptr; }
 };

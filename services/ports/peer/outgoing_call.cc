@@ -240,8 +240,14 @@ std::optional<model::ClusterId> OutgoingCall::peer_cluster() const {
   return peer_cluster_;
 }
 
+bool OutgoingCall::peer_tls_is_optional() const {
+  const base::MutexLock lock(&mutex_);
+  return peer_tls_is_optional_;
+}
+
 void OutgoingCall::OnMetadata(uint64_t, std::string_view name, std::string_view value) {
   if (name == protocol::kReadyMetadata) received_.ready = true;
+  if (name == protocol::kTlsOptionalMetadata) peer_tls_is_optional_ = value == "1";
   if (uint64_t id = 0; name == protocol::kClusterMetadata) {
     peer_cluster_ = model::ClusterId(absl::SimpleAtoi(base::View(value), &id) ? id : 0);
   }

@@ -85,6 +85,9 @@ class OutgoingCall : public std::enable_shared_from_this<OutgoingCall>,
   std::optional<asio::ip::tcp::endpoint> connected_to() const { return connected_to_; }
   // The value of protocol::kClusterMetadata, if the peer has sent it.
   std::optional<model::ClusterId> peer_cluster() const PANDO_EXCLUDES(mutex_);
+  // Returns true if the peer has said that its port takes both TLS and plaintext.
+  bool peer_tls_is_optional() const PANDO_EXCLUDES(mutex_);
+  bool uses_tls() const { return options_.tls != nullptr; }
   // Bytes that the socket has not taken yet.
   size_t unsent_bytes() const PANDO_EXCLUDES(mutex_);
   // The shortest round trip so far, or nothing unless the call is paced.
@@ -142,6 +145,7 @@ class OutgoingCall : public std::enable_shared_from_this<OutgoingCall>,
   rpc::Client client_ PANDO_GUARDED_BY(mutex_);
   rpc::Client::Call* const call_ PANDO_GUARDED_BY(mutex_);  // valid until the call is over
   std::optional<model::ClusterId> peer_cluster_ PANDO_GUARDED_BY(mutex_);
+  bool peer_tls_is_optional_ PANDO_GUARDED_BY(mutex_) = false;
   std::optional<Pacer> pacer_ PANDO_GUARDED_BY(mutex_);
   std::string out_ PANDO_GUARDED_BY(mutex_);  // output of client_ that the socket has not taken
   // What client_.Read has delivered, for OnReadable.

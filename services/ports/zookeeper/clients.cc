@@ -9,6 +9,7 @@
 #include "jute/frame.h"
 #include "model/limits.h"
 #include "model/memory.h"
+#include "net/detect_tls.h"
 #include "tls/server_context.h"
 #include "tls/subject.h"
 #include "zookeeper/errors.h"
@@ -68,7 +69,10 @@ Clients::Clients(asio::io_context* context, const Options* options, io::Inbox* i
       gate_(&options_.connections, frontend::Gate::kGrace,
             [this](WatcherId id, auto why) { Evict(id, why); }),
       sweep_(*context) {
-  plain_.make_socket = net::MakePlainSocket;
+  plain_.make_socket = [this](tcp::socket socket) {
+    return options_.plain_takes_tls ? tls_sockets_.MakeOptional(std::move(socket))
+                                    : net::MakePlainSocket(std::move(socket));
+  };
   secure_.make_socket = [this](tcp::socket socket) { return tls_sockets_.Make(std::move(socket)); };
 }
 
@@ -81,6 +85,12 @@ net::Socket::Events Clients::EventsOf(WatcherId id) {
       std::optional<model::Identity> identity = acl::IdentityOfSubject(std::move(subject));
       if (identity) client->connection->AddIdentity(*std::move(identity));
     }
+  };
+  events.on_plaintext = [this, id] {
+    Client* client = Find(id);
+    if (client == nullptr) return;
+    client->declined_tls = true;
+    ++plaintext_open_;
   };
   events.on_refused = [this, id](Refusal reason, const std::string& why) {
     if (Client* client = Find(id)) Refuse(client, reason, why);
@@ -135,7 +145,7 @@ bool Clients::Consume(Client* client) {
   Connection& connection = *client->connection;
   std::string* input = client->socket->input();
   if (connection.awaiting_handshake() && !input->empty()) {
-    if (input->front() == SSL3_RT_HANDSHAKE) {
+    if (net::BeginsTls(input->front())) {
       Refuse(client, Refusal::kTls,
              "it uses TLS, but this port does not: see --listen-zookeeper-tls");
       connection.Abort({});
@@ -266,6 +276,7 @@ void Clients::Remove(WatcherId id) {
   if (clients_.empty()) events_.on_none();
   gate_.EndSilence(id);
   --client->port->open;
+  if (client->declined_tls) --plaintext_open_;
   alarms_.Cancel(id);
   frames_.Release(id);
   if (client->large_bytes > 0) replies_.Set(id, 0);

@@ -1,7 +1,7 @@
 // Clients: the ZooKeeper ports, their sockets, and a Connection for each. Moves bytes between
 // sockets and connections, and requests from there to the core.
 //
-// Used by the thread that runs its io_context, except open() and secure_open().
+// Used by the thread that runs its io_context, except for the numbers of open connections.
 #ifndef PANDO_ZOOKEEPER_CLIENTS_H_
 #define PANDO_ZOOKEEPER_CLIENTS_H_
 
@@ -97,6 +97,8 @@ class Clients : private Host {
   // Numbers of open connections. Thread-safe.
   size_t open() const { return plain_.open; }
   size_t secure_open() const { return secure_.open; }
+  // Returns how many connections of the plain port do not use TLS. Thread-safe.
+  size_t plaintext_open() const { return options_.plain_takes_tls ? plaintext_open_ : plain_.open; }
 
   // Returns null if there is no such client.
   const std::vector<model::Identity>* IdentitiesOf(WatcherId id) const;
@@ -125,6 +127,7 @@ class Clients : private Host {
     std::string caller;  // address and port
     base::WallTime established;
     bool provisional = false;           // whether gate_ counts it so
+    bool declined_tls = false;          // whether plaintext_open_ counts it
     bool refused = false;               // a refusal was counted and logged
     bool flush_scheduled = false;       // whether it is in flush_queue_
     bool fan_out_scheduled = false;     // whether it is in fan_out_queue_
@@ -201,6 +204,7 @@ class Clients : private Host {
   net::TlsSockets tls_sockets_;
   Port plain_;
   Port secure_;
+  std::atomic<size_t> plaintext_open_{0};  // counted only if the plain port also takes TLS
   absl::flat_hash_map<WatcherId, std::unique_ptr<Client>> clients_;
   absl::flat_hash_map<model::SessionId, Connection*> of_session_;
   frontend::ReceiveBudget frames_;

@@ -36,7 +36,8 @@ struct Options {
     net::Refusals* refusals = nullptr;  // counts rejected connections; must outlive the server
   };
   Port plain;
-  std::optional<Port> secure;  // uses TLS, with the current `material`
+  bool plain_takes_tls = false;  // the plain port also takes TLS, with the current `material`
+  std::optional<Port> secure;    // uses TLS, with the current `material`
   std::function<std::shared_ptr<const tls::Material>()> material;
   frontend::ConnectionLimit connections{10'000};  // for both ports together
   size_t value_bytes_max = 0;                     // limit for a node's data

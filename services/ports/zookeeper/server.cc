@@ -318,5 +318,6 @@ int Server::port() const { return impl_->clients()->port(); }
 int Server::secure_port() const { return impl_->clients()->secure_port(); }
 size_t Server::connections() const { return impl_->clients()->open(); }
 size_t Server::secure_connections() const { return impl_->clients()->secure_open(); }
+size_t Server::plaintext_connections() const { return impl_->clients()->plaintext_open(); }
 
 }  // namespace pando::zookeeper

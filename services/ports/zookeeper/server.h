@@ -66,6 +66,7 @@ class Server {
   // Numbers of open connections.
   size_t connections() const;
   size_t secure_connections() const;
+  size_t plaintext_connections() const;  // those of connections() that do not use TLS
 
  private:
   class Impl;

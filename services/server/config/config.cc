@@ -33,6 +33,9 @@ void CompleteModuleOptions(Config* config) {
   if (ports.listens_to_zookeeper)
     zookeeper.plain.listen_address = ports.zookeeper.listen.ToString();
   if (ports.zookeeper_tls) zookeeper.secure = {ports.zookeeper_tls->ToString()};
+  api.tls_is_optional = config->tls_optional.client;
+  peer.tls_is_optional = config->tls_optional.peer;
+  zookeeper.plain_takes_tls = config->tls_optional.zookeeper;
 
   api::FitBuffers(config->tree_bytes_max, &api);
   zookeeper.tree_bytes_max = config->tree_bytes_max;

@@ -105,7 +105,15 @@ struct Config {
   std::vector<Address> join;  // peer addresses of the ensemble to join
   // For the client port and zookeeper_tls. Without a certificate, they do not use TLS.
   tls::Files client_tls;
-  tls::Files peer_tls;         // all three files, or none
+  tls::Files peer_tls;  // all three files, or none
+  // These ports take both TLS and plaintext. `zookeeper` is the port of --listen-zookeeper.
+  struct TlsOptional {
+    bool client = false;
+    bool peer = false;
+    bool http = false;
+    bool zookeeper = false;
+  };
+  TlsOptional tls_optional;
   std::string http_client_ca;  // CAs that HTTP clients need a certificate from; empty: any client
   base::LogFormat log_format{};
   base::Severity log_level{};

@@ -30,16 +30,31 @@ std::vector<std::string> FindUnencryptedPorts(const Config& config) {
   const auto add = [&](const char* flag, const Address& listen) {
     if (!IsLoopback(listen.host)) flags.push_back(absl::StrCat(flag, " ", listen.ToString()));
   };
-  if (!has_tls) add("--listen-client", ports.client.listen);
-  if (config.peer_tls.certificate.empty()) add("--listen-peer", ports.peer.listen);
-  if (!has_tls || !config.http_uses_tls) add("--listen-http", ports.http.listen);
+  const Config::TlsOptional& optional = config.tls_optional;
+  if (!has_tls || optional.client) add("--listen-client", ports.client.listen);
+  if (config.peer_tls.certificate.empty() || optional.peer) add("--listen-peer", ports.peer.listen);
+  if (!has_tls || !config.http_uses_tls || optional.http) add("--listen-http", ports.http.listen);
   // With --tls-client-ca, this port has a warning of its own.
   if (config.client_tls.ca.empty()) add("--listen-zookeeper", ports.zookeeper.listen);
   if (ports.zookeeper_admin) add("--listen-zookeeper-admin", *ports.zookeeper_admin);
   return flags;
 }
 
+void WarnOfOptionalCertificates(Config* config) {
+  const auto warn = [&](bool is_optional, const std::string& ca, const char* ca_flag,
+                        const char* port) {
+    if (!is_optional || ca.empty()) return;
+    config->warnings.push_back(absl::StrCat(ca_flag, " keeps nobody out while --tls-optional has ",
+                                            port, ": a caller without TLS needs no certificate"));
+  };
+  const Config::TlsOptional& optional = config->tls_optional;
+  warn(optional.client, config->client_tls.ca, "--tls-client-ca", "client");
+  warn(optional.peer, config->peer_tls.ca, "--peer-tls-ca", "peer");
+  warn(optional.http, config->http_client_ca, "--http-tls-client-ca", "http");
+}
+
 void WarnOfOpenPorts(Config* config) {
+  WarnOfOptionalCertificates(config);
   if (const std::vector<std::string> flags = FindUnencryptedPorts(*config); !flags.empty()) {
     config->warnings.push_back(absl::StrCat("other machines can reach this server without TLS (",
                                             absl::StrJoin(flags, ", "),
@@ -78,7 +93,8 @@ void WarnOfLikelyMistakes(ParsedFlags* parsed) {
   if (!config.client_tls.ca.empty() && !IsLoopback(config.ports.zookeeper.listen.host)) {
     warn("--tls-client-ca does not protect --listen-zookeeper ",
          config.ports.zookeeper.listen.ToString(),
-         ", which has no TLS: use --listen-zookeeper-tls");
+         config.tls_optional.zookeeper ? ", which also takes plaintext" : ", which has no TLS",
+         ": use --listen-zookeeper-tls");
   }
   // A rehearsal reports only how the server would differ from the ZooKeeper that it replaces.
   if (config.action != Config::Action::kRehearse) WarnOfOpenPorts(&config);

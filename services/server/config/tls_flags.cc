@@ -1,5 +1,6 @@
 // The flags for TLS: certificates, keys, and whom to trust.
 #include <algorithm>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -32,6 +33,52 @@ absl::Status SetJavaRules(std::string_view text, bool* to) {
   *to = text == "java";
   return *to || text == "openssl" ? absl::OkStatus()
                                   : InvalidValue(text, "must be openssl or java");
+}
+
+constexpr std::pair<std::string_view, bool Config::TlsOptional::*> kOptionalPorts[] = {
+    {"client", &Config::TlsOptional::client},
+    {"peer", &Config::TlsOptional::peer},
+    {"http", &Config::TlsOptional::http},
+    {"zookeeper", &Config::TlsOptional::zookeeper}};
+
+absl::Status SetTlsOptional(std::string_view text, Config::TlsOptional* to) {
+  if (text == "none") return absl::OkStatus();
+  PANDO_RETURN_IF_ERROR(CheckList(text));
+  for (const std::string_view name : base::SplitList(text)) {
+    const auto* const port =
+        std::ranges::find_if(kOptionalPorts, [&](const auto& one) { return one.first == name; });
+    if (port == std::end(kOptionalPorts)) {
+      return InvalidValue(text, "expected a list of client, peer, http and zookeeper, or none");
+    }
+    to->*port->second = true;
+  }
+  return absl::OkStatus();
+}
+
+std::string ShowTlsOptional(const Config::TlsOptional& optional) {
+  std::vector<std::string> names;
+  for (const auto& [name, field] : kOptionalPorts) {
+    if (optional.*field) names.emplace_back(name);
+  }
+  return SortedList(names);
+}
+
+absl::Status CheckTlsOptional(const Config& config) {
+  const Config::TlsOptional& optional = config.tls_optional;
+  if ((optional.client || optional.http || optional.zookeeper) &&
+      config.client_tls.certificate.empty()) {
+    return absl::InvalidArgumentError(
+        "--tls-optional with client, http or zookeeper requires --tls-cert and --tls-key");
+  }
+  if (optional.http && !config.http_uses_tls) {
+    return absl::InvalidArgumentError(
+        "--tls-optional with http cannot be used with --http-tls off");
+  }
+  if (optional.peer && config.peer_tls.certificate.empty()) {
+    return absl::InvalidArgumentError(
+        "--tls-optional with peer requires --peer-tls-cert, --peer-tls-key and --peer-tls-ca");
+  }
+  return absl::OkStatus();
 }
 
 }  // namespace
@@ -89,6 +136,13 @@ std::vector<Flag> TlsFlags(Config& config) {
        Bind(&config.peer.names, SetNames, [&] { return ItemCount(config.peer.names.size()); }),
        "Host names, or *.DOMAIN, of which a peer's certificate must have one. Without it, anyone "
        "with a certificate from --peer-tls-ca can act as a server"},
+      {"tls-optional", "PORT,…",
+       Bind(&config.tls_optional, SetTlsOptional,
+            [&] { return ShowTlsOptional(config.tls_optional); }),
+       "Ports that take both TLS and plaintext, to turn TLS on or off one server at a time: "
+       "client, "
+       "peer, http, zookeeper (that of --listen-zookeeper), or none. Plaintext needs no "
+       "certificate"},
   };
 }
 
@@ -113,6 +167,7 @@ absl::Status CheckTlsFlags(const Config& config) {
   if (config.ports.zookeeper_tls && client.certificate.empty()) {
     return absl::InvalidArgumentError("--listen-zookeeper-tls requires --tls-cert and --tls-key");
   }
+  PANDO_RETURN_IF_ERROR(CheckTlsOptional(config));
   const tls::Files& peer = config.peer_tls;
   const bool all = !peer.certificate.empty() && !peer.key.empty() && !peer.ca.empty();
   if (!config.peer.names.empty() && !all) {

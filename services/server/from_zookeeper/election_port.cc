@@ -35,7 +35,8 @@ absl::Status ElectionPort::Open() {
   auto responder = net::Responder::Start({.address = address->ToString(),
                                           .name = "takeover",
                                           .now = posix::Now,
-                                          .tls = tls(),
+                                          .tls = tls().source,
+                                          .tls_is_optional = config_.tls_optional.peer,
                                           .answer = answer});
   if (!responder.ok()) return responder.status();
   responder_ = *std::move(responder);
@@ -52,9 +53,9 @@ std::set<model::ServerId> ElectionPort::TakeCallers() {
   return std::exchange(callers_, {});
 }
 
-takeover::TlsSource ElectionPort::tls() const {
-  if (tls_ == nullptr) return nullptr;
-  return [this] { return tls_->current(); };
+takeover::CallerTls ElectionPort::tls() const {
+  if (tls_ == nullptr) return {};
+  return {.source = [this] { return tls_->current(); }, .is_optional = config_.tls_optional.peer};
 }
 
 absl::Status ElectionPort::CheckAcceptedBy(const takeover::Report& other) const {
@@ -85,8 +86,10 @@ net::Responder::Response ElectionPort::Answer(std::string_view bytes, X509* cert
     return {takeover::EncodeResponseHeader(report.size()) + report};
   }
   // A backup has the whole tree, so its reader must pass the checks of the peer port.
+  const bool is_plaintext =
+      tls_ == nullptr || (config_.tls_optional.peer && certificate == nullptr);
   const bool may_read =
-      caller != nullptr && (tls_ == nullptr || CheckCertificate(certificate, *caller).ok());
+      caller != nullptr && (is_plaintext || CheckCertificate(certificate, *caller).ok());
   const std::string path = dirs_.BackupPath(request->backup_key);
   std::error_code missing;
   const uint64_t size = std::filesystem::file_size(path, missing);

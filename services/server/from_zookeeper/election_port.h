@@ -40,7 +40,7 @@ class ElectionPort {
   void Publish(const takeover::Report& report) PANDO_EXCLUDES(mutex_);
   // Returns the members that have called this port since the previous TakeCallers.
   std::set<model::ServerId> TakeCallers() PANDO_EXCLUDES(mutex_);
-  takeover::TlsSource tls() const;
+  takeover::CallerTls tls() const;
   // Returns UNAUTHENTICATED if this server's certificate is not valid for the host by which `other`
   // knows it. If its own line has a wildcard, a server cannot find that out alone.
   absl::Status CheckAcceptedBy(const takeover::Report& other) const;

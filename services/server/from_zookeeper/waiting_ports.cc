@@ -53,12 +53,16 @@ absl::Status WaitingPorts::Open() {
     if (address) PANDO_RETURN_IF_ERROR(Listen(*address, {}, words));
     ports_.clear();
   }
-  if (config_.ports.listens_to_zookeeper)
-    PANDO_RETURN_IF_ERROR(Listen(config_.ports.zookeeper.listen, {}, words));
+  if (config_.ports.listens_to_zookeeper) {
+    const PortTls both = {.files = config_.client_tls, .is_optional = true};
+    PANDO_RETURN_IF_ERROR(Listen(config_.ports.zookeeper.listen,
+                                 config_.tls_optional.zookeeper ? both : PortTls(), words));
+  }
   if (config_.ports.zookeeper_tls)
-    PANDO_RETURN_IF_ERROR(Listen(*config_.ports.zookeeper_tls, config_.client_tls, words));
+    PANDO_RETURN_IF_ERROR(Listen(*config_.ports.zookeeper_tls, {config_.client_tls}, words));
   // This port shows no more than /readyz does, so it asks for the same certificates.
-  PANDO_RETURN_IF_ERROR(Listen(config_.ports.client.listen, config_.http_tls(), [this](auto) {
+  const PortTls client_tls = {config_.http_tls(), config_.tls_optional.client};
+  PANDO_RETURN_IF_ERROR(Listen(config_.ports.client.listen, client_tls, [this](auto) {
     return GoAwayWith("the server waits for the takeover from ZooKeeper: " + State());
   }));
   const auto tls = LoadOnce(config_.http_uses_tls ? config_.http_tls() : tls::Files());
@@ -75,8 +79,8 @@ absl::Status WaitingPorts::Open() {
   return absl::OkStatus();
 }
 
-absl::Status WaitingPorts::Listen(const Address& address, const tls::Files& files, Answer answer) {
-  const absl::StatusOr<net::TlsSockets::Source> tls = LoadOnce(files);
+absl::Status WaitingPorts::Listen(const Address& address, const PortTls& port_tls, Answer answer) {
+  const absl::StatusOr<net::TlsSockets::Source> tls = LoadOnce(port_tls.files);
   if (!tls.ok()) return tls.status();
   const auto respond = [answer = std::move(answer)](std::string_view input, X509*,
                                                     const auto& reply) {
@@ -88,6 +92,7 @@ absl::Status WaitingPorts::Listen(const Address& address, const tls::Files& file
                                      .name = "takeover",
                                      .now = posix::Now,
                                      .tls = *tls,
+                                     .tls_is_optional = port_tls.is_optional,
                                      .answer = respond});
   if (!port.ok()) {
     return absl::UnavailableError(

@@ -48,7 +48,13 @@ class WaitingPorts : private zookeeper::AdminCommands::Host {
   // An Answer gets the first bytes of a connection, and returns all that is sent back.
   using Answer = std::function<std::string(std::string_view request)>;
 
-  absl::Status Listen(const Address& address, const tls::Files& files, Answer answer);
+  // A port has TLS if it has `files` with a certificate.
+  struct PortTls {
+    tls::Files files;
+    bool is_optional = false;
+  };
+
+  absl::Status Listen(const Address& address, const PortTls& port_tls, Answer answer);
   std::string AnswerWord(std::string_view request);
   std::string State() const;
 

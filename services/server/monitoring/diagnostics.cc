@@ -79,9 +79,12 @@ Diagnostics::Diagnostics(const Config* config) : config_(*config) {
   const auto add = [this](const char* name, const Address& listen, bool authenticates) {
     ports_.push_back({name, listen, authenticates, FindReach(listen)});
   };
-  add("client", config_.ports.client.listen, required || has_client_ca);
-  if (config_.ports.listens_to_peers)
-    add("peer", config_.ports.peer.listen, !config_.peer_tls.certificate.empty());
+  add("client", config_.ports.client.listen,
+      required || (has_client_ca && !config_.tls_optional.client));
+  if (config_.ports.listens_to_peers) {
+    add("peer", config_.ports.peer.listen,
+        !config_.peer_tls.certificate.empty() && !config_.tls_optional.peer);
+  }
   if (config_.ports.listens_to_zookeeper)
     add("zookeeper", config_.ports.zookeeper.listen, required);
   if (config_.ports.zookeeper_tls)

@@ -10,6 +10,7 @@ absl::StatusOr<HttpPorts> StartHttpPorts(const Config& config, admin::HttpServer
                                          const CommandHandler& commands) {
   using zookeeper::CommandScope;
   HttpPorts ports;
+  options.tls_is_optional = config.tls_optional.http;
   const auto start = [&](const Address& address) {
     options.listen_address = address.ToString();
     const CommandScope scope =

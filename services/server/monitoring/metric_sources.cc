@@ -13,6 +13,8 @@ using admin::Family;
 void CollectPorts(const std::vector<PortStats>& ports, admin::Exposition* out) {
   using Reason = net::Refusals::Reason;
   Family& connections = out->Gauge("pando_connections", "Open connections, by port");
+  Family& plaintext = out->Gauge("pando_plaintext_connections",
+                                 "Open connections of clients that do not use TLS, by port");
   Family& refused =
       out->Counter("pando_connections_refused_total",
                    "Connections refused before their first request, by port and reason");
@@ -22,6 +24,7 @@ void CollectPorts(const std::vector<PortStats>& ports, admin::Exposition* out) {
   for (const PortStats& port : ports) {
     const std::string& name = port.refusals->port();
     if (port.connections) connections.Add(*port.connections, {{"port", name}});
+    if (port.plaintext_connections) plaintext.Add(*port.plaintext_connections, {{"port", name}});
     for (uint8_t i = 0; i < static_cast<uint8_t>(Reason::kEnd); ++i) {
       const auto reason = static_cast<Reason>(i);
       refused.Add(port.refusals->count(reason),

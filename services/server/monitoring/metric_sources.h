@@ -20,6 +20,8 @@ struct PortStats {
   // This is absent if the port does not count its connections.
   std::optional<size_t> connections;
   std::shared_ptr<const tls::Material> material;  // null if the port does not use TLS
+  // Only the ports of --listen-client and --listen-zookeeper count these.
+  std::optional<size_t> plaintext_connections = std::nullopt;
 };
 void CollectPorts(const std::vector<PortStats>& ports, admin::Exposition* out);
 

@@ -1,6 +1,6 @@
 // Serving shows whether this server serves clients, everywhere at once: in /readyz and the metrics,
 // in gRPC's health service, on the ZooKeeper port, and in the log. The decision itself is the
-// replica's (replica::Gauges::not_serving).
+// replica's (replica::Gauges::not_serving); only monitoring/tls_change.h can delay the first yes.
 //
 // Server owns this object. Only the thread that has the core's turn uses it, except for BeginStop.
 //

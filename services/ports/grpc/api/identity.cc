@@ -66,6 +66,7 @@ Error LogIn(const Options& options, std::string_view text, model::Identity* out,
 void AddCertificateIdentities(const CallContext& context, ServerState* server,
                               std::vector<model::Identity>* out) {
   const std::shared_ptr<const grpc::AuthContext> connection = context.auth_context();
+  if (connection == nullptr) return;
   std::optional<model::Identity> subject = CertificateIdentity(*connection);
   if (!subject) return;
   std::optional<model::Identity> in_java = server->java_subjects()->Find(*connection, subject->id);

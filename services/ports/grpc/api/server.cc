@@ -101,6 +101,7 @@ absl::StatusOr<std::unique_ptr<Server>> Server::Start(Options options, io::Inbox
   absl::StatusOr<std::unique_ptr<transport::Acceptor>> acceptor =
       transport::Acceptor::Listen({.address = o.listen_address,
                                    .tls = o.tls,
+                                   .tls_is_optional = o.tls_is_optional,
                                    .connections = o.connections,
                                    .now = o.now,
                                    .refusals = o.refusals});
@@ -156,6 +157,8 @@ io::Egress* Server::egress() { return parts_->state.loop(); }
 int Server::port() const { return parts_->acceptor->port(); }
 
 size_t Server::connections() const { return parts_->acceptor->connections(); }
+
+size_t Server::plaintext_connections() const { return parts_->acceptor->plaintext_connections(); }
 
 void Server::SetServing(bool serving) {
   const base::MutexLock lock(&parts_->serving_mutex);

@@ -44,6 +44,7 @@ struct AuditEntry {
 struct Options {
   std::string listen_address;           // HOST:PORT; port 0 picks a free one
   transport::ServerTls* tls = nullptr;  // null for plaintext; must outlive the server
+  bool tls_is_optional = false;         // with `tls`, the port also takes plaintext
   frontend::ConnectionLimit connections{10'000};
   net::Refusals* refusals = nullptr;  // counts rejected connections; must outlive the server
   model::ServerId server;
@@ -101,6 +102,8 @@ class Server {
   int port() const;
   // Number of open connections.
   size_t connections() const;
+  // Returns how many of them have begun without TLS.
+  size_t plaintext_connections() const;
 
   // Sets the status of grpc.health.v1.Health, which is not serving at first. A change to false ends
   // the open Pipelines, KeepAlives, waits for locks and observers of elections with UNAVAILABLE, so

@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <array>
 #include <asio.hpp>
+#include <atomic>
 #include <chrono>
 #include <optional>
 #include <thread>
@@ -17,7 +18,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/log.h"
-#include "net/first_byte.h"
+#include "net/detect_tls.h"
 #include "net/listener.h"
 #include "tls/openssl.h"
 #include "transport/close_hook.h"
@@ -69,21 +70,23 @@ class Acceptor::Core {
   }
 
   void AddTo(grpc::ServerBuilder* builder) {
-    CHECK(slots_.empty());
+    CHECK(plaintext_slot_ == nullptr && tls_slots_.empty());
     const auto add = [&](const std::shared_ptr<grpc::ServerCredentials>& credentials) {
-      slots_.push_back(builder->experimental().AddExternalConnectionAcceptor(
-          grpc::ServerBuilder::experimental_type::ExternalConnectionType::FROM_FD, credentials));
+      return builder->experimental().AddExternalConnectionAcceptor(
+          grpc::ServerBuilder::experimental_type::ExternalConnectionType::FROM_FD, credentials);
     };
-    if (options_.tls == nullptr) {
-      add(grpc::InsecureServerCredentials());
-    } else {
-      for (const auto& credentials : options_.tls->credentials()) add(credentials);
+    if (options_.tls == nullptr || options_.tls_is_optional) {
+      plaintext_slot_ = add(grpc::InsecureServerCredentials());
+    }
+    if (options_.tls == nullptr) return;
+    for (const auto& credentials : options_.tls->credentials()) {
+      tls_slots_.push_back(add(credentials));
     }
   }
 
   void Start() {
     CHECK(!thread_.joinable());
-    CHECK(!slots_.empty());
+    CHECK(plaintext_slot_ != nullptr || !tls_slots_.empty());
     if (!EnableReadQuantum()) {
       base::Log(
           base::Severity::kWarning,
@@ -106,6 +109,7 @@ class Acceptor::Core {
 
   int port() const { return port_; }
   size_t connections() const { return open_->size(); }
+  size_t plaintext_connections() const { return *plaintext_open_; }
   OpenConnections* open_connections() { return open_.get(); }
 
  private:
@@ -127,20 +131,19 @@ class Acceptor::Core {
     listener_->Hold(pause);
     const std::shared_ptr<Pending> pending(
         new Pending{open_.get(), id, std::move(caller), std::move(socket)});
-    net::PeekFirstByte(&pending->socket, [this, pending](std::optional<unsigned char> first) {
-      if (first) CheckFirstByte(pending, *first);
+    net::DetectTls(&pending->socket, [this, pending](std::optional<bool> speaks_tls) {
+      if (speaks_tls) OnFirstByte(pending, *speaks_tls);
     });
   }
 
-  void CheckFirstByte(const std::shared_ptr<Pending>& pending, unsigned char first) {
-    const bool speaks_tls = first == SSL3_RT_HANDSHAKE;
+  void OnFirstByte(const std::shared_ptr<Pending>& pending, bool speaks_tls) {
     if (!open_->OnFirstByte(pending->id)) {
       // The send buffer is empty, so this does not block.
       Error ignored;
       pending->socket.send(asio::buffer(speaks_tls ? TlsAlert() : GoAwayFrame()), 0, ignored);
       pending->socket.shutdown(tcp::socket::shutdown_send, ignored);
       Drain(pending);
-    } else if (options_.tls != nullptr && !speaks_tls) {
+    } else if (plaintext_slot_ == nullptr && !speaks_tls) {
       options_.refusals->Record(net::Refusals::Reason::kPlaintext, pending->caller,
                                 "the caller does not speak TLS, but this port requires it");
     } else if (options_.tls == nullptr && speaks_tls) {
@@ -148,7 +151,7 @@ class Acceptor::Core {
           net::Refusals::Reason::kTls, pending->caller,
           "the caller speaks TLS, but this port has no certificate configured");
     } else {
-      HandOver(pending.get());
+      HandOver(pending.get(), speaks_tls);
     }
   }
 
@@ -161,7 +164,7 @@ class Acceptor::Core {
                                     });
   }
 
-  void HandOver(Pending* pending) {
+  void HandOver(Pending* pending, bool speaks_tls) {
     Error error;
     pending->socket.set_option(tcp::no_delay(true), error);
     pending->socket.native_non_blocking(true, error);
@@ -169,16 +172,23 @@ class Acceptor::Core {
     if (error) return;
     fcntl(fd, F_SETFD, FD_CLOEXEC);
     const std::shared_ptr<Handshakes> handshakes =
-        options_.tls == nullptr ? nullptr : options_.tls->handshakes();
-    NotifyOnClose(fd, [open = open_, id = pending->id, handshakes, fd] {
-      if (handshakes != nullptr) handshakes->Forget(fd);
-      open->Remove(id);
-    });
+        speaks_tls ? options_.tls->handshakes() : nullptr;
+    if (!speaks_tls) ++*plaintext_open_;
+    NotifyOnClose(fd,
+                  [open = open_, plaintext = plaintext_open_, id = pending->id, handshakes, fd] {
+                    if (handshakes != nullptr) {
+                      handshakes->Forget(fd);
+                    } else {
+                      --*plaintext;
+                    }
+                    open->Remove(id);
+                  });
     AcceptorSlot::NewConnectionParameters parameters;
     parameters.listener_fd = listener_->descriptor();  // newer versions of gRPC insist on it
     parameters.fd = fd;
-    slots_.at(handshakes == nullptr ? 0 : handshakes->Begin(fd, pending->caller))
-        ->HandleNewConnection(&parameters);
+    AcceptorSlot& slot =
+        speaks_tls ? *tls_slots_.at(handshakes->Begin(fd, pending->caller)) : *plaintext_slot_;
+    slot.HandleNewConnection(&parameters);
   }
 
   void SweepLater() {
@@ -191,14 +201,18 @@ class Acceptor::Core {
   }
 
   const Options options_;
-  // This is shared, because gRPC may close a socket after the acceptor is gone.
+  // These two are shared, because gRPC may close a socket after the acceptor is gone.
   const std::shared_ptr<OpenConnections> open_ =
       std::make_shared<OpenConnections>(options_.connections, options_.refusals);
+  const std::shared_ptr<std::atomic<size_t>> plaintext_open_ =
+      std::make_shared<std::atomic<size_t>>(0);
   std::array<char, 2048> discarded_{};
   asio::io_context context_{1};
   asio::steady_timer sweep_{context_};
   std::unique_ptr<net::Listener> listener_;
-  std::vector<std::unique_ptr<AcceptorSlot>> slots_;  // one for each of ServerTls::credentials()
+  std::unique_ptr<AcceptorSlot> plaintext_slot_;  // null if the port requires TLS
+  std::vector<std::unique_ptr<AcceptorSlot>>
+      tls_slots_;  // one for each of ServerTls::credentials()
   int port_ = 0;
   std::thread thread_;
 };
@@ -223,6 +237,8 @@ void Acceptor::Stop() { core_->Stop(); }
 int Acceptor::port() const { return core_->port(); }
 
 size_t Acceptor::connections() const { return core_->connections(); }
+
+size_t Acceptor::plaintext_connections() const { return core_->plaintext_connections(); }
 
 OpenConnections* Acceptor::open_connections() { return core_->open_connections(); }
 

@@ -30,6 +30,7 @@ class Acceptor {
   struct Options {
     std::string address;       // HOST:PORT; port 0 picks a free one
     ServerTls* tls = nullptr;  // null for plaintext; must outlive the acceptor and the gRPC server
+    bool tls_is_optional = false;  // with `tls`, the port also takes plaintext
     frontend::ConnectionLimit connections{1};
     std::function<base::Instant()> now;
     net::Refusals* refusals = nullptr;  // must outlive the acceptor; also names the port
@@ -52,6 +53,8 @@ class Acceptor {
   int port() const;
   // Number of open connections.
   size_t connections() const;
+  // Returns how many of them have begun without TLS.
+  size_t plaintext_connections() const;
   // For the check of each call. Valid as long as the acceptor.
   OpenConnections* open_connections();
 

@@ -123,6 +123,7 @@ absl::StatusOr<std::unique_ptr<HttpServer>> HttpServer::Start(Options options) {
        .name = options.refusals->port(),
        .now = options.now,
        .tls = options.tls,
+       .tls_is_optional = options.tls_is_optional,
        .refusals = options.refusals,
        .connections_max = options.connections_max,
        .request_time = kHttpRequestTime,

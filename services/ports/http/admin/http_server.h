@@ -59,6 +59,7 @@ class HttpServer {
     // The certificate to present, read at each connection. With a CA, clients must present a
     // certificate that it issued. Null: plaintext.
     std::function<std::shared_ptr<const tls::Material>()> tls;
+    bool tls_is_optional = false;  // with `tls`, the port also takes plaintext
     // GET /commands/`name`, and /commands with "". Must not block. `reply` is called at most
     // once, from any thread, while the server exists. Null: 404.
     std::function<void(const std::string& name, Reply reply)> commands;

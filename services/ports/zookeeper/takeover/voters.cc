@@ -176,11 +176,21 @@ struct Voters::State {
       voter->retry_at = answers[id].ok() ? Clock::now() : Clock::now() + kRetryInterval;
       answers[id] = status.ok() ? ReportOf(id, voter->received) : status;
     };
-    std::make_shared<Call>(&context, Request{self}, collect, note)->Start(voter->address, tls);
+    StartCall(voter->address, Request{self}, collect, note);
+  }
+
+  // A call that ends with NotAPandod has given nothing to `sink`, so it can be repeated.
+  void StartCall(const base::Address& address, const Request& request, const Sink& sink,
+                 const Call::Done& done) {
+    const auto fall_back = [this, address, request, sink, done](const absl::Status& status) {
+      if (!tls.is_optional || !absl::IsUnimplemented(status)) return done(status);
+      std::make_shared<Call>(&context, request, sink, done)->Start(address, nullptr);
+    };
+    std::make_shared<Call>(&context, request, sink, fall_back)->Start(address, tls.source);
   }
 
   model::ServerId self;
-  TlsSource tls;
+  CallerTls tls;
   std::map<model::ServerId, Voter> voters;
   Answers answers;
   asio::io_context context{1};
@@ -188,7 +198,7 @@ struct Voters::State {
 };
 
 Voters::Voters(model::ServerId self, const std::map<model::ServerId, base::Address>& others,
-               TlsSource tls)
+               CallerTls tls)
     : state_(std::make_unique<State>()) {
   state_->self = self;
   state_->tls = std::move(tls);
@@ -213,9 +223,8 @@ const Voters::Answers& Voters::Poll(base::Duration duration,
 
 absl::Status Voters::Fetch(model::ServerId from, uint64_t backup_key, const Sink& sink) {
   std::optional<absl::Status> result;
-  std::make_shared<Call>(&state_->context, Request{state_->self, backup_key}, sink,
-                         [&](const absl::Status& status) { result = status; })
-      ->Start(state_->voters.at(from).address, state_->tls);
+  state_->StartCall(state_->voters.at(from).address, Request{state_->self, backup_key}, sink,
+                    [&](const absl::Status& status) { result = status; });
   while (!result) state_->context.run_one();
   return *result;
 }

@@ -21,6 +21,12 @@ namespace pando::takeover {
 
 using TlsSource = std::function<std::shared_ptr<const tls::Material>()>;  // null: plaintext
 
+struct CallerTls {
+  TlsSource source;
+  // If this is true, a voter that closes a connection with TLS is called again without it.
+  bool is_optional = false;
+};
+
 class Voters {
  public:
   using Sink = std::function<absl::Status(std::string_view bytes)>;
@@ -32,7 +38,7 @@ class Voters {
   using Answers = std::map<model::ServerId, absl::StatusOr<Report>>;
 
   Voters(model::ServerId self, const std::map<model::ServerId, base::Address>& others,
-         TlsSource tls);
+         CallerTls tls);
   ~Voters();
 
   // Asks for reports, and collects answers for `duration`. A voter that has not answered is asked
