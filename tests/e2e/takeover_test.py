@@ -182,6 +182,31 @@ class Ensembles(Case):
             machine.replace()
         self.assert_serve_the_tree(first, second)
 
+    def test_port_unification_is_carried_at_each_of_zookeepers_steps(self):
+        certs = Certs(self.folder / "certs")
+        stores = [f"ssl.{side}{line}" for side in ("", "quorum.") for line in (
+            f"keyStore.location={certs.pkcs12('server', 'hush')}", "keyStore.password=hush",
+            f"trustStore.location={certs.path('ca.crt')}")]
+        for name, first_lines, second_lines in (
+                ("first", ["portUnification=true"], []),
+                ("last", ["sslQuorum=true"], ["sslQuorum=true", "portUnification=true"])):
+            with self.subTest(name):
+                first, second, _ = self.site(*stores, name=name).machines
+                first.configure(*first_lines, "client.portUnification=true")
+                second.configure(*second_lines)
+                # One server has to fetch the data of the other.
+                drop_last_writes(first)
+                first.replace()
+                with socket.create_connection((first.host, first.ports[3]), 20) as plain, \
+                        certs.https("client").wrap_socket(plain, server_hostname=first.host) as tls:
+                    tls.sendall(b"ruok")
+                    self.assertEqual(tls.recv(4), b"imok")
+                second.replace()
+                self.assert_serve_the_tree(first, second)
+                with contextlib.closing(zk.Client(first, tls=certs.https("client"))) as client:
+                    client.connect()
+                    self.assertIn("x509:CN=client,O=Pando try-out", client.who_am_i())
+
 
 class OneServer(Case, DoctorCase):
     def test_the_move_is_reversible_until_it_is_final(self):

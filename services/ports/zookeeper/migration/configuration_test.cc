@@ -179,12 +179,37 @@ TEST_F(ConfigurationTest, CarriesTlsWithoutShowingPasswords) {
               ElementsAre(Pair("secureClientPort", HasSubstr("clients with TLS cannot connect"))));
 }
 
+TEST_F(ConfigurationTest, CarriesPortUnification) {
+  const std::string ensemble = "clientPort=1\nserver.1=a:2:3\nserver.2=b:2:3\n";
+  const std::string stores = ensemble +
+                             "ssl.keyStore.location=own.pem\nssl.trustStore.location=ca.pem\n"
+                             "ssl.quorum.keyStore.location=peer.pem\n"
+                             "ssl.quorum.trustStore.location=ca.pem\n";
+  EXPECT_THAT(Settings(stores + "portUnification=true\nclient.portUnification=true"),
+              AllOf(IsSupersetOf(Strings{{"tls-optional", "zookeeper,peer"},
+                                         {"tls-cert", "own.pem"},
+                                         {"peer-tls-cert", "peer.pem"}}),
+                    Not(Contains(Key("listen-zookeeper-tls")))));
+  EXPECT_THAT(result_.replaced.differences, IsEmpty());
+  EXPECT_THAT(Settings(stores + "portUnification=true\nsslQuorum=true"),
+              Contains(Pair("tls-optional", "peer")));
+  EXPECT_TRUE(result_.replaced.has_open_quorum_port);
+  // Plaintext must not become a way around SASL.
+  EXPECT_THAT(
+      Settings(stores + "portUnification=true\nsslQuorum=true\nquorum.auth.enableSasl=true"),
+      AllOf(Contains(Key("peer-tls-cert")), Not(Contains(Key("tls-optional")))));
+  // Without stores, ZooKeeper's servers have used no TLS either.
+  EXPECT_THAT(Differences(ensemble + "portUnification=true"), IsEmpty());
+  EXPECT_THAT(Differences(ensemble + "client.portUnification=true"),
+              ElementsAre(Pair("client.portUnification", HasSubstr("a store is missing"))));
+}
+
 TEST_F(ConfigurationTest, TellsNoticeableSettingsFromHarmlessOnes) {
   for (const std::string line :
        {"skipACL=yes", "localSessionsEnabled=true", "authProvider.1=com.example.Ldap",
-        "ssl.crl=true", "client.portUnification=true", "admin.forceHttps=true",
-        "quorum.auth.enableSasl=true", "ssl.ofTomorrow=1", "newAuthMode=x",
-        "ssl.enabledProtocols=TLSv1.3", "DigestAuthenticationProvider.digestAlg=MD5", "weight.1=2",
+        "ssl.crl=true", "admin.forceHttps=true", "quorum.auth.enableSasl=true", "ssl.ofTomorrow=1",
+        "newAuthMode=x", "ssl.enabledProtocols=TLSv1.3",
+        "DigestAuthenticationProvider.digestAlg=MD5", "weight.1=2",
         "metricsProvider.className=com.example.Statsd"}) {
     EXPECT_THAT(Differences(line), ElementsAre(Key(line.substr(0, line.find('=')))));
   }

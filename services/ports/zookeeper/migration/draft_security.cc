@@ -70,25 +70,29 @@ bool ConvertStores(const std::string& keys, const std::string& flags, const std:
   return true;
 }
 
-// Returns whether clients present certificates.
-bool ConvertClientTls(Draft* draft) {
+// Returns whether clients present certificates. Adds to the ports of tls-optional.
+bool ConvertClientTls(Draft* draft, std::vector<std::string>* optional_ports) {
   ZooConfig& from = draft->from;
   const std::optional<base::Address> port =
       from.TakeAddress("secureClientPortAddress", "secureClientPort");
   draft->to.replaced.secure_client = port;
-  if (!port) return false;
+  const bool is_unified =
+      draft->TakeJavaBoolean("client.portUnification") && draft->to.replaced.client;
+  if (!port && !is_unified) return false;
   const bool wanted = HasValue(from, "ssl.clientAuth", "want");
   const bool required = !wanted && !HasValue(from, "ssl.clientAuth", "none");
   if (!ConvertStores("ssl.", "tls-", required ? "tls-client-ca" : "", draft)) {
-    draft->Differs("secureClientPort",
+    draft->Differs(port ? "secureClientPort" : "client.portUnification",
                    absl::StrCat("clients with TLS cannot connect: a store is missing, or is not "
                                 "PEM, JKS or PKCS #12. Set tls-cert, tls-key, ",
                                 required ? "tls-client-ca, " : "",
-                                "and listen-zookeeper-tls = ", port->ToString()),
-                   "listen-zookeeper-tls");
+                                port ? "and listen-zookeeper-tls = " + port->ToString()
+                                     : "and tls-optional = zookeeper"),
+                   port ? "listen-zookeeper-tls" : "tls-optional");
     return false;
   }
-  draft->Set("listen-zookeeper-tls", port->ToString());
+  if (port) draft->Set("listen-zookeeper-tls", port->ToString());
+  if (is_unified) optional_ports->emplace_back("zookeeper");
   if (required) draft->Set("tls-client-rules", "java");
   if (draft->has_http_clients) draft->Set("http-tls", "off");
   draft->Warn(absl::StrCat("tls-cert also turns on TLS for listen-client",
@@ -103,12 +107,17 @@ bool ConvertClientTls(Draft* draft) {
   return required;
 }
 
-void ConvertPeerProtection(Draft* draft) {
+// Adds to the ports of tls-optional.
+void ConvertPeerProtection(Draft* draft, std::vector<std::string>* optional_ports) {
   ZooConfig& from = draft->from;
   const bool tls = from.TakeFlag("sslQuorum");
   const bool sasl = HasValue(from, "quorum.auth.enableSasl", "true");
-  draft->to.replaced.has_open_quorum_port = !draft->is_standalone && !tls && !sasl;
-  if (tls && ConvertStores("ssl.quorum.", "peer-tls-", "peer-tls-ca", draft)) {
+  // With SASL, ZooKeeper authenticates the servers that call without TLS. Pando could not, so it
+  // must not take such calls.
+  const bool is_unified = !sasl && !draft->is_standalone && from.TakeFlag("portUnification");
+  draft->to.replaced.has_open_quorum_port = !draft->is_standalone && !sasl && (!tls || is_unified);
+  if ((tls || is_unified) && ConvertStores("ssl.quorum.", "peer-tls-", "peer-tls-ca", draft)) {
+    if (is_unified) optional_ports->emplace_back("peer");
     if (!from.TakeFlag("ssl.quorum.hostnameVerification", /*if_missing=*/true)) {
       draft->Set("peer-tls-verify-hosts", "off");
     }
@@ -117,6 +126,9 @@ void ConvertPeerProtection(Draft* draft) {
                    "the servers do not authenticate each other until you set peer-tls-cert, "
                    "peer-tls-key and peer-tls-ca",
                    "peer-tls-cert");
+  } else if (is_unified) {
+    draft->omitted["portUnification"] =
+        "the servers use no TLS, because a store is missing or is not PEM, JKS or PKCS #12";
   }
 }
 
@@ -243,8 +255,10 @@ void ConvertRequiredSchemes(bool has_certificates, Draft* draft) {
 }  // namespace
 
 void ConvertSecurity(Draft* draft) {
-  const bool has_certificates = ConvertClientTls(draft);
-  ConvertPeerProtection(draft);
+  std::vector<std::string> optional_ports;
+  const bool has_certificates = ConvertClientTls(draft, &optional_ports);
+  ConvertPeerProtection(draft, &optional_ports);
+  if (!optional_ports.empty()) draft->Set("tls-optional", absl::StrJoin(optional_ports, ","));
   ConvertDigests(draft);
   ConvertSasl(draft);
   ConvertRequiredSchemes(has_certificates, draft);

@@ -27,20 +27,11 @@ constexpr const char* kOptionVariables[] = {"JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIO
                                             "KAFKA_OPTS",        "SERVER_JVMFLAGS",  "JVMFLAGS",
                                             "_JAVA_OPTIONS"};
 // ZooKeeper reads keys that begin like these only from zoo.cfg.
-constexpr std::string_view kOnlyInZooCfg[] = {"dataDir",
-                                              "dataLogDir",
-                                              "clientPort",
-                                              "secureClientPort",
-                                              "tickTime",
-                                              "minSessionTimeout",
-                                              "maxSessionTimeout",
-                                              "maxClientCnxns",
-                                              "server.",
-                                              "dynamicConfigFile",
-                                              "reconfigEnabled",
-                                              "sslQuorum",
-                                              "quorumListenOnAllIPs",
-                                              "metricsProvider."};
+constexpr std::string_view kOnlyInZooCfg[] = {
+    "dataDir",         "dataLogDir",           "clientPort",        "secureClientPort",
+    "tickTime",        "minSessionTimeout",    "maxSessionTimeout", "maxClientCnxns",
+    "server.",         "dynamicConfigFile",    "reconfigEnabled",   "sslQuorum",
+    "portUnification", "quorumListenOnAllIPs", "metricsProvider."};
 // ZooKeeper's only system properties that do not begin with "zookeeper.".
 constexpr std::string_view kUnprefixed[] = {"jute.",  "znode.",         "readonlymode.",
                                             "fsync.", "java.security.", "java.net.preferIPv4Stack"};

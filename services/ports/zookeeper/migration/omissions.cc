@@ -49,8 +49,6 @@ constexpr NoticeableSetting kNoticeableSettings[] = {
     {"SASLAuthenticationProvider.superPassword", "", "it needs ZooKeeper's JAAS file"},
     {"X509AuthenticationProvider.superUser", "",
      "name it in admin-identity; only super-digest and sasl-super-users bypass ACLs"},
-    {"client.portUnification", "false",
-     "a port of Pando has either TLS or plain text: listen-zookeeper-tls"},
     {"ssl.crl", "false",
      "Pando does not download revocation lists: name their file in tls-client-crl",
      "tls-client-crl"},
@@ -124,7 +122,9 @@ constexpr Reason kOmissionReasons[] = {
      "kerberos.canonicalizeHostNames",
      "it is a setting of ZooKeeper's clients"},
     {"quorum.auth.*", "servers of Pando authenticate each other with certificates: peer-tls-cert"},
-    {"portUnification", "the servers of Pando use TLS with each other always, or never"},
+    {"portUnification",
+     "it is not carried for a standalone server, nor with SASL between servers, where a caller "
+     "without TLS would not be authenticated"},
     {"ssl.quorum.keyStore.* ssl.quorum.trustStore.* ssl.quorum.hostnameVerification "
      "ssl.quorum.clientHostnameVerification ssl.quorum.clientAuth ssl.quorum.allowReverseDnsLookup "
      "ssl.quorum.handshakeDetectionTimeoutMillis sslQuorumReloadCertFiles",
@@ -147,7 +147,8 @@ constexpr Reason kOmissionReasons[] = {
 constexpr std::string_view kCarriedKeys[] = {
     "clientPort",        "clientPortAddress",      "secureClientPort", "tickTime",
     "minSessionTimeout", "maxSessionTimeout",      "reconfigEnabled",  "dynamicConfigFile",
-    "jute.maxbuffer",    "4lw.commands.whitelist", "sslQuorum",        "superUser"};
+    "jute.maxbuffer",    "4lw.commands.whitelist", "sslQuorum",        "superUser",
+    "portUnification",   "client.portUnification"};
 
 constexpr const char* kSecurityWords[] = {
     "acl",      "auth", "cert",  "cipher", "digest",    "jaas", "kerberos", "keystore", "krb5",
