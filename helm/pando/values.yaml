@@ -85,10 +85,13 @@ serviceAccount:
   # Mount its token into the servers' pods.
   automountToken: false
 
-# TLS on all ports. Enable it at installation: servers with and without TLS cannot communicate.
+# TLS on all ports.
 # docs/kubernetes.md lists the names for which the certificate must be valid.
 tls:
   enabled: false
+  # All ports also take plaintext, from anyone. Set it for the upgrade that enables TLS, and remove it in
+  # the next one (docs/kubernetes.md).
+  optional: false
   # Require client certificates that are signed by the CA.
   clientCertificates: true
   # Secret with tls.crt, tls.key and ca.crt. If empty, cert-manager creates it, or, without cert-manager,

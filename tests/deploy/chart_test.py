@@ -567,6 +567,18 @@ class Tls(unittest.TestCase):
             {"tls": {"enabled": True, "clientCertificates": False}})))
         self.assertNotIn("PANDO_TLS_CLIENT_CA", env)
 
+    def test_while_tls_is_optional_only_the_servers_use_it(self):
+        values = {"tls": {"enabled": True, "optional": True}, "zookeeper": {"enabled": True},
+                  "service": {"ports": {"zookeeper": 7403}}, "extraArgs": ["--log-level=debug"]}
+        docs = documents(render(values))
+        container, env = self.environment(docs)
+        self.assertEqual(env["PANDO_TLS_OPTIONAL"], "client,peer,http,zookeeper")
+        self.assertEqual(env["PANDO_LISTEN_ZOOKEEPER"], "0.0.0.0:7403")
+        self.assertEqual(container["args"][1:],
+                         ["start", "--tls-cert=/etc/pando/tls/tls.crt",
+                          "--tls-key=/etc/pando/tls/tls.key", "--log-level=debug"])
+        self.assertNotRegex(str(docs), "PANDO_TLS_(CA|CERT|KEY|SERVER_NAME)")
+
     def test_the_certificate_is_valid_for_every_name_in_use(self):
         values = {"tls": {"enabled": True, "certManager": {"enabled": True}}}
         docs = documents(render(values, "my-release", "apps"))

@@ -121,6 +121,8 @@ class Refusals(unittest.TestCase):
         self.check({
             "tls.certManager.enabled=true": "needs tls.enabled",
             "tls.existingSecret=mine": "needs tls.enabled",
+            "tls.optional=true": "needs tls.enabled",
+            "tls.enabled=true,tls.optional=true,zookeeper.enabled=true": "service.ports.zookeeper",
             "tls.extraNames={a}": "needs tls.enabled",
             "tls.enabled=true,tls.existingSecret=mine,tls.extraNames={a}": "not tls.existingSecret",
             "tls.enabled=true,tls.certManager.issuer.name=mine": "needs tls.certManager.enabled",

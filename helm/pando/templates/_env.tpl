@@ -69,7 +69,7 @@
 - name: PANDO_ADVERTISE_HTTP
   value: $(POD_NAME).{{ include "pando.podDomain" . }}:7402
 {{- if .Values.zookeeper.enabled }}
-- name: PANDO_LISTEN_ZOOKEEPER{{ if .Values.tls.enabled }}_TLS{{ end }}
+- name: PANDO_LISTEN_ZOOKEEPER{{ if include "pando.requiresTls" . }}_TLS{{ end }}
   value: 0.0.0.0:{{ include "pando.zookeeperPort" . }}
 {{- end }}
 {{- with include "pando.cliEnv" . | trim }}
@@ -79,6 +79,10 @@
 {{- if .Values.tls.clientCertificates }}
 - name: PANDO_TLS_CLIENT_CA
   value: /etc/pando/tls/ca.crt
+{{- end }}
+{{- if .Values.tls.optional }}
+- name: PANDO_TLS_OPTIONAL
+  value: client,peer,http,zookeeper
 {{- end }}
 - name: PANDO_PEER_TLS_CA
   value: /etc/pando/tls/ca.crt

@@ -223,9 +223,14 @@ resources:
 {{- end }}
 {{- end -}}
 
-{{/* Port for ZooKeeper clients: only with TLS if the other ports have it. */}}
+{{/* Not empty if the servers refuse plaintext. */}}
+{{- define "pando.requiresTls" -}}
+{{ if and .Values.tls.enabled (not .Values.tls.optional) }}true{{ end }}
+{{- end -}}
+
+{{/* Port for ZooKeeper clients: only with TLS if the other ports require it. */}}
 {{- define "pando.zookeeperPort" -}}
-{{ .Values.tls.enabled | ternary 7404 7403 }}
+{{ include "pando.requiresTls" . | empty | ternary 7403 7404 }}
 {{- end -}}
 
 {{/* Ports of the Service for clients. */}}
@@ -237,9 +242,10 @@ resources:
 {{- end -}}
 
 {{/* Variables, mounts and volumes with which `pando` in a pod can connect and administer. It presents the servers' certificate, and
-expects the name of the client Service, for which every server's certificate is valid. Each may be empty. */}}
+expects the name of the client Service, for which every server's certificate is valid. Each may be empty. While TLS is
+optional, `pando` does not use it, because some servers may not have it yet. */}}
 {{- define "pando.cliEnv" -}}
-{{- if .Values.tls.enabled -}}
+{{- if include "pando.requiresTls" . -}}
 - name: PANDO_TLS_CA
   value: /etc/pando/tls/ca.crt
 - name: PANDO_TLS_CERT

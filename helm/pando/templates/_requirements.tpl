@@ -15,6 +15,9 @@
 {{- $missing := list -}}
 {{- range list
   (list $tls.existingSecret "tls.existingSecret" $tls.enabled "tls.enabled=true")
+  (list $tls.optional "tls.optional" $tls.enabled "tls.enabled=true")
+  (list $tls.optional "tls.optional" (not (include "pando.hasOldImage" .)) "an image.tag of 0.4.0 or later")
+  (list (and $tls.optional .Values.zookeeper.enabled) "tls.optional with zookeeper.enabled" ($service.ports).zookeeper "service.ports.zookeeper, such as 7403, or the Service's port would change when TLS is required")
   (list $tls.certManager.enabled "tls.certManager.enabled" $tls.enabled "tls.enabled=true")
   (list $ownIssuer "tls.certManager.issuer" (or $tls.certManager.enabled $tls.existingSecret) "tls.certManager.enabled=true")
   (list $tls.extraNames "tls.extraNames" $tls.enabled "tls.enabled=true")

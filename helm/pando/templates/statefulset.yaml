@@ -96,7 +96,9 @@ spec:
           args:
             - |
               {{- include "pando.script" (list . "files/start.sh" 14) }}
-            {{- with .Values.extraArgs }}
+            {{- /* As variables, these two would also make `pando` in the pod use TLS. */}}
+            {{- $certificate := list "--tls-cert=/etc/pando/tls/tls.crt" "--tls-key=/etc/pando/tls/tls.key" }}
+            {{- with concat (.Values.tls.optional | default false | ternary $certificate list) (.Values.extraArgs | default list) }}
             - start
             {{- toYaml . | nindent 12 }}
             {{- end }}
