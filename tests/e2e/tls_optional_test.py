@@ -253,6 +253,26 @@ class StepsTooEarly(Case):
         ensemble.servers[1].enter(OPTIONAL).wait_ready()
 
 
+class Snapshots(Case):
+    def test_a_snapshot_reaches_a_server_without_tls(self):
+        ensemble = self.ensemble(OPTIONAL, flags=["--snapshot-interval=1s",
+                                                  "--wal-segment-bytes=1MiB"])
+        leader = ensemble.servers[1]
+        # This is more than the 16 MiB of the log that stay in memory.
+        value = self.folder / "value"
+        value.write_bytes(bytes(1_000_000))
+        for number in range(20):
+            leader.pando("create", f"/n{number}", "--file", value)
+        for number in range(2):
+            taken = leader.metrics()["pando_store_snapshots_total"]
+            leader.pando("create", f"/last-{number}")
+            harness.wait_until(lambda t=taken: leader.metrics()["pando_store_snapshots_total"] > t,
+                               60, "a snapshot")
+        joiner = ensemble.servers[2] = ensemble.make(2, f"--join=127.0.0.1:{leader.ports[1]}")
+        joiner.start()
+        self.assertGreater(joiner.metrics()["pando_peer_snapshot_received_bytes_total"], 20_000_000)
+
+
 class OneServer(Case):
     def optional_server(self, *flags):
         return self.ensemble(OPTIONAL, flags=flags).servers[1]
