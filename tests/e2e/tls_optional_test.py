@@ -194,8 +194,8 @@ class UnderLoad(Case):
         for writer in writers:
             writer.result()
         names = {name.strip("/") for name in ensemble.pando("ls", "/").stdout.split()}
-        self.assertEqual({"of-zookeeper", *acknowledged["zookeeper"], *acknowledged["grpc"]} - names,
-                         set())
+        expected = {"of-zookeeper", *acknowledged["zookeeper"], *acknowledged["grpc"]}
+        self.assertEqual(expected - names, set())
 
 
 class StepsTooEarly(Case):

@@ -19,7 +19,6 @@
 #include <string_view>
 #include <vector>
 
-#include "model/ids.h"
 #include "peer/grpc_peers.h"
 
 namespace pando::server {
