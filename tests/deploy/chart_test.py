@@ -338,7 +338,7 @@ class Values(unittest.TestCase):
         other["objectStorage"]["workloadIdentity"] = True
         other["networkPolicy"]["enabled"] = False
         other["backup"]["persistence"]["existingClaim"] = "mine"
-        other["tls"]["existingSecret"] = "mine"
+        other["tls"].update(existingSecret="mine", optional=True)
         other["serviceAccount"].update(create=False, automountToken=True)
         other["podSecurityContext"] = {
             "runAsNonRoot": False, "runAsUser": 1, "runAsGroup": 1, "fsGroup": 1,
@@ -361,6 +361,7 @@ class Values(unittest.TestCase):
             "objectStorage": {"endpoint": "https://mine", "existingSecret": "mine"}})
         # What must change together with a value.
         together = {"tls.existingSecret": {"tls": {"certManager": {"enabled": False}}},
+                    "tls.optional": {"service": {"ports": {"zookeeper": 7403}}},
                     "tls.enabled": {"tls": {"certManager": {"enabled": False}}},
                     "console.enabled": {"console": {"ingress": {"enabled": False}}},
                     "objectStorage.workloadIdentity": {"objectStorage": {"existingSecret": ""}}}
