@@ -21,6 +21,7 @@
 #include "from_zookeeper/member_lines.h"
 #include "model/lineage.h"
 #include "model/memory.h"
+#include "model/upgrade_hold.h"
 #include "monitoring/metric_sources.h"
 #include "monitoring/tls_change.h"
 #include "posix/clock.h"
@@ -414,7 +415,7 @@ replica::Options Server::ReplicaOptions() const {
   if (!config_.advertises_zookeeper.has_value() && member.zookeeper_address.empty()) {
     options.zookeeper_address_if_others_publish = config_.ports.zookeeper.advertise.ToString();
   }
-  member.version_min = kMachineVersionMin;
+  member.version_min = config_.holds_upgrades ? model::kVersionMinOfHolder : kMachineVersionMin;
   member.version_max = kMachineVersionMax;
   for (const InitialMember& initial : config_.initial_cluster) {
     model::Member other;

@@ -14,8 +14,8 @@ from harness.doctor import DoctorCase
 
 # What depends on the machine that runs the test.
 MACHINE = "disk-speed,disk-space"
-HTTP_CHECKS = ["serving", "disk-speed", "disk-space", "damage", "memory", "files", "clocks",
-               "settings", "certificates", "access", "backups", "move"]
+HTTP_CHECKS = ["upgrade", "serving", "disk-speed", "disk-space", "damage", "memory", "files",
+               "clocks", "settings", "certificates", "access", "backups", "move"]
 SOON = "--timeout=1s"
 
 
@@ -28,8 +28,9 @@ class Ensembles(DoctorCase):
                                     "--skip", f"{MACHINE},cluster-id,sessions")
         self.assertEqual((report["findings"], report["unchecked"]), ([], []))
         self.assertEqual(report["passed"], [
-            "members", "lag", "versions", "serving", "damage", "memory", "files", "clocks",
-            "settings", "certificates", "access", "backups", "move", "sequences", "namespaces"])
+            "members", "lag", "versions", "upgrade", "serving", "damage", "memory", "files",
+            "clocks", "settings", "certificates", "access", "backups", "move", "sequences",
+            "namespaces"])
 
         first, second = ensemble.followers()
         first.kill()
@@ -391,7 +392,7 @@ class Catalogue(unittest.TestCase):
         tests = read("tests/e2e/doctor_test.py", "tests/e2e/health_test.py",
                      "tests/e2e/recover_quorum_test.py", "tests/e2e/takeover_test.py",
                      "tests/e2e/repair_test.py", "tests/e2e/move_quorum_test.py",
-                     "tests/doctor/*_test.py")
+                     "tests/doctor/*_test.py", "tests/promises/held_upgrade_test.py")
         self.assertEqual({code for code in codes if f'"{code}": [' not in tests}, set())
 
 

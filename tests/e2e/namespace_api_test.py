@@ -91,7 +91,7 @@ FOR_ADMINISTRATORS = {
     "ClusterService/ListMembers", "ClusterService/AddMember", "ClusterService/PromoteMember",
     "ClusterService/RemoveMember", "ClusterService/TransferLeadership", "ClusterService/Snapshot",
     "ClusterService/Digest", "ClusterService/FinalizeMove", "ClusterService/Bootstrap",
-    "ClusterService/RecoverQuorum",
+    "ClusterService/RecoverQuorum", "ClusterService/FinalizeUpgrade",
 }
 # Rpcs that are only about their caller.
 WITHOUT_NODES = {

@@ -59,6 +59,7 @@ REQUESTS = {
     "ClusterService/Snapshot": {},
     "ClusterService/Bootstrap": {},
     "ClusterService/Digest": {},
+    "ClusterService/FinalizeUpgrade": {},
     "ClusterService/AddMember": lambda _: {
         "id": 9, "addresses": {"peer": f"127.0.0.1:{harness.hold_port()}"}},
     "ClusterService/RemoveMember": {"id": 9},

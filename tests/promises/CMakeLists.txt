@@ -1,7 +1,7 @@
 # Programs and stored data of earlier releases keep working (CONTRIBUTING.md).
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 
-foreach(name interface stored_data)
+foreach(name interface stored_data held_upgrade)
   add_test(NAME promises_${name}
     COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py)
   set_tests_properties(promises_${name} PROPERTIES

@@ -1,5 +1,5 @@
 """Upgrades an ensemble from the programs of RELEASE, in RELEASE_BIN, to today's, one server at a
-time and under load. `make upgrade-test` runs it.
+time and under load, and rolls an upgrade back that is held. `make upgrade-test` runs it.
 """
 
 import contextlib
@@ -20,6 +20,10 @@ from harness import zookeeper_client as zk
 OLD = pathlib.Path(os.environ["RELEASE_BIN"])
 OLD_PANDOD, NEW_PANDOD = str(OLD / "pandod"), harness.PANDOD
 WRITES_MAX = 100_000
+# Earlier releases cannot read today's change log, and begin a new one.
+KEEPS_HISTORY = os.environ["RELEASE"] not in ("0.1.0", "0.2.0")
+# The releases ignore this variable, so it can stay during a rollback.
+HOLDING = harness.clean_environment() | {"PANDO_HOLD_UPGRADES": "on"}
 
 
 class AdministeredEnsemble(harness.Ensemble):
@@ -88,6 +92,16 @@ takes_a_newer_request = {"0.1.0": takes_a_long_multi,
                          "0.3.0": lets_a_session_remove_its_node}[os.environ["RELEASE"]]
 
 
+def terminate(server):
+    assert server.stop() == 0, server.log()
+
+
+def run_old(program, *words):
+    done = subprocess.run([OLD / program, *words], capture_output=True, text=True, check=False,
+                          env=harness.clean_environment())
+    assert done.returncode == 0, done.stdout + done.stderr
+
+
 class RollingUpgrade(harness.TestCase):
     maxDiff = None
 
@@ -124,6 +138,9 @@ class RollingUpgrade(harness.TestCase):
         for leader, follower in zip(servers, servers[1:] + servers[:1], strict=True):
             self.lead_with(leader)
             contents.write_every_kind(follower, next(self.tops))
+        self.wait_for_writes()
+
+    def wait_for_writes(self):
         for writer in self.writers:
             wanted = len(writer.acknowledged) + 10
             harness.wait_until(lambda w=writer, n=wanted: len(w.acknowledged) >= n, 60, "writes")
@@ -134,6 +151,20 @@ class RollingUpgrade(harness.TestCase):
         server.pandod = pandod
         server.start()
         self.work()
+
+    def roll(self, pandod):
+        """Restarts all servers, of which only the first holds upgrades. Each leads right after its
+        start, and the last one then takes every kind of write."""
+        for server, stop in zip(self.ensemble.servers.values(),
+                                (terminate, harness.Server.kill, terminate), strict=True):
+            stop(server)
+            if pandod == OLD_PANDOD:
+                run_old("pandod", "--check", server.data_dir)
+            server.pandod = pandod
+            server.start(env=HOLDING if server.id == 1 else harness.clean_environment())
+            self.lead_with(server)
+            self.wait_for_writes()
+        contents.write_every_kind(server, next(self.tops))
 
     def join(self, server_id, pandod, leader):
         """First writes so much that the leader drops the start of its log and sends a snapshot."""
@@ -174,9 +205,6 @@ class RollingUpgrade(harness.TestCase):
         print(f"{len(acknowledged)} acknowledged writes, {len(first)} nodes on each server")
 
     def test_old_and_new_servers_keep_one_state(self):
-        def terminate(server):
-            self.assertEqual(server.stop(), 0, server.log())
-
         servers = self.ensemble.servers
         self.work()
         self.restart(1, NEW_PANDOD, terminate)
@@ -192,6 +220,40 @@ class RollingUpgrade(harness.TestCase):
         self.restart(5, NEW_PANDOD, terminate)
         harness.wait_until(lambda: takes_a_newer_request(servers[1]), 60, "the new version")
         self.assert_nothing_is_lost()
+
+    def test_a_held_upgrade_is_rolled_back_after_its_last_server(self):
+        servers = self.ensemble.servers
+        self.roll(NEW_PANDOD)
+        self.assertFalse(takes_a_newer_request(servers[3]))
+        backup = self.folder / "backup"
+        self.ensemble.pando("snapshot", "save", backup)
+        run_old("pando", "snapshot", "restore", backup, "--data-dir", self.folder / "restored")
+        history = contents.history(servers[3], "/app", last="/app/0/members/a")
+
+        self.roll(OLD_PANDOD)
+        if KEEPS_HISTORY:
+            for server in servers.values():
+                self.assertEqual(contents.history(server, "/app", len(history)), history)
+
+        self.roll(NEW_PANDOD)
+        self.assertFalse(takes_a_newer_request(servers[3]))
+        harness.wait_until(
+            lambda: self.ensemble.pando("finalize-upgrade", check=False).returncode == 0,
+            60, "a final upgrade")
+        harness.wait_until(lambda: takes_a_newer_request(servers[1]), 60, "the new version")
+        self.wait_for_writes()
+        self.assert_nothing_is_lost()
+
+
+class OneServer(harness.TestCase):
+    def test_the_release_leads_with_the_membership_that_a_held_upgrade_has_left(self):
+        server = self.server(*contents.flags())
+        for number, pandod in enumerate((OLD_PANDOD, NEW_PANDOD, OLD_PANDOD)):
+            server.pandod = pandod
+            server.start(env=HOLDING)
+            contents.write_every_kind(server, f"/app/{number}")
+            self.assertIn("/app/0/members/a", contents.nodes(server))
+            server.kill()
 
 
 if __name__ == "__main__":

@@ -139,6 +139,7 @@ CommandLine::CommandLine() {
   AddBootstrap(this);
   AddMember(this);
   AddLeader(this);
+  AddFinalizeUpgrade(this);
   AddBackup(this);
   AddSnapshot(this);
   inputs.AddFile(app.get_subcommand("snapshot")->get_subcommand("inspect")->get_option("FILE"));

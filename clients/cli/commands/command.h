@@ -117,6 +117,7 @@ void AddBootstrap(CommandLine* line);
 void AddMember(CommandLine* line);
 void AddMemberLifecycle(CommandLine* line, CLI::App* member);
 void AddLeader(CommandLine* line);
+void AddFinalizeUpgrade(CommandLine* line);
 void AddRecoverQuorum(CommandLine* line);
 void AddBackup(CommandLine* line);
 void AddSnapshot(CommandLine* line);

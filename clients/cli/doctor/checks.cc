@@ -20,6 +20,7 @@ constexpr NamedCheck kChecks[] = {
     {"members", Needs::kMemberList, CheckMembers},
     {"lag", Needs::kEachClientPort, CheckLag},
     {"versions", Needs::kVersions, CheckVersions},
+    {"upgrade", Needs::kEachHttpPort, CheckUpgrade},
     {"serving", Needs::kEachHttpPort, CheckServing},
     {"disk-speed", Needs::kEachHttpPort, CheckDiskSpeed},
     {"disk-space", Needs::kEachHttpPort, CheckDiskSpace},

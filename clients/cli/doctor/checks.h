@@ -26,6 +26,7 @@ Findings CheckClusterId(const Examination& examination);
 Findings CheckMembers(const Examination& examination);
 Findings CheckLag(const Examination& examination);
 Findings CheckVersions(const Examination& examination);
+Findings CheckUpgrade(const Examination& examination);
 
 // resource_checks.cc
 Findings CheckServing(const Examination& examination);

@@ -260,4 +260,27 @@ Findings CheckVersions(const Examination& examination) {
            "until all members support them."}};
 }
 
+// An upgrade that has not reached all members is the matter of CheckVersions.
+Findings CheckUpgrade(const Examination& examination) {
+  bool is_held = false;
+  int64_t current = 0;
+  int64_t supported = kDiagnosticsNumberMax;
+  for (const ServerState& server : examination.servers) {
+    const auto hold = server.says.settings.find("hold-upgrades");
+    is_held = is_held || (hold != server.says.settings.end() && hold->second == "on");
+    current = std::max(current, server.says.machine_version);
+    supported = std::min(supported, server.says.machine_version_max);
+  }
+  if (!is_held || current == 0 || current >= supported || !CheckVersions(examination).empty()) {
+    return {};
+  }
+  return {{Severity::kNote,
+           "upgrade-not-final",
+           {},
+           absl::StrCat("the upgrade can still be rolled back, so its new features are off: the "
+                        "ensemble runs version ",
+                        current, " of the state machine, and its servers support ", supported),
+           "Once you will not go back, run `pando finalize-upgrade` as an administrator."}};
+}
+
 }  // namespace pando::cli::doctor

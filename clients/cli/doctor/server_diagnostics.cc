@@ -102,6 +102,11 @@ absl::StatusOr<ServerDiagnostics> FromJson(const nlohmann::json& all) {
       if (one.is_string()) server.refused_renewals.push_back(one.get<std::string>());
     }
   }
+  if (all.contains("machine_version")) {
+    const nlohmann::json& version = read.Object(all, "machine_version");
+    server.machine_version = read.Number(version, "current");
+    server.machine_version_max = read.Number(version, "max");
+  }
   if (disk.contains("warning_bytes"))
     server.disk_warning_bytes = read.Number(disk, "warning_bytes");
   if (all.contains("damage")) ReadRepairState(all, &read, &server);

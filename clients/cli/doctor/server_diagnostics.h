@@ -40,6 +40,10 @@ struct ServerDiagnostics {
   int64_t time_ms = 0;
   std::string not_serving;  // the reason; empty: it serves
   bool overloaded = false;
+  // The version of the state machine that it runs, and the newest that its binary supports. Both
+  // are 0 for servers before 0.4.0.
+  int64_t machine_version = 0;
+  int64_t machine_version_max = 0;
 
   int64_t disk_free_bytes = 0;  // above --disk-reserve
   // With less free space, the disk is nearly full. The default is for servers before 0.4.0, which

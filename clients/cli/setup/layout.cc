@@ -51,6 +51,9 @@ peer-names = "$8"
 # This is the hash of the password in admin.profile. Only its holder can change the root.
 super-digest = "$9"
 closed-root = "on"
+
+# An upgrade can be rolled back until `pando finalize-upgrade`.
+hold-upgrades = "on"
 )";
 
 std::string AddressText(const Layout& layout, const std::string& host, PortOffset port) {

@@ -20,6 +20,7 @@
 #include "model/limits.h"
 #include "model/memory.h"
 #include "model/path.h"
+#include "model/upgrade_hold.h"
 #include "model/usage.h"
 #include "model/zookeeper.h"
 
@@ -130,8 +131,13 @@ Error NoEnsembleYet() {
 
 Error CheckVersion(const model::Command& command, const machine::Machine& machine) {
   Error error = CheckFeatures(command, machine.version());
+  if (error.ok()) return error;
   // A new ensemble sets its version before its id, so without an id the version may yet rise.
-  return error.ok() || machine.cluster() ? error : NoEnsembleYet();
+  if (!machine.cluster()) return NoEnsembleYet();
+  if (model::AnyHoldsUpgrades(machine.membership())) {
+    error.detail += ", and declare it final with `pando finalize-upgrade`";
+  }
+  return error;
 }
 
 // The ACLs of a command, as the nodes will have them: a short auth entry can stand for 16 KiB. An

@@ -206,6 +206,7 @@ void Applier::OnMachineVersion(model::Revision revision, uint32_t version) {
                      " of the state machine, and this pandod supports up to ",
                      ctx_.options.self.version_max, ": install a newer one"));
   }
+  if (version <= ctx_.state.machine().version()) return;
   ctx_.LogEvent(absl::StrCat("the ensemble runs version ", version,
                              " of the state machine from revision ", revision.value(), " on"));
 }

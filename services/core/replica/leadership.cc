@@ -18,6 +18,7 @@
 #include "model/limits.h"
 #include "model/lineage.h"
 #include "model/mutant.h"
+#include "replica/upgrade_hold.h"
 
 namespace pando::replica {
 namespace {
@@ -191,12 +192,10 @@ bool Leadership::Propose(model::Command* command) {
 
 // --- Duties -----------------------------------------------------------------------------------
 
-// Raises the machine's version to the newest one that every member supports.
+// Raises the machine's version to the newest one that every member supports. The membership does
+// not show the versions of an upgrade that is held (upgrade_hold.h).
 void Leadership::RaiseVersion() {
-  uint32_t common = ~uint32_t{0};
-  for (const model::Member& member : ctx_.raft.membership().members) {
-    common = std::min(common, member.version_max);
-  }
+  const uint32_t common = CommonVersion(ctx_.raft.membership());
   if (common <= std::max(ctx_.state.summary().version, proposed_version_)) return;
   if (ProposeOwn(model::SetMachineVersion{common})) proposed_version_ = common;
 }

@@ -14,6 +14,7 @@
 #include "model/config_text.h"
 #include "model/limits.h"
 #include "model/mutant.h"
+#include "replica/upgrade_hold.h"
 
 namespace pando::replica {
 namespace {
@@ -228,8 +229,9 @@ Error MembershipChanges::CheckConfig(const Origin& origin) const {
           .actual = static_cast<int64_t>(ctx_.state.machine().config_revision().value())};
 }
 
-void MembershipChanges::Propose(Origin origin, const model::Membership& next) {
+void MembershipChanges::Propose(Origin origin, model::Membership next) {
   if (Error error = CheckConfig(origin); !error.ok()) return Reply(origin, std::move(error));
+  ApplyUpgradeHold(ctx_, &next);
   const absl::StatusOr<model::Revision> index =
       ctx_.raft.Propose(ctx_.now, model::EntryKind::kMembership, codec::EncodeMembership(next));
   if (index.ok()) {
@@ -292,9 +294,9 @@ void MembershipChanges::FollowAnnouncements() {
     if (!is_self && !member.storage && hello->wants_vote && ctx_.HasSelfRepairVersion()) {
       described.becomes_voter = CheckVoterLimit(member).ok();
     }
-    if (member == described) continue;
     member = std::move(described);
-    return Propose({}, next);
+    ApplyUpgradeHold(ctx_, &next);
+    if (next != ctx_.raft.membership()) return Propose({}, next);
   }
   for (model::Member& joiner : peers_.Joiners()) {
     if (peers_.WasRemoved(joiner)) continue;

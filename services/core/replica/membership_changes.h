@@ -73,7 +73,7 @@ class MembershipChanges {
   model::Error CheckVoterLimit(const model::Member& learner) const;
   model::Error CheckConfig(const Origin& origin) const;
   void HandOverFirst(Origin origin);
-  void Propose(Origin origin, const model::Membership& next);
+  void Propose(Origin origin, model::Membership next);
   void Reply(Origin origin, model::Error error, model::Revision revision = {});
   void ReplyOnceApplied(Origin origin, model::Error error);
 

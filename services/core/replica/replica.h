@@ -119,7 +119,7 @@ class Replica {
   ReadPath reads_{ctx_, jobs_, sessions_, peers_.reports()};
   Requests requests_{ctx_,      storage_,
                      sessions_, forwarding_.pending(),
-                     reads_,    {admin_requests_, bootstrap_, quorum_recovery_}};
+                     reads_,    {admin_requests_, bootstrap_, quorum_recovery_, peers_.channels()}};
   Applier applier_{
       ctx_,
       jobs_,

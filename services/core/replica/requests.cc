@@ -13,6 +13,7 @@
 #include "codec/command.h"
 #include "model/limits.h"
 #include "model/machine_version.h"
+#include "replica/upgrade_hold.h"
 
 namespace pando::replica {
 namespace {
@@ -223,6 +224,10 @@ void Requests::OnCommand(model::Command&& command, base::Instant deadline, Respo
   admission::DropRepeatedAclEntries(&command.body);
   const bool about_session = admission::IsAboutSession(command.body);
   if (about_session && !PrepareSessionCommand(&command, responder, arrival)) return;
+  if (auto* finalize = std::get_if<model::SetMachineVersion>(&command.body)) [[unlikely]] {
+    Error error = ChooseFinalVersion(ctx_, administration_.channels, finalize);
+    if (!error.ok()) return ctx_.Refuse(responder, std::move(error));
+  }
   uint64_t growth = 0;
   if (Error error = CheckCommand(command, arrival, &growth); !error.ok()) {
     // A command waits only if CheckOverload has refused it. NextReleased tests nothing else, so any

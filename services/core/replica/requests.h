@@ -27,6 +27,7 @@
 #include "model/reply.h"
 #include "replica/admin_requests.h"
 #include "replica/bootstrap.h"
+#include "replica/channels.h"
 #include "replica/context.h"
 #include "replica/lanes.h"
 #include "replica/pending.h"
@@ -48,6 +49,7 @@ class Requests {
     AdminRequests& members;
     Bootstrap& bootstrap;
     QuorumRecovery& quorum_recovery;
+    const Channels& channels;  // show whether an upgrade can be declared final
   };
 
   Requests(Context& ctx, const Storage& storage, Sessions& sessions, Pending& pending,

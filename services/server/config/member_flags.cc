@@ -259,6 +259,9 @@ std::vector<Flag> MemberFlags(Config& config) {
       {"self-repair", "SWITCH", BindSwitch(&config.replica.self_repair),
        "Rebuild a lost or damaged data directory from its own files or from the other servers, and "
        "take this member's place again: on or off"},
+      {"hold-upgrades", "SWITCH", BindSwitch(&config.holds_upgrades),
+       "Keep the way back to the previous release open after an upgrade, and its new features off, "
+       "until `pando finalize-upgrade`. One member with this flag holds all: on or off"},
   };
 }
 

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "acl/scheme.h"
 #include "admin/process.h"
+#include "data_dir/machine_version.h"
 #include "posix/clock.h"
 #include "process/memory_limit.h"
 #include "tls/certificate.h"
@@ -123,6 +124,7 @@ std::string Diagnostics::ToJson(const CurrentState& current) const {
        {{"free_bytes", server.disk_free_bytes}, {"warning_bytes", current.disk_warning_bytes}}},
       {"disk_wait_ms", server.disk_wait_ms},
       {"rejoining", server.rejoining},
+      {"machine_version", {{"current", server.machine_version}, {"max", kMachineVersionMax}}},
       {"damage", DamageJson(current.damage)},
       {"lost_write_refusals", current.lost_write_refusals},
       {"syncs",

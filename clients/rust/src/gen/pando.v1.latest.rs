@@ -82,7 +82,8 @@ pub struct Member {
     /// Lowest state machine version that the member's binary supports.
     #[prost(int32, tag = "5")]
     pub machine_version_min: i32,
-    /// Highest state machine version that the member's binary supports.
+    /// Highest state machine version that the member's binary supports. While an upgrade is held, it
+    /// may be the version that the ensemble runs instead.
     #[prost(int32, tag = "6")]
     pub machine_version_max: i32,
     /// Whether the member is a learner that the leader promotes once it has caught up.
@@ -572,6 +573,37 @@ pub mod cluster_service_client {
             let mut req = request.into_request();
             req.extensions_mut()
                 .insert(GrpcMethod::new("pando.v1.ClusterService", "RecoverQuorum"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Declares an upgrade final that servers with --hold-upgrades have held: the ensemble runs the
+        /// newest state machine version of its members' binaries, and older binaries cannot run in it any
+        /// more. Changes nothing if it runs that version already.
+        /// Errors: INVALID_ARGUMENT (a member is not connected to this server, or has an older binary than
+        /// another), NO_LEADER, NO_SPACE.
+        /// Ordering: linearizable.
+        /// Retries: always safe.
+        pub async fn finalize_upgrade(
+            &mut self,
+            request: impl tonic::IntoRequest<crate::v1::FinalizeUpgradeRequest>,
+        ) -> std::result::Result<
+            tonic::Response<crate::v1::FinalizeUpgradeResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/pando.v1.ClusterService/FinalizeUpgrade",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("pando.v1.ClusterService", "FinalizeUpgrade"));
             self.inner.unary(req, path, codec).await
         }
     }

@@ -42,6 +42,13 @@ model::Error FinalizeMove(UnaryCall* call, const v1::FinalizeMoveRequest& in,
   return call->Forward(call->CommandOf(model::FinalizeMove{in.enforce_quotas()}));
 }
 
+// The core chooses the version.
+model::Error FinalizeUpgrade(UnaryCall* call, const v1::FinalizeUpgradeRequest&,
+                             v1::FinalizeUpgradeResponse*) {
+  call->caller().ForgetHeader();
+  return call->Forward(call->CommandOf(model::SetMachineVersion{}));
+}
+
 model::Error Bootstrap(UnaryCall* call, const v1::BootstrapRequest&, v1::BootstrapResponse* out) {
   return ForwardToCluster(call, {.deadline = call->deadline(), .body = io::Bootstrap{}}, out);
 }
@@ -69,6 +76,7 @@ void AddClusterService(ServerState* server) {
   AddUnary(server, MethodOf("ClusterService/FinalizeMove"), FinalizeMove);
   AddUnary(server, MethodOf("ClusterService/Bootstrap"), Bootstrap);
   AddUnary(server, MethodOf("ClusterService/RecoverQuorum"), RecoverQuorum);
+  AddUnary(server, MethodOf("ClusterService/FinalizeUpgrade"), FinalizeUpgrade);
 }
 
 }  // namespace pando::api

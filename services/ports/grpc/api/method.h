@@ -89,6 +89,7 @@ inline constexpr Method kMethods[] = {
     {"ClusterService/FinalizeMove", Access::kAdmin},
     {"ClusterService/Bootstrap", Access::kAdmin},
     {"ClusterService/RecoverQuorum", Access::kAdmin},
+    {"ClusterService/FinalizeUpgrade", Access::kAdmin},
 };
 
 void RpcHasNoLineInMethods();  // undefined, and not constexpr, so that reaching it fails to compile

@@ -11,6 +11,7 @@
 #include "api/to_proto.h"
 #include "base/quantity.h"
 #include "model/limits.h"
+#include "model/upgrade_hold.h"
 
 namespace pando::api {
 namespace {
@@ -54,7 +55,9 @@ void WriteMembers(const model::Reply& in, Response* out) {
     row->set_storage_id(member.storage.value());
     row->set_role(static_cast<v1::MemberRole>(member.role));
     WriteAddresses(member, row->mutable_addresses());
-    row->set_machine_version_min(static_cast<int32_t>(member.version_min));
+    // A member that holds upgrades has a mark in the place of its lowest version, which is 1.
+    row->set_machine_version_min(
+        model::HoldsUpgrades(member) ? 1 : static_cast<int32_t>(member.version_min));
     row->set_machine_version_max(static_cast<int32_t>(member.version_max));
     row->set_becomes_voter(member.becomes_voter);
   }

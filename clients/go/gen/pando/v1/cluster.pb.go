@@ -808,7 +808,8 @@ type Member struct {
 	Addresses *ServerAddresses `protobuf:"bytes,4,opt,name=addresses,proto3" json:"addresses,omitempty"`
 	// Lowest state machine version that the member's binary supports.
 	MachineVersionMin int32 `protobuf:"varint,5,opt,name=machine_version_min,json=machineVersionMin,proto3" json:"machine_version_min,omitempty"`
-	// Highest state machine version that the member's binary supports.
+	// Highest state machine version that the member's binary supports. While an upgrade is held, it
+	// may be the version that the ensemble runs instead.
 	MachineVersionMax int32 `protobuf:"varint,6,opt,name=machine_version_max,json=machineVersionMax,proto3" json:"machine_version_max,omitempty"`
 	// Whether the member is a learner that the leader promotes once it has caught up.
 	BecomesVoter  bool `protobuf:"varint,7,opt,name=becomes_voter,json=becomesVoter,proto3" json:"becomes_voter,omitempty"`
@@ -2008,6 +2009,98 @@ func (x *RecoverQuorumResponse) GetHeader() *ResponseHeader {
 	return nil
 }
 
+// Request to declare an upgrade final.
+type FinalizeUpgradeRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Identifies the caller.
+	Header        *RequestHeader `protobuf:"bytes,1,opt,name=header,proto3" json:"header,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FinalizeUpgradeRequest) Reset() {
+	*x = FinalizeUpgradeRequest{}
+	mi := &file_pando_v1_cluster_proto_msgTypes[28]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FinalizeUpgradeRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FinalizeUpgradeRequest) ProtoMessage() {}
+
+func (x *FinalizeUpgradeRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_pando_v1_cluster_proto_msgTypes[28]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FinalizeUpgradeRequest.ProtoReflect.Descriptor instead.
+func (*FinalizeUpgradeRequest) Descriptor() ([]byte, []int) {
+	return file_pando_v1_cluster_proto_rawDescGZIP(), []int{28}
+}
+
+func (x *FinalizeUpgradeRequest) GetHeader() *RequestHeader {
+	if x != nil {
+		return x.Header
+	}
+	return nil
+}
+
+// Confirms that the upgrade is final.
+type FinalizeUpgradeResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// At its revision, the ensemble runs the new version.
+	Header        *ResponseHeader `protobuf:"bytes,1,opt,name=header,proto3" json:"header,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FinalizeUpgradeResponse) Reset() {
+	*x = FinalizeUpgradeResponse{}
+	mi := &file_pando_v1_cluster_proto_msgTypes[29]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FinalizeUpgradeResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FinalizeUpgradeResponse) ProtoMessage() {}
+
+func (x *FinalizeUpgradeResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_pando_v1_cluster_proto_msgTypes[29]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FinalizeUpgradeResponse.ProtoReflect.Descriptor instead.
+func (*FinalizeUpgradeResponse) Descriptor() ([]byte, []int) {
+	return file_pando_v1_cluster_proto_rawDescGZIP(), []int{29}
+}
+
+func (x *FinalizeUpgradeResponse) GetHeader() *ResponseHeader {
+	if x != nil {
+		return x.Header
+	}
+	return nil
+}
+
 var File_pando_v1_cluster_proto protoreflect.FileDescriptor
 
 const file_pando_v1_cluster_proto_rawDesc = "" +
@@ -2133,6 +2226,10 @@ const file_pando_v1_cluster_proto_rawDesc = "" +
 	"\x14RecoverQuorumRequest\x12/\n" +
 	"\x06header\x18\x01 \x01(\v2\x17.pando.v1.RequestHeaderR\x06header\"I\n" +
 	"\x15RecoverQuorumResponse\x120\n" +
+	"\x06header\x18\x01 \x01(\v2\x18.pando.v1.ResponseHeaderR\x06header\"I\n" +
+	"\x16FinalizeUpgradeRequest\x12/\n" +
+	"\x06header\x18\x01 \x01(\v2\x17.pando.v1.RequestHeaderR\x06header\"K\n" +
+	"\x17FinalizeUpgradeResponse\x120\n" +
 	"\x06header\x18\x01 \x01(\v2\x18.pando.v1.ResponseHeaderR\x06header*\x8f\x01\n" +
 	"\n" +
 	"ServerRole\x12\x1b\n" +
@@ -2153,7 +2250,7 @@ const file_pando_v1_cluster_proto_rawDesc = "" +
 	"\x19MEMBER_HEALTH_UNREACHABLE\x10\x03\x12\x19\n" +
 	"\x15MEMBER_HEALTH_LAGGING\x10\x04\x12\x1b\n" +
 	"\x17MEMBER_HEALTH_SLOW_DISK\x10\x05\x12\x1b\n" +
-	"\x17MEMBER_HEALTH_DISK_FULL\x10\x062\xca\x06\n" +
+	"\x17MEMBER_HEALTH_DISK_FULL\x10\x062\xa2\a\n" +
 	"\x0eClusterService\x12;\n" +
 	"\x06Status\x12\x17.pando.v1.StatusRequest\x1a\x18.pando.v1.StatusResponse\x12J\n" +
 	"\vListMembers\x12\x1c.pando.v1.ListMembersRequest\x1a\x1d.pando.v1.ListMembersResponse\x12D\n" +
@@ -2165,7 +2262,8 @@ const file_pando_v1_cluster_proto_rawDesc = "" +
 	"\x06Digest\x12\x17.pando.v1.DigestRequest\x1a\x18.pando.v1.DigestResponse\x12M\n" +
 	"\fFinalizeMove\x12\x1d.pando.v1.FinalizeMoveRequest\x1a\x1e.pando.v1.FinalizeMoveResponse\x12D\n" +
 	"\tBootstrap\x12\x1a.pando.v1.BootstrapRequest\x1a\x1b.pando.v1.BootstrapResponse\x12P\n" +
-	"\rRecoverQuorum\x12\x1e.pando.v1.RecoverQuorumRequest\x1a\x1f.pando.v1.RecoverQuorumResponseB\x14P\x01Z\x10pando/v1;pandov1b\x06proto3"
+	"\rRecoverQuorum\x12\x1e.pando.v1.RecoverQuorumRequest\x1a\x1f.pando.v1.RecoverQuorumResponse\x12V\n" +
+	"\x0fFinalizeUpgrade\x12 .pando.v1.FinalizeUpgradeRequest\x1a!.pando.v1.FinalizeUpgradeResponseB\x14P\x01Z\x10pando/v1;pandov1b\x06proto3"
 
 var (
 	file_pando_v1_cluster_proto_rawDescOnce sync.Once
@@ -2180,7 +2278,7 @@ func file_pando_v1_cluster_proto_rawDescGZIP() []byte {
 }
 
 var file_pando_v1_cluster_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_pando_v1_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 28)
+var file_pando_v1_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 30)
 var file_pando_v1_cluster_proto_goTypes = []any{
 	(ServerRole)(0),                    // 0: pando.v1.ServerRole
 	(MemberRole)(0),                    // 1: pando.v1.MemberRole
@@ -2213,74 +2311,80 @@ var file_pando_v1_cluster_proto_goTypes = []any{
 	(*BootstrapResponse)(nil),          // 28: pando.v1.BootstrapResponse
 	(*RecoverQuorumRequest)(nil),       // 29: pando.v1.RecoverQuorumRequest
 	(*RecoverQuorumResponse)(nil),      // 30: pando.v1.RecoverQuorumResponse
-	(*RequestHeader)(nil),              // 31: pando.v1.RequestHeader
-	(*ResponseHeader)(nil),             // 32: pando.v1.ResponseHeader
+	(*FinalizeUpgradeRequest)(nil),     // 31: pando.v1.FinalizeUpgradeRequest
+	(*FinalizeUpgradeResponse)(nil),    // 32: pando.v1.FinalizeUpgradeResponse
+	(*RequestHeader)(nil),              // 33: pando.v1.RequestHeader
+	(*ResponseHeader)(nil),             // 34: pando.v1.ResponseHeader
 }
 var file_pando_v1_cluster_proto_depIdxs = []int32{
-	31, // 0: pando.v1.StatusRequest.header:type_name -> pando.v1.RequestHeader
+	33, // 0: pando.v1.StatusRequest.header:type_name -> pando.v1.RequestHeader
 	0,  // 1: pando.v1.MemberStatus.role:type_name -> pando.v1.ServerRole
 	3,  // 2: pando.v1.MemberStatus.addresses:type_name -> pando.v1.ServerAddresses
 	2,  // 3: pando.v1.MemberStatus.health:type_name -> pando.v1.MemberHealth
-	32, // 4: pando.v1.StatusResponse.header:type_name -> pando.v1.ResponseHeader
+	34, // 4: pando.v1.StatusResponse.header:type_name -> pando.v1.ResponseHeader
 	5,  // 5: pando.v1.StatusResponse.members:type_name -> pando.v1.MemberStatus
 	7,  // 6: pando.v1.StatusResponse.zookeeper_move:type_name -> pando.v1.ZooKeeperMove
 	8,  // 7: pando.v1.StatusResponse.high_sequences:type_name -> pando.v1.HighSequence
 	6,  // 8: pando.v1.StatusResponse.server:type_name -> pando.v1.ServerState
 	1,  // 9: pando.v1.Member.role:type_name -> pando.v1.MemberRole
 	3,  // 10: pando.v1.Member.addresses:type_name -> pando.v1.ServerAddresses
-	31, // 11: pando.v1.ListMembersRequest.header:type_name -> pando.v1.RequestHeader
-	32, // 12: pando.v1.ListMembersResponse.header:type_name -> pando.v1.ResponseHeader
+	33, // 11: pando.v1.ListMembersRequest.header:type_name -> pando.v1.RequestHeader
+	34, // 12: pando.v1.ListMembersResponse.header:type_name -> pando.v1.ResponseHeader
 	10, // 13: pando.v1.ListMembersResponse.members:type_name -> pando.v1.Member
-	31, // 14: pando.v1.AddMemberRequest.header:type_name -> pando.v1.RequestHeader
+	33, // 14: pando.v1.AddMemberRequest.header:type_name -> pando.v1.RequestHeader
 	3,  // 15: pando.v1.AddMemberRequest.addresses:type_name -> pando.v1.ServerAddresses
-	32, // 16: pando.v1.AddMemberResponse.header:type_name -> pando.v1.ResponseHeader
+	34, // 16: pando.v1.AddMemberResponse.header:type_name -> pando.v1.ResponseHeader
 	10, // 17: pando.v1.AddMemberResponse.members:type_name -> pando.v1.Member
-	31, // 18: pando.v1.PromoteMemberRequest.header:type_name -> pando.v1.RequestHeader
-	32, // 19: pando.v1.PromoteMemberResponse.header:type_name -> pando.v1.ResponseHeader
+	33, // 18: pando.v1.PromoteMemberRequest.header:type_name -> pando.v1.RequestHeader
+	34, // 19: pando.v1.PromoteMemberResponse.header:type_name -> pando.v1.ResponseHeader
 	10, // 20: pando.v1.PromoteMemberResponse.members:type_name -> pando.v1.Member
-	31, // 21: pando.v1.RemoveMemberRequest.header:type_name -> pando.v1.RequestHeader
-	32, // 22: pando.v1.RemoveMemberResponse.header:type_name -> pando.v1.ResponseHeader
+	33, // 21: pando.v1.RemoveMemberRequest.header:type_name -> pando.v1.RequestHeader
+	34, // 22: pando.v1.RemoveMemberResponse.header:type_name -> pando.v1.ResponseHeader
 	10, // 23: pando.v1.RemoveMemberResponse.members:type_name -> pando.v1.Member
-	31, // 24: pando.v1.TransferLeadershipRequest.header:type_name -> pando.v1.RequestHeader
-	32, // 25: pando.v1.TransferLeadershipResponse.header:type_name -> pando.v1.ResponseHeader
-	31, // 26: pando.v1.SnapshotRequest.header:type_name -> pando.v1.RequestHeader
-	32, // 27: pando.v1.SnapshotResponse.header:type_name -> pando.v1.ResponseHeader
-	31, // 28: pando.v1.DigestRequest.header:type_name -> pando.v1.RequestHeader
-	32, // 29: pando.v1.DigestResponse.header:type_name -> pando.v1.ResponseHeader
-	31, // 30: pando.v1.FinalizeMoveRequest.header:type_name -> pando.v1.RequestHeader
-	32, // 31: pando.v1.FinalizeMoveResponse.header:type_name -> pando.v1.ResponseHeader
-	31, // 32: pando.v1.BootstrapRequest.header:type_name -> pando.v1.RequestHeader
-	32, // 33: pando.v1.BootstrapResponse.header:type_name -> pando.v1.ResponseHeader
+	33, // 24: pando.v1.TransferLeadershipRequest.header:type_name -> pando.v1.RequestHeader
+	34, // 25: pando.v1.TransferLeadershipResponse.header:type_name -> pando.v1.ResponseHeader
+	33, // 26: pando.v1.SnapshotRequest.header:type_name -> pando.v1.RequestHeader
+	34, // 27: pando.v1.SnapshotResponse.header:type_name -> pando.v1.ResponseHeader
+	33, // 28: pando.v1.DigestRequest.header:type_name -> pando.v1.RequestHeader
+	34, // 29: pando.v1.DigestResponse.header:type_name -> pando.v1.ResponseHeader
+	33, // 30: pando.v1.FinalizeMoveRequest.header:type_name -> pando.v1.RequestHeader
+	34, // 31: pando.v1.FinalizeMoveResponse.header:type_name -> pando.v1.ResponseHeader
+	33, // 32: pando.v1.BootstrapRequest.header:type_name -> pando.v1.RequestHeader
+	34, // 33: pando.v1.BootstrapResponse.header:type_name -> pando.v1.ResponseHeader
 	10, // 34: pando.v1.BootstrapResponse.members:type_name -> pando.v1.Member
-	31, // 35: pando.v1.RecoverQuorumRequest.header:type_name -> pando.v1.RequestHeader
-	32, // 36: pando.v1.RecoverQuorumResponse.header:type_name -> pando.v1.ResponseHeader
-	4,  // 37: pando.v1.ClusterService.Status:input_type -> pando.v1.StatusRequest
-	11, // 38: pando.v1.ClusterService.ListMembers:input_type -> pando.v1.ListMembersRequest
-	13, // 39: pando.v1.ClusterService.AddMember:input_type -> pando.v1.AddMemberRequest
-	15, // 40: pando.v1.ClusterService.PromoteMember:input_type -> pando.v1.PromoteMemberRequest
-	17, // 41: pando.v1.ClusterService.RemoveMember:input_type -> pando.v1.RemoveMemberRequest
-	19, // 42: pando.v1.ClusterService.TransferLeadership:input_type -> pando.v1.TransferLeadershipRequest
-	21, // 43: pando.v1.ClusterService.Snapshot:input_type -> pando.v1.SnapshotRequest
-	23, // 44: pando.v1.ClusterService.Digest:input_type -> pando.v1.DigestRequest
-	25, // 45: pando.v1.ClusterService.FinalizeMove:input_type -> pando.v1.FinalizeMoveRequest
-	27, // 46: pando.v1.ClusterService.Bootstrap:input_type -> pando.v1.BootstrapRequest
-	29, // 47: pando.v1.ClusterService.RecoverQuorum:input_type -> pando.v1.RecoverQuorumRequest
-	9,  // 48: pando.v1.ClusterService.Status:output_type -> pando.v1.StatusResponse
-	12, // 49: pando.v1.ClusterService.ListMembers:output_type -> pando.v1.ListMembersResponse
-	14, // 50: pando.v1.ClusterService.AddMember:output_type -> pando.v1.AddMemberResponse
-	16, // 51: pando.v1.ClusterService.PromoteMember:output_type -> pando.v1.PromoteMemberResponse
-	18, // 52: pando.v1.ClusterService.RemoveMember:output_type -> pando.v1.RemoveMemberResponse
-	20, // 53: pando.v1.ClusterService.TransferLeadership:output_type -> pando.v1.TransferLeadershipResponse
-	22, // 54: pando.v1.ClusterService.Snapshot:output_type -> pando.v1.SnapshotResponse
-	24, // 55: pando.v1.ClusterService.Digest:output_type -> pando.v1.DigestResponse
-	26, // 56: pando.v1.ClusterService.FinalizeMove:output_type -> pando.v1.FinalizeMoveResponse
-	28, // 57: pando.v1.ClusterService.Bootstrap:output_type -> pando.v1.BootstrapResponse
-	30, // 58: pando.v1.ClusterService.RecoverQuorum:output_type -> pando.v1.RecoverQuorumResponse
-	48, // [48:59] is the sub-list for method output_type
-	37, // [37:48] is the sub-list for method input_type
-	37, // [37:37] is the sub-list for extension type_name
-	37, // [37:37] is the sub-list for extension extendee
-	0,  // [0:37] is the sub-list for field type_name
+	33, // 35: pando.v1.RecoverQuorumRequest.header:type_name -> pando.v1.RequestHeader
+	34, // 36: pando.v1.RecoverQuorumResponse.header:type_name -> pando.v1.ResponseHeader
+	33, // 37: pando.v1.FinalizeUpgradeRequest.header:type_name -> pando.v1.RequestHeader
+	34, // 38: pando.v1.FinalizeUpgradeResponse.header:type_name -> pando.v1.ResponseHeader
+	4,  // 39: pando.v1.ClusterService.Status:input_type -> pando.v1.StatusRequest
+	11, // 40: pando.v1.ClusterService.ListMembers:input_type -> pando.v1.ListMembersRequest
+	13, // 41: pando.v1.ClusterService.AddMember:input_type -> pando.v1.AddMemberRequest
+	15, // 42: pando.v1.ClusterService.PromoteMember:input_type -> pando.v1.PromoteMemberRequest
+	17, // 43: pando.v1.ClusterService.RemoveMember:input_type -> pando.v1.RemoveMemberRequest
+	19, // 44: pando.v1.ClusterService.TransferLeadership:input_type -> pando.v1.TransferLeadershipRequest
+	21, // 45: pando.v1.ClusterService.Snapshot:input_type -> pando.v1.SnapshotRequest
+	23, // 46: pando.v1.ClusterService.Digest:input_type -> pando.v1.DigestRequest
+	25, // 47: pando.v1.ClusterService.FinalizeMove:input_type -> pando.v1.FinalizeMoveRequest
+	27, // 48: pando.v1.ClusterService.Bootstrap:input_type -> pando.v1.BootstrapRequest
+	29, // 49: pando.v1.ClusterService.RecoverQuorum:input_type -> pando.v1.RecoverQuorumRequest
+	31, // 50: pando.v1.ClusterService.FinalizeUpgrade:input_type -> pando.v1.FinalizeUpgradeRequest
+	9,  // 51: pando.v1.ClusterService.Status:output_type -> pando.v1.StatusResponse
+	12, // 52: pando.v1.ClusterService.ListMembers:output_type -> pando.v1.ListMembersResponse
+	14, // 53: pando.v1.ClusterService.AddMember:output_type -> pando.v1.AddMemberResponse
+	16, // 54: pando.v1.ClusterService.PromoteMember:output_type -> pando.v1.PromoteMemberResponse
+	18, // 55: pando.v1.ClusterService.RemoveMember:output_type -> pando.v1.RemoveMemberResponse
+	20, // 56: pando.v1.ClusterService.TransferLeadership:output_type -> pando.v1.TransferLeadershipResponse
+	22, // 57: pando.v1.ClusterService.Snapshot:output_type -> pando.v1.SnapshotResponse
+	24, // 58: pando.v1.ClusterService.Digest:output_type -> pando.v1.DigestResponse
+	26, // 59: pando.v1.ClusterService.FinalizeMove:output_type -> pando.v1.FinalizeMoveResponse
+	28, // 60: pando.v1.ClusterService.Bootstrap:output_type -> pando.v1.BootstrapResponse
+	30, // 61: pando.v1.ClusterService.RecoverQuorum:output_type -> pando.v1.RecoverQuorumResponse
+	32, // 62: pando.v1.ClusterService.FinalizeUpgrade:output_type -> pando.v1.FinalizeUpgradeResponse
+	51, // [51:63] is the sub-list for method output_type
+	39, // [39:51] is the sub-list for method input_type
+	39, // [39:39] is the sub-list for extension type_name
+	39, // [39:39] is the sub-list for extension extendee
+	0,  // [0:39] is the sub-list for field type_name
 }
 
 func init() { file_pando_v1_cluster_proto_init() }
@@ -2295,7 +2399,7 @@ func file_pando_v1_cluster_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_pando_v1_cluster_proto_rawDesc), len(file_pando_v1_cluster_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   28,
+			NumMessages:   30,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

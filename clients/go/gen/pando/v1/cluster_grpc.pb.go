@@ -35,6 +35,7 @@ const (
 	ClusterService_FinalizeMove_FullMethodName       = "/pando.v1.ClusterService/FinalizeMove"
 	ClusterService_Bootstrap_FullMethodName          = "/pando.v1.ClusterService/Bootstrap"
 	ClusterService_RecoverQuorum_FullMethodName      = "/pando.v1.ClusterService/RecoverQuorum"
+	ClusterService_FinalizeUpgrade_FullMethodName    = "/pando.v1.ClusterService/FinalizeUpgrade"
 )
 
 // ClusterServiceClient is the client API for ClusterService service.
@@ -114,6 +115,14 @@ type ClusterServiceClient interface {
 	// Ordering: the response comes before the restart.
 	// Retries: safe if the header has the cluster id; fails with WRONG_CLUSTER once it is done.
 	RecoverQuorum(ctx context.Context, in *RecoverQuorumRequest, opts ...grpc.CallOption) (*RecoverQuorumResponse, error)
+	// Declares an upgrade final that servers with --hold-upgrades have held: the ensemble runs the
+	// newest state machine version of its members' binaries, and older binaries cannot run in it any
+	// more. Changes nothing if it runs that version already.
+	// Errors: INVALID_ARGUMENT (a member is not connected to this server, or has an older binary than
+	// another), NO_LEADER, NO_SPACE.
+	// Ordering: linearizable.
+	// Retries: always safe.
+	FinalizeUpgrade(ctx context.Context, in *FinalizeUpgradeRequest, opts ...grpc.CallOption) (*FinalizeUpgradeResponse, error)
 }
 
 type clusterServiceClient struct {
@@ -243,6 +252,16 @@ func (c *clusterServiceClient) RecoverQuorum(ctx context.Context, in *RecoverQuo
 	return out, nil
 }
 
+func (c *clusterServiceClient) FinalizeUpgrade(ctx context.Context, in *FinalizeUpgradeRequest, opts ...grpc.CallOption) (*FinalizeUpgradeResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(FinalizeUpgradeResponse)
+	err := c.cc.Invoke(ctx, ClusterService_FinalizeUpgrade_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // ClusterServiceServer is the server API for ClusterService service.
 // All implementations must embed UnimplementedClusterServiceServer
 // for forward compatibility.
@@ -320,6 +339,14 @@ type ClusterServiceServer interface {
 	// Ordering: the response comes before the restart.
 	// Retries: safe if the header has the cluster id; fails with WRONG_CLUSTER once it is done.
 	RecoverQuorum(context.Context, *RecoverQuorumRequest) (*RecoverQuorumResponse, error)
+	// Declares an upgrade final that servers with --hold-upgrades have held: the ensemble runs the
+	// newest state machine version of its members' binaries, and older binaries cannot run in it any
+	// more. Changes nothing if it runs that version already.
+	// Errors: INVALID_ARGUMENT (a member is not connected to this server, or has an older binary than
+	// another), NO_LEADER, NO_SPACE.
+	// Ordering: linearizable.
+	// Retries: always safe.
+	FinalizeUpgrade(context.Context, *FinalizeUpgradeRequest) (*FinalizeUpgradeResponse, error)
 	mustEmbedUnimplementedClusterServiceServer()
 }
 
@@ -362,6 +389,9 @@ func (UnimplementedClusterServiceServer) Bootstrap(context.Context, *BootstrapRe
 }
 func (UnimplementedClusterServiceServer) RecoverQuorum(context.Context, *RecoverQuorumRequest) (*RecoverQuorumResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method RecoverQuorum not implemented")
+}
+func (UnimplementedClusterServiceServer) FinalizeUpgrade(context.Context, *FinalizeUpgradeRequest) (*FinalizeUpgradeResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method FinalizeUpgrade not implemented")
 }
 func (UnimplementedClusterServiceServer) mustEmbedUnimplementedClusterServiceServer() {}
 func (UnimplementedClusterServiceServer) testEmbeddedByValue()                        {}
@@ -575,6 +605,24 @@ func _ClusterService_RecoverQuorum_Handler(srv interface{}, ctx context.Context,
 	return interceptor(ctx, in, info, handler)
 }
 
+func _ClusterService_FinalizeUpgrade_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(FinalizeUpgradeRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(ClusterServiceServer).FinalizeUpgrade(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: ClusterService_FinalizeUpgrade_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(ClusterServiceServer).FinalizeUpgrade(ctx, req.(*FinalizeUpgradeRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // ClusterService_ServiceDesc is the grpc.ServiceDesc for ClusterService service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -621,6 +669,10 @@ var ClusterService_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "RecoverQuorum",
 			Handler:    _ClusterService_RecoverQuorum_Handler,
+		},
+		{
+			MethodName: "FinalizeUpgrade",
+			Handler:    _ClusterService_FinalizeUpgrade_Handler,
 		},
 	},
 	Streams: []grpc.StreamDesc{

@@ -1,0 +1,31 @@
+#include "base/status.h"
+#include "cli/commands/command.h"
+
+namespace pando::cli {
+namespace {
+
+absl::Status FinalizeUpgrade(const Globals& globals) {
+  Connection connection = globals.Connect();
+  v1::FinalizeUpgradeResponse response;
+  PANDO_RETURN_IF_ERROR(connection.Call(CallKind::kRepeatableWrite,
+                                        &v1::ClusterService::Stub::FinalizeUpgrade,
+                                        v1::FinalizeUpgradeRequest(), &response));
+  Print(globals.format == Format::kJson
+            ? Line({{"revision", response.header().revision()}}) + "\n"
+            : "the upgrade is final: the ensemble has all features of its servers' release\n");
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+void AddFinalizeUpgrade(CommandLine* line) {
+  AddCommand(line, &line->app, "finalize-upgrade",
+             "Declare an upgrade final, and turn on the features of the new release",
+             [line] { return FinalizeUpgrade(line->globals); })
+      ->footer(
+          "Servers with --hold-upgrades wait for this command. All members must run the new "
+          "release.\n"
+          "Afterwards, the only way back to the previous release is a backup from before.");
+}
+
+}  // namespace pando::cli
