@@ -47,7 +47,7 @@ class Founding(unittest.TestCase):
 
     def test_an_upgrade_keeps_the_chosen_id_unless_one_is_given(self):
         installed = render_in_cluster()
-        chosen = one(installed, "ConfigMap")
+        chosen = founding_objects(installed)["ConfigMap"]
         upgraded = render_in_cluster(chosen, flags=[UPGRADE])
         self.assertEqual(founding_objects(upgraded), {"ConfigMap": chosen})
         self.assertEqual(one(upgraded, "StatefulSet"), one(installed, "StatefulSet"))

@@ -16,6 +16,9 @@
 {{- else if kindIs "float64" $value }}
 {{- /* Helm reads the whole numbers of a file as floating-point numbers. */}}
 {{- $value = int64 $value }}
+{{- else if kindIs "bool" $value }}
+{{- /* Helm reads `on` and `off` as booleans. */}}
+{{- $value = ternary "on" "off" $value }}
 {{- end }}
 - name: PANDO_{{ $flag | upper | replace "-" "_" }}
   value: {{ include "pando.literal" (toString $value) }}
@@ -46,6 +49,13 @@
       key: cluster-id
       optional: true
 {{- end }}
+# After a rollback, an image before 0.4.0 ignores this variable, whereas it would refuse the flag.
+- name: PANDO_HOLD_UPGRADES
+  valueFrom:
+    configMapKeyRef:
+      name: {{ include "pando.fullname" . }}-upgrades
+      key: hold-upgrades
+      optional: true
 {{- include "pando.dnsEnv" . | nindent 0 }}
 - name: CLIENT_SERVICE
   value: {{ include "pando.clientHost" . }}:{{ include "pando.clientServicePort" . }}

@@ -1,0 +1,16 @@
+{{- if include "pando.enabled" . -}}
+{{- $name := printf "%s-upgrades" (include "pando.fullname" .) -}}
+{{- /* A default in values.yaml would also reach the releases that exist, whose owners do not know the final step. */}}
+{{- $isNew := and .Release.IsInstall (include "pando.hasNoVolumes" .) -}}
+{{- if or $isNew (and .Release.IsUpgrade (lookup "v1" "ConfigMap" .Release.Namespace $name)) }}
+# This release has held its upgrades since its installation, unless `config` says otherwise. Upgrades render this again.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ $name }}
+  namespace: {{ $.Release.Namespace | quote }}
+  labels: {{- include "pando.labels" . | nindent 4 }}
+data:
+  hold-upgrades: "on"
+{{- end }}
+{{- end }}
