@@ -97,7 +97,8 @@ absl::Status CheckAllKnowBecomesVoter(const Members& members) {
       continue;  // 0: it has never connected
     return absl::FailedPreconditionError(
         absl::StrCat("server ", member.id(),
-                     " is too old for --voter: upgrade it first, or leave out --voter and use "
+                     " is too old for --voter: upgrade it and run `pando finalize-upgrade`, or "
+                     "leave out --voter and use "
                      "`pando member promote`"));
   }
   return absl::OkStatus();

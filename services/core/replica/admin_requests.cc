@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "model/config_text.h"
+#include "replica/upgrade_hold.h"
 
 namespace pando::replica {
 namespace {
@@ -40,9 +41,10 @@ bool AdminRequests::AdaptToOlderServers(io::AdminOperation* operation, const Res
   if (add != nullptr) add->member.role = model::Member::Role::kLearner;
   if (ctx_.HasSelfRepairVersion()) return true;
   if (add != nullptr && add->member.becomes_voter) {
-    ctx_.Refuse(responder, {.reason = model::Reason::kInvalidArgument,
-                            .detail = "no learner can become a voter by itself until all servers "
-                                      "are upgraded: add it as a learner, and promote it"});
+    ctx_.Refuse(responder,
+                {.reason = model::Reason::kInvalidArgument,
+                 .detail = "no learner can become a voter by itself " + UntilUpgraded(ctx_) +
+                           ": add it as a learner, and promote it"});
     return false;
   }
   if (change != nullptr && change->role == io::ChangeMember::Role::kBecomesVoter) {
@@ -57,10 +59,9 @@ bool AdminRequests::AdaptToOlderServers(io::AdminOperation* operation, const Res
   const bool moves =
       member != nullptr && !change->listing.empty() && !model::RunsAt(*member, change->listing);
   if (demotes || moves) {
-    ctx_.Refuse(
-        responder,
-        {.reason = model::Reason::kInvalidArgument,
-         .detail = "a member cannot move or give up its vote until all servers are upgraded"});
+    ctx_.Refuse(responder,
+                {.reason = model::Reason::kInvalidArgument,
+                 .detail = "a member cannot move or give up its vote " + UntilUpgraded(ctx_)});
     return false;
   }
   if (change->role == io::ChangeMember::Role::kVoter) {

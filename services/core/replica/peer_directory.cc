@@ -13,6 +13,7 @@
 #include "model/lineage.h"
 #include "model/mutant.h"
 #include "replica/origin.h"
+#include "replica/upgrade_hold.h"
 
 namespace pando::replica {
 namespace {
@@ -266,10 +267,10 @@ std::optional<PeerDirectory::Rejection> PeerDirectory::CheckHello(const io::Peer
                                   " supports up to ", hello.self.version_max)};
   }
   if (ctx_.IsLeader() && member != nullptr && member->storage && member->storage != hello.storage) {
-    if (const std::string_view obstacle = CheckReplacement(hello); !obstacle.empty()) {
+    if (const std::string obstacle = CheckReplacement(hello); !obstacle.empty()) {
       return Rejection{io::Refusal::kWrongStorage,
                        absl::StrCat("the data of server ", hello.id.value(), " is gone, and ",
-                                    base::View(obstacle), ": remove it and add it again")};
+                                    obstacle, ": remove it and add it again")};
     }
   }
   const io::PeerHello* here = channels_.Of(hello.id);
@@ -304,11 +305,11 @@ bool PeerDirectory::MayHaveOurLog(const io::PeerHello& hello) const {
   return hello.cluster || hello.origin == 0 || hello.origin == ctx_.state.summary().origin;
 }
 
-std::string_view PeerDirectory::CheckReplacement(const io::PeerHello& hello) const {
+std::string PeerDirectory::CheckReplacement(const io::PeerHello& hello) const {
   if (!hello.repairs || !ctx_.options.self_repair) return "--self-repair is not on";
   // A new leader may not have applied the version yet.
   if (ctx_.IsLeaderReady() && !ctx_.HasSelfRepairVersion()) {
-    return "it cannot repair itself until all servers are upgraded";
+    return "it cannot repair itself " + UntilUpgraded(ctx_);
   }
   if (!MayHaveOurLog(hello)) return "the caller was restored from a backup";
   const model::Member* member = ctx_.raft.membership().Find(hello.id);

@@ -139,7 +139,7 @@ class PeerDirectory {
   // Returns false if the caller's log is known to be from another history than this server's.
   bool MayHaveOurLog(const io::PeerHello& hello) const;
   // Returns why the caller cannot replace the member with its id; empty if it may.
-  std::string_view CheckReplacement(const io::PeerHello& hello) const;
+  std::string CheckReplacement(const io::PeerHello& hello) const;
   io::Refusal RefusalOfOldCopy(const io::PeerHello& hello) const;
   void OpenChannel(io::PeerOpened opened);
   void WarnOfListing();

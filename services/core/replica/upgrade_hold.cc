@@ -57,6 +57,12 @@ void ApplyUpgradeHold(const Context& ctx, model::Membership* next) {
   }
 }
 
+std::string UntilUpgraded(const Context& ctx) {
+  const bool is_held = model::AnyHoldsUpgrades(ctx.raft.membership());
+  return absl::StrCat("until all servers are upgraded",
+                      is_held ? " and `pando finalize-upgrade` has run" : "");
+}
+
 model::Error ChooseFinalVersion(const Context& ctx, const Channels& channels,
                                 model::SetMachineVersion* command) {
   // Otherwise this server may not know all members.

@@ -13,6 +13,7 @@
 #define PANDO_REPLICA_UPGRADE_HOLD_H_
 
 #include <cstdint>
+#include <string>
 
 #include "model/command.h"
 #include "model/membership.h"
@@ -28,6 +29,9 @@ uint32_t CommonVersion(const model::Membership& membership);
 // If a member of `next` holds upgrades, lowers the versions of all its members to the one that the
 // ensemble has reached. A leader applies this to every change of the membership.
 void ApplyUpgradeHold(const Context& ctx, model::Membership* next);
+
+// Returns the end of a message that refuses what needs a newer version, which begins with "until".
+std::string UntilUpgraded(const Context& ctx);
 
 // Sets the version of an administrator's command that declares an upgrade final. Returns an error
 // unless all members are known to support it, or the ensemble runs it already.
