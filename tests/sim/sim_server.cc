@@ -10,6 +10,7 @@
 #include "machine/machine.h"
 #include "model/lineage.h"
 #include "model/machine_version.h"
+#include "model/upgrade_hold.h"
 #include "model/zookeeper.h"
 #include "replica/machine_builder.h"
 
@@ -124,7 +125,7 @@ replica::Options SimServer::ReplicaOptions(model::StartCount start) const {
       .id = options_.id,
       .storage = storage_,
       .peer_address = AddressOf(options_.advertised_host ? options_.advertised_host : host()),
-      .version_min = 1,
+      .version_min = options_.holds_upgrades ? model::kVersionMinOfHolder : 1,
       .version_max = options_.machine_version_max};
   for (const model::ServerId id : options_.initial) {
     options.initial_membership.members.push_back(

@@ -47,6 +47,7 @@ struct SimServerOptions {
   model::ClusterId cluster;
   Network* network = nullptr;  // null: an ensemble of one server
   uint32_t machine_version_max = 1;
+  bool holds_upgrades = false;
   // Both have no effect on a binary before model::kSelfRepairVersion.
   bool self_repair = true;
   bool joins_as_voter = false;
@@ -148,6 +149,8 @@ class SimServer {
 
   // Sets the highest machine version that the binary of the next start supports.
   void SetMachineVersion(uint32_t version_max) { options_.machine_version_max = version_max; }
+  // Sets whether the next start has --hold-upgrades.
+  void SetHoldsUpgrades(bool holds) { options_.holds_upgrades = holds; }
   // Sets the heartbeat interval and the election timeout of the next start.
   void SetTiming(const raft::Config& config) { options_.raft = config; }
   // Sets the flags of the next start that say to which ensemble the server belongs. That start is

@@ -20,7 +20,7 @@ struct OperatorStep {
   std::function<void(Site&)> run;
 };
 
-std::vector<OperatorStep> OperatorSteps() {
+std::vector<OperatorStep> OperatorSteps(Site::Setup setup) {
   std::vector<OperatorStep> steps = {{"remove the last member", &Site::RemoveLastMember},
                                      {"reboot", &Site::Reboot},
                                      {"reboot with other volumes", &Site::RebootWithOtherVolumes},
@@ -28,13 +28,17 @@ std::vector<OperatorStep> OperatorSteps() {
                                      {"bootstrap", &Site::Bootstrap},
                                      {"restore", &Site::Restore},
                                      {"rolling update", &Site::RollingUpdate}};
-  const std::map<std::string, void (Site::*)(uint64_t)> of_one_host = {
+  std::map<std::string, void (Site::*)(uint64_t)> of_one_host = {
       {"stop or start", &Site::StopOrStart},
       {"wipe", &Site::Wipe},
       {"unmount or mount", &Site::UnmountOrMount},
       {"old copy of", &Site::StartOldCopy},
       {"cut off or reconnect", &Site::CutOffOrReconnect},
       {"lose or correct the flags of", &Site::LoseOrCorrectFlags}};
+  if (setup.upgraded) {
+    steps.push_back({"finalize the upgrade", &Site::FinalizeUpgrade});
+    of_one_host["roll back or upgrade"] = &Site::RollBackOrUpgrade;
+  }
   for (const auto& [name, step] : of_one_host) {
     for (uint64_t id = 1; id <= Site::kHosts; ++id) {
       steps.push_back(
@@ -67,7 +71,7 @@ class CarelessOperatorTest : public testing::TestWithParam<Site::Setup> {
     }
   }
 
-  const std::vector<OperatorStep> steps_ = OperatorSteps();
+  const std::vector<OperatorStep> steps_ = OperatorSteps(GetParam());
   std::map<std::string, int> outcomes_;
 };
 
@@ -84,10 +88,12 @@ INSTANTIATE_TEST_SUITE_P(Setups, CarelessOperatorTest,
                          testing::Values(Site::Setup{.grown = false, .has_id = false},
                                          Site::Setup{.grown = true, .has_id = false},
                                          Site::Setup{.grown = false, .has_id = true},
-                                         Site::Setup{.grown = true, .has_id = true}),
+                                         Site::Setup{.grown = true, .has_id = true},
+                                         Site::Setup{.has_id = true, .upgraded = true}),
                          [](const auto& setup) {
                            return absl::StrCat(setup.param.grown ? "Grown" : "Three",
-                                               setup.param.has_id ? "WithId" : "WithoutId");
+                                               setup.param.has_id ? "WithId" : "WithoutId",
+                                               setup.param.upgraded ? "Upgraded" : "");
                          });
 
 }  // namespace

@@ -6,6 +6,7 @@
 //   3. While all servers are ready, any one of them may be stopped.
 //   4. Once the faults have ended, a majority with its data is enough to bring all servers back, if
 //      need be by the advice that they give.
+//   5. An upgrade that a member holds can be rolled back until a command makes it final.
 //
 // Some situations cannot be told from harmless ones by any server. The run ends when it gets into
 // one of them, and excuse() names it.
@@ -39,6 +40,8 @@ class Site {
   struct Setup {
     bool grown = false;   // Server 1 founded the ensemble alone, and the others joined it.
     bool has_id = false;  // The servers have --cluster-id.
+    // The servers have --hold-upgrades, and were all upgraded after the founding.
+    bool upgraded = false;
   };
 
   explicit Site(Setup setup) : setup_(setup) {
@@ -54,6 +57,10 @@ class Site {
       return;
     }
     cluster_ = ClusterOf(1);
+    for (uint64_t id = 1; setup_.upgraded && id <= kHosts; ++id) {
+      RollBackOrUpgrade(id);
+      schedule_.RunFor(kSettleTime);
+    }
     Write();
     schedule_.RunFor(std::chrono::seconds(1));
     for (auto& [id, host] : hosts_) host.old_copy = host.volume->TakeImage();
@@ -84,7 +91,7 @@ class Site {
     Stop(id);
     Host& host = hosts_.at(id);
     host.volume = NewVolume(id);
-    host.volume->Configure(host.flags);
+    Configure(host);
     host.volume->StartFrom(host.old_copy);
   }
   void CutOffOrReconnect(uint64_t id) {
@@ -141,7 +148,10 @@ class Site {
     const base::WallTime now{1'800'000'000'000 + schedule_.now().since_start.count() / 1'000'000};
     const SimServer::Image backup = hosts_.at(1).old_copy;
     for (auto& [id, host] : hosts_) {
-      host = {.flags = RightFlags(id), .volume = NewVolume(id), .old_copy = host.old_copy};
+      host = {.flags = RightFlags(id),
+              .volume = NewVolume(id),
+              .old_copy = host.old_copy,
+              .version = host.version};
       host.volume->Restore(backup, now);
       Start(id);
     }
@@ -149,6 +159,25 @@ class Site {
     schedule_.RunFor(kSettleTime);
     if (!AllReady()) return Fail("the restored ensemble has not formed");
     cluster_ = ClusterOf(1);
+    may_be_final_ = std::all_of(hosts_.begin(), hosts_.end(),
+                                [](const auto& one) { return one.second.version == kNextVersion; });
+    if (may_be_final_ && hosts_.at(1).volume->gauges().machine_version != kNextVersion) {
+      Fail("the restored ensemble has not begun with the newest version");
+    }
+  }
+  // The operator does not roll back an upgrade that may be final.
+  void RollBackOrUpgrade(uint64_t id) {
+    Host& host = hosts_.at(id);
+    host.version =
+        host.version == kNextVersion && !may_be_final_ ? model::kNewestVersion : kNextVersion;
+    Stop(id);
+    Start(id);
+  }
+  void FinalizeUpgrade() {
+    model::Command command;
+    command.body = model::SetMachineVersion{};
+    if (!Runs(1) || !Ask(1, {.body = std::move(command)})) return;
+    may_be_final_ |= hosts_.at(1).version == kNextVersion;
   }
   // Restarts one server after the other, each as soon as all pass their probes.
   void RollingUpdate() {
@@ -199,6 +228,7 @@ class Site {
 
  private:
   static constexpr base::Duration kSettleTime = std::chrono::seconds(4);
+  static constexpr uint32_t kNextVersion = model::kNewestVersion + 1;
   static constexpr model::ClusterId kId{0x1234'5678'9abc'def0};
 
   struct Host {
@@ -207,6 +237,7 @@ class Site {
     // The volume while it is not mounted, or else what lies under it; null if that is empty.
     SimServer* hidden = nullptr;
     SimServer::Image old_copy = {};
+    uint32_t version = model::kNewestVersion;  // the newest that its binary supports
     bool cut_off = false;
     bool has_default_flags = false;
   };
@@ -218,6 +249,7 @@ class Site {
     if (setup_.grown && id != 1) flags.join = std::exchange(flags.initial, {});
     flags.needs_bootstrap = setup_.has_id;
     if (setup_.has_id) flags.cluster = kId;
+    flags.holds_upgrades = setup_.upgraded;
     return flags;
   }
 
@@ -278,8 +310,13 @@ class Site {
   void Start(uint64_t id) {
     if (Runs(id)) return;
     Stop(id);
-    hosts_.at(id).volume->Configure(hosts_.at(id).flags);
+    Configure(hosts_.at(id));
     hosts_.at(id).volume->Start();
+  }
+  static void Configure(const Host& host) {
+    host.volume->Configure(host.flags);
+    host.volume->SetMachineVersion(host.version);
+    host.volume->SetHoldsUpgrades(host.flags.holds_upgrades && host.version == kNextVersion);
   }
   void RestartOn(uint64_t id, SimServer* volume) {
     Stop(id);
@@ -408,12 +445,23 @@ class Site {
     CheckLeader();
   }
 
-  // Checks the second and the third rule.
+  // Checks the fifth rule. A server that is too old for the ensemble also breaks the fourth.
+  void CheckHold(const machine::Machine& machine) {
+    may_be_final_ |=
+        std::all_of(members_.members.begin(), members_.members.end(), [this](const auto& member) {
+          const Host& host = hosts_.at(member.id.value());
+          return host.version == kNextVersion && !host.flags.holds_upgrades;
+        });
+    if (!may_be_final_ && machine.version() == kNextVersion) Fail("the upgrade was not held");
+  }
+
+  // Checks the second, the third and the fifth rule.
   void CheckLeader() {
     const uint64_t leader = Leader();
     if (leader == 0) return;
     const machine::Machine& machine = hosts_.at(leader).volume->replica().machine();
     members_ = machine.membership();
+    CheckHold(machine);
     for (const std::string& path : acknowledged_) {
       if (!machine.Query({.body = model::Get{path}}).ok()) Fail("the leader lacks " + path);
     }
@@ -439,6 +487,8 @@ class Site {
   std::vector<std::string> acknowledged_;
   uint64_t writes_ = 0;
   bool shrunk_ = false;
+  // A command has made the upgrade final, or there was a time when no member held it.
+  bool may_be_final_ = false;
   // The current step has stopped a server that may have refused its callers. They wait for longer
   // than its next process listens before it founds an ensemble alone.
   bool callers_wait_ = false;

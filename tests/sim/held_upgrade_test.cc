@@ -1,0 +1,173 @@
+// Upgrades that are held until an administrator declares them final (replica/upgrade_hold.h).
+#include <cstdint>
+#include <string>
+#include <utility>
+
+#include "gmock/gmock.h"
+#include "gtest/gtest.h"
+#include "model/machine_version.h"
+#include "sim/testing/small_ensemble.h"
+
+namespace pando::sim {
+namespace {
+
+class HeldUpgradeTest : public EnsembleTest {
+ protected:
+  static constexpr uint32_t kOld = model::kImplicitParentsVersion;
+  static constexpr uint32_t kNew = model::kNewestVersion;
+  enum class Flag : uint8_t { kNone, kHold };
+
+  HeldUpgradeTest() { options_.machine_version_max = kOld; }
+
+  void Restart(uint64_t id, uint32_t version, Flag flag) {
+    SimServer& server = *servers_.at(id);
+    if (server.running()) server.Kill();
+    server.SetMachineVersion(version);
+    server.SetHoldsUpgrades(flag == Flag::kHold);
+    Start(id);
+    schedule_.RunFor(seconds(3));
+  }
+  void RestartAll(uint32_t version, Flag flag) {
+    for (const auto& [id, server] : servers_) Restart(id, version, flag);
+  }
+  model::Error Submit(uint64_t id, model::CommandBody body) {
+    model::Command command;
+    command.body = std::move(body);
+    return Call(id, {.body = std::move(command)}).value().error;
+  }
+  model::Error Finalize(uint64_t id) { return Submit(id, model::SetMachineVersion{}); }
+  uint32_t Version() { return ReplicaOf(Leader()).machine().version(); }
+};
+
+TEST_F(HeldUpgradeTest, OneMemberHoldsWhoeverLeadsAndAlsoWhileItIsDown) {
+  StartThree();
+  Restart(1, kNew, Flag::kHold);
+  for (const uint64_t id : {2U, 3U}) Restart(id, kNew, Flag::kNone);
+  for (const uint64_t id : {1U, 2U, 3U}) {
+    ASSERT_TRUE(Administer(id, io::TransferLeadership{ServerId(id)})->ok());
+    schedule_.RunFor(seconds(3));
+    EXPECT_EQ(Version(), kOld) << id;
+  }
+  servers_.at(1)->Kill();
+  for (const uint64_t id : {2U, 3U}) Restart(id, kNew, Flag::kNone);
+  EXPECT_EQ(Version(), kOld);
+}
+
+// A release that knows no holds trusts the membership, even about its own binary.
+TEST_F(HeldUpgradeTest, TheMembershipShowsNoNewerVersionOfAnyMember) {
+  StartThree();
+  for (const uint64_t id : {1U, 2U}) Restart(id, kNew, Flag::kNone);
+  Restart(3, kNew, Flag::kHold);
+  options_.machine_version_max = kNew;
+  MakeJoiner(4);
+  Start(4);
+  schedule_.RunFor(seconds(3));
+  const model::Membership members = ReplicaOf(Leader()).raft().membership();
+  EXPECT_EQ(members.members.size(), 4U);
+  for (const model::Member& member : members.members) EXPECT_EQ(member.version_max, kOld);
+
+  const model::Revision changed = ReplicaOf(Leader()).raft().membership_index();
+  schedule_.RunFor(seconds(5));
+  EXPECT_EQ(ReplicaOf(Leader()).raft().membership_index(), changed);
+}
+
+TEST_F(HeldUpgradeTest, AllServersCanGoBackAtOnce) {
+  StartThree();
+  RestartAll(kNew, Flag::kHold);
+  for (const auto& [id, server] : servers_) server->Kill();
+  RestartAll(kOld, Flag::kNone);
+  for (const auto& [id, server] : servers_) ASSERT_EQ(server->stop_reason(), "");
+  EXPECT_TRUE(Write(1, "a")->ok());
+  EXPECT_EQ(Version(), kOld);
+}
+
+TEST_F(HeldUpgradeTest, AFollowerDeclaresItFinalAndTheNextOneIsHeldAgain) {
+  StartThree();
+  RestartAll(kNew, Flag::kHold);
+  const model::Create long_path{.path = "/" + std::string(5'000, 'x')};
+  EXPECT_THAT(Submit(1, long_path).detail, testing::EndsWith("`pando finalize-upgrade`"));
+  const uint64_t follower = Leader() % 3 + 1;
+  EXPECT_TRUE(Finalize(follower).ok());
+  EXPECT_TRUE(Submit(follower, long_path).ok());
+  RestartAll(kNew + 1, Flag::kHold);
+  EXPECT_EQ(Version(), kNew);
+}
+
+TEST_F(HeldUpgradeTest, ARefusedChangeOfTheMembersNamesTheCommand) {
+  options_.machine_version_max = model::kNamespacesVersion;
+  StartThree();
+  RestartAll(kNew, Flag::kHold);
+  const io::AddMember add{{.id = ServerId(4), .peer_address = "fourth:1", .becomes_voter = true}};
+  EXPECT_THAT(Administer(1, add)->error.detail, testing::HasSubstr("`pando finalize-upgrade`"));
+}
+
+TEST_F(HeldUpgradeTest, ItCannotBecomeFinalWhileAMemberIsOld) {
+  StartThree();
+  for (const uint64_t id : {1U, 2U}) Restart(id, kNew, Flag::kHold);
+  for (const uint64_t id : {1U, 3U}) {
+    EXPECT_THAT(Finalize(id).detail, testing::HasSubstr("member 3 supports only version 7"));
+  }
+  EXPECT_EQ(Version(), kOld);
+}
+
+TEST_F(HeldUpgradeTest, ItCannotBecomeFinalWhileAMemberIsSilent) {
+  StartThree();
+  RestartAll(kNew, Flag::kHold);
+  servers_.at(3)->Pause(seconds(5));
+  schedule_.RunFor(seconds(3));
+  EXPECT_THAT(Finalize(1).detail, testing::HasSubstr("member 3 is not connected"));
+  servers_.at(3)->Kill();
+  schedule_.RunFor(seconds(3));
+  EXPECT_THAT(Finalize(1).detail, testing::HasSubstr("member 3 is not connected"));
+  EXPECT_EQ(Version(), kOld);
+  ASSERT_TRUE(Administer(1, io::RemoveMember{ServerId(3)})->ok());
+  EXPECT_TRUE(Finalize(1).ok());
+  EXPECT_EQ(Version(), kNew);
+}
+
+TEST_F(HeldUpgradeTest, TheCommandCanBeRepeatedWhileAMemberIsDown) {
+  StartThree();
+  RestartAll(kNew, Flag::kHold);
+  ASSERT_TRUE(Finalize(1).ok());
+  servers_.at(3)->Kill();
+  schedule_.RunFor(seconds(3));
+  EXPECT_TRUE(Finalize(1).ok());
+}
+
+// Without members, no member would stand in the way of the command.
+TEST_F(HeldUpgradeTest, AServerThatHasYetToJoinRefusesTheCommand) {
+  StartThree();
+  options_.machine_version_max = kNew;
+  MakeJoiner(4);
+  Start(4);
+  EXPECT_FALSE(Finalize(4).ok());
+  schedule_.RunFor(seconds(5));
+  EXPECT_EQ(Version(), kOld);
+}
+
+TEST_F(HeldUpgradeTest, ItEndsWhenNoMemberHoldsAnyMore) {
+  StartThree();
+  RestartAll(kNew, Flag::kHold);
+  for (const uint64_t id : {1U, 2U}) Restart(id, kNew, Flag::kNone);
+  EXPECT_EQ(Version(), kOld);
+  Restart(3, kNew, Flag::kNone);
+  schedule_.RunFor(seconds(3));
+  EXPECT_EQ(Version(), kNew);
+}
+
+TEST_F(HeldUpgradeTest, ANewEnsembleBeginsWithTheNewestVersion) {
+  options_.machine_version_max = kNew;
+  options_.holds_upgrades = true;
+  StartThree();
+  EXPECT_EQ(Version(), kNew);
+}
+
+TEST_F(HeldUpgradeTest, TheFirstVersionOfATakeoverIsNotHeld) {
+  options_.machine_version_max = model::kMoveVersion;
+  StartThree();
+  RestartAll(kNew, Flag::kHold);
+  EXPECT_EQ(Version(), kNew);
+}
+
+}  // namespace
+}  // namespace pando::sim
