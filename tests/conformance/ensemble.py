@@ -57,13 +57,15 @@ are those of PANDO_BIN (build/release/bin).
   restart ENDPOINT       {}                     stops and starts it; also for a stranger
   keys                   {"endpoint": ...}      such a server, with the lists usable and unusable of
                          key_forms.py: name, ca, certificate, key, and what an error says
+  profiles               {"profiles": ...}      a server as `pando init` sets it up, and the table of
+                         profiles.py. These two replace its renewable profile:
+  reissue                {}                     by one with a new CA and password; restarts the server
+  downgrade              {}                     by one without TLS
 
 A command that fails is answered by {"error": "..."}.
 """
 
-import base64
 import ctypes
-import hashlib
 import json
 import pathlib
 import shutil
@@ -80,6 +82,8 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent))
 import harness  # noqa: E402
 import key_forms  # noqa: E402
 from harness import api, certs, proxies, reverse_proxies  # noqa: E402
+from harness.initialized import InitializedServer  # noqa: E402
+from profiles import Profiles  # noqa: E402
 from session_front import SessionFront  # noqa: E402
 
 _PR_SET_PDEATHSIG = 1
@@ -98,6 +102,10 @@ class Server(harness.Server):
         return super().spawn(*more, preexec_fn=die_with_parent, **popen)
 
 
+class Initialized(Server, InitializedServer):
+    pass
+
+
 class Ensemble(harness.Ensemble):
     server_class = Server
 
@@ -113,6 +121,7 @@ class Commands:
         self._forgetful = {}
         self._strangers = {}
         self._authorities = {}
+        self._profiles = None
 
     def begin(self):
         self._ensemble.start().leader()
@@ -190,10 +199,10 @@ class Commands:
 
     def grant(self, path, user):
         self._administer("Grant", path=path, member={
-            "identity": _digest_identity(user), "role": "NAMESPACE_ROLE_WRITE"})
+            "identity": api.digest_identity(user), "role": "NAMESPACE_ROLE_WRITE"})
 
     def revoke(self, path, user):
-        self._administer("Revoke", path=path, identity=_digest_identity(user))
+        self._administer("Revoke", path=path, identity=api.digest_identity(user))
 
     def watches(self, server):
         metrics = self._server(server).metrics()
@@ -306,6 +315,17 @@ class Commands:
         endpoint = self.tls()["endpoint"]
         return {"endpoint": endpoint, **key_forms.make(self._others[-1].folder / "certs")}
 
+    def profiles(self):
+        secure = self._other_server(Initialized).found()
+        self._profiles = Profiles(secure, self._other_server().start())
+        return {"profiles": self._profiles.table()}
+
+    def reissue(self):
+        self._profiles.reissue()
+
+    def downgrade(self):
+        self._profiles.downgrade()
+
     def http(self):
         return {"endpoint": f"127.0.0.1:{self._server(1).ports[2]}"}
 
@@ -326,20 +346,14 @@ class Commands:
         self._fronts[front.endpoint] = front
         return front.endpoint
 
-    def _other_server(self):
+    def _other_server(self, kind=Server):
         folder = self._folder / f"other-{len(self._others)}"
         folder.mkdir()
-        self._others.append(Server(folder))
+        self._others.append(kind(folder))
         return self._others[-1]
 
     def _server(self, server):
         return self._ensemble.servers[int(server)]
-
-
-def _digest_identity(user):
-    """Returns the identity of a caller who has the credential digest:USER."""
-    digest = base64.b64encode(hashlib.sha1(user.encode()).digest()).decode()
-    return {"scheme": "digest", "id": f"{user.partition(':')[0]}:{digest}"}
 
 
 def answer(commands, words):

@@ -1,6 +1,6 @@
 """Tests `pando init`, the commands that use its folder, and profiles, without systemd.
 
-tests/deploy/production_page.py has `pando install`."""
+tests/deploy/production_page.py has `pando install`, and profile_test.py the forms of a profile."""
 
 import pathlib
 import re
@@ -244,20 +244,6 @@ class Profiles(Case):
         done = self.pando("--profile", self.write(f"endpoints = {server.endpoint}\n"), "ls", "/",
                           status=REFUSED)
         self.assertIn("TLS", done.stderr)
-
-    def test_a_malformed_profile_is_refused_without_showing_its_secrets(self):
-        start = "endpoints = 127.0.0.1:1\n"
-        for text, says in (("", "endpoints"), (start + start, "line 2: endpoints is set twice"),
-                           (start + "digest:ann:secret", "line 2: expected NAME = VALUE"),
-                           (start + "auht = digest:ann:secret", "line 2: expected NAME = VALUE"),
-                           (start + "auth = secret", "line 2"), ("endpoints = a", "line 1"),
-                           (start + "tls = off\ntls-server-name = a", "contradicts"),
-                           (start + "-----BEGIN PRIVATE KEY-----\nsecret", "inside a PEM block"),
-                           (start.ljust(2**20 + 1), "larger than")):
-            with self.subTest(text[:60]):
-                said = self.pando("--profile", self.write(text), "ls", "/", status=USAGE).stderr
-                self.assertIn(says, said)
-                self.assertNotIn("secret", said)
 
 
 if __name__ == "__main__":

@@ -7,6 +7,7 @@
     from harness import proxies         TCP proxies that inject faults
     from harness import reverse_proxies HAProxy and nginx
     from harness import certs           a certificate authority
+    from harness import initialized     a server as `pando init` sets it up
     from harness import zookeeper_client, http2, protobuf
                                         clients that share no code with the server's codecs
 """

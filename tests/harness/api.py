@@ -6,6 +6,7 @@ value is its name. A field that a response lacks is missing from the dict.
 
 import base64
 import dataclasses
+import hashlib
 import re
 import struct
 
@@ -199,3 +200,9 @@ class Caller:
         outcome = self.call(method, **fields)
         assert outcome.reason == "OK", f"{method} {fields}: {outcome}"
         return outcome.responses[-1]
+
+
+def digest_identity(user):
+    """Returns the identity of a caller who has the credential digest:USER."""
+    digest = base64.b64encode(hashlib.sha1(user.encode()).digest()).decode()
+    return {"scheme": "digest", "id": f"{user.partition(':')[0]}:{digest}"}

@@ -5,17 +5,16 @@
 #ifndef PANDO_CLIENTS_CLI_SETUP_PROFILE_H_
 #define PANDO_CLIENTS_CLI_SETUP_PROFILE_H_
 
-#include <cstddef>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "absl/status/statusor.h"
 #include "cli/connection/tls_options.h"
+#include "pando/client/internal/profile.h"
 
 namespace pando::cli {
 
-inline constexpr size_t kProfileBytesMax = size_t{1} << 20;
+using client::internal::kProfileBytesMax;
 
 struct Profile {
   std::vector<std::string> endpoints;    // HOST:PORT each; the last may be followed by a root
@@ -23,11 +22,7 @@ struct Profile {
   TlsOptions tls;                        // each of its files is the profile itself, or empty
 };
 
-// Parses the decoded text of the profile at `path`. An error names the line, but never repeats a
-// value that may be a secret.
-absl::StatusOr<Profile> ParseProfile(std::string_view text, const std::string& path);
-
-// Reads and parses a profile. INVALID_ARGUMENT: it cannot be read or is malformed.
+// INVALID_ARGUMENT: the profile cannot be read or is malformed. No error repeats a secret.
 absl::StatusOr<Profile> ReadProfile(const std::string& path);
 
 // Returns the text of a profile. `pem` has the client's key, its certificate, and then the CAs.

@@ -6,7 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "errors.h"
-#include "utf8.h"
+#include "text.h"
 
 namespace pando::client {
 

@@ -14,8 +14,8 @@
 #include "errors.h"
 #include "pando/v1/election.grpc.pb.h"
 #include "pando/v1/lock.grpc.pb.h"
+#include "text.h"
 #include "tries.h"
-#include "utf8.h"
 
 namespace pando::client {
 namespace {

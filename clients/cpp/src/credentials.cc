@@ -1,23 +1,20 @@
 #include "pando/client/credentials.h"
 
-#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <cstdio>
 #include <filesystem>
 #include <memory>
-#include <string_view>
 #include <system_error>
 #include <utility>
 #include <vector>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_replace.h"
-#include "absl/strings/str_split.h"
 #include "errors.h"
+#include "pando/client/internal/profile.h"
+#include "pando/client/internal/root.h"
 #include "pem.h"
-#include "utf8.h"
+#include "text.h"
 
 namespace pando::client {
 namespace {
@@ -55,43 +52,15 @@ absl::StatusOr<std::string> ReadCredentialsFile(const std::string& path) {
   return text;
 }
 
-// Also removes byte order marks, and the invisible blanks that come with text from a web page.
-std::string_view WithoutBlanks(std::string_view text) {
-  constexpr std::array<std::string_view, 9> kBlanks = {
-      " ", "\t", "\v", "\f", "\u00a0", "\u200b", "\u202f", "\u3000", "\ufeff"};
-  for (size_t before = 0; before != text.size();) {
-    before = text.size();
-    for (const std::string_view blank : kBlanks) {
-      if (text.starts_with(blank)) text.remove_prefix(blank.size());
-      if (text.ends_with(blank)) text.remove_suffix(blank.size());
-    }
-  }
-  return text;
-}
-
-// Returns "" if the line is an identity, or else what is wrong. It never quotes the line, which may
-// hold a password.
-std::string CheckIdentityLine(const std::string& line) {
-  if (!IsUtf8(line) || HasControlCharacter(line)) {
-    return "a credential must be UTF-8 without control characters; save the file as UTF-8";
-  }
-  const auto scheme_end = std::find_if_not(line.begin(), line.end(), [](char c) {
-    return absl::ascii_isalnum(static_cast<unsigned char>(c)) || c == '-' || c == '_' || c == '.';
-  });
-  if (scheme_end != line.begin() && scheme_end != line.end() && *scheme_end == ':') return "";
-  return "a credential has the form SCHEME:CREDENTIAL, without quotes, like digest:user:password";
-}
-
 absl::StatusOr<std::vector<std::string>> ReadIdentities(const std::string& path) {
   const absl::StatusOr<std::string> text = ReadCredentialsFile(path);
   if (!text.ok()) return text.status();
-  const std::vector<std::string> lines =
-      absl::StrSplit(absl::StrReplaceAll(*text, {{"\r\n", "\n"}}), absl::ByAnyChar("\r\n"));
+  const std::vector<std::string> lines = TrimmedLines(*text);
   std::vector<std::string> identities;
   for (size_t i = 0; i < lines.size(); ++i) {
-    const std::string_view line = WithoutBlanks(lines[i]);
+    const std::string& line = lines[i];
     if (line.empty() || line.starts_with('#')) continue;
-    const std::string wrong = CheckIdentityLine(identities.emplace_back(line));
+    const std::string wrong = CheckIdentityText(identities.emplace_back(line));
     if (!wrong.empty()) return Invalid(absl::StrCat(path, ": line ", i + 1, ": ", wrong));
   }
   if (!identities.empty()) return identities;
@@ -113,7 +82,49 @@ absl::StatusOr<Tls> ReadTls(const PemNames& paths, const std::string& server_nam
   return tls;
 }
 
+absl::StatusOr<internal::Profile> ReadProfileFile(const std::string& path) {
+  const absl::StatusOr<std::string> bytes = ReadCredentialsFile(path);
+  if (!bytes.ok()) return bytes.status();
+  absl::StatusOr<internal::Profile> profile = internal::ParseProfile(*bytes);
+  const absl::Status form =
+      profile.ok() ? internal::SplitRoot(profile->endpoints).status() : profile.status();
+  std::string wrong(form.message());
+  if (form.ok() && profile->tls) wrong = PrepareTls(&*profile->tls);
+  if (wrong.empty()) return profile;
+  return Invalid(absl::StrCat(path, ": ", wrong));
+}
+
+// A session cannot turn TLS on or off, and must not send a password that is meant for the other.
+absl::StatusOr<internal::Profile> ReadProfileAgain(const std::string& path, bool has_tls) {
+  absl::StatusOr<internal::Profile> profile = ReadProfileFile(path);
+  if (!profile.ok() || profile->tls.has_value() == has_tls) return profile;
+  return Invalid(path + ": the setting tls has changed, which needs a restart of the program");
+}
+
 }  // namespace
+
+absl::StatusOr<Options> OptionsFromProfile(const std::string& path) {
+  if (const absl::Status named = internal::CheckProfilePath(path); !named.ok()) {
+    return Invalid(std::string(named.message()));
+  }
+  const std::string file = AbsolutePath(path);
+  const absl::StatusOr<internal::Profile> first = ReadProfileFile(file);
+  if (!first.ok()) return first.status();
+  const bool has_tls = first->tls.has_value();
+  Options options{.endpoints = first->endpoints};
+  options.load_identities = [file, has_tls]() -> absl::StatusOr<std::vector<std::string>> {
+    const absl::StatusOr<internal::Profile> profile = ReadProfileAgain(file, has_tls);
+    if (!profile.ok()) return profile.status();
+    return profile->identities;
+  };
+  if (!has_tls) return options;
+  options.load_tls = [file]() -> absl::StatusOr<Tls> {
+    const absl::StatusOr<internal::Profile> profile = ReadProfileAgain(file, /*has_tls=*/true);
+    if (!profile.ok()) return profile.status();
+    return *profile->tls;
+  };
+  return options;
+}
 
 LoadTls TlsFromFiles(const std::string& ca, const std::string& certificate, const std::string& key,
                      const std::string& server_name) {

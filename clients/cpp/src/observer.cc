@@ -7,8 +7,8 @@
 #include "errors.h"
 #include "pando/client/feed.h"
 #include "succession.h"
+#include "text.h"
 #include "tries.h"
-#include "utf8.h"
 
 namespace pando::client {
 

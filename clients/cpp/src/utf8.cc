@@ -1,11 +1,9 @@
 #include "utf8.h"
 
 #include <algorithm>
-#include <cstddef>
-#include <cstdint>
 
-#include "absl/strings/ascii.h"
 #include "errors.h"
+#include "text.h"
 
 namespace pando::client {
 namespace {
@@ -45,31 +43,6 @@ absl::Status Utf8Status(bool ok) {
 }
 
 }  // namespace
-
-bool IsUtf8(const std::string& text) {
-  // By the number of continuation bytes: lower code points have a shorter form.
-  constexpr uint32_t kLowest[] = {0, 0x80, 0x800, 0x1'0000};
-  for (size_t at = 0; at < text.size();) {
-    const auto first = static_cast<unsigned char>(text[at++]);
-    if (first < 0x80) continue;
-    const size_t more = first >= 0xf0 ? 3 : first >= 0xe0 ? 2 : 1;
-    if (first < 0xc0 || first > 0xf4 || text.size() - at < more) return false;
-    uint32_t point = first & (0x3fU >> more);
-    for (const size_t end = at + more; at < end; ++at) {
-      const auto next = static_cast<unsigned char>(text[at]);
-      if ((next & 0xc0) != 0x80) return false;
-      point = point << 6 | (next & 0x3fU);
-    }
-    const bool is_surrogate = point >= 0xd800 && point <= 0xdfff;
-    if (point < kLowest[more] || point > 0x10'ffff || is_surrogate) return false;
-  }
-  return true;
-}
-
-bool HasControlCharacter(const std::string& text) {
-  return std::any_of(text.begin(), text.end(),
-                     [](char c) { return absl::ascii_iscntrl(static_cast<unsigned char>(c)); });
-}
 
 absl::Status CheckIdentities(const std::vector<std::string>& identities) {
   if (std::none_of(identities.begin(), identities.end(), HasControlCharacter)) {

@@ -11,9 +11,6 @@
 
 namespace pando::client {
 
-bool IsUtf8(const std::string& text);
-bool HasControlCharacter(const std::string& text);
-
 // kInvalidArgument: an identity has a control character.
 absl::Status CheckIdentities(const std::vector<std::string>& identities);
 

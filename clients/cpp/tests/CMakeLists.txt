@@ -20,6 +20,7 @@ add_executable(pando_client_test
   outages_test.cc
   packages_test.cc
   plain_calls_test.cc
+  profile_test.cc
   programs_test.cc
   recovery_test.cc
   scratch_folder.cc

@@ -7,7 +7,7 @@
 #include "pando/client/lock.h"
 #include "pando/client/registration.h"
 #include "pando/client/transaction.h"
-#include "utf8.h"
+#include "text.h"
 #include "world.h"
 
 namespace pando::client {

@@ -11,9 +11,14 @@
 
 #include <string>
 
+#include "absl/status/statusor.h"
 #include "pando/client/options.h"
 
 namespace pando::client {
+
+// Returns the options for a profile, as `pando add-app` writes it. Its endpoints are read now. Its
+// certificates and identities are read again by `load_tls` and `load_identities`.
+absl::StatusOr<Options> OptionsFromProfile(const std::string& path);
 
 // Reads the PEM texts of a Tls from the files at these paths. An empty path leaves its text empty.
 LoadTls TlsFromFiles(const std::string& ca, const std::string& certificate = "",
