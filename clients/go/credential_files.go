@@ -101,25 +101,43 @@ func readCredentials(path string, bytesMax int) ([]byte, error) {
 	return content, nil
 }
 
-// parseIdentities never quotes a line in its errors, because that may be a password.
-func parseIdentities(content []byte) ([]string, error) {
+// trimmedLines returns all lines of a file, without the blanks around each.
+func trimmedLines(content []byte) ([]string, error) {
 	// A byte order mark selects UTF-16, which Windows PowerShell writes.
 	text, _, err := transform.Bytes(encodings.BOMOverride(transform.Nop), content)
+	lines := lineEnd.Split(string(text), -1)
+	for i, line := range lines {
+		lines[i] = trimBlanks(line)
+	}
+	return lines, err
+}
+
+// checkIdentity never quotes the text in its errors, because that may be a password.
+func checkIdentity(text string) error {
+	if !utf8.ValidString(text) || strings.ContainsFunc(text, isASCIIControl) {
+		return errors.New("a credential must be UTF-8 without control characters")
+	}
+	if !beginsWithScheme.MatchString(text) {
+		return errors.New(
+			"a credential has the form SCHEME:CREDENTIAL, without quotes, like digest:user:password")
+	}
+	return nil
+}
+
+func parseIdentities(content []byte) ([]string, error) {
+	lines, err := trimmedLines(content)
 	if err != nil {
 		return nil, err
 	}
 	var identities []string
-	for i, line := range lineEnd.Split(string(text), -1) {
-		switch line = trimBlanks(line); {
-		case line == "" || line[0] == '#':
-		case !utf8.ValidString(line) || strings.ContainsFunc(line, isASCIIControl):
-			return nil, fmt.Errorf("line %d: a credential must be UTF-8 without control characters", i+1)
-		case !beginsWithScheme.MatchString(line):
-			return nil, fmt.Errorf("line %d: a credential has the form SCHEME:CREDENTIAL, "+
-				"without quotes, like digest:user:password", i+1)
-		default:
-			identities = append(identities, line)
+	for i, line := range lines {
+		if line == "" || line[0] == '#' {
+			continue
 		}
+		if err := checkIdentity(line); err != nil {
+			return nil, fmt.Errorf("line %d: %w", i+1, err)
+		}
+		identities = append(identities, line)
 	}
 	if len(identities) == 0 {
 		return nil, errors.New(

@@ -42,6 +42,7 @@ type answer struct {
 	CAFile          string `json:"ca_file"`
 	CertificateFile string `json:"certificate_file"`
 	KeyFile         string `json:"key_file"`
+	Profiles        profileTable
 }
 
 // All tests share one ensemble. newWorld restarts the servers that the previous test has killed.

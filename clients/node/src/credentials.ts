@@ -3,6 +3,7 @@ import { LateAnswerError, type PandoError, UnauthenticatedError, unavailable } f
 import { readIdentitiesFile, readTlsFiles } from "./files.js";
 import type { Log } from "./log.js";
 import type { Options } from "./options.js";
+import type { Profile } from "./profile.js";
 import { type Source, SourceCalls } from "./source.js";
 import { pause } from "./timers.js";
 import { Security } from "./tls.js";
@@ -35,9 +36,9 @@ export class CredentialSources {
   #renewalsCount = 0;
 
   /** `patienceMs` limits the wait for a source outside of an attempt to connect. */
-  constructor(options: Options, patienceMs: number, log: Log) {
-    this.#tls = new SourceCalls(tlsSource(options), patienceMs);
-    this.#identities = new SourceCalls(identitiesSource(options), patienceMs);
+  constructor(options: Options, patienceMs: number, log: Log, profile?: Profile) {
+    this.#tls = new SourceCalls(tlsSource(options, profile), patienceMs);
+    this.#identities = new SourceCalls(identitiesSource(options, profile), patienceMs);
     this.#patienceMs = patienceMs;
     this.#log = log;
   }
@@ -146,7 +147,7 @@ export class CredentialSources {
   }
 }
 
-function tlsSource(options: Options): Source<Security> {
+function tlsSource(options: Options, profile?: Profile): Source<Security> {
   checkAtMostOne(options, "tls", "tlsFiles", "tlsCallback");
   const { tls, tlsFiles, tlsCallback } = options;
   if (tlsFiles != null) {
@@ -171,11 +172,15 @@ function tlsSource(options: Options): Source<Security> {
   if (typeof tls === "function") {
     throw new RangeError("the option tls takes PEM texts: give a function as tlsCallback");
   }
+  if (tls == null && profile !== undefined) {
+    const get = async () => (await profile.readAgain()).security;
+    return { kind: "file", name: "reading the profile", get };
+  }
   const security = new Security(tls);
   return { kind: "fixed", name: "the option tls", get: async () => security };
 }
 
-function identitiesSource(options: Options): Source<readonly string[]> {
+function identitiesSource(options: Options, profile?: Profile): Source<readonly string[]> {
   checkAtMostOne(options, "identities", "identitiesFile", "identitiesCallback");
   const { identitiesFile, identitiesCallback } = options;
   if (identitiesFile != null) {
@@ -191,6 +196,10 @@ function identitiesSource(options: Options): Source<readonly string[]> {
       return [...answer];
     };
     return { kind: "callback", name: "the identitiesCallback", get };
+  }
+  if (options.identities == null && profile !== undefined) {
+    const get = async () => (await profile.readAgain()).identities;
+    return { kind: "file", name: "reading the profile", get };
   }
   const identities = [...(options.identities ?? [])];
   return { kind: "fixed", name: "the option identities", get: async () => identities };

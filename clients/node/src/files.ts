@@ -24,22 +24,13 @@ export async function readTlsFiles(files: TlsFiles): Promise<Security> {
 
 /** Reads the format of `pando --auth-file`. No error quotes a line, which may be a password. */
 export async function readIdentitiesFile(path: string): Promise<string[]> {
-  const lines = decode(await read(path, IDENTITIES_BYTES_MAX)).split(/\r\n|\r|\n/);
+  const lines = trimmedLines(await readBytes(path, IDENTITIES_BYTES_MAX));
   const identities: string[] = [];
-  for (const [index, untrimmed] of lines.entries()) {
-    // Text that is copied from a web page may bring zero-width spaces.
-    const line = untrimmed.replace(/^[\s\u200b]+|[\s\u200b]+$/g, "");
+  for (const [index, line] of lines.entries()) {
     if (line === "" || line.startsWith("#")) {
       continue;
     }
-    const where = `${path}: line ${index + 1}`;
-    if (!/^[\w.-]+:/.test(line)) {
-      const form = "SCHEME:CREDENTIAL, without quotes, like digest:user:password";
-      throw new RangeError(`${where}: a credential has the form ${form}`);
-    }
-    if (/[\p{Cc}\ufffd]/u.test(line)) {
-      throw new RangeError(`${where}: a credential must be UTF-8 without control characters`);
-    }
+    checkIdentity(line, `${path}: line ${index + 1}: `);
     identities.push(line);
   }
   if (identities.length === 0) {
@@ -47,6 +38,29 @@ export async function readIdentitiesFile(path: string): Promise<string[]> {
     throw new RangeError(`${path}: there is no credential in it; ${advice}`);
   }
   return identities;
+}
+
+/** Throws a RangeError, which begins with `where`, unless the text is SCHEME:CREDENTIAL. */
+export function checkIdentity(text: string, where = ""): void {
+  if (!/^[\w.-]+:/.test(text)) {
+    const form = "SCHEME:CREDENTIAL, without quotes, like digest:user:password";
+    throw new RangeError(`${where}a credential has the form ${form}`);
+  }
+  if (/[\p{Cc}\ufffd]/u.test(text)) {
+    throw new RangeError(`${where}a credential must be UTF-8 without control characters`);
+  }
+}
+
+/** Returns all lines of a file, without the blanks around each. */
+export function trimmedLines(bytes: Buffer): string[] {
+  return decode(bytes)
+    .split(/\r\n|\r|\n/)
+    .map(trimBlanks);
+}
+
+/** Text that is copied from a web page may bring zero-width spaces. */
+export function trimBlanks(text: string): string {
+  return text.replace(/^[\s\u200b]+|[\s\u200b]+$/g, "");
 }
 
 /** Decodes UTF-8, or the UTF-16 with a byte order mark that Windows' programs write. */
@@ -64,7 +78,7 @@ async function readPem(
   if (path === undefined) {
     return undefined;
   }
-  const bytes = await read(path, PEM_BYTES_MAX);
+  const bytes = await readBytes(path);
   try {
     const pem = cleanPem(name, bytes, label);
     if (label === "CERTIFICATE") {
@@ -76,7 +90,7 @@ async function readPem(
   }
 }
 
-async function read(path: string, bytesMax: number): Promise<Buffer> {
+export async function readBytes(path: string, bytesMax = PEM_BYTES_MAX): Promise<Buffer> {
   try {
     const found = await stat(path);
     if (!found.isFile()) {

@@ -33,7 +33,7 @@ export { Observer } from "./observer.js";
 export type { Options, Tls, TlsFiles } from "./options.js";
 export { type RegisterOptions, Registration } from "./registration.js";
 export type { CallOptions, CreateOptions, Data, ReadOptions } from "./requests.js";
-export { connect, Session } from "./session.js";
+export { connect, connectWithProfile, Session } from "./session.js";
 export type { CachedNode, Change } from "./subtree.js";
 export { Transaction } from "./transaction.js";
 export { children, node, subtree, Watch } from "./watch.js";

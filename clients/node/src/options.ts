@@ -3,6 +3,8 @@ import { type Acl, aclEntries } from "./acl.js";
 import { CredentialSources } from "./credentials.js";
 import type { AclEntry } from "./gen/pando/v1/common.js";
 import { type Log, type Logger, logTo } from "./log.js";
+import type { Profile } from "./profile.js";
+import { splitRoot } from "./root.js";
 import { checkOptions, type Schema } from "./validation.js";
 
 /** TLS options. Certificates and the key are PEM texts. */
@@ -95,10 +97,6 @@ const OPTIONS: Record<keyof Options, Schema[string]> = {
 
 // The largest message of the API has 4 MiB besides a value of up to 16 MiB.
 const MESSAGE_BYTES_MAX = 24 << 20;
-// Servers would close a connection with much more metadata, and not say why.
-const ROOT_BYTES_MAX = 4096;
-// Other text with a colon and a slash is one of gRPC's own targets, such as dns:///host:7400.
-const ROOTED = /^([^/]*:[0-9]+)(\/.*)$/;
 const CHANNEL_OPTIONS: ClientOptions = {
   // A new channel must not inherit the backoff of an earlier one that failed.
   "grpc.use_local_subchannel_pool": 1,
@@ -128,7 +126,7 @@ export class Settings {
   readonly reopen: boolean;
   readonly log: Log;
 
-  constructor(endpoints: string | readonly string[], options: Options) {
+  constructor(endpoints: string | readonly string[], options: Options, profile?: Profile) {
     checkOptions(options, OPTIONS);
     [this.endpoints, this.root] = splitRoot(splitEndpoints(endpoints));
     this.name = options.name ?? "";
@@ -146,7 +144,7 @@ export class Settings {
     this.resolver = options.resolver;
     this.reopen = options.reopen ?? false;
     this.log = logTo(options.logger);
-    this.credentials = new CredentialSources(options, this.connectTimeoutMs, this.log);
+    this.credentials = new CredentialSources(options, this.connectTimeoutMs, this.log, profile);
   }
 }
 
@@ -170,27 +168,4 @@ function splitEndpoints(lists: string | readonly string[]): string[] {
     throw new RangeError(`endpoints: "${wrong}": expected HOST:PORT, separated by commas`);
   }
   return endpoints;
-}
-
-/** Returns the addresses, and the root or "". The servers check the characters of a path. */
-function splitRoot(endpoints: readonly string[]): [string[], string] {
-  const wrong = endpoints.find((endpoint) => /^[^:]*\//.test(endpoint));
-  if (wrong !== undefined) {
-    throw new RangeError(`endpoints: "${wrong}": expected HOST:PORT or HOST:PORT/path`);
-  }
-  const roots = endpoints.map((endpoint) => ROOTED.exec(endpoint)?.[2] ?? "");
-  const last = roots.pop() as string;
-  if (roots.some((one) => one !== "") && roots.some((one) => one !== last)) {
-    throw new RangeError(
-      "endpoints: they have different roots: write it once, as in a:7400,b:7400/app",
-    );
-  }
-  const root = last === "/" ? "" : last;
-  if (/\/\.{0,2}(\/|$)/.test(root) || Buffer.byteLength(root) > ROOT_BYTES_MAX) {
-    throw new RangeError(
-      "endpoints: the root is not a valid path: expected one like /app/jobs, without a last " +
-        `slash, of at most ${ROOT_BYTES_MAX} bytes`,
-    );
-  }
-  return [endpoints.map((endpoint) => ROOTED.exec(endpoint)?.[1] ?? endpoint), root];
 }

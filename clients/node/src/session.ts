@@ -37,6 +37,7 @@ import { acquire, type Lock, type LockOptions } from "./lock.js";
 import { Observer } from "./observer.js";
 import type { Answer, Body } from "./operation.js";
 import { type Options, Settings } from "./options.js";
+import { Profile } from "./profile.js";
 import { put } from "./put.js";
 import { type RegisterOptions, Registration } from "./registration.js";
 import {
@@ -85,7 +86,19 @@ export async function connect(
   endpoints: string | readonly string[],
   options: Options = {},
 ): Promise<Session> {
-  const settings = new Settings(endpoints, options);
+  return open(new Settings(endpoints, options));
+}
+
+/**
+ * As connect(), with the endpoints, certificates and identities of a profile that `pando add-app`
+ * has written. It is read again as `tlsFiles` and `identitiesFile` are. Options override it.
+ */
+export async function connectWithProfile(path: string, options: Options = {}): Promise<Session> {
+  const profile = await Profile.read(path);
+  return open(new Settings(profile.endpoints, options, profile));
+}
+
+async function open(settings: Settings): Promise<Session> {
   await settings.credentials.checkFiles();
   const handle = new Handle(settings);
   await handle.core.open();

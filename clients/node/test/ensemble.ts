@@ -16,6 +16,16 @@ interface Answer {
   ca_file: string;
   certificate_file: string;
   key_file: string;
+  profiles: Profiles;
+}
+
+/** The table of tests/conformance/profiles.py. */
+interface Profiles {
+  usable: { path: string; node: string }[];
+  unusable: { path: string; says: string[] }[];
+  secrets: string[];
+  distrusting: string[];
+  renewable: string;
 }
 
 /** A client's PEM texts, and a word of the error if they cannot be used. */
@@ -153,6 +163,11 @@ export class Ensemble {
   /** Writes a new key and certificate to those files. With negative seconds, it has expired. */
   async renew(endpoint: string, seconds: number): Promise<void> {
     await this.#ask(`renew ${endpoint} ${seconds}`);
+  }
+
+  /** Only the first of these commands returns the table. */
+  async profiles(command: "profiles" | "reissue" | "downgrade"): Promise<Profiles> {
+    return (await this.#ask(command)).profiles;
   }
 
   /** Returns an endpoint outside the ensemble. */

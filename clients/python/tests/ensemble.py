@@ -41,6 +41,10 @@ class Ensemble:
     def keys(self) -> dict[str, Any]:
         return self._ask("keys")
 
+    def profiles(self, command: str) -> Any:
+        """Sends "profiles", which returns their table, or "reissue" or "downgrade"."""
+        return self._ask(command).get("profiles")
+
     def leader(self) -> int:
         return int(self._ask("leader")["id"])
 

@@ -10,6 +10,7 @@ use tonic::Status;
 
 use crate::config::Config;
 use crate::credential_files::{read_identities, read_tls};
+use crate::profile::Profile;
 use crate::source::Source;
 use crate::{CallbackResult, Options, Result, Session};
 
@@ -65,6 +66,28 @@ impl Builder {
                 .unwrap_or_else(|_| Err(Status::internal("an interceptor has panicked")))
         }));
         self
+    }
+
+    /// Takes the endpoints, certificates and identities of a profile, as `pando add-app` writes it.
+    /// Endpoints and TLS in the [`Options`] override it. It is read again as for [`Self::tls_files`]
+    /// and [`Self::identities_file`]. Fails with INVALID_ARGUMENT if it cannot be used.
+    ///
+    /// A profile without CAs needs tonic's feature `tls-native-roots`, to trust those of the system.
+    pub fn profile(mut self, path: impl Into<PathBuf>) -> Result<Self> {
+        let path = path.into();
+        let first = Profile::read(&path)?;
+        let (name, has_tls) = (format!("reading {}", path.display()), first.tls.is_some());
+        let read = move || Profile::read_again(&path, has_tls);
+        if self.0.options.endpoints.is_empty() {
+            self.0.options.endpoints = first.endpoints;
+        }
+        if has_tls && !self.0.uses_tls() {
+            let read = read.clone();
+            let tls = move || Ok(read()?.tls.expect("read_again has checked that"));
+            self.0.tls_source = Some(Source::new(name.clone(), tls));
+        }
+        self.0.identities_source = Some(Source::new(name, move || Ok(read()?.identities)));
+        Ok(self)
     }
 
     /// Reads the certificates from PEM files for each connection, in place of [`Options::tls`].

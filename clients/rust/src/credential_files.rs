@@ -16,7 +16,7 @@ use crate::{Error, Result};
 /// The same limit as that of `pando --auth-file`.
 const IDENTITIES_BYTES_MAX: u64 = 64 << 10;
 /// Several times the size of a system's bundle of authorities.
-const PEM_BYTES_MAX: u64 = 4 << 20;
+pub(crate) const PEM_BYTES_MAX: u64 = 4 << 20;
 
 /// `own` has the paths of the client's certificate and key.
 pub(crate) fn read_tls(ca: &Path, own: Option<(&Path, &Path)>) -> Result<ClientTlsConfig> {
@@ -37,9 +37,13 @@ pub(crate) fn read_identities(path: &Path) -> Result<Vec<String>> {
 }
 
 /// rustls would skip a damaged authority in silence, and then blame the server's certificate.
+pub(crate) fn has_intact_certificate(pem: &[u8]) -> bool {
+    CertificateDer::pem_slice_iter(pem).flatten().any(|one| AnyRef::from_der(&one).is_ok())
+}
+
 fn read_certificates(path: &Path) -> Result<Vec<u8>> {
     let text = read_pem(path, "CERTIFICATE")?;
-    if CertificateDer::pem_slice_iter(&text).flatten().any(|one| AnyRef::from_der(&one).is_ok()) {
+    if has_intact_certificate(&text) {
         return Ok(text);
     }
     Err(in_file(path, "the certificate in it is incomplete or damaged"))
@@ -50,7 +54,7 @@ fn read_pem(path: &Path, label: &str) -> Result<Vec<u8>> {
     text.map(Vec::from).map_err(|_| in_file(path, &format!("there is no PEM {label} in it")))
 }
 
-fn read(path: &Path, bytes_max: u64) -> Result<Vec<u8>> {
+pub(crate) fn read(path: &Path, bytes_max: u64) -> Result<Vec<u8>> {
     let mut bytes = Vec::new();
     match File::open(path).and_then(|file| file.take(bytes_max + 1).read_to_end(&mut bytes)) {
         Err(why) => Err(in_file(path, &format!("the file cannot be read: {why}"))),
@@ -61,18 +65,26 @@ fn read(path: &Path, bytes_max: u64) -> Result<Vec<u8>> {
     }
 }
 
-fn in_file(path: &Path, why: &str) -> Error {
+pub(crate) fn in_file(path: &Path, why: &str) -> Error {
     Error::invalid(format!("{}: {why}", path.display()))
 }
 
+/// Returns all lines of a file, without the blanks around each.
+pub(crate) fn trimmed_lines(bytes: &[u8]) -> Vec<String> {
+    let text = decode(bytes).replace("\r\n", "\n");
+    text.split(['\r', '\n']).map(|line| trim_blanks(line).into()).collect()
+}
+
+pub(crate) fn trim_blanks(text: &str) -> &str {
+    text.trim_matches(|one: char| one.is_whitespace() || matches!(one, '\u{200b}' | '\u{feff}'))
+}
+
 fn parse_identities(bytes: &[u8]) -> std::result::Result<Vec<String>, String> {
-    let is_blank = |one: char| one.is_whitespace() || matches!(one, '\u{200b}' | '\u{feff}');
     let mut identities = Vec::new();
-    for (number, line) in (1..).zip(decode(bytes).replace("\r\n", "\n").split(['\r', '\n'])) {
-        let line = line.trim_matches(is_blank);
+    for (number, line) in (1..).zip(trimmed_lines(bytes)) {
         if !line.is_empty() && !line.starts_with('#') {
-            check_identity(line).map_err(|why| format!("line {number}: {why}"))?;
-            identities.push(line.to_owned());
+            check_identity(&line).map_err(|why| format!("line {number}: {why}"))?;
+            identities.push(line);
         }
     }
     if identities.is_empty() {
@@ -82,7 +94,7 @@ fn parse_identities(bytes: &[u8]) -> std::result::Result<Vec<String>, String> {
     Ok(identities)
 }
 
-fn check_identity(line: &str) -> std::result::Result<(), &'static str> {
+pub(crate) fn check_identity(line: &str) -> std::result::Result<(), &'static str> {
     if line.contains(|one: char| one.is_ascii_control() || one == char::REPLACEMENT_CHARACTER) {
         return Err("a credential must be UTF-8 without control characters");
     }

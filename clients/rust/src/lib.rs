@@ -29,6 +29,7 @@ mod logging;
 mod node;
 mod options;
 mod pem;
+mod profile;
 mod progress;
 mod registration;
 mod resolver;

@@ -34,6 +34,13 @@ pub struct Options {
     pub identities: Vec<String>,
 }
 
+/// The default has no endpoints, and is for [`crate::Builder::profile`].
+impl Default for Options {
+    fn default() -> Self {
+        Self::new(Vec::<String>::new())
+    }
+}
+
 impl Options {
     pub fn new<E: Into<String>>(endpoints: impl IntoIterator<Item = E>) -> Self {
         Self {

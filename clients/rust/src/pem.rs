@@ -8,8 +8,22 @@ use crate::{Error, Result};
 ///
 /// Fails with INVALID_ARGUMENT if one of them cannot be used.
 pub fn tls_from_pem(ca: &[u8], own: Option<(&[u8], &[u8])>) -> Result<ClientTlsConfig> {
-    let ca = Certificate::from_pem(clean("ca", ca, "CERTIFICATE")?);
-    let mut config = ClientTlsConfig::new().ca_certificate(ca);
+    tls_with_roots(Some(ca), own)
+}
+
+/// Without `ca`, it trusts the roots that the program has enabled as features of tonic.
+pub(crate) fn tls_with_roots(
+    ca: Option<&[u8]>,
+    own: Option<(&[u8], &[u8])>,
+) -> Result<ClientTlsConfig> {
+    let mut config = match ca {
+        Some(ca) => ClientTlsConfig::new().ca_certificate(Certificate::from_pem(clean(
+            "ca",
+            ca,
+            "CERTIFICATE",
+        )?)),
+        None => ClientTlsConfig::new().with_enabled_roots(),
+    };
     if let Some((certificate, key)) = own {
         let certificate = clean("certificate", certificate, "CERTIFICATE")?;
         let key = clean("key", key, "PRIVATE KEY")?;

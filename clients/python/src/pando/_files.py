@@ -6,7 +6,7 @@ import codecs
 import os
 import re
 import stat
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from typing import Generic, TypeAlias, TypeVar
 
@@ -16,10 +16,10 @@ Value = TypeVar("Value")
 # Several times the size of a system's bundle of CAs.
 _FILE_BYTES_MAX = 4 << 20
 # The blanks that the command line trims. Text that is copied from a web page has the last four.
-_BLANKS = " \t\v\f\u00a0\u200b\u202f\u3000\ufeff"
+BLANKS = " \t\v\f\u00a0\u200b\u202f\u3000\ufeff"
 _SCHEME = re.compile(r"[A-Za-z0-9_.-]+:")
-# A surrogate stands for a byte that is not UTF-8.
-_NOT_TEXT = re.compile(r"[\x00-\x1f\x7f\ud800-\udfff]")
+# A surrogate or the replacement character stands for a byte that is not UTF-8.
+_NOT_TEXT = re.compile(r"[\x00-\x1f\x7f\ud800-\udfff\ufffd]")
 
 
 @dataclass(frozen=True)
@@ -55,22 +55,32 @@ def absolute(path: Path) -> str:
     return os.path.join(os.getcwd(), path)
 
 
+def trimmed_lines(text: str) -> Iterator[tuple[int, str]]:
+    """Returns the lines that are not blank, with their numbers and without blanks around them."""
+    lines = (line.strip(BLANKS) for line in re.split(r"\r\n|\r|\n", text))
+    return ((number, line) for number, line in enumerate(lines, start=1) if line)
+
+
+def check_identity(identity: str) -> None:
+    """Raises ValueError unless it is SCHEME:CREDENTIAL."""
+    if not _SCHEME.match(identity):
+        raise ValueError(
+            "a credential has the form SCHEME:CREDENTIAL, without quotes, like digest:user:password"
+        )
+    if _NOT_TEXT.search(identity):
+        raise ValueError("a credential must be UTF-8 without control characters")
+
+
 def parse_identities(contents: bytes) -> list[str]:
     """Returns the credentials of a file in the format of `pando --auth-file`."""
     identities = []
-    for number, line in enumerate(re.split(r"\r\n|\r|\n", _decode(contents)), start=1):
-        identity = line.strip(_BLANKS)
-        if not identity or identity.startswith("#"):
+    for number, identity in trimmed_lines(_decode(contents)):
+        if identity.startswith("#"):
             continue
-        if not _SCHEME.match(identity):
-            raise ValueError(
-                f"line {number}: a credential has the form SCHEME:CREDENTIAL, without quotes, like"
-                " digest:user:password"
-            )
-        if _NOT_TEXT.search(identity):
-            raise ValueError(
-                f"line {number}: a credential must be UTF-8 without control characters"
-            )
+        try:
+            check_identity(identity)
+        except ValueError as error:
+            raise ValueError(f"line {number}: {error}") from None
         identities.append(identity)
     if not identities:
         raise ValueError(

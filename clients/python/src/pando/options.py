@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import inspect
+import os
 import re
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
@@ -12,6 +13,7 @@ import grpc.aio
 
 from pando import _pem
 from pando._files import FileCallback, Path, absolute, parse_identities, read_file
+from pando._profile import Profile, parse_profile
 from pando._values import Acl, to_acl
 
 # The largest message of the API has 4 MiB besides a value of up to 16 MiB.
@@ -94,6 +96,37 @@ def identities_file(path: Path) -> Callable[[], Sequence[str]]:
     return FileCallback(lambda: read_file(fixed, parse_identities))
 
 
+def _load_profile(contents: bytes) -> tuple[Profile, Tls]:
+    profile = parse_profile(contents)
+    _split_root(profile.endpoints)
+    ca = b"".join(profile.certificates[len(profile.keys) :])
+    chain, key = (b"".join(profile.certificates), profile.keys[0]) if profile.keys else (None, None)
+    return profile, Tls(_pem.loadable_cas(ca) if ca else None, chain, key, profile.server_name)
+
+
+def _options_of_profile(path: Path) -> dict[str, object]:
+    """Returns the options that a profile sets. Those for credentials read it again."""
+    if "\n" in os.fsdecode(path):
+        raise ValueError("expected the path of a profile, but got its text")
+    file = absolute(path)
+    first, _ = read_file(file, _load_profile)
+
+    def read_again() -> tuple[Profile, Tls]:
+        current, tls = read_file(file, _load_profile)
+        # A session cannot turn TLS on or off, and must not send a password meant for the other.
+        if current.has_tls != first.has_tls:
+            raise ValueError(
+                f"{file}: the setting tls has changed, which needs a restart of the program"
+            )
+        return current, tls
+
+    return {
+        "endpoints": first.endpoints,
+        "tls": FileCallback(lambda: read_again()[1]) if first.has_tls else None,
+        "identities": FileCallback(lambda: read_again()[0].identities),
+    }
+
+
 def _split_endpoints(lists: str | Sequence[str]) -> list[str]:
     text = lists if isinstance(lists, str) else ",".join(lists)
     items = (item.strip() for item in re.split("[,\r\n]", text.replace("\ufeff", "")))
@@ -136,7 +169,7 @@ class Options:
 
     # HOST:PORT each, or lists of them with commas. Each address of a HOST is a server.
     # A path after the last, as in "a:7400,b:7400/app", is the root that all paths are relative to.
-    endpoints: Sequence[str]
+    endpoints: Sequence[str] = ()
     # The ensemble ends the session if it does not hear from the client for this long.
     session_timeout: float = 10.0
     # Time for connect() to open a session.
@@ -166,11 +199,17 @@ class Options:
     reopen: bool = False
     # Those of grpc.aio, for both APIs. They are part of every heartbeat, so they must not block.
     interceptors: Sequence[grpc.aio.ClientInterceptor] = ()
+    # The path of a profile, as `pando add-app` writes it. It sets those of `endpoints`, `tls` and
+    # `identities` that are not given, and is read again for the last two as their files are.
+    profile: Path | None = None
     # The parts of `endpoints`. The root is empty for the whole tree.
     addresses: Sequence[str] = field(init=False, repr=False)
     root: str = field(init=False, repr=False)
 
     def __post_init__(self) -> None:
+        if self.profile is not None:
+            for name, value in _options_of_profile(self.profile).items():
+                object.__setattr__(self, name, getattr(self, name) or value)
         object.__setattr__(self, "endpoints", _split_endpoints(self.endpoints))
         addresses, root = _split_root(self.endpoints)
         object.__setattr__(self, "addresses", addresses)

@@ -15,6 +15,7 @@ from pando._calls import BaseSession, Calls
 from pando._candidate import Candidate
 from pando._client import Client
 from pando._core import SessionEvent
+from pando._files import Path
 from pando._loop import check_may_block
 from pando._operation import Request
 from pando._values import Acl, Data
@@ -33,8 +34,9 @@ Arguments = ParamSpec("Arguments")
 
 
 def connect(
-    endpoints: str | Sequence[str],
+    endpoints: str | Sequence[str] = (),
     *,
+    profile: Path | None = None,
     session_timeout: float = 10.0,
     connect_timeout: float = 10.0,
     operation_timeout: float = 10.0,
@@ -59,6 +61,7 @@ def connect(
     return Session(
         Options(
             endpoints=endpoints,
+            profile=profile,
             session_timeout=session_timeout,
             connect_timeout=connect_timeout,
             operation_timeout=operation_timeout,

@@ -9,6 +9,7 @@ mod load;
 mod locks;
 mod objects;
 mod outages;
+mod profiles;
 mod programs;
 mod quickstart;
 mod readme;

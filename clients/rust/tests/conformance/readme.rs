@@ -36,6 +36,10 @@ async fn lead(options: pando::Options, work: impl AsyncFn()) -> pando::Result<()
     Ok(())
 }
 
+async fn with_profile() -> pando::Result<pando::Session> {
+    pando::Session::builder(pando::Options::default()).profile("shop.profile")?.connect().await
+}
+
 async fn connect(options: pando::Options) -> pando::Result<pando::Session> {
     pando::Session::builder(options)
         .tls_files("tls/ca.crt", Some(("tls/tls.crt", "tls/tls.key")))
@@ -67,5 +71,6 @@ async fn objects_of_the_readme() {
     lead(world.options(), async || ()).await.unwrap();
     let error = connect(world.options()).await.err().expect("the files do not exist");
     assert!(error.message.contains("the file cannot be read"), "{error}");
+    assert!(with_profile().await.is_err_and(|error| error.message.contains("shop.profile")));
     world.end().await;
 }

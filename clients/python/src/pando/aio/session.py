@@ -13,6 +13,7 @@ from pando._calls import BaseSession, Calls
 from pando._candidate import Candidate
 from pando._client import Client
 from pando._core import SessionEvent
+from pando._files import Path
 from pando._operation import Request
 from pando._values import Acl, Data
 from pando.aio._opening import opener
@@ -25,8 +26,9 @@ from pando.v1 import tree_pb2 as tree
 
 @opener
 async def connect(
-    endpoints: str | Sequence[str],
+    endpoints: str | Sequence[str] = (),
     *,
+    profile: Path | None = None,
     session_timeout: float = 10.0,
     connect_timeout: float = 10.0,
     operation_timeout: float = 10.0,
@@ -45,6 +47,7 @@ async def connect(
     client = Client(
         Options(
             endpoints=endpoints,
+            profile=profile,
             session_timeout=session_timeout,
             connect_timeout=connect_timeout,
             operation_timeout=operation_timeout,
