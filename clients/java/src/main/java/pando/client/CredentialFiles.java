@@ -49,9 +49,9 @@ final class CredentialFiles {
     List<String> lines = new String(bytes, charset(bytes)).lines().toList();
     List<String> identities = new ArrayList<>();
     for (int i = 0; i < lines.size(); i++) {
-      String line = BLANKS_AROUND.matcher(lines.get(i)).replaceAll("");
+      String line = trimBlanks(lines.get(i));
       if (!line.isEmpty() && !line.startsWith("#")) {
-        check(name + ": line " + (i + 1), line);
+        checkIdentity(name + ": line " + (i + 1), line);
         identities.add(line);
       }
     }
@@ -62,7 +62,11 @@ final class CredentialFiles {
     return List.copyOf(identities);
   }
 
-  private static void check(String where, String identity) {
+  static String trimBlanks(String text) {
+    return BLANKS_AROUND.matcher(text).replaceAll("");
+  }
+
+  static void checkIdentity(String where, String identity) {
     if (!SCHEME.matcher(identity).lookingAt()) {
       throw new UnusableCredentials(
           where

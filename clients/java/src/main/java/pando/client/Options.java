@@ -75,6 +75,23 @@ public final class Options {
     return new Builder(endpoints);
   }
 
+  /**
+   * Takes the endpoints, certificates and identities of a profile, as {@code pando add-app} writes
+   * it. It is read again as for {@link Tls#fromFiles(Path)} and {@link Builder#identitiesFile}.
+   * Throws IllegalArgumentException if it cannot be used.
+   */
+  public static Builder fromProfile(Path file) {
+    Profile profile = new Profile(file);
+    Builder builder =
+        builder(profile.endpoints).identitiesCallback(() -> profile.readAgain().identities);
+    Tls tls = profile.tls();
+    if (tls == null) {
+      return builder;
+    }
+    tls.security(); // checks the certificates and the key
+    return builder.tls(Tls.fromCallback(() -> profile.readAgain().tls()));
+  }
+
   private List<String> withIdentities(List<String> more) {
     List<String> all = new ArrayList<>(identities);
     all.addAll(Objects.requireNonNull(more, "it has returned null"));

@@ -14,6 +14,9 @@ import java.security.cert.X509Certificate;
 import java.security.spec.PKCS8EncodedKeySpec;
 import java.util.Arrays;
 import java.util.Base64;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -35,20 +38,50 @@ final class Pem {
 
   /** Returns only the certificates of the text. */
   static byte[] certificates(PemText text) {
+    return String.join("", blocks(text).values()).getBytes(US_ASCII);
+  }
+
+  static X509Certificate firstCertificate(PemText text) {
+    return blocks(text).keySet().iterator().next();
+  }
+
+  /**
+   * Returns the first certificate of the text, followed by its issuers. Java's key stores refuse a
+   * chain with any other, such as the second CA that a profile has during a rotation.
+   */
+  static byte[] chain(PemText text) {
+    Map<X509Certificate, String> unused = blocks(text);
     StringBuilder pem = new StringBuilder();
-    for (Matcher found = CERTIFICATE.matcher(ascii(text.bytes)); found.find(); ) {
-      byte[] der = decode(text, found.group(1));
-      parse(text, der); // gRPC's error for a damaged certificate would not name the text
-      pem.append(block("CERTIFICATE", der));
-    }
-    if (pem.isEmpty()) {
-      throw text.lacks("CERTIFICATE");
+    Optional<X509Certificate> next = unused.keySet().stream().findFirst();
+    while (next.isPresent()) {
+      X509Certificate link = next.get();
+      pem.append(unused.remove(link));
+      next = unused.keySet().stream().filter(one -> hasIssued(one, link)).findFirst();
     }
     return pem.toString().getBytes(US_ASCII);
   }
 
-  static X509Certificate firstCertificate(PemText text) {
-    return parse(text, certificates(text));
+  /** Returns the distinct certificates of the text in their order, each with its clean block. */
+  private static Map<X509Certificate, String> blocks(PemText text) {
+    Map<X509Certificate, String> blocks = new LinkedHashMap<>();
+    for (Matcher found = CERTIFICATE.matcher(ascii(text.bytes)); found.find(); ) {
+      byte[] der = decode(text, found.group(1));
+      // gRPC's error for a damaged certificate would not name the text.
+      blocks.put(parse(text, der), block("CERTIFICATE", der));
+    }
+    if (blocks.isEmpty()) {
+      throw text.lacks("CERTIFICATE");
+    }
+    return blocks;
+  }
+
+  private static boolean hasIssued(X509Certificate issuer, X509Certificate certificate) {
+    try {
+      certificate.verify(issuer.getPublicKey());
+      return issuer.getSubjectX500Principal().equals(certificate.getIssuerX500Principal());
+    } catch (GeneralSecurityException signedByAnother) {
+      return false;
+    }
   }
 
   /** Returns the private key that belongs to {@code own}, in PKCS #8 form. */

@@ -1,5 +1,6 @@
 package pando.client;
 
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 
 /** A PEM text, and what errors call it. */
@@ -24,6 +25,11 @@ final class PemText {
   static PemText read(String role, Path file) {
     String name = "tls " + role + " file " + file;
     return new PemText(name, CredentialFiles.read(name, file), true);
+  }
+
+  /** Takes some blocks of the file that errors call {@code name}. */
+  static PemText partOf(String name, String blocks) {
+    return new PemText(name, blocks.getBytes(StandardCharsets.UTF_8), true);
   }
 
   UnusableCredentials unusable(String problem) {

@@ -20,8 +20,7 @@ public final class Tls {
   private final PemText key;
   private final String serverName;
 
-  private Tls(
-      Callable<Tls> source, PemText ca, PemText certificate, PemText key, String serverName) {
+  Tls(Callable<Tls> source, PemText ca, PemText certificate, PemText key, String serverName) {
     this.source = source;
     this.ca = ca;
     this.certificate = certificate;
@@ -112,7 +111,7 @@ public final class Tls {
       if (certificate != null) {
         own = Pem.firstCertificate(certificate);
         credentials.keyManager(
-            new ByteArrayInputStream(Pem.certificates(certificate)),
+            new ByteArrayInputStream(Pem.chain(certificate)),
             new ByteArrayInputStream(Pem.privateKey(key, own.getPublicKey())));
       }
     } catch (IOException unreadable) {

@@ -17,7 +17,22 @@ import java.util.Set;
 /** Starts tests/conformance/ensemble.py, and sends it commands. */
 final class Ensemble implements AutoCloseable {
   private record Answer(
-      String error, List<String> endpoints, String endpoint, int id, List<Integer> counts) {}
+      String error,
+      List<String> endpoints,
+      String endpoint,
+      int id,
+      List<Integer> counts,
+      Profiles profiles) {}
+
+  /** The table of tests/conformance/profiles.py. */
+  record Profiles(
+      List<ProfileCase> usable,
+      List<ProfileCase> unusable,
+      List<String> secrets,
+      List<String> distrusting,
+      String renewable) {}
+
+  record ProfileCase(String path, String node, List<String> says) {}
 
   /** A server that requires client certificates, and PEM texts to connect with. */
   record TlsServer(String endpoint, String ca, String certificate, String key, String other_ca) {}
@@ -166,6 +181,10 @@ final class Ensemble implements AutoCloseable {
   OpenWatches watches(int server) {
     in.println("watches " + server);
     return new Gson().fromJson(line(), OpenWatches.class);
+  }
+
+  Profiles profiles() {
+    return ask("profiles").profiles();
   }
 
   KeyForms keys() {
