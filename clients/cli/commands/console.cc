@@ -25,6 +25,20 @@ struct ConsoleFlags {
   bool admit_anyone = false;
 };
 
+bool IsOnLoopback(const std::string& address) {
+  const std::string host = base::CanonicalHost(base::SplitHostPort(address).host);
+  return host == "localhost" || host == "::1" || host.starts_with("127.");
+}
+
+// The user who starts the console can read its profile anyway, so nothing needs to be asked of that
+// user. Each of the other options says that the console is for further people.
+bool IsPersonal(const ConsoleFlags& flags, const CommandLine& line) {
+  const ConsoleOptions& options = flags.options;
+  return line.app.get_option("--profile")->count() > 0 && IsOnLoopback(options.listen) &&
+         !flags.admit_anyone && !options.share_identity && options.https.ca.empty() &&
+         options.hosts.empty();
+}
+
 absl::Status CheckFlags(const ConsoleFlags& flags, const Globals& globals) {
   const tls::Files& https = flags.options.https;
   if (https.certificate.empty() != https.key.empty() || (!https.ca.empty() && https.key.empty())) {
@@ -39,10 +53,11 @@ absl::Status CheckFlags(const ConsoleFlags& flags, const Globals& globals) {
         absl::StrCat("--allow-host takes a name such as pando.example.com, without a scheme, a ",
                      "port or a wildcard, not ", base::Quoted(host)));
   }
-  if (!globals.tls.files.certificate.empty() && https.ca.empty() && !flags.admit_anyone) {
+  if (!globals.tls.files.certificate.empty() && https.ca.empty() && !flags.admit_anyone &&
+      !flags.options.personal) {
     return absl::InvalidArgumentError(
-        "with --tls-cert, whoever reaches the console would get past the servers' check of "
-        "certificates; demand one with --https-client-ca, or accept that with --admit-anyone");
+        "with a client certificate, whoever reaches the console would get past the servers' check "
+        "of certificates; demand one with --https-client-ca, or accept that with --admit-anyone");
   }
   const auto endpoints = client::internal::SplitRoot(globals.endpoints);
   if (!endpoints.ok()) return absl::InvalidArgumentError(endpoints.status().message());
@@ -53,17 +68,14 @@ absl::Status CheckFlags(const ConsoleFlags& flags, const Globals& globals) {
   return LoadTlsFiles(globals.tls).status();
 }
 
-bool IsOnLoopback(const std::string& address) {
-  const std::string host = base::CanonicalHost(base::SplitHostPort(address).host);
-  return host == "localhost" || host == "::1" || host.starts_with("127.");
-}
-
 absl::Status RunConsole(const ConsoleFlags& flags, const Globals& globals) {
   PANDO_RETURN_IF_ERROR(CheckFlags(flags, globals));
   ConsoleOptions options = flags.options;
   options.connection = globals.ToConnectionOptions();
   options.client_timeout = flags.client_timeout.value_or(options.client_timeout);
-  if (!globals.credentials.empty()) {
+  if (options.personal) {
+    Note("the console acts with the profile's rights, and serves only your user on this machine");
+  } else if (!globals.credentials.empty()) {
     Note(
         "the console does not use --auth or --auth-file, nor the password of a profile: each "
         "caller sends its own credentials");
@@ -91,9 +103,12 @@ absl::Status RunConsole(const ConsoleFlags& flags, const Globals& globals) {
 void AddConsole(CommandLine* line) {
   const auto flags = std::make_shared<ConsoleFlags>();
   ConsoleOptions& options = flags->options;
-  CLI::App* command = AddCommand(line, &line->app, "console",
-                                 "Serve a web page and an HTTP API for the ensemble, until Ctrl-C",
-                                 [line, flags] { return RunConsole(*flags, line->globals); });
+  CLI::App* command =
+      AddCommand(line, &line->app, "console",
+                 "Serve a web page and an HTTP API for the ensemble, until Ctrl-C", [line, flags] {
+                   flags->options.personal = IsPersonal(*flags, *line);
+                   return RunConsole(*flags, line->globals);
+                 });
   command->add_option("--listen", options.listen, "Address to listen on (default 127.0.0.1:7409)")
       ->check(CheckEndpoint, "HOST:PORT");
   command->add_flag("--read-only", options.read_only, "Refuse all requests that change something");
@@ -110,7 +125,7 @@ void AddConsole(CommandLine* line) {
   add_file("--https-client-ca", &options.https.ca,
            "Callers must present a certificate of these CAs. It admits them, but is no identity");
   command->add_flag("--admit-anyone", flags->admit_anyone,
-                    "Use --tls-cert although callers need no certificate");
+                    "Use --tls-cert or a profile's certificate although callers need none");
   command->add_flag("--share-identity", options.share_identity,
                     "Give every caller the console's own identities: ip: with its address, and "
                     "x509: with --tls-cert");

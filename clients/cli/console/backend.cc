@@ -38,13 +38,12 @@ ServerError FailureOfWork(const absl::Status& outcome, ServerError refusal) {
 
 }  // namespace
 
-Backend::Backend(ConnectionOptions options, bool share_identity)
-    : options_(Connection(std::move(options)).options()),
-      share_identity_(share_identity),
+Backend::Backend(const ConsoleOptions& console)
+    : options_(Connection(console.connection).options()),
+      share_identity_(console.share_identity),
+      personal_(console.personal),
       cluster_(options_.cluster),
       revision_(options_.min_revision) {
-  // A server that ignores roots refuses kProxyMark.
-  options_.checks_root = false;
   options_.announce_wait = false;
   options_.warn_of_stale_reads = false;
 }
@@ -54,6 +53,9 @@ ConnectionOptions Backend::OptionsFor(const Caller& caller) const {
   options.cluster = cluster_;
   options.min_revision = std::max(revision_.load(), caller.min_revision);
   options.linearizable = options.linearizable || caller.linearizable;
+  if (personal_ && caller.credentials.empty()) return options;
+  // A server that ignores roots refuses kProxyMark.
+  options.checks_root = false;
   options.credentials = caller.credentials;
   if (!share_identity_) options.credentials.insert(options.credentials.begin(), kProxyMark);
   return options;
@@ -148,7 +150,7 @@ absl::Status Backend::AskMember(ConnectionOptions options, v1::StatusResponse* r
 
 std::unique_ptr<Connection> Backend::Borrow(ConnectionOptions options) {
   const base::MutexLock lock(&mutex_);
-  std::vector<std::unique_ptr<Connection>>& idle = idle_[options.endpoints];
+  std::vector<std::unique_ptr<Connection>>& idle = idle_[{options.endpoints, options.checks_root}];
   if (idle.empty()) return std::make_unique<Connection>(std::move(options));
   std::unique_ptr<Connection> connection = std::move(idle.back());
   idle.pop_back();
@@ -158,7 +160,8 @@ std::unique_ptr<Connection> Backend::Borrow(ConnectionOptions options) {
 
 void Backend::GiveBack(std::unique_ptr<Connection> connection) {
   const base::MutexLock lock(&mutex_);
-  std::vector<std::unique_ptr<Connection>>& idle = idle_[connection->options().endpoints];
+  const ConnectionOptions& options = connection->options();
+  std::vector<std::unique_ptr<Connection>>& idle = idle_[{options.endpoints, options.checks_root}];
   if (idle.size() < kIdleConnectionsMax) idle.push_back(std::move(connection));
 }
 

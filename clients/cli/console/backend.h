@@ -2,7 +2,8 @@
 //
 // A connection serves one caller at a time. Each call carries the credentials of that caller, and
 // asks the server to ignore the identities of the connection itself: the console's address and
-// certificate. A read sees all that earlier calls have seen, whichever server answers it.
+// certificate. ConsoleOptions has the exceptions. A read sees all that earlier calls have seen,
+// whichever server answers it.
 #ifndef PANDO_CLIENTS_CLI_CONSOLE_BACKEND_H_
 #define PANDO_CLIENTS_CLI_CONSOLE_BACKEND_H_
 
@@ -20,6 +21,7 @@
 #include "base/mutex.h"
 #include "cli/connection/connection.h"
 #include "cli/connection/server_error.h"
+#include "cli/console/console.h"
 
 namespace pando::cli::console {
 
@@ -41,8 +43,7 @@ class Backend {
  public:
   using Work = std::function<absl::Status(Connection*)>;
 
-  // Ignores the credentials in `options`. `share_identity`: callers get the connection's, too.
-  Backend(ConnectionOptions options, bool share_identity);
+  explicit Backend(const ConsoleOptions& console);
 
   template <class Stub, class In, class Out>
   Failure Read(const Caller& caller, Method<Stub, In, Out> method, In request, Out* response) {
@@ -86,13 +87,15 @@ class Backend {
 
   ConnectionOptions options_;
   const bool share_identity_;
+  const bool personal_;
   std::atomic<uint64_t> cluster_;
   std::atomic<int64_t> revision_;  // the newest that a response has had
   std::counting_semaphore<kRunsMax> runs_{kRunsMax};
   base::Mutex mutex_;
-  // The keys are their endpoints: all servers, or one member.
-  std::map<std::vector<std::string>, std::vector<std::unique_ptr<Connection>>> idle_
-      PANDO_GUARDED_BY(mutex_);
+  // The keys are their endpoints (all servers, or one member), and their option checks_root: that
+  // check uses the credentials of a connection's first caller.
+  std::map<std::pair<std::vector<std::string>, bool>, std::vector<std::unique_ptr<Connection>>>
+      idle_ PANDO_GUARDED_BY(mutex_);
 };
 
 }  // namespace pando::cli::console

@@ -11,6 +11,7 @@
 #include "cli/console/http_server.h"
 #include "cli/console/page_files.h"
 #include "cli/console/routes.h"
+#include "cli/console/user_guard.h"
 
 namespace pando::cli {
 namespace console {
@@ -44,8 +45,7 @@ std::optional<Response> FixedResponse(const std::string& path) {
 class WebConsole final : public Console {
  public:
   explicit WebConsole(ConsoleOptions options)
-      : options_(std::move(options)),
-        shared_{Backend(options_.connection, options_.share_identity), options_.read_only} {
+      : options_(std::move(options)), shared_{Backend(options_), options_.read_only} {
     options_.hosts.push_back(base::SplitHostPort(options_.listen).host);
   }
 
@@ -95,6 +95,9 @@ class WebConsole final : public Console {
       if (fixed) return *std::move(fixed);
     }
     if (auto refusal = RefuseOtherSite(request, https())) return *std::move(refusal);
+    if (options_.personal) {
+      if (auto refusal = RefuseOtherUser(request)) return *std::move(refusal);
+    }
     return Route(request, *target, &shared_);
   }
 

@@ -24,6 +24,9 @@ struct ConsoleOptions {
   std::chrono::milliseconds client_timeout{30'000};
   bool read_only = false;
   bool share_identity = false;  // callers get the console's own address and certificate, too
+  // It serves only processes of its own user on this machine. Those that send no credentials act as
+  // the console itself, with its certificate and the credentials of `connection`.
+  bool personal = false;
 };
 
 class Console {

@@ -39,6 +39,7 @@ struct Request {
   Fields headers;      // names in lower case
   std::string body;
   Dropped body_dropped = Dropped::kNo;  // see the limits of http_connection.h
+  int socket = -1;                      // the descriptor of its connection
 };
 
 // A body that is made while it is sent.

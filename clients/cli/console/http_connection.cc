@@ -82,7 +82,10 @@ bool HttpConnection::ServeRequest(http::Reader* reader) {
   Request request;
   const auto on_head = [&](http::Head parsed) {
     head = std::move(parsed);
-    request = {.method = head.method, .target = head.target, .headers = head.headers};
+    request = {.method = head.method,
+               .target = head.target,
+               .headers = head.headers,
+               .socket = socket_.descriptor()};
     return AdmitBody(head, &request, &socket_);
   };
   const absl::Status read = reader->ReadRequest(on_head, [&](std::string_view part) {

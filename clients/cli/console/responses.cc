@@ -12,6 +12,7 @@ constexpr std::pair<std::string_view, int> kStatusOfReason[] = {
     // The console's own.
     {"CROSS_SITE", 403},
     {"UNKNOWN_HOST", 403},
+    {"OTHER_USER", 403},
     {"READ_ONLY", 403},
     {"NO_ROUTE", 404},
     {"WRONG_METHOD", 405},
