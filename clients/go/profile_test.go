@@ -23,7 +23,9 @@ func TestProfile(t *testing.T) {
 	table := w.ask("profiles").Profiles
 	for _, one := range table.Usable {
 		t.Log(one.Path)
-		must(w.connect(must(pando.OptionsFromProfile(one.Path))(t)).GetNode(ctx, one.Node))(t)
+		session := w.connect(must(pando.OptionsFromProfile(one.Path))(t))
+		must(session.GetNode(ctx, one.Node))(t)
+		session.Close()
 	}
 	for _, one := range table.Unusable {
 		_, err := pando.OptionsFromProfile(one.Path)

@@ -57,9 +57,9 @@ are those of PANDO_BIN (build/release/bin).
   restart ENDPOINT       {}                     stops and starts it; also for a stranger
   keys                   {"endpoint": ...}      such a server, with the lists usable and unusable of
                          key_forms.py: name, ca, certificate, key, and what an error says
-  profiles               {"profiles": ...}      a server as `pando init` sets it up, and the table of
-                         profiles.py. These two replace its renewable profile:
-  reissue                {}                     by one with a new CA and password; restarts the server
+  profiles               {"profiles": ...}      a server as `pando init` sets it up, and the table
+                         of profiles.py. These two replace its renewable profile:
+  reissue                {}                     by one with a new CA and password, with a restart
   downgrade              {}                     by one without TLS
 
 A command that fails is answered by {"error": "..."}.

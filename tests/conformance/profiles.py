@@ -90,7 +90,8 @@ class Profiles:
         full, port = self._full, self._secure.ports[0]
         windows = "\ufeff" + full.replace("\n", "\r\n")
         commented = "".join(f"# {line}\n" for line in self._other_key.splitlines())
-        parameters = "-----BEGIN EC PARAMETERS-----\nBggqhkjOPQMBBw==\n-----END EC PARAMETERS-----\n"
+        parameters = ("-----BEGIN EC PARAMETERS-----\nBggqhkjOPQMBBw==\n"
+                      "-----END EC PARAMETERS-----\n")
         named = f"tls = on\ntls-server-name = {self._server_name()}\n"
         yield "as add-app writes it", self._written, "/open"
         yield "with an intermediate CA", f"endpoints = {self._secure.endpoint}\n{self._chain}", "/"
@@ -121,7 +122,7 @@ class Profiles:
     def _unusable(self):
         start, full, key, own, ca = self._endpoints, self._full, self._key, self._own, self._ca
         unknown, endpoints = "expected NAME = VALUE", "line 1: expected endpoints like"
-        address = self._secure.endpoint
+        address, port = self._secure.endpoint, self._secure.ports[0]
         encrypted = self._folder / "key"
         certs.run("openssl", "pkey", "-in", self._write("written", self._written), "-aes128",
                   "-passout", "pass:hush", "-out", encrypted)
@@ -139,7 +140,7 @@ class Profiles:
             ("no value", "endpoints =", endpoints),
             ("no port", "endpoints = 127.0.0.1", endpoints),
             ("port 0", "endpoints = 127.0.0.1:0", endpoints),
-            ("a port too large", f"endpoints = 127.0.0.1:{65536 + self._secure.ports[0]}", endpoints),
+            ("a port too large", f"endpoints = 127.0.0.1:{65536 + port}", endpoints),
             ("a URL", f"endpoints = https://ann:hush@{address}", endpoints),
             ("quoted endpoints", f'endpoints = "{address}"', endpoints),
             ("joined lines", full.replace("\n", " ", 1), endpoints),

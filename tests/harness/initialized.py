@@ -1,5 +1,6 @@
 """One server as `pando init` sets it up, with the profiles of its folder."""
 
+import os
 import shutil
 import signal
 import ssl
@@ -25,9 +26,9 @@ class InitializedServer(Server):
     def pando(self, *words, check=True):
         profile = self.dir / "admin.profile"
         options = ["--profile", profile, "--timeout=60s"] if profile.exists() else []
-        done = subprocess.run([PANDO, *map(str, [*options, *words])], cwd=self.folder, text=True,
-                              env=clean_environment(), capture_output=True, timeout=120,
-                              check=False)
+        done = subprocess.run([os.path.abspath(PANDO), *map(str, [*options, *words])],
+                              cwd=self.folder, env=clean_environment(), text=True,
+                              capture_output=True, timeout=120, check=False)
         assert done.returncode == 0 or not check, f"{words}: {done.stderr}"
         return done
 

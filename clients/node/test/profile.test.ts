@@ -17,7 +17,9 @@ test("profile", async (t) => {
   };
   const table = await world.ensemble.profiles("profiles");
   for (const { path, node } of table.usable) {
-    await assert.doesNotReject(async () => (await open(path)).get(node), path);
+    const session = await open(path);
+    await assert.doesNotReject(session.get(node), path);
+    await session.close();
   }
   for (const { path, says } of table.unusable) {
     const error = await failure(RangeError, open(path));
@@ -31,9 +33,11 @@ test("profile", async (t) => {
 
   const other = await open(table.renewable, { identities: ["digest:bob:b"] });
   await failure(PermissionDeniedError, other.get("/private"));
+  await other.close();
   const [session, first] = [await open(table.renewable), await Profile.read(table.renewable)];
   await world.ensemble.profiles("reissue");
   await session.get("/renewed");
+  await session.close();
   await world.ensemble.profiles("downgrade");
   await assert.rejects(first.readAgain(), /tls has changed/);
 });

@@ -24,7 +24,9 @@ class ProfileTest {
   void profile() {
     Ensemble.Profiles table = world.ensemble.profiles();
     for (var one : table.usable()) {
-      assertDoesNotThrow(() -> world.connect(from(one.path())).get(one.node()), one.path());
+      Session session = assertDoesNotThrow(() -> world.connect(from(one.path())), one.path());
+      assertTrue(session.get(one.node()).hasStat());
+      session.close();
     }
     for (var one : table.unusable()) {
       String message =
