@@ -12,8 +12,11 @@ use std::path::{Path, PathBuf};
 
 use tonic_prost_build::{configure, Config, FileDescriptorSet};
 
+/// The names of some fields, by their messages.
+type Fields = [(&'static str, &'static [&'static str])];
+
 /// The fields that messages have gained since their first release.
-const ADDED_FIELDS: &[(&str, &[&str])] = &[
+const ADDED_FIELDS: &Fields = &[
     ("AddMemberRequest", &["becomes_voter"]),
     ("CampaignRequest", &["claim_id"]),
     ("DescribeResponse", &["other_holders", "holders_count"]),
@@ -32,13 +35,17 @@ const ADDED_FIELDS: &[(&str, &[&str])] = &[
     ("WalkEntry", &["kind", "ttl_ms"]),
 ];
 
+/// The new fields that `latest` lacks, too. A second version of their messages would change the
+/// type of a field that `latest` had in a release.
+const OMITTED_FIELDS: &Fields = &[("CheckOperation", &["expected_acl_version"])];
+
 fn full_name(name: &str) -> String {
     format!(".pando.v1.{name}")
 }
 
-fn without_added_fields(mut protos: FileDescriptorSet) -> FileDescriptorSet {
+fn without(fields: &Fields, mut protos: FileDescriptorSet) -> FileDescriptorSet {
     for message in protos.file.iter_mut().flat_map(|file| &mut file.message_type) {
-        if let Some((_, added)) = ADDED_FIELDS.iter().find(|(name, _)| *name == message.name()) {
+        if let Some((_, added)) = fields.iter().find(|(name, _)| *name == message.name()) {
             message.field.retain(|field| !added.contains(&field.name()));
         }
     }
@@ -93,8 +100,8 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         }
     }
     paths.sort();
-    let protos = Config::new().load_fds(&paths, &["protos"])?;
+    let protos = without(OMITTED_FIELDS, Config::new().load_fds(&paths, &["protos"])?);
     generate_latest(protos.clone(), &out)?;
-    configure().build_server(false).out_dir(out).compile_fds(without_added_fields(protos))?;
+    configure().build_server(false).out_dir(out).compile_fds(without(ADDED_FIELDS, protos))?;
     Ok(())
 }

@@ -108,6 +108,13 @@ Error Parse(const v1::CheckOperation& in, model::Operation* out) {
     PANDO_RETURN_IF_INVALID(CheckNotNegative("expected_version", in.expected_version()));
     check.expected_version = in.expected_version();
   }
+  if (in.has_expected_acl_version()) {
+    PANDO_RETURN_IF_INVALID(CheckNotNegative("expected_acl_version", in.expected_acl_version()));
+    // This is its place among the fields of ZooKeeper's Stat, in which it has 32 bits.
+    constexpr size_t kAclVersionField = 6;
+    check.expected_stat.assign(model::Check::kStatFields, -1);
+    check.expected_stat[kAclVersionField] = static_cast<int32_t>(in.expected_acl_version());
+  }
   *out = std::move(check);
   return {};
 }

@@ -237,6 +237,8 @@ TEST(Translate, TransactIsValidated) {
   EXPECT_EQ(reason("then_operations { get { header { } path: '/a' } }"), Reason::kInvalidArgument);
   EXPECT_EQ(reason("then_operations { check { path: '/a' expected_version: -1 } }"),
             Reason::kInvalidArgument);
+  EXPECT_EQ(reason("then_operations { check { path: '/a' expected_acl_version: -1 } }"),
+            Reason::kInvalidArgument);
   EXPECT_EQ(reason("then_operations { set { path: '/a' data: '123456789' } }"), Reason::kTooLarge);
 
   v1::TransactRequest request = Proto<v1::TransactRequest>("compares { path: '/a' }");

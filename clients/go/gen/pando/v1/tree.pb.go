@@ -1710,8 +1710,11 @@ type CheckOperation struct {
 	Path string `protobuf:"bytes,1,opt,name=path,proto3" json:"path,omitempty"`
 	// Fails unless Stat.version equals this. Absent: any version.
 	ExpectedVersion *int64 `protobuf:"varint,2,opt,name=expected_version,json=expectedVersion,proto3,oneof" json:"expected_version,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// Fails with BAD_VERSION unless Stat.acl_version equals this in its lower 32 bits. Absent: any
+	// version. Servers before 0.4.0 ignore it.
+	ExpectedAclVersion *int64 `protobuf:"varint,3,opt,name=expected_acl_version,json=expectedAclVersion,proto3,oneof" json:"expected_acl_version,omitempty"`
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
 }
 
 func (x *CheckOperation) Reset() {
@@ -1754,6 +1757,13 @@ func (x *CheckOperation) GetPath() string {
 func (x *CheckOperation) GetExpectedVersion() int64 {
 	if x != nil && x.ExpectedVersion != nil {
 		return *x.ExpectedVersion
+	}
+	return 0
+}
+
+func (x *CheckOperation) GetExpectedAclVersion() int64 {
+	if x != nil && x.ExpectedAclVersion != nil {
+		return *x.ExpectedAclVersion
 	}
 	return 0
 }
@@ -4133,11 +4143,13 @@ const file_pando_v1_tree_proto_rawDesc = "" +
 	"\brelation\x18\x03 \x01(\x0e2\x19.pando.v1.CompareRelationR\brelation\x12\x16\n" +
 	"\x06number\x18\x04 \x01(\x03R\x06number\x12\x17\n" +
 	"\x04data\x18\x05 \x01(\fH\x00R\x04data\x88\x01\x01B\a\n" +
-	"\x05_data\"i\n" +
+	"\x05_data\"\xb9\x01\n" +
 	"\x0eCheckOperation\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12.\n" +
-	"\x10expected_version\x18\x02 \x01(\x03H\x00R\x0fexpectedVersion\x88\x01\x01B\x13\n" +
-	"\x11_expected_version\"\r\n" +
+	"\x10expected_version\x18\x02 \x01(\x03H\x00R\x0fexpectedVersion\x88\x01\x01\x125\n" +
+	"\x14expected_acl_version\x18\x03 \x01(\x03H\x01R\x12expectedAclVersion\x88\x01\x01B\x13\n" +
+	"\x11_expected_versionB\x17\n" +
+	"\x15_expected_acl_version\"\r\n" +
 	"\vCheckResult\"\xe3\x01\n" +
 	"\x13ImportStatOperation\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12\x18\n" +
