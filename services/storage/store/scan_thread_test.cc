@@ -1,5 +1,5 @@
-// Time limits of scans, and snapshots on a disk without room. What a scan reads is tested by
-// store_contract_test.cc.
+// Time limits of scans and of reads of changes, and snapshots on a disk without room. What a scan
+// reads is tested by store_contract_test.cc.
 #include "store/scan_thread.h"
 
 #include <gtest/gtest.h>
@@ -57,7 +57,10 @@ class ScanThreadTest : public ::testing::Test {
       return now_ = now_ + std::chrono::milliseconds(1);  // a snapshot is written at a limited rate
     };
     scans_ = std::make_unique<ScanThread>(&disk_, state_, R(0), options_, [this](io::Event event) {
-      Change([&] { snapshots_ += std::holds_alternative<io::SnapshotTaken>(event) ? 1 : 0; });
+      Change([&] {
+        snapshots_ += std::holds_alternative<io::SnapshotTaken>(event) ? 1 : 0;
+        if (auto* read = std::get_if<io::ChangesRead>(&event)) changes_read_ = std::move(*read);
+      });
     });
   }
   void StartWithSnapshots() {
@@ -75,6 +78,18 @@ class ScanThreadTest : public ::testing::Test {
     scans_->Start({.ranges = {}, .sink = std::make_shared<Sink>(this, std::move(take))}, R(1));
     Await([this] { return finished_.has_value(); });
     return finished_.value_or(absl::UnknownError("the scan does not end"));
+  }
+  // Returns once the thread has tried in vain to read the changes, which it does before a scan.
+  void AskForUnreadableChanges() {
+    Start();
+    disk_.FailReads(1'000'000);
+    scans_->ReadChanges(R(1), /*bytes_max=*/1'000);
+    Scan([] { return io::TakeResult::kAccepted; }).IgnoreError();
+    Change([this] { EXPECT_FALSE(changes_read_.has_value()); });
+  }
+  size_t AwaitChanges() {
+    Await([this] { return changes_read_.has_value(); });
+    return changes_read_ ? changes_read_->batches.size() : 0;
   }
 
   template <class Step>
@@ -105,8 +120,21 @@ class ScanThreadTest : public ::testing::Test {
   std::optional<absl::Status> finished_;
   std::vector<Files> attempts_;  // the files in snapshots/ when each began
   int snapshots_ = 0;
+  std::optional<io::ChangesRead> changes_read_;
   std::unique_ptr<ScanThread> scans_;  // last: uses all members above
 };
+
+TEST_F(ScanThreadTest, WatchWaitsUntilTheChangeLogCanBeRead) {
+  AskForUnreadableChanges();
+  disk_.FailReads(0);
+  EXPECT_EQ(AwaitChanges(), 1u);
+}
+
+TEST_F(ScanThreadTest, WatchWaitsOnlyTenSecondsForTheChangeLog) {
+  AskForUnreadableChanges();
+  AdvanceClock(std::chrono::seconds(10));
+  EXPECT_EQ(AwaitChanges(), 0u);
+}
 
 TEST_F(ScanThreadTest, ScanWithProgressHasNoTimeLimit) {
   Start();
