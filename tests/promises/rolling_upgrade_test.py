@@ -256,5 +256,20 @@ class OneServer(harness.TestCase):
             server.kill()
 
 
+class OldServer(harness.TestCase):
+    def test_its_history_is_taken_to_have_256_mib(self):
+        server = self.server()
+        server.pandod = OLD_PANDOD
+        server.start().pando("create", "/heavy")
+        with contextlib.closing(zk.Client(server, timeout_s=60)) as client:
+            client.connect(timeout_ms=40_000)
+            for index in range(135):
+                client.create(f"/heavy/{index}", bytes(1_000_000))
+        refused = server.pando("rm", "-r", "/heavy", check=False)
+        self.assertIn("more than half of the server's history of 256.0 MiB", refused.stderr)
+        server.pando("rm", "/heavy/0")
+        server.pando("rm", "-r", "/heavy", "--timeout=60s")
+
+
 if __name__ == "__main__":
     unittest.main()
