@@ -91,6 +91,8 @@ class Subtrees(BrowserCase):
         self.confirm("Move")
         expect(page.locator("h1")).to_have_text("/new")
         expect(self.row("old")).to_have_count(0)
+        self.shows("pando mv /new /old --endpoints", "#take-back")
+        self.screenshot("take-back")
         self.click("Export")
         with page.expect_download() as saved:
             self.confirm("Export")

@@ -1,9 +1,11 @@
 """Tests undo, move, export and import through the console's HTTP API."""
 
+import shlex
 import tempfile
 import unittest
 
 import harness
+from harness import proxies
 from harness.console import Console, basic
 
 NODES = "/v1/nodes"
@@ -50,10 +52,67 @@ class Subtrees(harness.TestCase):
                          (413, "TOO_LARGE"))
         self.ok("DELETE", NODES + "/heavy?recursive&batches")
         plan = self.ok("POST", "/v1/undo/heavy?deletion=0&dry_run").json
-        self.assertRegex(plan["take_back"], r"^pando undo /heavy --to \d+$")
         self.put("/heavy/later")
         self.ok("POST", f"/v1/undo/heavy?deletion={plan['revision']}")
         self.assertEqual(len(self.get(NODES + "/heavy?children")["entries"]), 6)
+
+    def take_back(self, command):
+        """Runs the command without any of the variables that say where the servers are."""
+        words = shlex.split(command)[1:]
+        self.pandod.pando(*words, *(["--yes"] if words[0] == "undo" else []),
+                          env=harness.clean_environment())
+
+    def test_each_write_says_how_to_take_it_back(self):
+        for i in range(5):
+            self.put(f"/home/heavy/{i}", "x" * 1_000_000)
+        self.put("/home/light/a", "a")
+        console = Console({**self.pandod.environment(),
+                           "PANDO_ENDPOINTS": self.pandod.endpoint + "/home"})
+        self.addCleanup(console.close)
+        listing = self.pandod.pando("ls", "-R", "/home").stdout
+        for request in (("DELETE", NODES + "/light/a"), ("DELETE", NODES + "/light?recursive"),
+                        ("DELETE", NODES + "/heavy?recursive&batches"),
+                        ("POST", "/v1/move/light?to=/moved"),
+                        ("POST", "/v1/dumps/heavy?delete", console.get("/v1/dumps/light"))):
+            self.take_back(console.ok(*request).json["take_back"])
+            self.assertEqual(self.pandod.pando("ls", "-R", "/home").stdout, listing)
+
+    def test_a_plan_that_fails_in_part_says_how_to_take_it_back(self):
+        for path in ("/wanted/a", "/wanted/b", "/wanted/c"):
+            self.put(path, "new")
+        self.put("/limited/a", "old")
+        self.pandod.pando("quota", "set", "/limited", "--max-nodes", "3")
+        reply = self.call("POST", "/v1/dumps/limited", self.get("/v1/dumps/wanted"))
+        self.assertEqual(reply.json["metadata"]["partly_applied"], "true")
+        self.take_back(reply.json["metadata"]["take_back"])
+        self.assertEqual(self.get(NODES + "/limited?children&with_data")["entries"],
+                         [{"name": "a", "data": "old"}])
+
+    def test_a_deletion_in_batches_checks_its_condition_again(self):
+        def fill():
+            for i in range(5):
+                self.put(f"/reborn/{i}", "x" * 1_000_000)
+
+        def link(port):
+            """The forecast has a connection of its own, which follows the first check."""
+            if pending:
+                pending.pop()
+                self.pandod.pando("rm", "-r", "/reborn")
+                fill()
+            return lambda: True
+
+        fill()
+        pending = []
+        front = proxies.Front(self.pandod.ports[0], link=link)
+        self.addCleanup(front.close)
+        console = Console({**self.pandod.environment(), "PANDO_ENDPOINTS": front.endpoint},
+                          "--timeout=60s")
+        self.addCleanup(console.close)
+        tag = console.ok("GET", NODES + "/reborn?unique_etag").headers["ETag"]
+        pending.append(True)
+        reply = console.call("DELETE", NODES + "/reborn?recursive&batches", None, {"If-Match": tag})
+        self.assertEqual((pending, reply.refusal), ([], (412, "BAD_VERSION")))
+        self.assertEqual(len(self.get(NODES + "/reborn?children")["entries"]), 5)
 
     def test_a_time_is_read_in_the_callers_zone(self):
         self.put("/zoned")

@@ -1,11 +1,17 @@
 """What the tests of `pando undo` share."""
 
 import json
+import shlex
 
 from subtree_case import SubtreeCase
 
 # One more than the nodes whose state a transaction can check.
 TOO_MANY = [f"/{i}" for i in range(4097)]
+
+
+def printed_commands(stderr):
+    last = [line for line in stderr.splitlines() if "to take this back" in line][-1]
+    return [shlex.split(command)[1:] for command in last.split(": ", 2)[2].split(" && ")]
 
 
 def without(nodes, *fields):
@@ -27,6 +33,10 @@ class UndoCase(SubtreeCase):
     def undo(self, *words, path=""):
         lines = self.out("undo", self.top + path, *words, "--yes", "-o", "json")
         return json.loads(lines.splitlines()[-1])
+
+    def take_back(self, stderr, *words):
+        for command in printed_commands(stderr):
+            self.out(*command, "--yes", *words)
 
     def history(self, *words):
         return [json.loads(line) for line in self.out("history", *words, "-o", "json").splitlines()]

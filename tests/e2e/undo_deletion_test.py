@@ -1,27 +1,18 @@
 """Tests that what a command deletes can be brought back, and how `pando undo PATH` finds it."""
 
-import contextlib
 import json
 import select
-import shlex
 import shutil
 import subprocess
-import threading
 import time
 import unittest
 
 import harness
-from harness import proxies
 from harness import zookeeper_client as zk
 from subtree_case import ANN, REFUSED, USAGE
-from undo_case import TOO_MANY, UndoCase
+from undo_case import TOO_MANY, UndoCase, printed_commands
 
 MEGABYTE = b"x" * 1_000_000
-
-
-def printed_commands(stderr):
-    last = [line for line in stderr.splitlines() if "to take this back" in line][-1]
-    return [shlex.split(command)[1:] for command in last.split(": ", 2)[2].split(" && ")]
 
 
 class LastDeletion(UndoCase):
@@ -124,6 +115,45 @@ class LastDeletion(UndoCase):
         self.assertEqual(ensemble.pando("get", "/shop/key", "--linearizable").stdout, "value")
 
 
+class TakingBack(UndoCase):
+    def test_an_undo_is_taken_back_without_the_writes_of_others(self):
+        for name, paths in (("small", TOO_MANY[:9]), ("large", TOO_MANY)):
+            with self.subTest(name):
+                self.top += name
+                self.create("/other", "/gone", *(f"/gone{path}" for path in paths))
+                self.run_all("rm -r @/gone")
+                said = self.pandod.pando("undo", self.top, "--yes").stderr
+                self.run_all("set @/other later", "create @/new n", "set @/gone/1 later",
+                             "create @/gone/2/child c", "acl set @/gone/3 world:anyone:r")
+                (command,) = printed_commands(said)
+                shown = self.fails(REFUSED, "keeps 2 nodes(.|\n)*add --yes\n", *command, input="")
+                self.assertIn(f"keep    {self.top}/gone/1: it has been written", shown.stdout)
+                before = self.contents()
+                again = self.pandod.pando(*command, "--yes").stderr
+                self.assertEqual(
+                    {path: node["data"] for path, node in self.nodes(self.top).items()},
+                    {"": "", "/other": "later", "/new": "n", "/gone": "/gone", "/gone/1": "later",
+                     "/gone/2": "/gone/2", "/gone/2/child": "c", "/gone/3": "/gone/3"})
+                self.take_back(again)
+                self.assertEqual(self.contents(), before)
+
+    def test_a_load_is_taken_back_without_the_writes_of_others(self):
+        self.create("/a", "/b", "/c", "/d")
+        dump = self.out("dump", self.top)
+        self.run_all("set @/a mine", "set @/b mine", "create -p @/extra/x e", "rm @/d")
+        said = self.pandod.pando("load", "-", "--delete", input=dump).stderr
+        self.run_all("set @/b later", "rm @/c")
+        self.take_back(said)
+        self.assertEqual({path: node["data"] for path, node in self.nodes(self.top).items()},
+                         {"": "", "/a": "mine", "/b": "later", "/extra": None, "/extra/x": "e"})
+
+    def test_bad_ranges(self):
+        for text in ("7", "..7", "1..", "9..7", "7...9", "a..b"):
+            self.fails(USAGE, "two ascending revisions", "undo", self.top, "--changes", text)
+        for text in ("2..99999999", "99999999.."):
+            self.fails(REFUSED, "in the future", "undo", self.top, "--changes", text)
+
+
 class NothingIsLost(UndoCase):
     FLAGS = ("--changes-bytes=16MiB", *UndoCase.FLAGS)
 
@@ -161,6 +191,20 @@ class NothingIsLost(UndoCase):
         self.fails(REFUSED, "be undone.*--no-undo", "load", "-", "--delete", input=dump)
         self.assertEqual(self.contents(), before)
         self.fails(0, r"\A\Z", "load", "-", "--delete", "--no-undo", input=dump)
+
+    def test_acls_count_against_the_history(self):
+        self.create()
+        empty = self.out("dump", self.top)
+        head = {"format": "pando-dump", "version": 1, "path": self.top}
+        nodes = [{"path": f"{self.top}/{index}", "data": None, "kind": "persistent",
+                  "acl": ["world:anyone:cdrwa",
+                          *(f"x509:CN={index}-{entry}{'n' * 990}:r" for entry in range(15))]}
+                 for index in range(600)]
+        lines = [head, {"path": self.top, "data": None, "kind": "persistent"}, *nodes,
+                 {"end": True, "nodes": len(nodes) + 1}]
+        self.out("load", "-", input="".join(json.dumps(line) + "\n" for line in lines))
+        self.fails(REFUSED, "cannot be undone.*--no-undo", "rm", "-r", self.top)
+        self.fails(REFUSED, "be undone.*--no-undo", "load", "-", "--delete", input=empty)
 
     def test_unreadable_nodes(self):
         self.create("/leaf", "/parent", "/parent/child")
@@ -223,56 +267,6 @@ class Times(UndoCase):
         self.fails(USAGE, "needs its zone", "ls", self.top, "--revision", "yesterday 14:30",
                    env={**env, "TZ": "CET-1CEST"})
         self.fails(USAGE, "no time of day", "ls", self.top, "--revision", "yesterday")
-
-
-class Moves(UndoCase):
-    def move_during(self, is_due, change):
-        """Holds the traffic of a move once is_due(), and makes the change. Returns stderr."""
-        pending, lock = [change], threading.Lock()
-
-        def passes():
-            with lock:
-                if pending and is_due():
-                    self.run_all(pending.pop(), user=ANN)
-            return True
-
-        front = proxies.Front(self.pandod.ports[0], link=lambda port: passes)
-        self.addCleanup(front.close)
-        done = self.fails(REFUSED, "not atomic", "mv", self.top, f"{self.top}-new", *ANN,
-                          "--endpoints", front.endpoint, "--timeout=100s", timeout_s=200)
-        return done.stderr
-
-    def test_a_change_of_the_source_is_never_dropped(self):
-        names = [f"/{index:05}" for index in range(4200)]
-        self.create(*names)
-
-        def exists(path):
-            with contextlib.closing(zk.Client(self.pandod)) as client:
-                client.connect()
-                with contextlib.suppress(zk.Failed):
-                    return bool(client.get(path))
-                return False
-
-        # A pipeline has fewer unanswered requests than the subtree has nodes.
-        phases = (lambda: exists(f"{self.top}-new"), lambda: not exists(self.top + names[0]))
-        for is_due in phases:
-            for change in ("acl set @{} auth::cdrwa", "rm @{}"):
-                path = names.pop()
-                said = self.move_during(is_due, change.format(path))
-                self.assertRegex(said, f"another client has .*{path}|{path}: another client")
-                for command in printed_commands(said):
-                    self.out(*command[:4], "--yes", *ANN)
-                self.assertFalse(exists(f"{self.top}-new"))
-                self.assertLessEqual(set(names), set(self.nodes(self.top, *ANN)))
-                if change.startswith("acl"):
-                    self.fails(REFUSED, "PERMISSION_DENIED", "get", self.top + path)
-
-    def test_quotas_move_along(self):
-        self.create("/a", "/a/b")
-        self.run_all("quota set @/a/b --max-nodes 1", "mv @/a @/z")
-        self.fails(REFUSED, "QUOTA_EXCEEDED", "create", f"{self.top}/z/b/c")
-        self.run_all("create -p @/a/b/c", "quota set @/a/b --max-nodes 5", "rm -r @/a")
-        self.fails(REFUSED, "different quotas", "mv", f"{self.top}/z", f"{self.top}/a")
 
 
 if __name__ == "__main__":

@@ -1,9 +1,9 @@
 """Seeded mistakes on a real server, each followed by the command that takes it back.
 
 The trees have random shapes, kinds and ACLs, and sizes on both sides of the limits of a transaction
-and of the history. Their creation is no longer in the history. A command runs undisturbed, is
-killed, or runs beside another writer. Afterwards the tree must be as it was, unless the command has
-named the loss before its first write.
+and of the history. Their creation is no longer in the history. A command may be killed, and
+another client may write during it and after it. Afterwards the tree must be as it was, with all the
+changes of that client, unless the command has named the loss before its first write.
 
 SEEDS is a list such as "1,2,3", and STEPS is the number of mistakes for each seed.
 """
@@ -15,6 +15,7 @@ import json
 import os
 import random
 import shlex
+import struct
 import subprocess
 import threading
 import time
@@ -26,7 +27,7 @@ from harness.console import Console, basic
 from subtree_case import ANN, REFUSED, SubtreeCase
 
 SEEDS = [int(seed) for seed in os.environ.get("SEEDS", "3").split(",")]
-STEPS = int(os.environ.get("STEPS", "6"))
+STEPS = int(os.environ.get("STEPS", "7"))
 MIB = 1 << 20
 HISTORY_BYTES = 24 * MIB
 # These are around the compares of a transaction, and the nodes of a recursive deletion.
@@ -38,6 +39,8 @@ OPEN = ["world:anyone:cdrwa"]
 ACLS = (OPEN, OPEN, [f"{OWNER}:cdrwa"], [f"{OWNER}:cdrwa", "world:anyone:r"], [f"{OWNER}:dra"])
 TAKE_BACK = "pando: to take this back, with the same --auth: "
 WRITTEN = "/written-"
+READ_ONLY = struct.pack(">ii", 1, 1) + zk.text("world") + zk.text("anyone")
+SET_ACL = 7
 
 
 def random_dump(rng, top):
@@ -56,6 +59,52 @@ def random_dump(rng, top):
             node |= {"kind": "container"} if path in parents else {"kind": "ttl", "ttl_ms": 10**8}
         lines.append({"kind": "persistent", **node})
     return "".join(json.dumps(line) + "\n" for line in [*lines, {"end": True, "nodes": count}])
+
+
+class OtherClient:
+    """Writes below `top` through ZooKeeper's protocol, and notes what is acknowledged.
+
+    `contents` is the tree as its changes would leave it. It changes a leaf at most once."""
+
+    def __init__(self, client, rng, top, contents, changes_leaves):
+        self.client, self.rng, self.top = client, random.Random(rng.random()), top
+        self.contents, self.created, self.changed = dict(contents), [], []
+        parents = {path.rpartition("/")[0] for path in contents}
+        leaves = sorted(set(contents) - parents - {""})
+        self.first_leaf = leaves[0] if leaves else ""
+        # A move deletes these last.
+        self.leaves = leaves[1:][-6:] if changes_leaves else []
+        self.change = self.rng.choice((self.set, self.close, self.delete, self.delete))
+
+    def exists(self, path):
+        with contextlib.suppress(zk.Failed):
+            return bool(self.client.get(path))
+        return False
+
+    def create(self):
+        with contextlib.suppress(zk.Failed):
+            path = self.client.create(self.top + WRITTEN, b"w" * 3000, flags=zk.SEQUENTIAL)
+            self.created.append(path)
+
+    def change_leaf(self):
+        if self.leaves:
+            path = self.leaves.pop()
+            with contextlib.suppress(zk.Failed):
+                self.change(path)
+                self.changed.append(path)
+
+    def set(self, path):
+        self.client.set(self.top + path, b"theirs")
+        self.contents[path] = (hash("theirs"), *self.contents[path][1:])
+
+    def close(self, path):
+        self.client.call(SET_ACL, zk.text(self.top + path) + READ_ONLY + b"\xff" * 4)
+        data, _, *rest = self.contents[path]
+        self.contents[path] = (data, ["world:anyone:r"], *rest)
+
+    def delete(self, path):
+        self.client.delete(self.top + path)
+        del self.contents[path]
 
 
 class Mistakes(SubtreeCase):
@@ -87,25 +136,29 @@ class Mistakes(SubtreeCase):
             client.delete(path)
 
     @contextlib.contextmanager
-    def writer(self, top):
-        """Creates nodes below `top` while it exists. Yields the paths that were acknowledged."""
-        written, stop = [], threading.Event()
+    def meanwhile(self, other, disturbance):
+        """Lets the other client create nodes throughout, or change a leaf in a step of a move."""
+        stop = threading.Event()
+        is_due = {"copy": lambda: other.exists(f"{other.top}-moved"),
+                  "deletion": lambda: not other.exists(other.top + other.first_leaf)}
 
-        def write(client):
-            for index in range(300):
-                with contextlib.suppress(zk.Failed):
-                    written.append(client.create(f"{top}{WRITTEN}{index}", b"w" * 3000))
+        def write():
+            while disturbance in is_due and not stop.wait(0.001):
+                if is_due[disturbance]():
+                    other.change_leaf()
+                    return
+            for _ in range(300 if disturbance == "creations" else 0):
+                other.create()
                 if stop.wait(0.01):
                     return
 
-        with self.client() as client:
-            thread = threading.Thread(target=write, args=(client,))
-            thread.start()
-            try:
-                yield written
-            finally:
-                stop.set()
-                thread.join()
+        thread = threading.Thread(target=write)
+        thread.start()
+        try:
+            yield
+        finally:
+            stop.set()
+            thread.join()
 
     def run_command(self, words, kill_after_s):
         """Returns the exit status and stderr. A kill follows the line about taking it back."""
@@ -129,7 +182,9 @@ class Mistakes(SubtreeCase):
         if mistake == "rm":
             return ["rm", "-r", top]
         if mistake == "mv":
-            return ["mv", top, f"{top}-moved"]
+            return ["mv", top, f"{top}-moved", *rng.choice(([], ["--no-acls"]))]
+        if mistake == "restore":
+            return ["undo", top, "--yes", "--partial"]
         if mistake == "load":
             (self.folder / "dump").write_text(random_dump(rng, top))
             return ["load", self.folder / "dump", "--delete"]
@@ -137,33 +192,40 @@ class Mistakes(SubtreeCase):
 
     def by_command(self, mistake, rng, top, before):
         words = self.words_of(mistake, rng, top)
-        disturbance = rng.choice(("none", "kill", "writer"))
-        kill_after_s = rng.choice((0, 0.01, 0.05, 0.3)) if disturbance == "kill" else None
-        with self.writer(top) if disturbance == "writer" else contextlib.nullcontext([]) as written:
-            status, said = self.run_command(words, kill_after_s)
-        print(f"  {disturbance}: exit {status}, {said[-300:]!r}", flush=True)
-        self.wait_for_requests_in_flight()
+        steps = ("copy", "deletion", "deletion") if mistake == "mv" else ()
+        disturbance = rng.choice(("none", "creations", *steps))
+        kill_after_s = rng.choice((0, 0.01, 0.05, 0.3)) if rng.random() < 0.35 else None
+        with self.client() as client:
+            other = OtherClient(client, rng, top, before, mistake in ("mv", "restore"))
+            with self.meanwhile(other, disturbance):
+                status, said = self.run_command(words, kill_after_s)
+            print(f"  {disturbance}: exit {status}, {said[-300:]!r}", flush=True)
+            self.wait_for_requests_in_flight()
+            other.change_leaf()
+            other.create()
         commands = [line.removeprefix(TAKE_BACK) for line in said.splitlines()
                     if line.startswith(TAKE_BACK)]
-        if not commands and "if this fails midway, it cannot be undone" in said:
-            self.assertEqual({**self.contents(f"{top}-moved"), **self.contents(top)}, before)
+        if mistake == "mv" and status == REFUSED:
+            self.assert_contents(f"{top}-moved", {})
+        if not commands and "warning: this cannot be undone" in said and status == 0:
+            self.assertIn("--no-acls", words)
             return
         if not commands and status != 0:
             self.assertEqual(status, REFUSED)
-            self.assertRegex(said, "nothing was (written|deleted).* (be undone|meanwhile)")
+            self.assertRegex(said, "nothing was (moved|(written|deleted).* (be undone|meanwhile))")
         for command in commands[-1].split(" && ") if commands else ():
             words = shlex.split(command)[1:]
             self.take_back(*words, *(["--yes"] if words[0] == "undo" else []))
-        self.assert_contents(top, before)
+        self.assert_contents(top, other.contents)
         self.assert_contents(f"{top}-moved", {})
-        if mistake in ("rm", "mv") and written:
-            self.assertLessEqual(set(written), set(self.out("ls", "-R", top, *ANN).splitlines()))
+        self.assertLessEqual(set(other.created), set(self.out("ls", "-R", top, *ANN).splitlines()))
+        if mistake == "mv":
+            quotas = self.out("ls", "-R", "/zookeeper/quota").split()
+            self.assertIn(f"/zookeeper/quota{top}/zookeeper_limits", quotas)
+            self.assertNotIn(f"/zookeeper/quota{top}-moved/zookeeper_limits", quotas)
 
     def take_back(self, *words):
-        done = self.pandod.pando(*words, *ANN, check=False, timeout_s=300)
-        # A move that was killed before its first write has no copy to delete.
-        if "and there was none at revision" not in done.stderr:
-            self.assertEqual(done.returncode, 0, done.stderr)
+        self.pandod.pando(*words, *ANN, timeout_s=300)
 
     def by_console(self, top, before):
         console = Console(self.pandod.environment(), "--timeout=60s")
@@ -171,7 +233,7 @@ class Mistakes(SubtreeCase):
             login = basic("ann", "secret")
             reply = console.call("DELETE", f"/v1/nodes{top}?recursive&batches", "", login)
             if reply.status == 200:
-                console.ok("POST", f"/v1/undo{top}?deletion=0&partial", "", login)
+                self.take_back(*shlex.split(reply.json["take_back"])[1:], "--yes", "--timeout=60s")
             else:
                 self.assertIn("cannot be undone", reply.json["message"])
         finally:
@@ -189,7 +251,7 @@ class Mistakes(SubtreeCase):
         self.assert_contents(top, before)
 
     def test_the_printed_command_brings_the_tree_back(self):
-        kinds = ["rm", "mv", "load", "undo", "console", "zookeeper"]
+        kinds = ["rm", "mv", "load", "undo", "restore", "console", "zookeeper"]
         for seed in SEEDS:
             rng = random.Random(seed)
             order = rng.sample(kinds, len(kinds))
@@ -201,10 +263,18 @@ class Mistakes(SubtreeCase):
         if mistake == "undo":
             self.out("create", top)
             self.out("snapshot", "save", self.folder / "backup")
-        self.out("load", "-", *ANN, "--timeout=60s", input=random_dump(rng, top))
+        if mistake == "restore":
+            self.out("txn", "-", input="".join(f"create {top}/{name} -p\n" for name in "abc"))
+        loaded = f"{top}/gone" if mistake == "restore" else top
+        self.out("load", "-", *ANN, "--timeout=60s", input=random_dump(rng, loaded))
+        if mistake == "mv":
+            self.out("quota", "set", top, "--max-nodes=20000")
+        self.outlive_the_history()
+        if mistake == "restore" and self.pandod.pando("rm", "-r", loaded, *ANN, "--timeout=60s",
+                                                      check=False).returncode != 0:
+            self.out("rm", f"{top}/a")
         before = self.contents(top)
         print(f"{top}: {mistake} on {len(before)} nodes", flush=True)
-        self.outlive_the_history()
         if mistake == "console":
             self.by_console(top, before)
         elif mistake == "zookeeper":

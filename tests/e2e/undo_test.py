@@ -165,6 +165,17 @@ class Undo(UndoCase):
         self.assertIn("/7: another client has changed it", said)
         self.assertEqual(sorted(self.nodes(self.top)), ["", "/7", "/8"])
 
+    def test_an_acl_that_is_set_after_the_plan_stops_the_write_of_its_node(self):
+        self.create(*TOO_MANY[:2000])
+        self.run_all("set @/7 old")
+        revision = self.revision()
+        self.out("txn", "-", input="".join(f"set {self.top}{path} new\n" for path in TOO_MANY[:2000]))
+        self.run_all("create @/newer")
+        for path in ("/7", "/newer"):
+            said = self.undo_during(revision, f"acl set @{path} world:anyone:rwa")
+            self.assertIn(f"another client has changed {self.top}{path}", said)
+        self.assertEqual(self.out("get", f"{self.top}/7"), "new")
+
     def test_no_change_shows_a_secret_to_other_readers(self):
         self.create()
         public = self.revision()

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
 #include "base/read_file.h"
 #include "base/status.h"
 #include "cli/commands/command.h"
@@ -158,8 +157,7 @@ absl::Status RunCp(const Globals& globals, const CpArguments& arguments) {
         "the copy has the ACLs of that time, which may allow more than the present ones");
   }
   Globals of_target = globals;
-  if (!to->endpoints.empty())
-    of_target.typed = {" --endpoints " + ShellWord(absl::StrJoin(to->endpoints, ","))};
+  if (!to->endpoints.empty()) of_target.typed = {OptionsToReach(target.options())};
   PANDO_RETURN_IF_ERROR(ShowOrApply(of_target, &target, &plan));
   // These were deleted or opened before their names could be listed.
   if (plan.source.unreadable == 0) return absl::OkStatus();
@@ -260,7 +258,7 @@ void AddMv(CommandLine* line) {
                     "Fail if it does not fit one transaction");
   command->footer(
       "Keeps data, ACLs, kinds, versions, times and quotas. Watchers see deletions and creations.\n"
-      "Moves nothing if the subtree has an ephemeral node or the top of a namespace, and fails if\n"
+      "Moves nothing if the subtree has an ephemeral node or the top of a namespace, or if\n"
       "another client changes it meanwhile.");
 }
 

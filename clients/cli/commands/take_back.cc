@@ -42,12 +42,13 @@ void NoteTakeBack(const TypedOptions& typed, const std::string& command) {
 absl::Status FinishUndoablePlan(const TypedOptions& typed, Connection* connection, CopyPlan* plan,
                                 bool dry_run, Format format) {
   if (dry_run || !CheckFeasible(*plan).ok()) return FinishPlan(connection, plan, dry_run, format);
-  const std::string early =
-      plan->atomic() ? "" : TakeBackPlan(*plan, /*is_complete=*/false, typed.text);
+  const std::string early = plan->atomic() && !plan->has_quotas()
+                                ? ""
+                                : TakeBackPlan(*plan, /*is_complete=*/false, typed.text);
   NoteTakeBack(typed, early);
   absl::Status finished = FinishPlan(connection, plan, /*dry_run=*/false, format);
   const std::string late = TakeBackPlan(*plan, /*is_complete=*/finished.ok(), typed.text);
-  if (late != early && (finished.ok() || absl::IsAborted(finished))) NoteTakeBack(typed, late);
+  if (late != early) NoteTakeBack(typed, late);
   return finished;
 }
 

@@ -19,8 +19,8 @@ void AddNoUndo(CLI::App* command, bool* no_undo);
 // Says `command` on stderr, unless it is empty.
 void NoteTakeBack(const TypedOptions& typed, const std::string& command);
 
-// As FinishPlan, and says how to take the plan back. If the plan is not atomic, that comes before
-// its first write, because the command may be killed.
+// As FinishPlan, and says how to take the plan back. If the plan takes several requests, that also
+// comes before its first write, because the command may be killed.
 absl::Status FinishUndoablePlan(const TypedOptions& typed, Connection* connection, CopyPlan* plan,
                                 bool dry_run, Format format);
 

@@ -19,6 +19,7 @@ struct UndoArguments {
   std::string path;
   subtree::Moment moment;
   subtree::Moment deleted_after;
+  subtree::RevisionRange changes;
   bool yes = false;
   bool dry_run = false;
   bool old_members = false;
@@ -33,30 +34,35 @@ bool AdmitsOldMembers(const CopyPlan& plan) {
                      [](const model::Namespace& space) { return !space.members.empty(); });
 }
 
+std::string QuestionOf(const CopyPlan& plan) {
+  const std::string top = FieldText(plan.top, Format::kTable);
+  if (plan.taken_back) return absl::StrCat("Take back these changes at ", top, "?");
+  if (plan.options.only_missing)
+    return absl::StrCat("Bring back ", subtree::NodesText(plan.counts.created), " at ", top, "?");
+  return absl::StrCat("Put ", top, " back as it was at revision ", plan.source.revision,
+                      AdmitsOldMembers(plan) ? ", and admit these members again?" : "?");
+}
+
 absl::Status ConfirmUndo(Connection* connection, const CopyPlan& plan, Format format) {
   PrintPlanSummary(plan, /*dry_run=*/true, format);
   FlushOutput();
   PANDO_RETURN_IF_ERROR(CheckFeasible(plan));
-  // Bringing back deleted nodes overwrites nothing, so other clients may go on writing.
-  const bool only_creates = plan.options.only_missing;
+  // These two leave the writes of other clients alone, so those may go on.
+  const bool keeps_writes = plan.options.only_missing || plan.taken_back;
   if (!CanAskUser()) {
     return absl::FailedPreconditionError(
         absl::StrCat("nothing was written; to confirm, add --yes",
                      AdmitsOldMembers(plan) ? " --old-members" : "",
-                     only_creates ? "" : absl::StrCat(" --if-unchanged-since ", plan.revision)));
+                     keeps_writes ? "" : absl::StrCat(" --if-unchanged-since ", plan.revision)));
   }
-  const std::string top = FieldText(plan.top, Format::kTable);
-  const std::string question =
-      only_creates
-          ? absl::StrCat("Bring back ", subtree::NodesText(plan.counts.created), " at ", top, "?")
-          : absl::StrCat("Put ", top, " back as it was at revision ", plan.source.revision,
-                         AdmitsOldMembers(plan) ? ", and admit these members again?" : "?");
-  if (!UserConfirms(question)) return absl::FailedPreconditionError("nothing was written");
-  return only_creates ? absl::OkStatus() : CheckUnchanged(connection, plan, plan.revision);
+  if (!UserConfirms(QuestionOf(plan))) return absl::FailedPreconditionError("nothing was written");
+  return keeps_writes ? absl::OkStatus() : CheckUnchanged(connection, plan, plan.revision);
 }
 
 absl::Status MakeUndoPlan(Connection* connection, const UndoArguments& arguments, CopyPlan* plan) {
   const std::string& top = arguments.path;
+  if (arguments.changes.first != 0)
+    return PlanTakeBack(connection, top, arguments.changes, arguments.copy, plan);
   if (!arguments.moment.is_present())
     return PlanUndo(connection, top, arguments.moment, arguments.copy, plan);
   if (!arguments.deleted_after.is_present())
@@ -98,6 +104,16 @@ void AddUndo(CommandLine* line) {
   AddRevisionOrTime(command, "--deleted-after", &arguments->deleted_after,
                     "Bring back what was deleted after a revision or a time")
       ->excludes("--to", "--backup");
+  command->add_option("--changes")
+      ->description(
+          "Take back only the writes of one command, by the revisions that it has printed")
+      ->check([changes = &arguments->changes](const std::string& text) {
+        const absl::StatusOr<subtree::RevisionRange> range = subtree::ParseRevisionRange(text);
+        if (range.ok()) *changes = *range;
+        return absl::StrCat(range.status().message());
+      })
+      ->type_name("REV..[REV]")
+      ->excludes("--to", "--backup", "--deleted-after");
   command->add_flag("-y,--yes", arguments->yes, "Write without asking");
   command->add_flag("--dry-run", arguments->dry_run, "Only list what would change");
   command

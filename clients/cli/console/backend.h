@@ -73,8 +73,11 @@ class Backend {
   // Returns "" if the console serves the whole tree.
   const std::string& root() const { return options_.root; }
 
+  const ConnectionOptions& options() const { return options_; }
+
   // Later reads of all callers see at least this revision.
   void Advance(int64_t revision);
+  int64_t revision() const { return revision_; }
 
  private:
   static constexpr int kRunsMax = 4;

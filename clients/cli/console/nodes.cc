@@ -10,8 +10,10 @@
 #include "cli/console/exchange.h"
 #include "cli/console/target.h"
 #include "cli/console/write_condition.h"
+#include "cli/copy/take_back.h"
 #include "cli/output/acl_text.h"
 #include "cli/subtree/batches.h"
+#include "cli/subtree/changes.h"
 #include "cli/subtree/deletion_forecast.h"
 #include "cli/subtree/reads.h"
 #include "cli/txn/txn.h"
@@ -266,18 +268,39 @@ Response DeleteNode(const Exchange& exchange) {
   if (condition.version) request.set_expected_version(*condition.version);
   v1::TransactResult result;
   failure = CheckDeletionIsUndoable(exchange, request);
-  if (!failure) failure = WriteIf(exchange, condition, operation, &result);
+  // The deletion comes after this revision, which is 0 while nothing may have been deleted.
+  int64_t before = 0;
+  if (!failure) {
+    const int64_t known = exchange.shared.backend.revision();
+    failure = WriteIf(exchange, condition, operation, &result);
+    if (!failure) before = result.delete_().header().revision() - 1;
+    if (failure && failure->Metadata("maybe_applied") == "true") before = known;
+  }
   if (NeedsBatches(exchange, failure)) {
     // The forecast may have taken long, and batches cannot carry the condition.
     failure = ResolveCondition(exchange, &condition);
     if (failure) return RefusedWrite(exchange, *failure);
     failure = exchange.shared.backend.Run(exchange.caller, [&](Connection* connection) {
-      const absl::StatusOr<int64_t> removed = DeleteInBatches(connection, request);
+      const absl::StatusOr<int64_t> now = subtree::SyncedRevision(connection);
+      if (!now.ok()) return now.status();
+      const absl::StatusOr<int64_t> removed =
+          DeleteInBatches(connection, request, [&] { before = *now; });
       result.mutable_delete_()->set_removed_count(removed.value_or(0));
       return removed.status();
     });
   }
-  return failure ? RefusedWrite(exchange, *failure) : JsonResponse(ToJson(result.delete_()));
+  const std::string take_back =
+      before == 0 || exchange.Flag("no_undo")
+          ? ""
+          : TakeBackDeletion(exchange.path, before,
+                             OptionsToReach(exchange.shared.backend.options()));
+  if (failure) {
+    if (!take_back.empty()) failure->metadata["take_back"] = take_back;
+    return RefusedWrite(exchange, *failure);
+  }
+  Json json = ToJson(result.delete_());
+  json["take_back"] = take_back;
+  return JsonResponse(json);
 }
 
 // The body tells its format. Its Content-Type does not: curl calls everything a form.

@@ -65,23 +65,29 @@ Response RunPlan(const Exchange& exchange, const MakePlan& make) {
           return absl::FailedPreconditionError("nothing was written, because of " +
                                                plan.failures.front());
         }
+        PANDO_RETURN_IF_ERROR(CheckFeasible(plan));
         has_begun = true;
         return ApplyPlan(connection, &plan);
       });
+  const std::string take_back =
+      has_begun ? TakeBackPlan(plan, /*is_complete=*/!failure,
+                               OptionsToReach(exchange.shared.backend.options()))
+                : "";
+  if (!failure && !dry_run && !options.partial && plan.counts.failed > 0)
+    failure = PartlyApplied(plan);
   if (failure) {
     if (!has_begun) failure->metadata.erase("maybe_applied");
     // The copier expects to find nodes missing, so that is rarely why it has failed.
     if (failure->reason == "NO_NODE") failure = {.reason = "CONFLICT", .message = failure->message};
+    if (!take_back.empty()) failure->metadata["take_back"] = take_back;
     return ErrorResponse(*failure);
   }
-  if (!dry_run && !options.partial && plan.counts.failed > 0)
-    return ErrorResponse(PartlyApplied(plan));
   report.update(SummaryJson(plan, dry_run));
   report.update(Json{{"deleted", plan.counts.deleted},
                      {"atomic", plan.atomic()},
                      {"revision", plan.revision},
                      {"notes", plan.notes},
-                     {"take_back", TakeBackPlan(plan, /*is_complete=*/true, "")},
+                     {"take_back", take_back},
                      {"warnings", plan.warnings},
                      {"failures", plan.failures}});
   return JsonResponse(report);

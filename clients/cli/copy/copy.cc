@@ -11,6 +11,7 @@
 #include "cli/copy/plan_writer.h"
 #include "cli/copy/planner.h"
 #include "cli/copy/protection.h"
+#include "cli/copy/quota_plan.h"
 #include "cli/output/acl_text.h"
 #include "cli/output/output.h"
 #include "cli/subtree/changes.h"
@@ -87,6 +88,8 @@ absl::Status CheckPlace(const CopyPlan& plan, bool exists, const Ancestry& ances
                      " exists already; name the new node itself, or its parent with a trailing "
                      "slash (NODE_EXISTS)"));
   if (!exists && plan.source.nodes.size() == 0) {
+    // The command may have been killed before its first write.
+    if (plan.taken_back) return absl::OkStatus();
     return absl::FailedPreconditionError(absl::StrCat("there is no node ", plan.top,
                                                       ", and there was none at revision ",
                                                       plan.source.revision, " (NO_NODE)"));
@@ -103,15 +106,15 @@ absl::Status ForecastUndo(Connection* connection, CopyPlan* plan) {
   if (!plan->replaces_nodes || plan->options.no_undo) return absl::OkStatus();
   const CopyPlan::Size& size = plan->size;
   absl::StatusOr<std::string> loss = subtree::WhyHistoryCannotKeep(
-      connection, plan->top, size.bytes + size.replaced_bytes + size.acl_change_bytes);
+      connection, plan->top, size.bytes + size.replaced_bytes + size.logged_bytes);
   if (!loss.ok()) return loss.status();
   plan->loss = *std::move(loss);
   if (plan->loss.empty()) return absl::OkStatus();
-  // A move loses no data, and a complete one is taken back by another.
-  if (plan->purpose != CopyPurpose::kMove) {
+  // A move that keeps the ACLs loses nothing, and a complete one is taken back by another.
+  if (plan->purpose != CopyPurpose::kMove || plan->options.no_acls) {
     plan->warnings.push_back("this cannot be undone: " + plan->loss);
   } else if (!plan->atomic()) {
-    plan->warnings.push_back("if this fails midway, it cannot be undone: " + plan->loss);
+    plan->warnings.push_back("if this is interrupted, it cannot be undone: " + plan->loss);
   }
   return absl::OkStatus();
 }
@@ -133,7 +136,7 @@ absl::Status CompareWithTarget(Connection* connection, CopyPlan* plan) {
   if (!plan->options.no_acls && target.hidden_hashes > 0)
     plan->warnings.emplace_back(
         "password hashes were not compared where you lack ADMIN permission");
-  plan->target_revision = std::max(plan->revision, target.revision);
+  plan->written.first = std::max(plan->revision, target.revision) + 1;
   PANDO_RETURN_IF_ERROR(PlanNamespaces(connection, *fetched, target.origin, plan));
   PANDO_RETURN_IF_ERROR(PlanWrites(&target, caller, ancestry->permissions, plan));
   plan->creates_ancestors = !ancestry->missing.empty() && plan->counts.created > 0;
@@ -292,6 +295,47 @@ absl::Status PlanUndoOfLastDeletion(Connection* connection, const std::string& t
   return PlanToBringBack(connection, *deletion, plan);
 }
 
+absl::Status PlanTakeBack(Connection* connection, const std::string& top,
+                          const subtree::RevisionRange& range, const CopyOptions& options,
+                          CopyPlan* plan) {
+  PANDO_RETURN_IF_ERROR(CheckWritable(*connection, top));
+  const subtree::Moment before{.revision = range.first - 1};
+  // These fail for a revision in the future, and leave the connection with a server that has both.
+  for (const int64_t revision : {range.last, before.revision}) {
+    if (revision == 0) continue;
+    PANDO_RETURN_IF_ERROR(
+        subtree::RevisionOf(connection, top, /*recursive=*/true, {.revision = revision}).status());
+  }
+  absl::StatusOr<subtree::CommandChanges> changes =
+      subtree::ReadCommandChanges(connection, top, range);
+  if (!changes.ok()) return changes.status();
+  plan->taken_back = *std::move(changes);
+  PANDO_RETURN_IF_ERROR(PlanUndo(connection, top, before, options, plan));
+  if (range.last == 0) {
+    plan->notes.push_back(
+        absl::StrCat("this takes back all writes without a session from revision ", range.first,
+                     " on, also those of later commands"));
+  }
+  if (plan->counts.kept > 0) {
+    plan->warnings.push_back(absl::StrCat("this keeps ", subtree::NodesText(plan->counts.kept),
+                                          " that a client has written again; --to ",
+                                          before.revision,
+                                          " puts the whole subtree back as it was"));
+  }
+  return PlanQuotaTakeBack(connection, range, plan);
+}
+
+absl::Status PlanRollback(Connection* connection, subtree::CommandChanges changes, CopyPlan* plan) {
+  const CopyOptions options{.no_namespaces = true,
+                            .preserve = true,
+                            .delete_extras = true,
+                            .partial = true,
+                            .no_undo = true};
+  PANDO_RETURN_IF_ERROR(BeginPlan(connection, CopyPurpose::kUndo, plan->source.top, options, plan));
+  plan->taken_back = std::move(changes);
+  return CompareWithTarget(connection, plan);
+}
+
 absl::Status PlanMove(Connection* connection, const std::string& from, const std::string& to,
                       const CopyOptions& options, CopyPlan* plan) {
   PANDO_RETURN_IF_ERROR(CheckWritable(*connection, from));
@@ -302,6 +346,11 @@ absl::Status PlanMove(Connection* connection, const std::string& from, const std
   subtree::ReadOptions read = SourceReadOptions(options);
   read.with_acl = true;
   PANDO_RETURN_IF_ERROR(subtree::ReadTree(connection, from, read, &plan->source));
+  if (options.no_acls && plan->source.hidden_hashes > 0) {
+    plan->warnings.emplace_back(
+        "only a client with ADMIN permission can take this back, because the password hashes in "
+        "the ACLs are hidden from you");
+  }
   return CompareWithTarget(connection, plan);
 }
 
@@ -340,12 +389,15 @@ absl::Status CheckAtomic(const CopyPlan& plan) {
 }
 
 absl::Status ApplyPlan(Connection* connection, CopyPlan* plan) {
+  plan->is_settled = true;
   PANDO_RETURN_IF_ERROR(CheckFeasible(*plan));
   if (plan->creates_ancestors) PANDO_RETURN_IF_ERROR(CreateAncestors(connection, plan->top));
   if (!plan->namespaces.empty())
     PANDO_RETURN_IF_ERROR(CreateNamespacesAndPlanAgain(connection, plan));
-  return plan->purpose == CopyPurpose::kMove ? ApplyMove(connection, plan)
-                                             : WritePlan(connection, plan);
+  if (plan->purpose == CopyPurpose::kMove) return ApplyMove(connection, plan);
+  PANDO_RETURN_IF_ERROR(CreateNewQuotas(connection, plan));
+  PANDO_RETURN_IF_ERROR(WritePlan(connection, plan));
+  return plan->counts.failed > 0 ? absl::OkStatus() : RemoveOldQuotas(connection, plan);
 }
 
 }  // namespace pando::cli

@@ -32,6 +32,14 @@ absl::Status PlanUndoOfDeletions(Connection* connection, const std::string& top,
 absl::Status PlanUndoOfLastDeletion(Connection* connection, const std::string& top,
                                     int64_t end_revision, const CopyOptions& options,
                                     CopyPlan* plan);
+// Takes back what the command that has written in `range` has done at and below `top`, also to
+// quotas. Leaves alone all other nodes, and those that have been written again since.
+absl::Status PlanTakeBack(Connection* connection, const std::string& top,
+                          const subtree::RevisionRange& range, const CopyOptions& options,
+                          CopyPlan* plan);
+// The same for `changes` of this process, without the history. The plan has its source already,
+// which is the subtree before them.
+absl::Status PlanRollback(Connection* connection, subtree::CommandChanges changes, CopyPlan* plan);
 // Copies `from` with its versions and times to the new node `to`, and deletes it.
 absl::Status PlanMove(Connection* connection, const std::string& from, const std::string& to,
                       const CopyOptions& options, CopyPlan* plan);
@@ -44,7 +52,8 @@ absl::Status CheckUnchanged(Connection* connection, const CopyPlan& plan, int64_
 absl::Status CheckFeasible(const CopyPlan& plan);
 // FAILED_PRECONDITION: the plan has the option atomic_only, and is not one transaction.
 absl::Status CheckAtomic(const CopyPlan& plan);
-// Begins with CheckFeasible. Succeeds if only single nodes fail, which the plan then counts.
+// Begins with CheckFeasible. Succeeds if only single nodes fail, which the plan then counts, unless
+// it is a move.
 absl::Status ApplyPlan(Connection* connection, CopyPlan* plan);
 
 }  // namespace pando::cli

@@ -1,161 +1,223 @@
 #include "cli/copy/move.h"
 
-#include <algorithm>
-#include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "base/status.h"
+#include "base/wire.h"
+#include "cli/copy/copy.h"
 #include "cli/copy/plan_writer.h"
+#include "cli/copy/quota_plan.h"
 #include "cli/subtree/changes.h"
-#include "cli/subtree/quotas.h"
-#include "model/path.h"
+#include "cli/subtree/command_changes.h"
 
 namespace pando::cli {
 namespace {
 
-// Quotas are nodes of the whole tree.
-ConnectionOptions OptionsWithoutRoot(const Connection& connection) {
-  ConnectionOptions options = connection.options();
-  options.root.clear();
-  return options;
+constexpr char kDeletedMeanwhile[] = "another client has deleted it meanwhile";
+
+// Makes the nodes in `written` what they are in `earlier`, unless another client has changed them
+// since. `written` has their absolute paths, and values from Mover::Record.
+absl::StatusOr<CopyCounts> TakeBackWrites(Connection* connection, subtree::Spool* written,
+                                          subtree::SortedTree* earlier) {
+  if (written->size() == 0) return CopyCounts();
+  subtree::CommandChanges changes;
+  PANDO_RETURN_IF_ERROR(written->ForEach([&](const std::string& path, const std::string& value) {
+    base::Reader reader(value);
+    changes.Add(subtree::RelativePath(earlier->top, path),
+                {reader.Signed(), reader.Signed(), reader.Bool()});
+    return absl::OkStatus();
+  }));
+  CopyPlan back;
+  back.source = std::move(*earlier);
+  absl::Status applied = PlanRollback(connection, std::move(changes), &back);
+  if (applied.ok()) applied = ApplyPlan(connection, &back);
+  *earlier = std::move(back.source);
+  if (!applied.ok()) return applied;
+  if (!back.failures.empty()) return absl::FailedPreconditionError(back.failures.front());
+  return back.counts;
 }
 
-// Calls `take` for each change of the source since it was read. If the history has lost these
-// already, only the conditions of the writes protect the move.
-absl::Status ForEachChangeOfSource(
-    Connection* connection, const CopyPlan& plan,
-    const std::function<absl::StatusOr<bool>(const v1::HistoryEntry&)>& take) {
-  PANDO_RETURN_IF_ERROR(subtree::SyncedRevision(connection).status());
-  v1::ListChangesRequest request;
-  request.set_path(plan.source.top);
-  request.set_recursive(true);
-  request.set_start_revision(plan.source.revision + 1);
-  request.set_without_data(true);
-  const absl::Status read = subtree::ForEachChange(connection, request, take).status();
-  const ServerError& refusal = connection->refusal();
-  const bool has_no_history =
-      refusal.reason == "COMPACTED" || refusal.code == grpc::StatusCode::UNIMPLEMENTED;
-  return has_no_history ? absl::OkStatus() : read;
-}
+// Mover moves the nodes of a plan that is not atomic.
+//
+// Invariant: each write that is answered and has changed a node is in `copied_` or in `deleted_`,
+// or may have done so and is in `gone_`.
+class Mover {
+ public:
+  Mover(Connection* connection, CopyPlan* plan) : connection_(connection), plan_(*plan) {}
 
-absl::Status ChangedDuringMove(const CopyPlan& plan, const v1::WatchEvent& event) {
-  return absl::FailedPreconditionError(absl::StrCat(
-      "another client has ", event.kind() == v1::EVENT_KIND_DELETED ? "deleted " : "changed ",
-      event.path(), " at revision ", event.revision(), ", and ",
-      subtree::AbsolutePath(plan.top, subtree::RelativePath(plan.source.top, event.path())),
-      " lacks that change"));
-}
+  // Returns OK if the source is gone. Sets the plan's last revision to 0 if all is as before.
+  absl::Status Run() {
+    absl::Status moved = Copy();
+    if (!plan_.is_settled) {
+      return base::Annotate(moved, "the source was not deleted, and its copy is incomplete");
+    }
+    if (moved.ok() && plan_.failures.empty()) moved = CompareSource();
+    if (moved.ok() && plan_.failures.empty()) moved = DeleteSource();
+    if (!plan_.is_settled)
+      return base::Annotate(moved, "the copy is complete, and the source is partly deleted");
+    if (moved.ok() && !plan_.failures.empty())
+      moved = absl::FailedPreconditionError(plan_.failures.front());
+    return moved.ok() ? moved : RollBack(moved);
+  }
 
-absl::Status CheckSourceIsAsRead(Connection* connection, const CopyPlan& plan) {
-  return ForEachChangeOfSource(connection, plan,
-                               [&](const v1::HistoryEntry& entry) -> absl::StatusOr<bool> {
-                                 if (entry.event().stat().ephemeral_owner() != 0) return true;
-                                 return ChangedDuringMove(plan, entry.event());
-                               });
-}
+  // After a success: why it is not certain that no other client has deleted a node, or OK.
+  const absl::Status& doubt() const { return doubt_; }
 
-// The move's own changes are its deletions, each with the setting of the ACL that guards it.
-absl::Status CheckOnlyMoveChangedSource(Connection* connection, const CopyPlan& plan) {
-  std::optional<v1::WatchEvent> acl_change;  // the last change, if it was one of an ACL
-  const auto take = [&](const v1::HistoryEntry& entry) -> absl::StatusOr<bool> {
-    const v1::WatchEvent& event = entry.event();
-    if (event.stat().create_revision() > plan.source.revision) return true;
-    const bool is_deletion = event.kind() == v1::EVENT_KIND_DELETED;
-    if (const auto before = std::exchange(acl_change, std::nullopt)) {
-      if (is_deletion && before->revision() == event.revision() && before->path() == event.path())
+ private:
+  static absl::Status Record(const std::string& path, int64_t revision, int64_t acl_version,
+                             bool deletes, subtree::Spool* written) {
+    std::string value;
+    base::Writer writer(&value);
+    writer.Signed(revision);
+    writer.Signed(acl_version);
+    writer.Bool(deletes);
+    return written->Add(path, value);
+  }
+  absl::Status RecordDeletion(const std::string& path) {
+    return Record(path, /*revision=*/0, /*acl_version=*/0, /*deletes=*/true, &deleted_);
+  }
+
+  absl::Status Copy() {
+    absl::Status copied =
+        WritePlan(connection_, &plan_, [this](const Write& write, const WriteReport& outcome) {
+          if (outcome.was_done && !outcome.was_resent) {
+            plan_.AddFailure(write.path, "another client has created it meanwhile");
+            return absl::OkStatus();
+          }
+          if (write.is_new) ++copies_count_;
+          return Record(write.path, outcome.revision, outcome.reached.acl_version,
+                        /*deletes=*/false, &copied_);
+        });
+    copy_revision_ = plan_.written.last;
+    return copied;
+  }
+
+  absl::Status CompareSource() {
+    subtree::SortedTree now;
+    PANDO_RETURN_IF_ERROR(subtree::ReadTree(
+        connection_, plan_.source.top,
+        {.with_unreadable = true, .may_be_missing = true, .show_progress = false}, &now));
+    const auto compare = [this](const subtree::Node* read, const subtree::Node* present) {
+      const std::string path =
+          subtree::AbsolutePath(plan_.source.top, (read != nullptr ? read : present)->path);
+      if (present == nullptr) {
+        plan_.AddFailure(path, kDeletedMeanwhile);
+      } else if (read == nullptr) {
+        plan_.AddFailure(path, "another client has created it meanwhile");
+      } else if (present->modify_revision != read->modify_revision ||
+                 present->acl_version != read->acl_version) {
+        plan_.AddFailure(path, "another client has changed it meanwhile");
+      }
+      return absl::OkStatus();
+    };
+    return subtree::ForEachPair(&plan_.source, &now, compare);
+  }
+
+  absl::Status DeleteSource() {
+    PANDO_RETURN_IF_ERROR(WriteSourceRemovals(
+        connection_, &plan_, [this](const Write& write, const WriteReport& outcome) {
+          if (!outcome.was_done) return RecordDeletion(write.path);
+          if (outcome.was_resent || write.node_kind != model::NodeKind::kPersistent) {
+            gone_.emplace(write.path, outcome.was_resent);
+          } else {
+            plan_.AddFailure(write.path, kDeletedMeanwhile);
+          }
+          return absl::OkStatus();
+        }));
+    if (gone_.empty()) return absl::OkStatus();
+    const absl::Status read = FindWhoHasDeleted();
+    if (gone_.empty()) return absl::OkStatus();
+    doubt_ = absl::FailedPreconditionError(absl::StrCat(
+        "the nodes were moved, but the history cannot tell whether another client has deleted ",
+        subtree::NodesText(gone_.size()), " of the source meanwhile, such as ",
+        gone_.begin()->first, read.ok() ? "" : ": ", read.message()));
+    // It is better to bring back too much than to lose a node.
+    for (const auto& [path, was_resent] : gone_) PANDO_RETURN_IF_ERROR(RecordDeletion(path));
+    return absl::OkStatus();
+  }
+
+  // Removes the nodes from `gone_` whose deletions the history has.
+  absl::Status FindWhoHasDeleted() {
+    const auto author = subtree::AuthorAt(connection_, copy_revision_);
+    if (!author.ok()) return author.status();
+    v1::ListChangesRequest request;
+    request.set_path(plan_.source.top);
+    request.set_recursive(true);
+    request.set_newest_first(true);
+    request.set_without_data(true);
+    request.set_with_previous(true);
+    const auto take = [&](const v1::HistoryEntry& entry) -> absl::StatusOr<bool> {
+      const v1::WatchEvent& event = entry.event();
+      if (event.revision() <= copy_revision_) return false;
+      const auto found = gone_.find(event.path());
+      if (found == gone_.end() || event.kind() != v1::EVENT_KIND_DELETED || entry.unreadable() ||
+          event.stat().create_revision() > plan_.source.revision) {
         return true;
-      return ChangedDuringMove(plan, *before);
-    }
-    if (event.kind() == v1::EVENT_KIND_ACL_CHANGED) {
-      acl_change = event;
-      return true;
-    }
-    // This client has no session. The ensemble, which deletes empty containers, has no identity.
-    const v1::Author& author = entry.author();
-    if (is_deletion && author.session_id() == 0 &&
-        (plan.has_unguarded_acls || author.identities().empty())) {
-      return true;
-    }
-    return ChangedDuringMove(plan, event);
-  };
-  PANDO_RETURN_IF_ERROR(ForEachChangeOfSource(connection, plan, take));
-  return acl_change ? ChangedDuringMove(plan, *acl_change) : absl::OkStatus();
-}
+      }
+      if (found->second && subtree::MayBeOfCommand(entry, *author)) {
+        PANDO_RETURN_IF_ERROR(RecordDeletion(event.path()));
+      } else if (!subtree::IsExpiry(entry)) {
+        plan_.AddFailure(event.path(), kDeletedMeanwhile);
+      }
+      gone_.erase(found);
+      return !gone_.empty();
+    };
+    return subtree::ForEachChange(connection_, request, take).status();
+  }
 
-// Sets the plan's count of deletions to 0 if it is certain that the source is untouched.
-absl::Status MoveNodes(Connection* connection, CopyPlan* plan) {
-  absl::Status written = WritePlan(connection, plan);
-  if (plan->atomic()) {
-    if (absl::IsFailedPrecondition(written)) plan->counts.deleted = 0;
-    return written;
+  // The copy is deleted only once the source is whole again.
+  absl::Status RollBack(const absl::Status& cause) {
+    if (absl::IsUnavailable(cause))
+      return base::Annotate(cause, "the source was not deleted, and its copy stays");
+    const std::string failed = absl::StrCat("the move has failed (", cause.message(), ")");
+    plan_.is_settled = false;
+    PANDO_RETURN_IF_ERROR(base::Annotate(
+        TakeBackWrites(connection_, &deleted_, &plan_.source).status(),
+        failed + "; its copy stays and is out of date, because the source cannot be put back"));
+    subtree::SortedTree nothing;
+    nothing.top = plan_.top;
+    nothing.origin.root = plan_.source.origin.root;
+    const absl::StatusOr<CopyCounts> removed = TakeBackWrites(connection_, &copied_, &nothing);
+    PANDO_RETURN_IF_ERROR(base::Annotate(
+        removed.status(), failed + "; the source is whole, but its copy cannot be deleted"));
+    plan_.is_settled = true;
+    plan_.written.last = 0;
+    return absl::FailedPreconditionError(absl::StrCat(
+        "nothing was moved: ", cause.message(),
+        removed->deleted == copies_count_
+            ? ""
+            : "; a part of the copy may be left, because another client has written to it"));
   }
-  if (written.ok() && plan->counts.failed == 0) written = CheckSourceIsAsRead(connection, *plan);
-  if (!written.ok() || plan->counts.failed > 0) {
-    plan->counts.deleted = 0;
-    return base::Annotate(written, "the source was not deleted, and its copy is incomplete");
-  }
-  return base::Annotate(WriteSourceRemovals(connection, plan),
-                        "the copy is complete, and the source is partly deleted");
-}
+
+  Connection* const connection_;
+  CopyPlan& plan_;
+  subtree::Spool copied_;
+  uint64_t copies_count_ = 0;
+  int64_t copy_revision_ = 0;  // that of the last write of the copy
+  subtree::Spool deleted_;
+  // The nodes that were gone already, each with whether its deletion was sent more than once.
+  std::map<std::string, bool> gone_;
+  absl::Status doubt_;
+};
 
 }  // namespace
 
-absl::Status PlanQuotaMoves(Connection* connection, CopyPlan* plan) {
-  Connection whole(OptionsWithoutRoot(*connection));
-  const subtree::Origin& origin = plan->source.origin;
-  const std::string from = origin.WholePath(plan->source.top);
-  const auto quotas = subtree::ReadQuotas(&whole, "/");
-  if (!quotas.ok())
-    return whole.refusal().reason == "PERMISSION_DENIED" ? absl::OkStatus() : quotas.status();
-  for (const subtree::Quota& quota : *quotas) {
-    if (!model::IsWithin(quota.path, from)) continue;
-    const std::string to =
-        subtree::AbsolutePath(origin.WholePath(plan->top), subtree::RelativePath(from, quota.path));
-    const auto there = std::find_if(quotas->begin(), quotas->end(),
-                                    [&](const subtree::Quota& one) { return one.path == to; });
-    if (there != quotas->end() && there->text != quota.text) {
-      return absl::FailedPreconditionError(
-          absl::StrCat("nothing was written, because ", quota.path, " and ", to,
-                       " have different quotas; `pando quota rm` removes one"));
-    }
-    plan->quotas.push_back({quota.path, to, quota.text, there != quotas->end()});
-    plan->notes.push_back(absl::StrCat("the quota of ", quota.path, " moves to ", to));
-  }
-  return absl::OkStatus();
-}
-
 absl::Status ApplyMove(Connection* connection, CopyPlan* plan) {
-  // The new quotas come first, so that the nodes are never without one.
-  Connection whole(OptionsWithoutRoot(*connection));
-  absl::Status moved;
-  for (const QuotaMove& quota : plan->quotas) {
-    if (quota.exists || !moved.ok()) continue;
-    moved = base::Annotate(subtree::CreateQuota(&whole, quota.to, quota.text),
-                           "no node was moved, because " + quota.to + " cannot get its quota");
-  }
-  if (moved.ok()) {
-    moved = MoveNodes(connection, plan);
-  } else {
-    plan->counts.deleted = 0;
-  }
-  if (!moved.ok() || plan->counts.failed > 0) {
-    for (const QuotaMove& quota : plan->quotas) {
-      if (!quota.exists && plan->counts.deleted == 0)
-        subtree::RemoveQuota(&whole, quota.to).IgnoreError();
-    }
+  absl::Status moved = CreateNewQuotas(connection, plan);
+  // From here on, it tells whether any node is written.
+  plan->written.last = 0;
+  Mover mover(connection, plan);
+  if (moved.ok()) moved = plan->atomic() ? WritePlan(connection, plan) : mover.Run();
+  if (!moved.ok()) {
+    if (plan->is_settled && plan->written.last == 0) RemoveNewQuotas(connection, *plan);
     return moved;
   }
-  for (const QuotaMove& quota : plan->quotas) {
-    moved.Update(base::Annotate(subtree::RemoveQuota(&whole, quota.from),
-                                "the nodes were moved, but " + quota.from + " still has a quota"));
-  }
-  if (plan->atomic() && !plan->has_unguarded_acls) return moved;
-  PANDO_RETURN_IF_ERROR(
-      base::Annotate(CheckOnlyMoveChangedSource(connection, *plan), "the nodes were moved"));
-  return moved;
+  PANDO_RETURN_IF_ERROR(RemoveOldQuotas(connection, plan));
+  return mover.doubt();
 }
 
 }  // namespace pando::cli

@@ -1,9 +1,12 @@
-// The parts of a move beyond a copy: its quotas, and the deletion of its source.
+// Applies the plan of a move.
 //
 // A move must not drop what another client does to the source meanwhile. So it deletes a node only
 // if that is as it was read, and a move in many requests begins to delete only if the whole source
-// is. A transaction can require the version of an ACL only by setting the ACL, and cannot tell who
-// has deleted a missing node. The history decides these two cases afterwards.
+// is. If such a move fails, it puts back what it has deleted and deletes its copy, which would be
+// out of date. It needs no history for that.
+//
+// A node may be gone already when its deletion is sent again after a broken connection, or if the
+// ensemble can delete it. Only then does the history have to tell who has deleted it.
 #ifndef PANDO_CLIENTS_CLI_COPY_MOVE_H_
 #define PANDO_CLIENTS_CLI_COPY_MOVE_H_
 
@@ -13,11 +16,7 @@
 
 namespace pando::cli {
 
-// Adds the quotas at and below the plan's source. FAILED_PRECONDITION: the path to which one would
-// go has another.
-absl::Status PlanQuotaMoves(Connection* connection, CopyPlan* plan);
-
-// As ApplyPlan.
+// Fails if any node does.
 absl::Status ApplyMove(Connection* connection, CopyPlan* plan);
 
 }  // namespace pando::cli

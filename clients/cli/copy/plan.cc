@@ -11,29 +11,36 @@ namespace pando::cli {
 absl::Status CopyPlan::AddWrite(subtree::Spool* phase, const std::string& key, const Write& write,
                                 uint64_t old_bytes, uint64_t new_bytes) {
   const std::string encoded = EncodeWrite(write);
-  // Each operation repeats the path, and has a Stat in the response.
-  constexpr uint64_t kOperationBytes = 160;
-  const bool replaces = write.kind == Write::Kind::kRemove || (!write.is_new && write.sets_data);
-  const bool sets_both = replaces && write.sets_acl;
+  // Each operation repeats the path, and has a Stat in the response. Scripts rely on what was
+  // atomic in earlier releases, so `size.bytes` must not grow.
+  constexpr uint64_t kOperationBytes = 156;
+  constexpr uint64_t kLoggedOperationBytes = 64;
+  const uint64_t path_bytes = source.origin.root.size() + write.path.size();
+  const bool overwrites = !write.is_new && write.sets_data;
   const uint64_t operations =
-      1U + (sets_both || ChecksVersion(write) ? 1U : 0U) + (write.sets_stat ? 1U : 0U);
-  size.bytes += encoded.size() +
-                operations * (kOperationBytes + source.origin.root.size() + write.path.size());
-  if (write.expected_create_revision != 0) ++size.compares;
-  if (replaces) size.replaced_bytes += old_bytes;
+      1U + (overwrites && write.sets_acl ? 1U : 0U) + (write.sets_stat ? 1U : 0U);
+  const uint64_t conditions = write.expected_create_revision != 0 ? 2 : 0;
+  size.bytes += encoded.size() + operations * (kOperationBytes + path_bytes);
+  size.command_bytes += encoded.size() - write.path.size() +
+                        (operations + conditions) * (kLoggedOperationBytes + path_bytes);
+  if (conditions > 0) ++size.compares;
+  if (overwrites || write.kind == Write::Kind::kRemove) size.replaced_bytes += old_bytes;
   const uint64_t node_bytes = std::max(old_bytes, new_bytes);
   if (write.sets_acl) size.rewritten_bytes += node_bytes;
-  if (write.sets_acl && !write.is_new) size.acl_change_bytes += node_bytes;
+  if (write.sets_acl && !write.is_new) size.logged_bytes += node_bytes;
   if (write.sets_stat) size.rewritten_bytes += node_bytes;
   return phase->Add(key, encoded);
 }
 
 bool CopyPlan::atomic() const {
   constexpr uint64_t kBytesMax = model::kCommandBytesMax / 4 * 3;
+  // The rest is for the identities of this client.
+  constexpr uint64_t kLoggedBytesMax = model::kCommandBytesMax - 128 * model::kKiB;
   const bool is_undoable = options.no_undo || writes.size() + source_removals.size() == 1 ||
                            size.replaced_bytes <= subtree::kUndoableRequestBytesMax;
   return purpose != CopyPurpose::kCopy && namespaces.empty() && !is_split && is_undoable &&
-         size.bytes <= kBytesMax && size.compares <= model::kTransactComparesMax &&
+         size.bytes <= kBytesMax && size.command_bytes <= kLoggedBytesMax &&
+         size.compares <= model::kTransactComparesMax &&
          size.rewritten_bytes <= static_cast<uint64_t>(model::kRewrittenBytesMax);
 }
 

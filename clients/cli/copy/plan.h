@@ -9,11 +9,13 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "cli/copy/write.h"
+#include "cli/subtree/command_changes.h"
 #include "cli/subtree/sorted_tree.h"
 #include "cli/subtree/spool.h"
 #include "model/namespace.h"
@@ -57,18 +59,16 @@ struct CopyCounts {
   uint64_t unchanged = 0;
   uint64_t ephemeral = 0;  // left alone, because they belong to a session
   uint64_t failed = 0;
-  // With only_missing: those of the unchanged nodes that differ from the source.
+  // With only_missing or `taken_back`: those of the unchanged nodes that would have been written,
+  // had no other client done so.
   uint64_t kept = 0;
   // For an undo: those of the updated nodes whose ACL will allow what the present one does not.
   uint64_t opened = 0;
 };
 
-// The paths are those of the whole tree.
-struct QuotaMove {
-  std::string from;
-  std::string to;
-  std::string text;     // as in subtree::Quota
-  bool exists = false;  // `to` has this quota already
+struct NewQuota {
+  std::string path;
+  std::string text;  // as in subtree::Quota
 };
 
 struct CopyPlan {
@@ -82,15 +82,22 @@ struct CopyPlan {
   absl::Status AddStep(const CopyStep& step);
   void AddFailure(const std::string& path, const std::string& reason);
   bool empty() const {
-    return writes.size() + last_acls.size() + source_removals.size() + namespaces.size() == 0;
+    return writes.size() + last_acls.size() + source_removals.size() + namespaces.size() == 0 &&
+           !has_quotas();
   }
+  bool has_quotas() const { return !new_quotas.empty() || !old_quotas.empty(); }
+  // Returns true if the writes of the nodes are one transaction.
   bool atomic() const;
 
   CopyPurpose purpose = CopyPurpose::kCopy;
   CopyOptions options;
   std::string top;
-  int64_t revision = 0;         // the plan has seen all changes up to this one
-  int64_t target_revision = 0;  // the target was read at this one
+  int64_t revision = 0;  // the plan has seen all changes up to this one
+  // If it is set, an undo takes back only these changes, and leaves all other nodes alone.
+  std::optional<subtree::CommandChanges> taken_back;
+  // The writes have these revisions. The last is 0 while none has succeeded.
+  subtree::RevisionRange written;
+  bool is_settled = false;  // it has been applied, and no write can follow those of `written`
   CopyCounts counts;
   bool replaces_nodes = false;  // it updates or deletes some
   // Why the history could not take the plan back, or "".
@@ -109,17 +116,19 @@ struct CopyPlan {
   subtree::Spool writes;
   subtree::Spool last_acls;        // those that would refuse this client a part of `writes`
   subtree::Spool source_removals;  // of a move
-  std::vector<QuotaMove> quotas;
-  // This client cannot make the removal of some node of the source depend on its ACL.
-  bool has_unguarded_acls = false;
+  // The paths of quotas are those of the whole tree.
+  std::vector<NewQuota> new_quotas;
+  std::vector<std::string> old_quotas;
 
   // What the writes would take of the limits of one transaction.
   struct Size {
-    uint64_t bytes = 0;
+    uint64_t bytes = 0;          // without the conditions, and with room for the response
+    uint64_t command_bytes = 0;  // in the log, with the conditions
     uint64_t compares = 0;
     uint64_t rewritten_bytes = 0;
-    uint64_t acl_change_bytes = 0;  // the data that the history repeats for changes of ACLs
-    uint64_t replaced_bytes = 0;    // the data that is overwritten or deleted
+    // The history also keeps the present ACLs, and repeats the data for a change of an ACL.
+    uint64_t logged_bytes = 0;
+    uint64_t replaced_bytes = 0;  // the data that is overwritten or deleted
   } size;
 };
 

@@ -1,5 +1,6 @@
 #include "cli/copy/plan_writer.h"
 
+#include <algorithm>
 #include <optional>
 #include <set>
 #include <string>
@@ -29,6 +30,11 @@ absl::Status WriteAtomically(Connection* connection, CopyPlan* plan, bool* is_co
                                        std::move(request), &response);
   const ServerError& error = connection->refusal();
   const std::string& reason = error.reason;
+  plan->is_settled = !absl::IsAborted(sent);
+  if (sent.ok() && response.compared_true()) {
+    plan->written.last = response.header().revision();
+    if (!plan->has_quotas()) plan->written.first = plan->written.last;
+  }
   if (sent.ok() ? response.compared_true() : reason.empty()) return sent;
   *is_conflict = sent.ok() || reason == "BAD_VERSION" || reason == "NODE_EXISTS" ||
                  reason == "NOT_EMPTY" || reason == "NO_PARENT";
@@ -39,9 +45,17 @@ absl::Status WriteAtomically(Connection* connection, CopyPlan* plan, bool* is_co
                    sent.ok() ? "the subtree" : error.Metadata("path"), " meanwhile"));
 }
 
+// The server's advice for these two refusals is not meant for a step of a plan.
+std::string FailureText(const WriteReport& outcome) {
+  if (outcome.error.reason == "NO_PARENT") return "its parent is missing";
+  if (outcome.error.reason == "NOT_EMPTY") return "a node below it is new or was not deleted";
+  return outcome.refusal + outcome.obstacle;
+}
+
 class PhaseWriter {
  public:
-  PhaseWriter(Connection* connection, CopyPlan* plan) : connection_(connection), plan_(*plan) {}
+  PhaseWriter(Connection* connection, CopyPlan* plan, OnWritten on_written)
+      : connection_(connection), plan_(*plan), on_written_(std::move(on_written)) {}
 
   absl::Status Run(subtree::Spool* phase) {
     if (phase->size() == 0) return absl::OkStatus();
@@ -49,9 +63,10 @@ class PhaseWriter {
     std::optional<Progress> progress;
     if (plan_.options.show_progress) progress.emplace(phase->size());
     subtree::Spool::Reader writes(phase);
+    const bool moves = plan_.purpose == CopyPurpose::kMove;
     WriteTraffic traffic;
     traffic.next = [&]() -> std::optional<Write> {
-      while (writes.Next()) {
+      while ((!moves || plan_.failures.empty()) && writes.Next()) {
         if (!of_last_acls || !refused_.contains(writes.path())) return DecodeWrite(writes.value());
       }
       return std::nullopt;
@@ -59,14 +74,19 @@ class PhaseWriter {
     traffic.on_outcome = [&](const Write& write, const WriteReport& outcome) {
       if (progress) progress->Step(write.bytes());
       const ServerError& error = outcome.error;
-      if (error.reason == "NO_SPACE") return absl::FailedPreconditionError(outcome.refusal);
+      if (error.reason == "NO_SPACE" && !moves)
+        return absl::FailedPreconditionError(outcome.refusal);
       // This client had ADMIN, so a denial by the ACL means that an earlier attempt has set it.
       const bool was_set =
           of_last_acls && error.reason == "PERMISSION_DENIED" && !IsAboutNamespace(error);
       if (!was_set) Count(write, outcome);
-      return absl::OkStatus();
+      if (!outcome.refusal.empty()) return absl::OkStatus();
+      plan_.written.last = std::max(plan_.written.last, outcome.revision);
+      return on_written_ ? on_written_(write, outcome) : absl::OkStatus();
     };
+    plan_.is_settled = false;
     PANDO_RETURN_IF_ERROR(RunWrites(connection_, traffic));
+    plan_.is_settled = true;
     return writes.status();
   }
 
@@ -84,21 +104,20 @@ class PhaseWriter {
       ++counts.kept;
       return;
     }
-    plan_.AddFailure(write.path, outcome.error.reason == "NO_PARENT"
-                                     ? "its parent is missing"
-                                     : outcome.refusal + outcome.obstacle);
+    plan_.AddFailure(write.path, FailureText(outcome));
   }
 
   Connection* const connection_;
   CopyPlan& plan_;
+  const OnWritten on_written_;
   // These nodes have other data than planned, so they must not get the ACL that was meant for it.
   std::set<std::string> refused_;
 };
 
 }  // namespace
 
-absl::Status WritePlan(Connection* connection, CopyPlan* plan) {
-  if (plan->empty()) return absl::OkStatus();
+absl::Status WritePlan(Connection* connection, CopyPlan* plan, const OnWritten& on_written) {
+  if (plan->writes.size() + plan->last_acls.size() == 0) return absl::OkStatus();
   if (plan->atomic()) {
     bool is_conflict = false;
     absl::Status written = WriteAtomically(connection, plan, &is_conflict);
@@ -106,15 +125,16 @@ absl::Status WritePlan(Connection* connection, CopyPlan* plan) {
     if (!is_conflict || !plan->options.only_missing || plan->options.atomic_only) return written;
     plan->is_split = true;
   }
-  PhaseWriter writer(connection, plan);
+  PhaseWriter writer(connection, plan, on_written);
   absl::Status copied = writer.Run(&plan->writes);
   if (copied.ok()) copied = writer.Run(&plan->last_acls);
   if (plan->purpose == CopyPurpose::kMove) return copied;
   return base::Annotate(copied, "the copy is incomplete, run the command again");
 }
 
-absl::Status WriteSourceRemovals(Connection* connection, CopyPlan* plan) {
-  return PhaseWriter(connection, plan).Run(&plan->source_removals);
+absl::Status WriteSourceRemovals(Connection* connection, CopyPlan* plan,
+                                 const OnWritten& on_written) {
+  return PhaseWriter(connection, plan, on_written).Run(&plan->source_removals);
 }
 
 }  // namespace pando::cli

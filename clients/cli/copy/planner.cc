@@ -84,7 +84,7 @@ class Planner {
     std::optional<Node> target;
     std::string obstacle;
     bool removes = false;
-    bool is_kept = false;   // the target has another node than the one that was to come back
+    bool is_kept = false;   // the node is left as another client has written it
     bool replaces = false;  // it is in a subtree that is deleted and created anew
     // The following are for its children.
     const char* no_children = kNoParent;  // why it can have no new ones, or null
@@ -111,6 +111,11 @@ class Planner {
       if (target != nullptr) parent().must_stay = true;
       return absl::OkStatus();
     }
+    if (plan_.taken_back && !plan_.taken_back->IsToBeTakenBack(visit.path, target)) {
+      if (target != nullptr) LeaveAlone(source, std::move(*target), &visit);
+      open_.push_back(std::move(visit));
+      return absl::OkStatus();
+    }
     const bool skips_source = source != nullptr && source->is_ephemeral();
     const bool skips_target =
         source == nullptr && target->is_ephemeral() && task_.removals != nullptr;
@@ -126,6 +131,15 @@ class Planner {
       visit.obstacle = OpenSource(std::move(*source), &visit);
     open_.push_back(std::move(visit));
     return absl::OkStatus();
+  }
+
+  void LeaveAlone(const Node* source, Node target, Visit* visit) {
+    visit->is_kept = plan_.taken_back->Contains(visit->path) &&
+                     (source == nullptr || source->data != target.data ||
+                      subtree::AclsDiffer(source->acl, target.acl));
+    if (visit->is_kept) ++plan_.counts.kept;
+    ++plan_.counts.unchanged;
+    OpenTarget(std::move(target), /*is_extra=*/false, visit);
   }
 
   // Returns what is wanted of a node that exists again: only that it does not repeat the sequence
@@ -253,9 +267,15 @@ class Planner {
       PANDO_RETURN_IF_ERROR(AddRemoval(*visit.target, visit.removal_key));
     }
     if (visit.wanted) PANDO_RETURN_IF_ERROR(AddPut(*std::move(visit.wanted), &visit, &step));
+    // The history has an ACL once for a run of changes that share it.
+    if (visit.target && !step.action.empty() && visit.target->acl != last_logged_acl_) {
+      last_logged_acl_ = visit.target->acl;
+      plan_.size.logged_bytes += acl::BytesOf(last_logged_acl_);
+    }
     if (visit.is_kept) {
       step.action = "keep";
-      step.reason = "it has been created again since";
+      step.reason =
+          plan_.taken_back ? "it has been written again since" : "it has been created again since";
     }
     if (!visit.obstacle.empty()) {
       step.action = "fail";
@@ -268,18 +288,12 @@ class Planner {
   absl::Status AddRemoval(const Node& target, const std::string& key) {
     ++plan_.counts.deleted;
     parent().children.any_deleted = true;
-    Write removal{.kind = Write::Kind::kRemove,
-                  .path = Absolute(target.path),
-                  .before = {target.version, target.acl_version},
-                  .sets_stat = false,
-                  .expected_create_revision = target.create_revision};
-    // The copy of a moved node has the ACL that was read.
-    if (plan_.purpose == CopyPurpose::kMove) {
-      removal.sets_acl = !plan_.options.no_acls && !subtree::HidesHashes(target.acl) &&
-                         acl::Allows(target.acl, model::kAdmin, caller_.identities());
-      if (removal.sets_acl) removal.acl = target.acl;
-      if (!removal.sets_acl) plan_.has_unguarded_acls = true;
-    }
+    const Write removal{.kind = Write::Kind::kRemove,
+                        .path = Absolute(target.path),
+                        .before = {target.version, target.acl_version},
+                        .node_kind = target.kind.value_or(model::NodeKind::kPersistent),
+                        .sets_stat = false,
+                        .expected_create_revision = target.create_revision};
     return plan_.AddWrite(task_.removals, key, removal, static_cast<uint64_t>(target.data_length),
                           0);
   }
@@ -327,8 +341,9 @@ class Planner {
   const TargetCaller& caller_;
   CopyPlan& plan_;
   model::Acl last_valid_acl_;  // most nodes have that of the one before
-  Visit above_;                // stands for the parent of the topmost node
-  std::vector<Visit> open_;    // the last path, and those of its ancestors that a tree has
+  model::Acl last_logged_acl_;
+  Visit above_;              // stands for the parent of the topmost node
+  std::vector<Visit> open_;  // the last path, and those of its ancestors that a tree has
 };
 
 }  // namespace

@@ -26,6 +26,18 @@ bool MayDelete(const CopyPlan& plan) {
   return plan.options.delete_extras || plan.purpose == CopyPurpose::kMove;
 }
 
+std::string HowToFinish(const CopyPlan& plan) {
+  if (plan.purpose == CopyPurpose::kMove) {
+    return absl::StrCat("finish it with `pando cp -rp`",
+                        plan.has_quotas() ? ", `pando quota rm`" : "", " and `pando rm -r`");
+  }
+  if (plan.taken_back)
+    return absl::StrCat("run it again with --changes ", plan.source.revision + 1, "..");
+  return absl::StrCat(plan.options.only_missing ? "run it again with --deleted-after "
+                                                : "run it again for the same state, revision ",
+                      plan.source.revision);
+}
+
 }  // namespace
 
 Json StepJson(const CopyStep& step) {
@@ -49,7 +61,7 @@ Json SummaryJson(const CopyPlan& plan, bool dry_run) {
   if (plan.purpose == CopyPurpose::kCopy) return json;
   json["atomic"] = plan.atomic();
   json["revision"] = plan.revision;
-  if (plan.options.only_missing) json["kept"] = counts.kept;
+  if (plan.options.only_missing || plan.taken_back) json["kept"] = counts.kept;
   if (plan.purpose == CopyPurpose::kUndo) json["to_revision"] = plan.source.revision;
   return json;
 }
@@ -75,13 +87,9 @@ absl::Status PrintPlan(CopyPlan* plan, Format format) {
                       members));
   }
   if (plan->purpose == CopyPurpose::kCopy || plan->atomic()) return absl::OkStatus();
-  Note(absl::StrCat(
-      "this does not fit one transaction, so it is not atomic; if it is interrupted, ",
-      plan->purpose == CopyPurpose::kMove
-          ? "finish it with `pando cp -rp` and `pando rm -r`"
-          : absl::StrCat(plan->options.only_missing ? "run it again with --deleted-after "
-                                                    : "run it again for the same state, revision ",
-                         plan->source.revision)));
+  Note(
+      absl::StrCat("this does not fit one transaction, so it is not atomic; if it is interrupted, ",
+                   HowToFinish(*plan)));
   return absl::OkStatus();
 }
 
@@ -108,13 +116,8 @@ absl::Status FinishPlan(Connection* connection, CopyPlan* plan, bool dry_run, Fo
   const uint64_t failed = plan->counts.failed;
   if (failed == 0) return absl::OkStatus();
   const std::string nodes = subtree::NodesText(failed) + (dry_run ? " would" : " could");
-  if (plan->purpose == CopyPurpose::kMove) {
-    return absl::FailedPreconditionError(absl::StrCat(
-        nodes, " not be moved",
-        dry_run ? ""
-                : "; the source still has all that the target lacks, and the target may have "
-                  "copies that are out of date"));
-  }
+  if (plan->purpose == CopyPurpose::kMove)
+    return absl::FailedPreconditionError(nodes + " not be moved");
   const bool more = !dry_run && failed > CopyPlan::kFailuresMax;
   return absl::FailedPreconditionError(absl::StrCat(
       nodes,

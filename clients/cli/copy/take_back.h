@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <string>
 
+#include "cli/connection/connection.h"
 #include "cli/copy/plan.h"
 
 namespace pando::cli {
@@ -15,11 +16,16 @@ namespace pando::cli {
 // Returns `word` as a shell needs it: in quotes, unless it has only harmless characters.
 std::string ShellWord(const std::string& word);
 
+// Returns the `options` that name the servers and the root of a connection. Credentials and the
+// files for TLS are left to whoever runs the command.
+std::string OptionsToReach(const ConnectionOptions& options);
+
 // The command brings back what was deleted at and below `top` after `revision`.
 std::string TakeBackDeletion(const std::string& top, int64_t revision, const std::string& options);
 
-// The command takes back `plan`, which may have been applied in part unless `is_complete`. It is
-// empty for a copy without --delete that only creates nodes, and if the history is too small.
+// The command takes back `plan`, which may have been applied in part unless `is_complete`, and
+// leaves the writes of other clients alone. It is empty if nothing was written, for a copy without
+// --delete that only creates nodes, and if the history is too small.
 std::string TakeBackPlan(const CopyPlan& plan, bool is_complete, const std::string& options);
 
 }  // namespace pando::cli

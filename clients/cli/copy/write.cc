@@ -49,12 +49,14 @@ void AppendSetAcl(const Write& write, int64_t acl_version, v1::TransactRequest* 
   if (write.expects_versions) set.set_expected_acl_version(acl_version);
 }
 
+void AppendCheck(const Write& write, v1::TransactRequest* transact) {
+  v1::CheckOperation& check = *transact->add_then_operations()->mutable_check();
+  check.set_path(write.path);
+  check.set_expected_version(write.before.version);
+  check.set_expected_acl_version(write.before.acl_version);
+}
+
 void AppendUpdate(const Write& write, bool with_stat, v1::TransactRequest* transact) {
-  if (ChecksVersion(write)) {
-    v1::CheckOperation& check = *transact->add_then_operations()->mutable_check();
-    check.set_path(write.path);
-    check.set_expected_version(write.before.version);
-  }
   if (write.sets_acl && write.acl_first) AppendSetAcl(write, write.before.acl_version, transact);
   if (write.sets_data) {
     v1::SetRequest& set = *transact->add_then_operations()->mutable_set();
@@ -84,20 +86,15 @@ Counters ReachedBy(const Write& write, bool with_stat) {
   return reached;
 }
 
-bool ChecksVersion(const Write& write) {
-  return write.expected_create_revision != 0 && write.sets_acl && !write.sets_data;
-}
-
 void AppendOperations(const Write& write, bool with_stat, v1::TransactRequest* transact) {
   if (write.expected_create_revision != 0) {
     AddEquals(write.path, v1::COMPARE_SUBJECT_CREATE_REVISION, write.expected_create_revision,
               transact);
+    if (write.kind == Write::Kind::kRemove || write.sets_data || write.sets_acl)
+      AppendCheck(write, transact);
   }
   if (write.kind == Write::Kind::kRemove) {
-    if (write.sets_acl) AppendSetAcl(write, write.before.acl_version, transact);
-    v1::DeleteRequest& remove = *transact->add_then_operations()->mutable_delete_();
-    remove.set_path(write.path);
-    if (write.expected_create_revision != 0) remove.set_expected_version(write.before.version);
+    transact->add_then_operations()->mutable_delete_()->set_path(write.path);
   } else if (write.is_new) {
     AppendCreation(write, transact);
     if (with_stat) AppendImportStat(write, write.after.acl_version, transact);

@@ -41,19 +41,14 @@ struct Write {
   bool acl_first = false;        // the ACL is set before the data
   bool expects_versions = true;  // a kPut fails unless the node has the versions of `before`
   bool hides_node = false;       // it creates a node that this client may not read
-  // Unless it is 0, the write fails if the node has another create_revision, and a kRemove also if
-  // it has another version. A kRemove with `sets_acl` first sets the ACL that the node has already,
-  // which is the only way to require its `before.acl_version`.
+  // Unless it is 0, the write fails if the node has another create_revision. If it changes the data
+  // or the ACL or deletes the node, it then also fails unless both versions are those of `before`.
   int64_t expected_create_revision = 0;
 
   uint64_t bytes() const { return data ? data->size() : 0; }
   // Returns the counters after writing the data and the ACL once.
   Counters Unraised() const;
 };
-
-// Returns true if `write` sets only the ACL of a node that must be as it was read. Its operations
-// then check the node's version, so that newer data does not get an ACL that was not meant for it.
-bool ChecksVersion(const Write& write);
 
 // Appends the operations of `write`. Without `with_stat` they need neither ADMIN permission nor a
 // server that can import a Stat, and raise only the sequence number of a new node.

@@ -61,6 +61,10 @@ class NodeWriter {
     std::optional<Write> revised;  // once the node has been read
     std::optional<subtree::Node> found;
     std::string obstacle;  // why the Stat was refused; the next attempt leaves it out
+    // These are as in a WriteReport.
+    int64_t revision = 0;
+    bool was_done = false;
+    bool was_resent = false;
 
     const Write& current() const { return revised ? *revised : write; }
     bool with_stat() const { return write.sets_stat && obstacle.empty(); }
@@ -70,6 +74,8 @@ class NodeWriter {
     v1::PipelineOperation operation = OperationOf(job);
     pipeline_.Send(std::move(operation),
                    [this, job = std::move(job)](const Pipeline::Answer& answer) mutable {
+                     job.revision = answer.result.revision();
+                     job.was_resent = job.was_resent || answer.was_resent;
                      TakeWriteResult(std::move(job), answer.operation, answer.result);
                      return stopped_;
                    });
@@ -119,7 +125,8 @@ class NodeWriter {
     const v1::Reason reason = result.error().reason();
     const v1::TransactOperation* failed = FailedOperation(operation.transact(), result.error());
     const Write::Kind kind = job.write.kind;
-    if (kind == Write::Kind::kRemove && reason == v1::REASON_NO_NODE) return Succeed(job);
+    if (kind == Write::Kind::kRemove && reason == v1::REASON_NO_NODE)
+      return FindDone(std::move(job));
     // A dry run finds the target without its earlier writes.
     if (traffic_.dry_run && ((failed != nullptr && failed->has_check()) || IsUnexpected(reason) ||
                              reason == v1::REASON_NOT_EMPTY)) {
@@ -143,7 +150,8 @@ class NodeWriter {
     }
     const v1::Reason reason = result.error().reason();
     // The ACL that a write has given its new node may keep this client from reading it.
-    if (job.write.hides_node && reason == v1::REASON_PERMISSION_DENIED) return Succeed(job);
+    if (job.write.hides_node && reason == v1::REASON_PERMISSION_DENIED)
+      return FindDone(std::move(job));
     if (result.has_error() && reason != v1::REASON_NO_NODE) return Fail(job, result.error());
     std::optional<subtree::Node> found = std::exchange(job.found, std::nullopt);
     if (result.has_error()) found.reset();
@@ -152,7 +160,7 @@ class NodeWriter {
       job.revised = Revised(job.write, found);
       return WriteRest(std::move(job));
     }
-    if (IsResultOf(job.write, found)) return Succeed(job);
+    if (IsResultOf(job.write, found)) return FindDone(std::move(job));
     Report(job.write, {.refusal = "another client has changed it meanwhile", .is_conflict = true});
   }
 
@@ -163,9 +171,16 @@ class NodeWriter {
     SendWrite(std::move(job));
   }
 
+  void FindDone(Job job) {
+    job.was_done = true;
+    Succeed(job);
+  }
   void Succeed(const Job& job) {
-    Report(job.write,
-           {.reached = ReachedBy(job.current(), job.with_stat()), .obstacle = job.obstacle});
+    Report(job.write, {.reached = ReachedBy(job.current(), job.with_stat()),
+                       .obstacle = job.obstacle,
+                       .revision = job.revision,
+                       .was_done = job.was_done,
+                       .was_resent = job.was_resent});
   }
   void Fail(const Job& job, const v1::OperationError& error) {
     Report(job.write, {.refusal = DescribeOperationError(ErrorOf(error)), .error = ErrorOf(error)});

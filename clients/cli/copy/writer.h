@@ -23,6 +23,10 @@ struct WriteReport {
   Counters reached = {};      // after a success
   std::string obstacle = {};  // why the counters and times were left out of a success, or ""
   bool is_conflict = false;   // it has failed because another client has changed the node
+  // The following are for a success.
+  int64_t revision = 0;     // that of its last attempt, also if that has changed nothing
+  bool was_done = false;    // that attempt has found the node as the write would leave it
+  bool was_resent = false;  // the connection has sent it more than once
 };
 
 struct WriteTraffic {

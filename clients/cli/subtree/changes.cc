@@ -64,6 +64,13 @@ absl::Status ExplainCompacted(const Connection& connection, absl::Status read) {
                    "; for an earlier state, use --backup (COMPACTED)"));
 }
 
+bool IsExpiry(const v1::HistoryEntry& entry) {
+  const v1::NodeKind kind = entry.previous().kind();
+  return entry.event().kind() == v1::EVENT_KIND_DELETED && entry.author().identities().empty() &&
+         entry.author().session_id() == 0 &&
+         (kind == v1::NODE_KIND_CONTAINER || kind == v1::NODE_KIND_TTL);
+}
+
 // The client chooses its name, so that comes last and in quotes: it cannot pass for an identity.
 std::string AuthorText(const v1::Author& author) {
   std::vector<std::string> parts;

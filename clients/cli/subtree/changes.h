@@ -31,6 +31,10 @@ absl::StatusOr<HistoryStart> ForEachChange(
 // with COMPACTED, it says instead how far back the history reaches.
 absl::Status ExplainCompacted(const Connection& connection, absl::Status read);
 
+// Returns true if the ensemble has deleted a container or a TTL node. REQUIRES: the entry was read
+// with with_previous.
+bool IsExpiry(const v1::HistoryEntry& entry);
+
 std::string AuthorText(const v1::Author& author);
 
 }  // namespace pando::cli::subtree

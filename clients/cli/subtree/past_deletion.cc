@@ -29,12 +29,6 @@ bool IsDeletionOfLastingNode(const v1::HistoryEntry& entry) {
          entry.event().stat().ephemeral_owner() == 0;
 }
 
-bool IsExpiry(const v1::HistoryEntry& entry) {
-  const v1::NodeKind kind = entry.previous().kind();
-  return entry.author().identities().empty() && entry.author().session_id() == 0 &&
-         (kind == v1::NODE_KIND_CONTAINER || kind == v1::NODE_KIND_TTL);
-}
-
 // The history hides the author of a change whose node this client may not read.
 bool MayBeBy(const v1::HistoryEntry& entry, const std::optional<v1::Author>& author) {
   if (!author || !entry.has_author()) return true;

@@ -119,4 +119,10 @@ absl::Status ForEachUnreadableChild(Connection* connection, const std::string& p
   return absl::OkStatus();
 }
 
+ConnectionOptions OptionsWithoutRoot(const Connection& connection) {
+  ConnectionOptions options = connection.options();
+  options.root.clear();
+  return options;
+}
+
 }  // namespace pando::cli

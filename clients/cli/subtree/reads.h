@@ -52,6 +52,9 @@ absl::StatusOr<bool> NodeExists(Connection* connection, const std::string& path)
 absl::Status ForEachUnreadableChild(Connection* connection, const std::string& parent,
                                     const std::function<bool(const std::string& name)>& take);
 
+// Returns the options for a connection to the same servers whose paths are those of the whole tree.
+ConnectionOptions OptionsWithoutRoot(const Connection& connection);
+
 }  // namespace pando::cli
 
 #endif  // PANDO_CLIENTS_CLI_SUBTREE_READS_H_

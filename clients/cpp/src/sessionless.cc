@@ -27,11 +27,11 @@ void Sessionless::Send(v1::PipelineOperation operation, bool linearizable, Callb
   pending->linearizable = linearizable;
   pending->timeout = kTimeoutMax;
   pending->message = std::move(operation);
-  pending->done = [message = &pending->message, done = std::move(done)](
+  pending->done = [sent = pending.get(), done = std::move(done)](
                       const absl::StatusOr<v1::PipelineResult*>& result,
                       const v1::ResponseHeader&) mutable {
     if (!result.ok()) return done(result.status());
-    done(Answer{std::move(*message), std::move(**result)});
+    done(Answer{std::move(sent->message), std::move(**result), sent->resent});
   };
   core_->Submit(std::move(pending));
 }

@@ -18,7 +18,7 @@ import {
   visible,
 } from "./format.js";
 import { historyTab } from "./history.js";
-import { NO_UNDO } from "./plan.js";
+import { NO_UNDO, withTakeBack } from "./plan.js";
 import { askToExport, askToImport, askToMove } from "./transfer.js";
 import { askToRestoreDeleted } from "./undo.js";
 
@@ -73,7 +73,7 @@ function askToDelete(path, { children_count, create_revision, version }, refresh
     if (recursive.input.checked) {
       const query = { recursive: "", batches: "", no_undo: noUndo.input.checked };
       const headers = { "If-Match": `"${version}-${create_revision}"` };
-      await call("DELETE", url("nodes", path, query), { headers });
+      await withTakeBack(call("DELETE", url("nodes", path, query), { headers }));
     } else {
       const remove = { path, expected_version: version };
       await writeIf(path, "CREATE_REVISION", create_revision, { delete: remove });

@@ -1,6 +1,6 @@
 // The dialog of a change to a subtree: it shows the plan first, and writes when that is confirmed.
 import { call, url } from "./api.js";
-import { ask, badge, fill, h, muted } from "./dom.js";
+import { ask, badge, button, fill, h, muted } from "./dom.js";
 import { count, number, visible } from "./format.js";
 
 const ACTIONS = { create: "good", delete: "bad", fail: "bad", replace: "warn" };
@@ -12,6 +12,27 @@ export const NO_UNDO = "Go on even if the history cannot take this back (--no-un
 const warning = (text) => h("p.notice.warn", {}, visible(text));
 const writesOf = (plan) =>
   plan.created + plan.updated + plan.deleted + (plan.namespaces?.length ?? 0);
+
+// Returns the result of the `write`. Shows above the page how to take it back, also if it fails.
+export async function withTakeBack(write) {
+  const show = (command) => {
+    if (!command) return;
+    const bar = document.getElementById("take-back");
+    const dismiss = button("Dismiss", () => {
+      bar.hidden = true;
+    });
+    fill(bar, "To take this back:", h("code", {}, visible(command)), h("span.spacer"), dismiss);
+    bar.hidden = false;
+  };
+  try {
+    const result = await write;
+    show(result.take_back);
+    return result;
+  } catch (error) {
+    show(error.metadata?.take_back);
+    throw error;
+  }
+}
 
 function step({ action, path, changes = [], reason, detail }) {
   const about = muted(visible(reason ?? detail ?? changes.join(", ")));
@@ -51,7 +72,6 @@ function preview(plan) {
     !plan.atomic &&
       writesOf(plan) > 0 &&
       warning("This is not atomic: other clients can see a part of it."),
-    plan.take_back !== "" && muted("To take this back: ", h("code", {}, visible(plan.take_back))),
   ];
 }
 
@@ -90,7 +110,7 @@ export function askWithPlan({ title, verb, fields, route, path, request, isCompl
   const submit = async () => {
     const confirmed = confirmable;
     if (!confirmed) return showPlan().then(() => false);
-    const { failed, failures } = await post(confirmed).finally(forget);
+    const { failed, failures } = await withTakeBack(post(confirmed)).finally(forget);
     onDone();
     fill(shown, failures.map(warning));
     return failed <= confirmed.failed;

@@ -1,0 +1,28 @@
+// The quotas that a plan creates and removes: those that go with a move, and those of a move that
+// is taken back. The new ones come first and the old ones go last, so that no node is without one.
+#ifndef PANDO_CLIENTS_CLI_COPY_QUOTA_PLAN_H_
+#define PANDO_CLIENTS_CLI_COPY_QUOTA_PLAN_H_
+
+#include "absl/status/status.h"
+#include "cli/connection/connection.h"
+#include "cli/copy/plan.h"
+#include "cli/subtree/command_changes.h"
+
+namespace pando::cli {
+
+// Plans to move the quotas at and below the plan's source. FAILED_PRECONDITION: the path to which
+// one would go has another.
+absl::Status PlanQuotaMoves(Connection* connection, CopyPlan* plan);
+// Plans to take back what the command that has written in `range` has done to the quotas at and
+// below the plan's top.
+absl::Status PlanQuotaTakeBack(Connection* connection, const subtree::RevisionRange& range,
+                               CopyPlan* plan);
+
+absl::Status CreateNewQuotas(Connection* connection, CopyPlan* plan);
+absl::Status RemoveOldQuotas(Connection* connection, CopyPlan* plan);
+// Removes what CreateNewQuotas has created, as far as it can.
+void RemoveNewQuotas(Connection* connection, const CopyPlan& plan);
+
+}  // namespace pando::cli
+
+#endif  // PANDO_CLIENTS_CLI_COPY_QUOTA_PLAN_H_

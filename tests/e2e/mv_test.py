@@ -1,0 +1,174 @@
+"""Tests `pando mv` beside other clients, when it is interrupted, and with few permissions."""
+
+import base64
+import hashlib
+import subprocess
+import threading
+import unittest
+
+import harness
+from harness import proxies
+from harness import zookeeper_client as zk
+from subtree_case import ANN, REFUSED
+from undo_case import UndoCase
+
+ROOT = ("--auth", "digest:root:secret")
+ROOT_DIGEST = "root:" + base64.b64encode(hashlib.sha1(b"root:secret").digest()).decode()
+# A pipeline has fewer unanswered requests, so the last node is untouched when the first is written.
+NAMES = [f"/{index:05}" for index in range(4200)]
+LAST = NAMES[-1]
+
+
+class Moves(UndoCase):
+    FLAGS = ("--changes-bytes=16MiB", "--super-digest", ROOT_DIGEST, *UndoCase.FLAGS)
+
+    def setUp(self):
+        super().setUp()
+        self.new = f"{self.top}-new"
+        self.client = self.session()[0]
+
+    def exists(self, path):
+        try:
+            return bool(self.client.get(path))
+        except zk.Failed:
+            return False
+
+    def copies(self):
+        return self.exists(self.new)
+
+    def deletes(self):
+        return not self.exists(self.top + NAMES[0])
+
+    def flood_the_history(self):
+        path = self.client.create("/flood-", flags=zk.SEQUENTIAL)
+        for _ in range(12):
+            self.client.set(path, b"f" * 1_000_000)
+
+    def quotas(self):
+        limits = "/zookeeper/quota{}/zookeeper_limits"
+        return [path for path in (self.top, self.new) if self.exists(limits.format(path))]
+
+    def move_during(self, is_due, disturb, *flags):
+        """Holds the traffic of a move once is_due(), and calls disturb(front, process).
+
+        Returns the move's exit status and stderr. What the front holds is dropped if it is cut."""
+        pending, lock, started = [disturb], threading.Lock(), threading.Event()
+
+        def passes():
+            started.wait()
+            with lock:
+                if pending and is_due():
+                    pending.pop()(front, move)
+            return True
+
+        front = proxies.Front(self.pandod.ports[0], link=lambda port: passes)
+        self.addCleanup(front.close)
+        move = self.popen([harness.PANDO, "mv", self.top, self.new, *flags, "--endpoints",
+                           front.endpoint, "--timeout=100s"], stdout=subprocess.DEVNULL,
+                          stderr=subprocess.PIPE, env=self.pandod.environment())
+        started.set()
+        said = move.communicate(timeout=200)[1]
+        with lock:
+            self.assertEqual(pending, [], said)
+        return move.returncode, said
+
+    def assert_change_stops_it(self, is_due, change, *flags):
+        """`change` is a command about the last node. The history loses it at once."""
+        expected = self.nodes(self.top)
+
+        def disturb(front, move):
+            self.run_all(change.format(LAST), user=ROOT)
+            expected.pop(LAST)
+            if self.exists(self.top + LAST):
+                expected.update({LAST + path: node
+                                 for path, node in self.nodes(self.top + LAST).items()})
+            self.flood_the_history()
+
+        status, said = self.move_during(is_due, disturb, *flags)
+        self.assertEqual(status, REFUSED, said)
+        self.assertRegex(said, f"{LAST}: another client(.|\n)*nothing was moved")
+        self.assertFalse(self.exists(self.new))
+        found = self.nodes(self.top)
+        for nodes in (found, expected):
+            del nodes[""]["next_sequence"]
+        self.assertEqual([path for path in {*found, *expected}
+                          if found.get(path) != expected.get(path)], [])
+
+    def test_a_change_during_the_copy_leaves_no_copy(self):
+        self.create(*NAMES)
+        self.run_all("quota set @ --max-nodes 9000")
+        for change in ("acl set @{} world:anyone:r", "rm @{}"):
+            self.assert_change_stops_it(self.copies, change)
+            self.assertEqual(self.quotas(), [self.top])
+
+    def test_a_node_that_another_client_deletes_is_not_brought_back(self):
+        self.create(*NAMES)
+        self.assert_change_stops_it(self.deletes, "rm @{}", "--no-acls", *ROOT)
+
+    def test_it_needs_no_admin_permission_to_notice_a_new_acl(self):
+        self.create(*NAMES)
+        self.run_all("acl set -R @ world:anyone:cdrw")
+        self.assert_change_stops_it(self.deletes, "acl set @{} world:anyone:r")
+        before = self.nodes(self.top)
+        self.out("mv", self.top, self.new)
+        self.assertEqual(self.nodes(self.new), before)
+
+    def test_deletions_may_be_sent_twice(self):
+        self.create(*NAMES)
+        before = self.nodes(self.top)
+        status, said = self.move_during(self.deletes, lambda front, move: front.cut())
+        self.assertEqual(status, 0, said)
+        self.assertEqual(self.nodes(self.new), before)
+
+    def test_it_fails_if_nothing_tells_who_has_deleted_a_node(self):
+        def disturb(front, move):
+            self.flood_the_history()
+            front.cut()
+
+        self.create(*NAMES)
+        status, said = self.move_during(self.deletes, disturb)
+        self.assertEqual(status, REFUSED, said)
+        self.assertIn("the nodes were moved, but the history cannot tell", said)
+        self.assertEqual(len(self.nodes(self.new)), len(NAMES) + 1)
+
+    def test_one_that_is_killed_is_taken_back_with_its_quota(self):
+        self.create(*NAMES)
+        self.run_all("quota set @ --max-nodes 9000")
+        names = list(NAMES)
+        for is_due in (self.copies, self.deletes):
+            said = self.move_during(is_due, lambda front, move: move.kill())[1]
+            harness.wait_until(
+                lambda: self.pandod.metrics()['pando_connections{port="client"}'] == 0, 60,
+                "the end of the move's connection")
+            self.client.delete(self.top + names.pop())
+            self.take_back(said)
+            self.assertEqual((self.exists(self.new), self.quotas()), (False, [self.top]))
+            self.assertEqual(sorted(self.nodes(self.top)), ["", *names])
+
+    def test_one_without_acls_is_taken_back_with_them(self):
+        self.create("/a", "/a/b")
+        self.run_all("acl set -R @/a auth::cdrwa", "quota set @ --max-nodes 9", user=ANN)
+        before = self.contents(*ANN)
+        said = self.pandod.pando("mv", self.top, self.new, "--no-acls", *ANN).stderr
+        self.assertEqual((self.out("get", f"{self.new}/a/b"), self.quotas()), ("/a/b", [self.new]))
+        self.take_back(said, *ANN)
+        self.assertEqual(self.contents(*ANN), before)
+        self.assertEqual((self.exists(self.new), self.quotas()), (False, [self.top]))
+
+    def test_as_much_is_atomic_as_in_release_0_3_0(self):
+        lines = [f"create /p/{index:04} {'x' * 180}\n" for index in range(4095)]
+        self.out("txn", "-", input="".join(["create /p\n", *lines]))
+        self.out("mv", "/p", "/q", "--atomic")
+        self.out("create", "/q/more")
+        self.fails(REFUSED, "TOO_LARGE", "mv", "/q", "/p", "--atomic")
+
+    def test_quotas_move_along(self):
+        self.create("/a", "/a/b")
+        self.run_all("quota set @/a/b --max-nodes 1", "mv @/a @/z")
+        self.fails(REFUSED, "QUOTA_EXCEEDED", "create", f"{self.top}/z/b/c")
+        self.run_all("create -p @/a/b/c", "quota set @/a/b --max-nodes 5", "rm -r @/a")
+        self.fails(REFUSED, "different quotas", "mv", f"{self.top}/z", f"{self.top}/a")
+
+
+if __name__ == "__main__":
+    unittest.main()
