@@ -125,11 +125,21 @@ class CopiesOfNamespaces(SubtreeCase):
         self.assertEqual(self.out("get", f"{self.shop}/key"), "secret")
 
     def test_undo_does_not_pass_over_a_namespace_that_was_removed_without_its_nodes(self):
-        undo = ("undo", self.top, "--to", self.revision(), "-y")
-        self.out("namespace", "rm", "--keep-nodes", self.shop, *ROOT)
-        for user in (ROOT, ANN):
-            self.fails(REFUSED, WOULD_OPEN, *undo, *user)
-        self.fails(0, "only its ACLs protect", *undo, "--no-namespaces", *ROOT)
+        late = f"{self.top}/late"
+        # No node of this namespace is written while it exists.
+        self.out("create", "-p", f"{late}/dir/key", "secret")
+        self.make_namespace(late, "ann")
+        self.out("create", f"{self.top}/outside")
+        revision = self.revision()
+        self.out("namespace", "rm", "--keep-nodes", late, *ROOT)
+        rooted = ("/key", "--endpoints", f"{self.pandod.endpoint}{late}/dir")
+        for where in ((self.top,), (late,), (f"{late}/dir/key",), rooted):
+            undo = ("undo", *where, "--to", revision, "-y")
+            self.fails(REFUSED, WOULD_OPEN, *undo, *ROOT)
+            self.fails(REFUSED, f"{WOULD_OPEN}|history of a removed namespace", *undo, *ANN)
+            self.fails(0, "only its ACLs protect", *undo, "--no-namespaces", *ROOT)
+        # Since its removal, the nodes are meant to be open.
+        self.out("undo", self.top, "--to", self.revision(), "-y", *ROOT)
 
     def test_the_live_copy_refuses(self):
         other = self.server().start()

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <limits>
 #include <map>
+#include <optional>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -225,29 +226,29 @@ void RemovedNamespaces::AddTo(Origin* origin) const {
 }
 
 absl::Status FindRemovedNamespace(Connection* connection, SortedTree* tree) {
-  if (!tree->origin.namespaces.empty()) return absl::OkStatus();
+  const std::string top = tree->origin.WholePath(tree->top);
+  std::optional<Connection> whole;
+  if (!tree->origin.root.empty()) connection = &whole.emplace(OptionsWithoutRoot(*connection));
   v1::ListChangesRequest request;
-  PANDO_RETURN_IF_ERROR(ForEachNode(tree, [&](const Node& node) {
-    if (node.modify_revision > request.start_revision()) {
-      request.set_start_revision(node.modify_revision);
-      request.set_path(AbsolutePath(tree->top, node.path));
-    }
-    return absl::OkStatus();
-  }));
-  if (request.path().empty()) return absl::OkStatus();
-  request.set_end_revision(request.start_revision());
+  request.set_start_revision(tree->revision + 1);
   request.set_without_data(true);
   request.set_with_previous(true);
   bool was_protected = false;
-  const absl::Status read = ForEachChange(connection, request, [&](const v1::HistoryEntry& entry) {
-                              was_protected = entry.namespace_removed();
-                              return false;
-                            }).status();
-  // Only the superuser gets such a change. Others get a refusal that is about a namespace.
-  const ServerError& refusal = connection->refusal();
-  if (was_protected || IsAboutNamespace(refusal))
-    tree->origin.namespaces.emplace_back().space.path = tree->origin.WholePath(request.path());
-  return refusal.reason.empty() ? read : absl::OkStatus();
+  const auto take = [&was_protected](const v1::HistoryEntry& entry) {
+    was_protected = entry.namespace_removed();
+    return !was_protected;
+  };
+  for (std::string path = top; !was_protected && path.rfind('/') != 0;) {
+    path.resize(path.rfind('/'));
+    request.set_path(path);
+    const absl::Status read = ForEachChange(connection, request, take).status();
+    if (read.ok()) continue;
+    // Only the superuser gets such a change. Others get a refusal that is about a namespace.
+    if (connection->refusal().reason.empty()) return read;
+    was_protected = IsAboutNamespace(connection->refusal());
+  }
+  if (was_protected) tree->origin.namespaces.emplace_back().space.path = top;
+  return absl::OkStatus();
 }
 
 absl::Status ReadPastTree(Connection* connection, const std::string& top, int64_t revision,

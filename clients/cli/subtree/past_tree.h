@@ -31,8 +31,8 @@ class RemovedNamespaces {
   std::string ancestor_;  // empty until such a change is noted
 };
 
-// Adds a removed namespace to the origin of `tree`, which was read from the history, if its newest
-// data was written in one. A namespace that was removed without its nodes leaves no other trace.
+// Adds a removed namespace to the origin of `tree`, which was read from the history, if one above
+// its top was removed after its revision. That changes the ACL of the namespace's top node.
 absl::Status FindRemovedNamespace(Connection* connection, SortedTree* tree);
 
 // Leaves `tree` without nodes if `top` did not exist. A node's next_sequence is the highest that it
