@@ -35,7 +35,10 @@ inline constexpr uint32_t kLeaseGraceVersion = 8;
 // Raises the limit of a node's data from 2 to 16 MiB, and that of its path from 4 to 64 KiB.
 inline constexpr uint32_t kLargeNodesVersion = 9;
 
-inline constexpr uint32_t kNewestVersion = kLargeNodesVersion;
+// Lets the history show the removal of a namespace whose nodes are kept.
+inline constexpr uint32_t kNamespaceRemovalVersion = 10;
+
+inline constexpr uint32_t kNewestVersion = kNamespaceRemovalVersion;
 
 // The largest data and the longest path that a node can have in `version`.
 constexpr size_t ValueBytesMax(uint32_t version) {
