@@ -70,6 +70,17 @@ class Job(harness.TestCase):
         done = self.back_up(first, "--keep=3")
         self.assertEqual(json.loads(done.stdout)["deleted"], [name_of_day(1)])
 
+    def test_backups_expire_after_a_load_has_changed_the_roots_times(self):
+        source, server = (self.server(data_dir=self.folder / name) for name in ("source", "own"))
+        dump = self.folder / "dump.jsonl"
+        source.start().pando("dump", "/", dump)
+        self.save_as(server.start(), name_of_day(1))
+        before = server.pando("stat", "/", "-o", "json").stdout
+        server.pando("load", "-p", dump, "/")
+        self.assertNotEqual(server.pando("stat", "/", "-o", "json").stdout, before)
+        done = self.back_up(server, "--keep=1")
+        self.assertEqual(json.loads(done.stdout)["deleted"], [name_of_day(1)])
+
     def test_a_backup_stays_if_it_is_unreadable_or_has_what_the_ensemble_has_lost(self):
         server = self.server(f"--cluster-id={ID}").spawn()
         server.pando("--timeout=60s", "bootstrap")

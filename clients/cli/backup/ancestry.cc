@@ -1,8 +1,11 @@
 #include "cli/backup/ancestry.h"
 
+#include <algorithm>
 #include <optional>
 #include <string>
+#include <utility>
 
+#include "codec/membership.h"
 #include "codec/record.h"
 #include "codec/snapshot.h"
 
@@ -10,8 +13,16 @@ namespace pando::cli {
 
 absl::StatusOr<Ancestry> ReadAncestry(const std::function<absl::Status(const TakeBytes&)>& read) {
   const std::string root_key = codec::NodeKey("/");
+  const std::string members_key = codec::ScalarKey(codec::kMembershipScalar);
   std::optional<base::WallTime> founded;
+  std::vector<model::StorageId> storages;
   codec::SnapshotDecoder decoder([&](std::string_view key, std::string_view value) {
+    model::Membership membership;
+    if (key == members_key && codec::DecodeMembership(value, &membership)) {
+      for (const model::Member& member : membership.members) {
+        if (member.storage) storages.push_back(member.storage);
+      }
+    }
     codec::NodeRecord root;
     if (key != root_key || !codec::DecodeNode(value, &root)) return absl::OkStatus();
     founded = root.ctime;
@@ -19,7 +30,9 @@ absl::StatusOr<Ancestry> ReadAncestry(const std::function<absl::Status(const Tak
   });
   const absl::Status status = read([&](std::string_view part) { return decoder.Feed(part); });
   const std::optional<codec::SnapshotHeader>& header = decoder.header();
-  if (founded && header) return Ancestry{header->cluster, *founded, header->mark.revision};
+  if (founded && header) {
+    return Ancestry{header->cluster, *founded, std::move(storages), header->mark.revision};
+  }
   if (!status.ok() && !absl::IsDataLoss(status)) return status;
   return absl::DataLossError("it is damaged, or a newer release has written it");
 }
@@ -28,7 +41,9 @@ absl::Status CheckIsAncestor(const Ancestry& backup, const Ancestry& newest) {
   if (backup.cluster != newest.cluster) {
     return absl::FailedPreconditionError("it is a backup of another ensemble");
   }
-  if (backup.founded != newest.founded) {
+  const bool shares_member =
+      std::ranges::find_first_of(backup.storages, newest.storages) != backup.storages.end();
+  if (backup.founded != newest.founded && !shares_member) {
     return absl::FailedPreconditionError(
         "it is a backup of another ensemble that was founded with the same cluster id");
   }

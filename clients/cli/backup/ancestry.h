@@ -6,6 +6,7 @@
 
 #include <functional>
 #include <string_view>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "base/time.h"
@@ -15,8 +16,10 @@ namespace pando::cli {
 
 struct Ancestry {
   model::ClusterId cluster;
-  // This is the root's ctime, by which the servers also tell two foundings apart.
+  // Two foundings differ in the root's ctime, which a client can change too, and have no member's
+  // data directory in common. The servers tell them apart in the same way.
   base::WallTime founded;
+  std::vector<model::StorageId> storages;
   model::Revision revision;
 };
 

@@ -186,13 +186,13 @@ TEST_F(ConfigurationTest, CarriesPortUnification) {
                              "ssl.quorum.keyStore.location=peer.pem\n"
                              "ssl.quorum.trustStore.location=ca.pem\n";
   EXPECT_THAT(Settings(stores + "portUnification=true\nclient.portUnification=true"),
-              AllOf(IsSupersetOf(Strings{{"tls-optional", "zookeeper,peer"},
+              AllOf(IsSupersetOf(Strings{{"tls-optional", "zookeeper,client,http,peer"},
                                          {"tls-cert", "own.pem"},
                                          {"peer-tls-cert", "peer.pem"}}),
                     Not(Contains(Key("listen-zookeeper-tls")))));
   EXPECT_THAT(result_.replaced.differences, IsEmpty());
   EXPECT_THAT(Settings(stores + "portUnification=true\nsslQuorum=true"),
-              Contains(Pair("tls-optional", "peer")));
+              AllOf(Contains(Key("peer-tls-cert")), Not(Contains(Key("tls-optional")))));
   EXPECT_TRUE(result_.replaced.has_open_quorum_port);
   // Plaintext must not become a way around SASL.
   EXPECT_THAT(

@@ -93,13 +93,18 @@ bool ConvertClientTls(Draft* draft, std::vector<std::string>* optional_ports) {
   }
   if (port) draft->Set("listen-zookeeper-tls", port->ToString());
   if (is_unified) optional_ports->emplace_back("zookeeper");
+  // If no port has demanded TLS, the certificate must not lock the clients of the other ports out.
+  if (!port) optional_ports->emplace_back("client");
+  if (!port && !draft->has_http_clients) optional_ports->emplace_back("http");
   if (required) draft->Set("tls-client-rules", "java");
   if (draft->has_http_clients) draft->Set("http-tls", "off");
-  draft->Warn(absl::StrCat("tls-cert also turns on TLS for listen-client",
-                           draft->has_http_clients ? "" : " and listen-http"));
+  if (port) {
+    draft->Warn(absl::StrCat("tls-cert also turns on TLS for listen-client",
+                             draft->has_http_clients ? "" : " and listen-http"));
+  }
   from.Take("ssl.clientAuth");
   if (wanted) {
-    draft->Differs("ssl.clientAuth",
+    draft->Differs(port ? "ssl.clientAuth" : "client.portUnification",
                    "clients have no x509 identity: Pando asks none for a certificate, or with "
                    "tls-client-ca all of them",
                    "tls-client-ca");
@@ -117,7 +122,8 @@ void ConvertPeerProtection(Draft* draft, std::vector<std::string>* optional_port
   const bool is_unified = !sasl && !draft->is_standalone && from.TakeFlag("portUnification");
   draft->to.replaced.has_open_quorum_port = !draft->is_standalone && !sasl && (!tls || is_unified);
   if ((tls || is_unified) && ConvertStores("ssl.quorum.", "peer-tls-", "peer-tls-ca", draft)) {
-    if (is_unified) optional_ports->emplace_back("peer");
+    // With sslQuorum, all servers take TLS already, and Pando's then call with it.
+    if (!tls) optional_ports->emplace_back("peer");
     if (!from.TakeFlag("ssl.quorum.hostnameVerification", /*if_missing=*/true)) {
       draft->Set("peer-tls-verify-hosts", "off");
     }
