@@ -29,6 +29,8 @@ class HeldUpgrades(unittest.TestCase):
             self.assertEqual(held(installed), "on", values)
             upgraded = render_in_cluster(*config_maps(installed), flags=[UPGRADE], values=values)
             self.assertEqual(held(upgraded), "on", values)
+            again = render_in_cluster(*config_maps(installed), claim("data-pando-1"), values=values)
+            self.assertEqual(held(again), "on", values)
 
     def test_a_release_that_may_exist_does_not(self):
         self.assertIsNone(held(render_in_cluster(flags=[UPGRADE])))

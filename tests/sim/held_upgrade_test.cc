@@ -162,6 +162,17 @@ TEST_F(HeldUpgradeTest, ANewEnsembleBeginsWithTheNewestVersion) {
   EXPECT_EQ(Version(), kNew);
 }
 
+TEST_F(HeldUpgradeTest, ItOutlastsAMemberThatHasNeverLeftTheFirstVersionOfATakeover) {
+  options_.machine_version_max = model::kMoveVersion;
+  StartThree();
+  servers_.at(3)->Kill();
+  for (const uint64_t id : {1U, 2U}) Restart(id, kOld, Flag::kNone);
+  for (const uint64_t id : {1U, 2U}) Restart(id, kNew, Flag::kHold);
+  ASSERT_TRUE(Administer(1, io::RemoveMember{ServerId(3)})->ok());
+  schedule_.RunFor(seconds(3));
+  EXPECT_EQ(Version(), kOld);
+}
+
 TEST_F(HeldUpgradeTest, TheFirstVersionOfATakeoverIsNotHeld) {
   options_.machine_version_max = model::kMoveVersion;
   StartThree();

@@ -20,8 +20,8 @@ namespace {
 constexpr int64_t kTopMax = 1'000;
 
 constexpr char kDoctorFooter[] =
-    R"(Checks: members, lag, versions, serving, disk-speed, disk-space, damage, memory, files,
-clocks, settings, certificates, access, backups, move, sequences, cluster-id, namespaces.
+    R"(Checks: members, lag, versions, upgrade, serving, disk-speed, disk-space, damage, memory,
+files, clocks, settings, certificates, access, backups, move, sequences, cluster-id, namespaces.
 Lists: subtrees, which reads all paths, and sessions.
 It asks every endpoint, and every member on its client port and its HTTP port, and changes nothing.
 Exit status: 0 no problem; 3 no problem found, but not everything could be checked; 4 warnings;

@@ -2,14 +2,17 @@
 {{- $name := printf "%s-upgrades" (include "pando.fullname" .) -}}
 {{- /* A default in values.yaml would also reach the releases that exist, whose owners do not know the final step. */}}
 {{- $isNew := and .Release.IsInstall (include "pando.hasNoVolumes" .) -}}
-{{- if or $isNew (and .Release.IsUpgrade (lookup "v1" "ConfigMap" .Release.Namespace $name)) }}
-# This release has held its upgrades since its installation, unless `config` says otherwise. Upgrades render this again.
+{{- if or $isNew (lookup "v1" "ConfigMap" .Release.Namespace $name) }}
+# This release has held its upgrades since its installation, unless `config` says otherwise. Upgrades render this again,
+# and so does an installation on the volumes that an earlier one has left.
 apiVersion: v1
 kind: ConfigMap
 metadata:
   name: {{ $name }}
   namespace: {{ $.Release.Namespace | quote }}
   labels: {{- include "pando.labels" . | nindent 4 }}
+  annotations:
+    helm.sh/resource-policy: keep
 data:
   hold-upgrades: "on"
 {{- end }}

@@ -5,6 +5,8 @@
 #include <string>
 #include <vector>
 
+#include "replica/upgrade_hold.h"
+
 namespace pando::replica {
 namespace {
 
@@ -55,6 +57,7 @@ model::Membership QuorumRecovery::NewMembers() const {
   const auto place = std::find_if(next.members.begin(), next.members.end(),
                                   [&](const model::Member& other) { return other.id > self.id; });
   next.members.insert(place, std::move(self));
+  ApplyUpgradeHold(ctx_, &next);
   return next;
 }
 

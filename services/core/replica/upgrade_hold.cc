@@ -47,11 +47,17 @@ void ApplyUpgradeHold(const Context& ctx, model::Membership* next) {
   if (!model::AnyHoldsUpgrades(*next)) return;
   // The leader proposes the common version, but may not have applied it yet. It is the newest one
   // in the membership that a new or restored ensemble is founded with.
-  const uint32_t reached =
+  uint32_t reached =
       std::max({ctx.state.summary().version, CommonVersion(ctx.raft.membership()), uint32_t{1}});
   // Servers that take over from ZooKeeper all begin with this version, whatever their binaries
-  // support. No release ends with it, so there is nothing to go back to.
-  if (reached == model::kMoveVersion) return;
+  // support, and one that has never started keeps it. No release ends with it, so the way back
+  // leads to the oldest binary that has been recorded since.
+  if (reached == model::kMoveVersion) {
+    reached = std::numeric_limits<uint32_t>::max();
+    for (const model::Member& member : ctx.raft.membership().members) {
+      if (member.version_max > model::kMoveVersion) reached = std::min(reached, member.version_max);
+    }
+  }
   for (model::Member& member : next->members) {
     member.version_max = std::min(member.version_max, reached);
   }
