@@ -54,7 +54,10 @@ model::NamespaceRole Access::RoleOf(const model::Identity& who, const std::strin
 bool Access::MaySee(const model::Identity& who, const model::Change& change,
                     model::Revision revision) const {
   const model::Namespace* then = NamespaceOf(change.path, change.revision - 1);
-  if (then != nullptr && NamespaceOf(change.path, change.revision) != nullptr) {
+  // The removal of a namespace deletes its top node afterwards, but sets its ACL beforehand.
+  const bool follows_removal = change.kind == model::ChangeKind::kDeleted &&
+                               NamespaceOf(change.path, change.revision) == nullptr;
+  if (then != nullptr && !follows_removal) {
     const model::Namespace* now = NamespaceOf(change.path, revision);
     if (now == nullptr || now->id != then->id) return false;
   }

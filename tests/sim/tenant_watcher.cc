@@ -110,7 +110,7 @@ class TenantWatcher::Watch : public io::MultiplexedStream,
   bool IsDue(const model::Change& change, model::Revision applied) const {
     if (!IsTenants(change.path) || !Covers(change.path)) return false;
     if (target_.kind == model::WatchTarget::Kind::kChildren &&
-        change.kind == model::ChangeKind::kDataChanged) {
+        change.kind != model::ChangeKind::kCreated && change.kind != model::ChangeKind::kDeleted) {
       return false;
     }
     const std::vector<model::Revision> versions = access().Versions(change.revision, applied);

@@ -116,6 +116,23 @@ TEST_F(Namespace, TopNodeGoesOnlyWithIt) {
   EXPECT_EQ(Do(model::RemoveNamespace{"/apps/shop"}).error.reason, Reason::kNoNode);
 }
 
+TEST_F(Namespace, RemovalThatKeepsTheNodesIsAChangeInsideItFromVersion9On) {
+  Do(model::SetMachineVersion{model::kLargeNodesVersion - 1});
+  By(identities_, model::RemoveNamespace{"/apps/shop", true});
+  EXPECT_EQ(StatOf("/apps/shop").acl_version, 0);
+
+  Do(model::SetMachineVersion{model::kLargeNodesVersion});
+  Do(model::CreateNamespace{"/apps/shop"});
+  const model::NamespaceId id = shop().id;
+  const Applied removed = By(identities_, model::RemoveNamespace{"/apps/shop", true});
+  ASSERT_TRUE(removed.changes);
+  ASSERT_EQ(removed.changes->changes.size(), 1u);
+  const model::Change& change = removed.changes->changes.front();
+  EXPECT_EQ(change.kind, model::ChangeKind::kAclChanged);
+  EXPECT_EQ(change.space, id);
+  EXPECT_EQ(change.stat.acl_version, 1);
+}
+
 TEST_F(Namespace, HistoryFollowsThePresentMembers) {
   Create("/old", "public");
   const model::Change before = By(writer_, model::Set{"/old", "x"}).changes->changes[0];
