@@ -64,18 +64,18 @@ class Subtrees(harness.TestCase):
 
     def test_each_write_says_how_to_take_it_back(self):
         for i in range(5):
-            self.put(f"/home/heavy/{i}", "x" * 1_000_000)
-        self.put("/home/light/a", "a")
+            self.put(f"/base/heavy/{i}", "x" * 1_000_000)
+        self.put("/base/light/a", "a")
         console = Console({**self.pandod.environment(),
-                           "PANDO_ENDPOINTS": self.pandod.endpoint + "/home"})
+                           "PANDO_ENDPOINTS": self.pandod.endpoint + "/base"})
         self.addCleanup(console.close)
-        listing = self.pandod.pando("ls", "-R", "/home").stdout
+        listing = self.pandod.pando("ls", "-R", "/base").stdout
         for request in (("DELETE", NODES + "/light/a"), ("DELETE", NODES + "/light?recursive"),
                         ("DELETE", NODES + "/heavy?recursive&batches"),
                         ("POST", "/v1/move/light?to=/moved"),
                         ("POST", "/v1/dumps/heavy?delete", console.get("/v1/dumps/light"))):
             self.take_back(console.ok(*request).json["take_back"])
-            self.assertEqual(self.pandod.pando("ls", "-R", "/home").stdout, listing)
+            self.assertEqual(self.pandod.pando("ls", "-R", "/base").stdout, listing)
 
     def test_a_plan_that_fails_in_part_says_how_to_take_it_back(self):
         for path in ("/wanted/a", "/wanted/b", "/wanted/c"):

@@ -166,10 +166,11 @@ class Undo(UndoCase):
         self.assertEqual(sorted(self.nodes(self.top)), ["", "/7", "/8"])
 
     def test_an_acl_that_is_set_after_the_plan_stops_the_write_of_its_node(self):
-        self.create(*TOO_MANY[:2000])
+        paths = TOO_MANY[:2000]
+        self.create(*paths)
         self.run_all("set @/7 old")
         revision = self.revision()
-        self.out("txn", "-", input="".join(f"set {self.top}{path} new\n" for path in TOO_MANY[:2000]))
+        self.out("txn", "-", input="".join(f"set {self.top}{path} new\n" for path in paths))
         self.run_all("create @/newer")
         for path in ("/7", "/newer"):
             said = self.undo_during(revision, f"acl set @{path} world:anyone:rwa")
