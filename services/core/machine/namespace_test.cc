@@ -116,12 +116,12 @@ TEST_F(Namespace, TopNodeGoesOnlyWithIt) {
   EXPECT_EQ(Do(model::RemoveNamespace{"/apps/shop"}).error.reason, Reason::kNoNode);
 }
 
-TEST_F(Namespace, RemovalThatKeepsTheNodesIsAChangeInsideItFromVersion9On) {
-  Do(model::SetMachineVersion{model::kLargeNodesVersion - 1});
+TEST_F(Namespace, RemovalThatKeepsTheNodesIsAChangeInsideItFromVersion10On) {
+  Do(model::SetMachineVersion{model::kNamespaceRemovalVersion - 1});
   By(identities_, model::RemoveNamespace{"/apps/shop", true});
   EXPECT_EQ(StatOf("/apps/shop").acl_version, 0);
 
-  Do(model::SetMachineVersion{model::kLargeNodesVersion});
+  Do(model::SetMachineVersion{model::kNamespaceRemovalVersion});
   Do(model::CreateNamespace{"/apps/shop"});
   const model::NamespaceId id = shop().id;
   const Applied removed = By(identities_, model::RemoveNamespace{"/apps/shop", true});
