@@ -251,7 +251,7 @@ backup:
 restore:
   # s3://BUCKET/FILE in `objectStorage`, https://…, http://…, pvc://CLAIM/FILE, or a path in `extraVolumeMounts`.
   from: ""
-  # Last revision of an earlier release that was restored from the same backup (docs/backups.md).
+  # Last known revision of the lost ensemble, for the cases that docs/backups.md lists.
   above: 0
 
 # A server with the protocol of S3, for backup.url and restore.from.

@@ -29,7 +29,7 @@ class ReclaimerTest : public ::testing::Test {
     reclaimer_.Add(std::move(file));
   }
   void WaitUntilAtMost(uint64_t bytes) {
-    while (reclaimer_.pending_bytes() > bytes) std::this_thread::sleep_for(Reclaimer::kPause / 8);
+    while (reclaimer_.pending_bytes() > bytes) std::this_thread::yield();
   }
   static uint64_t SizeOf(const Descriptor& file) {
     struct stat info {};

@@ -14,7 +14,8 @@ from . import (catchup, clients, compare, failover, floor, growth, isolation, la
                large_values, latency, long_requests, page, results, server, systems, watchers)
 
 SUITES = {"compare": compare, "clients": clients,
-          "growth": growth, "large-tree": large_tree, "large-values": large_values, "server": server,
+          "growth": growth, "large-tree": large_tree, "large-values": large_values,
+          "server": server,
           "failover": failover, "catchup": catchup, "long-requests": long_requests,
           "latency": latency, "floor": floor, "watchers": watchers, "isolation": isolation}
 

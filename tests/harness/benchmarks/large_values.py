@@ -1,7 +1,8 @@
 """Values of 1 to 10 MB beside small writes, in Pando and in ZooKeeper (four minutes).
 
 Three clients together write 20 MB a second in large values. Three others, the bystanders, make 500
-small sets a second. Both loads are paced, so that the systems do the same work. Needs Java and Maven.
+small sets a second. Both loads are paced, so that the systems do the same work. Needs Java and
+Maven.
 """
 
 import argparse
