@@ -17,12 +17,14 @@ var (
 	profileEndpoint = regexp.MustCompile(
 		`^(?:\[[\w.:%-]+\]|[\w.-]+):([0-9]+)(?:/[^\x00-\x20\x7f\x{fffd}]*)?$`)
 	profileServerName = regexp.MustCompile(`^[\w.:-]+$`)
+	// Finds the text of a profile in place of its path, which an error about the file would show.
+	profileText = regexp.MustCompile(`[\r\n]|-----BEGIN |endpoints[ \t]*=`)
 )
 
 // OptionsFromProfile returns the options for a profile, as `pando add-app` writes it. Its endpoints
 // are read now. Its certificates and identities are read again by GetTLS and GetIdentities.
 func OptionsFromProfile(path string) (Options, error) {
-	if strings.Contains(path, "\n") {
+	if profileText.MatchString(path) {
 		return Options{}, errors.New("pando: expected the path of a profile, but got its text")
 	}
 	first, err := readProfile(path)
@@ -125,6 +127,10 @@ func (p *profile) readBlock(lines []string) (int, error) {
 	for i := 1; i < len(lines) && !strings.HasPrefix(lines[i], "-----BEGIN "); i++ {
 		if !strings.HasPrefix(lines[i], "-----END ") {
 			continue
+		}
+		if !strings.HasSuffix(lines[0], "-----") ||
+			lines[i] != strings.Replace(lines[0], "BEGIN", "END", 1) {
+			return 0, errors.New("the BEGIN or END line of the PEM block is damaged")
 		}
 		block := strings.Join(lines[:i+1], "\n") + "\n"
 		if strings.HasSuffix(lines[0], " CERTIFICATE-----") {

@@ -64,7 +64,7 @@ class Profiles:
                        for name, text, node in self._usable()],
             "unusable": [
                 {"path": missing, "says": [missing]},
-                {"path": self._full, "says": ["the path of a profile"]},
+                *({"path": text, "says": ["the path of a profile"]} for text in self._texts()),
                 *({"path": (path := self._write(name, text)), "says": [path, says]}
                   for name, text, says in self._unusable())],
             "secrets": ["hush", self._key.splitlines()[2]],
@@ -119,6 +119,12 @@ class Profiles:
         }.items():
             yield name, text, "/private"
 
+    def _texts(self):
+        """Returns profiles and parts of them, as they arrive in a variable in place of a path."""
+        return [self._full, self._full.replace("\n", " "), self._full.replace("\n", "\\n"),
+                self._key.replace("\n", ""), "auth = digest:ann:hush\r", "auth = digest:ann:hush\n",
+                *(f"auth=digest:ann:hush endpoints{gap}=a:7400" for gap in ("", " ", " \t"))]
+
     def _unusable(self):
         start, full, key, own, ca = self._endpoints, self._full, self._key, self._own, self._ca
         unknown, endpoints = "expected NAME = VALUE", "line 1: expected endpoints like"
@@ -157,6 +163,14 @@ class Profiles:
             ("cut off", start + key + own[:100], "the PEM block has no END line"),
             ("no END line", start + _without_line(key, -1) + own, "line 2: the PEM block has no"),
             ("no BEGIN line", start + _without_line(key, 0) + own, f"line 2: {unknown}"),
+            *((name, start + block, "line 2: the BEGIN or END line") for name, block in {
+                "a short BEGIN line": ca.replace("-----\n", "----\n", 1),
+                "a long BEGIN line": ca.replace("-----\n", "------\n", 1),
+                "a joined BEGIN line": ca.replace("\n", " ", 1),
+                "a misspelled BEGIN line": ca.replace("CERTIFICATE", "CERTIFICAT", 1),
+                "two short lines": ca.replace("-----\n", "\n"),
+                "a joined END line": ca.strip() + AUTH,
+            }.items()),
             ("only a key", start + key, "needs its certificate"),
             ("two keys", full + self._other_key, "one private key"),
             ("a wrong pair", start + self._other_key + own + ca, "key"),

@@ -11,6 +11,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "text.h"
 
@@ -115,6 +116,10 @@ std::string ReadBlock(const std::vector<std::string>& lines, size_t* index, Prof
     }
     if (!lines[*index].empty()) absl::StrAppend(&block, lines[*index], "\n");
   } while (!lines[*index].starts_with("-----END "));
+  if (!first.ends_with("-----") ||
+      lines[*index] != absl::StrReplaceAll(first, {{"-----BEGIN ", "-----END "}})) {
+    return "the BEGIN or END line of the PEM block is damaged";
+  }
   if (first.ends_with(" CERTIFICATE-----")) parts->certificates.push_back(block);
   if (first.ends_with(" PRIVATE KEY-----")) parts->keys.push_back(block);
   return "";
@@ -166,7 +171,11 @@ absl::StatusOr<Profile> ParseProfile(const std::string& bytes) {
 }
 
 absl::Status CheckProfilePath(const std::string& path) {
-  if (!absl::StrContains(path, "\n")) return absl::OkStatus();
+  const std::string unspaced = absl::StrReplaceAll(path, {{" ", ""}, {"\t", ""}});
+  const bool is_text = path.find_first_of("\r\n") != path.npos ||
+                       absl::StrContains(path, "-----BEGIN ") ||
+                       absl::StrContains(unspaced, "endpoints=");
+  if (!is_text) return absl::OkStatus();
   return absl::InvalidArgumentError("expected the path of a profile, but got its text");
 }
 

@@ -42,6 +42,10 @@ class Parts {
       last++;
     }
     demand(lines[last]?.startsWith("-----END "), "the PEM block has no END line");
+    demand(
+      lines[first]?.endsWith("-----") && lines[last] === lines[first]?.replace("BEGIN", "END"),
+      "the BEGIN or END line of the PEM block is damaged",
+    );
     const block = `${lines.slice(first, last + 1).join("\n")}\n`;
     if (lines[first]?.endsWith(" CERTIFICATE-----")) {
       this.certificates.push(block);
@@ -119,7 +123,7 @@ export class Profile {
   /** Throws a RangeError that names the file if it cannot be used. */
   static async read(path: string): Promise<Profile> {
     demand(
-      typeof path === "string" && !path.includes("\n"),
+      typeof path === "string" && !/[\r\n]|-----BEGIN |endpoints[ \t]*=/.test(path),
       "expected the path of a profile, and not its text",
     );
     const bytes = await readBytes(path);

@@ -26,7 +26,7 @@ pub(crate) struct Profile {
 
 impl Profile {
     pub fn read(path: &Path) -> Result<Self> {
-        if path.to_string_lossy().contains('\n') {
+        if is_profile_text(&path.to_string_lossy()) {
             return Err(Error::invalid("expected the path of a profile, but got its text"));
         }
         let parts = Parts::parse(&read(path, PEM_BYTES_MAX)?);
@@ -80,6 +80,10 @@ impl Parts {
         for line in rest.take_while(|line| !line.starts_with("-----BEGIN ")) {
             block.extend([&line, "\n"]);
             if line.starts_with("-----END ") {
+                demand(
+                    first.ends_with("-----") && line == first.replacen("BEGIN", "END", 1),
+                    "the BEGIN or END line of the PEM block is damaged",
+                )?;
                 if first.ends_with(" CERTIFICATE-----") {
                     self.certificates.push(block);
                 } else if first.ends_with(" PRIVATE KEY-----") {
@@ -149,6 +153,13 @@ impl Parts {
         }
         Ok(Profile { endpoints, identities, tls: (!is_plaintext).then_some(tls) })
     }
+}
+
+/// Finds the text of a profile in place of its path, which an error about the file would show.
+fn is_profile_text(path: &str) -> bool {
+    path.contains(['\r', '\n'])
+        || path.contains("-----BEGIN ")
+        || path.replace([' ', '\t'], "").contains("endpoints=")
 }
 
 fn is_endpoint(item: &str) -> bool {

@@ -63,6 +63,8 @@ def _read_block(first: str, rest: Iterator[tuple[int, str]], profile: Profile) -
         if not line or line.startswith("-----BEGIN "):
             raise ValueError("the PEM block has no END line")
         block.append(line)
+    if not first.endswith("-----") or block[-1] != first.replace("BEGIN", "END", 1):
+        raise ValueError("the BEGIN or END line of the PEM block is damaged")
     if first.endswith(" CERTIFICATE-----"):
         profile.certificates.append("\n".join([*block, ""]).encode())
     elif first.endswith(" PRIVATE KEY-----"):

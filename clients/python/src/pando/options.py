@@ -106,7 +106,7 @@ def _load_profile(contents: bytes) -> tuple[Profile, Tls]:
 
 def _options_of_profile(path: Path) -> dict[str, object]:
     """Returns the options that a profile sets. Those for credentials read it again."""
-    if "\n" in os.fsdecode(path):
+    if re.search(r"[\r\n]|-----BEGIN |endpoints[ \t]*=", os.fsdecode(path)):
         raise ValueError("expected the path of a profile, but got its text")
     file = absolute(path)
     first, _ = read_file(file, _load_profile)

@@ -20,6 +20,8 @@ final class Profile {
   private static final Pattern ENDPOINT =
       Pattern.compile("(?:\\[[\\w.:%-]+\\]|[\\w.-]+):(\\d{1,5})(?:/[^\\p{Cntrl} \\ufffd]*)?");
   private static final Pattern SERVER_NAME = Pattern.compile("[\\w.:-]+");
+  // Finds the text of a profile in place of its path, which an error about the file would show.
+  private static final Pattern TEXT = Pattern.compile("[\\r\\n]|-----BEGIN |endpoints[ \\t]*=");
 
   final List<String> endpoints = new ArrayList<>();
   final List<String> identities = new ArrayList<>();
@@ -36,7 +38,8 @@ final class Profile {
   Profile(Path file) {
     this.file = file;
     name = "profile " + file;
-    demand(!name.contains("\n"), "profile", "expected the path of a profile, but got its text");
+    demand(
+        !TEXT.matcher(name).find(), "profile", "expected the path of a profile, but got its text");
     readLines(CredentialFiles.read(name, file));
     demand(!endpoints.isEmpty(), name, "the line endpoints = HOST:PORT is missing");
     demand(
@@ -101,10 +104,15 @@ final class Profile {
       boolean goesOn = last < lines.size() && !lines.get(last).startsWith("-----BEGIN ");
       demand(goesOn, where, "the PEM block has no END line");
     }
+    String first = lines.get(0);
+    demand(
+        first.endsWith("-----") && lines.get(last).equals(first.replaceFirst("BEGIN", "END")),
+        where,
+        "the BEGIN or END line of the PEM block is damaged");
     String block = String.join("\n", lines.subList(0, last + 1)) + "\n";
-    if (lines.get(0).endsWith(" CERTIFICATE-----")) {
+    if (first.endsWith(" CERTIFICATE-----")) {
       certificates.add(block);
-    } else if (lines.get(0).endsWith(" PRIVATE KEY-----")) {
+    } else if (first.endsWith(" PRIVATE KEY-----")) {
       keys.add(block);
     }
     return last;
