@@ -23,6 +23,8 @@ var (
 
 // OptionsFromProfile returns the options for a profile, as `pando add-app` writes it. Its endpoints
 // are read now. Its certificates and identities are read again by GetTLS and GetIdentities.
+// Identities that the caller adds are sent besides those of the profile. To replace those, also set
+// GetIdentities to nil.
 func OptionsFromProfile(path string) (Options, error) {
 	if profileText.MatchString(path) {
 		return Options{}, errors.New("pando: expected the path of a profile, but got its text")

@@ -28,9 +28,10 @@ def test_profile(ensemble: Ensemble) -> None:
             asyncio.run(pando.aio.connect(profile=path, connect_timeout=0.5))
 
     path = table["renewable"]
-    other = pando.connect(profile=path, identities=["digest:bob:b"], connect_timeout=60)
-    with other, pytest.raises(pando.PermissionDeniedError):
-        other.get("/private")
+    for identities in ["digest:bob:b"], []:
+        other = pando.connect(profile=path, identities=identities, connect_timeout=60)
+        with other, pytest.raises(pando.PermissionDeniedError):
+            other.get("/private")
     options = pando.Options(
         profile=path, session_timeout=60, connect_timeout=60, operation_timeout=60
     )

@@ -69,8 +69,9 @@ impl Builder {
     }
 
     /// Takes the endpoints, certificates and identities of a profile, as `pando add-app` writes it.
-    /// Endpoints and TLS in the [`Options`] override it. It is read again as for [`Self::tls_files`]
-    /// and [`Self::identities_file`]. Fails with INVALID_ARGUMENT if it cannot be used.
+    /// Endpoints, TLS and identities override it, whether they are in the [`Options`] or set before
+    /// or after this call. It is read again as for [`Self::tls_files`] and
+    /// [`Self::identities_file`]. Fails with INVALID_ARGUMENT if it cannot be used.
     ///
     /// A profile without CAs needs tonic's feature `tls-native-roots`, to trust those of the system.
     pub fn profile(mut self, path: impl Into<PathBuf>) -> Result<Self> {
@@ -86,7 +87,9 @@ impl Builder {
             let tls = move || Ok(read()?.tls.expect("read_again has checked that"));
             self.0.tls_source = Some(Source::new(name.clone(), tls));
         }
-        self.0.identities_source = Some(Source::new(name, move || Ok(read()?.identities)));
+        if self.0.options.identities.is_empty() && self.0.identities_source.is_none() {
+            self.0.identities_source = Some(Source::new(name, move || Ok(read()?.identities)));
+        }
         Ok(self)
     }
 

@@ -61,7 +61,7 @@ class CredentialSource:
         self._identities = (
             _Callback("identities", identities, _checked_identities)
             if callable(identities)
-            else tuple(identities)
+            else tuple(identities or ())
         )
         self._patience = options.connect_timeout
         self._log = log

@@ -186,7 +186,8 @@ class Options:
     tls: Tls | Callable[[], Tls] | None = None
     # Credentials, such as "digest:user:password". A callback, such as identities_file(…), is asked
     # like that of `tls`, and also after a denial. If its answer is new, the session reconnects.
-    identities: Sequence[str] | Callable[[], Sequence[str]] = field(default=(), repr=False)
+    # None: those of the profile, if there is one.
+    identities: Sequence[str] | Callable[[], Sequence[str]] | None = field(default=None, repr=False)
     # The ACL of nodes that are created without one, such as "auth::cdrwa". Empty: open to all.
     default_acl: Acl = field(default=(), repr=False)
     # What `pando session ls` shows for the session, such as "billing on host-7".
@@ -209,13 +210,15 @@ class Options:
     def __post_init__(self) -> None:
         if self.profile is not None:
             for name, value in _options_of_profile(self.profile).items():
-                object.__setattr__(self, name, getattr(self, name) or value)
+                given = getattr(self, name)
+                if given is None or (name == "endpoints" and not given):
+                    object.__setattr__(self, name, value)
         object.__setattr__(self, "endpoints", _split_endpoints(self.endpoints))
         addresses, root = _split_root(self.endpoints)
         object.__setattr__(self, "addresses", addresses)
         object.__setattr__(self, "root", root)
         object.__setattr__(self, "default_acl", tuple(to_acl(self.default_acl)))
-        if isinstance(self.identities, str):
+        if self.identities is None or isinstance(self.identities, str):
             object.__setattr__(self, "identities", (self.identities,) if self.identities else ())
         if isinstance(self.tls, Tls):
             self.tls._check_complete()

@@ -43,7 +43,7 @@ def connect(
     attempt_timeout: float = 1.0,
     cluster_id: int = 0,
     tls: Tls | Callable[[], Tls] | None = None,
-    identities: Sequence[str] | Callable[[], Sequence[str]] = (),
+    identities: Sequence[str] | Callable[[], Sequence[str]] | None = None,
     default_acl: Acl = (),
     name: str = "",
     ordered_endpoints: bool = False,

@@ -44,6 +44,18 @@ async fn profile() {
         failed(hasty.connect().await, Reason::NoServer);
     }
 
+    let (path, bob) = (text(&table["renewable"]), || vec!["digest:bob:b".to_string()]);
+    let patient =
+        Options { connect_timeout: PATIENCE, operation_timeout: PATIENCE, ..Options::default() };
+    for other in [
+        Session::builder(Options { identities: bob(), ..patient.clone() }),
+        Session::builder(patient).identities_callback(move || Ok(bob())),
+    ] {
+        let session = other.profile(path).unwrap().connect().await.unwrap();
+        failed(session.node("/private").get().await, Reason::PermissionDenied);
+        session.close().await;
+    }
+
     let renewable = builder(&table["renewable"], PATIENCE).unwrap();
     let session = renewable.clone().connect().await.unwrap();
     world.ask("reissue");

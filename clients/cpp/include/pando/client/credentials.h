@@ -17,7 +17,8 @@
 namespace pando::client {
 
 // Returns the options for a profile, as `pando add-app` writes it. Its endpoints are read now. Its
-// certificates and identities are read again by `load_tls` and `load_identities`.
+// certificates and identities are read again by `load_tls` and `load_identities`. What the caller
+// adds to `identities` is sent beside those of the profile, unless it clears `load_identities`.
 absl::StatusOr<Options> OptionsFromProfile(const std::string& path);
 
 // Reads the PEM texts of a Tls from the files at these paths. An empty path leaves its text empty.

@@ -54,7 +54,8 @@ public final class Options {
     orderedEndpoints = builder.orderedEndpoints;
     resolver = builder.resolver;
     interceptors = builder.interceptors;
-    Callable<List<String>> more = builder.moreIdentities;
+    Callable<List<String>> more =
+        builder.moreIdentities != null ? builder.moreIdentities : builder.profileIdentities;
     identitiesSource = more == null ? null : () -> withIdentities(more.call());
     Tls tls = builder.tls;
     boolean renewable = tls != null && tls.mayChange();
@@ -78,12 +79,13 @@ public final class Options {
   /**
    * Takes the endpoints, certificates and identities of a profile, as {@code pando add-app} writes
    * it. It is read again as for {@link Tls#fromFiles(Path)} and {@link Builder#identitiesFile}.
-   * Throws IllegalArgumentException if it cannot be used.
+   * Each of the builder's options for identities replaces those of the profile. Throws
+   * IllegalArgumentException if it cannot be used.
    */
   public static Builder fromProfile(Path file) {
     Profile profile = new Profile(file);
-    Builder builder =
-        builder(profile.endpoints).identitiesCallback(() -> profile.readAgain().identities);
+    Builder builder = builder(profile.endpoints);
+    builder.profileIdentities = () -> profile.readAgain().identities;
     Tls tls = profile.tls();
     if (tls == null) {
       return builder;
@@ -157,6 +159,7 @@ public final class Options {
     private Tls tls;
     private List<String> identities = List.of();
     private Callable<List<String>> moreIdentities;
+    private Callable<List<String>> profileIdentities; // null without a profile, or if overridden
     private List<AclEntry> defaultAcl = List.of();
     private boolean reopen;
     private boolean orderedEndpoints;
@@ -233,6 +236,7 @@ public final class Options {
     /** Credentials, such as {@code digest:user:password}. */
     public Builder identities(String... identities) {
       this.identities = List.of(identities);
+      profileIdentities = null;
       return this;
     }
 

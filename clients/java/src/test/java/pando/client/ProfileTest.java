@@ -7,6 +7,7 @@ import static pando.client.World.PATIENCE;
 import static pando.client.World.ms;
 
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -40,7 +41,18 @@ class ProfileTest {
       assertThrows(PandoException.Unavailable.class, () -> world.connect(options), path);
     }
 
-    var options = from(table.renewable()).sessionTimeout(PATIENCE).operationTimeout(PATIENCE);
+    String path = table.renewable();
+    for (var other :
+        List.of(
+            from(path).identities(),
+            from(path).identities("digest:bob:b"),
+            from(path).identitiesCallback(() -> List.of("digest:bob:b")))) {
+      Session session = world.connect(other);
+      assertThrows(PandoException.PermissionDenied.class, () -> session.get("/private"));
+      session.close();
+    }
+
+    var options = from(path).sessionTimeout(PATIENCE).operationTimeout(PATIENCE);
     Session session = world.connect(options);
     world.ensemble.fault("reissue", "");
     assertTrue(session.get("/renewed").hasStat());
