@@ -3,6 +3,7 @@
 import os
 import pathlib
 import signal
+import socket
 import subprocess
 import tempfile
 import unittest
@@ -17,9 +18,10 @@ NOBODY = 65534
 NODES = "/v1/nodes"
 
 
-def pando(profile, *words):
-    return subprocess.run([harness.PANDO, "--profile", profile, *words], text=True, check=False,
-                          env=harness.clean_environment(), capture_output=True, timeout=120)
+def pando(profile, *words, wrapper=()):
+    return subprocess.run([*wrapper, harness.PANDO, "--profile", profile, *words], text=True,
+                          check=False, env=harness.clean_environment(), capture_output=True,
+                          timeout=120)
 
 
 def has_socket(port, remote_port):
@@ -35,9 +37,9 @@ class WithProfiles(harness.TestCase):
             cls.addClassCleanup(server.close)
         cls.table = Profiles(cls.secure.found(), plain.start()).table()
 
-    def console(self, name, *flags):
+    def console(self, name, *flags, **options):
         environment = {**harness.clean_environment(), "PANDO_PROFILE": self.secure.dir / name}
-        console = Console(environment, *flags)
+        console = Console(environment, *flags, **options)
         self.addCleanup(console.close)
         return console
 
@@ -69,6 +71,45 @@ class WithProfiles(harness.TestCase):
             self.assertEqual([one["scheme"] for one in signed_in], ["world", "digest"])
         from_a_site = admin.call("GET", "/v1/status", headers={"Sec-Fetch-Site": "cross-site"})
         self.assertEqual(from_a_site.refusal, (403, "CROSS_SITE"))
+
+    def test_the_console_answers_only_at_the_address_that_it_prints(self):
+        for listen in "127.0.0.1", "localhost", "[::ffff:127.0.0.1]":
+            console = self.console("admin.profile", host=listen)
+            port = console.port
+            self.assertEqual(console.url, f"http://127.0.0.1:{port}/")
+            console.get("/v1/status")
+            others = "localhost", "0.0.0.0", "[::1]", "[::ffff:127.0.0.1]", "127.0.0.1."
+            for host in "127.0.0.1", "127.0.0.1:1", *(f"{one}:{port}" for one in others):
+                for target in "/", "/v1/status":
+                    reply = console.call("GET", target, headers={"Host": host})
+                    self.assertEqual(reply.refusal, (403, "UNKNOWN_HOST"), host)
+                    self.assertIn(console.url, reply.json["message"])
+
+    def test_the_console_has_no_fixed_port(self):
+        for console in [self.console("admin.profile", host=None) for _ in range(2)]:
+            self.assertNotEqual(console.port, 7409)
+            console.get("/v1/status")
+
+    def test_the_console_refuses_a_connection_that_is_no_longer_established(self):
+        console = self.console("admin.profile")
+        connection = console.connect()
+        self.addCleanup(connection.close)
+        console.process.send_signal(signal.SIGSTOP)
+        try:
+            os.waitid(os.P_PID, console.process.pid, os.WSTOPPED)
+            connection.request("GET", "/v1/status")
+            connection.sock.shutdown(socket.SHUT_WR)
+        finally:
+            console.process.send_signal(signal.SIGCONT)
+        self.assertIn(b"OTHER_USER", connection.getresponse().read())
+
+    def test_the_console_does_not_act_for_the_overflow_uid(self):
+        unmapped = "unshare", "--user"
+        if subprocess.run([*unmapped, "true"], check=False, capture_output=True).returncode != 0:
+            self.skipTest("this user cannot make a user namespace")
+        done = pando(self.secure.dir / "admin.profile", "console", wrapper=unmapped)
+        self.assertEqual(done.returncode, USAGE, done.stderr)
+        self.assertIn("also reports for unknown users", done.stderr)
 
     def test_a_console_for_others_keeps_the_rights_of_the_profile_to_itself(self):
         (port,) = harness.free_ports(1)

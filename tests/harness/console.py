@@ -103,13 +103,13 @@ class Events:
 
 
 class Console:
-    """`https`: an ssl.SSLContext if it serves HTTPS."""
+    """`https`: an ssl.SSLContext if it serves HTTPS. `host`: that of --listen, or None for none."""
 
-    def __init__(self, environment, *flags, https=None):
-        (self.port,) = free_ports(1)
+    def __init__(self, environment, *flags, https=None, host="127.0.0.1"):
         self.https = https
+        listen = ["--listen", f"{host}:{free_ports(1)[0]}"] if host else []
         self.process = subprocess.Popen(
-            [PANDO, "console", "--listen", f"127.0.0.1:{self.port}", *map(str, flags)], text=True,
+            [PANDO, "console", *listen, *map(str, flags)], text=True,
             stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
             env=environment)
         self.said, lines = "", Lines(self.process.stdout)
@@ -118,6 +118,7 @@ class Console:
             assert line, f"the console ended:\n{self.said}"
             self.said += line
         self.url = re.search(r"Console: (\S+)", self.said)[1]
+        self.port = urllib.parse.urlsplit(self.url).port
 
     def close(self):
         self.process.terminate()

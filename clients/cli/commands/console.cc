@@ -13,6 +13,7 @@
 #include "base/status.h"
 #include "base/text.h"
 #include "cli/commands/command.h"
+#include "cli/console/user_guard.h"
 #include "cli/process/signals.h"
 #include "pando/client/internal/root.h"
 
@@ -23,11 +24,13 @@ struct ConsoleFlags {
   ConsoleOptions options{.listen = absl::StrCat("127.0.0.1:", kConsolePort), .connection = {}};
   std::optional<std::chrono::milliseconds> client_timeout;
   bool admit_anyone = false;
+  bool has_listen = false;
 };
 
 bool IsOnLoopback(const std::string& address) {
   const std::string host = base::CanonicalHost(base::SplitHostPort(address).host);
-  return host == "localhost" || host == "::1" || host.starts_with("127.");
+  return host == "localhost" || host == "::1" ||
+         (host.starts_with("127.") && host.find_first_not_of("0123456789.") == host.npos);
 }
 
 // The user who starts the console can read its profile anyway, so nothing needs to be asked of that
@@ -37,6 +40,14 @@ bool IsPersonal(const ConsoleFlags& flags, const CommandLine& line) {
   return line.app.get_option("--profile")->count() > 0 && IsOnLoopback(options.listen) &&
          !flags.admit_anyone && !options.share_identity && options.https.ca.empty() &&
          options.hosts.empty();
+}
+
+// Returns the address of a personal console as browsers write it. It is never localhost, which
+// browsers also look for at addresses where another user may listen.
+std::string PersonalAddress(const std::string& listen) {
+  const base::HostPort parts = base::SplitHostPort(listen);
+  return base::SameHost(parts.host, "localhost") ? "127.0.0.1:" + parts.port
+                                                 : base::CanonicalAddress(listen);
 }
 
 absl::Status CheckFlags(const ConsoleFlags& flags, const Globals& globals) {
@@ -74,6 +85,9 @@ absl::Status RunConsole(const ConsoleFlags& flags, const Globals& globals) {
   options.connection = globals.ToConnectionOptions();
   options.client_timeout = flags.client_timeout.value_or(options.client_timeout);
   if (options.personal) {
+    PANDO_RETURN_IF_ERROR(console::CheckOwnUser());
+    // At a well-known port, another user may have left a page or a service worker in the browser.
+    options.listen = flags.has_listen ? PersonalAddress(options.listen) : "127.0.0.1:0";
     Note("the console acts with the profile's rights, and serves only your user on this machine");
   } else if (!globals.credentials.empty()) {
     Note(
@@ -109,8 +123,12 @@ void AddConsole(CommandLine* line) {
                    flags->options.personal = IsPersonal(*flags, *line);
                    return RunConsole(*flags, line->globals);
                  });
-  command->add_option("--listen", options.listen, "Address to listen on (default 127.0.0.1:7409)")
-      ->check(CheckEndpoint, "HOST:PORT");
+  command
+      ->add_option("--listen", options.listen,
+                   "Address to listen on (default 127.0.0.1:7409, or a random port if it acts with "
+                   "a profile)")
+      ->check(CheckEndpoint, "HOST:PORT")
+      ->each([flags](const std::string&) { flags->has_listen = true; });
   command->add_flag("--read-only", options.read_only, "Refuse all requests that change something");
   AddList(command, "--allow-host", &options.hosts,
           "Names by which it is reached, besides IP addresses, localhost and that of --listen")

@@ -48,6 +48,14 @@ std::optional<Response> RefuseUnknownHost(const Request& request,
                                     "; if that is its name, start it with --allow-host"));
 }
 
+std::optional<Response> RefuseOtherHost(const Request& request, const std::string& host,
+                                        const std::string& url) {
+  if (ValuesOf(request.headers, "host") == std::vector{host}) return std::nullopt;
+  return ErrorResponse(
+      "UNKNOWN_HOST",
+      absl::StrCat("this console has the rights of a profile, so it answers only at ", url));
+}
+
 std::optional<Response> RefuseOtherSite(const Request& request, bool https) {
   const std::string host = ValueOf(request.headers, "host").value_or("");
   const auto is_own = [&](const std::string& origin) {

@@ -15,6 +15,12 @@ namespace pando::cli::console {
 std::optional<Response> RefuseUnknownHost(const Request& request,
                                           const std::vector<std::string>& names);
 
+// Refuses a request unless its Host is literally `host`, with its port. Another user can serve a
+// page as localhost from another address. To other spellings of the address, such as 0.0.0.0,
+// browsers send no Sec-Fetch-Site. The refusal points to `url`.
+std::optional<Response> RefuseOtherHost(const Request& request, const std::string& host,
+                                        const std::string& url);
+
 // Refuses a request that a browser makes for a page that is not the console's. Without `https`, the
 // page's scheme is not checked, because a proxy may have removed TLS.
 std::optional<Response> RefuseOtherSite(const Request& request, bool https);

@@ -1,5 +1,7 @@
 #include "cli/console/console.h"
 
+#include <atomic>
+#include <cstdint>
 #include <optional>
 #include <string_view>
 #include <utility>
@@ -57,18 +59,32 @@ class WebConsole final : public Console {
                            .handle = [this](const Request& request) { return Handle(request); }});
     if (!server.ok()) return server.status();
     server_ = *std::move(server);
+    port_ = static_cast<uint16_t>(server_->port());
+    port_.notify_all();
     return absl::OkStatus();
   }
 
   std::string url() const override {
-    base::Address address{base::SplitHostPort(options_.listen).host,
-                          static_cast<uint16_t>(server_->port())};
-    if (address.is_wildcard()) address.host = "localhost";
-    return absl::StrCat(https() ? "https://" : "http://", address.ToString(), "/");
+    return absl::StrCat(https() ? "https://" : "http://", address().ToString(), "/");
   }
 
  private:
   bool https() const { return !options_.https.certificate.empty(); }
+
+  base::Address address() const {
+    port_.wait(0);  // A request can arrive before Listen has returned.
+    base::Address own{base::SplitHostPort(options_.listen).host, port_};
+    if (own.is_wildcard()) own.host = "localhost";
+    return own;
+  }
+
+  std::optional<Response> RefuseHost(const Request& request) const {
+    if (!options_.personal) return RefuseUnknownHost(request, options_.hosts);
+    std::string host = address().ToString();
+    // Browsers leave out the default port of the scheme.
+    if (host.ends_with(https() ? ":443" : ":80")) host.resize(host.rfind(':'));
+    return RefuseOtherHost(request, host, url());
+  }
 
   Response Handle(const Request& request) {
     bool is_page = false;
@@ -84,7 +100,7 @@ class WebConsole final : public Console {
       return {200, {{"Allow", "GET, HEAD, OPTIONS"}}};
     }
     if (!is_probe || ValueOf(request.headers, "host")) {
-      if (auto refusal = RefuseUnknownHost(request, options_.hosts)) return *std::move(refusal);
+      if (auto refusal = RefuseHost(request)) return *std::move(refusal);
     }
     const absl::StatusOr<Target> target = ParseTarget(request.target);
     if (!target.ok()) return Invalid(target.status());
@@ -103,6 +119,7 @@ class WebConsole final : public Console {
 
   ConsoleOptions options_;
   Shared shared_;
+  std::atomic<uint16_t> port_ = 0;      // 0 until it listens
   std::unique_ptr<HttpServer> server_;  // last, because its threads use the others
 };
 

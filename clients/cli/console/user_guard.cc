@@ -4,16 +4,20 @@
 #include <linux/netlink.h>
 #include <linux/sock_diag.h>
 #include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include <cstring>
+#include <fstream>
 
 #include "absl/strings/str_cat.h"
 #include "cli/console/responses.h"
 
 namespace pando::cli::console {
 namespace {
+
+constexpr uid_t kOverflowUidDefault = 65534;
 
 void CopyEnd(const sockaddr_storage& end, void* address, __be16* port) {
   if (end.ss_family == AF_INET) {
@@ -63,15 +67,30 @@ std::optional<inet_diag_msg> FindOtherEnd(int connection) {
   ::close(kernel);
   // Without such a connection, the kernel answers with a listener on that port, if there is one.
   if (!answered || answer.body.id.idiag_dport != id.idiag_dport) return std::nullopt;
+  // If the caller has reset the connection meanwhile, the answer may be about a newer connection
+  // that another user has made from the same port.
+  if (::getpeername(connection, reinterpret_cast<sockaddr*>(&other), &size) != 0) {
+    return std::nullopt;
+  }
   return answer.body;
 }
 
 }  // namespace
 
+absl::Status CheckOwnUser() {
+  uid_t overflow = 0;
+  if (!(std::ifstream("/proc/sys/kernel/overflowuid") >> overflow)) overflow = kOverflowUidDefault;
+  if (::geteuid() != overflow) return absl::OkStatus();
+  return absl::InvalidArgumentError(absl::StrCat(
+      "the console cannot keep a profile's rights to uid ", overflow,
+      ", which the system also reports for unknown users; start it as another user, or for others "
+      "with --https-client-ca or --admit-anyone"));
+}
+
 std::optional<Response> RefuseOtherUser(const Request& request) {
   const std::optional<inet_diag_msg> other = FindOtherEnd(request.socket);
   // A socket that its process has closed has no inode, and may seem to belong to root.
-  const bool is_known = other && other->idiag_inode != 0;
+  const bool is_known = other && other->idiag_state == TCP_ESTABLISHED && other->idiag_inode != 0;
   if (is_known && other->idiag_uid == ::geteuid()) return std::nullopt;
   return ErrorResponse(
       "OTHER_USER",
