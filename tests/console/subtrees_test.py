@@ -80,6 +80,19 @@ class Subtrees(BrowserCase):
         self.confirm("Restore")
         self.shows("10,000 children")
 
+    def test_a_later_write_hides_the_command_that_takes_a_move_back(self):
+        self.put("/before")
+        page = self.open("/tree/before")
+        self.click("Move")
+        page.get_by_label("New path").fill("/after")
+        self.click("Preview")
+        self.confirm("Move")
+        expect(page.locator("h1")).to_have_text("/after")
+        self.shows("pando mv /after /before", "#take-back")
+        self.click("Delete")
+        self.confirm("Delete")
+        expect(page.locator("#take-back")).to_be_hidden()
+
     def test_a_subtree_is_moved_exported_and_imported(self):
         self.put("/old/a", b"\0\xff")
         page = self.open("/tree/old")

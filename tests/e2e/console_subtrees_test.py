@@ -88,6 +88,27 @@ class Subtrees(harness.TestCase):
         self.assertEqual(self.get(NODES + "/limited?children&with_data")["entries"],
                          [{"name": "a", "data": "old"}])
 
+    def test_a_deletion_without_a_response_is_taken_back_alone(self):
+        def passes():
+            if pending and self.call("GET", NODES + "/lost").status == 404:
+                pending.pop()
+                front.cut()
+            return True
+
+        pending = [True]
+        self.put("/lost/earlier")
+        front = proxies.Front(self.pandod.ports[0], link=lambda port: passes)
+        self.addCleanup(front.close)
+        console = Console({**self.pandod.environment(), "PANDO_ENDPOINTS": front.endpoint},
+                          "--timeout=60s")
+        self.addCleanup(console.close)
+        console.get(NODES + "/lost")
+        self.ok("DELETE", NODES + "/lost/earlier")
+        metadata = console.call("DELETE", NODES + "/lost").json["metadata"]
+        self.assertEqual(metadata["maybe_applied"], "true")
+        self.take_back(metadata["take_back"])
+        self.assertEqual(self.pandod.pando("ls", "/lost").stdout, "")
+
     def test_a_deletion_in_batches_checks_its_condition_again(self):
         def fill():
             for i in range(5):

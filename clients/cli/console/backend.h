@@ -77,7 +77,6 @@ class Backend {
 
   // Later reads of all callers see at least this revision.
   void Advance(int64_t revision);
-  int64_t revision() const { return revision_; }
 
  private:
   static constexpr int kRunsMax = 4;

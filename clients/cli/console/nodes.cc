@@ -270,8 +270,17 @@ Response DeleteNode(const Exchange& exchange) {
   failure = CheckDeletionIsUndoable(exchange, request);
   // The deletion comes after this revision, which is 0 while nothing may have been deleted.
   int64_t before = 0;
+  // A lost response tells no revision, and the last one that the console has seen may be hours old.
+  int64_t known = 0;
   if (!failure) {
-    const int64_t known = exchange.shared.backend.revision();
+    failure = exchange.shared.backend.Use(
+        CallKind::kRead, exchange.caller, [&known](Connection* connection) {
+          const absl::StatusOr<int64_t> now = subtree::SyncedRevision(connection);
+          known = now.value_or(0);
+          return now.status();
+        });
+  }
+  if (!failure) {
     failure = WriteIf(exchange, condition, operation, &result);
     if (!failure) before = result.delete_().header().revision() - 1;
     if (failure && failure->Metadata("maybe_applied") == "true") before = known;

@@ -8,6 +8,9 @@ export const caller = { identities: [], administrator: false, read_only: false, 
 // Has the event "stale" or "fresh" for each read that a server has answered.
 export const reads = new EventTarget();
 
+// Has the event "write" before each request that may change something.
+export const writes = new EventTarget();
+
 export const credential = () => sessionStorage.getItem("credential");
 
 export function apiError(reason, message, metadata = {}) {
@@ -32,6 +35,7 @@ export const asLatin1 = (bytes) => Array.from(bytes, (byte) => String.fromCharCo
 
 export async function send(method, target, { as = credential(), headers = {}, ...options } = {}) {
   if (as) headers["Pando-Auth"] = asLatin1(new TextEncoder().encode(as));
+  if (method !== "GET" && !/[?&]dry_run=/.test(target)) writes.dispatchEvent(new Event("write"));
   const response = await fetch(target, { method, headers, ...options }).catch(() => {
     const doubt = method === "GET" ? "" : "; the change may have been made";
     throw apiError("NO_CONSOLE", `check that \`pando console\` still runs${doubt}`);

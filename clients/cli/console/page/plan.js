@@ -1,5 +1,5 @@
 // The dialog of a change to a subtree: it shows the plan first, and writes when that is confirmed.
-import { call, url } from "./api.js";
+import { call, url, writes } from "./api.js";
 import { ask, badge, button, fill, h, muted } from "./dom.js";
 import { count, number, visible } from "./format.js";
 
@@ -12,6 +12,11 @@ export const NO_UNDO = "Go on even if the history cannot take this back (--no-un
 const warning = (text) => h("p.notice.warn", {}, visible(text));
 const writesOf = (plan) =>
   plan.created + plan.updated + plan.deleted + (plan.namespaces?.length ?? 0);
+
+// The command above the page must never be mistaken for that of a later write.
+writes.addEventListener("write", () => {
+  document.getElementById("take-back").hidden = true;
+});
 
 // Returns the result of the `write`. Shows above the page how to take it back, also if it fails.
 export async function withTakeBack(write) {
