@@ -203,6 +203,34 @@ class PastTreeReader {
   RemovedNamespaces removed_namespaces_;
 };
 
+// An older state machine has left no trace of the removal of a namespace that kept its nodes. But
+// the history still tells whether the newest data of `tree` was written in a removed namespace.
+absl::Status FindNamespaceOfNewestData(Connection* connection, SortedTree* tree) {
+  v1::ListChangesRequest request;
+  PANDO_RETURN_IF_ERROR(ForEachNode(tree, [&](const Node& node) {
+    if (node.modify_revision > request.start_revision()) {
+      request.set_start_revision(node.modify_revision);
+      request.set_path(AbsolutePath(tree->top, node.path));
+    }
+    return absl::OkStatus();
+  }));
+  if (request.path().empty()) return absl::OkStatus();
+  request.set_end_revision(request.start_revision());
+  request.set_without_data(true);
+  request.set_with_previous(true);
+  bool was_protected = false;
+  const auto take = [&was_protected](const v1::HistoryEntry& entry) {
+    was_protected = entry.namespace_removed();
+    return false;
+  };
+  const absl::Status read = ForEachChange(connection, request, take).status();
+  // Only the superuser gets such a change. Others get a refusal that is about a namespace.
+  const ServerError& refusal = connection->refusal();
+  if (was_protected || IsAboutNamespace(refusal))
+    tree->origin.namespaces.emplace_back().space.path = tree->origin.WholePath(request.path());
+  return refusal.reason.empty() ? read : absl::OkStatus();
+}
+
 }  // namespace
 
 Node UnreadableNode(std::string path, bool lost) {
@@ -228,7 +256,8 @@ void RemovedNamespaces::AddTo(Origin* origin) const {
 absl::Status FindRemovedNamespace(Connection* connection, SortedTree* tree) {
   const std::string top = tree->origin.WholePath(tree->top);
   std::optional<Connection> whole;
-  if (!tree->origin.root.empty()) connection = &whole.emplace(OptionsWithoutRoot(*connection));
+  Connection* const rootless =
+      tree->origin.root.empty() ? connection : &whole.emplace(OptionsWithoutRoot(*connection));
   v1::ListChangesRequest request;
   request.set_start_revision(tree->revision + 1);
   request.set_without_data(true);
@@ -241,14 +270,15 @@ absl::Status FindRemovedNamespace(Connection* connection, SortedTree* tree) {
   for (std::string path = top; !was_protected && path.rfind('/') != 0;) {
     path.resize(path.rfind('/'));
     request.set_path(path);
-    const absl::Status read = ForEachChange(connection, request, take).status();
+    const absl::Status read = ForEachChange(rootless, request, take).status();
     if (read.ok()) continue;
     // Only the superuser gets such a change. Others get a refusal that is about a namespace.
-    if (connection->refusal().reason.empty()) return read;
-    was_protected = IsAboutNamespace(connection->refusal());
+    if (rootless->refusal().reason.empty()) return read;
+    was_protected = IsAboutNamespace(rootless->refusal());
   }
   if (was_protected) tree->origin.namespaces.emplace_back().space.path = top;
-  return absl::OkStatus();
+  if (!tree->origin.namespaces.empty()) return absl::OkStatus();
+  return FindNamespaceOfNewestData(connection, tree);
 }
 
 absl::Status ReadPastTree(Connection* connection, const std::string& top, int64_t revision,

@@ -32,7 +32,8 @@ class RemovedNamespaces {
 };
 
 // Adds a removed namespace to the origin of `tree`, which was read from the history, if one above
-// its top was removed after its revision. That changes the ACL of the namespace's top node.
+// its top was removed after its revision. That changes the ACL of the namespace's top node. It
+// also adds one if the newest data of `tree` was written in a namespace that is gone.
 absl::Status FindRemovedNamespace(Connection* connection, SortedTree* tree);
 
 // Leaves `tree` without nodes if `top` did not exist. A node's next_sequence is the highest that it
