@@ -17,6 +17,7 @@ ROOT_DIGEST = "root:" + base64.b64encode(hashlib.sha1(b"root:secret").digest()).
 # A pipeline has fewer unanswered requests, so the last node is untouched when the first is written.
 NAMES = [f"/{index:05}" for index in range(4200)]
 LAST = NAMES[-1]
+LIMITS = "/zookeeper/quota{}/zookeeper_limits"
 
 
 class Moves(UndoCase):
@@ -39,14 +40,16 @@ class Moves(UndoCase):
     def deletes(self):
         return not self.exists(self.top + NAMES[0])
 
+    def quotas_move(self):
+        return self.new in self.quotas()
+
     def flood_the_history(self):
         path = self.client.create("/flood-", flags=zk.SEQUENTIAL)
         for _ in range(12):
             self.client.set(path, b"f" * 1_000_000)
 
     def quotas(self):
-        limits = "/zookeeper/quota{}/zookeeper_limits"
-        return [path for path in (self.top, self.new) if self.exists(limits.format(path))]
+        return [path for path in (self.top, self.new) if self.exists(LIMITS.format(path))]
 
     def move_during(self, is_due, disturb, *flags):
         """Holds the traffic of a move once is_due(), and calls disturb(front, process).
@@ -112,6 +115,54 @@ class Moves(UndoCase):
         before = self.nodes(self.top)
         self.out("mv", self.top, self.new)
         self.assertEqual(self.nodes(self.new), before)
+
+    def assert_copy_stays(self, *commands):
+        """Runs the commands while the source is being deleted, and returns the move's error."""
+        self.create(*NAMES)
+        self.run_all("quota set @ --max-nodes 9000")
+        before = self.nodes(self.top)
+        status, said = self.move_during(self.deletes, lambda front, move: self.run_all(*commands))
+        self.assertEqual(status, REFUSED, said)
+        self.assertEqual(self.nodes(self.new), before)
+        self.assertIn(self.new, self.quotas())
+        self.assertEqual(said.count("to take this back"), 1, said)
+        self.assertIn(f"its copy stays at {self.new}", said)
+        return said
+
+    def test_the_copy_stays_if_a_deleted_node_is_created_again(self):
+        said = self.assert_copy_stays(f"create @{NAMES[0]} theirs")
+        self.assertIn(f"created again with other contents: {self.top}{NAMES[0]};", said)
+        self.assertEqual(self.out("get", self.top + NAMES[0]), "theirs")
+        self.assertEqual(sorted(self.nodes(self.top)), ["", *NAMES])
+
+    def test_no_node_comes_back_with_an_acl_that_was_replaced(self):
+        said = self.assert_copy_stays("acl set -R @ world:anyone:cdr")
+        self.assertIn(f"pando acl set -R {self.new} ACL", said)
+        self.assertEqual({tuple(node["acl"]) for node in self.nodes(self.top).values()},
+                         {("world:anyone:cdr",)})
+
+    def test_no_node_comes_back_into_a_source_that_was_deleted(self):
+        said = self.assert_copy_stays("rm -r @")
+        self.assertIn(f"pando rm -r {self.new}", said)
+        self.assertFalse(self.exists(self.top))
+
+    def test_a_queue_that_was_used_during_the_copy_is_not_moved(self):
+        def disturb(front, move):
+            self.client.delete(self.client.create(f"{self.top}{LAST}/job-", flags=zk.SEQUENTIAL))
+
+        self.create(*NAMES)
+        status, said = self.move_during(self.copies, disturb)
+        self.assertEqual(status, REFUSED, said)
+        self.assertIn(f"nothing was moved: {self.top}{LAST}: another client has created a", said)
+
+    def test_one_that_loses_to_the_same_move_leaves_the_quotas_to_it(self):
+        self.create("/a")
+        self.run_all("quota set @ --max-nodes 9", "quota set @/a --max-nodes 5")
+        status, said = self.move_during(
+            self.quotas_move, lambda front, move: self.out("mv", self.top, self.new))
+        self.assertEqual(status, REFUSED, said)
+        for path in (self.new, f"{self.new}/a"):
+            self.assertTrue(self.exists(LIMITS.format(path)), path)
 
     def test_deletions_may_be_sent_twice(self):
         self.create(*NAMES)

@@ -147,6 +147,29 @@ class TakingBack(UndoCase):
         self.assertEqual({path: node["data"] for path, node in self.nodes(self.top).items()},
                          {"": "", "/a": "mine", "/b": "later", "/extra": None, "/extra/x": "e"})
 
+    def test_a_take_back_names_the_nodes_that_it_may_not_read(self):
+        self.create("/a", "/b", "/c")
+        dump = self.out("dump", self.top)
+        self.run_all("set @/a mine", "set @/b mine", "set @/c mine")
+        self.run_all("acl set @/a auth::cdrwa", user=ANN)
+        said = self.pandod.pando("load", "-", "--no-acls", *ANN, input=dump).stderr
+        self.run_all("acl set @/b auth::cdrwa", user=ANN)
+        undo = (*printed_commands(said)[0], "--yes")
+        for flags, data in (((), "/c"), (("--partial",), "mine")):
+            self.fails(REFUSED, "/a: you may not read it.*\n.*/b: you may not read it", *undo,
+                       *flags)
+            self.assertEqual(self.out("get", f"{self.top}/c"), data)
+
+    def test_an_interrupted_take_back_is_to_be_repeated_with_its_range(self):
+        self.create(*TOO_MANY)
+        self.run_all("create @-empty")
+        said = self.pandod.pando("load", "-", self.top, "--delete",
+                                 input=self.out("dump", f"{self.top}-empty")).stderr
+        said = self.pandod.pando(*printed_commands(said)[0], "--yes").stderr
+        undo = printed_commands(said)[0]
+        self.assertRegex(undo[-1], r"^\d+\.\.\d+$")
+        self.fails(0, f"run it again with --changes {undo[-1]}\n", *undo, "--dry-run")
+
     def test_bad_ranges(self):
         for text in ("7", "..7", "1..", "9..7", "7...9", "a..b"):
             self.fails(USAGE, "two ascending revisions", "undo", self.top, "--changes", text)

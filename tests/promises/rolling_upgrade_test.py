@@ -271,5 +271,46 @@ class OldServer(harness.TestCase):
         server.pando("rm", "-r", "/heavy", "--timeout=60s")
 
 
+@unittest.skipIf(os.environ["RELEASE"] == "0.1.0", "it has neither namespaces nor moves")
+class UnfinishedUpgrade(harness.TestCase):
+    """One member runs the release, so the new servers apply its version of the state machine."""
+
+    def setUp(self):
+        super().setUp()
+        ensemble = AdministeredEnsemble(self.folder, *contents.flags())
+        self.addCleanup(ensemble.close)
+        for server in ensemble.servers.values():
+            server.pandod = OLD_PANDOD
+        ensemble.start()
+        harness.wait_until(lambda: ensemble.pando("namespace", "create", "/shop",
+                                                  check=False).returncode == 0, 60, "a namespace")
+        self.new = ensemble.servers[1]
+        self.new.kill()
+        self.new.pandod = NEW_PANDOD
+        self.new.start()
+
+    def pando(self, line, **run):
+        return contents.pando(self.new, "--timeout=60s", *line.split(), **run)
+
+    def test_nodes_can_be_moved_and_replaced(self):
+        self.pando("create -p /old/key first")
+        said = self.pando("mv /old /new").stderr
+        self.assertEqual("changes its ACL meanwhile" in said, os.environ["RELEASE"] == "0.2.0")
+        dump = self.pando("dump /new").stdout
+        self.pando("set /new/key second")
+        self.pando("create /new/extra")
+        said = self.pando("load - --delete", input=dump).stderr
+        self.assertEqual(self.pando("ls /new").stdout, "key\n")
+        self.pando(f"undo /new --yes --changes {said.split('--changes ')[-1].split()[0]}")
+        self.assertEqual(self.pando("get /new/key").stdout, "second")
+
+    def test_undo_notices_a_namespace_that_was_removed_without_its_nodes(self):
+        self.pando("create /shop/key secret")
+        stat = json.loads(self.pando("get /shop/key -o json").stdout)["stat"]
+        self.pando("namespace rm --keep-nodes /shop")
+        undo = self.pando(f"undo /shop --yes --to {stat['modify_revision']}", check=False)
+        self.assertIn("nothing was written, because a namespace protects", undo.stderr)
+
+
 if __name__ == "__main__":
     unittest.main()

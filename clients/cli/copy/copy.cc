@@ -119,6 +119,25 @@ absl::Status ForecastUndo(Connection* connection, CopyPlan* plan) {
   return absl::OkStatus();
 }
 
+// An ensemble whose state machine is older than model::kMoveVersion refuses to check the version of
+// an ACL. Only administrators may read its version, so this sends such a check in a branch that
+// is never taken. Any other failure is left to the writes.
+void FindWhetherAclsAreChecked(Connection* connection, CopyPlan* plan) {
+  if (plan->size.compares == 0) return;
+  v1::TransactRequest request;
+  v1::CheckOperation& check = *request.add_else_operations()->mutable_check();
+  check.set_path(plan->top);
+  check.set_expected_acl_version(0);
+  v1::TransactResponse response;
+  connection->Call(CallKind::kRepeatableWrite, &v1::TreeService::Stub::Transact, request, &response)
+      .IgnoreError();
+  plan->checks_acl_versions = connection->refusal().reason != "INVALID_ARGUMENT";
+  if (plan->checks_acl_versions) return;
+  plan->warnings.emplace_back(
+      "until the upgrade of the ensemble is finished, a node is deleted or overwritten even if "
+      "another client changes its ACL meanwhile");
+}
+
 // Reads the target, and completes a plan that has its source.
 absl::Status CompareWithTarget(Connection* connection, CopyPlan* plan) {
   const absl::StatusOr<Caller> fetched = FetchCaller(connection);
@@ -144,12 +163,14 @@ absl::Status CompareWithTarget(Connection* connection, CopyPlan* plan) {
     plan->warnings.push_back(absl::StrCat("the earlier ACL allows more than the present one for ",
                                           subtree::NodesText(plan->counts.opened)));
   }
-  if (plan->purpose != CopyPurpose::kMove) return ForecastUndo(connection, plan);
-  if (plan->counts.failed > 0) return absl::OkStatus();
-  PANDO_RETURN_IF_ERROR(PlanQuotaMoves(connection, plan));
-  const absl::StatusOr<Ancestry> of_source = ReadAncestry(connection, plan->source.top, caller);
-  if (!of_source.ok()) return of_source.status();
-  PANDO_RETURN_IF_ERROR(PlanSourceRemoval(caller, of_source->permissions, plan));
+  if (plan->purpose == CopyPurpose::kMove) {
+    if (plan->counts.failed > 0) return absl::OkStatus();
+    PANDO_RETURN_IF_ERROR(PlanQuotaMoves(connection, plan));
+    const absl::StatusOr<Ancestry> of_source = ReadAncestry(connection, plan->source.top, caller);
+    if (!of_source.ok()) return of_source.status();
+    PANDO_RETURN_IF_ERROR(PlanSourceRemoval(caller, of_source->permissions, plan));
+  }
+  FindWhetherAclsAreChecked(connection, plan);
   return ForecastUndo(connection, plan);
 }
 
@@ -330,6 +351,7 @@ absl::Status PlanRollback(Connection* connection, subtree::CommandChanges change
                             .preserve = true,
                             .delete_extras = true,
                             .partial = true,
+                            .list_steps = true,
                             .no_undo = true};
   PANDO_RETURN_IF_ERROR(BeginPlan(connection, CopyPurpose::kUndo, plan->source.top, options, plan));
   plan->taken_back = std::move(changes);

@@ -1,16 +1,19 @@
 #include "cli/copy/move.h"
 
 #include <map>
-#include <optional>
+#include <set>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "base/status.h"
 #include "base/wire.h"
 #include "cli/copy/copy.h"
 #include "cli/copy/plan_writer.h"
 #include "cli/copy/quota_plan.h"
+#include "cli/copy/take_back.h"
 #include "cli/subtree/changes.h"
 #include "cli/subtree/command_changes.h"
 
@@ -19,11 +22,16 @@ namespace {
 
 constexpr char kDeletedMeanwhile[] = "another client has deleted it meanwhile";
 
+struct TakenBack {
+  CopyCounts counts;
+  std::vector<std::string> kept;  // the paths of the first nodes that were left as they are
+};
+
 // Makes the nodes in `written` what they are in `earlier`, unless another client has changed them
 // since. `written` has their absolute paths, and values from Mover::Record.
-absl::StatusOr<CopyCounts> TakeBackWrites(Connection* connection, subtree::Spool* written,
-                                          subtree::SortedTree* earlier) {
-  if (written->size() == 0) return CopyCounts();
+absl::StatusOr<TakenBack> TakeBackWrites(Connection* connection, subtree::Spool* written,
+                                         subtree::SortedTree* earlier) {
+  if (written->size() == 0) return TakenBack();
   subtree::CommandChanges changes;
   PANDO_RETURN_IF_ERROR(written->ForEach([&](const std::string& path, const std::string& value) {
     base::Reader reader(value);
@@ -38,7 +46,12 @@ absl::StatusOr<CopyCounts> TakeBackWrites(Connection* connection, subtree::Spool
   *earlier = std::move(back.source);
   if (!applied.ok()) return applied;
   if (!back.failures.empty()) return absl::FailedPreconditionError(back.failures.front());
-  return back.counts;
+  TakenBack taken{.counts = back.counts};
+  PANDO_RETURN_IF_ERROR(ForEachStep(&back, [&taken](const CopyStep& step) {
+    if (step.action == "keep" && taken.kept.size() < CopyPlan::kFailuresMax)
+      taken.kept.push_back(step.path);
+  }));
+  return taken;
 }
 
 // Mover moves the nodes of a plan that is not atomic.
@@ -96,11 +109,15 @@ class Mover {
     return copied;
   }
 
+  absl::Status ReadSource(subtree::SortedTree* now) {
+    return subtree::ReadTree(
+        connection_, plan_.source.top,
+        {.with_unreadable = true, .may_be_missing = true, .show_progress = false}, now);
+  }
+
   absl::Status CompareSource() {
     subtree::SortedTree now;
-    PANDO_RETURN_IF_ERROR(subtree::ReadTree(
-        connection_, plan_.source.top,
-        {.with_unreadable = true, .may_be_missing = true, .show_progress = false}, &now));
+    PANDO_RETURN_IF_ERROR(ReadSource(&now));
     const auto compare = [this](const subtree::Node* read, const subtree::Node* present) {
       const std::string path =
           subtree::AbsolutePath(plan_.source.top, (read != nullptr ? read : present)->path);
@@ -111,6 +128,9 @@ class Mover {
       } else if (present->modify_revision != read->modify_revision ||
                  present->acl_version != read->acl_version) {
         plan_.AddFailure(path, "another client has changed it meanwhile");
+      } else if (present->next_sequence != read->next_sequence) {
+        // The child may be gone again, but the copy would repeat its sequence number.
+        plan_.AddFailure(path, "another client has created a child of it meanwhile");
       }
       return absl::OkStatus();
     };
@@ -169,26 +189,93 @@ class Mover {
     return subtree::ForEachChange(connection_, request, take).status();
   }
 
+  // `rm -r` and `acl set -R` cannot reach the nodes that the move has deleted. So these must not
+  // come back as they were if another client has deleted a node above them or has set its ACL.
+  // Fails with the first such node, and with what the user can do about it.
+  absl::Status CheckAncestorsOfDeleted() {
+    if (deleted_.size() == 0) return absl::OkStatus();
+    const std::string& top = plan_.source.top;
+    std::set<std::string> ancestors;
+    PANDO_RETURN_IF_ERROR(deleted_.ForEach([&](std::string path, const std::string&) {
+      do {
+        path.resize(path.rfind('/'));
+      } while (path.size() >= top.size() && ancestors.insert(path).second);
+      return absl::OkStatus();
+    }));
+    PANDO_RETURN_IF_ERROR(deleted_.ForEach([&](const std::string& path, const std::string&) {
+      if (!gone_.contains(path)) ancestors.erase(path);
+      return absl::OkStatus();
+    }));
+    subtree::SortedTree now;
+    PANDO_RETURN_IF_ERROR(ReadSource(&now));
+    const auto compare = [&](const subtree::Node* read, const subtree::Node* present) {
+      if (read == nullptr) return absl::OkStatus();
+      const std::string path = subtree::AbsolutePath(top, read->path);
+      if (!ancestors.contains(path)) return absl::OkStatus();
+      const std::string copy = ShellWord(subtree::AbsolutePath(plan_.top, read->path));
+      if (present == nullptr ||
+          (!present->unreadable && present->create_revision != read->create_revision)) {
+        return absl::FailedPreconditionError(absl::StrCat("another client has deleted ", path,
+                                                          ", and `pando rm -r ", copy,
+                                                          "` deletes the copy of it"));
+      }
+      if (!present->unreadable && present->acl_version == read->acl_version)
+        return absl::OkStatus();
+      return absl::FailedPreconditionError(absl::StrCat("another client has set the ACL of ", path,
+                                                        ", and `pando acl set -R ", copy,
+                                                        " ACL` sets those of the copy"));
+    };
+    return subtree::ForEachPair(&plan_.source, &now, compare);
+  }
+
+  // Returns OK if the source has all that the move has deleted, and otherwise what it lacks.
+  absl::Status PutSourceBack() {
+    const std::string& top = plan_.source.top;
+    PANDO_RETURN_IF_ERROR(
+        base::Annotate(CheckAncestorsOfDeleted(),
+                       absl::StrCat(top, " still lacks the ", subtree::NodesText(deleted_.size()),
+                                    " that the move has deleted")));
+    const absl::StatusOr<TakenBack> back = TakeBackWrites(connection_, &deleted_, &plan_.source);
+    if (!back.ok()) return base::Annotate(back.status(), top + " cannot be put back in full");
+    if (back->counts.kept > 0) {
+      return absl::FailedPreconditionError(
+          absl::StrCat(top, " is put back, except for ", subtree::NodesText(back->counts.kept),
+                       " that another client has created again with other contents: ",
+                       absl::StrJoin(back->kept, ", "),
+                       back->counts.kept > back->kept.size() ? " and more" : ""));
+    }
+    return base::Annotate(
+        CheckAncestorsOfDeleted(),
+        top + " is put back, but its nodes may lack a change that was made meanwhile");
+  }
+
   // The copy is deleted only once the source is whole again.
   absl::Status RollBack(const absl::Status& cause) {
     if (absl::IsUnavailable(cause))
       return base::Annotate(cause, "the source was not deleted, and its copy stays");
     const std::string failed = absl::StrCat("the move has failed (", cause.message(), ")");
     plan_.is_settled = false;
-    PANDO_RETURN_IF_ERROR(base::Annotate(
-        TakeBackWrites(connection_, &deleted_, &plan_.source).status(),
-        failed + "; its copy stays and is out of date, because the source cannot be put back"));
+    if (const absl::Status back = PutSourceBack(); !back.ok()) {
+      // No command to take the move back is printed, because that would delete the copy.
+      plan_.loss = "the source cannot be put back";
+      return {back.code(),
+              absl::StrCat(failed, "; its copy stays at ", plan_.top,
+                           ", with all nodes as they were before the move; ", back.message(),
+                           "; do not take the move back, but compare the two with `pando diff ",
+                           ShellWord(plan_.source.top), " ", ShellWord(plan_.top),
+                           "`, and remove the one that you do not need with `pando rm -r`")};
+    }
     subtree::SortedTree nothing;
     nothing.top = plan_.top;
     nothing.origin.root = plan_.source.origin.root;
-    const absl::StatusOr<CopyCounts> removed = TakeBackWrites(connection_, &copied_, &nothing);
+    const absl::StatusOr<TakenBack> removed = TakeBackWrites(connection_, &copied_, &nothing);
     PANDO_RETURN_IF_ERROR(base::Annotate(
         removed.status(), failed + "; the source is whole, but its copy cannot be deleted"));
     plan_.is_settled = true;
     plan_.written.last = 0;
     return absl::FailedPreconditionError(absl::StrCat(
         "nothing was moved: ", cause.message(),
-        removed->deleted == copies_count_
+        removed->counts.deleted == copies_count_
             ? ""
             : "; a part of the copy may be left, because another client has written to it"));
   }

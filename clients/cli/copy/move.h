@@ -3,7 +3,8 @@
 // A move must not drop what another client does to the source meanwhile. So it deletes a node only
 // if that is as it was read, and a move in many requests begins to delete only if the whole source
 // is. If such a move fails, it puts back what it has deleted and deletes its copy, which would be
-// out of date. It needs no history for that.
+// out of date. It needs no history for that. The copy stays if another client has created a deleted
+// node again, or has deleted a node above one or has set its ACL.
 //
 // A node may be gone already when its deletion is sent again after a broken connection, or if the
 // ensemble can delete it. Only then does the history have to tell who has deleted it.

@@ -68,7 +68,8 @@ struct CopyCounts {
 
 struct NewQuota {
   std::string path;
-  std::string text;  // as in subtree::Quota
+  std::string text;         // as in subtree::Quota
+  bool is_created = false;  // this process has created it
 };
 
 struct CopyPlan {
@@ -111,6 +112,7 @@ struct CopyPlan {
   std::vector<model::Namespace> namespaces;
   subtree::SortedTree source;
   bool creates_ancestors = false;
+  bool checks_acl_versions = true;  // false: the ensemble refuses such a check
   bool is_split = false;  // its transaction has failed, and its writes were sent one by one
   // Each phase begins when the one before is answered.
   subtree::Spool writes;

@@ -4,6 +4,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <string_view>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -14,13 +15,19 @@
 namespace pando::cli {
 namespace {
 
+Write WriteOf(const CopyPlan& plan, std::string_view encoded) {
+  Write write = DecodeWrite(encoded);
+  write.checks_acl_version = plan.checks_acl_versions;
+  return write;
+}
+
 // Sets `*is_conflict` if nothing was written because another client has changed a node.
 absl::Status WriteAtomically(Connection* connection, CopyPlan* plan, bool* is_conflict) {
   v1::TransactRequest request;
   // A move deletes first, so that it needs no room in a quota for both subtrees.
   for (subtree::Spool* phase : {&plan->source_removals, &plan->writes, &plan->last_acls}) {
     PANDO_RETURN_IF_ERROR(phase->ForEach([&](const std::string&, const std::string& value) {
-      const Write write = DecodeWrite(value);
+      const Write write = WriteOf(*plan, value);
       AppendOperations(write, write.sets_stat, &request);
       return absl::OkStatus();
     }));
@@ -67,7 +74,8 @@ class PhaseWriter {
     WriteTraffic traffic;
     traffic.next = [&]() -> std::optional<Write> {
       while ((!moves || plan_.failures.empty()) && writes.Next()) {
-        if (!of_last_acls || !refused_.contains(writes.path())) return DecodeWrite(writes.value());
+        if (!of_last_acls || !refused_.contains(writes.path()))
+          return WriteOf(plan_, writes.value());
       }
       return std::nullopt;
     };

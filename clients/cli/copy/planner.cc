@@ -134,11 +134,17 @@ class Planner {
   }
 
   void LeaveAlone(const Node* source, Node target, Visit* visit) {
-    visit->is_kept = plan_.taken_back->Contains(visit->path) &&
-                     (source == nullptr || source->data != target.data ||
-                      subtree::AclsDiffer(source->acl, target.acl));
-    if (visit->is_kept) ++plan_.counts.kept;
-    ++plan_.counts.unchanged;
+    const bool was_written = plan_.taken_back->Contains(visit->path);
+    if (target.unreadable && plan_.taken_back->range() && (was_written || source != nullptr)) {
+      visit->obstacle = "you may not read it, so a write to it can be neither seen nor taken back";
+    } else {
+      visit->is_kept =
+          was_written &&
+          (source == nullptr || target.unreadable || source->data != target.data ||
+           subtree::AclsDiffer(source->acl, target.acl) || subtree::KindsDiffer(*source, target));
+      if (visit->is_kept) ++plan_.counts.kept;
+      ++plan_.counts.unchanged;
+    }
     OpenTarget(std::move(target), /*is_extra=*/false, visit);
   }
 

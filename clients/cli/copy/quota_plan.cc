@@ -86,10 +86,11 @@ absl::Status PlanQuotaTakeBack(Connection* connection, const subtree::RevisionRa
 absl::Status CreateNewQuotas(Connection* connection, CopyPlan* plan) {
   if (plan->new_quotas.empty()) return absl::OkStatus();
   Connection whole(OptionsWithoutRoot(*connection));
-  for (const auto& [path, text] : plan->new_quotas) {
+  for (auto& [path, text, is_created] : plan->new_quotas) {
     PANDO_RETURN_IF_ERROR(
         base::Annotate(subtree::CreateQuota(&whole, path, text),
                        "no node was written, because " + path + " cannot get its quota"));
+    is_created = true;
     plan->written.last = whole.newest_revision();
   }
   return absl::OkStatus();
@@ -111,8 +112,10 @@ absl::Status RemoveOldQuotas(Connection* connection, CopyPlan* plan) {
 void RemoveNewQuotas(Connection* connection, const CopyPlan& plan) {
   if (plan.new_quotas.empty()) return;
   Connection whole(OptionsWithoutRoot(*connection));
-  for (const NewQuota& quota : plan.new_quotas)
-    subtree::RemoveQuota(&whole, quota.path).IgnoreError();
+  for (const NewQuota& quota : plan.new_quotas) {
+    if (quota.is_created && !NodeExists(&whole, quota.path).value_or(true))
+      subtree::RemoveQuota(&whole, quota.path).IgnoreError();
+  }
 }
 
 }  // namespace pando::cli

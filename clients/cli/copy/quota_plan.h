@@ -20,7 +20,8 @@ absl::Status PlanQuotaTakeBack(Connection* connection, const subtree::RevisionRa
 
 absl::Status CreateNewQuotas(Connection* connection, CopyPlan* plan);
 absl::Status RemoveOldQuotas(Connection* connection, CopyPlan* plan);
-// Removes what CreateNewQuotas has created, as far as it can.
+// Removes what CreateNewQuotas has created, as far as it can. A quota stays if its node exists,
+// because another run of the same move may have found it there and relies on it.
 void RemoveNewQuotas(Connection* connection, const CopyPlan& plan);
 
 }  // namespace pando::cli

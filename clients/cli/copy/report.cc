@@ -31,8 +31,8 @@ std::string HowToFinish(const CopyPlan& plan) {
     return absl::StrCat("finish it with `pando cp -rp`",
                         plan.has_quotas() ? ", `pando quota rm`" : "", " and `pando rm -r`");
   }
-  if (plan.taken_back)
-    return absl::StrCat("run it again with --changes ", plan.source.revision + 1, "..");
+  if (plan.taken_back && plan.taken_back->range())
+    return "run it again with --changes " + subtree::RevisionRangeText(*plan.taken_back->range());
   return absl::StrCat(plan.options.only_missing ? "run it again with --deleted-after "
                                                 : "run it again for the same state, revision ",
                       plan.source.revision);

@@ -44,6 +44,8 @@ struct Write {
   // Unless it is 0, the write fails if the node has another create_revision. If it changes the data
   // or the ACL or deletes the node, it then also fails unless both versions are those of `before`.
   int64_t expected_create_revision = 0;
+  // False leaves the ACL's version out of that condition. It is not encoded.
+  bool checks_acl_version = true;
 
   uint64_t bytes() const { return data ? data->size() : 0; }
   // Returns the counters after writing the data and the ACL once.

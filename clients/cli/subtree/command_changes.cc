@@ -94,7 +94,7 @@ absl::Status ForEachChangeOfCommand(Connection* connection, const std::string& t
 
 absl::StatusOr<CommandChanges> ReadCommandChanges(Connection* connection, const std::string& top,
                                                   const RevisionRange& range) {
-  CommandChanges changes;
+  CommandChanges changes(range);
   PANDO_RETURN_IF_ERROR(
       ForEachChangeOfCommand(connection, top, range, [&](const v1::HistoryEntry& entry) {
         const v1::WatchEvent& event = entry.event();

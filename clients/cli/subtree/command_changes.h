@@ -39,6 +39,12 @@ class CommandChanges {
     bool is_unreadable = false;  // this client could not read the node afterwards
   };
 
+  // With a `range`, the changes are from the history, which lacks those of the nodes that this
+  // client could not read. Without one, this process has made them and knows them all.
+  explicit CommandChanges(std::optional<RevisionRange> range = {}) : range_(range) {}
+
+  const std::optional<RevisionRange>& range() const { return range_; }
+
   // REQUIRES: the changes of a node are added in their order.
   void Add(const std::string& path, const Change& change) { changes_[path] = change; }
   size_t size() const { return changes_.size(); }
@@ -50,6 +56,7 @@ class CommandChanges {
   bool IsToBeTakenBack(const std::string& path, const Node* present) const;
 
  private:
+  std::optional<RevisionRange> range_;
   std::map<std::string, Change> changes_;
 };
 
