@@ -88,9 +88,8 @@ class ScanThread::SnapshotSink final : public io::ScanSink {
     allowed_bytes_ += static_cast<uint64_t>(passed.count() * static_cast<double>(rate));
     const uint64_t wal_growth =
         options_.wal_bytes_written ? options_.wal_bytes_written() - wal_bytes_ : 0;
-    if (writer_->bytes() > allowed_bytes_ + wal_growth * options_.bytes_per_wal_byte) {
-      return io::TakeResult::kFull;
-    }
+    allowed_bytes_ = std::max(allowed_bytes_, wal_growth * options_.bytes_per_wal_byte);
+    if (writer_->bytes() > allowed_bytes_) return io::TakeResult::kFull;
     for (const model::RecordWrite& record : records) {
       if (options_.digest) digest_ += options_.digest(record.key, *record.value);
       status_ = writer_->Add(record.key, *record.value);

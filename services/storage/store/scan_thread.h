@@ -58,9 +58,9 @@ struct SnapshotOptions {
   uint64_t bytes_per_second = uint64_t{32} << 20;
   // The rate of any other, which delays writes less.
   uint64_t routine_bytes_per_second = uint64_t{8} << 20;
-  // A snapshot also advances by this much for each byte that the WAL grows meanwhile. So the log
-  // grows by a bounded share of the tree's size, however fast it is written.
-  uint64_t bytes_per_wal_byte = 4;
+  // A snapshot advances by at least this much for each byte that the WAL grows meanwhile. So the
+  // log grows by a bounded share of the tree's size, however fast it is written.
+  uint64_t bytes_per_wal_byte = 2;
   // Take one right after the start. Set if the WAL does not reach back to the newest snapshot:
   // until there is a newer one, the state could not be rebuilt.
   bool at_once = false;

@@ -312,7 +312,7 @@ TEST_F(ScanThreadTest, RoutineSnapshotKeepsPaceWithTheWal) {
   Await([&] { return rounds > 40 || snapshots_ > 0; });
   Change([&] {
     EXPECT_EQ(snapshots_, 0);
-    wal_bytes = 200'000;  // a quarter of the state
+    wal_bytes = 400'000;  // half of the state
   });
   Await([this] { return snapshots_ == 1; });
   scans_.reset();
