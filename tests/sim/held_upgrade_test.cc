@@ -167,7 +167,10 @@ TEST_F(HeldUpgradeTest, ItOutlastsAMemberThatHasNeverLeftTheFirstVersionOfATakeo
   StartThree();
   servers_.at(3)->Kill();
   for (const uint64_t id : {1U, 2U}) Restart(id, kOld, Flag::kNone);
+  schedule_.RunFor(seconds(30));
+  ASSERT_EQ(ReplicaOf(Leader()).raft().membership().members.at(0).version_max, kOld);
   for (const uint64_t id : {1U, 2U}) Restart(id, kNew, Flag::kHold);
+  schedule_.RunFor(seconds(30));
   ASSERT_TRUE(Administer(1, io::RemoveMember{ServerId(3)})->ok());
   schedule_.RunFor(seconds(3));
   EXPECT_EQ(Version(), kOld);

@@ -415,7 +415,7 @@ class LargeSessionsTest : public RequestsTest {
  protected:
   // Opens a session whose end takes the whole budget of SessionEndPace.
   model::SessionId OpenLargeSession() {
-    constexpr uint64_t kNodesAtOnce = 5'000;
+    constexpr uint64_t kNodesAtOnce = 2'500;
     session_ = {};
     OpenSession(60'000);
     model::Transaction create;
