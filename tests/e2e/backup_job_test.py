@@ -71,10 +71,12 @@ class Job(harness.TestCase):
         self.assertEqual(json.loads(done.stdout)["deleted"], [name_of_day(1)])
 
     def test_backups_expire_after_a_load_has_changed_the_roots_times(self):
-        source, server = (self.server(data_dir=self.folder / name) for name in ("source", "own"))
+        source = self.server(data_dir=self.folder / "source")
+        server = self.server(f"--cluster-id={ID}").spawn()
+        server.pando("--timeout=60s", "bootstrap")
         dump = self.folder / "dump.jsonl"
         source.start().pando("dump", "/", dump)
-        self.save_as(server.start(), name_of_day(1))
+        self.save_as(server, name_of_day(1))
         before = server.pando("stat", "/", "-o", "json").stdout
         server.pando("load", "-p", dump, "/")
         self.assertNotEqual(server.pando("stat", "/", "-o", "json").stdout, before)

@@ -105,7 +105,7 @@ absl::StatusOr<internal::Profile> ReadProfileAgain(const std::string& path, bool
 
 absl::StatusOr<Options> OptionsFromProfile(const std::string& path) {
   if (const absl::Status named = internal::CheckProfilePath(path); !named.ok()) {
-    return Invalid(std::string(named.message()));
+    return Invalid(std::string{named.message()});
   }
   const std::string file = AbsolutePath(path);
   const absl::StatusOr<internal::Profile> first = ReadProfileFile(file);
