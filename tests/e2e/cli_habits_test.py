@@ -1,11 +1,14 @@
 """Tests what people type out of habit: `help`, `rm -f`, `set --create`, and a trailing slash."""
 
 import concurrent.futures
+import contextlib
 import json
 import os
 import pty
+import subprocess
 import unittest
 
+import harness
 from subtree_case import REFUSED, USAGE, SubtreeCase
 
 
@@ -64,6 +67,33 @@ class Habits(SubtreeCase):
         self.out("diff", a, b)
         self.out("rm", "-rf", a, b)
         self.assertEqual(list(self.nodes(self.top)), [""])
+
+    def test_the_help_begins_with_everyday_commands_and_omits_those_for_scripts(self):
+        self.assertRegex(self.out("--help"), r"\A.*\nUsage: .*\n\nEveryday commands:\n  ls ")
+        self.assertNotIn("plan-start", self.out("member", "--help"))
+        self.assertEqual(self.out("member", "role", "1"), "LEADER\n")
+        usage = subprocess.check_output([harness.PANDOD, "--help"], text=True)
+        self.assertNotRegex(usage, "--backup|--restore")
+
+    def test_only_a_terminal_gets_the_members_without_details(self):
+        def on_terminal(*words):
+            screen, terminal = pty.openpty()
+            self.addCleanup(os.close, screen)
+            subprocess.run([harness.PANDO, "--endpoints", self.pandod.endpoint, *words],
+                           stdout=terminal, env=harness.clean_environment(), check=True)
+            os.close(terminal)
+            shown = b""
+            with contextlib.suppress(OSError):  # Linux ends a terminal's output with EIO.
+                while part := os.read(screen, 4096):
+                    shown += part
+            return shown.decode()
+
+        self.assertRegex(on_terminal("status"), r"ID +ROLE +LAG +VERSION +CLIENTS AT +HEALTH\s+"
+                         rf"1 +LEADER +\d+ +[\d.]+ +{self.pandod.endpoint} +healthy")
+        self.assertRegex(on_terminal("member", "ls"), r"ID +ROLE +CLIENTS AT +PEERS AT\r\n")
+        for words, detail in ((["status"], "TERM"), (["member", "ls"], "STORAGE")):
+            self.assertIn(detail, on_terminal("-o", "table", *words))
+            self.assertIn(detail, self.out(*words))
 
     def test_an_empty_variable_does_not_cost_a_script_the_parent(self):
         self.create("/a")

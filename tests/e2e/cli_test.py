@@ -610,7 +610,7 @@ class General(CliTest):
         self.assertIn("Exit status: 0 success; 1", usage)
         for status in ("69", "75"):
             self.assertIn(status, usage)
-        commands = set(re.findall(r"^  (\w+) +\S", usage[usage.index("Subcommands:"):],
+        commands = set(re.findall(r"^  (\w+) +\S", usage[usage.index("Everyday commands:"):],
                                   re.MULTILINE))
         self.assertEqual(commands, {"help", "ls", "tree", "get", "stat", "set", "create", "rm",
                                     "watch", "txn", "acl", "whoami", "lock", "elect", "import",
@@ -648,7 +648,7 @@ class General(CliTest):
         self.assertIn(str(self.folder), complete("pando", "import", str(self.folder)[:-1]))
         self.assertIn("--merge", complete("pando", "import", "zookeeper", "--"))
         self.assertEqual(complete("pando", "import", str(self.folder), "/a"), ["/apples"])
-        self.assertEqual(complete("pando", "member", "r"), ["rm", "role"])
+        self.assertEqual(complete("pando", "member", "r"), ["rm"])
         self.assertEqual(complete("pando", "member", "rm", ""), ["1"])
         self.assertEqual(complete("pando", "leader", "transfer", ""), ["1"])
         self.assertEqual(complete("pando", "snapshot", "s"), ["save"])

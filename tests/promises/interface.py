@@ -34,6 +34,9 @@ VARYING = ["create -p /@/a data", "create -s /@/job-", "set /@/a changed", "txn 
            "elect /election -- sh -c 'echo $PANDO_OWNERSHIP_PATH $PANDO_FENCING_TOKEN'"]
 INPUTS = {"acl digest owl": "night",
           "txn -": "compare version /@/a = 1\nthen create /@/b x\nthen get /@/a\nelse rm /@/a\n"}
+# These work, although --help does not list them.
+UNLISTED_COMMANDS = ["member check-voters", "member role", "member plan-start"]
+UNLISTED_FLAGS = ["--backup", "--backup-tree", "--backup-complete", "--restore", "--restore-above"]
 ROUTES = ["/", "/healthz", "/readyz", "/readyz?verbose", "/metrics", "/commands", "/no-such-route"]
 
 
@@ -50,9 +53,25 @@ def options(*command):
     names += [f"{name}={default}" for name, default in listed if default]
     names += re.findall(r"\bPANDO_[A-Z_]+[A-Z]\b", text)
     found = {" ".join([pathlib.Path(command[0]).name, *command[1:]]): sorted(set(names))}
-    for section in re.findall(r"^(?:Subc|C)ommands:\n((?:  .*\n)+)", text, re.M):
+    for section in re.findall(r"^[A-Z].*ommands:\n((?:  .*\n)+)", text, re.M):
         for name in re.findall(r"^  ([a-z-]+)", section, re.M):
             found |= options(*command, name)
+    return found
+
+
+def unlisted_flags():
+    """Those of UNLISTED_FLAGS that pandod knows: it says of these that they need a value."""
+    return [flag for flag in UNLISTED_FLAGS if f"{flag} has no value" in subprocess.run(
+        [harness.PANDOD, flag, "--id=1"], capture_output=True, text=True,
+        env=harness.clean_environment()).stderr]
+
+
+def all_options():
+    found = options(harness.PANDOD) | options(harness.PANDO)
+    found["pandod"] += unlisted_flags()
+    for command in UNLISTED_COMMANDS:
+        if f"pando {command}" in help_of(harness.PANDO, *command.split()):
+            found |= options(harness.PANDO, *command.split())
     return found
 
 
@@ -107,7 +126,7 @@ def output(server, folder):
 
 def describe():
     found = {"options": {command: dict.fromkeys(names, True) for command, names in
-                         (options(harness.PANDOD) | options(harness.PANDO)).items()}}
+                         all_options().items()}}
     with tempfile.TemporaryDirectory() as name:
         folder = pathlib.Path(name)
         with tarfile.open(FIXTURES / "format-1.tar.xz") as tar:

@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include <charconv>
+#include <initializer_list>
 #include <map>
 #include <utility>
 
@@ -41,6 +42,26 @@ std::string CheckClusterId(const std::string& text) {
              ? ""
              : "'" + text + "' is not a cluster id, which has 16 hexadecimal digits";
 }
+
+// Adds commands that --help lists under `heading`. The heading must end in "commands", because the
+// scripts that write the reference and the manual pages look for that word.
+void AddGroup(CommandLine* line, const std::string& heading,
+              std::initializer_list<void (*)(CommandLine*)> adders) {
+  const size_t before = line->app.get_subcommands({}).size();
+  for (const auto add : adders) add(line);
+  const std::vector<CLI::App*> commands = line->app.get_subcommands({});
+  for (size_t i = before; i < commands.size(); ++i) commands[i]->group(heading);
+}
+
+// Prints the commands before the global options, which most readers do not need.
+class CommandsFirst : public CLI::Formatter {
+ public:
+  std::string make_help(const CLI::App* app, std::string name,
+                        CLI::AppFormatMode mode) const override {
+    return make_description(app) + make_usage(app, std::move(name)) + make_subcommands(app, mode) +
+           make_groups(app, mode) + "\n" + make_footer(app);
+  }
+};
 
 }  // namespace
 
@@ -106,56 +127,22 @@ CommandLine::CommandLine() {
          "Output format: table, json or raw")
       ->check(CLI::IsMember({"table", "json", "raw"}));
 
-  AddLs(this);
-  AddTree(this);
-  AddGet(this);
-  AddStat(this);
-  AddSet(this);
-  AddCreate(this);
-  AddRm(this);
-  AddEdit(this);
-  AddFind(this);
-  AddDu(this);
-  AddCp(this);
-  AddMv(this);
-  AddDiff(this);
-  AddDump(this);
-  AddLoad(this);
-  AddWatch(this);
-  AddHistory(this);
-  AddUndo(this);
-  AddTxn(this);
-  AddImport(this);
-  AddExport(this);
-  AddAcl(this);
-  AddQuota(this);
-  AddWhoAmI(this);
-  AddLock(this);
-  AddElect(this);
-  AddSession(this);
-  AddWatchers(this);
-  AddNamespace(this);
-  AddSetup(this);
-  AddBootstrap(this);
-  AddMember(this);
-  AddLeader(this);
-  AddFinalizeUpgrade(this);
-  AddBackup(this);
-  AddSnapshot(this);
+  AddGroup(this, "Everyday commands",
+           {AddLs, AddTree, AddGet, AddStat, AddSet, AddCreate, AddEdit, AddRm, AddWatch,
+            AddHistory, AddUndo, AddStatus, AddDoctor, AddConsole});
+  AddGroup(this, "Subtree commands",
+           {AddFind, AddDu, AddCp, AddMv, AddDiff, AddDump, AddLoad, AddImport, AddExport});
+  AddGroup(this, "Coordination commands", {AddTxn, AddLock, AddElect, AddSession, AddWatchers});
+  AddGroup(this, "Access and quota commands", {AddWhoAmI, AddAcl, AddNamespace, AddQuota});
+  AddGroup(this, "Setup commands", {AddSetup, AddBootstrap});
+  AddGroup(this, "Maintenance commands", {AddHealth, AddMember, AddLeader, AddFinalizeUpgrade});
+  AddGroup(this, "Backup and recovery commands", {AddBackup, AddSnapshot, AddRecoverQuorum});
+  AddGroup(this, "ZooKeeper migration commands", {AddCheckZooKeeper, AddConfig, AddFinalizeMove});
+  AddGroup(this, "Testing commands", {AddDev, AddBench, AddCerts});
+  AddGroup(this, "Help commands", {AddCompletion, AddHelp});
   inputs.AddFile(app.get_subcommand("snapshot")->get_subcommand("inspect")->get_option("FILE"));
-  AddRecoverQuorum(this);
-  AddConfig(this);
-  AddCheckZooKeeper(this);
-  AddFinalizeMove(this);
-  AddStatus(this);
-  AddHealth(this);
-  AddDoctor(this);
-  AddConsole(this);
-  AddDev(this);
-  AddBench(this);
-  AddCerts(this);
-  AddCompletion(this);
-  AddHelp(this);
+  // This comes last, because a command inherits the formatter that its parent has at that time.
+  app.formatter(std::make_shared<CommandsFirst>());
 }
 
 absl::Status CommandLine::Execute() {

@@ -42,6 +42,8 @@ struct Globals {
   TypedOptions typed;
 
   Format FormatOr(Format own) const { return format.value_or(own); }
+  // With -o, a table has all its columns even on a terminal.
+  Columns ShownColumns() const { return format ? Columns::kAll : DefaultColumns(); }
   ConnectionOptions ToConnectionOptions() const;
   Connection Connect() const { return Connection(ToConnectionOptions()); }
   // For commands whose paths are those of the whole tree.

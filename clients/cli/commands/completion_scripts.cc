@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "cli/commands/usage.h"
 
 namespace pando::cli {
 namespace {
@@ -203,12 +204,6 @@ std::string OptionsOf(const CLI::App& app, Wanted wanted) {
   return absl::StrJoin(words, " ");
 }
 
-std::string CommandsOf(const CLI::App& app) {
-  std::vector<std::string> names;
-  for (const CLI::App* command : app.get_subcommands({})) names.push_back(command->get_name());
-  return absl::StrJoin(names, " ");
-}
-
 // Returns what the scripts offer for the positional argument `name` of `command`, or "".
 std::string KindOfArgument(const std::string& command, const std::string& name) {
   if (name == "PATH" || name == "SOURCE" || name == "TARGET") return "node";
@@ -258,7 +253,8 @@ struct Cases {
     }
     const auto below = app.get_subcommands({});
     if (below.empty()) return;
-    absl::StrAppend(&commands, "    \"", name, "\") echo \"", CommandsOf(app), "\" ;;\n");
+    absl::StrAppend(&commands, "    \"", name, "\") echo \"",
+                    absl::StrJoin(ListedCommands(app), " "), "\" ;;\n");
     for (const CLI::App* command : below) {
       // Global options are also accepted after a command.
       Add(*command, name.empty() ? command->get_name() : name + " " + command->get_name(),

@@ -1,4 +1,5 @@
 // member: lists and changes the members of the ensemble. All changes are idempotent.
+#include <algorithm>
 #include <chrono>
 #include <memory>
 #include <set>
@@ -26,15 +27,18 @@ constexpr std::chrono::milliseconds kJoinPause{200};
 // The id is 0 until the server has connected for the first time.
 std::string StorageText(uint64_t storage) { return storage == 0 ? "-" : ClusterIdText(storage); }
 
-void PrintMembers(const Members& members, Format format) {
+void PrintMembers(const Members& members, const Globals& globals) {
+  const Format format = globals.FormatOr(Format::kTable);
+  const bool none_awaits_vote = std::none_of(
+      members.begin(), members.end(), [](const v1::Member& one) { return one.becomes_voter(); });
   Json json = Json::array();
   Table table({{"ID", true},
                {"ROLE"},
-               {"STORAGE"},
+               {.heading = "STORAGE", .is_detail = true},
                {"CLIENTS AT"},
                {"PEERS AT"},
-               {"HTTP AT"},
-               {"BECOMES VOTER"}});
+               {.heading = "HTTP AT", .is_detail = true},
+               {.heading = "BECOMES VOTER", .is_detail = none_awaits_vote}});
   for (const v1::Member& member : members) {
     const v1::ServerAddresses& addresses = member.addresses();
     json.push_back({{"id", member.id()},
@@ -51,12 +55,13 @@ void PrintMembers(const Members& members, Format format) {
                addresses.client(), addresses.peer(), addresses.http(),
                member.becomes_voter() ? "yes" : "no"});
   }
+  table.Select(globals.ShownColumns());
   Print(format == Format::kJson ? Line(json) + "\n" : table.Render(format));
 }
 
 absl::Status ListMembers(Connection* connection, const Globals& globals) {
   const auto list = FetchMembers(connection);
-  if (list.ok()) PrintMembers(list->members(), globals.FormatOr(Format::kTable));
+  if (list.ok()) PrintMembers(list->members(), globals);
   return list.status();
 }
 
@@ -118,7 +123,7 @@ absl::Status MemberAdd(const Globals& globals, int64_t id, const std::string& pe
   PANDO_RETURN_IF_ERROR(
       connection.Call(CallKind::kRepeatableWrite, &ClusterStub::AddMember, request, &response));
   const Format format = globals.FormatOr(Format::kTable);
-  PrintMembers(response.members(), format);
+  PrintMembers(response.members(), globals);
   const std::string how = HowToStart(id, response.members());
   if (format == Format::kTable && !how.empty()) Note(how);
   return absl::OkStatus();
@@ -143,7 +148,7 @@ absl::Status MemberPromote(const Globals& globals, int64_t id) {
     }
     if (!std::exchange(told, true)) Note(absl::StrCat("waiting for server ", id, " to join"));
   }
-  PrintMembers(response.members(), globals.FormatOr(Format::kTable));
+  PrintMembers(response.members(), globals);
   return absl::OkStatus();
 }
 
@@ -215,10 +220,11 @@ void AddServerRange(const Command<ServerRange>& added, const char* count_help) {
 void AddMember(CommandLine* line) {
   CLI::App* member = line->app.add_subcommand("member", "Members of the ensemble");
   member->require_subcommand(1);
-  AddCommand(line, member, "ls", "List the members", [line] {
-    Connection connection = line->globals.Connect();
-    return ListMembers(&connection, line->globals);
-  });
+  AddCommand(line, member, "ls", "List the members. On a terminal, -o table shows more columns",
+             [line] {
+               Connection connection = line->globals.Connect();
+               return ListMembers(&connection, line->globals);
+             });
 
   const auto id = std::make_shared<int64_t>(0);
   const auto peer = std::make_shared<std::string>();

@@ -141,6 +141,9 @@ void AddMemberLifecycle(CommandLine* line, CLI::App* member) {
       ->check(CheckAddressPattern, "");
   start->add_option("--known-host", given->known_host,
                     "A name that always exists. While it does not resolve, DNS counts as down");
+
+  // Only the chart's scripts call these. CLI11 leaves a command without a group out of --help.
+  for (CLI::App* command : {voters, role, start}) command->group("");
 }
 
 }  // namespace pando::cli

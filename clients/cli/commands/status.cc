@@ -17,7 +17,7 @@ absl::Status Status(const Globals& globals) {
   std::vector<v1::StatusResponse> views;
   for (const Survey::Answer* answer : survey->OfEnsemble()) views.push_back(answer->status);
   const EnsembleStatus status = CombineStatus(views.front(), {views.begin() + 1, views.end()});
-  Print(EnsembleStatusText(status, globals.FormatOr(Format::kTable)));
+  Print(EnsembleStatusText(status, globals.FormatOr(Format::kTable), globals.ShownColumns()));
   if (const absl::Status one = CheckOneEnsemble(*survey); !one.ok()) {
     return absl::FailedPreconditionError(absl::StrCat(one.message(), "; see `pando doctor`"));
   }
@@ -39,7 +39,9 @@ absl::Status Status(const Globals& globals) {
 void AddStatus(CommandLine* line) {
   AddCommand(line, &line->app, "status",
              "Show the status of all servers. Exit status 0 if they are one ensemble with a leader",
-             [line] { return Status(line->globals); });
+             [line] { return Status(line->globals); })
+      ->footer(
+          "A terminal gets the main columns. With -o table, or in a pipe, there are all of them.");
 }
 
 }  // namespace pando::cli

@@ -19,7 +19,6 @@ using Strings = std::vector<std::string>;
 
 // The words of zkCli.sh, etcdctl and the shell, and Pando's for the same.
 constexpr std::pair<std::string_view, std::string_view> kSynonyms[] = {
-    {"backup", "snapshot save"},
     {"cat", "get"},
     {"del", "rm"},
     {"delete", "rm"},
@@ -42,14 +41,8 @@ std::optional<std::string> Nearest(const std::string& typed, const Strings& word
   return nearest ? std::optional<std::string>(*nearest) : std::nullopt;
 }
 
-Strings CommandsBelow(const CLI::App& app) {
-  Strings names;
-  for (const CLI::App* command : app.get_subcommands({})) names.push_back(command->get_name());
-  return names;
-}
-
 std::optional<std::string> NearestCommand(const std::string& typed, const CLI::App& parent) {
-  const Strings commands = CommandsBelow(parent);
+  const Strings commands = ListedCommands(parent);
   const std::string lower = absl::AsciiStrToLower(typed);
   for (const auto& [foreign, own] : kSynonyms) {
     const bool exists = parent.get_parent() == nullptr ||
@@ -71,6 +64,14 @@ std::optional<std::string> NearestOption(const std::string& typed, const CLI::Ap
 }
 
 }  // namespace
+
+std::vector<std::string> ListedCommands(const CLI::App& parent) {
+  Strings names;
+  for (const CLI::App* command : parent.get_subcommands({})) {
+    if (!command->get_group().empty()) names.push_back(command->get_name());
+  }
+  return names;
+}
 
 std::string NoSuchCommand(const std::string& typed, const CLI::App& parent,
                           const std::string& name) {
@@ -105,7 +106,7 @@ std::string WhatIsWrong(const CLI::App& app, const CLI::ParseError& error) {
   if (command->get_require_subcommand_min() > 0 && error.get_name() == "RequiredError") {
     if (command == &app) return "a command is missing; " + see;
     return absl::StrCat("a command is required after ", name, ": ",
-                        absl::StrJoin(CommandsBelow(*command), ", "), "; ", see);
+                        absl::StrJoin(ListedCommands(*command), ", "), "; ", see);
   }
   return absl::StrCat(error.what(), "; ", see);
 }

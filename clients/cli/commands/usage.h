@@ -8,6 +8,9 @@
 
 namespace pando::cli {
 
+// Returns the names of the commands that --help lists for `parent`.
+std::vector<std::string> ListedCommands(const CLI::App& parent);
+
 // Says that `parent`, whose whole name is `name`, has no command `typed`, and suggests one.
 std::string NoSuchCommand(const std::string& typed, const CLI::App& parent,
                           const std::string& name);

@@ -396,7 +396,7 @@ class Dev {
   absl::Status ShowStatus() {
     const absl::StatusOr<EnsembleStatus> status = FetchStatus();
     if (!status.ok()) return status.status();
-    Print(EnsembleStatusText(*status, Format::kTable));
+    Print(EnsembleStatusText(*status, Format::kTable, DefaultColumns()));
     for (int id = 1; id <= options_.servers; ++id) {
       if (!servers_.Runs(id)) Print(absl::StrCat("server ", id, " does not run\n"));
     }

@@ -144,18 +144,21 @@ std::string HealthText(v1::MemberHealth health) {
   return model::HealthName(static_cast<model::Health>(health));
 }
 
-std::string EnsembleStatusText(const EnsembleStatus& status, Format format) {
+std::string EnsembleStatusText(const EnsembleStatus& status, Format format, Columns columns) {
   if (format == Format::kJson) return StatusJson(status);
   const v1::StatusResponse& view = status.view;
+  const bool all_answer = std::all_of(
+      view.members().begin(), view.members().end(),
+      [&](const v1::MemberStatus& member) { return status.answered.contains(member.id()); });
   Table table({{"ID", true},
                {"ROLE"},
-               {"TERM", true},
-               {"APPLIED", true},
+               {.heading = "TERM", .right = true, .is_detail = true},
+               {.heading = "APPLIED", .right = true, .is_detail = true},
                {"LAG", true},
-               {"DISK", true},
+               {.heading = "DISK", .right = true, .is_detail = true},
                {"VERSION"},
-               {"REACHABLE"},
-               {"ANSWERS"},
+               {.heading = "REACHABLE", .is_detail = true},
+               {.heading = "ANSWERS", .is_detail = all_answer},
                {"CLIENTS AT"},
                {"HEALTH"}});
   for (const v1::MemberStatus& member : view.members()) {
@@ -167,6 +170,7 @@ std::string EnsembleStatusText(const EnsembleStatus& status, Format format) {
                YesOrNo(status.answered.contains(member.id())), member.addresses().client(),
                HealthText(member.health())});
   }
+  table.Select(columns);
   if (format == Format::kRaw) return table.Render(format);
   const std::string leader = view.leader_id() == 0
                                  ? std::string("no leader")

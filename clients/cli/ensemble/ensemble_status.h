@@ -48,7 +48,8 @@ EnsembleStatus CombineStatus(const v1::StatusResponse& first,
 // Returns a name such as "catching-up", as in the metrics.
 std::string HealthText(v1::MemberHealth health);
 
-std::string EnsembleStatusText(const EnsembleStatus& status, Format format);
+std::string EnsembleStatusText(const EnsembleStatus& status, Format format,
+                               Columns columns = Columns::kAll);
 
 }  // namespace pando::cli
 

@@ -176,6 +176,19 @@ void Table::Add(std::vector<std::string> cells) {
   rows_.push_back(std::move(cells));
 }
 
+Columns DefaultColumns() {
+  return ::isatty(STDOUT_FILENO) != 0 ? Columns::kWithoutDetails : Columns::kAll;
+}
+
+void Table::Select(Columns shown) {
+  if (shown == Columns::kAll) return;
+  for (auto column = columns_.end(); column != columns_.begin();) {
+    if (!(--column)->is_detail) continue;
+    for (auto& row : rows_) row.erase(row.begin() + (column - columns_.begin()));
+    column = columns_.erase(column);
+  }
+}
+
 std::string Table::Render(Format format) const {
   CHECK(format != Format::kJson);
   std::string text;

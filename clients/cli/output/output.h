@@ -69,16 +69,24 @@ std::string FieldText(std::string_view text, Format format);
 // control characters.
 std::string Line(const Json& json);
 
+enum class Columns { kAll, kWithoutDetails };
+// Leaves the details out if stdout is a terminal. Programs that read a table from a pipe rely on
+// the positions of all its columns.
+Columns DefaultColumns();
+
 // A table with headings. Columns with `right` are right-aligned, for numbers.
 class Table {
  public:
   struct Column {
     std::string heading;
     bool right = false;
+    bool is_detail = false;  // A person seldom looks for this column.
   };
   explicit Table(std::vector<Column> columns) : columns_(std::move(columns)) {}
   // REQUIRES: one cell per column.
   void Add(std::vector<std::string> cells);
+  // Removes the columns that `shown` does not include.
+  void Select(Columns shown);
   bool empty() const { return rows_.empty(); }
   // kTable: aligned columns with headings, and control characters escaped. kRaw: the cells as they
   // are, separated by tabs. REQUIRES: not kJson.

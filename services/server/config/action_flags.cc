@@ -92,22 +92,14 @@ std::vector<Flag> ActionFlags(Config& config) {
        "Check a data directory that no server is using, list damaged files, and exit", false},
       {"recover", "DIR", BindOffline(&config, Config::Action::kRecover),
        "Rebuild the tree of a damaged data directory from its newest snapshot, and exit", false},
-      {"backup", "DIR", BindOffline(&config, Config::Action::kBackup),
-       "Write a backup of a data directory that no server is using, with its log, to the standard "
-       "output, and exit",
+
+      // `pando snapshot` runs these, and its help describes them.
+      {"backup", "DIR", BindOffline(&config, Config::Action::kBackup), nullptr, false},
+      {"backup-tree", "DIR", BindOffline(&config, Config::Action::kBackupTree), nullptr, false},
+      {"backup-complete", "DIR", BindOffline(&config, Config::Action::kBackupComplete), nullptr,
        false},
-      {"backup-tree", "DIR", BindOffline(&config, Config::Action::kBackupTree),
-       "Like --backup, without the log: for a data directory whose log is damaged", false},
-      {"backup-complete", "DIR", BindOffline(&config, Config::Action::kBackupComplete),
-       "Like --backup, but fail if the directory may lack writes that its server has "
-       "acknowledged. `pando snapshot to-zookeeper` runs this",
-       false},
-      {"restore", "FILE", Bind(&config, SetRestore),
-       "Create --data-dir from a backup, for server --id of a new ensemble, and exit", false},
-      {"restore-above", "REVISION", Bind(&config.restore_above, SetRevision),
-       "With --restore: the last revision of the ensemble being replaced. Required if that "
-       "ensemble was itself restored from a later backup, or from the same one of ZooKeeper's data",
-       false},
+      {"restore", "FILE", Bind(&config, SetRestore), nullptr, false},
+      {"restore-above", "REVISION", Bind(&config.restore_above, SetRevision), nullptr, false},
   };
 }
 

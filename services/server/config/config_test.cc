@@ -467,6 +467,7 @@ TEST(Config, HelpAndVersionExitSuccessfully) {
   Config unused;
   for (const Flag& flag : AllFlags(unused)) {
     const std::string name = flag.name;
+    if (flag.help == nullptr) continue;
     EXPECT_THAT(std::get<Exit>(help).text, HasSubstr("--" + name));
     EXPECT_THAT(std::get<Exit>(help).text, HasSubstr(flag.binding.default_value));
   }

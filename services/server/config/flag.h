@@ -38,6 +38,7 @@ struct Flag {
   // tell paths and lists from other values. It is null if the flag takes no value.
   const char* type;
   Binding binding;
+  // If this is null, --help does not list the flag.
   const char* help;
   // If this is true, the flag can also be set by an environment variable or in the file of
   // --config.

@@ -128,19 +128,24 @@ absl::StatusOr<CommandLine> ParseCommandLine(std::span<const Flag> flags, int ar
   app.allow_extras();
   std::vector<CLI::Option*> options;
   for (const Flag& flag : flags) {
+    const std::string name = absl::StrCat("--", flag.name);
+    CLI::Option* option = nullptr;
     if (flag.type == nullptr) {
-      options.push_back(app.add_flag(absl::StrCat("--", flag.name))->description(flag.help));
-      options.back()->disable_flag_override();
-      continue;
+      option = app.add_flag(name)->disable_flag_override();
+    } else {
+      option = app.add_option(name)->type_name(flag.type)->take_last();
+      option->default_str(flag.binding.default_value);
     }
-    CLI::Option* option = app.add_option(absl::StrCat("--", flag.name))->description(flag.help);
-    option->type_name(flag.type)->take_last();
-    option->default_str(flag.binding.default_value);
+    if (flag.help != nullptr) option->description(flag.help);
     options.push_back(option);
   }
   try {
     app.parse(ReversedWords(argc, argv));
   } catch (const CLI::CallForHelp&) {
+    // CLI11 does not list an option without a group, but neither does it name it in errors.
+    for (CLI::Option* option : options) {
+      if (option->get_description().empty()) option->group("");
+    }
     return CommandLine{app.help(), {}};
   } catch (const CLI::CallForVersion& version) {
     return CommandLine{absl::StrCat(version.what(), "\n"), {}};
