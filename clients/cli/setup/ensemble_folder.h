@@ -8,7 +8,7 @@
 //                        this folder from a copy that has missed a step
 //   admin.profile        the administrator's profile, which has the only copy of the password here
 //   rclone.conf          optional: the remotes for backups, of which each host gets a copy
-//   monitoring.profile   a certificate without any rights, for the HTTP port
+//   monitoring.profile   a certificate with only everyone's rights, for the HTTP port
 //   apps/NAME.profile    the profile of each application
 //   hosts/HOST/          a host folder for each server
 //
