@@ -6,6 +6,7 @@
 #include <iterator>
 
 #include "base/check.h"
+#include "transport/cork.h"
 
 namespace pando::api {
 namespace {
@@ -227,6 +228,7 @@ void EventLoop::RunCompleted() {
 }
 
 bool EventLoop::WriteOutput() {
+  const transport::Cork cork;
   const Clock::time_point start = Clock::now();
   Clock::time_point now = start;
   do {
