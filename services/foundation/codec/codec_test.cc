@@ -20,6 +20,23 @@ TEST(Codec, SamplesRoundTrip) {
   EXPECT_FALSE(Formats()["command"].samples.empty());
 }
 
+TEST(Codec, ACommandKeepsNothingOfTheOneThatItOverwrites) {
+  std::vector<model::CommandBody> bodies = SampleBodies();
+  const model::Set full{.path = "/a/long/path/of/a/node", .data = "data", .expected_version = 3};
+  bodies.emplace_back(model::Transaction{.then_operations = {20, full}, .else_operations = {full}});
+  bodies.emplace_back(model::Transaction{.then_operations = {model::Set{.path = "/b"}}});
+  bodies.emplace_back(model::Transaction{.then_operations = {model::Create{.creates_min = 7}}});
+  bodies.emplace_back(model::Transaction{.then_operations = {model::Create{}, full}});
+  for (const model::CommandBody& earlier : bodies) {
+    for (const model::CommandBody& later : bodies) {
+      model::Command command = SampleCommand(earlier);
+      const std::string bytes = EncodeCommand(SampleCommand(later));
+      ASSERT_TRUE(DecodeCommand(bytes, &command));
+      EXPECT_EQ(EncodeCommand(command), bytes);
+    }
+  }
+}
+
 TEST(Codec, SetOrCreateHasItsLargeDataOnlyOnce) {
   const auto encoded_bytes = [](const std::string& set, const std::string& created) {
     const model::Command command{

@@ -195,10 +195,15 @@ class CommandDecoder {
       value = ReadEnum(&r_, kRange.first, kRange.second);
     } else if constexpr (requires { value.size(); }) {
       const size_t count = r_.Count();
-      value.clear();
       // Only few are reserved: an item of a few bytes in the encoding takes hundreds in memory.
-      value.reserve(std::min<size_t>(count, 16));
-      for (size_t i = 0; i < count && r_.ok(); ++i) One(value.emplace_back());
+      const size_t few = std::min<size_t>(count, 16);
+      // As many operations stay, so that Alternative can use their memory again.
+      constexpr bool kKeepsItems = std::is_same_v<T, std::vector<model::Operation>>;
+      value.resize(kKeepsItems ? std::min(few, value.size()) : 0);
+      value.reserve(few);
+      for (size_t i = 0; i < count && r_.ok(); ++i) {
+        One(i < value.size() ? value[i] : value.emplace_back());
+      }
     } else {
       Fields(*this, value);
     }
@@ -208,8 +213,11 @@ class CommandDecoder {
   void Alternative(size_t index, std::variant<Ts...>& out) {
     if constexpr (I < sizeof...(Ts)) {
       if (index != I) return Alternative<I + 1>(index, out);
-      // A Set is overwritten in full, so it can keep the memory of the one before.
-      if (out.index() != I || !std::holds_alternative<model::Set>(out)) out.template emplace<I>();
+      // These two are overwritten in full, so they can keep the memory of the one before.
+      using T = std::variant_alternative_t<I, std::variant<Ts...>>;
+      constexpr bool kIsReused =
+          std::is_same_v<T, model::Set> || std::is_same_v<T, model::Transaction>;
+      if (out.index() != I || !kIsReused) out.template emplace<I>();
       One(std::get<I>(out));
     } else {
       r_.Fail();

@@ -280,6 +280,8 @@ void Translator::operator()(jute::Multi& in) {
   pending_->parts = std::make_unique<PendingRequest::Parts>();
   PendingRequest::Parts& parts = *pending_->parts;
   model::Transaction transaction;
+  parts.types.reserve(in.parts.size());
+  transaction.then_operations.reserve(in.parts.size());
   for (jute::Multi::Part& part : in.parts) {
     if (auto* create = std::get_if<jute::Create>(&part)) SetOpcodeFromFlags(create);
     parts.types.push_back(std::visit(
