@@ -13,6 +13,7 @@ option(PANDO_TESTS "Build the tests and benchmarks, which need GoogleTest, Pytho
 option(PANDO_FUZZ "Build the libFuzzer targets under tests/fuzz (clang only)" OFF)
 option(PANDO_PRECOMPILE "Precompile the headers of libraries, see cmake/precompiled" OFF)
 set(PANDO_SANITIZE "" CACHE STRING "Argument of -fsanitize=, empty for none")
+set(PANDO_GRPC_PREFIX "" CACHE PATH "Folder with another gRPC, Protobuf and abseil than the system's")
 
 list(APPEND CMAKE_MODULE_PATH ${CMAKE_SOURCE_DIR}/cmake)
 include(PandoToolchain)

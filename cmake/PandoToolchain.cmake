@@ -13,6 +13,18 @@ if(PANDO_CCACHE)
     env CCACHE_DEPEND=1 CCACHE_SLOPPINESS=pch_defines,time_macros ${PANDO_CCACHE})
 endif()
 
+if(PANDO_GRPC_PREFIX)
+  file(GLOB grpc_config ${PANDO_GRPC_PREFIX}/lib*/cmake/grpc/gRPCConfig.cmake)
+  if(NOT grpc_config)
+    message(FATAL_ERROR "There is no gRPC below PANDO_GRPC_PREFIX, which is ${PANDO_GRPC_PREFIX}")
+  endif()
+  list(PREPEND CMAKE_PREFIX_PATH ${PANDO_GRPC_PREFIX})
+  # The precompiled headers link no library, and would otherwise find the system's abseil.
+  include_directories(SYSTEM ${PANDO_GRPC_PREFIX}/include)
+  # A gRPC from a newer compiler comes with its libstdc++.
+  link_directories(${PANDO_GRPC_PREFIX}/lib)
+endif()
+
 # The functions of Asio that are no templates are compiled once, in services/network/net/asio.cc.
 add_compile_definitions(ASIO_SEPARATE_COMPILATION)
 
@@ -51,7 +63,8 @@ target_compile_options(pando_warnings INTERFACE
   $<$<CXX_COMPILER_ID:Clang>:-Wthread-safety>
   # GCC 12 reports members of std::variant alternatives as maybe uninitialized after inlining.
   $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
-# A warning is an error only where CI would have seen it: not with another compiler.
-if(NOT "${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}" MATCHES "^(GNU 12|Clang 14)\\.")
+# A warning is an error only where CI would have seen it: not with another compiler or gRPC.
+if(PANDO_GRPC_PREFIX OR
+   NOT "${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}" MATCHES "^(GNU 12|Clang 14)\\.")
   target_compile_options(pando_warnings INTERFACE -Wno-error)
 endif()

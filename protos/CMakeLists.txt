@@ -40,12 +40,15 @@ foreach(target pando_protos pando_other_protos)
   add_dependencies(${target} pando_generate_protos)
   target_include_directories(${target} SYSTEM PUBLIC ${generated_dir})
   target_link_libraries(${target} PUBLIC gRPC::grpc++ protobuf::libprotobuf)
-  # Every file of messages defines the same two static names, which must differ within one unit.
+  # Every file of messages defines the same static names, which must differ within one unit. Only
+  # newer versions of protoc use the last two.
   set_target_properties(${target} PROPERTIES UNITY_BUILD_BATCH_SIZE 0 UNITY_BUILD_UNIQUE_ID PANDO_FILE
     UNITY_BUILD_CODE_BEFORE_INCLUDE [[
 #include <google/protobuf/generated_message_reflection.h>
 #define PANDO_PASTE(name, file) name##file
 #define PANDO_UNIQUE(name, file) PANDO_PASTE(name, file)
 #define schemas PANDO_UNIQUE(schemas, PANDO_FILE)
-#define file_default_instances PANDO_UNIQUE(file_default_instances, PANDO_FILE)]])
+#define file_default_instances PANDO_UNIQUE(file_default_instances, PANDO_FILE)
+#define file_message_globals PANDO_UNIQUE(file_message_globals, PANDO_FILE)
+#define _static_init2_ PANDO_UNIQUE(_static_init2_, PANDO_FILE)]])
 endforeach()

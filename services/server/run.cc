@@ -20,6 +20,7 @@
 #include "process/signals.h"
 #include "process/version.h"
 #include "server/server.h"
+#include "transport/polling.h"
 
 namespace pando::server {
 namespace {
@@ -81,6 +82,7 @@ int CheckOrRehearse(const Config& config) {
 
 int Main(int argc, char* const* argv) {
   UseBundledPlugins();
+  transport::PollOnCompletionQueue();
   BlockReloadSignal();
   Restart restart(argv);
   // Deadlock detection is turned off. In Debian's build of abseil, every lock that gRPC takes would

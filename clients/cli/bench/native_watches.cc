@@ -41,7 +41,7 @@ absl::Status NativeWatches::OnMessage(std::string_view message) {
   // All connections parse into this memory, which therefore stays in the processor's cache.
   alignas(std::max_align_t) char block[64 * 1'024];
   google::protobuf::Arena arena(block, sizeof block);
-  auto& response = *google::protobuf::Arena::CreateMessage<v1::WatchManyResponse>(&arena);
+  auto& response = *v1::WatchManyResponse::default_instance().New(&arena);
   if (!response.ParseFromArray(message.data(), static_cast<int>(message.size()))) {
     return malformed();
   }

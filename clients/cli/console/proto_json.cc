@@ -173,7 +173,7 @@ absl::Status ReadValue(const InputJson& json, const Field* field, bool base64, M
 absl::Status UnknownField(const std::string& key, const google::protobuf::Descriptor& type) {
   std::vector<std::string> names;
   for (int i = 0; i < type.field_count(); ++i) {
-    if (type.field(i)->name() != "header") names.push_back(type.field(i)->name());
+    if (type.field(i)->name() != "header") names.emplace_back(type.field(i)->name());
   }
   return absl::InvalidArgumentError(absl::StrCat("there is no field ", base::Quoted(key),
                                                  "; there are: ", absl::StrJoin(names, ", ")));
@@ -219,7 +219,7 @@ Json ToJson(const Message& message) {
     } else if (field->message_type() == v1::ResponseHeader::descriptor()) {
       object["revision"] = ToJson(get.GetMessage(message, field))["revision"];
     } else if (field->type() == Field::TYPE_BYTES) {
-      PutBytes(field->name(), get.GetString(message, field), &object);
+      PutBytes(std::string(field->name()), get.GetString(message, field), &object);
     } else {
       object[field->name()] = ValueJson(message, field, -1);
     }

@@ -61,9 +61,9 @@ void AppendEscaped(std::string_view code_point, std::string* out) {
 
 std::string EnumText(const google::protobuf::EnumDescriptor& type, int value) {
   const google::protobuf::EnumValueDescriptor* const known = type.FindValueByNumber(value);
+  if (known == nullptr) return absl::StrCat(value);
   // Each enum starts with PREFIX_UNSPECIFIED.
-  return known == nullptr ? absl::StrCat(value)
-                          : known->name().substr(type.value(0)->name().rfind('_') + 1);
+  return std::string(known->name().substr(type.value(0)->name().rfind('_') + 1));
 }
 
 bool IsText(std::string_view bytes) {

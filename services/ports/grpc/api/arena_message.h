@@ -21,7 +21,8 @@ class ArenaMessage {
  private:
   alignas(std::max_align_t) char block_[4'096];
   google::protobuf::Arena arena_;
-  Message* const message_ = google::protobuf::Arena::CreateMessage<Message>(&arena_);
+  // Arena has no function for this that works in both old and new versions of Protobuf.
+  Message* const message_ = Message::default_instance().New(&arena_);
 };
 
 }  // namespace pando::api

@@ -130,7 +130,9 @@ absl::StatusOr<std::unique_ptr<Server>> Server::Start(Options options, io::Inbox
   builder.AddChannelArgument(GRPC_ARG_ENABLE_PER_MESSAGE_DECOMPRESSION, 0);
   // What would cost every call time. CallContext keeps the deadlines.
   builder.AddChannelArgument(GRPC_ARG_ENABLE_PER_MESSAGE_COMPRESSION, 0);
+#ifdef GRPC_ARG_ENABLE_DEADLINE_CHECKS  // Newer versions of gRPC have no such filter.
   builder.AddChannelArgument(GRPC_ARG_ENABLE_DEADLINE_CHECKS, 0);
+#endif
   builder.AddChannelArgument(GRPC_ARG_ENABLE_CHANNELZ, 0);
   builder.RegisterAsyncGenericService(&parts->all_methods);
   parts->queue = builder.AddCompletionQueue();

@@ -12,6 +12,7 @@
 #include <string_view>
 #include <thread>
 
+#include "transport/polling.h"
 #include "transport/read_quantum.h"
 
 namespace pando::transport {
@@ -19,6 +20,8 @@ namespace {
 
 class GrpcLibrary : public testing::Test {
  protected:
+  static void SetUpTestSuite() { PollOnCompletionQueue(); }
+
   GrpcLibrary() {
     grpc::ServerBuilder builder;
     acceptor_->AddTo(&builder);
