@@ -11,11 +11,12 @@ import datetime
 import sys
 
 from . import (catchup, clients, compare, failover, floor, growth, isolation, large_tree,
-               large_values, latency, long_requests, page, results, server, systems, watchers)
+               large_values, latency, long_requests, page, results, server, systems, unary,
+               watchers)
 
 SUITES = {"compare": compare, "clients": clients,
           "growth": growth, "large-tree": large_tree, "large-values": large_values,
-          "server": server,
+          "server": server, "unary": unary,
           "failover": failover, "catchup": catchup, "long-requests": long_requests,
           "latency": latency, "floor": floor, "watchers": watchers, "isolation": isolation}
 
