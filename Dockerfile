@@ -7,20 +7,33 @@
 #   docker build -t pando:$(cat VERSION)-zookeeper --target zookeeper .
 #   docker build -t pando:$(cat VERSION)-bitnami --target bitnami .
 #
-# To use binaries that were built on the same version of Debian instead of compiling them:
-#   install -s -D -t build/image build/release/bin/pandod build/release/bin/pando
+# The arguments GRPC and OPTIMIZE are those of scripts/build-shipped. To use programs that were built on the same version of
+# Debian instead of compiling them:
+#   scripts/build-shipped && cp -aT build/shipped build/image
 #   docker build -t pando:$(cat VERSION) --build-arg BINARIES=prebuilt .
 ARG BASE=docker.io/library/debian:12-slim
+ARG MICROMAMBA=docker.io/mambaorg/micromamba:2
 ARG BINARIES=compiled
+ARG GRPC=system
 
-FROM ${BASE} AS compiled
+FROM ${MICROMAMBA} AS micromamba
+
+FROM ${BASE} AS builder-system
+
+FROM ${BASE} AS builder-pinned
+COPY --from=micromamba /bin/micromamba /usr/local/bin/
+
+FROM builder-${GRPC} AS compiled
+ARG GRPC
+ARG OPTIMIZE
 WORKDIR /src
 COPY . .
-RUN scripts/install-deps programs && scripts/build release pandod pando && \
-  install -s -D -t /out build/release/bin/pandod build/release/bin/pando
+RUN scripts/build-shipped && mv build/shipped /out
 
 FROM ${BASE} AS prebuilt
 COPY build/image/ /out/
+# The folder may also have just the two programs of the preset `release`.
+RUN if [ -e /out/pandod ]; then mkdir -p /out/bin && mv /out/pandod /out/pando /out/bin/; fi
 
 FROM ${BINARIES} AS binaries
 
@@ -32,21 +45,26 @@ LABEL org.opencontainers.image.title="Pando" \
       org.opencontainers.image.licenses="Apache-2.0" \
       org.opencontainers.image.version="${VERSION}" \
       org.opencontainers.image.revision="${REVISION}"
-# The packages of gRPC bring variants of its libraries, and the compiler of protobuf, which the programs do not load.
+COPY --from=binaries /out/ /usr/
+COPY scripts/sbom /usr/lib/pando/
+# Programs without a gRPC of their own get Debian's. Its packages bring variants of its libraries, and the compiler of
+# protobuf, which the programs do not load.
 RUN apt-get update -q && \
   apt-get install -y -q --no-install-recommends \
-    libgrpc++1.51 libjemalloc2 libleveldb1d libnghttp2-14 libprometheus-cpp-core1.0 libprotobuf32 libssl3 \
+    $(ls /usr/lib/pando | grep -q libgrpc || echo libgrpc++1.51 libprotobuf32) \
+    libjemalloc2 libleveldb1d libnghttp2-14 libprometheus-cpp-core1.0 libssl3 \
     libkrb5-3 libsasl2-2 libsasl2-modules libsasl2-modules-gssapi-mit libsnappy1v5 libxxhash0 zlib1g && \
   rm -rf /var/lib/apt/lists/* /var/cache/apt/* /var/cache/debconf/*-old /var/log/*.log /var/log/apt \
     /usr/lib/*/libgrpc*_unsecure.so.* /usr/lib/*/libprotoc.so.* /usr/lib/*/libgrpc_plugin_support.so.* && \
-  install -d -o 65532 -g 0 -m 0770 /var/lib/pando
-COPY --from=binaries /out/ /usr/bin/
+  install -d -o 65532 -g 0 -m 0770 /var/lib/pando && \
+  dpkg-query -W -f '${Package}\n' | /usr/lib/pando/sbom /usr
 
 FROM programs AS stand-in
 # Probes send four-letter words with nc or openssl, get /commands with curl or wget, or look for the process with pgrep.
 RUN apt-get update -q && apt-get install -y -q --no-install-recommends curl netcat-openbsd openssl procps wget && \
   rm -rf /var/lib/apt/lists/* /var/cache/apt/* && \
-  useradd --uid 1000 --user-group --no-create-home zookeeper
+  useradd --uid 1000 --user-group --no-create-home zookeeper && \
+  dpkg-query -W -f '${Package}\n' | /usr/lib/pando/sbom /usr
 COPY deploy/image/ /usr/lib/pando/
 RUN ln -s /usr/lib/pando/zkServer.sh /usr/lib/pando/zkCli.sh /usr/bin/
 EXPOSE 2181 2888 3888 8080

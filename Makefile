@@ -11,7 +11,7 @@
 #   make bench     the benchmarks of Pando alone (ARGS=… go to scripts/bench)
 #   make compare   Pando beside ZooKeeper and etcd, into docs/benchmarks.md; over an hour
 SUITES := check sanitize sim fuzz cluster upgrade-test examples-test test-clients client-packages-test compat convert-test \
-  kerberos-test apps mashup-test console-test doctor-test alerts-test backup-test package-test image-test kubernetes-test
+  kerberos-test apps mashup-test console-test doctor-test alerts-test backup-test grpc-test package-test image-test kubernetes-test
 .PHONY: run test test-all deploy-test package bench compare programs release clients mashup format lint docs clean \
   $(SUITES)
 
@@ -59,6 +59,11 @@ kubernetes-test: release
 image-test: release
 	@scripts/image-test
 
+grpc-test:
+	@scripts/install-deps tests
+	@scripts/grpc-test
+	@GRPC=pinned OPTIMIZE=no $(MAKE) --no-print-directory package-test image-test
+
 package:
 	@scripts/install-deps tests
 	@scripts/build release manual
@@ -91,9 +96,11 @@ bench: release
 
 compare: release
 	@scripts/install-deps java
-	@scripts/optimize
+	@scripts/build-shipped
 	@for suite in compare clients watchers growth large-tree large-values; do \
-	  PANDO_BIN=$(CURDIR)/build/optimized/bin scripts/bench $$suite --save || exit; done
+	  PANDO_BIN=$(CURDIR)/build/shipped/bin scripts/bench $$suite --save || exit; done
+	@scripts/build release bare_grpc
+	@scripts/bench unary --save
 
 check:
 	@.ci/run

@@ -24,12 +24,11 @@ add_custom_command(OUTPUT ${completion} ${zsh_completion}
 add_custom_target(manual ALL DEPENDS ${completion})
 
 install(TARGETS pandod pando RUNTIME)
-# scripts/package names the server of scripts/optimize, which replaces the one of this build.
-install(CODE "set(strip \"${CMAKE_STRIP}\")\nset(server \"${CMAKE_INSTALL_BINDIR}/pandod\")")
+# scripts/package names the folder of scripts/build-shipped, whose programs replace those of this build.
 install(CODE [[
-  if(DEFINED ENV{PANDO_PACKAGED_SERVER})
-    execute_process(COMMAND "${strip}" -o "$ENV{DESTDIR}${CMAKE_INSTALL_PREFIX}/${server}"
-      "$ENV{PANDO_PACKAGED_SERVER}" COMMAND_ERROR_IS_FATAL ANY)
+  if(DEFINED ENV{PANDO_SHIPPED})
+    execute_process(COMMAND cp -a "$ENV{PANDO_SHIPPED}/." "$ENV{DESTDIR}${CMAKE_INSTALL_PREFIX}"
+      COMMAND_ERROR_IS_FATAL ANY)
   endif()
 ]])
 install(DIRECTORY ${PANDO_MANUAL}/man/ DESTINATION ${CMAKE_INSTALL_MANDIR})

@@ -1,0 +1,21 @@
+"""sbom_check.py FOLDER [PACKAGE…]: checks the list of libraries of an artifact that is laid out
+like /usr. The list must have the PACKAGEs, each package whose licence is there, and the version of
+gRPC that the artifact really has."""
+
+import json
+import pathlib
+import sys
+
+folder = pathlib.Path(sys.argv[1])
+sbom = json.loads((folder / "share/doc/pando/sbom.cdx.json").read_text())
+assert sbom["bomFormat"] == "CycloneDX", sbom
+versions = {one["name"]: one["version"] for one in sbom["components"]}
+assert len(versions) == len(sbom["components"]), "a package is listed twice"
+
+licensed = {file.name for file in folder.glob("share/doc/pando/libraries/*")}
+missing = {"libasio-dev", *sys.argv[2:], *licensed} - set(versions)
+assert not missing, f"the list lacks {missing}"
+
+present = {file.name.split(".")[3] for file in folder.glob("lib/*/libgrpc++.so.1.*")}
+listed = {version.split(".")[1] for name, version in versions.items() if name.startswith("libgrpc")}
+assert present == listed, f"the minor version of gRPC is {present}, but the list has {listed}"
