@@ -3,6 +3,7 @@
 import unittest
 
 import harness
+from harness import proxies
 
 
 class Shrink(harness.TestCase):
@@ -20,11 +21,26 @@ class Shrink(harness.TestCase):
             self.assertIn(cause, refused.stderr)
 
         first.start()
-        # A server that is slow to answer counts as down.
+        # The leader takes a moment to find the server healthy again.
         harness.wait_until(lambda: first.pando("member", "shrink", 1, check=False).returncode == 0,
                            60, "the removal of servers 2 and 3")
         left = first.pando("member", "ls", "-o", "raw", "--linearizable").stdout.splitlines()
         self.assertEqual([row.split("\t")[:2] for row in left], [["1", "VOTER"]])
+
+    def test_waits_for_a_healthy_server_that_is_slow_to_answer(self):
+        ensemble = harness.Ensemble(self.folder)
+        self.addCleanup(ensemble.close)
+        ports = ensemble.servers[1].ports
+        slow = proxies.Front(ports[0], connect_delay_s=1.5)
+        self.addCleanup(slow.close)
+        ensemble.servers[1] = ensemble.make(1, ensemble.initial,
+                                            f"--advertise-client={slow.endpoint}", ports=ports)
+        second = ensemble.start().servers[2]
+        harness.wait_until(
+            lambda: second.pando("status", check=False).stdout.count("healthy") == 3,
+            60, "three healthy servers")
+        second.pando("member", "check-restart", 3)
+        second.pando("member", "shrink", 2)
 
 
 if __name__ == "__main__":

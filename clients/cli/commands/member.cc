@@ -176,9 +176,28 @@ absl::Status MemberRm(const Globals& globals, int64_t id) {
   return ListMembers(&connection, globals);
 }
 
+// A member that is silent for a second may only be busy. If the leader finds such a member healthy,
+// this asks all of them again, and gives them the whole --timeout.
+absl::StatusOr<EnsembleStatus> FetchStatusForDecision(Connection* connection) {
+  absl::StatusOr<EnsembleStatus> status = FetchEnsembleStatus(connection);
+  if (!status.ok()) return status;
+  const auto may_be_busy = [&status](const v1::MemberStatus& member) {
+    return member.health() == v1::MEMBER_HEALTH_HEALTHY && !status->answered.contains(member.id());
+  };
+  const auto& members = status->view.members();
+  if (std::none_of(members.begin(), members.end(), may_be_busy)) return status;
+  const auto ask = [timeout = connection->options().timeout](ConnectionOptions options,
+                                                             v1::StatusResponse* response) {
+    options.timeout = timeout;
+    Connection to_member(std::move(options));
+    return AskStatus(&to_member, response);
+  };
+  return FetchEnsembleStatus(connection, ask);
+}
+
 absl::Status MemberShrink(const Globals& globals, ServerRange staying) {
   Connection connection = globals.Connect();
-  const absl::StatusOr<EnsembleStatus> status = FetchEnsembleStatus(&connection);
+  const absl::StatusOr<EnsembleStatus> status = FetchStatusForDecision(&connection);
   if (!status.ok()) return status.status();
   const absl::StatusOr<std::vector<int64_t>> surplus = PlanShrink(*status, staying);
   if (!surplus.ok()) return surplus.status();
@@ -191,7 +210,7 @@ absl::Status MemberShrink(const Globals& globals, ServerRange staying) {
 
 absl::Status MemberCheckRestart(const Globals& globals, ServerRange restarted) {
   Connection connection = globals.Connect();
-  const absl::StatusOr<EnsembleStatus> status = FetchEnsembleStatus(&connection);
+  const absl::StatusOr<EnsembleStatus> status = FetchStatusForDecision(&connection);
   if (!status.ok()) return status.status();
   const auto listed = FetchMembers(&connection);
   if (!listed.ok()) return listed.status();
