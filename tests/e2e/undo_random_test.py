@@ -9,6 +9,7 @@ SEEDS is a list such as "1,2,3", and STEPS is the number of mistakes for each se
 """
 
 import base64
+import concurrent.futures
 import contextlib
 import hashlib
 import json
@@ -152,13 +153,13 @@ class Mistakes(SubtreeCase):
                 if stop.wait(0.01):
                     return
 
-        thread = threading.Thread(target=write)
-        thread.start()
-        try:
-            yield
-        finally:
-            stop.set()
-            thread.join()
+        with concurrent.futures.ThreadPoolExecutor() as threads:
+            writer = threads.submit(write)
+            try:
+                yield
+            finally:
+                stop.set()
+            writer.result()
 
     def run_command(self, words, kill_after_s):
         """Returns the exit status and stderr. A kill follows the line about taking it back."""

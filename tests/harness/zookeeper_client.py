@@ -26,8 +26,8 @@ def text(value):
 
 
 def take_text(data):
-    """Returns the text at the front, and the rest."""
-    size = struct.unpack(">i", data[:4])[0]
+    """Returns the text at the front, which is empty for null, and the rest."""
+    size = max(struct.unpack(">i", data[:4])[0], 0)
     return data[4:4 + size], data[4 + size:]
 
 
