@@ -38,6 +38,20 @@ class LastDeletion(UndoCase):
         self.assertEqual(self.out("create", "-s", f"{top}/app/n-")[-3:-1], "06")
         self.assertEqual(self.undo()["created"], 0)
 
+    def test_children_come_back_to_a_parent_that_allows_only_deleting_them(self):
+        self.create("/p", "/p/a", "/p/b", "/untouched")
+        self.run_all("acl set @/p world:anyone:dra", "acl set @/untouched world:anyone:dra")
+        before = self.contents()
+        for option in ("--deleted-after={0}", "--to={0}", "--changes={1}.."):
+            with self.subTest(option):
+                revision = int(self.revision())
+                self.run_all("rm @/p/a")
+                self.undo(option.format(revision, revision + 1))
+                self.assertEqual(self.contents(), before)
+        self.assertEqual(self.nodes(self.top)["/untouched"]["acl_version"], 1)
+        self.run_all("acl set @/p world:anyone:dr", "rm @/p/b")
+        self.fails(REFUSED, "you lack CREATE", "undo", self.top, "--yes")
+
     def test_a_pause_ends_it_unless_the_parent_follows(self):
         self.create("/old", "/slow", "/slow/a")
         self.run_all("rm @/old")

@@ -43,6 +43,13 @@ bool ChangesAcl(const subtree::Node& wanted, const subtree::Node& target,
          acl::Allows(target.acl, model::kAdmin, caller.identities());
 }
 
+uint32_t PermissionsFor(const ChildWrites& children) {
+  uint32_t needed = 0;
+  if (children.created > 0) needed |= model::kCreate;
+  if (children.any_deleted) needed |= model::kDelete;
+  return needed;
+}
+
 // Each child that is created raises the number by one.
 int64_t SequenceBeforeChildren(const subtree::Node& wanted, const ChildWrites& children) {
   return std::max<int64_t>(wanted.next_sequence - children.created, 0);
@@ -74,10 +81,8 @@ NodePlan FillWrites(Write write, subtree::Node wanted, bool acl_last) {
 // before the old data is gone.
 bool OrderAcl(const model::Acl& before, const model::Acl& after, const ChildWrites& children,
               const TargetCaller& caller, Write* write) {
-  uint32_t needed = model::kAdmin;
+  uint32_t needed = model::kAdmin | PermissionsFor(children);
   if (write->sets_data) needed |= model::kWrite;
-  if (children.created > 0) needed |= model::kCreate;
-  if (children.any_deleted) needed |= model::kDelete;
   const uint32_t granted = caller.Granted(before);
   write->acl_first =
       write->sets_data && (HasOtherReaders(before, after) || !HasAll(granted, model::kWrite));
@@ -198,7 +203,9 @@ NodePlan PlanUpdate(subtree::Node wanted, const subtree::Node& target, const Chi
     obstacle = stat_differs ? "you lack ADMIN permission to set its versions and times"
                             : "you lack ADMIN permission to raise its next sequence number";
   }
-  const bool acl_last = changes_acl && OrderAcl(target.acl, wanted.acl, children, caller, &write);
+  const bool children_need_acl = !HasAll(caller.Granted(target.acl), PermissionsFor(children));
+  const bool acl_last = (changes_acl || children_need_acl) &&
+                        OrderAcl(target.acl, wanted.acl, children, caller, &write);
   NodePlan plan = FillWrites(std::move(write), std::move(wanted), acl_last);
   plan.obstacle = std::move(obstacle);
   return plan;

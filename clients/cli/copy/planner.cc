@@ -125,8 +125,13 @@ class Planner {
     visit.removal_key = parent().removal_key;
     visit.replaces = parent().replaces || MustReplace(source, target);
     if (target != nullptr) OpenTarget(std::move(*target), /*is_extra=*/source == nullptr, &visit);
-    if (plan_.options.only_missing && source != nullptr && target != nullptr)
-      source = KeepTarget(source, &visit);
+    if (plan_.options.only_missing && target != nullptr) {
+      if (source != nullptr) {
+        source = KeepTarget(source, &visit);
+      } else if (NeedsTemporaryAcl(*visit.target)) {
+        KeepAsItIs(&visit);
+      }
+    }
     if (source != nullptr && visit.obstacle.empty())
       visit.obstacle = OpenSource(std::move(*source), &visit);
     open_.push_back(std::move(visit));
@@ -143,9 +148,24 @@ class Planner {
           (source == nullptr || target.unreadable || source->data != target.data ||
            subtree::AclsDiffer(source->acl, target.acl) || subtree::KindsDiffer(*source, target));
       if (visit->is_kept) ++plan_.counts.kept;
-      ++plan_.counts.unchanged;
     }
     OpenTarget(std::move(target), /*is_extra=*/false, visit);
+    if (visit->obstacle.empty()) KeepAsItIs(visit);
+  }
+
+  // Returns true if an undo can create children of `target` only by giving it a temporary ACL, as
+  // it does for the nodes that it creates. A deletion that was interrupted leaves such parents.
+  bool NeedsTemporaryAcl(const Node& target) const {
+    return plan_.purpose == CopyPurpose::kUndo && !target.unreadable &&
+           (caller_.Granted(target.acl) & model::kCreate) == 0 &&
+           acl::Allows(target.acl, model::kAdmin, caller_.identities());
+  }
+
+  // Plans a node of the target that is to stay as it is. One that may need a temporary ACL is
+  // planned as an update to itself, which writes nothing unless children come back.
+  void KeepAsItIs(Visit* visit) {
+    const Node& target = *visit->target;
+    if (!NeedsTemporaryAcl(target) || !OpenSource(target, visit).empty()) ++plan_.counts.unchanged;
   }
 
   // Returns what is wanted of a node that exists again: only that it does not repeat the sequence
@@ -162,7 +182,7 @@ class Planner {
     if (visit->is_kept) ++plan_.counts.kept;
     const int64_t next_sequence = source->next_sequence;
     if (target.unreadable || target.is_ephemeral() || next_sequence <= target.next_sequence) {
-      ++plan_.counts.unchanged;
+      KeepAsItIs(visit);
       return nullptr;
     }
     *source = target;
@@ -216,6 +236,8 @@ class Planner {
       if (target->unreadable) return "it exists in the target, and you may not read it";
       if (target->is_ephemeral()) return "it exists in the target as an ephemeral node";
       visit->permissions = PermissionsDuringUpdate(node, *target, caller_);
+      if (node.acl == target->acl && NeedsTemporaryAcl(*target))
+        visit->permissions |= model::kCreate;
     } else {
       if (!visit->path.empty() && (open_.empty() || !subtree::IsChild(visit->path, parent().path)))
         return kNoParent;
