@@ -29,10 +29,6 @@ function(use_headers TARGET LIBRARIES LEVEL IS_TEST)
     add_library(${name} OBJECT EXCLUDE_FROM_ALL ${CMAKE_CURRENT_BINARY_DIR}/${name}.cc)
     target_compile_options(${name} PRIVATE ${LEVEL} ${${LIBRARIES}_options})
     target_precompile_headers(${name} PRIVATE ${common} ${${LIBRARIES}})
-    if(LIBRARIES STREQUAL grpc)
-      target_compile_definitions(${name} PRIVATE
-        $<TARGET_PROPERTY:protobuf::libprotobuf,INTERFACE_COMPILE_DEFINITIONS>)
-    endif()
     if(IS_TEST)
       target_precompile_headers(${name} PRIVATE <gmock/gmock.h>)
       target_compile_definitions(${name} PRIVATE
