@@ -303,6 +303,12 @@ class ResizeAfterJoining(Script):
         (self.folder / "answer.health").unlink()
         self.assertEqual(self.changes("before", "voter"), (1, []))
 
+    def test_a_server_that_misses_one_health_check_does_not_stop_the_takeover(self):
+        (self.folder / "answer.health").unlink()
+        (self.bin / "sleep").write_text('#!/bin/sh\ntouch "$STATE/answer.health"')
+        code, changes = self.changes("before", "voter")
+        self.assertEqual((code, changes[:1]), (0, ["promote 4"]))
+
     def test_afterwards_an_upgrade_can_repair_such_a_server(self):
         (self.folder / "answer.health").unlink()
         self.list_members("VOTER")

@@ -81,9 +81,15 @@ list_not_serving() {
   done
 }
 
+# Returns 0 if all servers serve. Otherwise $missing says which do not.
+all_serve() {
+  missing=$(list_not_serving)
+  [ -z "$missing" ]
+}
+
 wait_until_joined() {
   deadline=$(($(date +%s) + JOIN_TIMEOUT_S))
-  while missing=$(list_not_serving) && [ -n "$missing" ]; do
+  until all_serve; do
     if [ "$(date +%s)" -ge "$deadline" ]; then
       echo "$missing"
       fail "not all servers have joined. Their logs say why. $JOIN_ADVICE"
@@ -101,8 +107,7 @@ take_over() {
   learners=$(echo "$members" |
     awk -F '\t' -v first="$first" -v last="$last" '$1 >= first && $1 <= last && $2 == "LEARNER" && $7 == "no" { print $1 }')
   if [ -z "$learners" ]; then return; fi
-  missing=$(list_not_serving)
-  if [ -n "$missing" ]; then
+  if ! retry all_serve; then
     echo "$missing"
     fail "the release takes over only if all $REPLICAS servers have joined and serve. Nothing was changed."
   fi
