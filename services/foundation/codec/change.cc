@@ -19,7 +19,6 @@ class AclNumbers {
  public:
   uint64_t Of(const AclPointer& acl) {
     CHECK(acl != nullptr);
-    if (!acls_.empty() && acl == acls_.front()) return 0;
     const auto [known, first] = by_address_.try_emplace(acl.get());
     if (!first) return known->second;
     const auto [place, added] = numbers_.try_emplace(*acl, acls_.size());

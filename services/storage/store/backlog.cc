@@ -3,24 +3,20 @@
 #include <algorithm>
 #include <utility>
 
-#include "absl/container/flat_hash_set.h"
+#include "absl/container/flat_hash_map.h"
 #include "base/check.h"
-#include "base/status.h"
 
 namespace pando::store {
 
 std::vector<model::RecordView> LastWrites(std::span<const WindowWrites* const> windows) {
-  // The newest writes come first. So each key keeps the first of its records that is seen, and
-  // these lie close together, where the comparisons find them in the processor's cache.
-  absl::flat_hash_set<absl::string_view> seen;
+  absl::flat_hash_map<std::string_view, size_t> index_of;
   std::vector<model::RecordView> last;
-  std::vector<model::RecordView> records;
-  for (auto window = windows.rbegin(); window != windows.rend(); ++window) {
-    for (auto write = (*window)->rbegin(); write != (*window)->rend(); ++write) {
-      write->delta.ForEach([&](const model::RecordView& record) { records.push_back(record); });
-      for (; !records.empty(); records.pop_back()) {
-        if (seen.insert(base::View(records.back().key)).second) last.push_back(records.back());
-      }
+  for (const WindowWrites* window : windows) {
+    for (const io::StoreWrite& write : *window) {
+      write.delta.ForEach([&](const model::RecordView& record) {
+        const auto [index, first] = index_of.try_emplace(record.key, last.size());
+        (first ? last.emplace_back() : last[index->second]) = record;
+      });
     }
   }
   // A large command writes long runs of sorted keys, on which quicksort chooses bad pivots.
