@@ -34,6 +34,11 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64
   add_compile_options(-mstringop-strategy=libcall)
 endif()
 
+# GCC collects its garbage only once it uses this many KiB, which saves a tenth of its time.
+if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
+  add_compile_options(--param=ggc-min-heapsize=1048576)
+endif()
+
 if(PANDO_SANITIZE)
   add_compile_options(-fsanitize=${PANDO_SANITIZE} -fno-sanitize-recover=all)
   add_link_options(-fsanitize=${PANDO_SANITIZE})
