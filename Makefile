@@ -147,6 +147,8 @@ sim:
 	@scripts/install-deps tests
 	@scripts/sim $(ARGS)
 	@test -n "$(SEED)" || { scripts/build release careless_operator && SLIPS=$${SLIPS:-3} $(RELEASE)/bin/careless_operator; }
+	@test -n "$(SEED)" || { scripts/build release sim_mutants pandod && $(RELEASE)/bin/sim_mutants && \
+	  tests/mutants/ship_test.sh $(RELEASE)/bin/sim_mutants $(RELEASE)/bin; }
 
 cluster: release
 	@scripts/install-deps cluster

@@ -1,5 +1,6 @@
 # Tests that the simulator finds intentional bugs (docs/simulation.md). Modules that use
 # model/mutant.h are compiled again with these bugs. All other modules are the normal ones.
+# This takes minutes and tests the simulator rather than the product, so only `make sim` runs it.
 if(PANDO_SANITIZE OR PANDO_FUZZ)
   return()  # one build is enough
 endif()
@@ -12,13 +13,7 @@ foreach(module IN LISTS mutated)
 endforeach()
 list(FILTER sources EXCLUDE REGEX "_(test|bench)\\.cc$")
 
-add_executable(sim_mutants main.cc ${sources})
+add_executable(sim_mutants EXCLUDE_FROM_ALL main.cc ${sources})
 set_target_properties(sim_mutants PROPERTIES UNITY_BUILD_BATCH_SIZE 0)
 target_compile_definitions(sim_mutants PRIVATE PANDO_MUTANTS)
 target_link_libraries(sim_mutants PRIVATE pando_sim pando_warnings)
-
-add_test(NAME mutants COMMAND sim_mutants)
-set_tests_properties(mutants PROPERTIES LABELS sim TIMEOUT 600)
-add_test(NAME mutants_do_not_ship
-  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/ship_test.sh
-    $<TARGET_FILE:sim_mutants> ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
