@@ -52,6 +52,10 @@ class RealInput(harness.TestCase):
         super().setUp()
         self.counted = collections.Counter()
         self.pandod = self.server(*LIMITS).start()
+        # The input is a copy, because the machine's files may change while the test runs. The copy
+        # lacks the files that this user may not read.
+        subprocess.run(["cp", "-R", *ROOTS, self.folder], stderr=subprocess.DEVNULL, check=False)
+        self.roots = [str(self.folder / os.path.basename(root)) for root in ROOTS]
 
     def count(self):
         """Returns the server's counters since its last start."""
@@ -161,11 +165,11 @@ class RealInput(harness.TestCase):
 
         # Kill the server during an import. The import and the watch must continue.
         reports, said = {}, {}
-        for root in ROOTS:
+        for root in self.roots:
             total = sum(1 + len(files) for _, _, files in os.walk(root))
             before = self.pandod.metrics()["pando_tree_nodes"]
             process, reports[root] = self.importing(root)
-            if root == ROOTS[-1]:
+            if root == self.roots[-1]:
                 harness.wait_until(lambda: paced(process) > before + total / 3, STEP_S,
                                    "a third of the import")
                 self.kill()
@@ -175,7 +179,7 @@ class RealInput(harness.TestCase):
                                "the end of the import")
             said[root] = self.end_of(process)
         skipped = {root: reported(report) for root, report in reports.items()}
-        for root in ROOTS:
+        for root in self.roots:
             self.assertEqual(said[root]["skipped"], len(skipped[root]))
             self.assert_rightly_skipped(root, skipped[root])
 
@@ -184,14 +188,14 @@ class RealInput(harness.TestCase):
             counted = self.counted + self.count()
             if all(counted[name] >= HAPPENS_AT_LEAST for name in COUNTED):
                 return True
-            self.end_of(self.importing(ROOTS[0])[0])
+            self.end_of(self.importing(self.roots[0])[0])
             return False
 
         harness.wait_until(often_enough, 120, f"{HAPPENS_AT_LEAST} of each of {COUNTED}")
         nodes = self.nodes()
-        above = {str(folder) for root in ROOTS for folder in pathlib.Path(root).parents} - {"/"}
+        above = {self.folder, *self.folder.parents} - {pathlib.Path("/")}
         self.assertEqual(sum(done["files"] + done["folders"] for done in said.values()) +
-                         len(above - set(ROOTS)), len(nodes))
+                         len(above), len(nodes))
         watch.wait_for(max(stat["modify_revision"] for stat in nodes.values()), STEP_S)
 
         # Kill the server again. A new watch continues where the last one ended.
