@@ -578,10 +578,17 @@ func TestWaitingForLocks(t *testing.T) {
 	own := must(lock(t.Context(), session, w.root+"/own", nil))(t)
 	const calls, waiting = 1100, 500
 	ctx, ended := within(t, 20*time.Second), make(chan error, calls)
-	for range calls {
+	// Each call is a reader with a place of its own. Calls with one claim would compete for one
+	// place, which takes the servers a number of writes that grows with the square of the calls.
+	for i := range int64(calls) {
 		go func() {
-			_, err := lock(ctx, session, w.root+"/held", nil)
-			ended <- err
+			ended <- session.Call(ctx, func(ctx context.Context, on grpc.ClientConnInterface,
+				header *pandov1.RequestHeader) error {
+				_, err := pandov1.NewLockServiceClient(on).Lock(ctx, &pandov1.LockRequest{
+					Header: header, Name: w.root + "/held", ClaimId: i + 1,
+					Mode: pandov1.LockMode_LOCK_MODE_SHARED})
+				return err
+			})
 		}()
 	}
 	for range calls - waiting {

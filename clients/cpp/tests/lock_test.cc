@@ -51,7 +51,10 @@ TEST_F(Locks, WaitingForLocks) {
   std::latch answered(kCalls);
   v1::LockRequest request;
   request.set_name(root_ + "/lock");
+  // Each call is a reader with a place of its own, so that the calls do not compete for one place.
+  request.set_mode(v1::LOCK_MODE_SHARED);
   for (int i = 0; i < kCalls; ++i) {
+    request.set_claim_id(i + 1);
     session->AsyncCall(&v1::LockService::Stub::PrepareAsyncLock, request,
                        Callback<v1::LockResponse>([&](absl::StatusOr<v1::LockResponse> response) {
                          if (ReasonOf(response.status()) == Reason::kOverloaded) ++refused;
