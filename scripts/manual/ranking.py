@@ -4,9 +4,10 @@ from typing import Any
 
 # Weights by the beginning of a page's path. Other pages have 1.
 WEIGHTS = {
-    ("faq", "errors"): 5,
-    ("migration", "upgrades", "configuration"): 2,
-    ("protos",): 0.3,
+    ("faq",): 1.5,
+    # These have long tables, in which nearly every word occurs.
+    ("cli-reference", "configuration", "metrics"): 0.5,
+    ("protos", "source/CHANGELOG", "source/CONTRIBUTING", "source/examples/"): 0.3,
     ("ARCHITECTURE", "simulation", "performance", "formats/", "decisions/", "source/tests/",
      "source/services/"): 0.05,
 }
