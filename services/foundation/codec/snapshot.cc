@@ -136,8 +136,10 @@ absl::Status SnapshotDecoder::TakePart() {
 
 absl::Status SnapshotDecoder::TakeHeader() {
   SnapshotHeader header;
-  if (!DecodeSnapshotHeader(part_, &header))
-    return Damage("not a Pando snapshot or backup, or its header is damaged");
+  if (!DecodeSnapshotHeader(part_, &header)) {
+    return Damage(
+        "not a Pando snapshot or backup, or its header is damaged or from a newer version");
+  }
   header_ = header;
   chain_ = base::Hash64(part_);
   next_ = Part::kBlockHeader;

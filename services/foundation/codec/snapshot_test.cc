@@ -83,7 +83,7 @@ TEST(Snapshot, DetectsDamage) {
     EXPECT_TRUE(absl::IsDataLoss(status)) << at << ": " << status;
   }
   EXPECT_EQ(Decode("PNDSNP02" + good.substr(8), 1000).status.message(),
-            "0: not a Pando snapshot or backup, or its header is damaged");
+            "0: not a Pando snapshot or backup, or its header is damaged or from a newer version");
 }
 
 TEST(Snapshot, RejectsTruncatedAndTrailingBytes) {
