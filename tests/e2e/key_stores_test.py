@@ -77,6 +77,26 @@ class KeyStores(harness.TestCase):
         server.process.send_signal(signal.SIGHUP)
         harness.wait_until(lambda: ports_open_to("second") == (False, False), 30, "the new list")
 
+    def test_an_expired_list_refuses_everyone_until_it_is_renewed(self):
+        made = certs.Certs(self.folder / "certs", "127.0.0.1", clients=("first", "second"))
+        lists = made.revoke("first")
+        server = self.server(*made.server_flags(), f"--tls-client-crl={lists}",
+                             "--http-tls=off").start()
+
+        def is_admitted():
+            flags = made.client_flags("second")
+            return server.pando(*flags, "--timeout=2s", "whoami", check=False).returncode == 0
+
+        harness.wait_until(is_admitted, 30, "a valid client")
+        made.as_authority("-gencrl", "-crl_lastupdate", "20200101000000Z",
+                          "-crl_nextupdate", "20200102000000Z", "-out", lists)
+        server.process.send_signal(signal.SIGHUP)
+        harness.wait_until(lambda: not is_admitted() and "CRL has expired" in server.log(), 30,
+                           "a refusal that names the expired list")
+        made.as_authority("-gencrl", "-crldays", 1, "-out", lists)
+        server.process.send_signal(signal.SIGHUP)
+        harness.wait_until(is_admitted, 30, "the renewed list")
+
 
 if __name__ == "__main__":
     unittest.main()
