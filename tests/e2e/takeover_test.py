@@ -31,6 +31,11 @@ def drop_last_writes(machine):
     log.write_bytes(data[:ends[-3]])
 
 
+def zookeepers_files(machine):
+    return {path: path.read_bytes() for path in machine.folder.glob("*/version-2/*")
+            if path.is_file()}
+
+
 class Case(from_zookeeper_test.Case):
     def site(self, *lines, version="3.9.5", name="site", **sizes):
         site = self.enterContext(replacement.Site(
@@ -140,6 +145,27 @@ class Ensembles(Case):
         self.assertNotIn("Mode", second.srvr())
         # Kubernetes may publish its host name to the others only once this probe has passed.
         second.wait(lambda: servers.four_letters(second.address, "ruok") == "imok", "ruok")
+
+    def test_giving_up_a_stuck_takeover_leaves_zookeepers_files_as_they_were(self):
+        first, second, third = self.site().machines
+        before = zookeepers_files(second)
+        first.configure(f"server.2=127.0.0.1:{second.ports[1]}:{harness.hold_port()}")
+        first.replace()
+        second.spawn()
+        second.wait(second.is_fenced, "the fence")
+        for machine in first, second:
+            machine.stop()
+            for fence in machine.folder.glob("*/version-2/log.7fffffffffffffff"):
+                fence.unlink()
+            shutil.rmtree(machine.data_dir, ignore_errors=True)
+        self.assertEqual(zookeepers_files(second), before)
+
+        # A later attempt takes what ZooKeeper has then, not what was converted the first time.
+        for machine in second, third:
+            drop_last_writes(machine)
+            machine.spawn()
+        with second.client() as client, self.assertRaises(AssertionError):
+            self.assert_has_the_tree(client)
 
     def test_a_new_voter_joins_and_the_way_back_needs_its_line(self):
         site = self.site(voters=4)

@@ -208,6 +208,15 @@ class WrongValues(unittest.TestCase):
         self.assertIn(f"the member at {self.old.hosts[2]}:2888 has its id", output)
         self.assertEqual(self.old.voters(), [1, 2, 3])
 
+        # The operator gives up, as docs/kubernetes.md describes.
+        cluster.close()
+        for learner in "4", "5":
+            self.assertIsNotNone(self.old.pando("--auth-file", "/var/lib/pando/pando/admin.auth",
+                                                "member", "rm", learner))
+        members = json.loads(self.old.pando("status", "-o", "json"))["members"]
+        self.assertEqual([member["id"] for member in members], [1, 2, 3])
+        self.assertIsNotNone(self.old.pando("create", "/afterwards"))
+
 
 if __name__ == "__main__":
     unittest.main()
