@@ -158,7 +158,8 @@ class RollingUpgrade(harness.TestCase):
         for server, stop in zip(self.ensemble.servers.values(),
                                 (terminate, harness.Server.kill, terminate), strict=True):
             stop(server)
-            if pandod == OLD_PANDOD:
+            # The check of an earlier release reports the change log that its server discards.
+            if pandod == OLD_PANDOD and KEEPS_HISTORY:
                 run_old("pandod", "--check", server.data_dir)
             server.pandod = pandod
             server.start(env=HOLDING if server.id == 1 else harness.clean_environment())
