@@ -116,6 +116,17 @@ class Moves(UndoCase):
         self.out("mv", self.top, self.new)
         self.assertEqual(self.nodes(self.new), before)
 
+    def test_its_own_temporary_acl_is_not_taken_for_another_clients_change(self):
+        self.create(*NAMES)
+        self.run_all("acl set @ world:anyone:dra")
+        status, said = self.move_during(
+            self.deletes, lambda front, move: self.run_all(f"set @{LAST} theirs"))
+        self.assertEqual(status, REFUSED, said)
+        self.assertIn("nothing was moved", said)
+        self.assertFalse(self.exists(self.new))
+        nodes = self.nodes(self.top)
+        self.assertEqual((sorted(nodes), nodes[""]["acl"]), (["", *NAMES], ["world:anyone:dra"]))
+
     def assert_copy_stays(self, *commands):
         """Runs the commands while the source is being deleted, and returns the move's error."""
         self.create(*NAMES)

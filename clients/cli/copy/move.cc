@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "base/status.h"
@@ -25,6 +26,8 @@ constexpr char kDeletedMeanwhile[] = "another client has deleted it meanwhile";
 struct TakenBack {
   CopyCounts counts;
   std::vector<std::string> kept;  // the paths of the first nodes that were left as they are
+  // The parents that have had a temporary ACL while their children came back.
+  std::set<std::string> with_temporary_acl;
 };
 
 // Makes the nodes in `written` what they are in `earlier`, unless another client has changed them
@@ -50,6 +53,8 @@ absl::StatusOr<TakenBack> TakeBackWrites(Connection* connection, subtree::Spool*
   PANDO_RETURN_IF_ERROR(ForEachStep(&back, [&taken](const CopyStep& step) {
     if (step.action == "keep" && taken.kept.size() < CopyPlan::kFailuresMax)
       taken.kept.push_back(step.path);
+    if (step.action == "update" && absl::c_linear_search(step.changes, "acl"))
+      taken.with_temporary_acl.insert(step.path);
   }));
   return taken;
 }
@@ -191,8 +196,9 @@ class Mover {
 
   // `rm -r` and `acl set -R` cannot reach the nodes that the move has deleted. So these must not
   // come back as they were if another client has deleted a node above them or has set its ACL.
-  // Fails with the first such node, and with what the user can do about it.
-  absl::Status CheckAncestorsOfDeleted() {
+  // Fails with the first such node, and with what the user can do about it. The move itself has set
+  // the ACL of each node in `with_temporary_acl` twice.
+  absl::Status CheckAncestorsOfDeleted(const std::set<std::string>& with_temporary_acl = {}) {
     if (deleted_.size() == 0) return absl::OkStatus();
     const std::string& top = plan_.source.top;
     std::set<std::string> ancestors;
@@ -219,7 +225,8 @@ class Mover {
                                                           ", and `pando rm -r ", copy,
                                                           "` deletes the copy of it"));
       }
-      if (!present->unreadable && present->acl_version == read->acl_version)
+      const int64_t own_changes = with_temporary_acl.contains(path) ? 2 : 0;
+      if (!present->unreadable && present->acl_version == read->acl_version + own_changes)
         return absl::OkStatus();
       return absl::FailedPreconditionError(absl::StrCat("another client has set the ACL of ", path,
                                                         ", and `pando acl set -R ", copy,
@@ -245,7 +252,7 @@ class Mover {
                        back->counts.kept > back->kept.size() ? " and more" : ""));
     }
     return base::Annotate(
-        CheckAncestorsOfDeleted(),
+        CheckAncestorsOfDeleted(back->with_temporary_acl),
         top + " is put back, but its nodes may lack a change that was made meanwhile");
   }
 
