@@ -45,6 +45,11 @@ pando_module(network/net THREADS DEPS base tls LIBS Threads::Threads)
 set_source_files_properties(network/net/asio.cc PROPERTIES
   SKIP_PRECOMPILE_HEADERS ON SKIP_UNITY_BUILD_INCLUSION ON)
 pkg_check_modules(sasl REQUIRED IMPORTED_TARGET libsasl2 krb5-gssapi krb5)
+# CMake 3.25 treats the -isystem flag of Kerberos differently on its first run than on later ones,
+# so half of the server would be compiled again. The cached values are the same on every run.
+set_target_properties(PkgConfig::sasl PROPERTIES
+  INTERFACE_INCLUDE_DIRECTORIES "$CACHE{sasl_INCLUDE_DIRS}"
+  INTERFACE_COMPILE_OPTIONS "$CACHE{sasl_CFLAGS_OTHER}")
 pando_module(network/sasl THREADS DEPS base LIBS absl::strings OpenSSL::Crypto PkgConfig::sasl)
 pkg_check_modules(nghttp2 REQUIRED IMPORTED_TARGET libnghttp2)
 pando_module(network/rpc DEPS base LIBS absl::function_ref absl::strings PkgConfig::nghttp2)
