@@ -17,6 +17,7 @@ from test_scenarios import until
 
 import pando
 from pando import SessionEvent
+from pando._endpoints import Endpoints
 from pando._loop import shared_loop
 from pando.v1 import tree_pb2 as tree
 
@@ -83,16 +84,28 @@ def test_slow_start(ensemble: Ensemble, connect: Connect) -> None:
     assert connect(sluggish, attempt_timeout=0.2).exists("/")
 
 
-def test_a_connection_resets_the_attempt_timeout(ensemble: Ensemble, connect: Connect) -> None:
+def test_a_connection_resets_the_attempt_timeout(
+    ensemble: Ensemble, connect: Connect, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    timeouts, advance = [], Endpoints.advance
+
+    async def record_timeout(endpoints: Endpoints) -> None:
+        await advance(endpoints)
+        if endpoints.current.endpoint == "a.test:1":
+            timeouts.append(endpoints.attempt_timeout)
+
+    monkeypatch.setattr(Endpoints, "advance", record_timeout)
     addresses, front = [ensemble.other("silent")], ensemble.front(1)
     rounds = iter([addresses] * 4 + [[front]])
     later = [*addresses, ensemble.endpoint(2)]
-    # Four rounds time out, so the attempt that works has 1.6 s.
+    # Four rounds time out, so the attempt that works has a longer timeout.
     session = connect("a.test:1", resolver=lambda _: next(rounds, later), attempt_timeout=0.1)
-    events, began = session.events(), time.monotonic()
+    assert timeouts[-1] > 0.1
+    timeouts.clear()
+    events = session.events()
     ensemble.fault("cut", front)
     until(SessionEvent.RECONNECTED, events, PATIENCE)
-    assert time.monotonic() - began < 1.5
+    assert timeouts[0] == 0.1
 
 
 def test_name_with_addresses(ensemble: Ensemble, connect: Connect) -> None:
