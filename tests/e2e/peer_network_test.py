@@ -19,18 +19,15 @@ def terms(servers):
 
 class NarrowLink(Case):
     def test_largest_writes_cost_neither_the_term_nor_a_session(self):
-        # This process carries all traffic between the servers, so to them its pauses are outages of
-        # the network. The timeouts outlast a pause of a second. The link is so narrow that a value
-        # still takes longer than the election timeout, and a transaction than the session's.
-        ensemble = self.ensemble("--election-timeout=1600ms")
-        network = proxies.Network(ensemble, bytes_per_second=MIB // 2)
+        ensemble = self.ensemble("--zookeeper-min-session-timeout=1s")
+        network = proxies.Network(ensemble, bytes_per_second=2 * MIB)
         self.addCleanup(network.close)
         servers = ensemble.start().running()
         leader, follower = ensemble.leader(), ensemble.followers()[0]
         before = terms(servers)
 
         # The session's renewals share a channel with writes that take longer than its timeout.
-        client = self.client(follower, timeout_ms=6_000)
+        client = self.client(follower, timeout_ms=1_500)
         client.create("/alive", flags=zk.EPHEMERAL)
         done = threading.Event()
 
@@ -53,7 +50,7 @@ class NarrowLink(Case):
     @staticmethod
     def write(server, prefix, sizes):
         lines = "".join(f"create {prefix}-{i} {'x' * size}\n" for i, size in enumerate(sizes))
-        server.pando("--timeout", "50s", "txn", "-", input=lines)
+        server.pando("--timeout", "20s", "txn", "-", input=lines)
 
 
 class Firewall(Case):
