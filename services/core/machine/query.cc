@@ -77,20 +77,33 @@ Reply Answer(const State& state, const Permissions& permissions, const model::Ge
   return reply;
 }
 
+// Each name is in the memory of its own node, and so a cache miss. This lets the misses of a list's
+// first names overlap. More of them would push each other out of the cache.
+[[gnu::flatten]] void PrefetchNames(const tree::Children& children,
+                                    tree::Children::const_iterator child, size_t count) {
+  constexpr size_t kNamesMax = 2'000;
+  const auto end = children.end();
+  for (count = std::min(count, kNamesMax); count > 0 && child != end; --count, ++child) {
+    __builtin_prefetch(child->node);
+  }
+}
+
 // Calls `add` with each child of the page, and returns the name after which the next page begins. A
 // page ends when it reaches its limit of children or of bytes, but holds at least one child.
-std::string VisitPage(const tree::Children& children, const model::List& list, const auto& add) {
+[[gnu::flatten]] std::string VisitPage(const tree::Children& children, const model::List& list,
+                                       const auto& add) {
   const size_t page = PageSizeOf(list);
   auto child = list.after < list.prefix ? children.lower_bound(list.prefix)
                                         : children.upper_bound(list.after);
+  if (list.prefix.empty()) PrefetchNames(children, child, page);
+  const size_t stat_bytes = list.with_stat ? sizeof(model::Stat) : 0;
   size_t count = 0;
   size_t bytes = 0;
   std::string_view last;
-  for (; child != children.end(); ++child, ++count) {
+  for (const auto end = children.end(); child != end; ++child, ++count) {
     const tree::Node& node = *child->node;
     if (!list.prefix.empty() && !node.name().starts_with(list.prefix)) break;
-    bytes += node.name().size() + (list.with_stat ? sizeof(model::Stat) : 0) +
-             (list.with_data ? node.data_bytes() : 0);
+    bytes += node.name().size() + stat_bytes + (list.with_data ? node.data_bytes() : 0);
     if (count == page || (count > 0 && bytes > model::kListPageBytesMax)) return std::string(last);
     add(node);
     last = node.name();
@@ -242,8 +255,10 @@ Reply Answer(const State& state, const Permissions& permissions, const model::Li
   model::NamesResult result;
   result.parent = found.node->stat();
   if (const tree::Directory* directory = found.node->directory()) {
-    result.names.Reserve(directory->children().size(), directory->children().name_bytes());
-    for (const tree::ChildRef& child : directory->children()) {
+    const tree::Children& children = directory->children();
+    PrefetchNames(children, children.begin(), children.size());
+    result.names.Reserve(children.size(), children.name_bytes());
+    for (const tree::ChildRef& child : children) {
       if (Wants(list.only, *child.node)) result.names.Add(child.node->name());
     }
   }
