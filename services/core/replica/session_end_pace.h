@@ -5,6 +5,9 @@
 // until the store has caught up. So the ends that are proposed and not stored yet have a budget,
 // and further ones wait before they enter the log. Other writes pass them meanwhile.
 //
+// After a full budget there is a pause, twice as long as its ends took to be stored. LevelDB
+// compacts the deletions meanwhile, which would otherwise take the processors from the next end.
+//
 // A server paces the commands of its own clients, and a leader the expiries.
 //
 // Invariant: `cost_` is at least the cost of the counted ends that are not stored yet, unless the
@@ -37,19 +40,25 @@ class SessionEndPace {
     added_ = now;
     cost_ += cost;
     through_.reset();
+    pause_until_.reset();
   }
   // Returns true if there is an end that waits for SetRevision.
   bool lacks_revision() const { return cost_ > 0 && !through_; }
   // None of the counted ends has a revision above this one.
   void SetRevision(model::Revision revision) { through_ = revision; }
   void Update(model::Revision stored, base::Instant now) {
-    if (through_ && (*through_ <= stored || now >= added_ + kWaitMax)) *this = {};
+    if (!through_) return;
+    if (!pause_until_ && *through_ <= stored) {
+      pause_until_ = HasRoom() ? now : now + 2 * (now - added_);
+    }
+    if ((pause_until_ && now >= *pause_until_) || now >= added_ + kWaitMax) *this = {};
   }
 
  private:
   uint64_t cost_ = 0;
   base::Instant added_;
   std::optional<model::Revision> through_;
+  std::optional<base::Instant> pause_until_;
 };
 
 }  // namespace pando::replica
