@@ -8,6 +8,7 @@ import unittest
 import harness
 from harness import proxies
 from harness import zookeeper_client as zk
+from harness.own_network import in_own_network, narrow_links
 from zookeeper_case import Case
 
 MIB = 1 << 20
@@ -18,10 +19,10 @@ def terms(servers):
 
 
 class NarrowLink(Case):
+    @in_own_network
     def test_largest_writes_cost_neither_the_term_nor_a_session(self):
         ensemble = self.ensemble("--zookeeper-min-session-timeout=1s")
-        network = proxies.Network(ensemble, bytes_per_second=2 * MIB)
-        self.addCleanup(network.close)
+        narrow_links(ensemble, bytes_per_second=2 * MIB)
         servers = ensemble.start().running()
         leader, follower = ensemble.leader(), ensemble.followers()[0]
         before = terms(servers)

@@ -1,14 +1,9 @@
 """Who gets into an ensemble that `pandod --from-zookeeper` has taken over."""
 
 import contextlib
-import functools
-import inspect
-import os
 import shutil
 import socket
 import stat
-import subprocess
-import sys
 import time
 import unittest
 
@@ -18,24 +13,7 @@ from harness import replacement, servers
 from harness import zookeeper_client as zk
 from harness.certs import Certs
 from harness.doctor import DoctorCase
-
-
-def in_own_network(test):
-    """Runs `test` in a process with a network of its own, where machines have private addresses."""
-    @functools.wraps(test)
-    def run(self):
-        if replacement.OWN_NETWORK in os.environ:
-            replacement.SUBNET = "10.77.0"
-            replacement.enter_own_network()
-            test(self)
-        elif os.geteuid() != 0:
-            self.skipTest("a network of its own needs root")
-        else:
-            name = f"{type(self).__name__}.{test.__name__}"
-            subprocess.run(["unshare", "--net", sys.executable, inspect.getfile(test), name],
-                           check=True, env={**os.environ, replacement.OWN_NETWORK: "1"})
-
-    return run
+from harness.own_network import in_own_network
 
 
 class Case(takeover_test.Case, DoctorCase):

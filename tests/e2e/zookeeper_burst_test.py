@@ -5,8 +5,8 @@ import struct
 import threading
 import unittest
 
-from harness import proxies
 from harness import zookeeper_client as zk
+from harness.own_network import in_own_network, narrow_links
 from zookeeper_case import Case
 
 
@@ -34,10 +34,10 @@ class Bursts(Case):
     def test_pipelined_writes_are_slowed_and_all_succeed(self):
         self.run_bursts(self.ensemble().start().running(), clients=20, count=500, size=10_000)
 
+    @in_own_network
     def test_burst_over_a_network_of_100_megabits_costs_no_election(self):
         ensemble = self.ensemble()
-        network = proxies.Network(ensemble, bytes_per_second=100_000_000 // 8)
-        self.addCleanup(network.close)
+        narrow_links(ensemble, bytes_per_second=100_000_000 // 8)
         servers = ensemble.start().running()
         elections = [server.metrics()["pando_raft_elections_total"] for server in servers]
         self.run_bursts(servers, clients=21, count=200, size=10_000)

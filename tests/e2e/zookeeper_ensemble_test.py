@@ -10,7 +10,7 @@ import unittest
 
 import harness
 from harness import zookeeper_client as zk
-from takeover_access_test import in_own_network
+from harness.own_network import in_own_network
 
 DATA_CHANGED = 3
 SUPER = "super:secret"

@@ -5,6 +5,7 @@
     from harness import replacement     machines on which ZooKeeper and Pando replace each other
     from harness import careless        the rules of the tests that play a careless operator
     from harness import proxies         TCP proxies that inject faults
+    from harness import own_network     a network namespace for one test, and narrow links in it
     from harness import reverse_proxies HAProxy and nginx
     from harness import certs           a certificate authority
     from harness import initialized     a server as `pando init` sets it up

@@ -136,13 +136,12 @@ class Network:
     The traffic to and from the server in `cut_off` is dropped without a trace. So is the traffic on
     the connections that the server in `unheard` opens, which carry its messages to the others."""
 
-    def __init__(self, ensemble, bytes_per_second=None):
+    def __init__(self, ensemble):
         self.cut_off = None
         self.unheard = None
         self._ensemble = ensemble
         self._fronts = {
-            server.id: Front(server.ports[1], lambda port, callee=server: self._link(callee, port),
-                             bytes_per_second)
+            server.id: Front(server.ports[1], lambda port, callee=server: self._link(callee, port))
             for server in ensemble.servers.values()}
         members = ",".join(f"{member}={front.endpoint}" for member, front in self._fronts.items())
         for server in ensemble.servers.values():
