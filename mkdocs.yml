@@ -16,7 +16,7 @@ extra_css: [site.css]
 plugins:
   - search:
       # Every word of a query is a prefix, so the "a" of a question would match "applications".
-      separator: '(?:[\s,.:;?()/-]|\b(?:an?|the|[Hh]ow|[Ww]hat|[Cc]an|do|is|I|my|to|in|on|of|for|Pando)\b)+'
+      separator: '(?:[\s,.:;?()/-]|\b(?:an?|the|[Hh]ow|[Ww]hat|[Cc]an|do|is|I|my|to|in|on|of|for|and|with|when|which|[Ww]hy|does|it|are|has|have|by|we|our|much|need|Pando)\b)+'
       # With the default of 1000, one common word in a heading outweighs all other words of a question.
       fields: {title: {boost: 10}}
 markdown_extensions:
