@@ -89,7 +89,8 @@ class SmallVolume(harness.TestCase):
         self.rewrite(300)
 
     def test_starts_on_a_volume_that_its_log_has_filled(self):
-        self.mount(256)
+        # The slower the machine, the more of the writes reach LevelDB. There is room for all.
+        self.mount(384)
         self.start("--snapshot-wal-bytes=1GiB", "--changes-bytes=16MiB", "--wal-segment-bytes=8MiB")
         self.rewrite(150)
         self.pandod.kill()
