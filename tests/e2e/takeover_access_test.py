@@ -9,7 +9,7 @@ import unittest
 
 import harness
 import takeover_test
-from harness import replacement, servers
+from harness import servers
 from harness import zookeeper_client as zk
 from harness.certs import Certs
 from harness.doctor import DoctorCase
