@@ -1,6 +1,5 @@
 """Tests nodes with the largest data and the longest path, from their write to their repair."""
 
-import os
 import shutil
 import signal
 import unittest
@@ -13,8 +12,6 @@ MIB = 1 << 20
 LONGEST_PATH = "/top/".ljust(64 << 10, "p")
 LARGEST_DATA = bytes(range(256)) * (16 * MIB // 256)
 TAKES_LARGEST = "--max-value-bytes=16MiB"
-# With TSan, a server needs longer than the default election timeout just to copy the largest data.
-TIMING = ["--election-timeout=3s"] if os.environ.get("SANITIZER") == "tsan-server" else []
 
 
 class LargeNodes(harness.TestCase):
@@ -35,7 +32,7 @@ class LargeNodes(harness.TestCase):
         self.assertTrue(server.pando("get", path, "--linearizable", text=False).stdout == data)
 
     def test_followers_take_writes_catch_up_and_are_repaired(self):
-        ensemble = harness.Ensemble(self.folder, TAKES_LARGEST, *TIMING)
+        ensemble = harness.Ensemble(self.folder, TAKES_LARGEST)
         self.addCleanup(ensemble.close)
         writer, absent = ensemble.start().followers()
         absent.stop()
