@@ -120,6 +120,37 @@ TEST_F(NewLeaderTest, ExpiresSessionsFromInstalledSnapshot) {
   EXPECT_EQ(ReplicaOf(follower_).machine().FindSession(session), nullptr);
 }
 
+TEST_F(NewLeaderTest, DoesNotAppendLargeWritesThatItsLogHasAlready) {
+  StartThree();
+  servers_.at(other_)->Kill();
+  const raft::Raft& raft = ReplicaOf(leader_).raft();
+  const model::Revision before = raft.last_index();
+  const model::Term term = raft.term();
+  network_.Block(ServerId(leader_), ServerId(follower_));
+  const std::string large(1'000'000, 'x');
+  const auto answers = {Ask(leader_, Set(large)), Ask(leader_, Set(large)),
+                        Ask(follower_, Set(large)), Ask(follower_, Set(large))};
+  schedule_.RunFor(milliseconds(900));
+  ASSERT_EQ(raft.last_index(), before + answers.size());
+  network_.UnblockAll();
+  schedule_.RunFor(seconds(3));
+  for (const auto& answer : answers) EXPECT_TRUE(*answer && (*answer)->ok());
+  ASSERT_EQ(raft.term(), term + 1);
+  EXPECT_EQ(raft.last_index(), before + answers.size() + 1) << "a term begins with one entry";
+}
+
+TEST_F(NewLeaderTest, GetsLargeWritesThatWereLostWithTheOldLeader) {
+  StartThree();
+  CutOff(leader_);
+  const std::string large(1'000'000, 'x');
+  const auto answers = {Ask(follower_, Set(large)), Ask(follower_, Set(large)),
+                        Ask(other_, Set(large)), Ask(other_, Set(large))};
+  schedule_.RunFor(milliseconds(10));
+  servers_.at(leader_)->Kill();
+  schedule_.RunFor(milliseconds(900));
+  for (const auto& answer : answers) EXPECT_TRUE(*answer && (*answer)->ok());
+}
+
 // The ensemble's time never goes back, but it goes on.
 TEST_F(NewLeaderTest, DeletesTtlNodesAfterClockMovesBack) {
   StartThree();

@@ -17,6 +17,8 @@ namespace {
 // with each repetition: the leader may be slow, and the first copies still on their way.
 constexpr base::Duration kSendAgainMin = std::chrono::seconds(1);
 constexpr base::Duration kSendAgainMax = std::chrono::seconds(8);
+// Up to this much is sent to a new leader at once, although its log may have it already.
+constexpr size_t kSendAgainAtOnceBytesMax = model::kMiB;
 
 }  // namespace
 
@@ -64,9 +66,19 @@ base::Instant Forwarding::SendAgainTime() {
 }
 
 void Forwarding::OnRoleChange() {
+  if (pending_.sent_bytes() > kSendAgainAtOnceBytesMax) awaits_earlier_terms_ = true;
+  awaited_revision_ = {};
   pending_.SendAgain();
   send_again_ = base::kNever;
   send_again_after_ = kSendAgainMin;
+}
+
+bool Forwarding::AwaitsEarlierTerms() {
+  if (awaits_earlier_terms_ && ctx_.raft.committed_in_term()) {
+    if (!awaited_revision_) awaited_revision_ = ctx_.raft.committed();
+    awaits_earlier_terms_ = ctx_.state.applied() < awaited_revision_;
+  }
+  return awaits_earlier_terms_;
 }
 
 void Forwarding::OnApplied(const model::Command& command, model::Reply&& reply) {

@@ -27,6 +27,11 @@ class Forwarding {
   // proposes the commands of pending() itself.
   void Send();
   void OnRoleChange();
+  // Returns true while nothing may be sent or proposed, because large commands went to an earlier
+  // leader and this server has not applied the entries of earlier terms yet. The commands may be
+  // among those entries. If copying them has stalled a server and caused the election, another copy
+  // would cause the next one.
+  bool AwaitsEarlierTerms();
   // Called when a command that has this server as its source was applied. Answers its caller. Stops
   // the server if it is not the oldest pending command: another process has then sent it.
   void OnApplied(const model::Command& command, model::Reply&& reply);
@@ -49,6 +54,9 @@ class Forwarding {
   // current interval between such repetitions.
   base::Instant send_again_ = base::kNever;
   base::Duration send_again_after_;
+  bool awaits_earlier_terms_ = false;
+  // The wait ends when this revision of the current term is applied. It is zero until one is known.
+  model::Revision awaited_revision_;
   uint64_t forwarded_commands_ = 0;
 };
 

@@ -327,6 +327,7 @@ void Replica::ReviewMembers() {
 
 void Replica::SendPending() {
   if (ctx_.joins.any_wanted()) requests_.ProposeJoins();
+  if (forwarding_.AwaitsEarlierTerms()) return;
   if (ctx_.IsLeader()) {
     leadership_->ProposePending(&forwarding_.pending());
   } else if (ctx_.Follows()) {
