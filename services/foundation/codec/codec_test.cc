@@ -55,6 +55,14 @@ TEST(Codec, SetOrCreateHasItsLargeDataOnlyOnce) {
   EXPECT_GT(encoded_bytes(small, small), 2 * small.size());
 }
 
+TEST(Codec, ALargeCommandTakesLittleMoreMemoryThanItsData) {
+  const std::string data(model::kMiB, 'd');
+  for (const model::CommandBody& body : {model::CommandBody(model::Set{"/a", data}),
+                                         model::CommandBody(model::Create{"/a", data})}) {
+    EXPECT_LT(EncodeCommand({.body = body}).capacity(), data.size() + 2 * model::kKiB);
+  }
+}
+
 // Not for formats that end with raw bytes, such as node data: truncated, they are still valid.
 TEST(Codec, RejectsTruncatedAndTrailingBytes) {
   for (const std::string name : {"command", "reply", "changes", "directory", "acl", "session",

@@ -26,6 +26,10 @@ constexpr uint8_t kFormatWithClient = 2;
 constexpr uint8_t kFormatWithSharedData = 3;
 // Most commands fit this and are encoded without a reallocation.
 constexpr size_t kUsualBytes = 256;
+// Data of this size is written with room for the fields after it, which seldom need more than
+// kBytesAfterData. Otherwise the next field would make the string copy all of the data again.
+constexpr size_t kLargeDataBytes = 16 * model::kKiB;
+constexpr size_t kBytesAfterData = model::kKiB;
 
 // --- The fields of each struct, listed once for writing and reading ----------------------------
 
@@ -123,7 +127,7 @@ concept CommonPart = requires(Reader* reader, T* part) {
 class CommandEncoder {
  public:
   // Appends to `*out`, which must outlive the encoder.
-  explicit CommandEncoder(std::string* out) : w_(out) {}
+  explicit CommandEncoder(std::string* out) : out_(out), w_(out) {}
 
   Writer& writer() { return w_; }
   void operator()(const auto&... fields) { (One(fields), ...); }
@@ -134,6 +138,12 @@ class CommandEncoder {
   void One(int64_t value) { w_.Signed(value); }
   void One(base::WallTime time) { w_.Signed(time.ms); }
   void One(const std::string& text) { w_.Bytes(text); }
+  void One(const model::NodeBytes& data) {
+    if (data && data->size() >= kLargeDataBytes) {
+      out_->reserve(out_->size() + data->size() + kBytesAfterData);
+    }
+    codec::Write(&w_, data);
+  }
   template <class... Ts>
   void One(const std::variant<Ts...>& variant) {
     w_.Byte(static_cast<uint8_t>(variant.index()));
@@ -153,6 +163,7 @@ class CommandEncoder {
     }
   }
 
+  std::string* out_;
   Writer w_;
 };
 

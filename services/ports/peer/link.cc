@@ -26,14 +26,6 @@ std::string RequestOf(std::string frame) {
   return request.SerializeAsString();
 }
 
-// Removes the bytes of `*frame` from `position` on, and returns them.
-std::string CutOff(std::string* frame, size_t position) {
-  if (position == 0) return std::exchange(*frame, {});
-  std::string rest = frame->substr(position);
-  frame->resize(position);
-  return rest;
-}
-
 }  // namespace
 
 Link::Link(const Shared& shared, io::PeerAddress address, uint64_t seed)
@@ -58,25 +50,30 @@ void Link::Send(const std::vector<io::PeerMessage>& messages) {
   size_t room = std::any_of(messages.begin(), messages.end(), io::IsBulk) ? call->BulkRoom() : 0;
   std::vector<std::string> held_back;
   for (const io::PeerMessage& message : messages) {
-    const size_t before = frame.size();
-    const size_t added = protocol::EncodeMessage(message, &frame);
-    const size_t bytes = frame.size() - before;
+    // Each message gets a string of its own, so that a large one can wait without being copied.
+    std::string encoded;
+    const size_t added = protocol::EncodeMessage(message, &encoded);
+    const size_t bytes = encoded.size();
     // Not a CHECK: a message can hold what another server has sent.
     if (bytes > model::kPeerMessageBytesMax || added > model::kPeerFramePartsMax) {
       return Break(call.get(), "a message is too large to be sent", bytes);
     }
     const size_t bulk = io::IsBulk(message) ? bytes : 0;
     if (bulk > room) {
-      held_back.push_back(CutOff(&frame, before));
+      held_back.push_back(std::move(encoded));
       room = 0;  // later bulk messages must not overtake this one
       continue;
     }
-    const bool full =
-        frame.size() > model::kPeerSharedFrameBytesMax || parts + added > model::kPeerFramePartsMax;
-    if (full && before > 0) {
-      std::string next = CutOff(&frame, before);
-      SendFrame(call.get(), std::exchange(frame, std::move(next)), std::exchange(bulk_bytes, 0));
+    const bool full = frame.size() + bytes > model::kPeerSharedFrameBytesMax ||
+                      parts + added > model::kPeerFramePartsMax;
+    if (full && !frame.empty()) {
+      SendFrame(call.get(), std::exchange(frame, {}), std::exchange(bulk_bytes, 0));
       parts = 0;
+    }
+    if (frame.empty()) {
+      frame = std::move(encoded);
+    } else {
+      frame += encoded;
     }
     parts += added;
     bulk_bytes += bulk;
