@@ -3,7 +3,7 @@
 // sim_seeds --trace SEED: runs one seed, and prints what happens.
 //
 // Prints the failed seeds, and finally the totals. Exit status 1: a seed has failed. SIGTERM and
-// SIGINT end the program early, with the totals so far.
+// SIGINT end the program early, with the totals so far and exit status 3.
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
@@ -99,7 +99,8 @@ int RunSeeds(const Seeds& seeds, size_t jobs) {
   ClusterTotals totals;
   for (size_t i = 0; i < jobs; ++i) totals.Add(all[i].totals);
   std::printf("%s, %llu failed\n", totals.Line().c_str(), static_cast<unsigned long long>(failed));
-  return failed == 0 ? 0 : 1;
+  if (failed > 0) return 1;
+  return stop_asked ? 3 : 0;
 }
 
 Seeds Kept(const char* file) {
