@@ -1,12 +1,12 @@
 # Simulated ensembles (docs/simulation.md). scripts/sim runs many more seeds.
 pando_module(../sim DEPS base model codec raft machine recipe watch io wal replica)
-# With a sanitizer these tests take over ten times as long, so they run in eight shards.
+# With a sanitizer these tests take over ten times as long, so they run in 32 shards.
 if(PANDO_SANITIZE)
-  set_tests_properties(sim PROPERTIES ENVIRONMENT "GTEST_TOTAL_SHARDS=8;GTEST_SHARD_INDEX=0")
-  foreach(shard RANGE 1 7)
+  set_tests_properties(sim PROPERTIES ENVIRONMENT "GTEST_TOTAL_SHARDS=32;GTEST_SHARD_INDEX=0")
+  foreach(shard RANGE 1 31)
     add_test(NAME sim_shard_${shard} COMMAND sim_test --gtest_brief=1)
     set_tests_properties(sim_shard_${shard} PROPERTIES LABELS unit TIMEOUT 300
-      ENVIRONMENT "GTEST_TOTAL_SHARDS=8;GTEST_SHARD_INDEX=${shard}")
+      ENVIRONMENT "GTEST_TOTAL_SHARDS=32;GTEST_SHARD_INDEX=${shard}")
   endforeach()
 endif()
 add_executable(sim_seeds main.cc)
