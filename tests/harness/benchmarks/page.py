@@ -6,8 +6,8 @@ A page has a table between the lines `<!-- scripts/bench page: NAME -->` and `<!
 import re
 
 from ..system import ROOT
-from . import clients, floor, isolation, plan
-from .results import ALL_BACK, EVENTS, P99, RATE, cell, markdown, number
+from . import clients, floor, isolation, large_values, plan, unary
+from .results import ALL_BACK, EVENTS, P99, RATE, Saved, cell, markdown, number
 
 PAGES = (ROOT / "docs" / "benchmarks.md", ROOT / "docs" / "performance.md")
 TABLE = re.compile(r"(<!-- scripts/bench page: ([\w-]+) -->\n).*?(<!-- end -->)", re.DOTALL)
@@ -30,7 +30,8 @@ HEADLINE = (
     ("watch, 1,000 connections", EVENTS),
 )
 LARGE_TREE = (("a server's memory", "MiB"), ("restart of a follower", "s"),
-              ("1,000 sets/s", P99), ("1,000 sets/s during snapshots", P99))
+              ("1,000 sets/s", P99), ("1,000 sets/s during snapshots", P99),
+              ("1,000 sets/s during snapshots of a long log", P99))
 
 
 def multiples(saved, what, figure, *contenders):
@@ -56,11 +57,31 @@ def production(saved):
         line(one.name, ALL_BACK if one is plan.RECONNECT else RATE) for one in plan.PRODUCTION))
 
 
+def medians(saved: Saved, suite: str, what: str, figure: str, *contenders: str) -> list[str]:
+    """Returns a cell for each contender, which is empty if it was not measured."""
+    found = (saved.median(suite, what, who, figure) for who in contenders)
+    return ["" if median is None else number(median) for median in found]
+
+
 def large_tree(saved):
     return markdown(("with a million nodes", "Pando", "ZooKeeper"), (
-        (f"{what}: {figure}",
-         *(number(saved.median("large-tree", what, who, figure)) for who in ("Pando", "ZooKeeper")))
+        (f"{what}: {figure}", *medians(saved, "large-tree", what, figure, "Pando", "ZooKeeper"))
         for what, figure in LARGE_TREE))
+
+
+def beside_large_values(saved: Saved) -> str:
+    contenders = ("ZooKeeper", PORT, PIPELINE)
+    return markdown(("", *contenders), (
+        (f"{what}, {figure}", *medians(saved, "large-values", what, figure, *contenders))
+        for what in map(large_values.name_of, large_values.MEGABYTES)
+        for figure in (large_values.LARGE_P50, large_values.BYSTANDER_P99)))
+
+
+def beside_bare_grpc(saved: Saved) -> str:
+    contenders = ("Pando", unary.BareServers.name)
+    return markdown(("unary calls per second", *contenders), (
+        (load.name, *medians(saved, "unary", load.name, RATE, *contenders))
+        for load in unary.LOADS))
 
 
 def slower(saved):
@@ -117,7 +138,8 @@ def stock_clients(saved):
 
 TABLES = {"comparison": comparison, "production": production, "large-tree": large_tree,
           "slower": slower, "failover": failover, "long-requests": long_requests,
-          "floor": lower_bounds, "isolation": floods, "clients": stock_clients}
+          "floor": lower_bounds, "isolation": floods, "clients": stock_clients,
+          "large-values": beside_large_values, "unary": beside_bare_grpc}
 
 
 def updated(text, saved):
