@@ -8,8 +8,8 @@
 namespace pando::rpc {
 namespace {
 
-// Capacity that an empty buffer may keep.
-constexpr size_t kSpareBytesMax = size_t{64} << 10;
+// Capacity that an empty buffer may keep. It holds a piece of a peer's large message.
+constexpr size_t kSpareBytesMax = size_t{128} << 10;
 
 constexpr char kHex[] = "0123456789ABCDEF";
 

@@ -3,16 +3,25 @@
 #include <algorithm>
 #include <utility>
 
+#include "model/limits.h"
 #include "pando/internal/v1/peer.pb.h"
 #include "rpc/framing.h"
 
 namespace pando::peer {
+namespace {
+
+// Both servers copy a piece several times on its way. At this size it stays in the processor's
+// cache meanwhile.
+constexpr size_t kPieceBytesMax = 60 * model::kKiB;
+
+}  // namespace
 
 Pacer::Pacer(rpc::Client* client, rpc::Client::Call* call, Pieces pieces, SendWindow window)
     : client_(client), call_(call), pieces_(pieces), window_(std::move(window)) {}
 
 size_t Pacer::Room(base::Instant now) {
-  return queue_.empty() && rpc::Client::UnsentBytes(call_) == 0 ? window_.Room(now) : 0;
+  if (!queue_.empty() || rpc::Client::UnsentBytes(call_) > 0) return 0;
+  return std::min(window_.Room(now), kPieceBytesMax);
 }
 
 void Pacer::Queue(std::string data) {
@@ -34,12 +43,13 @@ bool Pacer::Advance(base::Instant now) {
   // A full window has pings in flight, whose answers make room.
   const size_t room = window_.Room(now);
   if (room == 0) return false;
-  const protocol::FragmentQueue::Fragment piece = queue_.Front(std::min(room, until_ping));
+  const protocol::FragmentQueue::Fragment piece =
+      queue_.Front(std::min({room, until_ping, kPieceBytesMax}));
   if (pieces_ == Pieces::kBytes) {
     client_->SendBytes(call_, piece.bytes);
   } else {
     internal::v1::ChannelRequest request;
-    request.mutable_fragment()->set_part(piece.bytes.data(), piece.bytes.size());
+    request.mutable_fragment()->mutable_part()->assign(piece.bytes);
     request.mutable_fragment()->set_last(piece.last);
     client_->Send(call_, request.SerializeAsString());
   }

@@ -3,6 +3,7 @@
 #ifndef PANDO_PROTOCOL_FRAGMENTS_H_
 #define PANDO_PROTOCOL_FRAGMENTS_H_
 
+#include <algorithm>
 #include <cstddef>
 #include <deque>
 #include <string>
@@ -59,7 +60,9 @@ class Reassembly {
       frame_ = std::move(fragment);
     } else {
       // Doubling would copy a large frame several times.
-      if (frame_.size() > model::kCommandBytesMax) frame_.reserve(model::kPeerMessageBytesMax);
+      if (const size_t bytes = frame_.size() + fragment.size(); bytes > frame_.capacity()) {
+        frame_.reserve(std::min(8 * bytes, model::kPeerMessageBytesMax));
+      }
       frame_ += fragment;
     }
     return true;
