@@ -1,4 +1,4 @@
-"""A million nodes, in three servers of Pando and of ZooKeeper (six minutes).
+"""A million nodes, in three servers of Pando and of ZooKeeper (a quarter of an hour).
 
 The memory of a server, the restart of a follower, and what a paced load notices of snapshots, which
 `--snapshot-interval=1s` and `zookeeper.snapCount=4000` make frequent. Needs Java and Maven.
@@ -79,7 +79,7 @@ SYSTEMS = (Pando, ZooKeeper)
 
 def add_options(parser):
     parser.add_argument("--nodes", type=int, default=1_000_000)
-    parser.add_argument("--repeat", type=int, default=1)
+    parser.add_argument("--repeat", type=int, default=3)
     parser.add_argument("--duration", default="40s", help="of the paced sets (default 40s)")
 
 
