@@ -34,7 +34,8 @@ function(pando_module FOLDER)
   file(GLOB tests CONFIGURE_DEPENDS ${source_dir}/*_test.cc ${source_dir}/testing/*.cc)
   file(GLOB benches CONFIGURE_DEPENDS ${source_dir}/*_bench.cc)
   # main.cc is linked into a binary by whoever owns it; in the library it would meet gtest's main.
-  list(REMOVE_ITEM sources ${tests} ${benches} ${source_dir}/main.cc)
+  # The same holds for allocator.cc, which would replace a sanitizer's operator new.
+  list(REMOVE_ITEM sources ${tests} ${benches} ${source_dir}/main.cc ${source_dir}/allocator.cc)
 
   list(TRANSFORM ARG_DEPS PREPEND pando_)
   list(TRANSFORM ARG_TEST_DEPS PREPEND pando_)

@@ -105,7 +105,7 @@ if(PANDO_GRPC)
   # See docs/decisions/0004. A sanitizer brings its own allocator.
   if(NOT PANDO_SANITIZE)
     pkg_check_modules(jemalloc REQUIRED IMPORTED_TARGET jemalloc)
-    target_sources(pandod PRIVATE server/allocator_options.c)
+    target_sources(pandod PRIVATE server/allocator.cc)
     target_link_libraries(pandod PRIVATE -Wl,--no-as-needed PkgConfig::jemalloc -Wl,--as-needed)
   endif()
   # tests/cluster links its own version of this file.

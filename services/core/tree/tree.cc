@@ -21,7 +21,10 @@ model::Usage OwnUsage(const Node& node) {
 // --- Node -------------------------------------------------------------------------------------
 
 Node* Node::Make(std::string_view name, std::string_view value) {
-  void* block = ::operator new(sizeof(Node) + name.size() + value.size());
+  // This form of new keeps a large node off the huge pages of server/allocator.cc. A node lives
+  // long, and would hold a whole page after its neighbours are gone.
+  void* block = ::operator new(sizeof(Node) + name.size() + value.size(), std::nothrow);
+  CHECK(block != nullptr);
   Node* node = new (block) Node();
   node->name_bytes_ = name.size() & 0xff'ffff;
   node->head_bytes_ = static_cast<uint8_t>(value.size() - codec::DataOfNode(value).size());
