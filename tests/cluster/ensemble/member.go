@@ -12,6 +12,7 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
+	"strings"
 	"syscall"
 	"time"
 
@@ -202,7 +203,12 @@ func (m *Member) Resume() error { return m.process.Signal(syscall.SIGCONT) }
 
 // Wipe deletes its data. REQUIRES: it does not run.
 func (m *Member) Wipe() error {
-	if m.origin == "" { // it would found an ensemble of its own
+	// An empty server follows only an ensemble that a server at one of its listed addresses
+	// vouches for. After moves and replacements, none of them may be left.
+	isListed := func(other *Member) bool {
+		return other != m && strings.Contains(m.origin+",", other.PeerAddress()+",")
+	}
+	if !slices.ContainsFunc(m.ensemble.Members, isListed) {
 		m.origin = m.ensemble.joinFlag()
 	}
 	return os.RemoveAll(m.DataDir)
