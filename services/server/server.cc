@@ -355,6 +355,8 @@ store::StoreOptions Server::StoreOptions() {
     return opened_.disk->FreeReserveBytes().value_or(0);
   };
   options.snapshots.state_bytes = [this] { return facts_.tree_bytes.load(); };
+  FitWriteBuffer(*opened_.disk, &options.window_bytes);
+  FitWriteBuffer(*opened_.disk, &options.states.tree.write_buffer_bytes);
   options.size_limits = std::bind_front(&Server::FollowVolume, this);
   options.snapshots.wanted = [this] { return disk_thread_->gauges().above_damage; };
   options.snapshots.on_damaged_tree = [this](const std::string& what) {

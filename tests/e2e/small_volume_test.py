@@ -67,6 +67,11 @@ class SmallVolume(harness.TestCase):
         self.rewrite(400)
         self.assertIn("fitted the log", self.pandod.log(last=0))
 
+    def test_stores_a_burst_of_writes_that_has_filled_the_volume(self):
+        self.mount(64)
+        self.start()
+        self.rewrite(80)
+
     def test_is_nearly_full_only_when_a_tenth_of_its_room_is_left(self):
         def findings():
             done = self.pandod.pando("doctor", "--only=disk-space", "-o", "json", check=False)

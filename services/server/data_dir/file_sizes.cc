@@ -60,6 +60,11 @@ absl::StatusOr<FileSizes> MeasureFileSizes(const Config& config, const posix::Po
                                .tree_bytes = disk.UsedBytes(state_dir + "/tree").value_or(0)});
 }
 
+void FitWriteBuffer(const posix::PosixDisk& disk, size_t* bytes) {
+  const absl::StatusOr<posix::PosixDisk::Space> space = disk.MeasureSpace();
+  if (space.ok()) *bytes = posix::FitReserve(4 * *bytes, space->volume_bytes) / 4;
+}
+
 uint64_t DiskWarningBytes(const Config& config, const posix::PosixDisk::Space& space) {
   const FileSizes sizes = ConfiguredFileSizes(config);
   return std::min(SubtractOrZero(space.volume_bytes, space.reserve_bytes) / 10,

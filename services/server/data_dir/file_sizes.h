@@ -10,6 +10,7 @@
 #ifndef PANDO_DATA_DIR_FILE_SIZES_H_
 #define PANDO_DATA_DIR_FILE_SIZES_H_
 
+#include <cstddef>
 #include <cstdint>
 #include <string>
 
@@ -44,6 +45,12 @@ FileSizes FitFileSizes(const Config& config, const VolumeUsage& usage);
 // directory on a large volume.
 absl::StatusOr<FileSizes> MeasureFileSizes(const Config& config, const posix::PosixDisk& disk,
                                            const std::string& state_dir, uint64_t tree_bytes_max);
+
+// Lowers the size of the store's window or of LevelDB's write buffer, so that four of them fit into
+// the reserve of a small volume. A window takes up to four times its size on the disk, and the log
+// cannot be shortened until it is stored. LevelDB drops overwritten values only after four buffers.
+// With larger ones, a full volume could therefore stay full for ever.
+void FitWriteBuffer(const posix::PosixDisk& disk, size_t* bytes);
 
 // Returns the free space above the reserve below which the disk counts as nearly full. That is a
 // tenth of what can be filled until writes are refused. On a large volume it is less, namely the

@@ -301,8 +301,9 @@ absl::Status Loader::OpenIdentity() {
 }
 
 absl::Status Loader::LoadTreeAndLog() {
-  absl::StatusOr<store::State> state =
-      OpenState(StateOptionsOf(config_, options_.record), disk_, opened_.data_dir.get());
+  store::StateOptions state_options = StateOptionsOf(config_, options_.record);
+  FitWriteBuffer(*opened_.disk, &state_options.tree.write_buffer_bytes);
+  absl::StatusOr<store::State> state = OpenState(state_options, disk_, opened_.data_dir.get());
   if (!state.ok()) return Blame(DamagedPart::kTree, state.status());
   opened_.state = *std::move(state);
   const io::StateMark mark = opened_.state.tree->mark();

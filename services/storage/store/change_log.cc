@@ -193,10 +193,15 @@ absl::Status ChangeLog::Append(const std::vector<io::StoreWrite>& window) {
   if (must_repair_) PANDO_RETURN_IF_ERROR(Repair(next));
   must_repair_ = true;
   next.pop_back();
-  PANDO_RETURN_IF_ERROR(AppendBlocks(window, &next, &newest));
+  absl::Status written = AppendBlocks(window, &next, &newest);
   // Trim leaves the newest segment alone, and on a full disk no further window may come.
-  if (newest.bytes > std::max(bytes_max(), segment_bytes()))
-    PANDO_RETURN_IF_ERROR(StartSegment(&next, &newest));
+  if (written.ok() && newest.bytes > std::max(bytes_max(), segment_bytes())) {
+    written = StartSegment(&next, &newest);
+  }
+  // The part that was written has taken the last free space. A snapshot needs that space in order
+  // to shorten the WAL, which makes room for the next attempt.
+  if (absl::IsResourceExhausted(written)) PANDO_RETURN_IF_ERROR(Repair(segments()));
+  PANDO_RETURN_IF_ERROR(written);
   PANDO_RETURN_IF_ERROR(file_->Sync());
   must_repair_ = false;
   next.push_back(std::make_shared<Segment>(std::move(newest)));

@@ -325,6 +325,8 @@ TEST_F(ChangeLogTest, FullDiskLeavesNoPartialWindow) {
   ASSERT_TRUE(Append(1, 3).ok());
   disk_.SetFull(true);
   EXPECT_TRUE(absl::IsResourceExhausted(Append(4, 20, 2000)));
+  ASSERT_EQ(Files().size(), 1u);
+  EXPECT_EQ(io::ReadFile(&disk_, "changes/" + Files()[0])->size(), log_->bytes());
   EXPECT_TRUE(absl::IsResourceExhausted(Append(4, 20, 2000)));
   EXPECT_EQ(Read(1), "1: 1 2 3 -> 3");
   disk_.SetFull(false);
