@@ -359,13 +359,19 @@ class Full(DamageTest):
         """Fills the disk except for `leave` bytes."""
         free = os.statvfs(self.disk)
         size = free.f_bavail * free.f_frsize - leave
-        with open(self.disk / "filler", "ab") as filler:
+        with open(self.disk / "filler", "ab", buffering=0) as filler:
             try:
                 while size > 0:
                     size -= filler.write(bytes(min(size, 1 << 16)))
-                    filler.flush()
             except OSError:
                 pass
+
+    def start_with_large_buffers(self, server):
+        """The server sees a large disk at its start, so LevelDB keeps 8 MiB in its log."""
+        subprocess.run(["mount", "-o", "remount,size=1g", self.disk], check=True)
+        server.start()
+        subprocess.run(["mount", "-o", f"remount,size={self.BYTES}", self.disk], check=True)
+        return server
 
     def make_room(self):
         (self.disk / "filler").unlink()
@@ -426,7 +432,8 @@ class Full(DamageTest):
                              value.read_bytes())
 
     def test_start_deletes_leftovers_on_a_full_disk(self):
-        server = self.small("--disk-reserve=0", "--store-interval=5ms").start()
+        server = self.start_with_large_buffers(
+            self.small("--disk-reserve=0", "--store-interval=5ms"))
         source = self.folder / "source"
         source.mkdir()
         for i in range(12):
@@ -442,7 +449,8 @@ class Full(DamageTest):
         self.assertFalse(leftover.exists())
 
     def test_server_starts_and_is_backed_up_without_a_free_byte(self):
-        server = self.small("--disk-reserve=8MiB", "--store-interval=1m").start()
+        server = self.start_with_large_buffers(
+            self.small("--disk-reserve=8MiB", "--store-interval=1m"))
         source = self.folder / "source"
         source.mkdir()
         for i in range(12):
