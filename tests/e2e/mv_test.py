@@ -2,6 +2,7 @@
 
 import base64
 import hashlib
+import itertools
 import subprocess
 import threading
 import unittest
@@ -103,6 +104,25 @@ class Moves(UndoCase):
         for change in ("acl set @{} world:anyone:r", "rm @{}"):
             self.assert_change_stops_it(self.copies, change)
             self.assertEqual(self.quotas(), [self.top])
+
+    def test_taking_it_back_keeps_a_write_from_just_before_it_read_the_source(self):
+        self.create()
+        self.run_all("quota set @ --max-nodes 9000")
+
+        def move_with_a_write_at(packet):
+            packets = itertools.count()
+            return self.move_during(lambda: next(packets) == packet,
+                                    lambda front, move: self.client.set(self.top, b"%d" % packet),
+                                    "--no-acls")
+
+        # The write comes later each time, until the move has read the source before it.
+        for packet in itertools.count():
+            status, said = move_with_a_write_at(packet)
+            if status != 0:
+                break
+            self.take_back(said)
+            self.assertEqual(self.out("get", self.top), str(packet))
+        self.assertIn("another client has changed", said)
 
     def test_a_node_that_another_client_deletes_is_not_brought_back(self):
         self.create(*NAMES)

@@ -155,7 +155,12 @@ absl::Status CompareWithTarget(Connection* connection, CopyPlan* plan) {
   if (!plan->options.no_acls && target.hidden_hashes > 0)
     plan->warnings.emplace_back(
         "password hashes were not compared where you lack ADMIN permission");
-  plan->written.first = std::max(plan->revision, target.revision) + 1;
+  // Taking the plan back restores the state before `written.first`, which must therefore have all
+  // that the plan has read. The read of a missing target does not tell its revision.
+  const absl::StatusOr<int64_t> read_at =
+      target.revision != 0 ? target.revision : subtree::SyncedRevision(connection);
+  if (!read_at.ok()) return read_at.status();
+  plan->written.first = std::max(plan->revision, *read_at) + 1;
   PANDO_RETURN_IF_ERROR(PlanNamespaces(connection, *fetched, target.origin, plan));
   PANDO_RETURN_IF_ERROR(PlanWrites(&target, caller, ancestry->permissions, plan));
   plan->creates_ancestors = !ancestry->missing.empty() && plan->counts.created > 0;
