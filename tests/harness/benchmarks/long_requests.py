@@ -116,7 +116,7 @@ def delete_values(ensemble: Any, times: int) -> Requests:
     client = connect(server)
     client.create("/v")
     create_all(client, (f"/v/{i}" for i in range(50 * times)), bytes(1_000_000))
-    return [lambda: server.pando("rm", "-r", "/v")]
+    return [lambda: server.pando("rm", "-r", "--no-undo", "/v")]
 
 
 def repeat_acl(ensemble: Any, times: int) -> Requests:
