@@ -8,6 +8,7 @@ import subprocess
 import unittest
 
 import harness
+from harness import volumes
 
 MIB = 1 << 20
 
@@ -344,27 +345,11 @@ class Full(DamageTest):
     def setUp(self):
         super().setUp()
         self.disk = self.folder / "disk"
-        self.disk.mkdir()
-        mounted = subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={self.BYTES}", "tmpfs",
-                                  str(self.disk)], capture_output=True, text=True)
-        if mounted.returncode != 0:
-            self.skipTest(f"cannot mount a tmpfs: {mounted.stderr.strip()}")
-        self.addCleanup(subprocess.run, ["umount", "-l", str(self.disk)], check=True)
+        volumes.mount(self, self.disk, self.BYTES)
 
     def small(self, *flags):
         return self.server("--wal-segment-bytes=1MiB", "--changes-bytes=1MiB",
                            "--snapshot-wal-bytes=4MiB", *flags, data_dir=self.disk / "data")
-
-    def fill(self, leave=0):
-        """Fills the disk except for `leave` bytes."""
-        free = os.statvfs(self.disk)
-        size = free.f_bavail * free.f_frsize - leave
-        with open(self.disk / "filler", "ab", buffering=0) as filler:
-            try:
-                while size > 0:
-                    size -= filler.write(bytes(min(size, 1 << 16)))
-            except OSError:
-                pass
 
     def start_with_large_buffers(self, server):
         """The server sees a large disk at its start, so LevelDB keeps 8 MiB in its log."""
@@ -387,7 +372,7 @@ class Full(DamageTest):
     def test_only_reads_are_served_below_the_reserve(self):
         server = self.small("--disk-reserve=16MiB").start()
         server.pando("create", "/before", "x")
-        self.fill(leave=8 * MIB)
+        volumes.fill(self.disk, leave=8 * MIB)
         harness.wait_until(lambda: server.metrics()["pando_disk_no_space"] == 1, 20, "noticed")
         self.assert_refused(server, "/refused")
         self.assertEqual(server.pando("get", "/before").stdout, "x")
@@ -406,7 +391,7 @@ class Full(DamageTest):
     def test_full_disk_loses_no_acknowledged_write(self):
         server = self.small("--disk-reserve=0").start()
         server.pando("create", "/before", "x")
-        self.fill()
+        volumes.fill(self.disk)
         acknowledged = []
         value = self.folder / "value"
         value.write_bytes(os.urandom(300_000))
@@ -440,7 +425,7 @@ class Full(DamageTest):
             (source / str(i)).write_bytes(os.urandom(500_000))
         server.pando("import", source, "/files")
         server.kill()  # opening LevelDB writes its log to a table
-        self.fill()
+        volumes.fill(self.disk)
         leftover = server.data_dir / "state-9"  # as if a snapshot was being received
         leftover.mkdir()
         (self.disk / "filler").rename(leftover / "part")
@@ -459,12 +444,12 @@ class Full(DamageTest):
         server.pando("snapshot", "save", self.folder / "stores-the-import")
         server.pando("create", "/unstored", "x" * 50_000)
         for _ in ("running", "restarted"):
-            self.fill()
+            volumes.fill(self.disk)
             saved = server.pando("snapshot", "save", self.folder / "backup", "--timeout", "20s")
             self.assertIn("saved 15 nodes", saved.stdout)
             self.assertIn("disk full, the store", server.log())
             server.kill()
-            self.fill()
+            volumes.fill(self.disk)
             server.start()
         self.make_room()
         server.pando("create", "--timeout", "30s", "/after")
@@ -482,7 +467,8 @@ class Full(DamageTest):
         server.start()  # with the nodes in a table
 
         def is_full():
-            self.fill(leave=14 * MIB)  # The server may still delete files after its start.
+            # The server may still delete files after its start.
+            volumes.fill(self.disk, leave=14 * MIB)
             return server.metrics()["pando_disk_no_space"] == 1
 
         harness.wait_until(is_full, 20, "noticed")
@@ -492,7 +478,7 @@ class Full(DamageTest):
     def test_server_killed_on_a_full_disk_recovers(self):
         server = self.small("--disk-reserve=0").start()
         server.pando("create", "/before", "x")
-        self.fill()
+        volumes.fill(self.disk)
         while self.write(server, "/n-", "x" * 100_000).returncode == 0:
             server.pando("set", "/n-", "y" * 100_000, "--timeout", "1s", check=False)
             if server.pando("rm", "/n-", "--timeout", "1s", check=False).returncode != 0:

@@ -2,11 +2,10 @@
 
 import json
 import os
-import subprocess
 import unittest
 
 import harness
-from harness import zookeeper_client
+from harness import volumes, zookeeper_client
 
 MIB = 1 << 20
 VALUE_BYTES = MIB // 2
@@ -19,26 +18,13 @@ def size_of(files):
 class SmallVolume(harness.TestCase):
     def mount(self, mib):
         self.volume = self.folder / "volume"
-        self.volume.mkdir()
-        mounted = subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={mib}m", "tmpfs",
-                                  str(self.volume)], capture_output=True, text=True)
-        if mounted.returncode != 0:
-            self.skipTest(f"cannot mount a tmpfs: {mounted.stderr.strip()}")
-        self.addCleanup(subprocess.run, ["umount", "-l", str(self.volume)], check=True)
+        volumes.mount(self, self.volume, mib * MIB)
         self.pandod = self.server(data_dir=self.volume / "data")
 
     def start(self, *flags):
         environment = harness.clean_environment()
         environment.pop("PANDO_WAL_SEGMENT_BYTES", None)
         self.pandod.start(*flags, env=environment)
-
-    def free_bytes(self):
-        volume = os.statvfs(self.volume)
-        return volume.f_bavail * volume.f_frsize
-
-    def fill(self, leave):
-        with open(self.volume / "filler", "wb") as filler:
-            os.posix_fallocate(filler.fileno(), 0, self.free_bytes() - leave)
 
     def rewrite(self, mib):
         """Writes so much to one node. A write that is refused must succeed before long."""
@@ -82,15 +68,17 @@ class SmallVolume(harness.TestCase):
         harness.wait_until(lambda: self.pandod.metrics()["pando_disk_warning_bytes"] ==
                            (512 - 64) * MIB // 10, 60, "the threshold")
         self.assertEqual(findings(), [])
-        self.fill(leave=(64 + 32) * MIB)
+        volumes.fill(self.volume, leave=(64 + 32) * MIB)
         harness.wait_until(lambda: findings() == ["disk-nearly-full"], 60, "a finding")
 
     def test_idle_server_makes_room_when_another_program_takes_the_free_space(self):
         self.mount(512)
         self.start()
         self.rewrite(80)
-        self.fill(leave=16 * MIB)
-        harness.wait_until(lambda: self.free_bytes() > 128 * MIB, 60, "room")
+        harness.wait_until(lambda: self.pandod.metrics()["pando_store_lag_revisions"] == 0, 60,
+                           "an idle server")
+        volumes.fill(self.volume, leave=16 * MIB)
+        harness.wait_until(lambda: volumes.free_bytes(self.volume) > 128 * MIB, 60, "room")
         self.rewrite(300)
 
     def test_starts_on_a_volume_that_its_log_has_filled(self):
@@ -101,7 +89,7 @@ class SmallVolume(harness.TestCase):
         self.pandod.kill()
         for spare in self.pandod.data_dir.glob("wal/spare*"):
             spare.unlink()
-        self.fill(leave=0)
+        volumes.fill(self.volume, leave=0)
         self.start()
         self.rewrite(50)
         self.assertLess(size_of(self.pandod.data_dir.glob("snapshots/*.snapshot")), 2 * MIB)
