@@ -95,6 +95,9 @@ void Lanes::RunAtFront(const Responder& responder, uint64_t read) {
   CHECK(!MayRead(responder));
   Lane& lane = lanes_.at(responder.lane);
   lane.slots[static_cast<size_t>(responder.slot - lane.first_slot)].read = read;
+  // Later writes already wait for the request before this read. They lose little by waiting for
+  // this read too, which can then be postponed if the lane fills.
+  if (lane.holding.contains(responder.slot - 1)) HoldBack(responder);
   HoldBackIfFar(responder);
 }
 

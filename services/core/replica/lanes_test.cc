@@ -153,6 +153,19 @@ TEST_F(LanesTest, ReadWaitsUntilLaneIsDrained) {
   EXPECT_EQ(lanes_.TakeFronts(), List{40});
 }
 
+TEST_F(LanesTest, ReadThatArrivesJustAfterADrainWaitsForTheNextDrain) {
+  Answer(Expect(1, 7), kUnreadBytesMax + 1);
+  const Responder waiting = Expect(2, 7);
+  lanes_.RunAtFront(waiting, 20);
+  lanes_.Drained(kLane);
+  lanes_.RunAtFront(Expect(3, 7), 30);
+  EXPECT_EQ(lanes_.TakeFronts(), List{20});
+  Answer(waiting, kUnreadBytesMax + 1);
+  EXPECT_EQ(lanes_.TakeFronts(), List{});
+  lanes_.Drained(kLane);
+  EXPECT_EQ(lanes_.TakeFronts(), List{30});
+}
+
 TEST_F(LanesTest, FullLaneHoldsWritesUntilDrained) {
   Answer(Expect(1, 7), kUnreadBytesMax + 1);
   EXPECT_TRUE(lanes_.HoldsBack(kLane));
