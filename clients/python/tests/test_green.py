@@ -12,6 +12,7 @@ from conftest import PATIENCE, Connect
 from ensemble import Ensemble
 
 PROGRAM = str(pathlib.Path(__file__).with_name("green_program.py"))
+FORK_PROGRAM = str(pathlib.Path(__file__).with_name("green_fork_program.py"))
 LIBRARIES = ["gevent", "eventlet"]
 
 
@@ -31,8 +32,14 @@ def test_calls_block_only_their_greenlet(
     ensemble: Ensemble, connect: Connect, root: str, library: str, when: str
 ) -> None:
     done = run(PROGRAM, library, when, ensemble.endpoint(ensemble.leader()), root)
-    assert (done.returncode, done.stdout, done.stderr) == (0, "done\n", "")
+    assert (done.returncode, done.stdout, done.stderr) == (0, "done\n", ""), done.stderr
     assert not connect().exists(f"{root}/until-exit", linearizable=True)
+
+
+@pytest.mark.parametrize("library", LIBRARIES)
+def test_a_forked_process_does_not_end_the_wait_of_its_parent(library: str) -> None:
+    done = run(FORK_PROGRAM, library)
+    assert (done.returncode, done.stdout, done.stderr) == (0, "done\n", ""), done.stderr
 
 
 @pytest.mark.parametrize("library", LIBRARIES)

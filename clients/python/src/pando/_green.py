@@ -78,7 +78,24 @@ def new_loop(patcher: Patcher | None) -> asyncio.AbstractEventLoop:
         return events
 
     selector.select = select_unless_forked
+    if patcher.name == "eventlet":
+        hub = importlib.import_module("eventlet.hubs").get_hub()
+        os.register_at_fork(after_in_child=lambda: _unshare_epoll(hub))
     return asyncio.SelectorEventLoop(selector)
+
+
+def _unshare_epoll(hub: Any) -> None:
+    """Gives eventlet's hub in a forked process its own epoll instance. gevent does so by itself.
+
+    The inherited instance is also the parent's. When the child's copy of the loop stops waiting,
+    eventlet would remove the loop's descriptors from it, and the parent would miss its responses.
+    """
+    if type(hub).__module__ != "eventlet.hubs.epolls":
+        return
+    hub.poll = type(hub.poll)()
+    for descriptor in {*hub.listeners[hub.READ], *hub.listeners[hub.WRITE]}:
+        with contextlib.suppress(OSError):  # The program may have closed the descriptor.
+            hub.register(descriptor, new=True)
 
 
 def warn_about_subprocesses(patcher: Patcher) -> None:
