@@ -68,9 +68,10 @@ function waits(process: number): number {
 test("idle_session", async (t) => {
   const [seconds, moments] = [10, 10];
   const program = new URL("idle.js", import.meta.url).pathname;
-  const idle = spawn(process.execPath, [program, ...world.ensemble.endpoints], {
-    stdio: ["pipe", "pipe", "inherit"],
-  });
+  // About eight seconds after a program starts, V8 may collect the garbage of its start in several
+  // steps. The flag prevents those wake-ups, which are not the session's.
+  const command = ["--no-memory-reducer", program, ...world.ensemble.endpoints];
+  const idle = spawn(process.execPath, command, { stdio: ["pipe", "pipe", "inherit"] });
   await once(idle.stdout, "data");
   await sleep(1000);
   let wakeUps = 0;
