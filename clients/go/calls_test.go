@@ -49,26 +49,37 @@ func TestLockLeavesQueueOnTimeout(t *testing.T) {
 	must(lock(within(t, 5*time.Second), next, w.root, nil))(t)
 }
 
-// These requests must neither end nor stall the session.
+// sendInvalidRequests checks that each of several invalid requests gets its own error.
+func sendInvalidRequests(t *testing.T, session *pando.Session, node string) {
+	for _, size := range []int{4<<20 - 2048, 4 << 20, 6 << 20, 35 << 20} {
+		_, err := session.Set(t.Context(),
+			&pandov1.SetRequest{Path: node, Data: make([]byte, size)})
+		failed(t, err, pando.TooLarge)
+	}
+	const path = "/caf\xe9"
+	_, err := session.Get(t.Context(), &pandov1.GetRequest{Path: path})
+	failed(t, err, pando.InvalidArgument)
+	_, _, err = session.Walk(t.Context(), &pandov1.WalkRequest{Path: path})
+	failed(t, err, pando.InvalidArgument)
+	_, err = session.Watch(t.Context(), &pandov1.WatchRequest{
+		Targets: []*pandov1.WatchTarget{pando.WatchNode(path)}})
+	failed(t, err, pando.InvalidArgument)
+}
+
+// This is a budget, and runs without the race detector, which makes copying the large values several
+// times slower.
+func TestInvalidRequestsFailQuickly(t *testing.T) {
+	w := newWorld(t)
+	session := w.connect(pando.Options{})
+	takes(t, 0, 2*time.Second, func() { sendInvalidRequests(t, session, w.root) })
+}
+
+// These requests must not end the session.
 func TestInvalidRequestsFailAlone(t *testing.T) {
 	w := newWorld(t)
 	session := w.connect(pando.Options{})
 	node := w.create(session, "mine", ephemeral)
-	takes(t, 0, 2*time.Second, func() {
-		for _, size := range []int{4<<20 - 2048, 4 << 20, 6 << 20, 35 << 20} {
-			_, err := session.Set(t.Context(),
-				&pandov1.SetRequest{Path: node, Data: make([]byte, size)})
-			failed(t, err, pando.TooLarge)
-		}
-		const path = "/caf\xe9"
-		_, err := session.Get(t.Context(), &pandov1.GetRequest{Path: path})
-		failed(t, err, pando.InvalidArgument)
-		_, _, err = session.Walk(t.Context(), &pandov1.WalkRequest{Path: path})
-		failed(t, err, pando.InvalidArgument)
-		_, err = session.Watch(t.Context(), &pandov1.WatchRequest{
-			Targets: []*pandov1.WatchTarget{pando.WatchNode(path)}})
-		failed(t, err, pando.InvalidArgument)
-	})
+	sendInvalidRequests(t, session, node)
 	if !w.exists(session, node) {
 		t.Fatal("the session has ended")
 	}
