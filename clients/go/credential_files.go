@@ -22,7 +22,7 @@ const (
 )
 
 var (
-	lineEnd          = regexp.MustCompile(`\r\n|\r|\n`)
+	toLineFeeds      = strings.NewReplacer("\r\n", "\n", "\r", "\n")
 	beginsWithScheme = regexp.MustCompile(`^[A-Za-z0-9._-]+:`)
 )
 
@@ -105,7 +105,7 @@ func readCredentials(path string, bytesMax int) ([]byte, error) {
 func trimmedLines(content []byte) ([]string, error) {
 	// A byte order mark selects UTF-16, which Windows PowerShell writes.
 	text, _, err := transform.Bytes(encodings.BOMOverride(transform.Nop), content)
-	lines := lineEnd.Split(string(text), -1)
+	lines := strings.Split(toLineFeeds.Replace(string(text)), "\n")
 	for i, line := range lines {
 		lines[i] = trimBlanks(line)
 	}
