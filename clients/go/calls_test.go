@@ -66,8 +66,8 @@ func sendInvalidRequests(t *testing.T, session *pando.Session, node string) {
 	failed(t, err, pando.InvalidArgument)
 }
 
-// This is a budget, and runs without the race detector, which makes copying the large values several
-// times slower.
+// This is a budget, and runs without the race detector, which makes copying the large values
+// several times slower.
 func TestInvalidRequestsFailQuickly(t *testing.T) {
 	w := newWorld(t)
 	session := w.connect(pando.Options{})
