@@ -143,8 +143,8 @@ class PeerPort(harness.TestCase):
         for reason, word, first in (
                 ("WRONG_VERSION", "the caller 77", hello(leader.id, protocol=77, **member)),
                 ("WRONG_SERVER", "wants 9", hello(9, **member)),
-                ("WRONG_CLUSTER", f"belongs to cluster {cluster ^ 1:x}",
-                 hello(leader.id, cluster=cluster ^ 1, **member)),
+                ("WRONG_CLUSTER", "belongs to cluster 0000000000000abc",
+                 hello(leader.id, cluster=0xabc, **member)),
                 ("WRONG_STORAGE", f"data of server {self.follower.id} is gone",
                  hello(leader.id, self.follower.id, 12345, cluster)),
                 ("NOT_A_MEMBER", "server 9 is not a member", hello(leader.id, 9, 12345, cluster))):
