@@ -169,30 +169,35 @@ class Failover(EnsembleTest):
         self.assertLess(time.monotonic() - began, 5)
 
     def test_session_moves_with_its_ephemeral_node(self):
-        first, second, _ = self.ensemble.servers.values()
         holder = self.popen(
             [harness.PANDO, "create", "-e", "--timeout", "3s", "/me", "here"],
-            stdout=subprocess.PIPE, stderr=subprocess.PIPE,
-            env=self.ensemble.environment(first=first))
+            stdout=subprocess.PIPE, stderr=subprocess.PIPE, env=self.ensemble.environment())
         self.assertEqual(harness.Lines(holder.stdout).next(), "/me\n")
-        session = json.loads(second.pando("session", "ls", "-o", "json").stdout)[0]
-        first.kill()
+        # If a server is slow to open the session, the client opens another one on the next server.
+        # So only the node tells which session is in use.
+        owner = self.json("stat", "--linearizable", "/me")["stat"]["ephemeral_owner"]
 
-        def moved():
-            now = json.loads(second.pando("session", "ls", "-o", "json").stdout)
-            self.assertEqual([s["session_id"] for s in now], [session["session_id"]])
-            return now[0]["attach_revision"] > session["attach_revision"]
+        def session():
+            listed = self.json("session", "ls", "--linearizable")
+            sessions = {each["session_id"]: each for each in listed}
+            self.assertIn(owner, sessions)
+            return sessions[owner]
 
-        harness.wait_until(moved, 10, "attached to another server")
+        before = session()
+        attached = self.ensemble.servers[before["server_id"]]
+        survivor = next(each for each in self.ensemble.servers.values() if each is not attached)
+        attached.kill()
+        harness.wait_until(lambda: session()["attach_revision"] > before["attach_revision"], 10,
+                           "attached to another server")
         # Longer than the session would last without heartbeats, including an election.
         deadline = time.monotonic() + 5
         while time.monotonic() < deadline:
-            self.assertEqual(second.pando("get", "/me").stdout, "here")
+            self.assertEqual(survivor.pando("get", "/me").stdout, "here")
             time.sleep(0.2)
         self.assertIsNone(holder.poll())
         holder.send_signal(signal.SIGINT)
         self.assertEqual(holder.wait(harness.STOP_S), OK)
-        self.assertEqual(second.pando("ls", "--linearizable", "/").stdout, "")
+        self.assertEqual(survivor.pando("ls", "--linearizable", "/").stdout, "")
 
     def test_sigterm_transfers_the_leadership(self):
         leader = self.ensemble.leader()
