@@ -14,6 +14,7 @@ from harness.protobuf import field, read_varint
 
 WATCH = "/pando.v1.TreeService/Watch"
 STOP_S = 10
+MAYBE_APPLIED = 75
 
 
 def watch_request(path):
@@ -125,15 +126,20 @@ class Stop(harness.TestCase):
 
     def test_last_running_server_answers_pending_writes(self):
         """The response says that the write may still be applied."""
+        waiting = self.popen(
+            [harness.PANDO, "--timeout", "60s", "create", "/waits", "-"], stdin=subprocess.PIPE,
+            stdout=subprocess.PIPE, stderr=subprocess.STDOUT, env=self.leader.environment())
+        # The write must arrive before the leader steps down, so the CLI starts first. It has
+        # started once it has taken more data than a pipe holds.
+        waiting.stdin.write("x" * 100_000)
+        waiting.stdin.flush()
         for server in self.ensemble.followers():
             server.kill()
-        waiting = self.popen(
-            [harness.PANDO, "--timeout", "60s", "create", "/waits"],
-            stdout=subprocess.PIPE, stderr=subprocess.STDOUT, env=self.leader.environment())
+        waiting.stdin.close()
         harness.wait_until(lambda: self.leader.metrics()["pando_raft_pending_proposals"] > 0, 10,
                            "a write that waits")
         self.assert_stops(self.leader)
-        self.assertNotEqual(waiting.wait(20), 0)
+        self.assertEqual(waiting.wait(20), MAYBE_APPLIED)
         self.assertIn("all_answered=true", self.leader.log())
 
     def test_leader_stops_if_no_follower_responds(self):
