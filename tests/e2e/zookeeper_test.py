@@ -350,7 +350,7 @@ class ZooKeeper(harness.TestCase):
         client = self.client(server)
         path = "/" + "n" * 3_000
         client.create(path)
-        deaf = self.client(server)
+        deaf = self.client(server, timeout_ms=300_000)  # It sends no pings, and must not expire.
         deaf.call(106, zk.text(path) + struct.pack(">i", 0))  # a persistent watch
         for _ in range(40):
             sent = [client.ask(zk.SET_DATA, zk.text(path) + zk.text("x") + struct.pack(">i", -1))
