@@ -177,18 +177,21 @@ class Failover(EnsembleTest):
         # So only the node tells which session is in use.
         owner = self.json("stat", "--linearizable", "/me")["stat"]["ephemeral_owner"]
 
-        def session():
+        def sessions():
             listed = self.json("session", "ls", "--linearizable")
-            sessions = {each["session_id"]: each for each in listed}
-            self.assertIn(owner, sessions)
-            return sessions[owner]
+            return {each["session_id"]: each for each in listed}
 
-        before = session()
-        attached = self.ensemble.servers[before["server_id"]]
-        survivor = next(each for each in self.ensemble.servers.values() if each is not attached)
-        attached.kill()
-        harness.wait_until(lambda: session()["attach_revision"] > before["attach_revision"], 10,
-                           "attached to another server")
+        before = sessions()
+        self.ensemble.servers[before[owner]["server_id"]].kill()
+        survivor = self.ensemble.running()[0]
+
+        def moved():
+            now = sessions()
+            self.assertIn(owner, now)
+            self.assertLessEqual(set(now), set(before), "the client has opened a new session")
+            return now[owner]["attach_revision"] > before[owner]["attach_revision"]
+
+        harness.wait_until(moved, 10, "attached to another server")
         # Longer than the session would last without heartbeats, including an election.
         deadline = time.monotonic() + 5
         while time.monotonic() < deadline:
