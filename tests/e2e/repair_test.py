@@ -339,12 +339,8 @@ class FromPeers(RepairTest):
     def test_a_damaged_last_write_elects_no_leader_that_lacks_it(self):
         ensemble = harness.Ensemble(self.folder, "--store-interval=1m")
         self.addCleanup(ensemble.close)
-        # The leader may remember that the write was acknowledged. It then orders a repair, but only
-        # if it has stored the ensemble's version, which a clean stop does.
-        for server in ensemble.start().running():
-            server.stop()
         leader = ensemble.start().leader()
-        damaged, behind = (server for server in ensemble.running() if server is not leader)
+        damaged, behind = ensemble.followers()
         behind.kill()
         leader.pando("create", "/last", "the only intact copy")
         leader.kill()

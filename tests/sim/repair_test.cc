@@ -202,6 +202,46 @@ TEST_F(RepairTest, BeforeAllServersAreUpgradedItWaitsAndSaysWhy) {
   EXPECT_TRUE(HasReported(follower_, "until all servers are upgraded"));
 }
 
+// The server that recognises the old copy has just restarted, and has not applied its log yet.
+class OldCopyAfterRestartTest : public RepairTest {
+ protected:
+  OldCopyAfterRestartTest() { options_.store.interval = seconds(600); }
+
+  void RestartWithAnOldCopy() {
+    const SimServer::Image old = ServerOf(follower_).TakeImage();
+    WriteAndSettle(5);
+    for (const auto& [id, server] : servers_) server->Kill();
+    Start(leader_);
+    ServerOf(follower_).StartFrom(old);
+    schedule_.RunFor(seconds(3));
+    Start(other_);
+    schedule_.RunFor(seconds(5));
+  }
+};
+
+TEST_F(OldCopyAfterRestartTest, ItRepairsItselfIfOnlyTheLogShowsTheVersion) {
+  StartThree();
+  RestartWithAnOldCopy();
+  ASSERT_TRUE(ServerOf(follower_).running()) << ServerOf(follower_).stop_reason();
+  ASSERT_TRUE(VotesWithItsDisk(follower_));
+  EXPECT_EQ(std::get<model::OperationResult>(Read(follower_)->result).data, "4");
+}
+
+TEST_F(OldCopyAfterRestartTest, ItStopsIfTheUpgradeToThatVersionIsHeld) {
+  options_.machine_version_max = model::kNamespacesVersion;
+  StartThree();
+  for (const auto& [id, server] : servers_) {
+    server->SetMachineVersion(model::kNewestVersion);
+    server->SetHoldsUpgrades(true);
+    server->Kill();
+    Start(id);
+    schedule_.RunFor(seconds(3));
+  }
+  RestartWithAnOldCopy();
+  EXPECT_FALSE(ServerOf(follower_).running());
+  EXPECT_THAT(ServerOf(follower_).stop_reason(), HasSubstr("start it on the current one"));
+}
+
 TEST_F(RepairTest, RotInAppliedEntriesOfAMajorityStopsNothing) {
   StartThree();
   const model::Membership members = ReplicaOf(leader_).raft().membership();

@@ -11,6 +11,7 @@
 #include "model/config_text.h"
 #include "model/limits.h"
 #include "model/lineage.h"
+#include "model/machine_version.h"
 #include "model/mutant.h"
 #include "replica/origin.h"
 #include "replica/upgrade_hold.h"
@@ -325,9 +326,11 @@ std::string PeerDirectory::CheckReplacement(const io::PeerHello& hello) const {
 io::Refusal PeerDirectory::RefusalOfOldCopy(const io::PeerHello& hello) const {
   const io::PeerPosition* known = peer_positions_.FindContradiction(hello);
   const bool superseded = known != nullptr && hello.start < known->start;
-  return !superseded && ctx_.HasSelfRepairVersion() && CheckReplacement(hello).empty()
-             ? io::Refusal::kLogLostRepair
-             : io::Refusal::kLogLost;
+  // The answer cannot wait until this server has applied its log, because the old copy could help
+  // to elect a leader meanwhile.
+  const bool may_replace =
+      CheckReplacement(hello).empty() && ReachedVersion(ctx_) >= model::kSelfRepairVersion;
+  return may_replace && !superseded ? io::Refusal::kLogLostRepair : io::Refusal::kLogLost;
 }
 
 void PeerDirectory::OnOpened(io::PeerOpened opened) {

@@ -43,12 +43,15 @@ uint32_t CommonVersion(const model::Membership& membership) {
   return common;
 }
 
+// The leader proposes the common version, but this server may not have applied it yet. It is the
+// newest one in the membership that a new or restored ensemble is founded with.
+uint32_t ReachedVersion(const Context& ctx) {
+  return std::max({ctx.state.summary().version, CommonVersion(ctx.raft.membership()), uint32_t{1}});
+}
+
 void ApplyUpgradeHold(const Context& ctx, model::Membership* next) {
   if (!model::AnyHoldsUpgrades(*next)) return;
-  // The leader proposes the common version, but may not have applied it yet. It is the newest one
-  // in the membership that a new or restored ensemble is founded with.
-  uint32_t reached =
-      std::max({ctx.state.summary().version, CommonVersion(ctx.raft.membership()), uint32_t{1}});
+  uint32_t reached = ReachedVersion(ctx);
   // Servers that take over from ZooKeeper all begin with this version, whatever their binaries
   // support, and one that has never started keeps it. No release ends with it, so the way back
   // leads to the oldest binary that has been recorded since.

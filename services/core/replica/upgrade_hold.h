@@ -26,6 +26,10 @@ namespace pando::replica {
 // Returns the highest machine version that `membership` records for all of its members.
 uint32_t CommonVersion(const model::Membership& membership);
 
+// Returns the version that the ensemble runs, or to which any leader raises it. This is also known
+// to a server that has restarted and not applied its log yet. The server must have a membership.
+uint32_t ReachedVersion(const Context& ctx);
+
 // If a member of `next` holds upgrades, lowers the versions of all its members to the one that the
 // ensemble has reached. A leader applies this to every change of the membership.
 void ApplyUpgradeHold(const Context& ctx, model::Membership* next);
