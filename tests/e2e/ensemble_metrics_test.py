@@ -86,13 +86,15 @@ class EnsembleMetrics(harness.TestCase):
         self.assertEqual(self.leader.metrics()["pando_raft_pending_proposals"], 0)
 
     def test_pending_writes_without_a_majority(self):
+        # The write must arrive before the leader steps down, so the CLI starts first.
+        waiting = self.prepare_create(self.leader, "/waits", timeout="2s")
         for server in (self.follower, self.other):
             server.process.send_signal(signal.SIGSTOP)
             self.addCleanup(server.process.send_signal, signal.SIGCONT)
             # On a busy machine its threads go on for a while.
             os.waitid(os.P_PID, server.process.pid, os.WSTOPPED)
-        done = self.leader.pando("--timeout", "2s", "create", "/waits", check=False)
-        self.assertNotEqual(done.returncode, 0)
+        waiting.stdin.close()
+        self.assertNotEqual(waiting.wait(20), 0)
         self.assertGreaterEqual(self.leader.metrics()["pando_raft_pending_proposals"], 1)
         self.wait_for(self.leader, "pando_server_ready", lambda value: value == 0)
 

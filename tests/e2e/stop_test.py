@@ -3,7 +3,6 @@ answer pending requests, and exit with status 0 within 10 s in every situation."
 
 import re
 import signal
-import subprocess
 import threading
 import time
 import unittest
@@ -126,13 +125,8 @@ class Stop(harness.TestCase):
 
     def test_last_running_server_answers_pending_writes(self):
         """The response says that the write may still be applied."""
-        waiting = self.popen(
-            [harness.PANDO, "--timeout", "60s", "create", "/waits", "-"], stdin=subprocess.PIPE,
-            stdout=subprocess.PIPE, stderr=subprocess.STDOUT, env=self.leader.environment())
-        # The write must arrive before the leader steps down, so the CLI starts first. It has
-        # started once it has taken more data than a pipe holds.
-        waiting.stdin.write("x" * 100_000)
-        waiting.stdin.flush()
+        # The write must arrive before the leader steps down, so the CLI starts first.
+        waiting = self.prepare_create(self.leader, "/waits", timeout="60s")
         for server in self.ensemble.followers():
             server.kill()
         waiting.stdin.close()

@@ -330,6 +330,16 @@ class TestCase(unittest.TestCase):
         self.addCleanup(server.close)
         return server
 
+    def prepare_create(self, server, path, timeout):
+        """Returns a running CLI, which creates `path` as soon as its input is closed."""
+        process = self.popen(
+            [PANDO, "--timeout", timeout, "create", path, "-"], stdin=subprocess.PIPE,
+            stdout=subprocess.PIPE, stderr=subprocess.STDOUT, env=server.environment())
+        # The CLI has started once it has taken more data than a pipe holds.
+        process.stdin.write("x" * 100_000)
+        process.stdin.flush()
+        return process
+
     def popen(self, command, **popen):
         """Starts a command with text output, by default without input."""
         process = subprocess.Popen(list(map(str, command)), text=True,
