@@ -6,6 +6,7 @@ import pty
 import select
 import shutil
 import signal
+import subprocess
 import unittest
 
 import harness
@@ -168,6 +169,28 @@ class OneSurvivor(RecoveryCase):
 
         return harness.wait_until(cluster, 60, "a cluster id")
 
+    def crashes_in_recovery(self):
+        """Orders a recovery. Returns True if the survivor is killed, and False once it is ready."""
+        survivor = self.survivor
+        harness.wait_until(
+            lambda: "cannot reach a majority" in str(survivor.http("/readyz?verbose")), 60,
+            "a server that has given up its leader")
+        command = self.popen([harness.PANDO, "recover-quorum", "--yes", "--lost=2,3", PATIENT],
+                             stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+                             env=survivor.environment())
+        harness.wait_until(
+            lambda: survivor.process.poll() is not None or command.poll() is not None, 120,
+            "a crash or the end")
+        # After a crash, the command would wait for the server until its timeout.
+        command.kill()
+        output = command.communicate()[0] + survivor.log()
+        if survivor.process.poll() is not None:
+            self.assertEqual(survivor.process.returncode, -signal.SIGKILL, output)
+            return True
+        self.assertEqual(command.returncode, 0, output)
+        survivor.wait_ready()
+        return False
+
     def test_the_user_is_asked(self):
         def answer(typed):
             terminal, inner = pty.openpty()
@@ -212,11 +235,7 @@ class OneSurvivor(RecoveryCase):
             shutil.copytree(original, self.survivor.data_dir)
             self.survivor.spawn(env=self.faulty(FAULT_RENAME_PATH="quorum-recovery/",
                                                 FAULT_RENAME_KILLS=str(len(recovered) + 1)))
-            self.running_cluster()
-            self.recover(self.survivor, "--lost=2,3", "--timeout=1s")
-            harness.wait_until(lambda: self.survivor.process.poll() == -signal.SIGKILL or
-                               self.survivor.http("/readyz")[0] == 200, 60, "a crash or the end")
-            if self.survivor.process.poll() is None:
+            if not self.crashes_in_recovery():
                 break
             self.survivor.close()
             self.survivor.spawn()
