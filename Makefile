@@ -153,9 +153,9 @@ sim:
 cluster: release
 	@scripts/install-deps cluster
 	@scripts/cluster $(ARGS)
-	@test -n "$(RUN)" || SEEDS=1,2,3,4,5,6,7,8 STEPS=10 scripts/python tests/e2e/careless_operator_test.py
-	@test -n "$(RUN)" || SEEDS=1,2,3,4,5,6,7,8 STEPS=10 scripts/python tests/e2e/careless_setup_test.py
-	@test -n "$(RUN)" || SEEDS=1,2,3,4,5,6,7,8 STEPS=12 scripts/python tests/e2e/undo_random_test.py
+	@test -n "$(RUN)" || SEEDS=1,2,3,4,5,6,7,8 STEPS=10 scripts/python tests/e2e/setup/careless_operator_test.py
+	@test -n "$(RUN)" || SEEDS=1,2,3,4,5,6,7,8 STEPS=10 scripts/python tests/e2e/setup/careless_setup_test.py
+	@test -n "$(RUN)" || SEEDS=1,2,3,4,5,6,7,8 STEPS=12 scripts/python tests/e2e/subtrees/undo_random_test.py
 
 fuzz:
 	@scripts/install-deps checks

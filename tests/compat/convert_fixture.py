@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Records the files of real ZooKeepers, with their trees, for tests/e2e/from_zookeeper_test.py.
+"""Records the files of real ZooKeepers, with their trees, for the tests in tests/e2e/migration.
 
 Each folder of the archive has data/, perhaps logs/, and expected.json.
 """

@@ -9,7 +9,7 @@ import signal
 import unittest
 
 import harness
-from e2e import pages
+from harness import pages
 from harness import replacement
 from harness import zookeeper_client as zk
 

@@ -33,7 +33,7 @@ NOT_CAUSED = {
     "PandoPeerQueue": "needs a backlog of 16 MiB for a network",
     "PandoSlowPeers": "needs a slow network",
     "PandoSnapshotsFail": "needs a member that fails three times",
-    "PandoMoveLostWrites": "needs a moved ensemble; tests/e2e/takeover_test.py checks its metric",
+    "PandoMoveLostWrites": "needs a moved ensemble; tests/e2e/migration checks its metric",
     "PandoDigestMismatch": "needs a bug",
 }
 

@@ -1,7 +1,7 @@
 # Tests of the real binaries, with Python's standard library. Each *_test.py is one test for ctest.
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 
-file(GLOB tests CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*_test.py)
+file(GLOB tests CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*/*_test.py)
 foreach(test ${tests})
   cmake_path(GET test STEM name)
   add_test(NAME e2e_${name} COMMAND ${Python3_EXECUTABLE} ${test})

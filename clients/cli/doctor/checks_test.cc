@@ -1,4 +1,4 @@
-// The bounds of the checks. tests/e2e/doctor_test.py and tests/doctor cause each finding for real.
+// The bounds of the checks. tests/e2e/monitoring and tests/doctor cause each finding for real.
 #include "cli/doctor/checks.h"
 
 #include <cstdint>

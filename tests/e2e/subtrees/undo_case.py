@@ -1,0 +1,42 @@
+"""What the tests of `pando undo` share."""
+
+import json
+import shlex
+
+from harness.subtree_case import SubtreeCase
+
+# One more than the nodes whose state a transaction can check.
+TOO_MANY = [f"/{i}" for i in range(4097)]
+
+
+def printed_commands(stderr):
+    last = [line for line in stderr.splitlines() if "to take this back" in line][-1]
+    return [shlex.split(command)[1:] for command in last.split(": ", 2)[2].split(" && ")]
+
+
+def without(nodes, *fields):
+    return {path: {name: value for name, value in node.items() if name not in fields}
+            for path, node in nodes.items()}
+
+
+class UndoCase(SubtreeCase):
+    FLAGS = ("--store-interval=2ms",)
+
+    def run_all(self, *lines, user=()):
+        for line in lines:
+            self.out(*line.replace("@", self.top).split(), *user)
+
+    def contents(self, *flags):
+        return without(self.nodes(self.top, *flags), "version", "acl_version", "next_sequence",
+                       "ctime_ms", "mtime_ms")
+
+    def undo(self, *words, path=""):
+        lines = self.out("undo", self.top + path, *words, "--yes", "-o", "json")
+        return json.loads(lines.splitlines()[-1])
+
+    def take_back(self, stderr, *words):
+        for command in printed_commands(stderr):
+            self.out(*command, "--yes", *words)
+
+    def history(self, *words):
+        return [json.loads(line) for line in self.out("history", *words, "-o", "json").splitlines()]
