@@ -1,4 +1,4 @@
-"""Tells the files that were added after a commit from those that it had, wherever they are now."""
+"""Tells which files were added or changed after a commit, wherever they are now."""
 
 import pathlib
 import subprocess
@@ -30,3 +30,23 @@ def added_after(root: pathlib.Path, commit: str) -> list[str]:
             old.add(target)
     present = git(root, "ls-files", "-z", "--cached", "--others", "--exclude-standard")
     return sorted(path for path in set(present) - old if (root / path).is_file())
+
+
+def changed_after(root: pathlib.Path, commit: str, paths: list[str]) -> list[str]:
+    """Those of `paths` whose contents no file of the commit had, so a move is no change."""
+    old = {entry.split()[2] for entry in git(root, "ls-tree", "-rz", commit)}
+    hashes = subprocess.check_output(["git", "-C", str(root), "hash-object", "--stdin-paths"],
+                                     input="".join(f"{path}\n" for path in paths), text=True)
+    return [path for path, blob in zip(paths, hashes.split(), strict=True) if blob not in old]
+
+
+def differs_beyond_version(root: pathlib.Path, commit: str, path: str) -> bool:
+    """Whether the file has changed since the commit in more than the project's version."""
+    def then(name: str) -> str:
+        return subprocess.run(["git", "-C", str(root), "show", f"{commit}:{name}"],
+                              capture_output=True, text=True).stdout
+
+    old, new = then(path), (root / path).read_text()
+    for version in (then("VERSION").strip(), (root / "VERSION").read_text().strip()):
+        old, new = old.replace(version, ""), new.replace(version, "")
+    return old != new

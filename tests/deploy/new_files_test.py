@@ -1,11 +1,11 @@
-"""Tests which files scripts/lint-new takes for new, in a repository of its own."""
+"""Tests which files scripts/lint-new takes for new or changed, in a repository of its own."""
 
 import pathlib
 import subprocess
 import tempfile
 import unittest
 
-from checks.new_files import added_after
+from checks.new_files import added_after, changed_after, differs_beyond_version
 
 
 class NewFiles(unittest.TestCase):
@@ -58,6 +58,27 @@ class NewFiles(unittest.TestCase):
         self.git("mv", "new.py", "moved.py")
         self.commit()
         self.assertEqual(self.new(), ["moved.py"])
+
+    def test_a_file_has_changed_unless_the_release_had_its_contents(self):
+        self.write("copy.py", "old")
+        self.write("new.py", "new")
+        names = ["copy.py", "new.py", "old.py"]
+        self.assertEqual(changed_after(self.root, self.release, names), ["new.py"])
+        self.write("old.py", "other")
+        self.assertEqual(changed_after(self.root, self.release, names), ["new.py", "old.py"])
+
+    def test_a_new_version_is_no_new_rule(self):
+        def save(version, rule):
+            (self.root / "VERSION").write_text(f"{version}\n")
+            (self.root / "rules.toml").write_text(f"version = {version}\nlinter = 0.2.0\n{rule}\n")
+
+        save("0.1.0", "strict")
+        self.commit()
+        save("0.2.0", "strict")
+        self.assertFalse(differs_beyond_version(self.root, "HEAD", "rules.toml"))
+        save("0.2.0", "stricter")
+        self.assertTrue(differs_beyond_version(self.root, "HEAD", "rules.toml"))
+        self.assertTrue(differs_beyond_version(self.root, self.release, "rules.toml"))
 
     def test_a_clone_without_the_release_is_refused(self):
         with self.assertRaisesRegex(SystemExit, "git fetch --unshallow"):
