@@ -17,9 +17,9 @@ namespace {
 
 using Clock = std::chrono::steady_clock;
 
-constexpr std::chrono::milliseconds kHealthMax{300};
-// Unlike a poll, the check before a wipe is not repeated, so it must outlast a busy moment.
-constexpr std::chrono::milliseconds kVoterCheckMax{3'000};
+// Each check opens a new connection, perhaps with TLS. If a busy machine takes longer for that than
+// this, no check ever succeeds, however often it is repeated.
+constexpr std::chrono::milliseconds kHealthMax{3'000};
 constexpr std::chrono::milliseconds kStopMax{10'000};
 
 ConnectionOptions OptionsForServer(const DevOptions& options, int id) {
@@ -58,10 +58,8 @@ void DevServers::Kill(int id) {
 bool DevServers::Serves(int id) const { return CheckHealth(OptionsForServer(options_, id)).ok(); }
 
 bool DevServers::ServesAsVoter(int id) const {
-  ConnectionOptions patient = OptionsForServer(options_, id);
-  patient.timeout = kVoterCheckMax;
-  if (!Runs(id) || !CheckHealth(patient).ok()) return false;
-  Connection connection(patient);
+  if (!Runs(id) || !Serves(id)) return false;
+  Connection connection(OptionsForServer(options_, id));
   const auto listed = FetchMembers(&connection);
   return listed.ok() && std::any_of(listed->members().begin(), listed->members().end(),
                                     [&](const v1::Member& member) {

@@ -25,7 +25,7 @@ class DevServers {
   void Kill(int id);
   bool Runs(int id) const { return children_.contains(id); }
   pid_t Process(int id) const { return children_.at(id).pid(); }
-  // Returns true if the server is ready for clients. Waits at most 300 ms.
+  // Returns true if the server is ready for clients. Waits at most 3 s.
   bool Serves(int id) const;
   // Returns true if it is ready, and is a voter in its own list of the members.
   bool ServesAsVoter(int id) const;
