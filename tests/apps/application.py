@@ -93,7 +93,7 @@ class Application(abc.ABC):
             time.sleep(0.2)
             return False
 
-        harness.wait_until(holds, PATIENCE_S, what)
+        harness.wait_until(holds, what, deadline_s=PATIENCE_S)
 
     def close(self) -> None:
         for process in self.processes:

@@ -125,5 +125,5 @@ class Patroni(Application):
             if pid_file.exists():
                 with contextlib.suppress(ProcessLookupError):
                     os.kill(int(pid_file.read_text().split()[0]), signal.SIGQUIT)
-                    harness.wait_until(lambda path=pid_file: not path.exists(), PATIENCE_S,
-                                       "PostgreSQL has stopped")
+                    harness.wait_until(lambda path=pid_file: not path.exists(),
+                                       "PostgreSQL has stopped", deadline_s=PATIENCE_S)

@@ -76,7 +76,7 @@ class Site(careless.Site):
 
     def found(self):
         self.site.start_zookeepers()
-        with self.session(self.servers[0], TIMEOUT_MS, servers.START_S) as client:
+        with self.session(self.servers[0], TIMEOUT_MS, harness.DEADLINE_S) as client:
             client.create("/lock", flags=zk.EPHEMERAL)
             self.holder = Writer(self.site, "holder", 0.1, LOGIN, client.opened[1:])
         self.check()
@@ -157,9 +157,7 @@ class Site(careless.Site):
         return not (self.cut_off or self.shortened or self.weighted) and self.all_ready()
 
     def passes_probe(self, machine, seconds):
-        with contextlib.suppress(AssertionError):
-            harness.wait_until(lambda: self.is_ready(machine) or not self.runs(machine), seconds,
-                               "the probe")
+        harness.poll(lambda: self.is_ready(machine) or not self.runs(machine), seconds)
         return self.is_ready(machine)
 
     def erase(self, machine):
@@ -289,15 +287,14 @@ class Site(careless.Site):
         self.partition(None if self.cut_off else machine)
         if self.cut_off:
             with self.test.subTest(rule=3, server=machine.id):
-                harness.wait_until(lambda: not self.is_ready(machine), servers.START_S,
-                                   "a failed probe")
+                harness.wait_until(lambda: not self.is_ready(machine), "a failed probe")
 
     def roll_out(self, first):
         """Replaces one server after another, and halts only at a probe that fails."""
         must_end = self.is_in_order()
         for machine in self.from_here(first):
             self.replace(machine)
-            if not self.passes_probe(machine, servers.START_S if must_end else HALT_S):
+            if not self.passes_probe(machine, harness.DEADLINE_S if must_end else HALT_S):
                 self.test.assertFalse(must_end, machine.log())
                 return
             with self.test.subTest(rule=3, server=machine.id):
@@ -325,7 +322,7 @@ class Site(careless.Site):
     def settle(self, seconds):
         for one in self.servers:
             harness.wait_until(lambda one=one: not self.runs(one) or one.srvr() or time.sleep(0.1),
-                               servers.START_S, f"server {one.id} to start")
+                               f"server {one.id} to start")
         super().settle(seconds)
 
     def is_healthy(self):
@@ -354,7 +351,7 @@ class Site(careless.Site):
             ready = list(filter(self.is_ready, self.servers))
             return not ready or any(self.write(one) is not None for one in ready)
 
-        harness.wait_until(keeps_promise, servers.START_S, "a write, or the failure of all probes")
+        harness.wait_until(keeps_promise, "a write, or the failure of all probes")
 
     def run_doctor(self):
         endpoints = ",".join(one.endpoint for one in self.servers)
@@ -390,7 +387,7 @@ class Site(careless.Site):
             self.roll_back(self.servers[0])
             for machine in self.servers:
                 if self.programs[machine] == ZOOKEEPER:
-                    self.passes_probe(machine, servers.START_S)
+                    self.passes_probe(machine, harness.DEADLINE_S)
             for machine in self.servers:
                 self.replace(machine)
 

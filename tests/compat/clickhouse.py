@@ -2,7 +2,6 @@
 
 import subprocess
 import sys
-import unittest
 
 import harness
 from harness import servers
@@ -55,4 +54,4 @@ if __name__ == "__main__":
     if not FOLDER.exists():
         subprocess.run([sys.executable, "-m", "pip", "install", "-q", "--no-warn-conflicts",
                        "--target", FOLDER, *PACKAGES], check=True)
-    unittest.main()
+    harness.main()

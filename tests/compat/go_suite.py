@@ -6,8 +6,8 @@ import os
 import pathlib
 import subprocess
 import sys
-import tempfile
 
+import harness
 from harness import servers
 
 
@@ -26,7 +26,7 @@ def test_binary(suite):
 def main():
     suite = sys.argv[1]
     flags = [flag for flag in sys.argv[2:] if flag != "--zookeeper"]
-    with tempfile.TemporaryDirectory(prefix=f"pando-{suite}-") as folder:
+    with harness.scratch_folder(f"compat_{suite}") as folder:
         place = pathlib.Path(folder, "servers")
         if "--zookeeper" in sys.argv:
             ensemble = servers.ZooKeeper(place, count=3)
@@ -39,7 +39,7 @@ def main():
                 env={**os.environ, "COMPAT_ADDRESSES": ",".join(ensemble.addresses)})
         finally:
             ensemble.close()
-    sys.exit(done.returncode)
+        sys.exit(done.returncode)
 
 
 if __name__ == "__main__":

@@ -6,7 +6,6 @@ import pathlib
 import socketserver
 import subprocess
 import sys
-import tempfile
 import threading
 
 import harness
@@ -51,7 +50,7 @@ def main():
     servers.need("mvn", "maven")
     servers.need("javac", "default-jdk-headless")
     kind = servers.ZooKeeper if "--zookeeper" in sys.argv else servers.Pando
-    with tempfile.TemporaryDirectory(prefix="pando-java-") as folder:
+    with harness.scratch_folder("java") as folder:
         ensemble = kind(pathlib.Path(folder, "servers"), count=3)
         try:
             ensemble.start()

@@ -8,10 +8,8 @@ kazoo.tests, such as test_lock; default: all. --short runs those that are quick 
 
 import argparse
 import os
-import pathlib
 import subprocess
 import sys
-import tempfile
 import xml.etree.ElementTree
 
 import harness
@@ -115,8 +113,11 @@ def main():
     subprocess.run([str(KAZOO / "install")], check=True)
     skips = {} if options.zookeeper else listed(SKIPS)
     skips |= NOT_SHORT if options.short else {}
-    with tempfile.TemporaryDirectory(prefix="pando-kazoo-") as folder:
-        outcomes = run(modules, options, skips, pathlib.Path(folder))
+    with harness.scratch_folder("kazoo") as folder:
+        judge(run(modules, options, skips, folder), modules, options, skips)
+
+
+def judge(outcomes, modules, options, skips):
     passed = sorted(name for name, outcome in outcomes.items() if outcome == "passed")
     if options.write_baseline:
         title = f"# The tests that ZooKeeper {VERSION} passes. Written by kazoo_suite.py.\n"

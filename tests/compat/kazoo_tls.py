@@ -3,11 +3,9 @@ operations, the client's identity, and refused connections. kazoo's own TLS test
 node.
 """
 
-import pathlib
 import shutil
 import subprocess
 import sys
-import tempfile
 
 from harness import servers
 from kazoo_suite import KAZOO, VENV
@@ -17,8 +15,7 @@ from harness.certs import Certs
 
 def main():
     subprocess.run([str(KAZOO / "install")], check=True)
-    with tempfile.TemporaryDirectory(prefix="pando-kazoo-tls-") as name:
-        folder = pathlib.Path(name)
+    with harness.scratch_folder("kazoo_tls") as folder:
         certs = Certs(folder / "certs", clients=("alice", "bob"))
         shutil.copy(Certs(folder / "other").path("ca.crt"), certs.path("other.crt"))
         port = harness.free_ports(1)[0]
@@ -27,13 +24,13 @@ def main():
         try:
             server.spawn()
             harness.wait_until(lambda: "Mode:" in servers.four_letters(
-                f"127.0.0.1:{server.ports[3]}", "srvr"), harness.START_S, "serving")
+                f"127.0.0.1:{server.ports[3]}", "srvr"), "serving")
             done = subprocess.run([str(VENV.absolute() / "bin" / "python"),
                                    str(KAZOO / "over_tls.py"), str(port), str(certs.folder)],
                                   timeout=120, check=False)
         finally:
             server.close()
-    sys.exit(done.returncode)
+        sys.exit(done.returncode)
 
 
 if __name__ == "__main__":

@@ -6,7 +6,6 @@ Only the paths and the addresses of the examples are replaced.
 import contextlib
 import os
 import signal
-import unittest
 
 import harness
 from harness import pages
@@ -56,7 +55,7 @@ class Manual(harness.TestCase):
         return None
 
     def wait_for_value(self, server, value):
-        harness.wait_until(lambda: self.value(server) == value, 60, f"the value {value}")
+        harness.wait_until(lambda: self.value(server) == value, f"the value {value}")
 
     def test_the_move_and_the_way_back(self):
         rehearse, go_back = commands_of("migration.md")
@@ -98,4 +97,4 @@ class Manual(harness.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

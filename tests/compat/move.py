@@ -10,7 +10,6 @@ import json
 import pathlib
 import subprocess
 import sys
-import tempfile
 import time
 import types
 
@@ -52,7 +51,7 @@ def lag(source, pando):
                              env=pando.environment(), stdin=subprocess.DEVNULL,
                              stdout=subprocess.PIPE)
     lines = harness.Lines(watch.stdout)
-    harness.wait_until(lambda: pando.metrics().get("pando_watch_streams", 0) > 0, 20, "watching")
+    harness.wait_until(lambda: pando.metrics().get("pando_watch_streams", 0) > 0, "watching")
     worst = 0.0
     try:
         for number in range(CHANGES):
@@ -72,7 +71,7 @@ def main():
     parser.add_argument("--nodes", type=int, default=2_000)
     parser.add_argument("--budget", action="store_true")
     options = parser.parse_args()
-    with tempfile.TemporaryDirectory(prefix="pando-move-") as folder:
+    with harness.scratch_folder("move") as folder:
         zookeeper = servers.ZooKeeper(pathlib.Path(folder, "zookeeper"), count=3)
         pando = harness.Server(folder)
         try:

@@ -7,7 +7,6 @@ import argparse
 import pathlib
 import struct
 import sys
-import tempfile
 import time
 
 from harness import servers
@@ -116,7 +115,7 @@ def wait_for(client, path, data):
             return False
 
     began = time.monotonic()
-    harness.wait_until(shown, 60, f"{path} is {data}")
+    harness.wait_until(shown, f"{path} is {data}")
     return time.monotonic() - began
 
 
@@ -130,7 +129,7 @@ def check_following(export, zookeeper, pando, source, count):
         worst = max(worst, wait_for(client, f"{TOP}/n0", f"change {number}".encode()))
     print(f"{CHANGES} changes took at most {worst * 1000:.0f} ms to arrive")
     pando.pando("acl", "set", f"{TOP}/n1", "world:anyone:r", "--auth", PASSWORD)
-    harness.wait_until(lambda: acl_of(client, f"{TOP}/n1") == [(1, "world", "anyone")], 60,
+    harness.wait_until(lambda: acl_of(client, f"{TOP}/n1") == [(1, "world", "anyone")],
                        "the new ACL")
     zookeeper.kill(zookeeper.addresses[0])  # the export is connected to this one
     source.create(f"{TOP}/n2/below", b"new")
@@ -150,7 +149,7 @@ def main():
     parser = argparse.ArgumentParser()
     parser.add_argument("--nodes", type=int, default=2_000)
     options = parser.parse_args()
-    with tempfile.TemporaryDirectory(prefix="pando-move-back-") as folder:
+    with harness.scratch_folder("move-back") as folder:
         zookeeper = servers.ZooKeeper(pathlib.Path(folder, "zookeeper"), count=3)
         pando = harness.Server(folder, f"--super-digest={servers.SUPER_DIGEST}")
         export = None

@@ -8,7 +8,6 @@ import contextlib
 import pathlib
 import random
 import struct
-import tempfile
 import time
 
 import harness
@@ -84,7 +83,7 @@ def main() -> None:
     parser.add_argument("--seed", type=int, default=1)
     rng = random.Random(parser.parse_args().seed)
     with contextlib.ExitStack() as stack:
-        folder = stack.enter_context(tempfile.TemporaryDirectory(prefix="pando-move-counting-"))
+        folder = stack.enter_context(harness.scratch_folder("move-counting"))
         zookeeper = stack.enter_context(contextlib.closing(servers.ZooKeeper(
             pathlib.Path(folder, "zookeeper"), count=3, timeouts_ms=(4_000, SESSION_MS))))
         pando = stack.enter_context(contextlib.closing(harness.Server(folder)))

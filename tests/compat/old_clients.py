@@ -2,7 +2,6 @@
 runtime exception at an error code that they do not know."""
 
 import subprocess
-import unittest
 
 import harness
 from compat.released_zookeeper import JAVA, class_path
@@ -27,4 +26,4 @@ class OldClients(harness.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

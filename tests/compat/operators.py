@@ -11,9 +11,9 @@ import json
 import pathlib
 import re
 import sys
-import tempfile
 import urllib.request
 
+import harness
 from harness import servers
 from harness import zookeeper_client as zk
 
@@ -145,7 +145,7 @@ def started(ensemble):
 
 
 def main():
-    with tempfile.TemporaryDirectory(prefix="pando-operators-") as folder:
+    with harness.scratch_folder("operators") as folder:
         if "--recorded" in sys.argv:
             zookeeper = json.loads(gzip.decompress(RECORDING.read_bytes()))
         else:

@@ -29,7 +29,7 @@ def class_path(version: str) -> str:
 
 
 def superuser(port: int) -> zk.Client:
-    client = zk.Client(None, timeout_s=servers.START_S, port=port)
+    client = zk.Client(None, timeout_s=harness.DEADLINE_S, port=port)
     client.connect(timeout_ms=SESSION_TIMEOUT_MS)
     client.add_auth("digest", "super:test")
     return client
@@ -77,7 +77,7 @@ class ReleasedZooKeeper:
                 raise AssertionError((self.folder / "zookeeper.log").read_text()[-4000:])
             return "Mode:" in servers.four_letters(f"127.0.0.1:{self.port}", "srvr")
 
-        harness.wait_until(serves, 5 * servers.START_S, f"ZooKeeper {self.version}")
+        harness.wait_until(serves, f"ZooKeeper {self.version}", deadline_s=5 * harness.DEADLINE_S)
 
     def kill(self) -> None:
         if self.process is not None:

@@ -15,6 +15,7 @@ import time
 
 from compat.released_zookeeper import class_path
 from compat.writer import TIMEOUT_MS, Writer
+import harness
 from harness import replacement, servers
 
 RELEASES = ["3.9.5", "3.6.4", "3.8.4", "3.4.14"]
@@ -89,7 +90,7 @@ class Run:
     def expect_zookeeper_to_fail(self, machine):
         with machine.run_zookeeper() as process:
             try:
-                assert process.wait(servers.START_S) != 0
+                assert process.wait(harness.DEADLINE_S) != 0
             finally:
                 process.kill()
 

@@ -9,7 +9,6 @@ from compat import tree_dump
 from compat.random_writes import Writer, create, create_ttl
 from compat.released_zookeeper import ReleasedZooKeeper, superuser
 from compat.tree_dump import buffer, call_all, number
-from harness import servers
 from harness import zookeeper_client as zk
 
 KINDS = "/kinds"
@@ -30,7 +29,7 @@ def check_each_kind_ends(writer: Writer) -> None:
     call_all(owner, [(zk.DELETE, buffer(f"{KINDS}/{name}/child") + number(-1))
                      for name in ("container", "ttl")])
     owner.call(zk.CLOSE)
-    harness.wait_until(lambda: not other.children(KINDS), servers.START_S,
+    harness.wait_until(lambda: not other.children(KINDS),
                        "ZooKeeper deletes the container, the TTL node and the ephemeral node")
 
 

@@ -6,7 +6,6 @@ import threading
 import time
 
 import harness
-from harness import servers
 from harness import zookeeper_client as zk
 
 TIMEOUT_MS = 300_000
@@ -49,5 +48,5 @@ class Writer(threading.Thread):
     def wait_for_more(self):
         goal = len(self.acknowledged) + 20
         harness.wait_until(lambda: len(self.acknowledged) >= goal or not self.is_alive(),
-                           2 * servers.START_S, "more writes")
+                           "more writes")
         assert self.is_alive(), "a writer has failed"

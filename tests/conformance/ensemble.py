@@ -244,7 +244,7 @@ class Commands:
         server.pando("create", "/filler", check=False)
         for _ in range(_FILLER_MIB):
             server.pando("set", "/filler", "--file", value)
-        harness.wait_until(lambda: server.metrics()["pando_store_lag_revisions"] == 0, 20, "stored")
+        harness.wait_until(lambda: server.metrics()["pando_store_lag_revisions"] == 0, "stored")
 
     def roomy(self):
         server = self._other_server()

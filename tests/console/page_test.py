@@ -136,7 +136,7 @@ class Nodes(BrowserCase):
         self.click("Edit")
         page.keyboard.type("one")
         page.keyboard.press("Control+Enter")
-        harness.wait_until(lambda: page.evaluate("true") and held, 30, "the request")
+        harness.wait_until(lambda: page.evaluate("true") and held, "the request")
         return page.get_by_role("textbox", name="Data"), held[0]
 
     def test_text_that_is_typed_during_a_save_is_kept(self):
@@ -349,6 +349,6 @@ class Failover(BrowserCase):
         self.screenshot("outage")
         self.ensemble.start()
         harness.wait_until(lambda: self.console.call("PUT", NODES + "/kept", "again").status == 200,
-                           harness.START_S, "a write")
+                           "a write")
         expect(tree.locator("pre")).to_have_text("again")
         expect(tree.get_by_role("alert")).to_have_count(0)

@@ -72,7 +72,7 @@ class Outage(BrowserCase):
         }""")
 
         def wait_for(text, times=1):
-            harness.wait_until(lambda: page.evaluate("seen").count(text) >= times, 60, text)
+            harness.wait_until(lambda: page.evaluate("seen").count(text) >= times, text)
 
         wait_for("before")
         lost = self.ensemble.followers()

@@ -14,7 +14,6 @@ import signal
 import socket
 import subprocess
 import threading
-import unittest
 
 import names_test
 import prometheus
@@ -23,7 +22,6 @@ from harness import http2
 from harness.certs import Certs
 from harness.protobuf import field
 
-RAISED_S = 60
 # pandod disconnects a client that has sent nothing for this long.
 SILENCE_S = 10
 # Alerts that are tested only with promtool (alerts_test.yaml), and why.
@@ -65,13 +63,13 @@ class Raised(harness.TestCase):
         self.prometheus = prometheus.Prometheus(
             self.folder, self.ensemble.servers.values(), [self.small])
         self.addCleanup(self.prometheus.close)
-        harness.wait_until(lambda: self.prometheus.scrapes(4), 30, "scraped")
+        harness.wait_until(lambda: self.prometheus.scrapes(4), "scraped")
         self.raised = set()
 
     def wait_while(self, left):
         """Waits until left() returns nothing. Otherwise fails with what it returns."""
         try:
-            harness.wait_until(lambda: not left(), RAISED_S, "none left")
+            harness.wait_until(lambda: not left(), "none left")
         except AssertionError as error:
             raise AssertionError(f"{error}: {left()}") from None
 
@@ -198,7 +196,7 @@ class Raised(harness.TestCase):
             yield
         finally:
             strace.terminate()
-            strace.wait(harness.STOP_S)
+            strace.wait(harness.DEADLINE_S)
 
     @contextlib.contextmanager
     def all_the_while(self, act):
@@ -291,11 +289,11 @@ class Raised(harness.TestCase):
         with self.all_the_while(self.connect_and_be_silent):
             self.wait_for(("PandoConnectionsRefused", "SILENT"), ensemble="others")
         # The server keeps a reserve of its limit, so clients alone do not get it this far.
-        harness.wait_until(lambda: len(os.listdir(f"/proc/{pid}/fd")) <= idle + 2, 30, "closed")
+        harness.wait_until(lambda: len(os.listdir(f"/proc/{pid}/fd")) <= idle + 2, "closed")
         limit = idle + 5
         resource.prlimit(pid, resource.RLIMIT_NOFILE, (limit, limit))
         self.wait_for("PandoFileDescriptors", ensemble="others")
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

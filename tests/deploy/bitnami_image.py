@@ -39,7 +39,7 @@ class Container:
             pid = int(process.stdout.readline())
             try:
                 harness.wait_until(lambda: process.poll() is not None or self.passes(HEALTHCHECK),
-                                   120, "the probe")
+                                   "the probe")
                 assert process.poll() is None, "the container has ended"
                 yield
             finally:
@@ -79,7 +79,7 @@ def roll_out(folder, stack):
             "ZOO_LOG_LEVEL": "ERROR", "ZOOKEEPER_PORT": "tcp://10.0.0.7:2181",
             "PANDO_LISTEN_CLIENT": machine.endpoint}, volumes, user="1001:1001")
         stack.enter_context(pod.running("/entrypoint.sh /run.sh"))
-        harness.wait_until(lambda pod=pod: pod.passes("zkServer.sh status"), 120, "status")
+        harness.wait_until(lambda pod=pod: pod.passes("zkServer.sh status"), "status")
         pod.run(f"""cd /opt/bitnami/zookeeper
             bin/zkServer.sh status
             bin/zkCli.sh -server localhost:{machine.ports[3]} ls /
@@ -107,7 +107,7 @@ def start_new_server(folder, user, uid):
     with container.running(" ".join(config["Entrypoint"] + config["Cmd"])):
         harness.wait_until(lambda: container.passes(
             "zkCli.sh ls / | grep zookeeper && test ! -e /bitnami/zookeeper/data/initial-*"),
-            120, "the ACL")
+            "the ACL")
         assert container.run("stat -c %u /bitnami/zookeeper/data/pando/identity") == f"{uid}\n"
         assert not container.passes("ZOOCFGDIR=/ zkCli.sh ls /"), "/ is open without a user"
         container.run("echo ruok | openssl s_client -quiet -crlf -connect localhost:3181 "

@@ -8,7 +8,6 @@ import shutil
 import subprocess
 
 import harness
-from harness import servers
 
 # These would change the kernel that the container shares with this machine, or need a terminal.
 MASKED_UNITS = ["systemd-binfmt.service", "proc-sys-fs-binfmt_misc.automount",
@@ -75,7 +74,7 @@ class Machine:
                              if os.path.exists(f"/proc/{pid}/root/run/systemd/private")), None)
 
             try:
-                self.systemd = harness.wait_until(find_systemd, servers.START_S, "systemd")
+                self.systemd = harness.wait_until(find_systemd, "systemd")
                 self.shell("systemctl is-system-running --wait")
                 yield self
             finally:
@@ -94,7 +93,7 @@ class Machine:
 
     def wait_for(self, script):
         try:
-            harness.wait_until(lambda: self.shell(script).returncode == 0, servers.START_S, script)
+            harness.wait_until(lambda: self.shell(script).returncode == 0, script)
         except AssertionError as error:
             last, log = self.shell(script), self.output("journalctl --lines=30 --output=cat")
             raise AssertionError(f"{error}\n{last.stdout}{last.stderr}{log}") from None

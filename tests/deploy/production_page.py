@@ -81,7 +81,7 @@ class ProductionPage(unittest.TestCase):
             return reports[-1].get("unchecked") == [] and found == set(codes)
 
         try:
-            harness.wait_until(matches, 120, f"the findings {codes}")
+            harness.wait_until(matches, f"the findings {codes}")
         except AssertionError as error:
             self.fail(f"{error}\n{reports[-1]}\n{self.admin.output('journalctl -n 40 -o cat')}")
 

@@ -8,7 +8,6 @@ import json
 import math
 import re
 import subprocess
-import unittest
 
 import names_test
 import prometheus
@@ -29,7 +28,7 @@ class Scraped(harness.TestCase):
         self.ensemble.start()
         self.prometheus = prometheus.Prometheus(self.folder, self.ensemble.servers.values(), [])
         self.addCleanup(self.prometheus.close)
-        harness.wait_until(lambda: self.prometheus.scrapes(3), 30, "scraped")
+        harness.wait_until(lambda: self.prometheus.scrapes(3), "scraped")
 
     def test_every_rule_is_evaluated(self):
         def rules():
@@ -37,12 +36,12 @@ class Scraped(harness.TestCase):
             return {rule["name"]: rule["health"] for rule in group["rules"]}
 
         alerts = re.findall(r"- alert: (\w+)", names_test.ALERTS.read_text())
-        harness.wait_until(lambda: rules() == dict.fromkeys(alerts, "ok"), 15,
+        harness.wait_until(lambda: rules() == dict.fromkeys(alerts, "ok"),
                            f"all rules are evaluated: {rules()}")
 
     def test_the_memory_of_the_tree_includes_its_data(self):
         self.ensemble.pando("create", "/a", "x" * 100_000)
-        harness.wait_until(lambda: len(self.prometheus.query("pando_tree_bytes > 100000")) == 3, 15,
+        harness.wait_until(lambda: len(self.prometheus.query("pando_tree_bytes > 100000")) == 3,
                            "all servers report it")
 
     def use_a_namespace(self):
@@ -74,11 +73,11 @@ class Scraped(harness.TestCase):
                 panel["title"]: [one["value"][1] for one in self.query(panel["targets"][0]["expr"])]
                 for panel in panels if panel["title"] in wanted}
 
-        harness.wait_until(lambda: shows({"Writes refused": ["0"]}), 30, "no refusal")
+        harness.wait_until(lambda: shows({"Writes refused": ["0"]}), "no refusal")
         for server in self.ensemble.followers():
             server.kill()
         outage = {"Writes refused": ["1"], "Leader": ["0"], "Largest lag": [], "Spare voters": []}
-        harness.wait_until(lambda: shows(outage), 30, "the outage on all tiles")
+        harness.wait_until(lambda: shows(outage), "the outage on all tiles")
 
     def drawn(self, expression):
         """Returns the labels of the series that have a number; a quantile of nothing has none."""
@@ -111,7 +110,7 @@ class Scraped(harness.TestCase):
             return not wanted
 
         try:
-            harness.wait_until(all_are_drawn, 30, "data for every query")
+            harness.wait_until(all_are_drawn, "data for every query")
         except AssertionError as error:
             raise AssertionError("\n".join([f"{error}; without data:", *wanted])) from None
 
@@ -126,8 +125,8 @@ class ScrapedOverTls(harness.TestCase):
                              f"--http-tls-client-ca={tls}/ca.crt").spawn()
         scraper = prometheus.Prometheus(ensemble, [server], [], tls=True)
         self.addCleanup(scraper.close)
-        harness.wait_until(lambda: scraper.scrapes(1), 60, "scraped")
+        harness.wait_until(lambda: scraper.scrapes(1), "scraped")
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

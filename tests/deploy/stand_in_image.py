@@ -45,7 +45,7 @@ def main():
             machine.close()
             run = start_container(machine, site.server_lines, stack)
             harness.wait_until(lambda run=run: subprocess.run(
-                [*run, "zkServer.sh", "status"], capture_output=True).returncode == 0, 60, "status")
+                [*run, "zkServer.sh", "status"], capture_output=True).returncode == 0, "status")
             subprocess.run([*run, "sh", "-ec",
                             f"echo ruok | nc -w 2 127.0.0.1 {machine.ports[3]} | grep -q imok; "
                             f"echo ruok | nc -N 127.0.0.1 {machine.ports[3]} | grep -q imok; "

@@ -10,10 +10,9 @@ import resource
 import signal
 import subprocess
 import sys
-import unittest
 
 import harness
-from harness import proxies
+from harness import partitions
 from harness.certs import Certs
 from harness.doctor import DoctorCase
 
@@ -50,11 +49,12 @@ class Members(FaultCase):
 
     def test_a_member_that_is_cut_off(self):
         ensemble = self.ensemble()
-        network = proxies.Network(ensemble)
+        network = partitions.Network(ensemble)
         self.addCleanup(network.close)
-        network.cut_off = lost = ensemble.start().followers()[0]
+        lost = ensemble.start().followers()[0]
+        network.cut_off(lost)
         self.expect({"no-spare-voter": [], "member-cut-off": [lost.id]}, ensemble, "members")
-        network.cut_off = None
+        network.heal()
 
     def test_members_that_this_client_cannot_use(self):
         ensemble = self.ensemble(count=4)
@@ -93,7 +93,7 @@ class Members(FaultCase):
                                          "--connections=2", "--nodes=10"),
                    stdout=subprocess.DEVNULL)
         harness.wait_until(lambda: leader.metrics()["pando_raft_applied_revision"] > 2000,
-                           60, "the load")
+                           "the load")
         self.expect({}, ensemble, "members,lag")
 
     def test_a_member_of_an_older_release(self):
@@ -281,4 +281,4 @@ if __name__ == "__main__":
         os.execvpe("unshare", ["unshare", "--net", "--mount", sys.executable, *sys.argv],
                    {**os.environ, ISOLATED: "1"})
     run("ip", "link", "set", "lo", "up")
-    unittest.main()
+    harness.main()

@@ -4,7 +4,8 @@
     from harness import servers         Pando, ZooKeeper and etcd behind one interface
     from harness import replacement     machines on which ZooKeeper and Pando replace each other
     from harness import careless        the rules of the tests that play a careless operator
-    from harness import proxies         TCP proxies that inject faults
+    from harness import proxies         a TCP proxy that injects faults in front of one port
+    from harness import partitions      a network between servers that can be cut
     from harness import own_network     a network namespace for one test, and narrow links in it
     from harness import reverse_proxies HAProxy and nginx
     from harness import certs           a certificate authority
@@ -13,15 +14,17 @@
                                         clients that share no code with the server's codecs
 """
 
-from .pando import (PANDO, PANDOD, START_S, STOP_S, Ensemble, Server, TestCase, Watcher, bench,
-                    bench_command)
+from .pando import PANDO, PANDOD, Ensemble, Server, TestCase, Watcher, bench, bench_command
 from .proxies import SilentListener
-from .system import (BIN, ROOT, SANITIZED, Lines, clean_environment, free_base_port, free_ports,
-                     hold_port, resident_bytes, wait_until)
+from .runner import main, scratch_folder, smoke, timed
+from .system import (BIN, ROOT, SANITIZED, clean_environment, free_base_port, free_ports, hold_port,
+                     resident_bytes)
+from .waiting import (BEYOND_DEADLINE_S, BOUNDS_APPLY, DEADLINE_S, Lines, poll, takes_at_most,
+                      wait_until)
 
 __all__ = [
-    "BIN", "PANDO", "PANDOD", "ROOT", "SANITIZED", "START_S", "STOP_S", "Ensemble", "Lines",
-    "Server", "SilentListener", "TestCase", "Watcher", "bench", "bench_command",
-    "clean_environment", "free_base_port", "free_ports", "hold_port", "resident_bytes",
-    "wait_until",
+    "BEYOND_DEADLINE_S", "BIN", "BOUNDS_APPLY", "DEADLINE_S", "PANDO", "PANDOD", "ROOT",
+    "SANITIZED", "Ensemble", "Lines", "Server", "SilentListener", "TestCase", "Watcher", "bench",
+    "bench_command", "clean_environment", "free_base_port", "free_ports", "hold_port", "main",
+    "poll", "resident_bytes", "scratch_folder", "smoke", "takes_at_most", "timed", "wait_until",
 ]

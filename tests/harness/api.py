@@ -109,7 +109,7 @@ class Rpc:
         self.request_type, self.response_type = RPCS[method]
         text = {key: base64.b64encode(value).decode() if key.endswith("-bin") else value
                 for key, value in metadata.items()}
-        self.call = http2.Call(port, f"/pando.v1.{method}", timeout_s=60, metadata=text)
+        self.call = http2.Call(port, f"/pando.v1.{method}", metadata=text)
         self.data = b""
         self.ended = False
 

@@ -8,10 +8,9 @@
 """
 
 import abc
-import contextlib
 import json
 
-from .system import wait_until
+from .waiting import poll, wait_until
 
 
 class Site(abc.ABC):
@@ -60,8 +59,7 @@ class Site(abc.ABC):
         return self.all_ready()
 
     def settle(self, seconds):
-        with contextlib.suppress(AssertionError):
-            wait_until(self.all_ready, seconds, "all servers")
+        poll(self.all_ready, seconds)
 
     def doctor(self):
         output = self.run_doctor().stdout
@@ -94,7 +92,7 @@ class Site(abc.ABC):
             return False
 
         try:
-            wait_until(follow_advice, 120, "the service")
+            wait_until(follow_advice, "the service")
         except AssertionError as error:
             raise AssertionError(f"rule 5: {error}: {self.doctor()}") from None
         self.check()

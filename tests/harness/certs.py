@@ -6,10 +6,12 @@ import ssl
 import subprocess
 
 from .pando import PANDO
+from .waiting import DEADLINE_S
 
 
 def run(*words):
-    subprocess.run([str(word) for word in words], check=True, capture_output=True, timeout=60)
+    subprocess.run([str(word) for word in words], check=True, capture_output=True,
+                   timeout=DEADLINE_S)
 
 
 def validity(days):

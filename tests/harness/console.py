@@ -7,8 +7,9 @@ import re
 import subprocess
 import urllib.parse
 
-from .pando import PANDO, STOP_S
-from .system import ROOT, Lines, free_ports
+from .pando import PANDO
+from .system import ROOT, free_ports
+from .waiting import DEADLINE_S, Lines
 
 OPENAPI = json.loads((ROOT / "clients/cli/console/page/openapi.json").read_text())
 TYPES = {"object": dict, "array": list, "string": str, "integer": int, "boolean": bool}
@@ -114,7 +115,7 @@ class Console:
             env=environment)
         self.said, lines = "", Lines(self.process.stdout)
         while "Ctrl-C" not in self.said:
-            line = lines.next(60)
+            line = lines.next()
             assert line, f"the console ended:\n{self.said}"
             self.said += line
         self.url = re.search(r"Console: (\S+)", self.said)[1]
@@ -123,7 +124,7 @@ class Console:
     def close(self):
         self.process.terminate()
         try:
-            status = self.process.wait(2 * STOP_S)
+            status = self.process.wait(DEADLINE_S)
         finally:
             self.process.kill()
             self.process.wait()
@@ -132,9 +133,9 @@ class Console:
 
     def connect(self):
         if self.https:
-            return http.client.HTTPSConnection("127.0.0.1", self.port, timeout=60,
+            return http.client.HTTPSConnection("127.0.0.1", self.port, timeout=DEADLINE_S,
                                                context=self.https)
-        return http.client.HTTPConnection("127.0.0.1", self.port, timeout=60)
+        return http.client.HTTPConnection("127.0.0.1", self.port, timeout=DEADLINE_S)
 
     def call(self, method, target, body=None, headers=None):
         """A dict as `body` is sent as JSON."""

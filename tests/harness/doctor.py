@@ -4,9 +4,10 @@ import json
 import subprocess
 
 from .pando import Ensemble, TestCase
-from .system import ROOT, clean_environment, wait_until
+from .system import ROOT, clean_environment
+from .waiting import wait_until
 
-FOUND_S = 40
+NO_SERVER = 69
 EXIT_STATUS = {"ok": 0, "incomplete": 3, "warning": 4, "critical": 5}
 
 
@@ -45,7 +46,12 @@ class DoctorCase(TestCase):
 
     def examine(self, patient, *words):
         """`patient` is a Server or an Ensemble."""
-        done = patient.pando("doctor", "-o", "json", *words, check=False)
+        def run():
+            # With a short --timeout, a busy machine may keep it from reaching any server.
+            done = patient.pando("doctor", "-o", "json", *words, check=False)
+            return done if done.returncode != NO_SERVER else None
+
+        done = wait_until(run, "a server that answers the doctor")
         self.assertTrue(done.stdout, done.stderr)
         report = Report(json.loads(done.stdout))
         self.assertEqual(done.returncode, EXIT_STATUS[report["status"]], done.stdout)
@@ -62,7 +68,7 @@ class DoctorCase(TestCase):
             return condition(reports[-1])
 
         try:
-            wait_until(holds, FOUND_S, "the expected report")
+            wait_until(holds, "the expected report")
         except AssertionError as error:
             raise AssertionError(f"{error}\n{json.dumps(reports[-1:], indent=1)}") from None
         return reports[-1]

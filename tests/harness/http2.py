@@ -8,6 +8,7 @@ import socket
 import struct
 
 from . import hpack
+from .waiting import DEADLINE_S
 
 PREFACE = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"
 DATA, HEADERS, RST_STREAM, SETTINGS, PING, GOAWAY, WINDOW_UPDATE = 0, 1, 3, 4, 6, 7, 8
@@ -39,7 +40,7 @@ def message(payload, compressed=False):
 class Call:
     """A connection with one call."""
 
-    def __init__(self, port, path, timeout_s=20, metadata=None):
+    def __init__(self, port, path, timeout_s=DEADLINE_S, metadata=None):
         self.socket = socket.create_connection(("127.0.0.1", port), timeout=timeout_s)
         self.socket.sendall(PREFACE + frame(SETTINGS, 0, 0) +
                             frame(HEADERS, END_HEADERS, 1, headers(path, metadata)))

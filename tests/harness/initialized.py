@@ -7,7 +7,8 @@ import ssl
 import subprocess
 
 from .pando import PANDO, Server
-from .system import clean_environment, free_base_port, wait_until
+from .system import clean_environment, free_base_port
+from .waiting import DEADLINE_S, wait_until
 
 
 class InitializedServer(Server):
@@ -28,7 +29,7 @@ class InitializedServer(Server):
         options = ["--profile", profile, "--timeout=60s"] if profile.exists() else []
         done = subprocess.run([os.path.abspath(PANDO), *map(str, [*options, *words])],
                               cwd=self.folder, env=clean_environment(), text=True,
-                              capture_output=True, timeout=120, check=False)
+                              capture_output=True, timeout=DEADLINE_S, check=False)
         assert done.returncode == 0 or not check, f"{words}: {done.stderr}"
         return done
 
@@ -55,4 +56,4 @@ class InitializedServer(Server):
 
     def rotate_ca(self):
         """Takes the next step of a rotation in `dir`, once the server has the one before."""
-        wait_until(lambda: self.pando("rotate-ca", check=False).returncode == 0, 60, "rotate-ca")
+        wait_until(lambda: self.pando("rotate-ca", check=False).returncode == 0, "rotate-ca")

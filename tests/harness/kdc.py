@@ -5,7 +5,8 @@ import pathlib
 import socket
 import subprocess
 
-from .system import free_ports, wait_until
+from .system import free_ports
+from .waiting import DEADLINE_S, wait_until
 
 REALM = "PANDO.TEST"
 
@@ -46,7 +47,7 @@ class Kdc:
         self._run("kdb5_util", "create", "-s", "-P", "master")
         self._process = subprocess.Popen(["krb5kdc", "-n"], env=self._env,
                                          stderr=subprocess.DEVNULL)
-        wait_until(self._listens, 30, "the KDC")
+        wait_until(self._listens, "the KDC")
 
     def close(self) -> None:
         self._process.kill()
@@ -61,7 +62,8 @@ class Kdc:
         return path
 
     def _run(self, *words: str) -> None:
-        subprocess.run(words, env=self._env, check=True, stdout=subprocess.DEVNULL, timeout=60)
+        subprocess.run(words, env=self._env, check=True, stdout=subprocess.DEVNULL,
+                       timeout=DEADLINE_S)
 
     def _listens(self) -> bool:
         with socket.socket() as probe:

@@ -1,29 +1,30 @@
 """Runs real servers of Pando on loopback, and the real CLI.
 
-Every wait is for an event and has a timeout, after which the test shows the server's log.
+Every wait is for an event and has the deadline of waiting.py, after which the test shows the
+server's log.
 """
 
 import contextlib
 import json
 import os
 import pathlib
+import re
 import shutil
 import signal
 import statistics
 import subprocess
 import sys
 import tempfile
+import time
 import unittest
 import urllib.error
 import urllib.request
 
-from .system import BIN, ROOT, clean_environment, free_ports, resident_bytes, wait_until
+from .system import BIN, ROOT, clean_environment, free_ports, resident_bytes
+from .waiting import DEADLINE_S, wait_until
 
 PANDOD = str(BIN / "pandod")
 PANDO = str(BIN / "pando")
-
-START_S = 30
-STOP_S = 10
 
 
 class Server:
@@ -71,33 +72,33 @@ class Server:
         environment["UBSAN_OPTIONS"] = environment.get("UBSAN_OPTIONS", "") + suppressions
         return self.start(env=environment)
 
-    def wait_ready(self, timeout_s=START_S):
+    def wait_ready(self):
         def ready():
             if self.process.poll() is not None:
                 raise AssertionError(f"pandod ended with {self.process.returncode}:\n{self.log()}")
             return self.http("/readyz")[0] == 200
 
         try:
-            wait_until(ready, timeout_s, "ready")
+            wait_until(ready, "ready")
         except AssertionError as error:
             raise AssertionError(f"{error}\n{self.log()}") from None
 
-    def run_to_end(self, *more, timeout_s=START_S, **popen):
+    def run_to_end(self, *more, **popen):
         """Runs a server that must refuse to start. Returns its exit status and output."""
-        done = subprocess.run(self.command(*more), capture_output=True, timeout=timeout_s,
+        done = subprocess.run(self.command(*more), capture_output=True, timeout=DEADLINE_S,
                               text=True, env=popen.pop("env", clean_environment()), **popen)
         return done.returncode, done.stdout + done.stderr
 
-    def stop(self, sig=signal.SIGTERM, timeout_s=STOP_S):
+    def stop(self, sig=signal.SIGTERM):
         """Ends the process with `sig`. Returns its exit status, negative if a signal killed it."""
         process, self.process = self.process, None
         process.send_signal(sig)
         try:
-            return process.wait(timeout_s)
+            return process.wait(DEADLINE_S)
         except subprocess.TimeoutExpired:
             process.kill()
             process.wait()
-            raise AssertionError(f"still runs {timeout_s} s after {sig}:\n{self.log()}") from None
+            raise AssertionError(f"still runs long after {sig}:\n{self.log()}") from None
 
     def kill(self):
         return self.stop(signal.SIGKILL)
@@ -162,14 +163,32 @@ class Server:
         """Returns an environment in which the CLI uses this server."""
         return {**clean_environment(), "PANDO_ENDPOINTS": self.endpoint}
 
-    def pando(self, *words, check=True, text=True, timeout_s=60, **run):
-        """Runs the CLI against this server."""
+    def pando(self, *words, check=True, text=True, timeout_s=DEADLINE_S, **run):
+        """Runs the CLI against this server. With `check`, it must succeed, and has time for it."""
+        environment = run.pop("env", self.environment())
+        if check:
+            environment = {"PANDO_TIMEOUT": f"{DEADLINE_S // 2}s", **environment}
         done = subprocess.run([PANDO, *map(str, words)], capture_output=True, text=text,
-                              timeout=timeout_s, env=run.pop("env", self.environment()), **run)
+                              timeout=timeout_s, env=environment, **run)
         if check and done.returncode != 0:
             raise AssertionError(f"pando {' '.join(map(str, words))}: exit {done.returncode}\n"
                                  f"{done.stdout}{done.stderr}\n{self.log()}")
         return done
+
+    def pando_gives_up(self, says, *words, timeout_ms=250, **run):
+        """Runs a command that retries until its --timeout, and whose error must then match `says`.
+
+        A busy machine may not have shown it the cause by then. So the command is repeated with
+        twice the timeout, until the deadline."""
+        end = time.monotonic() + DEADLINE_S // 2
+        while True:
+            done = self.pando(f"--timeout={timeout_ms}ms", *words, check=False, **run)
+            if done.returncode != 0 and re.search(says, done.stderr):
+                return done
+            timeout_ms *= 2
+            if done.returncode == 0 or time.monotonic() + timeout_ms / 1000 > end:
+                raise AssertionError(f"pando {' '.join(map(str, words))}: exit {done.returncode} "
+                                     f"without {says!r}\n{done.stdout}{done.stderr}")
 
 
 class Ensemble:
@@ -221,6 +240,11 @@ class Ensemble:
         return next(iter(self.servers.values())).pando(
             *words, env=run.pop("env", self.environment(first)), **run)
 
+    def pando_gives_up(self, *words, first=None, **run):
+        """Is Server.pando_gives_up against all servers."""
+        return next(iter(self.servers.values())).pando_gives_up(
+            *words, env=self.environment(first), **run)
+
     def status(self):
         """Returns the output of `pando status`, with members by id, or None without a leader."""
         done = self.pando("status", "-o", "json", check=False)
@@ -229,14 +253,14 @@ class Ensemble:
         status = json.loads(done.stdout)
         return {**status, "members": {member["id"]: member for member in status["members"]}}
 
-    def leader(self, timeout_s=20, other_than=None):
+    def leader(self, other_than=None):
         """Waits for a leader and returns it."""
         def leads():
             status = self.status()
             server = status and self.servers.get(status["leader_id"])
             return server if server is not other_than else None
 
-        return wait_until(leads, timeout_s, "a leader")
+        return wait_until(leads, "a leader")
 
     def followers(self):
         leader = self.leader()
@@ -291,19 +315,19 @@ class Watcher:
                     return 0
                 tail *= 4
 
-    def wait_for(self, revision, timeout_s):
+    def wait_for(self, revision):
         def seen():
             if self.process.poll() is not None:
                 raise AssertionError(f"the watch ended with {self.process.returncode}: "
                                      f"{self.errors.read_text()}")
             return self.last_revision() >= revision
 
-        wait_until(seen, timeout_s, f"revision {revision} seen by the watch")
+        wait_until(seen, f"revision {revision} seen by the watch")
 
     def stop(self, sig=signal.SIGTERM):
         if self.process.poll() is None:
             self.process.send_signal(sig)
-        return self.process.wait(STOP_S)
+        return self.process.wait(DEADLINE_S)
 
 
 class TestCase(unittest.TestCase):
@@ -321,8 +345,8 @@ class TestCase(unittest.TestCase):
             self.fail(f"the test would skip itself: {reason}")
         if listing := os.environ.get("PANDO_SKIPPED_FILE"):
             with open(listing, "a") as file:
-                file.write(f"skipped: {pathlib.Path(sys.argv[0]).name} {self._testMethodName}: "
-                           f"{reason}\n")
+                name = self.id().replace("__main__", pathlib.Path(sys.argv[0]).stem)
+                file.write(f"skipped: {name}: {reason}\n")
         super().skipTest(reason)
 
     def server(self, *flags, **options):
@@ -330,10 +354,10 @@ class TestCase(unittest.TestCase):
         self.addCleanup(server.close)
         return server
 
-    def prepare_create(self, server, path, timeout):
+    def prepare_create(self, server, path, *flags, timeout):
         """Returns a running CLI, which creates `path` as soon as its input is closed."""
         process = self.popen(
-            [PANDO, "--timeout", timeout, "create", path, "-"], stdin=subprocess.PIPE,
+            [PANDO, "--timeout", timeout, "create", *flags, path, "-"], stdin=subprocess.PIPE,
             stdout=subprocess.PIPE, stderr=subprocess.STDOUT, env=server.environment())
         # The CLI has started once it has taken more data than a pipe holds.
         process.stdin.write("x" * 100_000)

@@ -1,8 +1,10 @@
-"""TCP proxies that inject faults: in front of one port, or between the servers of an ensemble."""
+"""A TCP proxy that injects faults in front of one port.
+
+In a test's process, it holds a client's traffic while the test acts. Traffic between servers must
+not wait for the test, so partitions.py runs those proxies in a process of their own.
+"""
 
 import contextlib
-import os
-import pathlib
 import socket
 import threading
 import time
@@ -111,48 +113,3 @@ class Front:
         with self._lock:
             self._sockets -= {source, sink}
         source.close()
-
-
-def owns(server, port):
-    """Whether the server's process has the socket with this local port."""
-    rows = (line.split() for line in pathlib.Path("/proc/net/tcp").read_text().splitlines()[1:])
-    sockets = {f"socket:[{row[9]}]" for row in rows if int(row[1].split(":")[1], 16) == port}
-    # The test's own thread may end the server at any moment.
-    process = server.process
-    try:
-        descriptors = list(pathlib.Path(f"/proc/{process.pid}/fd").iterdir()) if process else []
-    except OSError:
-        return False
-    for descriptor in descriptors:
-        with contextlib.suppress(OSError):
-            if os.readlink(descriptor) in sockets:
-                return True
-    return False
-
-
-class Network:
-    """Puts a Front before each peer port of an ensemble that has not started yet.
-
-    The traffic to and from the server in `cut_off` is dropped without a trace. So is the traffic on
-    the connections that the server in `unheard` opens, which carry its messages to the others."""
-
-    def __init__(self, ensemble):
-        self.cut_off = None
-        self.unheard = None
-        self._ensemble = ensemble
-        self._fronts = {
-            server.id: Front(server.ports[1], lambda port, callee=server: self._link(callee, port))
-            for server in ensemble.servers.values()}
-        members = ",".join(f"{member}={front.endpoint}" for member, front in self._fronts.items())
-        for server in ensemble.servers.values():
-            server.flags.remove(ensemble.initial)
-            server.flags += [f"--initial-cluster={members}",
-                             f"--advertise-peer={self._fronts[server.id].endpoint}"]
-
-    def close(self):
-        for front in self._fronts.values():
-            front.close()
-
-    def _link(self, callee, port):
-        callers = [one for one in self._ensemble.running() if owns(one, port)]
-        return lambda: self.cut_off not in (callee, *callers) and self.unheard not in callers

@@ -10,7 +10,8 @@ import time
 from . import servers
 from . import zookeeper_client as zk
 from .pando import Server
-from .system import clean_environment, free_ports, wait_until
+from .system import clean_environment, free_ports
+from .waiting import wait_until
 
 JAVA = ["java", "-Xshare:auto", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xmx256m"]
 OWN_NETWORK = "TEST_HAS_OWN_NETWORK"
@@ -80,7 +81,7 @@ class Machine(Server):
             return condition() or time.sleep(0.05)
 
         try:
-            return wait_until(holds, servers.START_S, what)
+            return wait_until(holds, what)
         except AssertionError as error:
             raise AssertionError(f"server {self.id}: {error}\n{self.log()}") from None
 
@@ -101,7 +102,7 @@ class Machine(Server):
         """Waits until ZooKeeper serves, and restarts it once as a supervisor would. It ends if it
         has uncommitted writes of Pando and joins a leader that is just being established."""
         wait_until(lambda: self.process.poll() is not None or self.serves() or time.sleep(0.05),
-                   2 * servers.START_S, "ZooKeeper")
+                   "ZooKeeper")
         if self.process.poll() == CANNOT_TRUNCATE_STATUS:
             self.process = self.run_zookeeper()
         self.wait(self.serves, "ZooKeeper")
@@ -114,7 +115,7 @@ class Machine(Server):
         """Waits until the server serves, and yields a session of the superuser."""
         self.wait(self.serves, "serving")
         with contextlib.closing(zk.Client(self)) as client:
-            client.connect(timeout_ms=40_000)
+            client.connect()
             client.add_auth("digest", "super:test")
             client.call(zk.SYNC, zk.text("/"))
             yield client
@@ -151,7 +152,7 @@ class Site(contextlib.AbstractContextManager):
     def leader(self):
         return wait_until(
             lambda: next((one for one in self.voters if "Mode: leader" in one.srvr()), None),
-            servers.START_S, "a leader")
+            "a leader")
 
     def __exit__(self, *_):
         for one in self.machines:

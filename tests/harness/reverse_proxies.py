@@ -3,8 +3,8 @@
 import socket
 import subprocess
 
-from .pando import START_S
-from .system import free_ports, wait_until
+from .system import free_ports
+from .waiting import wait_until
 
 HAPROXY_CONFIG = """\
 global
@@ -66,7 +66,7 @@ class _Proxy:
             command, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL,
             env={"PATH": "/usr/local/sbin:/usr/sbin:/usr/local/bin:/usr/bin"},
             preexec_fn=preexec_fn)
-        wait_until(self._listens, START_S, command[0])
+        wait_until(self._listens, command[0])
 
     def _listens(self):
         process = self._process

@@ -14,11 +14,11 @@ import sys
 import urllib.request
 
 from .pando import Ensemble
-from .system import ROOT, free_ports, wait_until
+from .system import ROOT, free_ports
+from .waiting import wait_until
 
 COMPAT = ROOT / "tests" / "compat"
 BUILD = ROOT / "build" / "compat"
-START_S = 60
 
 # User "super" with password "test", as in kazoo's tests.
 SUPER_DIGEST = "super:D/InIHSb7yEEbrWz8b9l71RjZJU="
@@ -145,7 +145,7 @@ maxSessionTimeout={maximum}
                      "org.apache.zookeeper.server.quorum.QuorumPeerMain",
                      str(self.folder / f"zoo-{i}.cfg")], stdout=log, stderr=log)
         for address in self.addresses:
-            wait_until(lambda: "Mode:" in four_letters(address, "srvr"), START_S, address)
+            wait_until(lambda: "Mode:" in four_letters(address, "srvr"), address)
         return self
 
     def endpoints(self, _):
@@ -182,7 +182,7 @@ class Pando:
                 server.spawn()
         for address, server in self.servers.items():
             server.wait_ready()
-            wait_until(lambda: "Mode:" in four_letters(address, "srvr"), START_S, address)
+            wait_until(lambda: "Mode:" in four_letters(address, "srvr"), address)
         return self
 
     def kill(self, address):
@@ -234,7 +234,7 @@ class Etcd(Processes):
                      "--quota-backend-bytes", str(8 << 30), "--log-level", "error"],
                     stdout=log, stderr=log)
         for address in self.addresses:
-            wait_until(lambda: self.leads(address) is not None, START_S, address)
+            wait_until(lambda: self.leads(address) is not None, address)
         return self
 
     @staticmethod

@@ -39,7 +39,7 @@ class SharedServerTest(unittest.TestCase):
         cls.nobody = api.Caller(cls.server.ports[0])
         cls.super = cls.nobody.but(user=SUPER)
         cls.operator = cls.nobody.but(user=OPERATOR)
-        harness.wait_until(lambda: cls.nobody.call("NamespaceService/GetRoot").reason == "OK", 20,
+        harness.wait_until(lambda: cls.nobody.call("NamespaceService/GetRoot").reason == "OK",
                            "the newest version of the state machine")
 
     def namespace(self, path, user, **limits):
@@ -55,4 +55,4 @@ class SharedServerTest(unittest.TestCase):
     def wait_for_places(self, name, count):
         harness.wait_until(
             lambda: len(self.super.ask("TreeService/List", path=name).get("entries", [])) == count,
-            20, f"{count} places in {name}")
+            f"{count} places in {name}")

@@ -58,7 +58,7 @@ class SubtreeCase(harness.TestCase):
         """Returns a ZooKeeper client and the id of its session."""
         client = zookeeper_client.Client(self.pandod)
         self.addCleanup(client.close)
-        return client, client.connect(timeout_ms=40_000)[1]
+        return client, client.connect()[1]
 
     def nodes(self, path, *flags):
         """Returns the lines of a dump by their paths relative to `path`."""

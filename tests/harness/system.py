@@ -1,23 +1,15 @@
-"""What every launcher needs of the machine: folders, free ports, waits, and a process's output."""
+"""What every launcher needs of the machine: folders, free ports, and a process's memory."""
 
 import atexit
 import contextlib
-import faulthandler
 import os
 import pathlib
-import queue
 import socket
-import threading
-import time
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 BIN = pathlib.Path(os.environ.get("PANDO_BIN", ROOT / "build" / "release" / "bin"))
 
 SANITIZED = "SANITIZER" in os.environ  # set by scripts/sanitize
-
-# ctest ends a test after 600 s, without a word about where it hung.
-if "CTEST_INTERACTIVE_DEBUG_MODE" in os.environ:  # set by ctest
-    faulthandler.dump_traceback_later(580)
 
 
 def clean_environment():
@@ -58,45 +50,9 @@ def free_base_port(count=4):
             return base
 
 
-def wait_until(condition, timeout_s, what):
-    """Calls condition() every few milliseconds until it is true, and returns its value."""
-    deadline = time.monotonic() + timeout_s
-    while True:
-        value = condition()
-        if value:
-            return value
-        if time.monotonic() > deadline:
-            raise AssertionError(f"{what}: not within {timeout_s} s")
-        time.sleep(0.01)
-
-
 def resident_bytes(pid, of="VmRSS"):
     """0 under a sanitizer, whose shadow memory and quarantine would hide the server's own use."""
     if SANITIZED:
         return 0
     status = pathlib.Path(f"/proc/{pid}/status").read_text()
     return int(status.split(f"{of}:")[1].split()[0]) * 1024
-
-
-class Lines:
-    """Reads the lines of a process's output, with a timeout for each."""
-
-    def __init__(self, stream):
-        self.lines = queue.Queue()
-        threading.Thread(target=self._read, args=(stream,), daemon=True).start()
-
-    def _read(self, stream):
-        try:
-            for line in stream:
-                self.lines.put(line)
-        except ValueError:
-            if not stream.closed:
-                raise
-        self.lines.put("")
-
-    def next(self, timeout_s=20):
-        """Returns the next line, or "" at the end."""
-        try:
-            return self.lines.get(timeout=timeout_s)
-        except queue.Empty:
-            raise AssertionError(f"no line within {timeout_s} s") from None

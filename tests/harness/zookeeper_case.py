@@ -14,8 +14,8 @@ class Case(harness.TestCase):
         self.addCleanup(ensemble.close)
         return ensemble
 
-    def client(self, server, timeout_ms=60_000, **more):
-        client = zk.Client(server, 60)
+    def client(self, server, timeout_ms=harness.BEYOND_DEADLINE_S * 1000, **more):
+        client = zk.Client(server)
         self.addCleanup(client.close)
         client.opened = client.connect(timeout_ms=timeout_ms, **more)
         return client
@@ -33,7 +33,7 @@ class TlsTest(harness.TestCase):
         server.https = ssl._create_unverified_context()
         return server.start()
 
-    def stranger(self, server, tls, timeout_s=20):
+    def stranger(self, server, tls, timeout_s=harness.DEADLINE_S):
         client = zk.Client(server, timeout_s, tls, self.port if tls else None)
         self.addCleanup(client.close)
         return client
@@ -45,7 +45,7 @@ class TlsTest(harness.TestCase):
 
     def connect(self, port=None):
         """Returns a connection that sends nothing."""
-        connection = socket.create_connection(("127.0.0.1", port or self.port), 20)
+        connection = socket.create_connection(("127.0.0.1", port or self.port), harness.DEADLINE_S)
         self.addCleanup(connection.close)
         return connection
 
@@ -54,7 +54,7 @@ class TlsTest(harness.TestCase):
             return any(all(word in line for word in words)
                        for line in server.log_path.read_text().splitlines())
 
-        harness.wait_until(logged, 10, f"{words} in the log:\n{server.log()}")
+        harness.wait_until(logged, f"{words} in the log:\n{server.log()}")
 
     def refused(self, server, reason, port="zookeeper-tls"):
         name = f'pando_connections_refused_total{{port="{port}",reason="{reason}"}}'

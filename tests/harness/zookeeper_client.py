@@ -5,6 +5,8 @@ import re
 import socket
 import struct
 
+from .waiting import BEYOND_DEADLINE_S, DEADLINE_S
+
 CREATE, DELETE, EXISTS, GET_DATA, SET_DATA = 1, 2, 3, 4, 5
 GET_CHILDREN, SYNC, PING, RECONFIG, CLOSE, AUTH, WHO_AM_I = 8, 9, 11, 16, -11, 100, 107
 FILTERED_LIST, CREATE_IF_NOT_EXISTS, REMOVE_RECURSIVE = 500, 502, 503
@@ -43,7 +45,7 @@ class Client:
     With `tls`, an ssl.SSLContext, it connects to `port` with TLS.
     """
 
-    def __init__(self, server, timeout_s=20, tls=None, port=None, host="127.0.0.1"):
+    def __init__(self, server, timeout_s=DEADLINE_S, tls=None, port=None, host="127.0.0.1"):
         address = (host, port or server.ports[3])
         self.socket = socket.create_connection(address, timeout_s)
         if tls:
@@ -80,9 +82,11 @@ class Client:
             data += more
         return data
 
-    def connect(self, session=0, password=bytes(16), last_zxid=0, timeout_ms=10_000,
-                read_only=False):
-        """Returns (timeout in ms, session, password), or None if the connection was closed."""
+    def connect(self, session=0, password=bytes(16), last_zxid=0,
+                timeout_ms=BEYOND_DEADLINE_S * 1000, read_only=False):
+        """Returns (timeout in ms, session, password), or None if the connection was closed.
+
+        The client sends no pings, so by default its session outlasts any test."""
         self.send(struct.pack(">iqiqi", 0, last_zxid, timeout_ms, session, 16) + password +
                   bytes([read_only]))
         answer = self.read()

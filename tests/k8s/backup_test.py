@@ -11,7 +11,8 @@ import unittest
 
 import object_storage
 import yaml
-from cluster import Cluster, wait_until
+from cluster import Cluster
+from harness import wait_until
 from sandbox import Sandbox, run
 from statefulset_test import BIN, ROOT, render, render_with_helm
 
@@ -139,10 +140,10 @@ class Backups(unittest.TestCase):
         self.cluster.wait_ready()
         self.cluster.pods["pando-2"].hold_back()
         self.cluster.delete_pod("pando-3")
-        wait_until(lambda: not self.cluster.pods["pando-1"].ready, 30, "there is no leader")
+        wait_until(lambda: not self.cluster.pods["pando-1"].ready, "there is no leader")
         del self.cluster.volumes["pando-3"]
         empty = self.cluster.create_pod("pando-3")
-        wait_until(empty.log, 60, "its init containers end")
+        wait_until(empty.log, "its init containers end")
         self.assertIn("server 1 is a member of an ensemble", empty.log(10**6))
         self.cluster.pods["pando-2"].let_run()
         self.cluster.wait_ready()
@@ -168,7 +169,7 @@ class Backups(unittest.TestCase):
                 self.install(ONE | (S3 if source.startswith("s3") else {}) |
                              {"restore.from": source}, wait=False)
                 pod = self.cluster.pods["pando-1"]
-                wait_until(pod.log, 60, "its init containers end")
+                wait_until(pod.log, "its init containers end")
                 self.assertNotEqual(pod.init_status, 0)
                 self.assertIn(error, pod.log())
                 self.assertEqual(list(pod.volume.iterdir()), [])

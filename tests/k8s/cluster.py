@@ -12,15 +12,9 @@ import subprocess
 import threading
 import time
 
+from harness import wait_until
+
 ANSWER_S = 90
-
-
-def wait_until(condition, timeout_s, what):
-    deadline = time.monotonic() + timeout_s
-    while not condition():
-        if time.monotonic() > deadline:
-            raise AssertionError(f"{what}: not within {timeout_s} s")
-        time.sleep(0.05)
 
 
 def environment_of(container, pod_name, secrets, config_maps):
@@ -301,10 +295,10 @@ class Cluster:
             self.wait_ready(new.name)
         return old
 
-    def wait_ready(self, *names, timeout_s=ANSWER_S):
+    def wait_ready(self, *names):
         names = names or tuple(self.pods)
         try:
-            wait_until(lambda: all(self.pods[name].ready for name in names), timeout_s, "ready")
+            wait_until(lambda: all(self.pods[name].ready for name in names), "ready")
         except AssertionError as error:
             logs = "".join(f"--- {name}\n{self.pods[name].log()}" for name in names
                            if not self.pods[name].ready)

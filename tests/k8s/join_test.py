@@ -11,7 +11,8 @@ import subprocess
 import unittest
 
 import statefulset_test
-from cluster import Cluster, wait_until
+from cluster import Cluster
+from harness import wait_until
 from deploy.chart_test import one
 from sandbox import Sandbox, run
 from zookeeper_session import Session
@@ -68,7 +69,7 @@ class OldServers:
 
     def values(self):
         """Returns the values with which a release joins these servers, as soon as they serve."""
-        wait_until(lambda: self.pando("health"), 90, "the old servers serve")
+        wait_until(lambda: self.pando("health"), "the old servers serve")
         return {"clusterId": json.loads(self.pando("status", "-o", "json"))["cluster_id"],
                 "admin.existingSecret": "operators", "zookeeper.enabled": "true",
                 "join.firstId": 4, "join.from[0].ipBlock.cidr": "10.244.0.0/16",
@@ -137,12 +138,12 @@ class TakeOver(statefulset_test.ChartLifecycle):
             self.cluster.delete_pod(name)
             del self.cluster.volumes[name]
         for pod in [self.cluster.create_pod(name) for name in ("pando-5", "pando-6")]:
-            wait_until(lambda pod=pod: "it has --join" in pod.execute("pando", "bootstrap")[2], 60,
+            wait_until(lambda pod=pod: "it has --join" in pod.execute("pando", "bootstrap")[2],
                        f"{pod.name} refuses a bootstrap")
         # The survivor refuses until it has been without a leader for a while.
         survivor = self.cluster.pods["pando-4"]
         recover = ("pando", "--timeout", "60s", "recover-quorum", "--yes")
-        wait_until(lambda: survivor.execute(*recover)[0] == 0, 60, "the recovery")
+        wait_until(lambda: survivor.execute(*recover)[0] == 0, "the recovery")
         self.wait_for_repair(pod)
 
 
@@ -184,8 +185,8 @@ class WrongValues(unittest.TestCase):
 
     def assert_explains(self, wrong, in_the_pod, in_the_job):
         cluster = self.install({"replicas": 1} | wrong)
-        wait_until(lambda: in_the_pod in cluster.pods["pando-4"].log(10**6), 60, in_the_pod)
-        wait_until(lambda: in_the_job in cluster.run_hooks("post-install")[1], 60, in_the_job)
+        wait_until(lambda: in_the_pod in cluster.pods["pando-4"].log(10**6), in_the_pod)
+        wait_until(lambda: in_the_job in cluster.run_hooks("post-install")[1], in_the_job)
         self.assertEqual(self.old.voters(), [1, 2, 3])
 
     def test_the_id_of_another_ensemble(self):

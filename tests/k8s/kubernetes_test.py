@@ -18,7 +18,7 @@ import sys
 import time
 import unittest
 
-from cluster import wait_until
+from harness import wait_until
 from node import Node, run, succeeds
 from zookeeper_session import Session
 
@@ -145,7 +145,7 @@ class ChartLifecycle(unittest.TestCase):
 
     def wait_ready(self, count):
         wait_until(lambda: [is_ready(pod) for pod in self.pods().values()] == [True] * count,
-                   READY_S, f"{count} servers are ready")
+                   f"{count} servers are ready", deadline_s=READY_S)
 
     def roles(self):
         """Returns {pod: role} of the members."""
@@ -200,7 +200,7 @@ class ChartLifecycle(unittest.TestCase):
 
     def wait_for_writes(self):
         had = len(self.acknowledged())
-        wait_until(lambda: len(self.acknowledged()) > had, READY_S, "writes go on")
+        wait_until(lambda: len(self.acknowledged()) > had, "writes go on", deadline_s=READY_S)
 
     def prepare(self):
         """Creates a namespace with the strictest security standard for pods."""
@@ -224,7 +224,7 @@ class ChartLifecycle(unittest.TestCase):
 
     def uninstall(self):
         self.helm("uninstall", "--wait")
-        wait_until(lambda: not self.pods(), READY_S, "no server is left")
+        wait_until(lambda: not self.pods(), "no server is left", deadline_s=READY_S)
 
     def harden(self):
         """The container runtime applies the chart's security settings."""
@@ -283,7 +283,7 @@ class ChartLifecycle(unittest.TestCase):
     def hang(self):
         """The liveness probe restarts a server that does not respond."""
         os.kill(process_of("pando-2"), signal.SIGSTOP)
-        wait_until(lambda: self.restarts()["pando-2"] == 1, READY_S, "a restart")
+        wait_until(lambda: self.restarts()["pando-2"] == 1, "a restart", deadline_s=READY_S)
         self.wait_ready(5)
 
     def keep_the_cluster_id(self):
@@ -323,14 +323,14 @@ class ChartLifecycle(unittest.TestCase):
     def lose_all_volumes(self):
         """Only the operator founds another ensemble."""
         self.kubectl("scale", "statefulset/pando", "--replicas=0")
-        wait_until(lambda: not self.pods(), READY_S, "no server is left")
+        wait_until(lambda: not self.pods(), "no server is left", deadline_s=READY_S)
         self.kubectl("delete", "persistentvolumeclaims", "-l", "app.kubernetes.io/component=server")
         self.kubectl("scale", "statefulset/pando", "--replicas=3")
         wait_until(lambda: [pod["status"]["phase"] for pod in self.pods().values()] ==
-                   ["Running"] * 3, READY_S, "the servers run")
+                   ["Running"] * 3, "the servers run", deadline_s=READY_S)
         for name in self.pods():
-            wait_until(lambda name=name: "`pando bootstrap`" in self.kubectl("logs", name), READY_S,
-                       f"{name} waits")
+            wait_until(lambda name=name: "`pando bootstrap`" in self.kubectl("logs", name),
+                       f"{name} waits", deadline_s=READY_S)
         self.assertIn("founded", self.pando("--timeout", "60s", "bootstrap"))
         self.wait_ready(3)
 
@@ -401,7 +401,8 @@ class LifecycleWithCertManager(LifecycleWithTls):
 
         (before,), uids = shown(), self.uids()
         self.kubectl("delete", "secret", "pando-tls")
-        wait_until(lambda: len(shown()) == 1 and before not in shown(), READY_S, "a new one")
+        wait_until(lambda: len(shown()) == 1 and before not in shown(), "a new one",
+                   deadline_s=READY_S)
         self.assertEqual((self.uids(), set(self.restarts().values())), (uids, {0}))
 
 
@@ -431,7 +432,7 @@ class TakeOver(ChartLifecycle):
             "template": {"metadata": {"labels": labels}, "spec": pod}})
         health = node.words_of_kubectl("--namespace", self.NAMESPACE, "exec", "zk-0", "--", "pando",
                                        "health")
-        wait_until(lambda: succeeds(*health), READY_S, "the old servers serve")
+        wait_until(lambda: succeeds(*health), "the old servers serve", deadline_s=READY_S)
         self.session = Session(self.kubectl("get", "pod", "zk-0", "-o=jsonpath={.status.podIP}"))
         self.addCleanup(self.session.stop)
 

@@ -15,12 +15,11 @@ import secrets
 import subprocess
 import tarfile
 
-from cluster import wait_until
+from harness import wait_until
 
 ADDRESS = "10.95.0.1"
 PODS = "10.96.0.0/16"
 SERVICES = "10.97.0.0/16"
-START_S = 120
 # Kernel parameters that the kubelet would set for the whole machine. It finds these values instead.
 KERNEL = {"vm/overcommit_memory": 1, "vm/panic_on_oom": 0, "kernel/panic": 10,
           "kernel/panic_on_oops": 1, "kernel/keys/root_maxkeys": 1000000,
@@ -165,7 +164,7 @@ class Node:
             return condition()
 
         try:
-            wait_until(holds, START_S, name)
+            wait_until(holds, name)
         except AssertionError as error:
             log = (self.folder / f"{name}.log").read_text(errors="replace")
             raise AssertionError(f"{error}\n{log[-4000:]}") from None

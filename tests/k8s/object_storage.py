@@ -6,7 +6,7 @@ Both run in one network namespace, in which the server listens only on loopback.
 import json
 import subprocess
 
-from cluster import wait_until
+from harness import wait_until
 from harness.certs import Certs
 from sandbox import Sandbox, run
 from statefulset_test import TOOLS
@@ -48,7 +48,7 @@ class ObjectStorage:
         self.sandbox.close()
 
     def create_bucket(self, name):
-        wait_until(lambda: self.rclone("mkdir", f":s3:{name}", check=False).returncode == 0, 90,
+        wait_until(lambda: self.rclone("mkdir", f":s3:{name}", check=False).returncode == 0,
                    "SeaweedFS serves")
 
     def image(self, programs=PROGRAMS):

@@ -9,7 +9,6 @@ import pathlib
 import shutil
 import ssl
 import subprocess
-import unittest
 import urllib.request
 
 import harness
@@ -44,7 +43,7 @@ class Scheduler(harness.TestCase):
                    "--service-cluster-ip-range=10.97.0.0/16",
                    # They wait for controllers that do not run.
                    "--disable-admission-plugins=ServiceAccount,TaintNodesByCondition")
-        harness.wait_until(self.is_ready, START_S, "the API server")
+        harness.wait_until(self.is_ready, "the API server", deadline_s=START_S)
         self.start("kube-scheduler", f"--kubeconfig={self.kubeconfig}", "--leader-elect=false",
                    "--secure-port=0")
 
@@ -90,7 +89,7 @@ class Scheduler(harness.TestCase):
         def nodes():
             return [pod["spec"].get("nodeName") for pod in self.call(pods)["items"]]
 
-        harness.wait_until(lambda: all(nodes()), 60, "all pods are scheduled")
+        harness.wait_until(lambda: all(nodes()), "all pods are scheduled")
         return sorted(collections.Counter(nodes()).values())
 
     def test_servers_spread_over_the_workers_of_a_cluster_with_a_tainted_control_plane(self):
@@ -104,4 +103,4 @@ class Scheduler(harness.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

@@ -3,11 +3,12 @@ and their scripts and probes.
 
 Under load, it installs the ensemble, scales it from 3 to 5 servers and back, twice, and restarts,
 kills, moves and loses pods. No acknowledged write may be lost. A shorter run uses TLS and
-administrators, and others an ensemble that a single server has formed, one under Argo CD, and one
-that the chart of the last release has installed.
+administrators, and others an ensemble that a single server has formed, one under Argo CD, and two
+that the charts of earlier releases have installed.
 """
 
 import base64
+import functools
 import hashlib
 import json
 import os
@@ -23,8 +24,9 @@ BIN = pathlib.Path(os.environ.get("PANDO_BIN", ROOT / "build" / "release" / "bin
 
 import yaml  # noqa: E402  (installed by scripts/deploy-tools)
 
-from cluster import Cluster, wait_until  # noqa: E402
+from cluster import Cluster  # noqa: E402
 from deploy.chart_test import cluster_with  # noqa: E402
+from harness import wait_until  # noqa: E402
 from sandbox import Sandbox  # noqa: E402
 
 WRITERS = 2
@@ -48,10 +50,14 @@ def render(values, *flags, chart=ROOT / "helm/pando"):
     return [document for document in yaml.safe_load_all(done.stdout) if document]
 
 
-def render_with_helm(values, existing, is_upgrade):
+def render_with_helm(values, existing, is_upgrade, chart=ROOT / "helm/pando"):
     """Renders the chart as `helm install` and `helm upgrade` do, which see the cluster."""
     with cluster_with(*existing, namespace="pando") as flags:
-        return render(values, *flags, f"--is-upgrade={is_upgrade}")
+        return render(values, *flags, f"--is-upgrade={is_upgrade}", chart=chart)
+
+
+def released(*words):
+    return subprocess.check_output([ROOT / "scripts/released", *words], text=True).split()
 
 
 class Load:
@@ -74,7 +80,7 @@ class Load:
     def wait_for_more(self, count=5):
         """Waits until further writes have been acknowledged."""
         had = len(self.acknowledged())
-        wait_until(lambda: len(self.acknowledged()) >= had + count, 60, "acknowledged writes")
+        wait_until(lambda: len(self.acknowledged()) >= had + count, "acknowledged writes")
 
     def stop(self):
         for volume in self.volumes:
@@ -185,7 +191,7 @@ class ChartLifecycle(unittest.TestCase):
         name = self.leader()
         pod = self.cluster.pods[name]
         pod.process.kill()
-        wait_until(lambda: pod.restarts == 1, 30, "a restart")
+        wait_until(lambda: pod.restarts == 1, "a restart")
         self.cluster.wait_ready(name)
         self.assertEqual(self.members(), self.voters(5))
 
@@ -216,8 +222,8 @@ class ChartLifecycle(unittest.TestCase):
         down = [self.cluster.pods[name] for name in ("pando-2", "pando-3")]
         for pod in down:
             pod.hold_back()
-        wait_until(lambda: not any(pod.ready for pod in down), 30, "two servers are down")
-        wait_until(lambda: self.cluster.pods["pando-1"].execute("pando", "status")[0] == 0, 30,
+        wait_until(lambda: not any(pod.ready for pod in down), "two servers are down")
+        wait_until(lambda: self.cluster.pods["pando-1"].execute("pando", "status")[0] == 0,
                    "a leader")
         status, output = self.try_upgrade(replicas=3)
         self.assertEqual(status, 1, output)
@@ -249,7 +255,7 @@ class ChartLifecycle(unittest.TestCase):
     def wait_for_lack_of_bootstrap(self):
         """A server logs this only after it has run for some seconds without an ensemble."""
         for pod in self.cluster.pods.values():
-            wait_until(lambda pod=pod: "`pando bootstrap`" in pod.log() or pod.ready, 60, pod.name)
+            wait_until(lambda pod=pod: "`pando bootstrap`" in pod.log() or pod.ready, pod.name)
             self.assertFalse(pod.ready, pod.log())
 
     def miss_all_volumes(self):
@@ -279,7 +285,7 @@ class ChartLifecycle(unittest.TestCase):
     def wait_for_repair(self, pod):
         self.cluster.wait_ready()
         wait_until(lambda: pod.execute("pando", "--linearizable", "member", "check-voters",
-                                       "3")[0] == 0, 60, "three voters")
+                                       "3")[0] == 0, "three voters")
         self.assertEqual(pod.restarts, 0)
 
 
@@ -295,10 +301,10 @@ class LifecycleFromOneServer(ChartLifecycle):
         down = self.cluster.pods["pando-2"]
         down.hold_back()
         self.cluster.delete_pod("pando-1")
-        wait_until(lambda: not self.cluster.pods["pando-3"].ready, 30, "there is no leader")
+        wait_until(lambda: not self.cluster.pods["pando-3"].ready, "there is no leader")
         del self.cluster.volumes["pando-1"]
         pod = self.cluster.create_pod("pando-1")
-        wait_until(lambda: "data dir opened" in pod.log(), 60, "server 1 runs")
+        wait_until(lambda: "data dir opened" in pod.log(), "server 1 runs")
         down.let_run()
         self.wait_for_repair(pod)
 
@@ -327,23 +333,27 @@ class LifecycleUnderArgoCd(ChartLifecycle):
 
 
 class LifecycleFromTheLastChart(ChartLifecycle):
-    """The servers have founded their ensemble by themselves, under the last release's chart."""
+    """The chart of the last release has installed the servers."""
 
+    RELEASE = released("list")[-1]
     STEPS = ("upgrade_the_chart",)
-    STEPS_AFTER_THE_LOAD = ("miss_all_volumes", "name_the_ensemble")
 
     def found(self):
-        def released(*words):
-            return subprocess.check_output([ROOT / "scripts/released", *words], text=True)
-
-        source = released("source", released("list").split()[-1]).strip()
-        self.cluster.render = lambda values, *_: render(values, chart=f"{source}/helm/pando")
+        (source,) = released("source", self.RELEASE)
+        self.cluster.render = functools.partial(render_with_helm, chart=f"{source}/helm/pando")
         super().found()
 
     def upgrade_the_chart(self):
         self.cluster.render = render_with_helm
         self.upgrade()
         self.cluster.roll()
+
+
+class LifecycleFromAChartWithoutAnId(LifecycleFromTheLastChart):
+    """The servers have founded their ensemble by themselves, as they did before --cluster-id."""
+
+    RELEASE = "0.3.0"
+    STEPS_AFTER_THE_LOAD = ("miss_all_volumes", "name_the_ensemble")
 
 
 class LifecycleWithTls(ChartLifecycle):

@@ -4,7 +4,7 @@ import itertools
 import threading
 import time
 
-from cluster import wait_until
+from harness import wait_until
 from harness import zookeeper_client
 
 TIMEOUT_MS = 60_000
@@ -25,7 +25,7 @@ class Session:
         self.stopping = threading.Event()
         self.thread = threading.Thread(target=self._run, args=[enter_network], daemon=True)
         self.thread.start()
-        wait_until(lambda: self.acknowledged, 90, "the session's first write")
+        wait_until(lambda: self.acknowledged, "the session's first write")
 
     def _run(self, enter_network):
         enter_network()
@@ -62,7 +62,7 @@ class Session:
     def losses(self):
         """Ends the writes. Returns the acknowledged nodes that are gone, or ["the session"]."""
         self.listing.set()
-        wait_until(lambda: self.expired or self.found is not None, 90, "the session's last read")
+        wait_until(lambda: self.expired or self.found is not None, "the session's last read")
         self.stop()
         return ["the session"] if self.expired else sorted(set(self.acknowledged) - set(self.found))
 

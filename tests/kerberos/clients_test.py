@@ -4,7 +4,6 @@ import logging
 import os
 import shutil
 import subprocess
-import unittest
 from unittest import mock
 
 from kazoo.client import KazooClient
@@ -93,7 +92,7 @@ class Clients(harness.TestCase):
                     "org.apache.zookeeper.server.ZooKeeperServerMain", self.zoo_cfg(port))
                 harness.wait_until(
                     lambda port=port: "Mode" in servers.four_letters(f"127.0.0.1:{port}", "srvr"),
-                    120, "ZooKeeper")
+                    "ZooKeeper")
                 self.assertEqual(self.visit(port, kafka), f"sasl:{name}")
                 zookeeper.kill()
 
@@ -162,4 +161,4 @@ class Clients(harness.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

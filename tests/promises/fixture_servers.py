@@ -28,7 +28,7 @@ def running(folder, count, **others):
                               data_dir=folder / str(i), ports=own) for i, own in ports.items()]
     with contextlib.ExitStack() as stack:
         lock = stack.enter_context(socket.socket(socket.AF_UNIX))
-        harness.wait_until(lambda: takes(lock), 300, "another test frees the ports")
+        harness.wait_until(lambda: takes(lock), "another test frees the ports", deadline_s=300)
         for server in servers:
             stack.callback(server.close)
             server.spawn()

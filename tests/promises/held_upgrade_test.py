@@ -4,7 +4,6 @@ rolling_upgrade_test.py has the way back, which needs the programs of a release.
 import json
 import pathlib
 import tarfile
-import unittest
 
 import contents
 import harness
@@ -32,18 +31,18 @@ class HeldUpgrade(DoctorCase):
             expected = json.loads((self.folder / "ensemble-clean/expected.json").read_text())
             harness.wait_until(
                 lambda: contents.pando(first, "member", "rm", expected["future_voter"],
-                                       check=False).returncode == 0, 30, "a removal")
+                                       check=False).returncode == 0, "a removal")
             report = self.expect({"upgrade-not-final": []}, first, "upgrade", AS_SUPERUSER)
             self.assertIn("`pando finalize-upgrade`", report.text("upgrade-not-final"))
             harness.wait_until(lambda: "`pando finalize-upgrade`" in create_long_path(first).stderr,
-                               30, "a refusal that names the command")
+                               "a refusal that names the command")
             members = json.loads(contents.pando(first, "member", "ls", "-o", "json").stdout)
             self.assertEqual({(one["machine_version_min"], one["machine_version_max"])
                               for one in members}, {(1, 7)})
 
             self.assertIn("PERMISSION_DENIED", first.pando("finalize-upgrade", check=False).stderr)
             third.kill()
-            harness.wait_until(lambda: first.metrics()["pando_raft_members_heard"] == 2, 30,
+            harness.wait_until(lambda: first.metrics()["pando_raft_members_heard"] == 2,
                                "the loss of a member")
             refused = contents.pando(first, "finalize-upgrade", check=False)
             self.assertIn("member 3 is not connected", refused.stderr)
@@ -52,7 +51,7 @@ class HeldUpgrade(DoctorCase):
             third.start()
             harness.wait_until(
                 lambda: contents.pando(third, "finalize-upgrade", check=False).returncode == 0,
-                30, "a final upgrade")
+                "a final upgrade")
             self.assertEqual(create_long_path(third).returncode, 0)
             self.expect({}, first, "upgrade", AS_SUPERUSER)
 
@@ -66,4 +65,4 @@ class HeldUpgrade(DoctorCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

@@ -139,7 +139,7 @@ def describe():
             late = ("pando_raft_follower_lag_entries", "pando_peer_round_trip_seconds",
                     "pando_connections")
             harness.wait_until(lambda: all(metrics(servers).get(name, {}).get("labels")
-                                           for name in late), 30, "the metrics of the peers")
+                                           for name in late), "the metrics of the peers")
             found["metrics"] = metrics(servers)
     return json.loads(json.dumps(found))
 

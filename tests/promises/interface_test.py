@@ -4,7 +4,6 @@ import json
 import os
 import socket
 import subprocess
-import unittest
 
 import contents
 import interface
@@ -115,7 +114,7 @@ class Settings(harness.TestCase):
         backup = ("snapshot", "save", self.folder / "backup")
         self.assertEqual(pando(*backup).returncode, 1)
         self.assertEqual(pando(superuser, *backup).returncode, 0)
-        harness.wait_until((self.folder / "audit").read_text, 30, "a line in the audit log")
+        harness.wait_until((self.folder / "audit").read_text, "a line in the audit log")
         self.assertEqual(server.http("/commands/ruok")[0], 200)
         socket.create_connection(("127.0.0.1", self.tls_port)).close()
         self.assertLessEqual(max(file.stat().st_size for file in server.data_dir.glob("wal/*.wal")),
@@ -137,4 +136,4 @@ class Settings(harness.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

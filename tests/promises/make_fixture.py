@@ -158,7 +158,7 @@ def store(top, name, count):
         write_kinds_of_version_8(servers[0], "/app/old")
         write_kinds_of_version_9(servers[0], "/app/old")
         for server in servers:
-            harness.wait_until(lambda at=server.data_dir: list(at.glob("snapshots/*.snapshot")), 30,
+            harness.wait_until(lambda at=server.data_dir: list(at.glob("snapshots/*.snapshot")),
                                "a snapshot")
         assert "clock has stepped" in "".join(server.log() for server in servers)
         describe(servers[0], clean, owners)

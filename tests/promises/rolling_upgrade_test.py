@@ -86,10 +86,21 @@ def lets_a_session_remove_its_node(server):
     return owner.but(user="").call("TreeService/Delete", path=f"{parent}/own").reason == "OK"
 
 
-# What an ensemble refuses as long as one member runs the release.
+# What an ensemble refuses as long as one member runs the release. It is None for a release that has
+# today's version of the state machine.
 takes_a_newer_request = {"0.1.0": takes_a_long_multi,
                          "0.2.0": takes_a_future_voter,
-                         "0.3.0": lets_a_session_remove_its_node}[os.environ["RELEASE"]]
+                         "0.3.0": lets_a_session_remove_its_node,
+                         "0.4.0": None}[os.environ["RELEASE"]]
+
+
+def assert_old_version(server):
+    assert not (takes_a_newer_request and takes_a_newer_request(server))
+
+
+def wait_for_new_version(server):
+    if takes_a_newer_request:
+        harness.wait_until(lambda: takes_a_newer_request(server), "the new version")
 
 
 def terminate(server):
@@ -143,7 +154,7 @@ class RollingUpgrade(harness.TestCase):
     def wait_for_writes(self):
         for writer in self.writers:
             wanted = len(writer.acknowledged) + 10
-            harness.wait_until(lambda w=writer, n=wanted: len(w.acknowledged) >= n, 60, "writes")
+            harness.wait_until(lambda w=writer, n=wanted: len(w.acknowledged) >= n, "writes")
 
     def restart(self, server_id, pandod, stop):
         server = self.ensemble.servers[server_id]
@@ -217,15 +228,15 @@ class RollingUpgrade(harness.TestCase):
         self.join(5, OLD_PANDOD, leader=servers[1])
         self.work()
         self.restart(3, NEW_PANDOD, harness.Server.kill)
-        self.assertFalse(takes_a_newer_request(servers[1]))
+        assert_old_version(servers[1])
         self.restart(5, NEW_PANDOD, terminate)
-        harness.wait_until(lambda: takes_a_newer_request(servers[1]), 60, "the new version")
+        wait_for_new_version(servers[1])
         self.assert_nothing_is_lost()
 
     def test_a_held_upgrade_is_rolled_back_after_its_last_server(self):
         servers = self.ensemble.servers
         self.roll(NEW_PANDOD)
-        self.assertFalse(takes_a_newer_request(servers[3]))
+        assert_old_version(servers[3])
         backup = self.folder / "backup"
         self.ensemble.pando("snapshot", "save", backup)
         run_old("pando", "snapshot", "restore", backup, "--data-dir", self.folder / "restored")
@@ -237,11 +248,11 @@ class RollingUpgrade(harness.TestCase):
                 self.assertEqual(contents.history(server, "/app", len(history)), history)
 
         self.roll(NEW_PANDOD)
-        self.assertFalse(takes_a_newer_request(servers[3]))
+        assert_old_version(servers[3])
         harness.wait_until(
             lambda: self.ensemble.pando("finalize-upgrade", check=False).returncode == 0,
-            60, "a final upgrade")
-        harness.wait_until(lambda: takes_a_newer_request(servers[1]), 60, "the new version")
+            "a final upgrade")
+        wait_for_new_version(servers[1])
         self.wait_for_writes()
         self.assert_nothing_is_lost()
 
@@ -262,8 +273,8 @@ class OldServer(harness.TestCase):
         server = self.server()
         server.pandod = OLD_PANDOD
         server.start().pando("create", "/heavy")
-        with contextlib.closing(zk.Client(server, timeout_s=60)) as client:
-            client.connect(timeout_ms=40_000)
+        with contextlib.closing(zk.Client(server)) as client:
+            client.connect()
             for index in range(135):
                 client.create(f"/heavy/{index}", bytes(1_000_000))
         refused = server.pando("rm", "-r", "/heavy", check=False)
@@ -284,7 +295,7 @@ class UnfinishedUpgrade(harness.TestCase):
             server.pandod = OLD_PANDOD
         ensemble.start()
         harness.wait_until(lambda: ensemble.pando("namespace", "create", "/shop",
-                                                  check=False).returncode == 0, 60, "a namespace")
+                                                  check=False).returncode == 0, "a namespace")
         self.new = ensemble.servers[1]
         self.new.kill()
         self.new.pandod = NEW_PANDOD
@@ -314,4 +325,4 @@ class UnfinishedUpgrade(harness.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

@@ -5,7 +5,6 @@ import json
 import pathlib
 import subprocess
 import tarfile
-import unittest
 
 import contents
 import harness
@@ -121,4 +120,4 @@ class StoredData(harness.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

@@ -2,7 +2,6 @@
 
 import json
 import subprocess
-import unittest
 
 import harness
 from harness import zookeeper_client
@@ -13,7 +12,8 @@ USAGE = 2
 
 def digest(user, password):
     done = subprocess.run([harness.PANDO, "acl", "digest", user], input=password, text=True,
-                          capture_output=True, env=harness.clean_environment(), timeout=20)
+                          capture_output=True, env=harness.clean_environment(),
+                          timeout=harness.DEADLINE_S)
     assert done.returncode == 0, done.stderr
     return done.stdout.strip()
 
@@ -40,6 +40,7 @@ class AclTest(harness.TestCase):
         self.assertEqual(done.returncode, REFUSED, done.stdout + done.stderr)
         self.assertIn("PERMISSION_DENIED", done.stderr)
 
+    @harness.smoke
     def test_acls_isolate_applications(self):
         self.expect("ann:a", "create", "/ann", "of ann")
         self.expect("ann:a", "create", "/ann/secret", "deep")
@@ -82,7 +83,7 @@ class AclTest(harness.TestCase):
     def test_places_of_a_protected_queue_are_protected(self):
         zookeeper = zookeeper_client.Client(self.one)
         self.addCleanup(zookeeper.close)
-        zookeeper.connect(timeout_ms=120_000)  # It sends no pings while the commands run.
+        zookeeper.connect()
         for command, who in (("lock", "bob:b"), ("elect", "bob:b"), ("elect", "ann:a")):
             name = f"/{command}-{who[0]}"
             self.expect("ann:a", "create", name)
@@ -104,7 +105,7 @@ class AclTest(harness.TestCase):
                 zookeeper.get(place)
             self.assertEqual(refused.exception.code, zookeeper_client.NO_AUTH)
             holder.stdin.close()
-            self.assertEqual(holder.wait(20), 0)
+            self.assertEqual(holder.wait(harness.DEADLINE_S), 0)
             self.assertEqual(self.expect("ann:a", "ls", "-o", "raw", name), "")
 
     def test_acl_get_set_and_dry_run(self):
@@ -146,7 +147,7 @@ class AclTest(harness.TestCase):
         self.expect("ann:a", "create", "/w", "x")
         watcher = harness.Watcher(self.one, "/w", out=self.folder / "events")
         self.addCleanup(watcher.stop)
-        harness.wait_until(lambda: self.one.metrics().get("pando_watch_streams", 0) > 0, 10,
+        harness.wait_until(lambda: self.one.metrics().get("pando_watch_streams", 0) > 0,
                            "the watch")
         self.expect("ann:a", "create", "/w/open", "seen")
         self.expect("ann:a", "create", "/w/closed", "seen while it is open")
@@ -154,11 +155,12 @@ class AclTest(harness.TestCase):
         self.expect("ann:a", "set", "/w/closed", "unseen")
         self.expect("ann:a", "set", "/w/open", "last")
         harness.wait_until(lambda: any(event.get("data") == "last" for event in watcher.events()),
-                           20, "the last event")
+                           "the last event")
         seen = [(event["kind"], event["path"]) for event in watcher.events()]
         self.assertEqual(seen, [("CREATED", "/w/open"), ("CREATED", "/w/closed"),
                                 ("DATA_CHANGED", "/w/open")])
 
+    @harness.smoke
     def test_administration_requires_an_administrator(self):
         for words in (("status",), ("member", "ls"), ("leader", "transfer"), ("session", "ls"),
                       ("snapshot", "save", str(self.folder / "backup"))):
@@ -231,4 +233,4 @@ class Flags(harness.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

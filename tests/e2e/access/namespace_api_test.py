@@ -1,7 +1,5 @@
 """Namespaces and inspection through the gRPC API: what members, outsiders and operators get."""
 
-import unittest
-
 import harness
 from harness import api, zookeeper_client
 from harness.shared_server import SharedServerTest, digest, identity
@@ -118,6 +116,7 @@ def paths(entries):
     return [entry["path"] for entry in entries]
 
 
+@harness.smoke
 class Outsiders(SharedServerTest):
     def state(self, path):
         nodes = self.super.ask("TreeService/Walk", path=path, with_acl=True)["entries"]
@@ -202,7 +201,7 @@ class Outsiders(SharedServerTest):
         call = self.enterContext(waiter.start("LockService/Lock", name="/lowered/lock"))
         self.wait_for_places("/lowered/lock", 2)
         harness.wait_until(lambda: self.operator.ask("InspectionService/ListWatches", path=place)
-                           .get("total"), 20, "the waiter's watch")
+                           .get("total"), "the waiter's watch")
         self.grant("/lowered", "lea:l", "READ")
         holder.ask("LockService/Unlock", ownership_path=place)
         self.assertEqual(call.finish().reason, DENIED)
@@ -305,4 +304,4 @@ class Operators(SharedServerTest):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

@@ -3,7 +3,6 @@
 import contextlib
 import json
 import time
-import unittest
 
 import harness
 from harness import zookeeper_client as zk
@@ -39,7 +38,7 @@ class Rate(harness.TestCase):
         sent = [[client.ask(zk.SET_DATA, write) for _ in range(count)] for client in clients]
         # Beyond what the servers can admit before they learn of each other's writes.
         burst = RATE * len(clients)
-        harness.wait_until(lambda: self.version() > burst + RATE // 2, 30, "writes at the rate")
+        harness.wait_until(lambda: self.version() > burst + RATE // 2, "writes at the rate")
 
         self.client(self.ensemble.servers[1]).set("/other", b"through ZooKeeper's protocol")
         self.ensemble.pando("set", "/other", "through gRPC")
@@ -59,7 +58,7 @@ class Rate(harness.TestCase):
             harness.bench(endpoints, "set", "--protocol", protocol, "--root", "/slow", "--nodes", 1,
                           "--connections", 6, "--warmup", "0s", "--duration", "1s")
             self.assertLessEqual(self.written() - before, RATE * (3 + time.monotonic() - began))
-        harness.wait_until(self.throttled, 10, "the metric of writes that waited")
+        harness.wait_until(self.throttled, "the metric of writes that waited")
 
     def written(self):
         done = self.ensemble.pando("--linearizable", "history", "-r", "/slow", "-o", "raw")
@@ -71,4 +70,4 @@ class Rate(harness.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

@@ -1,7 +1,6 @@
 """Roots in the gRPC API: a call with one sees its subtree as the whole tree, and nothing else."""
 
-import unittest
-
+import harness
 from harness.shared_server import SharedServerTest
 
 
@@ -13,6 +12,7 @@ def paths(entries):
     return [entry["path"] for entry in entries]
 
 
+@harness.smoke
 class Roots(SharedServerTest):
     def rooted(self, root):
         self.nobody.ask("TreeService/Create", path=root, create_parents=True)
@@ -125,4 +125,4 @@ class Roots(SharedServerTest):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

@@ -2,7 +2,6 @@
 
 import json
 import signal
-import unittest
 
 import harness
 from harness import zookeeper_client as zk
@@ -45,9 +44,10 @@ class SaslCase(harness.TestCase):
         self.assertEqual(failure.exception.code, code)
 
     def wait_for_log(self, text, times=1):
-        harness.wait_until(lambda: self.pandod.log(last=0).count(text) >= times, 30, text)
+        harness.wait_until(lambda: self.pandod.log(last=0).count(text) >= times, text)
 
 
+@harness.smoke
 class Users(SaslCase):
     def test_own_their_nodes_on_every_server_and_after_a_restart(self):
         ensemble = harness.Ensemble(self.folder, f"--sasl-users={self.users}",
@@ -176,4 +176,4 @@ class Start(SaslCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

@@ -5,7 +5,6 @@ import json
 import pathlib
 import subprocess
 import tempfile
-import unittest
 
 import harness
 from harness import zookeeper_client as zk
@@ -117,6 +116,7 @@ class Sharing(harness.TestCase):
         self.assertEqual(done.returncode, REFUSED, done.stdout)
         self.assertIn("needs the role write", done.stderr)
 
+    @harness.smoke
     def test_create_takes_an_acl(self):
         self.run_as("create", "--acl", f"{self.ann}:rw", "--acl", "ip:192.0.2.1:r", "/acl", "x")
         self.assertEqual(self.json(ANN, "acl", "get", "/acl")["acl"],
@@ -133,15 +133,16 @@ class Sharing(harness.TestCase):
             return [(row["server_id"], row["protocol"], row["kind"], row["identities"],
                      row["session_id"]) for row in self.json(ROOT, "watchers", "/watched")]
 
-        harness.wait_until(lambda: len(watchers()) == 2, 20, "both watches")
+        harness.wait_until(lambda: len(watchers()) == 2, "both watches")
         self.assertEqual(watchers(), [(2, "grpc", "subtree", ["digest:ann"], 0),
                                       (3, "zookeeper", "node", ["digest:ann"], session)])
         self.fails(REFUSED, "PERMISSION_DENIED", ANN, "watchers", "/watched")
         self.run_as(ROOT, "namespace", "revoke", "/watched", self.ann, "write")
-        self.assertEqual(watch.wait(20), REFUSED)
+        self.assertEqual(watch.wait(harness.DEADLINE_S), REFUSED)
         self.assertIn("not a member", watch.stderr.read())
-        harness.wait_until(lambda: not watchers(), 20, "no watches")
+        harness.wait_until(lambda: not watchers(), "no watches")
 
+    @harness.smoke
     def test_a_zookeeper_session_is_shown_and_killed(self):
         self.space("/zk")
         client, session = self.zookeeper(self.ensemble.servers[2])
@@ -164,7 +165,7 @@ class Sharing(harness.TestCase):
         name = "worker\t1\x1b[31m"
         holder = self.background(self.ensemble.servers[3], ANN, f"--client-name={name}", "lock",
                                  "/locks/job", "--", "sh", "-c",
-                                 'echo "$PANDO_OWNERSHIP_PATH"; exec sleep 60')
+                                 'echo "$PANDO_OWNERSHIP_PATH"; exec sleep 600')
         place = holder.stdout.readline().strip()
         waiter = self.background(self.ensemble.servers[1], ANN, "lock", "/locks/job", "--", "true")
         owner = self.json(ROOT, "stat", place)["owner"]
@@ -178,9 +179,9 @@ class Sharing(harness.TestCase):
         self.assertRegex(self.run_as(ROOT, "session", "show", owner["session_id"]).stdout,
                          r"lock +/locks/job  held")
         self.run_as(ROOT, "session", "kill", owner["session_id"])
-        self.assertEqual(waiter.wait(20), 0)
-        self.assertNotEqual(holder.wait(20), 0)
+        self.assertEqual(waiter.wait(harness.DEADLINE_S), 0)
+        self.assertNotEqual(holder.wait(harness.DEADLINE_S), 0)
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

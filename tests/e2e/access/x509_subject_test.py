@@ -1,7 +1,5 @@
 """An ACL entry of the scheme x509 matches a subject as OpenSSL spells it, and as Java does."""
 
-import unittest
-
 import harness
 from harness import zookeeper_client as zk
 from harness.certs import Certs, run
@@ -38,4 +36,4 @@ class Subject(harness.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

@@ -4,7 +4,6 @@ import json
 import shutil
 import signal
 import subprocess
-import unittest
 
 import harness
 from harness import zookeeper_client
@@ -34,6 +33,7 @@ class Job(harness.TestCase):
         for name in names:
             server.pando("snapshot", "save", self.backups / name)
 
+    @harness.smoke
     def test_it_deletes_only_expired_backups_of_its_ensemble_and_tag(self):
         server = self.server().start()
         cluster = json.loads(server.pando("status", "-o", "json").stdout)["cluster_id"]
@@ -143,7 +143,7 @@ class Job(harness.TestCase):
         self.assertEqual((second[0], third), ("saved", ["deleted", first[-1]]))
         self.assertEqual(server.pando("get", RECORD).stdout.strip(), "7201s")
         job.send_signal(signal.SIGTERM)
-        self.assertIn(job.wait(60), (0, 1))  # 1 if it was saving the next one
+        self.assertIn(job.wait(harness.DEADLINE_S), (0, 1))  # 1 if it was saving the next one
 
 
 class Record(harness.TestCase):
@@ -151,7 +151,7 @@ class Record(harness.TestCase):
         server = self.server("--admin-credential=on").start()
         client = zookeeper_client.Client(server)
         self.addCleanup(client.close)
-        client.connect(timeout_ms=60_000)
+        client.connect()
 
         def assert_refused(*words):
             self.assertIn("only administrators", server.pando(*words, check=False).stderr)
@@ -170,8 +170,8 @@ class Record(harness.TestCase):
         for ancestor in ("/", "/zookeeper"):
             server.pando("rm", "-r", ancestor, check=False)
         self.assertEqual(client.get(RECORD)[0], b"26h")
-        harness.wait_until(lambda: server.metrics()[LAST_SUCCESS] > 0, 30, "the metric")
+        harness.wait_until(lambda: server.metrics()[LAST_SUCCESS] > 0, "the metric")
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

@@ -7,10 +7,9 @@ import select
 import shutil
 import signal
 import subprocess
-import unittest
 
 import harness
-from harness import proxies, zookeeper_client
+from harness import partitions, zookeeper_client
 from harness.doctor import DoctorCase
 
 REFUSED, USAGE = 1, 2
@@ -34,11 +33,10 @@ class RecoveryCase(DoctorCase):
     def recover(self, patient, *words):
         """Runs the command until it no longer says that there is a leader, or has just been one."""
         def attempt():
-            done = patient.pando("recover-quorum", "--yes", "-o", "json", *words, check=False,
-                                 timeout_s=120)
+            done = patient.pando("recover-quorum", "--yes", "-o", "json", *words, check=False)
             return None if done.returncode == REFUSED and "lead" in done.stderr else done
 
-        return harness.wait_until(attempt, 60, "a server that has given up its leader")
+        return harness.wait_until(attempt, "a server that has given up its leader")
 
     def refuses(self, patient, says, *words):
         def refused():
@@ -46,7 +44,7 @@ class RecoveryCase(DoctorCase):
             self.assertEqual((done.returncode, done.stdout), (REFUSED, ""), done.stderr)
             return says in done.stderr
 
-        harness.wait_until(refused, 60, says)
+        harness.wait_until(refused, says)
 
     def assert_whole(self, ensemble):
         for server in ensemble.servers.values():
@@ -64,7 +62,7 @@ class LostMajority(RecoveryCase):
             server.flags.append(f"--cluster-id={old}")
         client = zookeeper_client.Client(survivor)
         self.addCleanup(client.close)
-        client.connect(timeout_ms=120_000)
+        client.connect()
         client.create("/ephemeral", flags=1)
         ensemble.pando("snapshot", "save", self.folder / "backup")
         restored = ensemble.pando("snapshot", "restore", self.folder / "backup", "--id=1",
@@ -138,16 +136,16 @@ class LostMajority(RecoveryCase):
 
     def test_a_partition_is_no_reason(self):
         ensemble = self.ensemble()
-        network = proxies.Network(ensemble)
+        network = partitions.Network(ensemble)
         self.addCleanup(network.close)
         _, second, third = self.filled(ensemble).servers.values()
-        network.cut_off = second
+        network.cut_off(second)
         third.kill()
         self.examine_until(lambda report: "server 1 does not hear server 2" in
                            report.text("no-leader"), ensemble, "--only=members", "--timeout=1s")
         self.refuses(ensemble, "a majority of the voters has its data", "--yes", "--lost=3")
         self.refuses(ensemble, "it is running with its data", "--yes", "--lost=2,3")
-        network.cut_off = None
+        network.heal()
         ensemble.leader()
 
 
@@ -167,19 +165,19 @@ class OneSurvivor(RecoveryCase):
             found = json.loads(out)["cluster_id"] if out else "0"
             return found if int(found, 16) else None
 
-        return harness.wait_until(cluster, 60, "a cluster id")
+        return harness.wait_until(cluster, "a cluster id")
 
     def crashes_in_recovery(self):
         """Orders a recovery. Returns True if the survivor is killed, and False once it is ready."""
         survivor = self.survivor
         harness.wait_until(
-            lambda: "cannot reach a majority" in str(survivor.http("/readyz?verbose")), 60,
+            lambda: "cannot reach a majority" in str(survivor.http("/readyz?verbose")),
             "a server that has given up its leader")
         command = self.popen([harness.PANDO, "recover-quorum", "--yes", "--lost=2,3", PATIENT],
                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
                              env=survivor.environment())
         harness.wait_until(
-            lambda: survivor.process.poll() is not None or command.poll() is not None, 120,
+            lambda: survivor.process.poll() is not None or command.poll() is not None,
             "a crash or the end")
         # After a crash, the command would wait for the server until its timeout.
         command.kill()
@@ -191,6 +189,7 @@ class OneSurvivor(RecoveryCase):
         survivor.wait_ready()
         return False
 
+    @harness.smoke
     def test_the_user_is_asked(self):
         def answer(typed):
             terminal, inner = pty.openpty()
@@ -204,7 +203,7 @@ class OneSurvivor(RecoveryCase):
                 self.assertTrue(select.select([terminal], [], [], 60)[0], shown)
                 shown += os.read(terminal, 1000)
             os.write(terminal, typed)
-            return command.wait(120)
+            return command.wait(harness.DEADLINE_S)
 
         self.survivor.spawn()
         self.assertEqual(self.survivor.pando("recover-quorum", "--lost=x", check=False).returncode,
@@ -212,7 +211,7 @@ class OneSurvivor(RecoveryCase):
         self.refuses(self.survivor, "to confirm, add --yes", "--lost=2,3")
         self.assertEqual(answer(b"\n"), REFUSED)
         self.assertEqual(self.running_cluster(), self.cluster)
-        harness.wait_until(lambda: answer(b"y\n") == 0, 60, "the recovery")
+        harness.wait_until(lambda: answer(b"y\n") == 0, "the recovery")
         self.assertNotEqual(self.running_cluster(), self.cluster)
 
     def test_a_full_disk_leaves_the_old_ensemble(self):
@@ -220,8 +219,9 @@ class OneSurvivor(RecoveryCase):
             self.skipTest("the disk has more free space than the largest --disk-reserve")
         self.survivor.spawn("--disk-reserve=1TiB")
         self.running_cluster()
-        self.assertNotEqual(self.recover(self.survivor, "--lost=2,3", "--timeout=3s").returncode, 0)
-        harness.wait_until(lambda: "not enough free disk space" in self.survivor.log(), 60,
+        self.assertNotEqual(self.recover(self.survivor, "--lost=2,3", "--timeout=15s").returncode,
+                            0)
+        harness.wait_until(lambda: "not enough free disk space" in self.survivor.log(),
                            "the reason")
         self.assertEqual(self.running_cluster(), self.cluster)
         self.assertEqual(list(self.survivor.data_dir.glob("*recovery*")), [])
@@ -253,4 +253,4 @@ class OneSurvivor(RecoveryCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

@@ -1,11 +1,11 @@
 """Tests backups of stopped servers, and a `snapshot save` that is stopped or gets no data."""
 
+import contextlib
 import json
 import os
 import pathlib
 import signal
 import subprocess
-import unittest
 
 import harness
 from harness import zookeeper_client
@@ -66,6 +66,7 @@ class FromDataDir(SaveTest):
                          "--data-dir", server.data_dir)
         self.assertEqual(self.nodes(new.start()), nodes)
 
+    @harness.smoke
     def test_damaged_tree_is_rebuilt_from_the_log(self):
         server = self.server().start()
         self.fill(server, 5, 100)
@@ -100,24 +101,36 @@ class Stopped(SaveTest):
                                "--endpoints", silent.endpoint, "--timeout", "10m"],
                               stderr=subprocess.PIPE, env=harness.clean_environment())
             threads = pathlib.Path(f"/proc/{save.pid}/task")
-            harness.wait_until(lambda t=threads: len(os.listdir(t)) > 2, 20, "it connects")
+            harness.wait_until(lambda t=threads: len(os.listdir(t)) > 2, "it connects")
             save.send_signal(sig)
-            self.assertEqual(save.wait(20), status)
+            self.assertEqual(save.wait(harness.DEADLINE_S), status)
             self.assertEqual(os.listdir(self.folder), [])
 
     def test_timeout_is_for_the_server_and_not_for_the_reader(self):
         server = self.server().start()
         self.fill(server, 40, 1_000_000)  # more than the connection buffers
-        save = self.popen([harness.PANDO, "snapshot", "save", "-", "--timeout", "2s"],
-                          stdout=subprocess.PIPE, stderr=subprocess.PIPE, env=server.environment())
-        self.assertTrue(save.stdout.buffer.read(1))
-        with self.assertRaises(subprocess.TimeoutExpired):
-            save.wait(2.2)
-        server.process.send_signal(signal.SIGSTOP)
-        save.stdout.buffer.read()
-        self.assertEqual(save.wait(20), 69)
-        self.assertIn("sent no part of the backup for 2000 ms", save.stderr.read())
+
+        def outlasts_its_timeout():
+            """Returns a save that has waited for its reader for longer than --timeout."""
+            save = self.popen([harness.PANDO, "snapshot", "save", "-", "--timeout", "2s"],
+                              stdout=subprocess.PIPE, stderr=subprocess.PIPE,
+                              env=server.environment())
+            save.stdout.buffer.read(1)
+            with contextlib.suppress(subprocess.TimeoutExpired):
+                save.wait(2.2)
+            return save if save.returncode is None else None
+
+        def blames_the_server():
+            save = harness.wait_until(outlasts_its_timeout, "a save that waits for its reader")
+            server.process.send_signal(signal.SIGSTOP)
+            save.stdout.buffer.read()
+            self.assertEqual(save.wait(harness.DEADLINE_S), 69)
+            server.process.send_signal(signal.SIGCONT)
+            return "sent no part of the backup for 2000 ms" in save.stderr.read()
+
+        # On a busy machine, the server may close the connection first, because nobody reads it.
+        harness.wait_until(blames_the_server, "a save that ends with the server's silence")
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

@@ -7,7 +7,6 @@ import shutil
 import stat
 import subprocess
 import threading
-import unittest
 
 import harness
 from harness import api
@@ -17,8 +16,8 @@ GAP = 10**12  # between the revisions of a backup and of the restored ensemble
 
 
 def run(*words, **popen):
-    return subprocess.run([*map(str, words)], capture_output=True, text=True, timeout=60,
-                          env=harness.clean_environment(), **popen)
+    return subprocess.run([*map(str, words)], capture_output=True, text=True,
+                          timeout=harness.DEADLINE_S, env=harness.clean_environment(), **popen)
 
 
 class SnapshotTest(harness.TestCase):
@@ -74,7 +73,7 @@ class SnapshotTest(harness.TestCase):
         return json.loads(server.pando("status", "-o", "json").stdout)["cluster_id"]
 
     def assert_refuses_to_watch_from(self, server, revision):
-        done = server.pando("watch", "-r", "--from", revision, "/", check=False, timeout_s=20,
+        done = server.pando("watch", "-r", "--from", revision, "/", check=False,
                             stdin=subprocess.DEVNULL)
         self.assertEqual(done.returncode, REFUSED, done.stdout)
         self.assertIn("(COMPACTED)", done.stderr)
@@ -119,7 +118,7 @@ class Save(SnapshotTest):
         piped = server.pando("snapshot", "save", "-", text=False)
         self.assertEqual(piped.stderr, b"")
         done = subprocess.run([harness.PANDO, "snapshot", "inspect", "-", "-o", "json"],
-                              input=piped.stdout, capture_output=True, timeout=60)
+                              input=piped.stdout, capture_output=True, timeout=harness.DEADLINE_S)
         self.assertEqual(json.loads(done.stdout)["bytes"], len(piped.stdout))
 
     def test_failed_write_leaves_no_file(self):
@@ -173,7 +172,7 @@ class Save(SnapshotTest):
         self.addCleanup(stop.set)
         backups = []
         for number in range(4):
-            harness.wait_until(lambda n=number: acknowledged[0] > 5 * n or failed, 30, "writes")
+            harness.wait_until(lambda n=number: acknowledged[0] > 5 * n or failed, "writes")
             before = acknowledged[0]
             backups.append((before, self.saved(server, f"backup-{number}")))
         stop.set()
@@ -189,6 +188,7 @@ class Save(SnapshotTest):
 
 
 class RestoreOne(SnapshotTest):
+    @harness.smoke
     def test_every_node_is_restored(self):
         server = self.filled()
         before = self.nodes(server)
@@ -272,7 +272,7 @@ class RestoreOne(SnapshotTest):
         server = self.filled("--snapshot-interval=1s")
         snapshots = server.data_dir / "snapshots"
         path = harness.wait_until(lambda: snapshots.exists() and sorted(
-            snapshots.glob("*.snapshot")), 20, "a snapshot")[-1]
+            snapshots.glob("*.snapshot")), "a snapshot")[-1]
         server.stop()
         self.assertGreater(self.restored(path).start().metrics()["pando_tree_nodes"], 0)
 
@@ -281,7 +281,7 @@ class RestoreOne(SnapshotTest):
         done = run(harness.PANDOD, "--check", again.data_dir)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
         again.start()
-        harness.wait_until(lambda: list(again.data_dir.glob("snapshots/*.snapshot")), 20,
+        harness.wait_until(lambda: list(again.data_dir.glob("snapshots/*.snapshot")),
                            "its first snapshot, at once")
         before = self.nodes(again)
         again.kill()
@@ -334,7 +334,7 @@ class RestoreThree(SnapshotTest):
         revision = made["create_revision"]
         for server in servers:
             harness.wait_until(lambda s=server: "/new" in s.pando("ls", "-R", "/").stdout.split(),
-                               20, "the write on every server")
+                               "the write on every server")
         status = json.loads(servers[1].pando("status", "-o", "json").stdout)
         self.assertEqual(len(status["members"]), 3)
         # The ensemble works without one server, which catches up later.
@@ -342,10 +342,10 @@ class RestoreThree(SnapshotTest):
         servers[0].pando("set", "/new", "y")
         newest = json.loads(servers[0].pando("stat", "/new", "-o", "json").stdout)["stat"]
         servers[1].start()
-        harness.wait_until(lambda: servers[1].pando("get", "-o", "raw", "/new").stdout == "y", 20,
+        harness.wait_until(lambda: servers[1].pando("get", "-o", "raw", "/new").stdout == "y",
                            "it has caught up")
         self.assertGreater(newest["modify_revision"], revision)
-        watch.wait_for(newest["modify_revision"], 20)
+        watch.wait_for(newest["modify_revision"])
         # Without a majority, only a backup of a single server is possible.
         servers[1].kill()
         servers[2].kill()
@@ -380,7 +380,7 @@ class RestoreThree(SnapshotTest):
             server.spawn()
         try:
             harness.wait_until(lambda: all("WRONG_CLUSTER" in server.log()
-                                           for server in servers[:2]), 30, "refused by name")
+                                           for server in servers[:2]), "refused by name")
         except AssertionError as error:
             logs = "\n\n".join(server.log() for server in servers)
             raise AssertionError(f"{error}\n{logs}") from None
@@ -404,7 +404,7 @@ class RestoreThree(SnapshotTest):
                for number in (1, 2)]
         for server in new:
             server.spawn()
-        harness.wait_until(lambda: all("WRONG_CLUSTER" in server.log() for server in new), 30,
+        harness.wait_until(lambda: all("WRONG_CLUSTER" in server.log() for server in new),
                            "refused by name")
         for server in new:
             self.assertEqual(server.http("/readyz")[0], 503)
@@ -417,8 +417,7 @@ class RestoreThree(SnapshotTest):
         # It is also refused after the new ensemble has formed.
         new[2].stop()
         old[2].spawn()
-        harness.wait_until(lambda: "belongs to cluster" in new[0].log() + new[1].log(), 30,
-                           "refused")
+        harness.wait_until(lambda: "belongs to cluster" in new[0].log() + new[1].log(), "refused")
         new[0].pando("set", "/config", "y")
 
 
@@ -544,4 +543,4 @@ class Refusals(SnapshotTest):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

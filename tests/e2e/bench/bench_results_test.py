@@ -70,6 +70,7 @@ class SelectionTest(unittest.TestCase):
         self.assertIn("does not take --quick", said.getvalue())
 
 
+@harness.smoke
 class PagesTest(unittest.TestCase):
     saved = results.Saved(results.read())
 
@@ -99,4 +100,4 @@ class PagesTest(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

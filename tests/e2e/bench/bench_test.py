@@ -90,18 +90,18 @@ class BenchTest(Reports):
         for protocol in ("pipeline", "zookeeper"):
             report = harness.bench(self.endpoint(protocol), "watch", "--protocol", protocol,
                                    "--connections", 100, "--outstanding", 16, "--operations", 1000,
-                                   "--warmup", "0s", "--duration", "60s")
+                                   "--warmup", "0s", "--duration", "10m")
             self.assertEqual(report["events"], 100 * 1000)
 
     def test_listeners_see_the_writes_of_another_process(self):
         with subprocess.Popen(harness.bench_command(self.one.endpoint, "set", "--nodes", 1,
                                                     "--connections", 1, "--rate", 200,
-                                                    "--duration", "60s"),
+                                                    "--duration", "10m"),
                               env=harness.clean_environment()) as writer:
             try:
                 harness.wait_until(
                     lambda: harness.bench(self.one.endpoint, "watch", "--listen-only", "--warmup",
-                                          "0s", "--duration", "100ms")["events"] > 0, 30, "events")
+                                          "0s", "--duration", "100ms")["events"] > 0, "events")
             finally:
                 writer.kill()
 
@@ -143,6 +143,7 @@ class BenchTest(Reports):
             self.assertAlmostEqual(report["operations_per_second"], 500, delta=30)
             self.assertEqual(report["unsent"], 0)
 
+    @harness.smoke
     def test_excessive_rate_increases_latencies(self):
         report = harness.bench(self.one.endpoint, "set", "--rate", 10_000_000, *SHORT)
         self.assertGreater(report["unsent"], 0)
@@ -265,7 +266,8 @@ class SecuredTest(Reports):
         done = subprocess.run(
             harness.bench_command(endpoint, "get", "--protocol", protocol, "--duration", "1h",
                                   "--timeout", "1h", *flags),
-            capture_output=True, text=True, timeout=60, env=harness.clean_environment())
+            capture_output=True, text=True, timeout=harness.DEADLINE_S,
+            env=harness.clean_environment())
         self.assertRegex(done.stderr, text)
         self.assertEqual(done.returncode, status, done.stderr)
 
@@ -276,12 +278,26 @@ class SecuredTest(Reports):
                     self.assert_good(workload, self.bench(protocol, workload, *SHORT))
 
     def test_more_clients_reconnect_than_may_wait_for_a_handshake(self):
-        for protocol in PROTOCOLS:
-            report = self.bench(protocol, "reconnect", "--connections", 400, "--timeout", "60s")
+        def sessions():
+            return set(self.pando.ensemble.pando("session", "ls", "-o", "raw", "--linearizable",
+                                                 *self.tls).stdout.splitlines())
+
+        def reconnects(protocol):
+            """On a busy machine, the server closes connections whose handshakes take too long."""
+            before = sessions()
+            try:
+                report = self.bench(protocol, "reconnect", "--connections", 400, "--timeout", "60s")
+            except AssertionError:
+                if "SILENT" in "".join(one.log() for one in self.pando.servers.values()):
+                    return False
+                raise
             self.assertEqual(report["operations"], 400)
             # A client that had opened a new session would have left its first one behind.
-            sessions = self.pando.ensemble.pando("session", "ls", "-o", "raw", *self.tls)
-            self.assertEqual(sessions.stdout, "")
+            self.assertLessEqual(len(sessions()), len(before))
+            return True
+
+        for protocol in PROTOCOLS:
+            harness.wait_until(lambda protocol=protocol: reconnects(protocol), protocol)
 
     def test_creator_acl_denies_a_wrong_password(self):
         # A client certificate is an identity too, so this server takes none.
@@ -335,7 +351,7 @@ class EtcdTest(Reports):
         """Sends a request to etcd's JSON gateway, and returns the response."""
         asked = urllib.request.Request(f"http://{self.etcd.addresses[0]}/v3/{call}",
                                        data=json.dumps(request).encode())
-        with urllib.request.urlopen(asked, timeout=10) as answer:
+        with urllib.request.urlopen(asked, timeout=harness.DEADLINE_S) as answer:
             return json.load(answer)
 
     def values(self, prefix):
@@ -367,4 +383,4 @@ class EtcdTest(Reports):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

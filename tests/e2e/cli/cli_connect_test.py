@@ -4,7 +4,6 @@ import contextlib
 import socket
 import ssl
 import subprocess
-import unittest
 
 import harness
 from harness import api, http2, proxies
@@ -14,9 +13,11 @@ REFUSED, UNREACHABLE, IN_DOUBT = 1, 69, 75
 
 
 class Connect(harness.TestCase):
-    def assert_says(self, server, endpoint, status, says, *flags, timeout="60s"):
-        done = server.pando("ls", "--endpoints", endpoint, "--timeout", timeout, *flags,
-                            check=False, timeout_s=40)
+    def assert_says(self, server, endpoint, status, says, *flags, retries=False):
+        """Checks the CLI's one line of error. Only with `retries` may it wait for its timeout."""
+        words = ("ls", "--endpoints", endpoint, *flags)
+        done = server.pando_gives_up(says, *words, timeout_ms=100) if retries else server.pando(
+            *words, f"--timeout={harness.BEYOND_DEADLINE_S}s", check=False)
         self.assertEqual(done.returncode, status, done.stderr)
         self.assertRegex(done.stderr, rf"\Apando: [^\n]*{says}[^\n]*\n\Z")
 
@@ -30,13 +31,13 @@ class Connect(harness.TestCase):
         server.pando("ls", "--endpoints", f"{peer},{http},{zookeeper},{server.endpoint}")
 
         nobody = f"127.0.0.1:{harness.hold_port()}"
-        self.assert_says(server, nobody, UNREACHABLE, "connection refused", timeout="100ms")
+        self.assert_says(server, nobody, UNREACHABLE, "connection refused", retries=True)
         silent = harness.SilentListener()
         self.addCleanup(silent.close)
-        self.assert_says(server, silent.endpoint, UNREACHABLE, "does not answer", timeout="100ms")
+        self.assert_says(server, silent.endpoint, UNREACHABLE, "does not answer", retries=True)
         # DNS cannot carry a label this long, so no query leaves this machine.
         self.assert_says(server, "a" * 64 + ":7400", UNREACHABLE, "does not resolve",
-                         timeout="100ms")
+                         retries=True)
 
     def test_wrong_ports_with_tls(self):
         certs = Certs(self.folder / "certs")
@@ -55,12 +56,13 @@ class Connect(harness.TestCase):
                 one = held.enter_context(socket.create_connection(("127.0.0.1", server.ports[0])))
                 one.sendall(http2.PREFACE + b"\0\0\0\4\0\0\0\0\0")
                 one.recv(1)
-            with socket.create_connection(("127.0.0.1", server.ports[0]), 20) as refused:
+            with socket.create_connection(("127.0.0.1", server.ports[0]),
+                                          harness.DEADLINE_S) as refused:
                 refused.sendall(http2.PREFACE)
                 self.assertTrue(refused.recv(1))
             for flags in ((), ("--tls",)):
                 self.assert_says(server, server.endpoint, UNREACHABLE, "full.*--max-connections",
-                                 *flags, timeout="300ms")
+                                 *flags, retries=True)
 
     def test_many_system_cas_leave_time_for_the_diagnosis(self):
         server = self.server().start()
@@ -86,7 +88,7 @@ class Connect(harness.TestCase):
         front = proxies.Front(server.ports[0], lambda _: passes)
         self.addCleanup(front.close)
         done = server.pando("namespace", "grant", "/team", "sasl:ann", "read", "--endpoints",
-                            front.endpoint, "--timeout", "8s", check=False)
+                            front.endpoint, "--timeout", "15s", check=False)
         self.assertEqual(done.returncode, IN_DOUBT, done.stderr)
         self.assertIn("may have been applied", done.stderr)
 
@@ -137,7 +139,7 @@ class Connect(harness.TestCase):
         serving = self.server().start()
         health = harness.wait_until(
             lambda: (done := waiting.pando("health", check=False)).returncode == REFUSED and done,
-            30, "not serving")
+            "not serving")
         self.assertRegex(health.stderr, rf"{waiting.endpoint} .*not serving.*\(NOT_SERVING\)")
         both = ("--endpoints", f"{waiting.endpoint},{serving.endpoint}")
         serving.pando("create", "/a", "x", *both)
@@ -160,12 +162,12 @@ class Connect(harness.TestCase):
         waiting.https = serving.https = ssl._create_unverified_context()
         waiting.spawn()
         serving.start()
-        harness.wait_until(lambda: waiting.http("/readyz")[0] == 503, 30, "listening")
+        harness.wait_until(lambda: waiting.http("/readyz")[0] == 503, "listening")
         for words in (["create", "/a"], ["lock", "/a", "--", "true"]):
             subprocess.run([*with_hosts, harness.PANDO, f"--endpoints=ensemble.test:{ports[0]}",
                             *certs.client_flags(), *words],
-                           stdout=subprocess.DEVNULL, check=True, timeout=40)
+                           stdout=subprocess.DEVNULL, check=True, timeout=harness.DEADLINE_S)
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

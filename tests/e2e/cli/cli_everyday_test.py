@@ -4,7 +4,6 @@ import json
 import pathlib
 import re
 import shlex
-import unittest
 
 import harness
 from harness import zookeeper_client
@@ -15,6 +14,7 @@ SILENT = r"\A\Z"
 
 
 class Commands(SubtreeCase):
+    @harness.smoke
     def test_diff_shows_each_kind_of_difference(self):
         a, b = f"{self.top}/a", f"{self.top}/b"
         self.create("/a", "/a/acl", "/a/gone", "/a/lines", "/a/null", "/a/same")
@@ -171,4 +171,4 @@ class Commands(SubtreeCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

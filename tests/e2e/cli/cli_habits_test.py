@@ -6,7 +6,6 @@ import json
 import os
 import pty
 import subprocess
-import unittest
 
 import harness
 from harness.subtree_case import REFUSED, USAGE, SubtreeCase
@@ -135,4 +134,4 @@ class Habits(SubtreeCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

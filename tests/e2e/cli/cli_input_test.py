@@ -5,7 +5,6 @@ import os
 import pty
 import ssl
 import subprocess
-import unittest
 
 import harness
 from harness.certs import Certs
@@ -76,7 +75,7 @@ class Inputs(harness.TestCase):
         ours, theirs = pty.openpty()
         with open(ours, "rb", buffering=0) as terminal:
             subprocess.run([harness.PANDO, *words], stdout=theirs, env=self.pandod.environment(),
-                           check=True, timeout=60)
+                           check=True, timeout=harness.DEADLINE_S)
             os.write(theirs, b"end")
             shown = b""
             while not shown.endswith(b"end"):
@@ -132,4 +131,4 @@ class Pipes(harness.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

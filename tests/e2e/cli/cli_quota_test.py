@@ -1,11 +1,11 @@
 """Tests `pando quota`."""
 
-import unittest
-
+import harness
 from harness.subtree_case import ANN, REFUSED, USAGE, SubtreeCase
 
 
 class Quotas(SubtreeCase):
+    @harness.smoke
     def test_a_quota_is_enforced_until_it_is_removed(self):
         top = self.top
         self.create("/a", "/a/b")
@@ -58,4 +58,4 @@ class Quotas(SubtreeCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

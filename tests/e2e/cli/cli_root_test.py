@@ -1,7 +1,6 @@
 """Tests the CLI with a root in --endpoints, with a session name, and with any password."""
 
 import subprocess
-import unittest
 
 import harness
 from harness import api
@@ -63,4 +62,4 @@ class Root(harness.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

@@ -7,7 +7,6 @@ import re
 import signal
 import socket
 import subprocess
-import unittest
 
 import harness
 
@@ -58,6 +57,7 @@ class CliTest(harness.TestCase):
 
 
 class Nodes(CliTest):
+    @harness.smoke
     def test_create_prints_the_path(self):
         self.assertEqual(self.out("create", "/a"), "/a\n")
         self.assertEqual(self.out("create", "-p", "/b/c/d", "data"), "/b/c/d\n")
@@ -170,6 +170,7 @@ class Trees(CliTest):
         for path in ("/b", "/a", "/a/z", "/a-b", "/a/with blank"):
             self.out("create", path, "x")
 
+    @harness.smoke
     def test_ls_sorts_children_by_name(self):
         self.assertEqual(self.out("ls"), "a\na-b\nb\n")
         self.assertEqual(self.out("ls", "/a"), "with blank\nz\n")
@@ -213,6 +214,7 @@ class Trees(CliTest):
         self.assert_ends(USAGE, ["tree", "--depth", "0", "/"], "depth")
 
 
+@harness.smoke
 class Transactions(CliTest):
     def txn(self, text, *words):
         return self.run_cli("txn", *words, "-", input=text)
@@ -248,11 +250,11 @@ class Transactions(CliTest):
         self.assert_ends(REFUSED, ["txn", self.folder / "missing"], "missing")
 
 
+@harness.smoke
 class Watches(CliTest):
     def events_of(self, *words, count):
         process, lines = self.start("watch", *words)
-        harness.wait_until(lambda: self.pandod.metrics()["pando_watch_streams"] == 1, 10,
-                           "watching")
+        harness.wait_until(lambda: self.pandod.metrics()["pando_watch_streams"] == 1, "watching")
 
         def read():
             events = [lines.next() for _ in range(count)]
@@ -281,7 +283,7 @@ class Watches(CliTest):
         revisions = [event["revision"] for event in events]
         self.assertEqual(revisions, sorted(set(revisions)))
         process.send_signal(signal.SIGINT)
-        process.wait(harness.STOP_S)
+        process.wait(harness.DEADLINE_S)
 
     def test_from_includes_past_events(self):
         first = self.json("create", "/a", "1")["stat"]["create_revision"]
@@ -292,7 +294,7 @@ class Watches(CliTest):
             self.assertEqual([line[1] for line in lines], kinds)
             self.assertEqual(lines[-1], [str(second), "DATA_CHANGED", "/a\n"])
             process.terminate()
-            process.wait(harness.STOP_S)
+            process.wait(harness.DEADLINE_S)
 
     def test_watch_is_not_recursive_by_default(self):
         self.out("create", "/a")
@@ -314,8 +316,7 @@ class Watches(CliTest):
         self.events_of("-r", "--exec", command, "/", count=0)
         created = self.json("create", "/a", "data of a")
         self.out("rm", "/a")
-        harness.wait_until(lambda: log.exists() and log.read_text().count("\n") == 4, 10,
-                           "both ran")
+        harness.wait_until(lambda: log.exists() and log.read_text().count("\n") == 4, "both ran")
         revision = created["stat"]["create_revision"]
         self.assertRegex(log.read_text(),
                          rf"\ACREATED /a {revision}\ndata of a\nDELETED /a \d+\n\n\Z")
@@ -343,6 +344,7 @@ class Transfers(CliTest):
         return subprocess.run(["diff", "-r", "--no-dereference", self.source, other],
                               capture_output=True, text=True, errors="replace").stdout
 
+    @harness.smoke
     def test_export_restores_imported_files(self):
         done = self.json("import", self.source, "/new/top")
         self.assertEqual(list(done), ["folders", "files", "bytes", "skipped", "seconds"])
@@ -452,25 +454,26 @@ class Sessions(CliTest):
             self.assertIn(str(owner), self.out("session", "ls"))
             self.assertIn(str(owner), self.out("ls", "-l", "/"))
             process.send_signal(sig)
-            self.assertEqual(process.wait(harness.STOP_S), OK)
+            self.assertEqual(process.wait(harness.DEADLINE_S), OK)
             self.assert_ends(REFUSED, ["get", path], r"\(NO_NODE\)")
             self.assertEqual(json.loads(self.out("session", "ls", "-o", "json")), [])
 
+    @harness.smoke
     def test_ephemeral_node_survives_a_server_restart(self):
         process, path = self.hold("/me")
         self.pandod.kill()
         self.pandod.start()
         self.assertEqual(self.out("get", path), "")
         process.send_signal(signal.SIGINT)
-        self.assertEqual(process.wait(harness.STOP_S), OK)
+        self.assertEqual(process.wait(harness.DEADLINE_S), OK)
         self.assertEqual(self.out("ls", "/"), "")
 
     def test_session_of_a_killed_client_expires(self):
-        process, path = self.hold("--timeout", "1s", "/me")
+        process, path = self.hold("--timeout", "8s", "/me")
         process.kill()
         process.wait()
         self.assertEqual(self.out("get", path), "")
-        harness.wait_until(lambda: self.out("ls", "/") == "", 20, "expired")
+        harness.wait_until(lambda: self.out("ls", "/") == "", "expired")
         self.assertEqual(json.loads(self.out("session", "ls", "-o", "json")), [])
 
     def test_ephemeral_nodes_cannot_have_children(self):
@@ -573,7 +576,7 @@ class General(CliTest):
         variables = {**harness.clean_environment(), "PANDO_ENDPOINTS": nowhere,
                      "PANDO_TIMEOUT": "100ms"}
         self.assert_ends(UNREACHABLE, ["health"], nowhere, env=variables)
-        variables["PANDO_TIMEOUT"] = "5s"
+        variables["PANDO_TIMEOUT"] = "60s"
         self.assertEqual(self.out("--endpoints", self.pandod.endpoint, "health", env=variables),
                          "SERVING\n")
         variables["PANDO_ENDPOINTS"] = f"{nowhere},{self.pandod.endpoint}"
@@ -638,7 +641,7 @@ class General(CliTest):
             environment = self.pandod.environment()
             environment["PATH"] = f"{harness.BIN}:{environment['PATH']}"
             done = subprocess.run(["bash", "-uc", ask], env=environment, capture_output=True,
-                                  text=True, timeout=20)
+                                  text=True, timeout=harness.DEADLINE_S)
             self.assertEqual(done.returncode, 0, done.stderr)
             return done.stdout.split()
 
@@ -661,10 +664,11 @@ class General(CliTest):
         self.out("create", "/a")
         with open("/dev/full", "w") as full:
             done = subprocess.run([harness.PANDO, "ls", "/"], stdout=full, stderr=subprocess.PIPE,
-                                  text=True, timeout=20, env=self.pandod.environment())
+                                  text=True, timeout=harness.DEADLINE_S,
+                                  env=self.pandod.environment())
         self.assertEqual(done.returncode, REFUSED)
         self.assertRegex(done.stderr, r"\Apando: [^\n]+\n\Z")
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

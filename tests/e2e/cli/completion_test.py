@@ -7,7 +7,6 @@ import select
 import shutil
 import subprocess
 import tempfile
-import unittest
 
 import harness
 from harness.subtree_case import ANN, SubtreeCase
@@ -118,4 +117,4 @@ class Completion(SubtreeCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

@@ -8,15 +8,16 @@ import pathlib
 import pty
 import re
 import signal
+import shutil
 import socket
 import ssl
 import subprocess
 import termios
 import threading
-import unittest
 import urllib.request
 
 import harness
+from harness import proxies
 from harness.console import Console
 
 OK, REFUSED, USAGE, UNREACHABLE = 0, 1, 2, 69
@@ -29,11 +30,11 @@ class OneServer(harness.TestCase):
 
     def dev(self, *flags, **popen):
         base = harness.free_base_port()
+        log = self.enterContext(open(self.folder / "dev.log", "a"))
         process = self.popen(  # its server ends by itself
             [harness.PANDO, "dev", "--servers", "1", "--base-port", base, "--dir",
              self.folder_of_data, *flags],
-            stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, env=harness.clean_environment(),
-            **popen)
+            stdout=subprocess.PIPE, stderr=log, env=harness.clean_environment(), **popen)
         server = harness.Server(self.folder, ports=[base + i for i in range(4)])
         return process, server
 
@@ -54,7 +55,7 @@ class OneServer(harness.TestCase):
         self.assertEqual(server.http("/readyz")[0], 200, "ready before it is announced")
         server.pando("create", "-s", "/n-")
         process.send_signal(sig)
-        self.assertEqual(process.wait(harness.STOP_S), OK)
+        self.assertEqual(process.wait(harness.DEADLINE_S), OK)
         self.assertEqual(server.http("/healthz")[0], 0, "stopped")
 
     def test_the_console_starts_even_if_its_port_is_taken(self):
@@ -62,13 +63,26 @@ class OneServer(harness.TestCase):
         process, server = self.dev("--console-port", taken)
         url = re.search(r"Console: (\S+)", self.started(process))[1]
         server.pando("create", "/hello", "world")
-        with urllib.request.urlopen(url + "v1/nodes/hello", timeout=30) as response:
+        with urllib.request.urlopen(url + "v1/nodes/hello", timeout=harness.DEADLINE_S) as response:
             self.assertEqual(response.read(), b"world")
+
+    def test_a_server_that_is_slow_to_accept_a_connection_is_found(self):
+        """The test's own server takes the place of the one that the command starts."""
+        slow = proxies.Front(self.server().start().ports[0], connect_delay_s=0.6)
+        self.addCleanup(slow.close)
+        (self.folder / "pandod").write_text("#!/bin/sh\nexec sleep 600\n")
+        (self.folder / "pandod").chmod(0o755)
+        process = self.popen(
+            [shutil.copy(harness.PANDO, self.folder), "dev", "--servers=1", "--console-port=0",
+             "--base-port", slow.endpoint.split(":")[1], "--dir", self.folder_of_data],
+            stdout=subprocess.PIPE, env=harness.clean_environment())
+        self.assertIn(slow.endpoint, self.started(process))
 
     def test_with_tls_the_console_serves_https(self):
         url = re.search(r"Console: (https\S+)", self.started(self.dev("--tls")[0]))[1]
         trust = ssl.create_default_context(cafile=self.folder_of_data / "certs/ca.crt")
-        with urllib.request.urlopen(url + "v1/status", timeout=30, context=trust) as response:
+        with urllib.request.urlopen(url + "v1/status", timeout=harness.DEADLINE_S,
+                                    context=trust) as response:
             self.assertEqual(json.load(response)["leader_id"], 1)
 
     def test_sigint_and_sigterm_stop_the_server(self):
@@ -78,7 +92,7 @@ class OneServer(harness.TestCase):
         self.started(process)
         self.assertEqual(len(server.pando("ls", "/").stdout.split()), 2, "the data stays")
         process.send_signal(signal.SIGINT)
-        self.assertEqual(process.wait(harness.STOP_S), OK)
+        self.assertEqual(process.wait(harness.DEADLINE_S), OK)
 
     def test_signals_work_if_inherited_as_ignored(self):
         def ignore():
@@ -93,15 +107,15 @@ class OneServer(harness.TestCase):
         self.started(process)
         process.kill()
         process.wait()
-        harness.wait_until(lambda: server.http("/healthz")[0] == 0, 10, "stopped")
+        harness.wait_until(lambda: server.http("/healthz")[0] == 0, "stopped")
 
     def test_dev_ends_if_the_server_cannot_start(self):
         process, server = self.dev()
         self.started(process)
         second = subprocess.run(
             [harness.PANDO, "dev", "--servers", "1", "--base-port", str(server.ports[0] + 10),
-             "--dir", str(self.folder_of_data)], capture_output=True, text=True, timeout=30,
-            env=harness.clean_environment())
+             "--dir", str(self.folder_of_data)], capture_output=True, text=True,
+            timeout=harness.DEADLINE_S, env=harness.clean_environment())
         self.assertEqual(second.returncode, REFUSED, second.stderr)
         self.assertIn("in use", second.stderr)
         self.assertRegex(second.stderr, r"pando: server 1 ended by itself[^\n]*\n\Z")
@@ -126,14 +140,14 @@ class DevEnsemble:
             for server_id in range(1, servers + 1)}
         self.lines = self.process.stdout and harness.Lines(self.process.stdout)
 
-    def wait_for(self, text, timeout_s=60):
+    def wait_for(self, text):
         """Returns the output up to the line with `text`."""
         said = ""
         while text not in said:
             try:
-                line = self.lines.next(timeout_s)
+                line = self.lines.next()
             except AssertionError:
-                raise AssertionError(f"no {text!r} within {timeout_s} s:\n{said}") from None
+                raise AssertionError(f"no {text!r} in time:\n{said}") from None
             if not line:
                 raise AssertionError(f"it ended without {text!r}:\n{said}")
             said += line
@@ -142,11 +156,11 @@ class DevEnsemble:
     def started(self):
         return self.wait_for("stops them")
 
-    def say(self, command, expected, timeout_s=20):
+    def say(self, command, expected):
         """Enters a command, and waits for the expected output."""
         self.process.stdin.write(command + "\n")
         self.process.stdin.flush()
-        return self.wait_for(expected, timeout_s)
+        return self.wait_for(expected)
 
     def pando(self, *words, to=None, **run):
         """Runs the CLI against the servers with the ids `to`, or against all."""
@@ -155,12 +169,12 @@ class DevEnsemble:
         environment = {**harness.clean_environment(), "PANDO_ENDPOINTS": endpoints}
         return servers[0].pando(*words, env=environment, **run)
 
-    def leader(self, to=None, timeout_s=20):
+    def leader(self, to=None):
         def leads():
             done = self.pando("status", "-o", "json", to=to, check=False)
             return done.returncode == OK and json.loads(done.stdout)["leader_id"]
 
-        return harness.wait_until(leads, timeout_s, "a leader")
+        return harness.wait_until(leads, "a leader")
 
     def all_stopped(self):
         return all(server.http("/healthz")[0] == 0 for server in self.servers.values())
@@ -195,7 +209,7 @@ class Ensemble(harness.TestCase):
         dev.say("kill 4", "1 to 3")
         dev.process.stdin.write("quit\n")
         dev.process.stdin.flush()
-        self.assertEqual(dev.process.wait(harness.STOP_S), OK)
+        self.assertEqual(dev.process.wait(harness.DEADLINE_S), OK)
         self.assertTrue(dev.all_stopped())
 
     def test_a_server_that_is_cut_off_does_not_pass_for_up_to_date(self):
@@ -209,7 +223,7 @@ class Ensemble(harness.TestCase):
         self.assertIsNone(roaming.ok("GET", "/v1/nodes/n").headers["Pando-Stale"])
         self.assertEqual(cut.pando("get", "/n").stderr, "")
         dev.say("partition 1", "is cut off")
-        harness.wait_until(lambda: cut.http("/readyz")[0] == 503, 30, "not serving")
+        harness.wait_until(lambda: cut.http("/readyz")[0] == 503, "not serving")
         for _ in range(5):
             dev.pando("set", "/n", "new", to=[2, 3])
 
@@ -217,11 +231,11 @@ class Ensemble(harness.TestCase):
             shown = dev.pando("status", "-o", "json", check=False).stdout
             return json.loads(shown)["members"][0]["lag"]
 
-        harness.wait_until(lambda: lag() >= 5, 10, "the lag")
+        harness.wait_until(lambda: lag() >= 5, "the lag")
         for words in (["get", "/n"], ["get", "/none"], ["lock", "/l", "--show"], ["session", "ls"]):
             self.assertEqual(cut.pando(*words, check=False).stderr.count("out of date"), 1, words)
         self.assertEqual(bound.ok("GET", "/v1/nodes/n").headers["Pando-Stale"], "true")
-        harness.wait_until(lambda: roaming.get("/v1/nodes/n") == b"new", 30, "another server")
+        harness.wait_until(lambda: roaming.get("/v1/nodes/n") == b"new", "another server")
 
     def wipe(self, dev, server_id):
         def storage():
@@ -231,12 +245,13 @@ class Ensemble(harness.TestCase):
 
         for server in dev.servers.values():
             harness.wait_until(lambda server=server: server.metrics()["pando_raft_voters_healthy"]
-                               == 3, 20, "three healthy voters")
+                               == 3, "three healthy voters")
         before = storage()
-        dev.say(f"wipe {server_id}", f"server {server_id} has caught up and votes again", 40)
+        dev.say(f"wipe {server_id}", f"server {server_id} has caught up and votes again")
         self.assertNotEqual(storage(), before)
         self.assertEqual(dev.pando("get", "/kept", to=[server_id]).stdout, "x")
 
+    @harness.smoke
     def test_a_wiped_server_returns_as_a_voter(self):
         dev = self.dev()
         dev.started()
@@ -264,7 +279,7 @@ class Ensemble(harness.TestCase):
         alone.pando("create", "/kept", "x")
         alone.say("wipe 1", "start with --servers 3")
         alone.process.send_signal(signal.SIGINT)
-        self.assertEqual(alone.process.wait(harness.STOP_S), OK)
+        self.assertEqual(alone.process.wait(harness.DEADLINE_S), OK)
         dev = self.dev()
         dev.started()
         self.wipe(dev, 1)
@@ -281,7 +296,7 @@ class Ensemble(harness.TestCase):
             env={**harness.clean_environment(), "PANDO_ENDPOINTS": ",".join(
                 dev.servers[server_id].endpoint for server_id in [cut, *others])})
         self.addCleanup(watch.stop)
-        harness.wait_until(lambda: dev.servers[cut].metrics().get("pando_watch_streams") == 1, 10,
+        harness.wait_until(lambda: dev.servers[cut].metrics().get("pando_watch_streams") == 1,
                            "watching")
         dev.say(f"partition {cut}", f"server {cut} is cut off")
         dev.say(f"partition {cut}", "already")
@@ -291,29 +306,21 @@ class Ensemble(harness.TestCase):
             status = json.loads(done.stdout or "{}")
             return status.get("leader_id") in others and status
 
-        status = harness.wait_until(replaced, 20, "another leader")
+        status = harness.wait_until(replaced, "another leader")
         row = next(member for member in status["members"] if member["id"] == cut)
         self.assertTrue(row["answers"], "clients can still reach it")
 
         def steps_down():
             return dev.servers[cut].metrics()["pando_raft_leader_id"] != cut
 
-        harness.wait_until(steps_down, 10, "it steps down")
+        harness.wait_until(steps_down, "it steps down")
         revision = json.loads(dev.pando("set", "/both", "new", "-o", "json",
                                         to=others).stdout)["stat"]["modify_revision"]
         self.assertEqual(dev.pando("get", "/both", to=[cut]).stdout, "old")
 
-        def refused():
-            done = dev.pando("set", "/both", "lost", "--timeout", "2s", to=[cut], check=False)
-            # The server answers 0.1 s before the deadline, which a busy machine may miss.
-            if "Deadline Exceeded" in done.stderr:
-                return False
-            self.assertEqual(done.returncode, UNREACHABLE, done.stderr)
-            self.assertIn("(NO_LEADER)", done.stderr)
-            return True
-
-        harness.wait_until(refused, 20, "an answer before the deadline")
-        watch.wait_for(revision, 30)  # from another server
+        done = dev.servers[cut].pando_gives_up(r"\(NO_LEADER\)", "set", "/both", "lost")
+        self.assertEqual(done.returncode, UNREACHABLE, done.stderr)
+        watch.wait_for(revision)  # from another server
         self.assertEqual([event["revision"] for event in watch.events()], [revision])
 
         dev.say(f"heal {cut}", f"server {cut} reaches the others again")
@@ -323,7 +330,7 @@ class Ensemble(harness.TestCase):
             done = dev.pando("get", "/both", "--min-revision", revision, to=[cut], check=False)
             return done.stdout == "new"
 
-        harness.wait_until(caught_up, 20, "caught up")
+        harness.wait_until(caught_up, "caught up")
         self.assertEqual(dev.pando("get", "--linearizable", "/both", to=[cut]).stdout, "new")
 
     def test_unexpected_exit_of_a_server_is_reported(self):
@@ -340,7 +347,7 @@ class Ensemble(harness.TestCase):
         dev = self.dev()
         dev.started()
         second = self.dev(base=dev.base)
-        self.assertEqual(second.process.wait(harness.START_S), REFUSED)
+        self.assertEqual(second.process.wait(harness.DEADLINE_S), REFUSED)
         self.assertRegex(second.wait_for("\n"), r"in use; is another .*--base-port")
         dev.pando("create", "/a")
 
@@ -348,7 +355,7 @@ class Ensemble(harness.TestCase):
         base = harness.free_base_port(30)
         with socket.create_server(("127.0.0.1", base)):  # the client port of server 1
             dev = self.dev(base=base)
-            self.assertEqual(dev.process.wait(harness.START_S), REFUSED)
+            self.assertEqual(dev.process.wait(harness.DEADLINE_S), REFUSED)
             said = dev.wait_for("\n")
         self.assertRegex(said, rf"server 1 ended by itself.*server-1\.log.*:{base}\b")
         self.assertTrue(dev.all_stopped())
@@ -358,19 +365,19 @@ class Ensemble(harness.TestCase):
         dev.started()
         dev.process.kill()
         dev.process.wait()
-        harness.wait_until(dev.all_stopped, 15, "stopped")
+        harness.wait_until(dev.all_stopped, "stopped")
 
     def test_restart_requires_the_same_servers_and_ports(self):
         dev = self.dev()
         dev.started()
         dev.pando("create", "/a")
         dev.process.send_signal(signal.SIGINT)
-        self.assertEqual(dev.process.wait(harness.STOP_S), OK)
+        self.assertEqual(dev.process.wait(harness.DEADLINE_S), OK)
         alone = self.dev(servers=1, base=dev.base)
-        self.assertEqual(alone.process.wait(harness.STOP_S), USAGE)
+        self.assertEqual(alone.process.wait(harness.DEADLINE_S), USAGE)
         self.assertIn("use --servers 3", alone.wait_for("\n"))
         moved = self.dev(base=dev.base + 1000)
-        self.assertEqual(moved.process.wait(harness.STOP_S), USAGE)
+        self.assertEqual(moved.process.wait(harness.DEADLINE_S), USAGE)
         self.assertIn(f"use --base-port {dev.base}", moved.wait_for("\n"))
         again = self.dev(base=dev.base)
         again.started()
@@ -381,7 +388,7 @@ class Ensemble(harness.TestCase):
         alone.wait_for("Ctrl-C stops it")
         alone.pando("create", "/a", "of old")
         alone.process.send_signal(signal.SIGTERM)
-        self.assertEqual(alone.process.wait(harness.STOP_S), OK)
+        self.assertEqual(alone.process.wait(harness.DEADLINE_S), OK)
         for _ in range(2):  # the second time from existing data
             dev = self.dev(base=alone.base)
             dev.started()
@@ -391,7 +398,7 @@ class Ensemble(harness.TestCase):
             self.assertEqual(dev.pando("get", "--linearizable", "/a").stdout, "of old")
             dev.pando("create", "-s", "/n-")
             dev.process.send_signal(signal.SIGTERM)
-            self.assertEqual(dev.process.wait(harness.STOP_S), OK)
+            self.assertEqual(dev.process.wait(harness.DEADLINE_S), OK)
 
 
 class Terminal(harness.TestCase):
@@ -408,7 +415,7 @@ class Terminal(harness.TestCase):
         self.addCleanup(os.close, self.ours)
         self.seen = ""
 
-    def wait_for(self, text, timeout_s=60):
+    def wait_for(self, text):
         """Returns the output since the last call, up to `text`."""
         def shown():
             with contextlib.suppress(BlockingIOError):
@@ -416,7 +423,7 @@ class Terminal(harness.TestCase):
             return text in self.seen
 
         try:
-            harness.wait_until(shown, timeout_s, repr(text))
+            harness.wait_until(shown, repr(text))
         except AssertionError as error:
             raise AssertionError(f"{error}\n{self.seen}") from None
         before, self.seen = self.seen.split(text, 1)
@@ -433,14 +440,14 @@ class Terminal(harness.TestCase):
         self.type("kill 3\n")
         self.assertIn("server 3 is killed", self.wait_for("pando> "))
         self.type("\x03")
-        self.assertEqual(self.dev.process.wait(harness.STOP_S), OK)
+        self.assertEqual(self.dev.process.wait(harness.DEADLINE_S), OK)
         self.assertTrue(self.dev.all_stopped())
 
     def test_end_of_input_ends_dev(self):
         self.wait_for("pando> ")
         self.type("\x04")
-        self.assertEqual(self.dev.process.wait(harness.STOP_S), OK)
+        self.assertEqual(self.dev.process.wait(harness.DEADLINE_S), OK)
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

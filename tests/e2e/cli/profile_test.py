@@ -6,7 +6,6 @@ import signal
 import socket
 import subprocess
 import tempfile
-import unittest
 
 import harness
 from conformance.profiles import Profiles
@@ -21,7 +20,7 @@ NODES = "/v1/nodes"
 def pando(profile, *words, wrapper=()):
     return subprocess.run([*wrapper, harness.PANDO, "--profile", profile, *words], text=True,
                           check=False, env=harness.clean_environment(), capture_output=True,
-                          timeout=120)
+                          timeout=harness.DEADLINE_S)
 
 
 def has_socket(port, remote_port):
@@ -72,6 +71,7 @@ class WithProfiles(harness.TestCase):
         from_a_site = admin.call("GET", "/v1/status", headers={"Sec-Fetch-Site": "cross-site"})
         self.assertEqual(from_a_site.refusal, (403, "CROSS_SITE"))
 
+    @harness.smoke
     def test_the_console_answers_only_at_the_address_that_it_prints(self):
         for listen in "127.0.0.1", "localhost", "[::ffff:127.0.0.1]":
             console = self.console("admin.profile", host=listen)
@@ -148,12 +148,12 @@ class WithProfiles(harness.TestCase):
             port = connection.sock.getsockname()[1]
             connection.request("PUT", NODES + "/by-nobody")
             connection.close()
-            harness.wait_until(lambda: has_socket(console.port, port), 60, "connected")
+            harness.wait_until(lambda: has_socket(console.port, port), "connected")
         finally:
             console.process.send_signal(signal.SIGCONT)
-        harness.wait_until(lambda: not has_socket(console.port, port), 60, "answered")
+        harness.wait_until(lambda: not has_socket(console.port, port), "answered")
         self.assertEqual(console.call("GET", NODES + "/by-nobody").status, 404)
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

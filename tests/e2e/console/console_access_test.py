@@ -6,7 +6,6 @@ import shutil
 import socket
 import ssl
 import tempfile
-import unittest
 
 import harness
 from harness import certs
@@ -45,6 +44,7 @@ class Access(harness.TestCase):
         self.addCleanup(console.close)
         return console
 
+    @harness.smoke
     def test_callers_get_nothing_of_the_console(self):
         console = self.console("--auth", "digest:operator:secret")
         self.assertIn("does not use --auth", console.said)
@@ -142,13 +142,13 @@ class Access(harness.TestCase):
                 connection.connect()
                 return connection.sock.getpeercert()["subject"] == ((("commonName", "renewed"),),)
 
-        harness.wait_until(is_renewed, 30, "the new certificate")
+        harness.wait_until(is_renewed, "the new certificate")
 
     def test_connections_and_their_memory_have_limits(self):
         console = self.console("--client-timeout", "10m")
 
         def connect(request):
-            connection = socket.create_connection(("127.0.0.1", console.port), 60)
+            connection = socket.create_connection(("127.0.0.1", console.port), harness.DEADLINE_S)
             held.enter_context(connection)
             with contextlib.suppress(ConnectionError):
                 connection.sendall(request)
@@ -167,15 +167,15 @@ class Access(harness.TestCase):
             unfinished = head % (8 << 20) + bytes((8 << 20) - 1)
             senders = [connect(unfinished) for _ in range(9)]
             # Each holds its body until it is complete, so one of them has found no room.
-            harness.wait_until(lambda: unread_bytes(console.port) == 0, 30, "all is received")
+            harness.wait_until(lambda: unread_bytes(console.port) == 0, "all is received")
             for sender in senders:
                 sender.sendall(b"x")
             self.assertIn(b"HTTP/1.1 503", [sender.recv(12) for sender in senders])
             for _ in range(500 - len(senders)):
-                harness.wait_until(is_admitted, 30, "a connection")
+                harness.wait_until(is_admitted, "a connection")
             self.assertFalse(is_admitted())
         with contextlib.ExitStack() as held:
-            harness.wait_until(is_admitted, 30, "a connection")
+            harness.wait_until(is_admitted, "a connection")
         console.ok("PUT", NODES + "/afterwards", bytes(1 << 20))
 
     def test_continue_pipelining_and_the_end_of_a_connection(self):
@@ -183,7 +183,8 @@ class Access(harness.TestCase):
         for last, status in [(b"GET /healthz HTTP/1.0\r\nHost: localhost", b"200"),
                              (b"GET /healthz HTTP/1.1", b"400"),
                              (b"GET / HTTP/1.1\r\nHost: localhost\r\nContent-Length: x", b"400")]:
-            with socket.create_connection(address, 10) as client, client.makefile("rb") as replies:
+            with (socket.create_connection(address, harness.DEADLINE_S) as client,
+                  client.makefile("rb") as replies):
                 client.sendall(b"PUT /none HTTP/1.1\r\nHost: localhost\r\nContent-Length: 1\r\n"
                                b"Expect: 100-continue\r\n\r\n")
                 self.assertEqual(replies.readline(), b"HTTP/1.1 100 Continue\r\n")
@@ -206,10 +207,10 @@ class Access(harness.TestCase):
                 return True
             return False
 
-        harness.wait_until(is_closed, 30, "the end of the connection")
+        harness.wait_until(is_closed, "the end of the connection")
         self.pandod.pando(*self.certs.client_flags(), "create", "/quiet")
         self.assertEqual([events.next()[0], events.next()[0]], ["ready", "change"])
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

@@ -2,7 +2,6 @@
 
 import shlex
 import tempfile
-import unittest
 
 import harness
 from harness import proxies
@@ -45,6 +44,7 @@ class Subtrees(harness.TestCase):
         self.assertEqual(self.get(NODES + "/app?children&with_data")["entries"],
                          [{"name": "a", "data": "good"}])
 
+    @harness.smoke
     def test_a_large_deletion_goes_in_batches_and_comes_back(self):
         for i in range(5):
             self.put(f"/heavy/{i}", "x" * 1_000_000)
@@ -193,4 +193,4 @@ class Subtrees(harness.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

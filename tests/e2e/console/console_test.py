@@ -4,7 +4,6 @@ import json
 import re
 import subprocess
 import tempfile
-import unittest
 import urllib.parse
 
 import harness
@@ -203,7 +202,7 @@ class Api(harness.TestCase):
         for stream in streams:
             self.assertEqual([stream.next()[0], stream.next()[0]], ["ready", "change"])
         streams[0].close()
-        harness.wait_until(lambda: console.call("GET", "/v1/watch").status == 400, 20, "a place")
+        harness.wait_until(lambda: console.call("GET", "/v1/watch").status == 400, "a place")
 
     def test_search(self):
         self.ok("POST", "/v1/transactions",
@@ -228,14 +227,14 @@ class Api(harness.TestCase):
         self.lock("/locks/own")
         self.lock("/locks/own")
         self.ok("POST", NODES + "/locks/kazoo/a__lock__?sequential&parents")
-        harness.wait_until(lambda: self.get("/v1/queues/locks/own")["waiting"], 30, "a queue")
+        harness.wait_until(lambda: self.get("/v1/queues/locks/own")["waiting"], "a queue")
         self.assertEqual(self.get("/v1/locks/locks")["locks"],
                          [{"path": "/locks/kazoo", "recipe": "ZOOKEEPER", "places_count": 1},
                           {"path": "/locks/own", "recipe": "PANDO", "places_count": 2}])
 
     def test_a_session_is_shown_and_ended(self):
         self.lock("/held")
-        holder = harness.wait_until(lambda: self.get("/v1/queues/held").get("holder"), 30, "a lock")
+        holder = harness.wait_until(lambda: self.get("/v1/queues/held").get("holder"), "a lock")
         session = f"/v1/sessions/{holder['session_id']}"
         shown = self.get(session)
         self.assertEqual(shown["places"], [holder["ownership_path"]])
@@ -268,6 +267,7 @@ class Api(harness.TestCase):
         (space,) = self.get("/v1/namespaces", ann)["namespaces"]
         self.assertEqual((space["nodes"], space["limits"]["max_nodes"]), (2, 2))
 
+    @harness.smoke
     def test_a_root_confines_requests_and_watches(self):
         self.ok("PUT", NODES + "/rooted")
         console = Console({**self.pandod.environment(),
@@ -321,6 +321,7 @@ class Api(harness.TestCase):
 
 
 class Failover(harness.TestCase):
+    @harness.smoke
     def test_requests_and_watches_outlive_each_server(self):
         ensemble = harness.Ensemble(self.folder)
         self.addCleanup(ensemble.close)
@@ -350,14 +351,14 @@ class Failover(harness.TestCase):
         again = self.server(data_dir=self.folder / "restored", ports=server.ports)
         again.pando("snapshot", "restore", self.folder / "backup", "--data-dir", again.data_dir)
         again.start()
-        harness.wait_until(lambda: console.call("GET", NODES + "/n").status == 200, 30, "a read")
+        harness.wait_until(lambda: console.call("GET", NODES + "/n").status == 200, "a read")
         resumed = console.call("GET", NODES + "/n?watch",
                                headers={"Accept": "text/event-stream", "Last-Event-ID": last})
         self.assertEqual(resumed.refusal, (410, "COMPACTED"))
 
     def test_without_a_server_it_says_so(self):
         server = self.server().start()
-        console = Console(server.environment(), "--timeout", "1s")
+        console = Console(server.environment(), "--timeout", "5s")
         self.addCleanup(console.close)
         events = console.events(NODES + "?watch")
         self.addCleanup(events.close)
@@ -374,8 +375,8 @@ class Failover(harness.TestCase):
         self.addCleanup(again.close)
         self.assertEqual(again.next()[:2], ("end", last))
         server.start()
-        harness.wait_until(lambda: console.call("PUT", NODES + "/n").status < 300, 30, "a write")
+        harness.wait_until(lambda: console.call("PUT", NODES + "/n").status < 300, "a write")
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

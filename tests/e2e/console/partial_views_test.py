@@ -2,7 +2,6 @@
 
 import json
 import tempfile
-import unittest
 
 import harness
 from harness import zookeeper_client
@@ -25,7 +24,7 @@ class Views(harness.TestCase):
     def test_a_lock_of_kazoo_has_its_holders(self):
         client = zookeeper_client.Client(self.pandod)
         self.addCleanup(client.close)
-        client.connect(timeout_ms=40_000)
+        client.connect()
         client.create("/job")
         for name, stem in zip("dcba", ["__rlock__", "__rlock__", "__lock__", "__rlock__"],
                               strict=True):
@@ -85,4 +84,4 @@ class Views(harness.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

@@ -2,7 +2,6 @@
 
 import contextlib
 import pathlib
-import unittest
 
 import harness
 
@@ -50,7 +49,7 @@ class Divergence(harness.TestCase):
 
         harness.bench(leader.endpoint, "set", "--nodes=10", "--warmup=0s", "--duration=120s",
                       f"--operations={DIGEST_INTERVAL}")
-        harness.wait_until(lambda: faulty.process.poll() is not None, 30, "the server's exit")
+        harness.wait_until(lambda: faulty.process.poll() is not None, "the server's exit")
         self.assertEqual(faulty.stop(), 65, faulty.log())
         status, output = faulty.run_to_end()
         self.assertNotEqual(status, 0)
@@ -60,4 +59,4 @@ class Divergence(harness.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

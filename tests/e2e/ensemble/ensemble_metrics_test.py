@@ -2,7 +2,6 @@
 
 import os
 import signal
-import unittest
 
 import harness
 
@@ -16,9 +15,9 @@ class EnsembleMetrics(harness.TestCase):
         self.leader = self.ensemble.leader()
         self.follower, self.other = self.ensemble.followers()
 
-    def wait_for(self, server, name, holds, timeout_s=20):
+    def wait_for(self, server, name, holds):
         return harness.wait_until(
-            lambda: holds(server.metrics().get(name, float("nan"))), timeout_s,
+            lambda: holds(server.metrics().get(name, float("nan"))),
             f"{name} of server {server.id}")
 
     def of_peer(self, name, peer):
@@ -67,12 +66,13 @@ class EnsembleMetrics(harness.TestCase):
         reconnects = self.of_peer("pando_peer_reconnects_total", self.follower)
         self.assertGreaterEqual(self.leader.metrics()[reconnects], 1)
 
+    @harness.smoke
     def test_change_of_leader(self):
         changes = self.follower.metrics()["pando_raft_leader_changes_total"]
         self.leader.kill()
         new = harness.wait_until(
             lambda: next((server for server in (self.follower, self.other) if server.metrics().get(
-                'pando_raft_role{role="leader"}') == 1), None), 20, "another leader")
+                'pando_raft_role{role="leader"}') == 1), None), "another leader")
         self.wait_for(self.follower, "pando_raft_leader_changes_total",
                       lambda value: value == changes + 1)
         self.assertGreaterEqual(new.metrics()["pando_raft_elections_total"], 1)
@@ -87,14 +87,14 @@ class EnsembleMetrics(harness.TestCase):
 
     def test_pending_writes_without_a_majority(self):
         # The write must arrive before the leader steps down, so the CLI starts first.
-        waiting = self.prepare_create(self.leader, "/waits", timeout="2s")
+        waiting = self.prepare_create(self.leader, "/waits", timeout="8s")
         for server in (self.follower, self.other):
             server.process.send_signal(signal.SIGSTOP)
             self.addCleanup(server.process.send_signal, signal.SIGCONT)
             # On a busy machine its threads go on for a while.
             os.waitid(os.P_PID, server.process.pid, os.WSTOPPED)
         waiting.stdin.close()
-        self.assertNotEqual(waiting.wait(20), 0)
+        self.assertNotEqual(waiting.wait(harness.DEADLINE_S), 0)
         self.assertGreaterEqual(self.leader.metrics()["pando_raft_pending_proposals"], 1)
         self.wait_for(self.leader, "pando_server_ready", lambda value: value == 0)
 
@@ -125,4 +125,4 @@ class EnsembleMetrics(harness.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

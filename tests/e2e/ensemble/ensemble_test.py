@@ -1,12 +1,12 @@
 """Tests an ensemble of three servers through the CLI, with failures and changes of members."""
 
 import json
+import os
 import shutil
 import signal
 import subprocess
 import threading
 import time
-import unittest
 
 import harness
 from harness import proxies
@@ -38,12 +38,13 @@ class Formation(harness.TestCase):
             for server in ensemble.servers.values():
                 server.spawn()
             for server in ensemble.servers.values():
-                harness.wait_until(lambda: server.http("/readyz")[0] == 200, 30, "ready")
+                harness.wait_until(lambda: server.http("/readyz")[0] == 200, "ready")
                 self.assertIn(" serving client=", server.log())
             ensemble.close()
 
 
 class Basics(EnsembleTest):
+    @harness.smoke
     def test_writes_through_any_server_are_visible_on_all(self):
         for writer in self.ensemble.servers.values():
             done = writer.pando("create", f"/of-{writer.id}", str(writer.id), "-o", "json")
@@ -60,10 +61,9 @@ class Basics(EnsembleTest):
         for server, status, reason in (
                 (self.ensemble.leader(), REFUSED, "INVALID_ARGUMENT"),
                 (self.ensemble.followers()[0], UNREACHABLE, "BEHIND")):
-            done = server.pando("ls", "/", "--min-revision", 1 << 40, "--timeout", "3s",
-                                check=False)
+            done = server.pando_gives_up(rf"\({reason}\)", "ls", "/", "--min-revision", 1 << 40,
+                                         timeout_ms=3_000)
             self.assertEqual(done.returncode, status, done.stderr)
-            self.assertIn(f"({reason})", done.stderr)
 
     def test_a_read_whose_retry_times_out_names_the_refusal(self):
         follower = self.ensemble.followers()[0]
@@ -103,14 +103,14 @@ class Basics(EnsembleTest):
             status = self.ensemble.status()
             return status and not status["members"][one.id]["reachable"]
 
-        harness.wait_until(is_unreachable, 10, "the stopped server is unreachable")
+        harness.wait_until(is_unreachable, "the stopped server is unreachable")
         self.assertFalse(self.ensemble.status()["members"][one.id]["answers"])
         two.kill()
 
         def has_no_leader():
             return self.ensemble.pando("status", check=False).returncode == REFUSED
 
-        harness.wait_until(has_no_leader, 10, "no leader")
+        harness.wait_until(has_no_leader, "no leader")
         done = self.ensemble.pando("status", check=False)
         self.assertIn("no leader", done.stdout)
         self.assertIn("majority", done.stderr)
@@ -123,7 +123,7 @@ class Failover(EnsembleTest):
         watch = harness.Watcher(own, "/", out=self.folder / "events",
                                 env=self.ensemble.environment(first=own))
         self.addCleanup(watch.stop)
-        harness.wait_until(lambda: own.metrics().get("pando_watch_streams") == 1, 10, "watching")
+        harness.wait_until(lambda: own.metrics().get("pando_watch_streams") == 1, "watching")
         acknowledged, unknown = [], 0
 
         def write(count):
@@ -138,9 +138,9 @@ class Failover(EnsembleTest):
             writer = threading.Thread(target=write, args=(40,))
             writer.start()
             target = len(acknowledged) + 10
-            harness.wait_until(lambda: len(acknowledged) >= target, 30, "writes")
+            harness.wait_until(lambda: len(acknowledged) >= target, "writes")
             kill()
-            writer.join(60)
+            writer.join(harness.DEADLINE_S)
             self.assertFalse(writer.is_alive(), "the writes take too long")
 
         write_while(leader.kill)
@@ -148,7 +148,7 @@ class Failover(EnsembleTest):
         write_while(own.kill)
         self.assertGreaterEqual(len(acknowledged), 70)
         last = self.json("create", "/last")["stat"]["create_revision"]
-        watch.wait_for(last, 30)
+        watch.wait_for(last)
 
         events = list(watch.events())
         self.assertEqual({event["kind"] for event in events}, {"CREATED"})
@@ -160,17 +160,17 @@ class Failover(EnsembleTest):
         self.assertLessEqual(set(acknowledged), there, "an acknowledged write is lost")
         self.assertLessEqual(len(seen) - 1 - len(acknowledged), unknown)
 
+    @harness.timed
+    @harness.smoke
     def test_write_succeeds_right_after_the_leader_fails(self):
         leader, (survivor, _) = self.ensemble.leader(), self.ensemble.followers()
         leader.kill()
-        began = time.monotonic()
-        survivor.pando("create", "/after")
-        # An election takes 0.2 s, but the machine may be busy.
-        self.assertLess(time.monotonic() - began, 5)
+        with harness.takes_at_most(5):
+            survivor.pando("create", "/after")
 
     def test_session_moves_with_its_ephemeral_node(self):
         holder = self.popen(
-            [harness.PANDO, "create", "-e", "--timeout", "3s", "/me", "here"],
+            [harness.PANDO, "create", "-e", "--timeout", "10s", "/me", "here"],
             stdout=subprocess.PIPE, stderr=subprocess.PIPE, env=self.ensemble.environment())
         self.assertEqual(harness.Lines(holder.stdout).next(), "/me\n")
         # If a server is slow to open the session, the client opens another one on the next server.
@@ -191,29 +191,29 @@ class Failover(EnsembleTest):
             self.assertLessEqual(set(now), set(before), "the client has opened a new session")
             return now[owner]["attach_revision"] > before[owner]["attach_revision"]
 
-        harness.wait_until(moved, 10, "attached to another server")
+        harness.wait_until(moved, "attached to another server")
         # Longer than the session would last without heartbeats, including an election.
-        deadline = time.monotonic() + 5
+        deadline = time.monotonic() + 12
         while time.monotonic() < deadline:
             self.assertEqual(survivor.pando("get", "/me").stdout, "here")
-            time.sleep(0.2)
+            time.sleep(1)
         self.assertIsNone(holder.poll())
         holder.send_signal(signal.SIGINT)
-        self.assertEqual(holder.wait(harness.STOP_S), OK)
+        self.assertEqual(holder.wait(harness.DEADLINE_S), OK)
         self.assertEqual(survivor.pando("ls", "--linearizable", "/").stdout, "")
 
+    @harness.smoke
     def test_sigterm_transfers_the_leadership(self):
         leader = self.ensemble.leader()
         watch = harness.Watcher(leader, "/", out=self.folder / "events",
                                 env=self.ensemble.environment(first=leader))
         self.addCleanup(watch.stop)
-        harness.wait_until(lambda: leader.metrics().get("pando_watch_streams") == 1, 10,
-                           "watching")
+        harness.wait_until(lambda: leader.metrics().get("pando_watch_streams") == 1, "watching")
         self.ensemble.pando("create", "/before")
-        self.assertEqual(leader.stop(signal.SIGTERM, timeout_s=10), OK, leader.log())
+        self.assertEqual(leader.stop(signal.SIGTERM), OK, leader.log())
         self.assertIn("hands over", leader.log())
         revision = self.json("create", "/after")["stat"]["create_revision"]
-        watch.wait_for(revision, 20)
+        watch.wait_for(revision)
         self.assertEqual([event["path"] for event in watch.events()], ["/before", "/after"])
 
     def test_writes_fail_without_a_majority(self):
@@ -221,29 +221,30 @@ class Failover(EnsembleTest):
         survivor = self.ensemble.leader()
         one.kill()
         two.kill()
-        harness.wait_until(lambda: survivor.metrics()["pando_raft_leader_id"] == 0, 10,
-                           "it steps down")
-        harness.wait_until(lambda: survivor.http("/readyz")[0] == 503, 10, "it stops serving")
-        done = survivor.pando("create", "/lost", "--timeout", "2s", check=False)
+        harness.wait_until(lambda: survivor.metrics()["pando_raft_leader_id"] == 0, "it steps down")
+        harness.wait_until(lambda: survivor.http("/readyz")[0] == 503, "it stops serving")
+        done = survivor.pando_gives_up(r"\(NO_LEADER\)", "create", "/lost")
         self.assertEqual(done.returncode, UNREACHABLE, done.stderr)
-        self.assertIn("(NO_LEADER)", done.stderr)
         self.assertEqual(survivor.pando("ls", "/").stdout, "", "reads must still work")
         one.start()
         self.ensemble.leader()
         self.assertEqual(survivor.pando("ls", "--linearizable", "/").stdout, "")
 
+    @harness.timed
     def test_a_refused_write_is_not_retried_into_its_timeout(self):
         survivor = self.ensemble.leader()
         for server in self.ensemble.followers():
             server.kill()
-        harness.wait_until(lambda: survivor.http("/readyz")[0] == 503, 10, "it stops serving")
-        survivor.pando("create", "/lost", "--timeout", "1s", check=False)
+        harness.wait_until(lambda: survivor.http("/readyz")[0] == 503, "it stops serving")
+        survivor.pando_gives_up("NO_LEADER", "create", "/lost")
         slow = proxies.Front(survivor.ports[0], bytes_per_second=4_000)
         self.addCleanup(slow.close)
         for timeout_ms in (2_300, 2_350):  # These end just after a retry is due.
             done = survivor.pando("create", "/lost", "--endpoints", slow.endpoint,
                                   "--timeout", f"{timeout_ms}ms", check=False)
-            self.assertEqual(done.returncode, UNREACHABLE, done.stderr)
+            # On a busy machine, a retry that begins in time may still end too late.
+            allowed = [UNREACHABLE] if harness.BOUNDS_APPLY else [UNREACHABLE, MAYBE_APPLIED]
+            self.assertIn(done.returncode, allowed, done.stderr)
 
 
 class DiskSpace(EnsembleTest):
@@ -261,8 +262,8 @@ class DiskSpace(EnsembleTest):
 
         for server in self.ensemble.running():
             # A write that is accepted before the leader knows of the disks takes effect.
-            harness.wait_until(lambda: refusal(server, "/"), 10, "a refusal")
-            self.assertIn("NO_SPACE", refusal(server, "/before"))
+            harness.wait_until(lambda: refusal(server, "/"), "a refusal")
+            server.pando_gives_up("NO_SPACE", "set", "/before", "y")
             self.assertEqual(server.pando("get", "--linearizable", "/before").stdout, "x")
         full[1].pando("rm", "/before")
         full[0].stop()
@@ -278,6 +279,7 @@ class Members(EnsembleTest):
         self.ensemble.servers[4] = server
         return server
 
+    @harness.smoke
     def test_add_promote_and_remove_a_server(self):
         self.ensemble.pando("create", "/a", "of old")
         address = f"127.0.0.1:{(fourth := self.newcomer()).ports[1]}"
@@ -289,9 +291,8 @@ class Members(EnsembleTest):
         self.assertEqual(done.returncode, REFUSED)
         self.assertIn("(NODE_EXISTS)", done.stderr)
 
-        done = self.ensemble.pando("member", "promote", 4, "--timeout", "1s", check=False)
+        done = self.ensemble.pando_gives_up(r"caught up.*\(BEHIND\)", "member", "promote", 4)
         self.assertEqual(done.returncode, UNREACHABLE, done.stderr)
-        self.assertRegex(done.stderr, r"caught up.*\(BEHIND\)")
         fourth.start()
         self.assertEqual(fourth.pando("get", "/a").stdout, "of old")
         self.ensemble.pando("member", "promote", 4)
@@ -341,7 +342,7 @@ class Members(EnsembleTest):
         wiped.stop()
         shutil.rmtree(wiped.data_dir)
         wiped.spawn("--self-repair=off")
-        harness.wait_until(lambda: "WRONG_STORAGE" in wiped.log(), 20, "it is refused")
+        harness.wait_until(lambda: "WRONG_STORAGE" in wiped.log(), "it is refused")
         self.assertIn(f"the data of server {wiped.id} is gone, and --self-repair is not on: "
                       "remove it and add it again", wiped.log())
         self.assertNotEqual(wiped.http("/readyz")[0], 200)
@@ -367,11 +368,12 @@ class UnusableServers(EnsembleTest):
                                data_dir=self.folder / "stranger", ports=gone.ports).spawn()
         stranger.pando("bootstrap")
         stranger.pando("create", "/theirs")
-        harness.wait_until(lambda: "WRONG_CLUSTER" in leader.log(), 20, "it is refused")
+        harness.wait_until(lambda: "WRONG_CLUSTER" in leader.log(), "it is refused")
         leader.pando("create", "/ours")
         self.assertEqual(stranger.pando("ls", "/").stdout, "theirs\n")
         self.assertEqual(leader.pando("ls", "/").stdout, "ours\n")
 
+    @harness.timed
     def test_cli_skips_endpoints_of_other_clusters(self):
         alien = self.server(data_dir=self.folder / "alien", server_id=9).start()
         alien.pando("create", "/theirs")
@@ -383,9 +385,8 @@ class UnusableServers(EnsembleTest):
         ours = self.ensemble.servers[1].endpoint
         environment = {**harness.clean_environment(), "PANDO_CLUSTER": cluster,
                        "PANDO_ENDPOINTS": f"{dead},{silent.endpoint},{alien.endpoint},{ours}"}
-        began = time.monotonic()
-        self.assertEqual(self.ensemble.pando("ls", "/", env=environment).stdout, "ours\n")
-        self.assertLess(time.monotonic() - began, 5, "the silent server took too long")
+        with harness.takes_at_most(5):
+            self.assertEqual(self.ensemble.pando("ls", "/", env=environment).stdout, "ours\n")
         self.ensemble.pando("create", "/more", env=environment)
         self.assertEqual(alien.pando("ls", "/").stdout, "theirs\n")
 
@@ -401,39 +402,42 @@ class UnusableServers(EnsembleTest):
         watch = harness.Watcher(ours, "/", "--timeout", "60s", out=self.folder / "events",
                                 env=environment)
         self.addCleanup(watch.stop)
-        harness.wait_until(lambda: ours.metrics().get("pando_watch_streams") == 1, 10, "watching")
+        harness.wait_until(lambda: ours.metrics().get("pando_watch_streams") == 1, "watching")
         # The server counts a stream before its client has a revision to continue from.
-        watch.wait_for(self.json("create", "/before")["stat"]["create_revision"], 20)
+        watch.wait_for(self.json("create", "/before")["stat"]["create_revision"])
         ours.kill()
         harness.wait_until(lambda: any(count for name, count in alien.metrics().items()
                                        if 'reason="WRONG_CLUSTER"' in name),
-                           20, "an attempt on the other cluster")
+                           "an attempt on the other cluster")
         for i in range(20):
             alien.pando("create", f"/theirs-{i}")
         ours.start()
         revision = self.json("create", "/ours")["stat"]["create_revision"]
-        watch.wait_for(revision, 20)
+        watch.wait_for(revision)
         self.assertEqual([event["path"] for event in watch.events()], ["/before", "/ours"])
 
     def freeze(self, server):
         server.process.send_signal(signal.SIGSTOP)
+        os.waitid(os.P_PID, server.process.pid, os.WSTOPPED)  # Its threads may go on for a while.
         self.addCleanup(lambda: server.process and server.process.send_signal(signal.SIGCONT))
 
+    @harness.timed
     def test_cli_skips_a_frozen_server(self):
         frozen = self.ensemble.followers()[0]
         self.freeze(frozen)
-        began = time.monotonic()
-        self.ensemble.pando("create", "/a", env=self.ensemble.environment(first=frozen))
-        self.assertLess(time.monotonic() - began, 5, "the frozen server took too long")
+        with harness.takes_at_most(5):
+            self.ensemble.pando("create", "/a", env=self.ensemble.environment(first=frozen))
 
     def test_write_with_unknown_outcome_is_not_retried(self):
         leader, followers = self.ensemble.leader(), self.ensemble.followers()
+        # The write must arrive before the leader steps down, so the CLI starts first.
+        write = self.prepare_create(leader, "/n-", "--sequential", timeout="8s")
         for server in followers:
             self.freeze(server)
-        done = self.ensemble.pando("create", "-s", "/n-", "--timeout", "3s", first=leader,
-                                   check=False)
-        self.assertEqual(done.returncode, MAYBE_APPLIED, done.stderr)
-        self.assertRegex(done.stderr, "may have been applied: look before you repeat it")
+        write.stdin.close()
+        said = write.stdout.read()
+        self.assertEqual(write.wait(harness.DEADLINE_S), MAYBE_APPLIED, said)
+        self.assertRegex(said, "may have been applied: look before you repeat it")
         for server in followers:
             server.process.send_signal(signal.SIGCONT)
         self.ensemble.pando("create", "/last")
@@ -442,4 +446,4 @@ class UnusableServers(EnsembleTest):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

@@ -2,7 +2,6 @@
 
 import contextlib
 import subprocess
-import unittest
 
 import harness
 from harness import zookeeper_client as zk
@@ -38,9 +37,9 @@ class MachineVersion(harness.TestCase):
                                            "create --ttl 1ms /ttl\n")
             client = self.client(server)
             # One sweep deletes both kinds.
-            harness.wait_until(lambda c=client: "ttl" not in c.children("/"), 30, "a sweep")
+            harness.wait_until(lambda c=client: "ttl" not in c.children("/"), "a sweep")
             self.assertEqual("c" in client.children("/"), outlives)
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

@@ -2,7 +2,6 @@
 
 import json
 import subprocess
-import unittest
 
 import harness
 
@@ -65,19 +64,19 @@ class Lifecycle(harness.TestCase):
     def wait_for_voters(self, server, count):
         harness.wait_until(
             lambda: server.pando("member", "check-voters", count, check=False).returncode == 0,
-            20, f"{count} voters")
+            f"{count} voters")
 
     def test_promote_waits_for_the_join(self):
         first = self.server().start()
-        late = first.pando("member", "promote", 2, "--timeout=1s", check=False)
+        late = first.pando_gives_up(r"server 2 has not joined within --timeout.*\(NO_NODE\)",
+                                    "member", "promote", 2)
         self.assertEqual(late.returncode, 1)
-        self.assertRegex(late.stderr, r"server 2 has not joined within --timeout.*\(NO_NODE\)")
         promote = self.popen([harness.PANDO, "member", "promote", 2, "--timeout=30s"],
                              stdout=subprocess.DEVNULL, stderr=subprocess.PIPE,
                              env=first.environment())
         self.assertIn("waiting for server 2 to join", harness.Lines(promote.stderr).next())
         self.joiner(first, 2).spawn()
-        self.assertEqual(promote.wait(60), 0)
+        self.assertEqual(promote.wait(harness.DEADLINE_S), 0)
         first.pando("member", "check-voters", 2, "--linearizable")
 
     def test_servers_become_voters_without_a_promotion(self):
@@ -94,10 +93,10 @@ class Lifecycle(harness.TestCase):
             done = first.pando("member", "check-restart", 3, check=False)
             return done.returncode == 1 and "server 2 does not vote yet" in done.stderr
 
-        harness.wait_until(refuses_a_restart, 20, "a refusal")
+        harness.wait_until(refuses_a_restart, "a refusal")
         second.spawn()
         self.wait_for_voters(first, 3)
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

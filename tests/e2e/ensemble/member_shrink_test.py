@@ -1,12 +1,11 @@
 """`pando member shrink` and `check-restart`, on which the chart's hooks rely."""
 
-import unittest
-
 import harness
 from harness import proxies
 
 
 class Shrink(harness.TestCase):
+    @harness.smoke
     def test_keeps_a_majority(self):
         ensemble = harness.Ensemble(self.folder).start()
         self.addCleanup(ensemble.close)
@@ -23,7 +22,7 @@ class Shrink(harness.TestCase):
         first.start()
         # The leader takes a moment to find the server healthy again.
         harness.wait_until(lambda: first.pando("member", "shrink", 1, check=False).returncode == 0,
-                           60, "the removal of servers 2 and 3")
+                           "the removal of servers 2 and 3")
         left = first.pando("member", "ls", "-o", "raw", "--linearizable").stdout.splitlines()
         self.assertEqual([row.split("\t")[:2] for row in left], [["1", "VOTER"]])
 
@@ -38,10 +37,10 @@ class Shrink(harness.TestCase):
         second = ensemble.start().servers[2]
         harness.wait_until(
             lambda: second.pando("status", check=False).stdout.count("healthy") == 3,
-            60, "three healthy servers")
+            "three healthy servers")
         second.pando("member", "check-restart", 3)
         second.pando("member", "shrink", 2)
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

@@ -1,7 +1,5 @@
 """Members find one that has restarted at another peer address, even without a leader."""
 
-import unittest
-
 import harness
 
 
@@ -26,7 +24,7 @@ class MovedMember(harness.TestCase):
         self.mover.wait_ready()
         self.other.wait_ready()
         self.other.pando("create", "/after")
-        harness.wait_until(lambda: address in self.other.pando("member", "ls").stdout, 20,
+        harness.wait_until(lambda: address in self.other.pando("member", "ls").stdout,
                            "the new address in the membership")
 
     def test_a_voter_that_has_missed_the_move_elects_the_moved_one(self):
@@ -34,7 +32,7 @@ class MovedMember(harness.TestCase):
         self.mover.stop()
         address = self.move()
         harness.wait_until(lambda: address in self.mover.pando("member", "ls", check=False).stdout,
-                           20, "the move")
+                           "the move")
         self.leader.kill()
         self.other.spawn()
         self.assert_the_two_serve(address)
@@ -46,4 +44,4 @@ class MovedMember(harness.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

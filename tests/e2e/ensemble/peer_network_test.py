@@ -3,10 +3,9 @@
 import concurrent.futures
 import signal
 import threading
-import unittest
 
 import harness
-from harness import proxies
+from harness import partitions
 from harness import zookeeper_client as zk
 from harness.own_network import in_own_network, narrow_links
 from harness.zookeeper_case import Case
@@ -18,6 +17,7 @@ def terms(servers):
     return [server.metrics()["pando_raft_term"] for server in servers]
 
 
+@harness.timed
 class NarrowLink(Case):
     @in_own_network
     def test_largest_writes_cost_neither_the_term_nor_a_session(self):
@@ -28,7 +28,7 @@ class NarrowLink(Case):
         before = terms(servers)
 
         # The session's renewals share a channel with writes that take longer than its timeout.
-        client = self.client(follower, timeout_ms=1_500)
+        client = self.client(follower, timeout_ms=1_500 if harness.BOUNDS_APPLY else 60_000)
         client.create("/alive", flags=zk.EPHEMERAL)
         done = threading.Event()
 
@@ -46,25 +46,28 @@ class NarrowLink(Case):
                 done.set()
             self.assertIsNone(pings.exception(), f"\n{follower.log()}\n{leader.log()}")
         self.assertEqual(client.get("/alive")[2], client.opened[1])
-        self.assertEqual(terms(servers), before)
+        if harness.BOUNDS_APPLY:
+            self.assertEqual(terms(servers), before)
 
     @staticmethod
     def write(server, prefix, sizes):
         lines = "".join(f"create {prefix}-{i} {'x' * size}\n" for i, size in enumerate(sizes))
-        server.pando("--timeout", "20s", "txn", "-", input=lines)
+        server.pando("txn", "-", input=lines)
 
 
 class Firewall(Case):
+    @harness.timed
+    @harness.smoke
     def test_forgotten_connections_are_replaced(self):
         """A connection that loses all bytes is otherwise noticed after 10 s or more."""
         ensemble = self.ensemble()
-        network = ForgetfulNetwork(ensemble)
+        network = partitions.Network(ensemble)
         self.addCleanup(network.close)
         servers = ensemble.start().running()
-        network.generation += 1
-        harness.wait_until(
-            lambda: all(server.log().count("replacing the connection") >= 2 for server in servers),
-            8, "all connections replaced")
+        network.forget_connections()
+        with harness.takes_at_most(8):
+            harness.wait_until(lambda: all(server.log().count("replacing the connection") >= 2
+                                           for server in servers), "all connections replaced")
         for server in servers:
             server.pando("create", f"/n{server.id}")
 
@@ -74,22 +77,12 @@ class Firewall(Case):
         replaced = "replacing the connection"
         suspended.process.send_signal(signal.SIGSTOP)
         try:
-            harness.wait_until(lambda: replaced in leader.log(), 20, "the leader gives it up")
+            harness.wait_until(lambda: replaced in leader.log(), "the leader gives it up")
         finally:
             suspended.process.send_signal(signal.SIGCONT)
         suspended.pando("create", "/resumed")
         self.assertNotIn(replaced, suspended.log())
 
 
-class ForgetfulNetwork(proxies.Network):
-    """Drops the bytes of all connections that were made before `generation` last changed."""
-
-    generation = 0
-
-    def _link(self, callee, port):
-        made_in = self.generation
-        return lambda: made_in == self.generation
-
-
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

@@ -9,7 +9,6 @@ import resource
 import socket
 import struct
 import time
-import unittest
 
 import harness
 from harness import http2
@@ -77,7 +76,8 @@ class PeerPort(harness.TestCase):
     def ensemble_in(self, name, count):
         folder = self.folder / name
         folder.mkdir()
-        ensemble = harness.Ensemble(folder, count=count)
+        # The leader must stay, also through a pause of a busy machine.
+        ensemble = harness.Ensemble(folder, "--election-timeout=2s", count=count)
         self.addCleanup(ensemble.close)
         return ensemble.start()
 
@@ -110,7 +110,7 @@ class PeerPort(harness.TestCase):
                      if "refused a server" in line and f"reason={reason}" in line]
             return any(all(word in line for word in words) for line in lines)
 
-        harness.wait_until(logged, 10, f"{reason} {words} in the log of server {server.id}")
+        harness.wait_until(logged, f"{reason} {words} in the log of server {server.id}")
         name = f'pando_peer_refused_total{{reason="{reason}"}}'
         self.assertGreater(server.metrics()[name], 0)
 
@@ -120,7 +120,8 @@ class PeerPort(harness.TestCase):
             for nonsense in (bytes(range(256)) * 256, b"GET / HTTP/1.1\r\nHost: x\r\n\r\n",
                              b"\x16\x03\x01\x02\x00\x01\x00\x01\xfc\x03\x03", http2.PREFACE,
                              http2.PREFACE + b"\xff" * 4096):
-                with socket.create_connection(("127.0.0.1", server.ports[1]), 10) as connection:
+                with socket.create_connection(("127.0.0.1", server.ports[1]),
+                                              harness.DEADLINE_S) as connection:
                     with contextlib.suppress(ConnectionError):
                         connection.sendall(nonsense)
                         say_no_more(connection)
@@ -185,7 +186,8 @@ class PeerPort(harness.TestCase):
         before = server.resident_bytes()
         with contextlib.ExitStack() as held:
             for _ in range(500):
-                held.enter_context(socket.create_connection(("127.0.0.1", server.ports[1]), 10))
+                held.enter_context(socket.create_connection(("127.0.0.1", server.ports[1]),
+                                                            harness.DEADLINE_S))
             for path in (CHANNEL, INSTALL):
                 for _ in range(250):
                     held.enter_context(self.call(server, path))
@@ -198,7 +200,7 @@ class PeerPort(harness.TestCase):
             self.assertLess(threads, 150)
             # The server closes all of them: half have no call, half have sent no Hello.
             descriptors = pathlib.Path(f"/proc/{server.process.pid}/fd")
-            harness.wait_until(lambda: len(list(descriptors.iterdir())) < 200, 40,
+            harness.wait_until(lambda: len(list(descriptors.iterdir())) < 200,
                                "idle connections closed")
 
     def test_unfinished_messages_before_the_hello(self):
@@ -294,9 +296,9 @@ class PeerPort(harness.TestCase):
         second.spawn()
         called = "refused a server reason=WRONG_CLUSTER"
         caller = "server 2 refuses this one: WRONG_CLUSTER"
-        harness.wait_until(lambda: second.log_path.read_text().count(called) > 1, 20, called)
+        harness.wait_until(lambda: second.log_path.read_text().count(called) > 1, called)
         self.assertEqual(first.log_path.read_text().count(caller), 1)
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

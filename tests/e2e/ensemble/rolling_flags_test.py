@@ -1,7 +1,5 @@
 """Changes the flags that the manual wants equal on all servers, one server at a time."""
 
-import unittest
-
 import harness
 from harness import api
 from harness.shared_server import ADMINISTRATORS, SUPER
@@ -36,11 +34,11 @@ class RollingFlags(harness.TestCase):
                     harness.wait_until(lambda at=caller: at.call(
                         "TreeService/Create", path="/node-", sequential=True,
                         acl=[{"permissions": 31, "identity": {"scheme": "auth"}}]).reason == "OK",
-                        30, "a write")
+                        "a write")
                     held = caller.ask("LockService/Describe", name="/lock")["holder"]
                     self.assertEqual(held["fencing_token"], token)
-                harness.wait_until(have_one_state, 30, "equal digests")
+                harness.wait_until(have_one_state, "equal digests")
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

@@ -1,11 +1,9 @@
 """Tests SIGTERM for a server of an ensemble. It must transfer the leadership, end its streams,
-answer pending requests, and exit with status 0 within 10 s in every situation."""
+answer pending requests, and exit with status 0 in every situation. That may take 10 s."""
 
 import re
 import signal
 import threading
-import time
-import unittest
 
 import harness
 from harness import http2
@@ -41,10 +39,13 @@ def progress_revisions(stream):
     return revisions
 
 
+@harness.timed
 class Stop(harness.TestCase):
     def setUp(self):
         super().setUp()
-        self.ensemble = harness.Ensemble(self.folder)
+        # The tests count elections, so a pause of a busy machine must not cause one.
+        patient = [] if harness.BOUNDS_APPLY else ["--election-timeout=2s"]
+        self.ensemble = harness.Ensemble(self.folder, *patient)
         self.addCleanup(self.ensemble.close)
         self.ensemble.start()
         self.leader = self.ensemble.leader()
@@ -52,20 +53,19 @@ class Stop(harness.TestCase):
     def all_apply(self, revision):
         for server in self.ensemble.running():
             harness.wait_until(
-                lambda: server.metrics().get("pando_raft_applied_revision", 0) >= revision, 20,
+                lambda: server.metrics().get("pando_raft_applied_revision", 0) >= revision,
                 f"revision {revision} applied by server {server.id}")
 
     def wait_writable(self, server):
         harness.wait_until(
             lambda: server.pando("create", "/after", check=False).returncode == 0
             or server.pando("get", "/after", check=False).returncode == 0,
-            20, f"a write through server {server.id}")
+            f"a write through server {server.id}")
 
-    def assert_stops(self, server):
-        began = time.monotonic()
-        self.assertEqual(server.stop(timeout_s=STOP_S), 0, server.log())
+    def assert_stops(self, server, within_s=STOP_S):
+        with harness.takes_at_most(within_s):
+            self.assertEqual(server.stop(), 0, server.log())
         self.assertIn("stopped", server.log().splitlines()[-1])
-        return time.monotonic() - began
 
     def test_leader_hands_over_without_failed_writes(self):
         """The leader tells its successor to start an election, so there is no election timeout."""
@@ -80,11 +80,11 @@ class Stop(harness.TestCase):
         writer = threading.Thread(target=write)
         writer.start()
         try:
-            harness.wait_until(lambda: len(outcomes) > 5, 20, "writes")
-            self.assertLess(self.assert_stops(self.leader), 5)
+            harness.wait_until(lambda: len(outcomes) > 5, "writes")
+            self.assert_stops(self.leader, within_s=5)
             self.assertIn("hands over before it stops", self.leader.log())
             after = len(outcomes)
-            harness.wait_until(lambda: len(outcomes) > after + 5, 20, "writes after it")
+            harness.wait_until(lambda: len(outcomes) > after + 5, "writes after it")
         finally:
             done.set()
             writer.join()
@@ -100,7 +100,7 @@ class Stop(harness.TestCase):
     def test_follower_stops_without_an_election(self):
         follower = self.ensemble.followers()[0]
         changes = self.leader.metrics()["pando_raft_leader_changes_total"]
-        self.assertLess(self.assert_stops(follower), 5)
+        self.assert_stops(follower, within_s=5)
         self.leader.pando("create", "/after")
         self.assertEqual(self.leader.metrics()["pando_raft_leader_changes_total"], changes)
 
@@ -109,8 +109,7 @@ class Stop(harness.TestCase):
         follower = self.ensemble.followers()[0]
         with http2.Call(follower.ports[0], WATCH) as call:
             call.send(watch_request("/quiet"))
-            harness.wait_until(lambda: follower.metrics()["pando_watch_streams"] == 1, 10,
-                               "watching")
+            harness.wait_until(lambda: follower.metrics()["pando_watch_streams"] == 1, "watching")
             self.leader.pando("create", "/elsewhere")
             revision = self.leader.metrics()["pando_raft_applied_revision"]
             self.all_apply(revision)
@@ -130,10 +129,10 @@ class Stop(harness.TestCase):
         for server in self.ensemble.followers():
             server.kill()
         waiting.stdin.close()
-        harness.wait_until(lambda: self.leader.metrics()["pando_raft_pending_proposals"] > 0, 10,
+        harness.wait_until(lambda: self.leader.metrics()["pando_raft_pending_proposals"] > 0,
                            "a write that waits")
         self.assert_stops(self.leader)
-        self.assertEqual(waiting.wait(20), MAYBE_APPLIED)
+        self.assertEqual(waiting.wait(harness.DEADLINE_S), MAYBE_APPLIED)
         self.assertIn("all_answered=true", self.leader.log())
 
     def test_leader_stops_if_no_follower_responds(self):
@@ -164,7 +163,7 @@ class Stop(harness.TestCase):
         server = self.ensemble.followers()[0]
         with http2.Call(server.ports[0], WATCH) as deaf, http2.Call(server.ports[0], WATCH):
             deaf.send(watch_request("/"))
-            harness.wait_until(lambda: server.metrics()["pando_watch_streams"] == 1, 10, "watching")
+            harness.wait_until(lambda: server.metrics()["pando_watch_streams"] == 1, "watching")
             for i in range(20):
                 self.leader.pando("create", f"/big{i}", "x" * 100_000)
             self.all_apply(self.leader.metrics()["pando_raft_applied_revision"])
@@ -172,4 +171,4 @@ class Stop(harness.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

@@ -1,7 +1,6 @@
 """The log names the peers that a server cannot reach, once, and says when it reaches them."""
 
 import time
-import unittest
 
 import harness
 
@@ -14,12 +13,12 @@ class UnreachablePeer(harness.TestCase):
         peer = f"peer=2 address=127.0.0.1:{second.ports[1]}"
         warning = f'WARN  no channel to peer {peer} why="Connection refused"'
         first.spawn()
-        harness.wait_until(lambda: warning in first.log(), 30, "the warning")
+        harness.wait_until(lambda: warning in first.log(), "the warning")
         time.sleep(1.5)  # it tries again at least once a second
         second.spawn()
-        harness.wait_until(lambda: f"INFO  connected to peer {peer}" in first.log(), 30, "the line")
+        harness.wait_until(lambda: f"INFO  connected to peer {peer}" in first.log(), "the line")
         self.assertEqual(first.log().count(warning), 1, first.log())
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

@@ -3,7 +3,6 @@
 import contextlib
 import resource
 import socket
-import unittest
 
 import harness
 from harness import api, servers
@@ -12,7 +11,6 @@ from harness import zookeeper_client as zk
 # With 256 files a port has 8 trials. If it paused for them, it would need 28 s for these
 # connections, and the next client would give up.
 BURST = 900
-PATIENCE_S = 20
 
 
 class Burst(harness.TestCase):
@@ -25,7 +23,8 @@ class Burst(harness.TestCase):
 
     def burst(self, port):
         for _ in range(BURST):
-            self.enterContext(socket.create_connection(("127.0.0.1", port), 20, ("127.0.0.2", 0)))
+            self.enterContext(socket.create_connection(("127.0.0.1", port), harness.DEADLINE_S,
+                                                       ("127.0.0.2", 0)))
 
     def assert_only_the_address_was_refused(self):
         log = self.pandod.log(last=0)
@@ -35,16 +34,15 @@ class Burst(harness.TestCase):
     def test_grpc_port(self):
         self.burst(self.pandod.ports[0])
         with api.Caller(self.pandod.ports[0]).start("TreeService/WhoAmI") as rpc:
-            rpc.call.socket.settimeout(PATIENCE_S)
             self.assertEqual(rpc.finish().reason, "OK")
         self.assert_only_the_address_was_refused()
 
     def test_zookeeper_port(self):
         self.burst(self.pandod.ports[3])
-        with contextlib.closing(zk.Client(self.pandod, PATIENCE_S)) as client:
+        with contextlib.closing(zk.Client(self.pandod)) as client:
             self.assertTrue(client.connect())
         self.assert_only_the_address_was_refused()
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

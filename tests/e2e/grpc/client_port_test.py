@@ -11,7 +11,6 @@ import socket
 import ssl
 import struct
 import time
-import unittest
 
 import harness
 from harness import http2
@@ -32,7 +31,7 @@ def subtree(path):
 
 class ClientPortTest(harness.TestCase):
     def connect(self, port, first):
-        connection = socket.create_connection(("127.0.0.1", port), 20)
+        connection = socket.create_connection(("127.0.0.1", port), harness.DEADLINE_S)
         self.addCleanup(connection.close)
         with contextlib.suppress(ConnectionError):
             connection.sendall(first)
@@ -40,7 +39,7 @@ class ClientPortTest(harness.TestCase):
 
     def call(self, server, method, request, stays_open=False, **options):
         path = method if method.startswith("/") else f"/pando.v1.{method}"
-        call = self.enterContext(http2.Call(server.ports[0], path, timeout_s=60, **options))
+        call = self.enterContext(http2.Call(server.ports[0], path, **options))
         call.send(request)
         if not stays_open:
             call.half_close()
@@ -120,7 +119,7 @@ class Descriptors(ClientPortTest):
 
         resource.prlimit(pid, resource.RLIMIT_NOFILE, (3, limit[1]))
         waiting = self.connect(server.ports[0], HELLO)
-        harness.wait_until(lambda: "cannot accept a connection" in server.log(), 20, "the error")
+        harness.wait_until(lambda: "cannot accept a connection" in server.log(), "the error")
         before = ticks()
         time.sleep(0.5)
         self.assertLess(ticks() - before, os.sysconf("SC_CLK_TCK") // 4)
@@ -131,7 +130,7 @@ class Descriptors(ClientPortTest):
 class Compression(ClientPortTest):
     def compressed(self, server, method, request):
         call = self.enterContext(
-            http2.Call(server.ports[0], method, timeout_s=60, metadata={"grpc-encoding": "gzip"}))
+            http2.Call(server.ports[0], method, metadata={"grpc-encoding": "gzip"}))
         call.send_raw(http2.message(request, compressed=True))
         call.half_close()
         return call
@@ -161,7 +160,7 @@ class PausedReaders(ClientPortTest):
         paused = [self.call(server, "TreeService/Walk", field(b"/large", 2)) for _ in range(8)]
         for call in paused:
             self.await_response(call)
-        server.pando("snapshot", "save", self.folder / "backup", timeout_s=30)
+        server.pando("snapshot", "save", self.folder / "backup")
         walk = self.call(server, "TreeService/Walk", field(b"/large", 2))
         walk.open_window()
         self.assertGreater(len(walk.read_to_end()), 6 * 900_000)
@@ -195,7 +194,7 @@ class WithoutMajority(ClientPortTest):
             self.await_response(call)
         calls.append(self.call(server, "LockService/Lock", waiter[0] + field(b"/lock", 2),
                                metadata=waiter[1]))
-        harness.wait_until(lambda: len(server.pando("ls", "/lock").stdout.split()) == 2, 20,
+        harness.wait_until(lambda: len(server.pando("ls", "/lock").stdout.split()) == 2,
                            "two places")
 
         other.kill()
@@ -207,7 +206,7 @@ class WithoutMajority(ClientPortTest):
         server.pando("snapshot", "save", "--local", self.folder / "backup")
 
         other.spawn()
-        harness.wait_until(lambda: self.health(server) == serving, 30, "it serves again")
+        harness.wait_until(lambda: self.health(server) == serving, "it serves again")
 
 
 class Stop(ClientPortTest):
@@ -239,7 +238,7 @@ class Stop(ClientPortTest):
             self.await_response(call)
         for name in ("/lock", "/vote"):
             harness.wait_until(lambda name=name: len(server.pando("ls", name).stdout.split()) == 2,
-                               20, f"two places in {name}")
+                               f"two places in {name}")
         # Calls whose clients do not read, more than can run, and calls that wait for a revision.
         paused = [
             self.call(server, "ClusterService/Snapshot", b""),
@@ -270,4 +269,4 @@ class Stop(ClientPortTest):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

@@ -4,7 +4,6 @@ names the oldest revision that is available."""
 import json
 import re
 import subprocess
-import unittest
 
 import harness
 
@@ -29,14 +28,15 @@ class Compacted(harness.TestCase):
 
     def wait_for_stored(self):
         """Waits until the store is up to date. Until the next write, nothing more is trimmed."""
-        harness.wait_until(lambda: self.pandod.metrics()["pando_store_lag_revisions"] == 0, 20,
+        harness.wait_until(lambda: self.pandod.metrics()["pando_store_lag_revisions"] == 0,
                            "stored")
 
     def watch(self, revision):
         """Starts a watch that must fail. Returns the oldest revision from the error."""
         done = subprocess.run(
             [harness.PANDO, "watch", "-r", "--from", str(revision), "/"], capture_output=True,
-            text=True, timeout=20, stdin=subprocess.DEVNULL, env=self.pandod.environment())
+            text=True, timeout=harness.DEADLINE_S, stdin=subprocess.DEVNULL,
+            env=self.pandod.environment())
         self.assertEqual(done.returncode, 1, done.stdout + done.stderr)
         self.assertEqual(done.stdout, "")
         self.assertRegex(done.stderr, r"\Apando: [^\n]*\(COMPACTED\)\n\Z")
@@ -49,7 +49,7 @@ class Compacted(harness.TestCase):
         watch = harness.Watcher(self.pandod, "/", "--from", oldest, out=self.folder / "events")
         self.addCleanup(watch.stop)
         newest = self.newest()
-        watch.wait_for(newest, 20)
+        watch.wait_for(newest)
         watch.stop()
         events = list(watch.events())
         watch.out.unlink()
@@ -86,7 +86,7 @@ class Compacted(harness.TestCase):
         watch = harness.Watcher(self.pandod, "/", "--from", self.first, out=self.folder / "away")
         self.addCleanup(watch.stop)
         self.pandod.pando("set", "/a", "seen")
-        watch.wait_for(self.newest(), 20)
+        watch.wait_for(self.newest())
         watch.stop()
         seen = watch.last_revision()
         self.write_until_trimmed()
@@ -94,4 +94,4 @@ class Compacted(harness.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

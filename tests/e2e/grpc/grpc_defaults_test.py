@@ -1,7 +1,6 @@
 """What a gRPC client with its library's default settings can rely on."""
 
 import base64
-import unittest
 
 import harness
 from harness import http2
@@ -11,6 +10,7 @@ STOCK_CLIENT_BYTES_MAX = 4 << 20
 CREATE, GET, THEN, TRANSACT = 1, 6, 3, 9  # field numbers
 
 
+@harness.smoke
 class StockClient(harness.TestCase):
     def setUp(self):
         super().setUp()
@@ -18,7 +18,7 @@ class StockClient(harness.TestCase):
 
     def call(self, method, request, **options):
         """Returns the response and the headers."""
-        with http2.Call(self.pandod.ports[0], f"/pando.v1.TreeService/{method}", timeout_s=60,
+        with http2.Call(self.pandod.ports[0], f"/pando.v1.TreeService/{method}",
                         **options) as call:
             call.open_window()
             call.send(request)
@@ -59,4 +59,4 @@ class StockClient(harness.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

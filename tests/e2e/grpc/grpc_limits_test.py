@@ -4,7 +4,6 @@ import contextlib
 import resource
 import socket
 import threading
-import unittest
 
 import harness
 from harness import api, http2
@@ -32,7 +31,7 @@ class LimitsTest(harness.TestCase):
         self.assertIn(flag, outcome.message)
 
     def wait_until_served(self, caller):
-        harness.wait_until(lambda: caller.call("TreeService/WhoAmI").reason == "OK", 20, "room")
+        harness.wait_until(lambda: caller.call("TreeService/WhoAmI").reason == "OK", "room")
 
     @contextlib.contextmanager
     def meanwhile(self, count, act):
@@ -97,7 +96,7 @@ class Connections(LimitsTest):
                                 break
 
         with self.meanwhile(150, reconnect):
-            harness.wait_until(lambda: "reason=CROWDED" in self.one.log(), 30, "a full port")
+            harness.wait_until(lambda: "reason=CROWDED" in self.one.log(), "a full port")
             self.one.pando(f"--auth=digest:{SUPER}", "ls", "/", "--timeout", "50s")
         self.assertNotIn("cannot accept", self.one.log())
 
@@ -110,7 +109,8 @@ class Neighbours(LimitsTest):
         flooding = threading.Semaphore(0)
 
         def flood(stop):
-            with socket.create_connection(("127.0.0.1", nobody.port), 60) as connection:
+            with socket.create_connection(("127.0.0.1", nobody.port),
+                                          harness.DEADLINE_S) as connection:
                 connection.sendall(HELLO + frames * 8)
                 flooding.release()
                 while not stop.is_set():
@@ -118,14 +118,15 @@ class Neighbours(LimitsTest):
 
         with self.meanwhile(4, flood):
             for _ in range(4):
-                self.assertTrue(flooding.acquire(timeout=60), "a connection is not read")
+                self.assertTrue(flooding.acquire(timeout=harness.DEADLINE_S),
+                                "a connection is not read")
             for i in range(20):
                 nobody.ask("TreeService/Create", path=f"/{i}")
 
     def test_paused_readers_of_one_namespace_leave_room_for_another(self):
         nobody = self.start("--max-tree-bytes=64MiB")
         operator = nobody.but(user=OPERATOR)
-        harness.wait_until(lambda: nobody.call("NamespaceService/GetRoot").reason == "OK", 20,
+        harness.wait_until(lambda: nobody.call("NamespaceService/GetRoot").reason == "OK",
                            "the newest version of the state machine")
         ann, bob = nobody.but(user="ann:a", root="/ann"), nobody.but(user="bob:b", root="/bob")
         for caller in (ann, bob):
@@ -146,4 +147,4 @@ class Neighbours(LimitsTest):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

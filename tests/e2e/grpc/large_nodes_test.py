@@ -2,7 +2,6 @@
 
 import shutil
 import signal
-import unittest
 
 import harness
 from harness import api
@@ -16,7 +15,7 @@ TAKES_LARGEST = "--max-value-bytes=16MiB"
 
 class LargeNodes(harness.TestCase):
     def client(self, server):
-        client = zk.Client(server, timeout_s=120)
+        client = zk.Client(server)
         self.addCleanup(client.close)
         client.connect(timeout_ms=300_000)
         return client
@@ -49,7 +48,7 @@ class LargeNodes(harness.TestCase):
         absent.stop()
         shutil.rmtree(absent.data_dir)
         absent.spawn()
-        absent.wait_ready(120)
+        absent.wait_ready()
         self.assertTrue(self.client(absent).get(LONGEST_PATH)[0] == LARGEST_DATA)
 
     def test_outlives_a_kill_a_backup_and_a_dump(self):
@@ -133,4 +132,4 @@ class LargeNodes(harness.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

@@ -1,7 +1,5 @@
 """Tests that gRPC and the ZooKeeper port have the same limits (docs/limits.md)."""
 
-import unittest
-
 import harness
 from harness import zookeeper_client as zk
 
@@ -62,6 +60,7 @@ class LimitsTest(harness.TestCase):
         self.assertRaises(zk.Failed, self.zookeeper.add_auth, "digest", credentials[62])
         self.assertRaises(zk.Failed, self.connect().add_auth, "digest", credentials[61] + "p")
 
+    @harness.smoke
     def test_full_tree_refuses_only_growth(self):
         self.start("--max-tree-bytes=16MiB")
         data = b"x" * 100_000
@@ -83,4 +82,4 @@ class LimitsTest(harness.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

@@ -1,7 +1,5 @@
 """The end of a session whose nodes have long paths, on a real server and its store."""
 
-import unittest
-
 import harness
 from harness import zookeeper_client as zookeeper
 
@@ -29,4 +27,4 @@ class LongPaths(harness.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

@@ -8,7 +8,6 @@ import socket
 import ssl
 import struct
 import time
-import unittest
 
 import harness
 from harness import http2
@@ -46,6 +45,7 @@ def descriptors(server):
     return len(list(pathlib.Path(f"/proc/{server.process.pid}/fd").iterdir()))
 
 
+@harness.timed
 class Stranger(harness.TestCase):
     def connect(self, server):
         connection = socket.create_connection(("127.0.0.1", server.ports[0]), 10)
@@ -72,32 +72,32 @@ class Stranger(harness.TestCase):
             connection.settimeout(10)
 
     def assert_serves(self, server, *flags, within_s=5):
-        started = time.monotonic()
-        server.pando("ls", "/", *flags, "--timeout", f"{within_s}s")
+        with harness.takes_at_most(within_s):
+            server.pando("ls", "/", *flags)
         self.assertIsNone(server.process.poll(), server.log())
-        return time.monotonic() - started
 
     def assert_refused(self, server, reason):
         name = f'pando_connections_refused_total{{port="client",reason="{reason}"}}'
-        harness.wait_until(lambda: server.metrics()[name] > 0, 20, name)
+        harness.wait_until(lambda: server.metrics()[name] > 0, name)
         self.assertIn(f"refused a connection port=client reason={reason}",
                       server.log_path.read_text())
 
     # --- Connections --------------------------------------------------------------------------
 
+    @harness.smoke
     def test_connection_limit(self):
         server = self.server("--max-connections=20").start()
         held = [self.http2(server) for _ in range(20)]
-        harness.wait_until(lambda: server.metrics()['pando_connections{port="client"}'] == 20, 10,
+        harness.wait_until(lambda: server.metrics()['pando_connections{port="client"}'] == 20,
                            "20 connections")
         late = self.connect(server)
-        late.settimeout(10)
+        late.settimeout(harness.DEADLINE_S)
         with contextlib.suppress(ConnectionError):
             self.assertEqual(late.recv(1), b"")
         self.assert_refused(server, "CROWDED")
         held.pop().close()
         harness.wait_until(lambda: server.pando("ls", "/", "--timeout", "1s", check=False)
-                           .returncode == 0, 10, "a free connection")
+                           .returncode == 0, "a free connection")
 
     def test_silent_connections_are_closed(self):
         server = self.server("--max-connections=20").start()
@@ -105,7 +105,7 @@ class Stranger(harness.TestCase):
         self.assert_serves(server)
         self.assert_refused(server, "CROWDED")
         for connection in silent:
-            connection.settimeout(20)
+            connection.settimeout(harness.DEADLINE_S)
             with contextlib.suppress(ConnectionError):
                 self.assertEqual(connection.recv(1), b"")
         self.assert_refused(server, "SILENT")
@@ -120,7 +120,7 @@ class Stranger(harness.TestCase):
         for connection in connections:
             connection.close()
         harness.wait_until(lambda: server.pando("ls", "/", "--timeout", "1s", check=False)
-                           .returncode == 0, 10, "it serves again")
+                           .returncode == 0, "it serves again")
 
     def test_unread_responses_use_limited_memory(self):
         """A Pipeline requests 200 MB, but does not read them for two seconds."""
@@ -144,7 +144,7 @@ class Stranger(harness.TestCase):
 
         Before that it has no limit: gRPC 1.51 keeps reading, and its quota does not include such
         memory (SECURITY.md)."""
-        harness.wait_until(lambda: server.resident_bytes() - before < most, 90,
+        harness.wait_until(lambda: server.resident_bytes() - before < most,
                            f"growth below {most >> 20} MiB")
 
     def test_rapid_stream_resets(self):
@@ -153,9 +153,8 @@ class Stranger(harness.TestCase):
         before = server.resident_bytes()
         connection = self.http2(server)
         headers = http2.headers(GET)
-        stream, slowest, until = 1, 0, time.monotonic() + 6
-        asked = 0
-        while time.monotonic() < until:
+        stream, asked, ask_at = 1, 0, time.monotonic()
+        while asked < 6:
             burst = b""
             for _ in range(500):
                 burst += http2.frame(http2.HEADERS, http2.END_HEADERS, stream, headers)
@@ -168,10 +167,9 @@ class Stranger(harness.TestCase):
                 continue
             if not self.drain(connection):
                 connection, stream = self.http2(server), 1
-            if time.monotonic() > until - 6 + asked:
-                slowest, asked = max(slowest, self.assert_serves(server)), asked + 1
-        self.assertGreater(asked, 2)
-        self.assertLess(slowest, 4)
+            if time.monotonic() > ask_at:
+                self.assert_serves(server, within_s=4)
+                asked, ask_at = asked + 1, ask_at + 1
         connection.close()
         self.await_growth_below(server, before, GROWTH_BYTES_MAX)
 
@@ -179,7 +177,7 @@ class Stranger(harness.TestCase):
         server = self.server().start()
         connection = self.http2(server)
         announced = {}
-        connection.settimeout(10)
+        connection.settimeout(harness.DEADLINE_S)
         data = b""
         while len(data) < 9 or len(data) < 9 + int.from_bytes(data[:3], "big"):
             data += connection.recv(1 << 12)
@@ -254,9 +252,9 @@ class Stranger(harness.TestCase):
                 connection.sendall(http2.frame(http2.PING, 0, 0, bytes(8)))
                 if not self.drain(connection):
                     break
-        harness.wait_until(lambda: not self.drain(connection), 10, "the server closes it")
+        harness.wait_until(lambda: not self.drain(connection), "the server closes it")
         self.assert_serves(server)
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

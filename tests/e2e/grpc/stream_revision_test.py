@@ -1,7 +1,6 @@
 """Events come before data: every response's header covers the events of the caller's session."""
 
 import threading
-import unittest
 
 import harness
 from harness import api
@@ -86,6 +85,7 @@ class StreamRevision(harness.TestCase):
     def test_every_rpc_has_a_row(self):
         self.assertCountEqual([*REQUESTS, *EXEMPT, *LIKE_ANOTHER, "HoldService/Hold"], api.RPCS)
 
+    @harness.smoke
     def test_every_response_covers_the_last_event(self):
         caller, other = self.watch(self.writer.with_session()), self.writer.with_session().session
         for method, request in REQUESTS.items():
@@ -131,4 +131,4 @@ class StreamRevision(harness.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

@@ -3,7 +3,6 @@
 import contextlib
 import itertools
 import resource
-import unittest
 
 import harness
 from harness import http2
@@ -46,7 +45,7 @@ class Budget(harness.TestCase):
 
     def leak(self, port, stack):
         """Returns how many batches of watches the server takes. They last as long as `stack`."""
-        client = stack.enter_context(contextlib.closing(zk.Client(self.pandod, 60)))
+        client = stack.enter_context(contextlib.closing(zk.Client(self.pandod)))
         client.connect(timeout_ms=600_000)
         for count in range(BATCHES_MAX):
             taken = self.watch_by_grpc(stack) if port == "grpc" else self.watch_by_zookeeper(client)
@@ -67,8 +66,8 @@ class Budget(harness.TestCase):
             with contextlib.ExitStack() as stack:
                 return self.leak("zookeeper", stack) > first * 0.85
 
-        harness.wait_until(is_free_again, 120, "the end of the watches")
+        harness.wait_until(is_free_again, "the end of the watches")
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

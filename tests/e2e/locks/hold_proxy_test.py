@@ -1,7 +1,6 @@
 """The contract of Hold behind nginx and HAProxy, which answer pings in their client's place."""
 
 import time
-import unittest
 
 import harness
 from harness import api, reverse_proxies
@@ -35,7 +34,7 @@ class BehindProxies(harness.TestCase):
             first = call.read()
             self.assertTrue(first or call.finish().code not in GIVE_UP)
             return first and (call, first)
-        return harness.wait_until(answer, 30, "a response")
+        return harness.wait_until(answer, "a response")
 
     def test_a_frozen_client_loses_its_hold_and_its_place(self):
         began = time.monotonic()
@@ -66,4 +65,4 @@ class BehindProxies(harness.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

@@ -1,7 +1,6 @@
 """HoldService, and what the other recipes say about a path that Curator uses."""
 
 import time
-import unittest
 
 import harness
 from harness import api
@@ -19,6 +18,7 @@ class Holds(SharedServerTest):
         self.assertIsNotNone(first, first or call.finish())
         return call, first
 
+    @harness.smoke
     def test_the_second_caller_holds_once_the_first_has_released(self):
         for kind in KINDS:
             first, held = self.hold(f"/turns/{kind}", kind=kind, data=b"one")
@@ -33,9 +33,9 @@ class Holds(SharedServerTest):
 
     def test_a_hold_outlasts_its_timeout_and_keeps_its_last_promise(self):
         began = time.monotonic()
-        first, held = self.hold("/promise", timeout_ms=2000)
+        first, held = self.hold("/promise", timeout_ms=6000)
         second, _ = self.hold("/promise")
-        while held["certain_ms"] < 4500:
+        while held["certain_ms"] < 13_500:
             held = first.read()
         first.call.socket.close()
         second.read_until("held")
@@ -115,7 +115,7 @@ class Failover(harness.TestCase):
                 resume_token=earlier.get("resume_token", b"")))
             first = call.read()
             return first and (call, first)
-        return harness.wait_until(answer, 30, "a response")
+        return harness.wait_until(answer, "a response")
 
     def test_holder_and_waiter_go_on_at_another_server(self):
         ensemble = harness.Ensemble(self.folder)
@@ -134,4 +134,4 @@ class Failover(harness.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

@@ -1,7 +1,6 @@
 """Tests shared locks, semaphores and claims through bare calls to three servers."""
 
 import base64
-import unittest
 
 import harness
 from harness import http2, protobuf, zookeeper_client
@@ -45,6 +44,7 @@ def response(call):
     return decode(data[5:])
 
 
+@harness.smoke
 class LockModes(harness.TestCase):
     def setUp(self):
         super().setUp()
@@ -79,7 +79,7 @@ class LockModes(harness.TestCase):
             fields = self.describe()
             return fields.get(6, [0])[0], fields.get(4, [0])[0]
 
-        harness.wait_until(lambda: counts() == (holders, waiting), 20, f"{holders}, {waiting}")
+        harness.wait_until(lambda: counts() == (holders, waiting), f"{holders}, {waiting}")
 
     def test_readers_and_a_writer(self):
         tokens = [response(self.lock(claim, SHARED))[3][0] for claim in (1, 2)]
@@ -165,4 +165,4 @@ class LockModes(harness.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

@@ -9,15 +9,14 @@ import re
 import shutil
 import signal
 import subprocess
-import time
-import unittest
 
 import harness
 
 REFUSED = 1
 NO_SERVER = 69
 USAGE = 2
-SESSION_S = 3
+SESSION_S = 10
+FOR_EVER = f"--timeout={harness.BEYOND_DEADLINE_S}s"
 
 
 class Holder:
@@ -31,10 +30,10 @@ class Holder:
             env=environment)
         self.lines = harness.Lines(self.process.stdout)
 
-    def token(self, timeout_s=20):
+    def token(self):
         """Waits until it has the lock. Returns the fencing token."""
-        line = self.lines.next(timeout_s)
-        assert line, f"it ended: {self.process.communicate(timeout=20)[1]}"
+        line = self.lines.next()
+        assert line, f"it ended: {self.process.communicate(timeout=harness.DEADLINE_S)[1]}"
         return int(line)
 
     def waits(self):
@@ -43,7 +42,7 @@ class Holder:
     def end(self):
         """Ends the program. Returns the exit status."""
         self.process.stdin.close()
-        return self.process.wait(20)
+        return self.process.wait(harness.DEADLINE_S)
 
     def close(self):
         if self.process.poll() is None:
@@ -67,9 +66,9 @@ class LockTest(harness.TestCase):
         return json.loads(self.ensemble.pando("lock", name, "--show", "-o", "json").stdout)
 
     def await_waiting(self, count, name="/locks/a"):
-        harness.wait_until(lambda: self.show(name)["waiting_count"] == count, 20,
-                           f"{count} wait")
+        harness.wait_until(lambda: self.show(name)["waiting_count"] == count, f"{count} wait")
 
+    @harness.smoke
     def test_lock_is_granted_in_order(self):
         leader, followers = self.ensemble.leader(), self.ensemble.followers()
         one = self.holder(first=leader)
@@ -95,7 +94,7 @@ class LockTest(harness.TestCase):
         two = self.holder()
         self.await_waiting(1)
         one.process.kill()
-        two.token(timeout_s=20)
+        two.token()
 
     def test_waiter_keeps_its_place_after_leader_failure(self):
         leader = self.ensemble.leader()
@@ -119,13 +118,13 @@ class LockTest(harness.TestCase):
         # The holder gets no more responses.
         for server in self.ensemble.servers.values():
             os.kill(server.process.pid, signal.SIGSTOP)
-        stopped_ns = int(one.lines.next(20))
-        self.assertEqual(one.process.wait(20), REFUSED)
+        stopped_ns = int(one.lines.next())
+        self.assertEqual(one.process.wait(harness.DEADLINE_S), REFUSED)
         self.assertIn("the lock or leadership is lost", one.process.stderr.read())
         for server in self.ensemble.servers.values():
             os.kill(server.process.pid, signal.SIGCONT)
         another = self.holder(script="date +%s%N; cat")
-        self.assertLess(stopped_ns, int(another.lines.next(30)))
+        self.assertLess(stopped_ns, int(another.lines.next()))
         another.end()
 
     def test_program_stops_when_its_node_is_deleted(self):
@@ -133,10 +132,10 @@ class LockTest(harness.TestCase):
             one = self.holder(command, f"/{command}", script=(
                 "trap 'echo stopped; exit 0' TERM; echo $PANDO_OWNERSHIP_PATH; "
                 "while :; do sleep 0.05; done"))
-            path = one.lines.next(20).strip()
+            path = one.lines.next().strip()
             self.ensemble.pando("rm", *([path] if command == "lock" else ["-r", "/elect"]))
-            self.assertEqual(one.lines.next(20), "stopped\n")
-            self.assertEqual(one.process.wait(20), REFUSED)
+            self.assertEqual(one.lines.next(), "stopped\n")
+            self.assertEqual(one.process.wait(harness.DEADLINE_S), REFUSED)
             self.assertRegex(one.process.stderr.read(), rf"is lost.*{path}")
 
     def test_shared_lock_and_permits_have_several_holders(self):
@@ -160,31 +159,32 @@ class LockTest(harness.TestCase):
             self.assertEqual(done.returncode, status, done.stderr)
             self.assertIn("permits", done.stderr)
 
+    @harness.timed
     def test_wait_option_limits_the_waiting_time(self):
         self.holder().token()
         for wait in ("0s", "300ms"):
-            began = time.monotonic()
-            refused = self.ensemble.pando("lock", "/locks/a", "--wait", wait, "--", "true",
-                                          check=False)
+            # It does not wait for --timeout, during which calls are retried.
+            with harness.takes_at_most(5):
+                refused = self.ensemble.pando("lock", "/locks/a", "--wait", wait, FOR_EVER, "--",
+                                              "true", check=False)
             self.assertEqual(refused.returncode, REFUSED, refused.stderr)
             self.assertIn("TIMEOUT", refused.stderr)
-            # Much less than --timeout, during which calls are retried.
-            self.assertLess(time.monotonic() - began, 5)
         self.assertEqual(self.show()["waiting_count"], 0)
 
     def test_an_outage_during_the_wait_is_not_called_busy(self):
         self.holder().token()
-        waiter = self.holder("lock", "/locks/a", "--wait", "5s")
+        waiter = self.holder("lock", "/locks/a", "--wait", "15s")
         self.await_waiting(1)
         self.ensemble.close()
-        self.assertEqual(waiter.process.wait(30), NO_SERVER, waiter.process.stderr.read())
+        self.assertEqual(waiter.process.wait(harness.DEADLINE_S), NO_SERVER,
+                         waiter.process.stderr.read())
 
     def test_stopped_waiter_leaves_the_queue(self):
         self.holder().token()
         two = self.holder()
         self.await_waiting(1)
         two.process.send_signal(signal.SIGTERM)
-        self.assertEqual(two.process.wait(20), REFUSED)
+        self.assertEqual(two.process.wait(harness.DEADLINE_S), REFUSED)
         self.await_waiting(0)
 
     def test_exit_status_is_that_of_the_program(self):
@@ -201,6 +201,7 @@ class LockTest(harness.TestCase):
         self.assertIn("INVALID_PATH", bad.stderr)
         self.assertIsNone(self.show("/l")["holder"])
 
+    @harness.smoke
     def test_observer_sees_every_leader(self):
         observer = self.popen([harness.PANDO, "elect", "/e", "--observe"],
                               stdout=subprocess.PIPE, stderr=subprocess.DEVNULL,
@@ -267,14 +268,14 @@ class ProgramTest(harness.TestCase):
         odd = self.folder / "a) S 1\n(b"
         odd.symlink_to(shutil.which("sleep"))
         holder = self.holder(f"""
-            (setsid sh -c 'echo $$; exec sleep 100' &)
-            '{odd}' 100 & echo $!
-            sh -c 'trap "" TERM; echo $$; exec sleep 100' &
-            sh -c 'trap "sleep 0.05 && echo cleaned; exit" TERM; echo $$; sleep 100 & wait'
+            (setsid sh -c 'echo $$; exec sleep 600' &)
+            '{odd}' 600 & echo $!
+            sh -c 'trap "" TERM; echo $$; exec sleep 600' &
+            sh -c 'trap "sleep 0.05 && echo cleaned; exit" TERM; echo $$; sleep 600 & wait'
             echo went on""")
         pids = [self.next_pid(holder.lines) for _ in range(4)]
         self.server.pando("rm", "-r", "/l")
-        self.assertEqual(holder.process.wait(20), REFUSED)
+        self.assertEqual(holder.process.wait(harness.DEADLINE_S), REFUSED)
         self.assertEqual([pid for pid in pids if exists(pid)], [])
         self.assertEqual([holder.lines.next(), holder.lines.next()], ["cleaned\n", ""])
 
@@ -293,23 +294,23 @@ class ProgramTest(harness.TestCase):
             self.assertIsNone(self.place())
 
     def test_orphans_are_reaped_and_a_daemon_outlives_a_normal_end(self):
-        holder = self.holder("(sleep 100 & echo $!); (sleep 100 & echo $!); cat; exit 3")
+        holder = self.holder("(sleep 600 & echo $!); (sleep 600 & echo $!); cat; exit 3")
         orphan, daemon = self.next_pid(holder.lines), self.next_pid(holder.lines)
         os.kill(orphan, signal.SIGKILL)
-        harness.wait_until(lambda: not exists(orphan), 20, "the orphan is reaped")
+        harness.wait_until(lambda: not exists(orphan), "the orphan is reaped")
         self.assertEqual(holder.end(), 3)
-        harness.wait_until(lambda: is_sleeping(daemon), 20, "the daemon goes on")
+        harness.wait_until(lambda: is_sleeping(daemon), "the daemon goes on")
 
     def test_loss_spares_the_children_that_pando_has_inherited(self):
         shell = self.popen(
-            ["sh", "-c", 'sleep 100 & echo $!; exec "$0" lock /l -- sh -c "echo; exec sleep 100"',
+            ["sh", "-c", 'sleep 600 & echo $!; exec "$0" lock /l -- sh -c "echo; exec sleep 600"',
              harness.PANDO],
             stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, env=self.environment)
         lines = harness.Lines(shell.stdout)
         inherited = self.next_pid(lines)
         lines.next()
         self.server.pando("rm", "-r", "/l")
-        self.assertEqual(shell.wait(20), REFUSED)
+        self.assertEqual(shell.wait(harness.DEADLINE_S), REFUSED)
         self.assertTrue(is_sleeping(inherited))
 
     def test_program_reads_the_terminal(self):
@@ -319,7 +320,8 @@ class ProgramTest(harness.TestCase):
         os.write(keyboard, b"typed\n")
         command = [harness.PANDO, "lock", "/l", "--", "head", "-1", "/dev/tty"]
         done = subprocess.run(["setsid", "--ctty", "--wait", *command], stdin=terminal, text=True,
-                              capture_output=True, env=self.environment, timeout=20, check=True)
+                              capture_output=True, env=self.environment, timeout=harness.DEADLINE_S,
+                              check=True)
         self.assertEqual(done.stdout, "typed\n")
 
     def test_nested_command_replaces_the_variables(self):
@@ -334,4 +336,4 @@ class ProgramTest(harness.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

@@ -7,24 +7,25 @@ import os
 import re
 import signal
 import subprocess
-import unittest
 
 import harness
 from harness import pages
 
 REFERENCE = harness.ROOT / "docs" / "cli-reference.md"
 PAGES = sorted(set((harness.ROOT / "docs").glob("*.md")) - {REFERENCE})
+# grpcurl_pages.py runs the commands of these.
+WITH_GRPCURL = [page for page in PAGES if re.search(r"(?m)^grpcurl ", page.read_text())]
 # The beginning of a command.
 COMMAND = re.compile(
     r"^(\$|pandod? |PANDO_|make |helm |kubectl |docker |systemctl |scripts/|build/)", re.MULTILINE)
 
 
-class Docs(harness.TestCase):
+class PageCase(harness.TestCase):
     def environment(self, server):
         """Returns variables that set the server for pando, and its addresses for a new pandod."""
         names = ("CLIENT", "PEER", "HTTP", "ZOOKEEPER")
         return {**server.environment(), "SERVER": server.endpoint,
-                "PATH": f"{harness.BIN}:{harness.ROOT / 'build/tools'}:{os.environ['PATH']}",
+                "PATH": f"{harness.BIN}:{os.environ['PATH']}",
                 **{f"PANDO_LISTEN_{name}": f"127.0.0.1:{port}"
                    for name, port in zip(names, server.ports)}}
 
@@ -37,8 +38,7 @@ class Docs(harness.TestCase):
         self.addCleanup(process.wait)
         self.addCleanup(os.killpg, process.pid, signal.SIGKILL)
         try:
-            harness.wait_until(lambda: re.search(block.note, out.read_text()), harness.START_S,
-                               block.note)
+            harness.wait_until(lambda: re.search(block.note, out.read_text()), block.note)
         except AssertionError as error:
             raise AssertionError(f"{error}\n{block.text}{out.read_text()}") from None
 
@@ -61,33 +61,41 @@ class Docs(harness.TestCase):
                 continue
             before = block.note if block.mark == "before" else ""
             done = subprocess.run(["bash", "-euo", "pipefail", "-c", f"{before}\n{block.text}"],
-                                  text=True, capture_output=True, timeout=60, **shell)
+                                  text=True, capture_output=True, timeout=harness.DEADLINE_S,
+                                  **shell)
             self.assertEqual(done.returncode, 0,
                              f"{page.name}:\n{block.text}{done.stdout}{done.stderr}")
         return len(wanted)
 
+
+class Docs(PageCase):
+    @harness.smoke
     def test_commands_succeed(self):
         count = 0
-        for page in PAGES:
+        for page in sorted(set(PAGES) - set(WITH_GRPCURL)):
             with self.subTest(page.name):
                 count += self.run_page(page)
         self.assertGreater(count, 5)
 
+    @harness.smoke
     def test_command_blocks_are_marked_as_sh(self):
         for page in PAGES:
             for block in pages.blocks(page.read_text()):
                 if block.language != "sh":
                     self.assertIsNone(COMMAND.search(block.text), f"{page.name}:\n{block.text}")
 
+    @harness.smoke
     def test_cli_reference_is_current(self):
         self.maxDiff = None
         made = subprocess.check_output([harness.ROOT / "scripts/cli-reference", "--print"])
         self.assertEqual(REFERENCE.read_text(), made.decode(), "run scripts/cli-reference")
 
+    @harness.smoke
     def test_flags_and_metrics_are_current(self):
         subprocess.run(["scripts/python", "scripts/server-reference", "--check"], cwd=harness.ROOT,
                        check=True)
 
+    @harness.smoke
     def test_errors_are_those_of_the_protos(self):
         proto = (harness.ROOT / "protos/pando/v1/common.proto").read_text()
         page = (harness.ROOT / "docs/errors.md").read_text()
@@ -95,6 +103,7 @@ class Docs(harness.TestCase):
         self.assertEqual(re.findall(r"(?m)^\| `(\w+)` \|[^|]+\| (\w+) \|", page),
                          [(reason, code) for code, reason in reasons])
 
+    @harness.smoke
     def test_every_block_is_parsed(self):
         for page in PAGES:
             text = page.read_text()
@@ -103,4 +112,4 @@ class Docs(harness.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

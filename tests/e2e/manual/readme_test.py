@@ -4,7 +4,6 @@ import os
 import re
 import signal
 import subprocess
-import unittest
 
 import harness
 from harness import pages
@@ -43,7 +42,7 @@ class Readme(harness.TestCase):
         shown = ""
         while not re.search(pattern, shown):
             try:
-                line = lines.next(60)
+                line = lines.next()
             except AssertionError as silence:
                 self.fail(f"{silence}, while waiting for {pattern}:\n{shown}")
             self.assertTrue(line, f"it ended without {pattern}:\n{shown}")
@@ -57,7 +56,7 @@ class Readme(harness.TestCase):
                   for n in (1, 2, 3) if n != cut_off}
         harness.wait_until(lambda: all(
             one.metrics()["pando_raft_leader_id"] in others and one.http("/readyz")[0] == 200
-            for one in others.values()), 20, "a leader among the other servers")
+            for one in others.values()), "a leader among the other servers")
 
     def watch(self, block):
         """Starts a block that does not end by itself. Returns a function that reads its output."""
@@ -73,9 +72,10 @@ class Readme(harness.TestCase):
             server = harness.Server(self.folder, ports=[self.base_port + i for i in range(4)])
             return server.metrics().get("pando_watch_streams", 0)
 
-        harness.wait_until(lambda: streams() == 1, 20, "watching")
+        harness.wait_until(lambda: streams() == 1, "watching")
         return out.read_text
 
+    @harness.smoke
     def test_commands_have_the_described_effects(self):
         self.follow(README, {"kill"})
 
@@ -97,7 +97,7 @@ class Readme(harness.TestCase):
             elif language == "sh":
                 done = subprocess.run(["bash", "-euo", "pipefail", "-c", block],
                                       cwd=harness.ROOT, env=self.environment, text=True,
-                                      capture_output=True, timeout=60)
+                                      capture_output=True, timeout=harness.DEADLINE_S)
                 self.assertEqual(done.returncode, 0, f"{block}\n{done.stdout}{done.stderr}")
             else:
                 for line in block.splitlines():
@@ -114,11 +114,11 @@ class Readme(harness.TestCase):
                         self.wait_for_leader_without(int(command.split()[1]))
         self.assertEqual(set(typed), faults)
         for change in ("CREATED      /still-here", "DELETED      /still-here"):
-            harness.wait_until(lambda: change in watched(), 20, change)
+            harness.wait_until(lambda: change in watched(), change)
             self.assertEqual(watched().count(change), 1)
 
         os.killpg(dev.pid, signal.SIGINT)
-        dev.wait(harness.STOP_S)
+        dev.wait(harness.DEADLINE_S)
 
     def test_make_targets_exist(self):
         for page in ("README.md", "CONTRIBUTING.md"):
@@ -128,6 +128,7 @@ class Readme(harness.TestCase):
                                       capture_output=True, text=True)
                 self.assertEqual(done.returncode, 0, f"{page}: {target}: {done.stderr}")
 
+    @harness.smoke
     def test_links_are_valid(self):
         for page in (*harness.ROOT.glob("*.md"), *harness.ROOT.glob("docs/**/*.md")):
             for link in re.findall(r"\]\(([^)#]+)[^)]*\)", page.read_text()):
@@ -136,4 +137,4 @@ class Readme(harness.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

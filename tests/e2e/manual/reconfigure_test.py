@@ -28,4 +28,4 @@ class Reconfigure(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

@@ -7,7 +7,6 @@ import os
 import struct
 import subprocess
 import tarfile
-import unittest
 
 import harness
 from compat import tree_dump
@@ -24,7 +23,8 @@ DELETED, DATA_CHANGED = 2, 3
 
 def pando(*words, **run):
     return subprocess.run([harness.PANDO, *map(str, words)], capture_output=True, text=True,
-                          env=harness.clean_environment(), timeout=60, check=False, **run)
+                          env=harness.clean_environment(), timeout=harness.DEADLINE_S, check=False,
+                          **run)
 
 
 class Case(harness.TestCase):
@@ -96,6 +96,7 @@ class Snapshot(Case):
                     self.assertFalse(client.zxid <= session < client.zxid + 2**52, hex(session))
                 server.close()
 
+    @harness.smoke
     def test_clients_keep_their_locks_and_watches_in_an_ensemble(self):
         self.unpack("3.9.5")
         self.convert("--keep-sessions")
@@ -127,7 +128,7 @@ class Snapshot(Case):
         self.assertEqual(client.create("/locks/n", flags=zk.SEQUENTIAL), "/locks/n0000000001")
         client.delete("/ttl/child")
         client.delete("/container/child")
-        harness.wait_until(lambda: not {"ttl", "container"} & set(client.children("/")), 30,
+        harness.wait_until(lambda: not {"ttl", "container"} & set(client.children("/")),
                            "the TTL node and the container to be deleted")
 
     def test_older_files_replace_a_torn_snapshot(self):
@@ -251,7 +252,7 @@ class Config(Case):
         for i in ids:
             server = harness.Server(self.folder, ports=ports[i])
             harness.wait_until(lambda server=server: server.http("/readyz")[0] == 200,
-                               harness.START_S, f"server {i}")
+                               f"server {i}")
         self.assertEqual(servers.four_letters(f"127.0.0.1:{ports[0][3]}", "ruok"), "imok")
         self.assert_has_the_tree(self.superuser(ports[3][3]))
         with contextlib.closing(zk.Client(None, port=ports[1][3])) as client:
@@ -288,4 +289,4 @@ class Config(Case):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

@@ -8,7 +8,6 @@ import random
 import signal
 import struct
 import subprocess
-import unittest
 
 import harness
 from compat import counting
@@ -49,7 +48,8 @@ class Copy:
 
     def once(self, *words, status=0, **where):
         done = subprocess.run(self.command("--once", *words, **where), capture_output=True,
-                              text=True, env=harness.clean_environment(), timeout=60)
+                              text=True, env=harness.clean_environment(),
+                              timeout=harness.DEADLINE_S)
         self.assertEqual(done.returncode, status, done.stderr)
         return done
 
@@ -89,10 +89,10 @@ class Copy:
         counting.churn(self.original, "/app", rng, 10)
         self.copy = self.client(self.target)
         wanted = counting.counters(self.original, "/app")
-        harness.wait_until(lambda: counting.counters(self.copy, "/app") == wanted, harness.START_S,
+        harness.wait_until(lambda: counting.counters(self.copy, "/app") == wanted,
                            "the same counters, before the copy is ended")
         process.send_signal(signal.SIGTERM)
-        self.assertEqual(process.wait(harness.START_S), 0, "".join(iter(said.next, "")))
+        self.assertEqual(process.wait(harness.DEADLINE_S), 0, "".join(iter(said.next, "")))
         self.assert_alike()
 
     def test_a_target_that_is_ahead_is_not_verified_until_it_is_replaced(self):
@@ -182,4 +182,4 @@ class Export(Copy, harness.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

@@ -5,11 +5,8 @@ move uses a real ZooKeeper.
 """
 
 import json
-import pathlib
 import signal
 import subprocess
-import time
-import unittest
 
 import harness
 from harness import zookeeper_client as zk
@@ -60,7 +57,7 @@ class Migration(harness.TestCase):
 
     def stop(self, process):
         process.send_signal(signal.SIGINT)
-        self.assertEqual(process.wait(harness.STOP_S), 0, self.said.next())
+        self.assertEqual(process.wait(harness.DEADLINE_S), 0, self.said.next())
         return json.loads(process.stdout.read())
 
     def shown(self, path, *words):
@@ -69,8 +66,9 @@ class Migration(harness.TestCase):
         return json.loads(done.stdout).get("data", "?") if done.returncode == 0 else None
 
     def wait_shown(self, path, data):
-        harness.wait_until(lambda: self.shown(path) == data, harness.START_S, f"{path} is {data}")
+        harness.wait_until(lambda: self.shown(path) == data, f"{path} is {data}")
 
+    @harness.smoke
     def test_import_copies_the_whole_tree(self):
         self.start()
         client = self.client()
@@ -127,6 +125,7 @@ class Migration(harness.TestCase):
         created = self.target.pando("create", "-s", "/queue/n-").stdout.strip()
         self.assertEqual(created, "/queue/n-0000000005")
 
+    @harness.timed
     def test_import_follows_changes_until_stopped(self):
         self.start()
         client = self.client()
@@ -134,15 +133,14 @@ class Migration(harness.TestCase):
         client.create("/app/a", b"1")
         process = self.follow("--verify")
         client.set("/app/a", b"2")
-        began = time.monotonic()
-        self.wait_shown("/app/a", "2")
-        self.assertLess(time.monotonic() - began, LAG_S_MAX)
+        with harness.takes_at_most(LAG_S_MAX):
+            self.wait_shown("/app/a", "2")
         client.create("/app/a/b", b"3")
         client.create("/app/a/b/c", b"4")
         self.wait_shown("/app/a/b/c", "4")
         client.delete("/app/a/b/c")
         client.delete("/app/a/b")
-        harness.wait_until(lambda: self.shown("/app/a/b") is None, harness.START_S, "deleted")
+        harness.wait_until(lambda: self.shown("/app/a/b") is None, "deleted")
         # There are no events for new ACLs. The final check finds it.
         self.source.pando("acl", "set", "/app/a", "world:anyone:r")
         summary = self.stop(process)
@@ -159,7 +157,7 @@ class Migration(harness.TestCase):
         self.source.pando("acl", "set", "/app", "world:anyone:ra")
         harness.wait_until(
             lambda: "cdrwa" not in self.target.pando("acl", "get", "/app", "-o", "raw").stdout,
-            harness.START_S, "the new ACL")
+            "the new ACL")
         self.stop(process)
 
     def test_import_survives_server_failures(self):
@@ -240,18 +238,18 @@ class Migration(harness.TestCase):
         client = self.client()
         self.assertEqual(client.get("/deep/app/a/b")[0], b"2")
         self.target.pando("set", "/deep/app/a", "new")
-        harness.wait_until(lambda: client.get("/deep/app/a")[0] == b"new", harness.START_S, "new")
+        harness.wait_until(lambda: client.get("/deep/app/a")[0] == b"new", "new")
         # Kill either side.
         self.source.kill()
         self.wait_said("lost the connection")
         self.target.pando("create", "/deep/app/more", "3")
         self.source.start()
         client = self.client()
-        harness.wait_until(lambda: "more" in client.children("/deep/app"), harness.START_S, "more")
+        harness.wait_until(lambda: "more" in client.children("/deep/app"), "more")
         self.target.kill()
         self.target.start()
         self.target.pando("rm", "-r", "/deep/app/a")
-        harness.wait_until(lambda: "a" not in client.children("/deep/app"), harness.START_S, "gone")
+        harness.wait_until(lambda: "a" not in client.children("/deep/app"), "gone")
         self.assertEqual(self.stop(process)["nodes"], 3)
         self.wait_said("verified: 3 nodes")
         refused = self.target.pando(*words, "--once", check=False)
@@ -290,4 +288,4 @@ class Migration(harness.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

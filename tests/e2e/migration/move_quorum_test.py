@@ -5,7 +5,6 @@ import shutil
 import struct
 import subprocess
 import tempfile
-import unittest
 import zlib
 
 import harness
@@ -193,7 +192,7 @@ class WayBack(Case):
             machine.stop()
         # A repair that is under way has a new storage id, and the beginning of the old log.
         empty = self.server("--cluster-id=unknown", data_dir=self.folder / "empty").spawn()
-        harness.wait_until((empty.data_dir / "identity").exists, harness.START_S, "an identity")
+        harness.wait_until((empty.data_dir / "identity").exists, "an identity")
         shutil.copy(empty.data_dir / "identity", first.data_dir)
         self.assertIn("has not finished its repair", self.refusal(first, first.zoo_cfg))
         (second.data_dir / "wal" / "doubtful-tail-unbounded").touch()
@@ -262,4 +261,4 @@ class WayBack(Case):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

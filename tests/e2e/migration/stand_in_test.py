@@ -5,7 +5,6 @@ import contextlib
 import os
 import shutil
 import subprocess
-import unittest
 
 import from_zookeeper_test
 import harness
@@ -46,7 +45,7 @@ class Container(harness.Server):
 
     def run(self, script, *words):
         return subprocess.run([SCRIPTS / script, *words], capture_output=True, text=True,
-                              env=self.environment(), timeout=120, check=False)
+                              env=self.environment(), timeout=harness.DEADLINE_S, check=False)
 
     def ls(self, path):
         return self.run("zkCli.sh", "-server", self.address, "ls", path)
@@ -68,7 +67,7 @@ class Container(harness.Server):
             return ("Mode:" in status and "Takeover:" not in status and
                     not (self.zoo_data / "initial-acl-pending").exists())
 
-        harness.wait_until(is_ready, servers.START_S, "serving")
+        harness.wait_until(is_ready, "serving")
         return self
 
 
@@ -80,7 +79,7 @@ class Case(from_zookeeper_test.Case):
 
     def client(self, container, **options):
         client = self.enterContext(contextlib.closing(zk.Client(container, **options)))
-        client.connect(timeout_ms=40_000)
+        client.connect()
         return client
 
     def assert_succeeds(self, done, output=""):
@@ -92,6 +91,7 @@ class Case(from_zookeeper_test.Case):
             self.assertIn(name, done.stderr)
 
 
+@harness.smoke
 class Official(Case):
     def enter(self, variables):
         container = self.container(variables)
@@ -206,7 +206,7 @@ class BitnamiServers(Case):
             one.launch()
             # The chart may start each pod only when the one before it is ready.
             harness.wait_until(lambda one=one: one.run("bitnami/healthcheck.sh").returncode == 0,
-                               servers.START_S, "the probe")
+                               "the probe")
         container = members[0].serve()
         client = self.client(container)
         for path in "/new", "/zookeeper/quota/new":
@@ -236,7 +236,7 @@ class BitnamiServers(Case):
             one.serve()
         first.stop()
         harness.wait_until(lambda: others[0].ls("/").stdout == "[kept, zookeeper]\n",
-                           servers.START_S, "the others to serve alone")
+                           "the others to serve alone")
 
     def test_the_acl_is_set_although_sasl_is_required(self):
         container = self.container(
@@ -282,4 +282,4 @@ class BitnamiServers(Case):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

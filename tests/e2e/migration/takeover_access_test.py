@@ -5,7 +5,6 @@ import shutil
 import socket
 import stat
 import time
-import unittest
 
 import harness
 import takeover_test
@@ -156,4 +155,4 @@ class Ports(Case):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

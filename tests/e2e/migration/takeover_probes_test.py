@@ -12,10 +12,10 @@ import ssl
 import subprocess
 import tempfile
 import threading
-import unittest
 import urllib.error
 import urllib.request
 
+import harness
 import takeover_test
 from harness import servers
 from harness.certs import Certs
@@ -48,7 +48,7 @@ class ElectionPort(socketserver.TCPServer):
 def admin_status(machine):
     try:
         with urllib.request.urlopen(f"http://127.0.0.1:{machine.admin_port}/commands/ruok",
-                                    timeout=20) as answer:
+                                    timeout=harness.DEADLINE_S) as answer:
             return answer.status
     except urllib.error.HTTPError as error:
         return error.code
@@ -230,4 +230,4 @@ class Wildcards(Case):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

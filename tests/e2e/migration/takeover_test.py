@@ -9,7 +9,6 @@ import socket
 import struct
 import subprocess
 import time
-import unittest
 import urllib.request
 
 import from_zookeeper_test
@@ -72,7 +71,7 @@ class Ensembles(Case):
         self.assertEqual(servers.four_letters(first.address, "ruok"), "imok")
         for name in "ruok", "monitor", "configuration", "dump", "watches", "leader", "voting_view":
             url = f"http://127.0.0.1:{first.admin_port}/commands/{name}"
-            with urllib.request.urlopen(url, timeout=20) as answer:
+            with urllib.request.urlopen(url, timeout=harness.DEADLINE_S) as answer:
                 self.assertEqual(json.load(answer)["command"], name)
         with contextlib.closing(zk.Client(first)) as client:
             self.assertIsNone(client.connect())
@@ -80,6 +79,7 @@ class Ensembles(Case):
             self.assertEqual(machine.stop(), 0)
             self.assertFalse(machine.is_fenced() or machine.data_dir.exists())
 
+    @harness.smoke
     def test_a_majority_serves_the_newest_data_and_the_rest_join(self):
         site = self.site(observers=1)
         newest, late, lagging, observer = site.machines
@@ -223,7 +223,8 @@ class Ensembles(Case):
                 # One server has to fetch the data of the other.
                 drop_last_writes(first)
                 first.replace()
-                with socket.create_connection((first.host, first.ports[3]), 20) as plain, \
+                with socket.create_connection((first.host, first.ports[3]),
+                                              harness.DEADLINE_S) as plain, \
                         certs.https("client").wrap_socket(plain, server_hostname=first.host) as tls:
                     tls.sendall(b"ruok")
                     self.assertEqual(tls.recv(4), b"imok")
@@ -235,6 +236,7 @@ class Ensembles(Case):
 
 
 class OneServer(Case, DoctorCase):
+    @harness.smoke
     def test_the_move_is_reversible_until_it_is_final(self):
         (machine,) = self.site(voters=1, version="3.4.14").machines
         self.assert_refuses(machine, "--zookeeper-release")
@@ -333,4 +335,4 @@ class OneServer(Case, DoctorCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

@@ -4,8 +4,8 @@ files in tests/compat/convert.py."""
 import json
 import os
 import shutil
-import unittest
 
+import harness
 from compat import tree_dump
 from from_zookeeper_test import SUPER, Case, pando
 
@@ -43,6 +43,7 @@ class ToZooKeeper(Case):
         (self.data / "myid").write_text("1")
         return self.server(data_dir=self.data / "pando").start()
 
+    @harness.smoke
     def test_there_and_back_twice_keeps_every_node_and_session(self):
         self.unpack("3.9.5")
         self.convert("--keep-sessions")
@@ -111,4 +112,4 @@ class ToZooKeeper(Case):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

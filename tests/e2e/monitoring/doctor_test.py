@@ -20,6 +20,7 @@ SOON = "--timeout=1s"
 
 
 class Ensembles(DoctorCase):
+    @harness.smoke
     def test_from_healthy_to_leaderless(self):
         ensemble = self.ensemble().start()
         ensemble.pando("set", "-p", "/zookeeper/backup", "1h")
@@ -53,7 +54,7 @@ class Ensembles(DoctorCase):
         asked = ensemble.leader()
         few, many = ensemble.followers()
         harness.wait_until(lambda: asked.pando("namespace", "create", "/app", "--max-watches=10",
-                                               check=False).returncode == 0, 20, "a namespace")
+                                               check=False).returncode == 0, "a namespace")
         asked.pando("namespace", "grant", "/app", "ip:127.0.0.1", "write")
         for i in range(9):
             asked.pando("create", f"/app/{i}", "x")
@@ -61,13 +62,13 @@ class Ensembles(DoctorCase):
             self.expect({}, asked, "namespaces")
             client = zookeeper_client.Client(server)
             self.addCleanup(client.close)
-            client.connect(timeout_ms=120_000)
+            client.connect()
             for i in range(count):
                 client.get(f"/app/{i}", watch=True)
         report = self.expect({"namespace-near-limit": [many.id]}, asked, "namespaces")
         self.assertIn("'/app' has 9 of at most 10 watches", report.text("namespace-near-limit"))
         many.kill()
-        report = self.examine(asked, "--only=namespaces", SOON)
+        report = self.examine(asked, "--only=namespaces")
         self.assertEqual((report["status"], report["passed"]), ("incomplete", []))
         self.assertEqual([gap["servers"] for gap in report["unchecked"]], [[many.id]])
 
@@ -312,12 +313,12 @@ class OneServer(DoctorCase):
         report = self.expect({"namespace-near-limit": []}, server, "namespaces")
         self.assertIn("'/app' has 81 of at most 100 bytes", report.text("namespace-near-limit"))
         share = 'pando_namespace_limit_used_ratio{path="/app",limit="bytes"}'
-        harness.wait_until(lambda: round(server.metrics().get(share, 0), 2) == 0.81, 20, share)
+        harness.wait_until(lambda: round(server.metrics().get(share, 0), 2) == 0.81, share)
 
     def client(self, server):
         client = zookeeper_client.Client(server)
         self.addCleanup(client.close)
-        client.session = client.connect(timeout_ms=120_000)[1]
+        client.session = client.connect()[1]
         return client
 
     def test_the_largest_subtrees(self):
@@ -344,7 +345,7 @@ class OneServer(DoctorCase):
         watching.get("/", watch=True)
         self.popen(harness.bench_command(f"127.0.0.1:{server.ports[3]}", "get", "--nodes=1",
                                          "--protocol=zookeeper", "--connections=1", "--rate=50",
-                                         "--duration=60s"), stdout=subprocess.DEVNULL)
+                                         "--duration=10m"), stdout=subprocess.DEVNULL)
         report = self.examine_until(
             lambda report: len(report["sessions"]) == 3 and
             report["sessions"][0]["requests_per_second"] > 0, server, "--only=sessions")
@@ -378,6 +379,7 @@ class Security(DoctorCase):
         self.expect({}, server, "certificates", *certs.client_flags())
 
 
+@harness.smoke
 class Catalogue(unittest.TestCase):
     def test_every_finding_is_documented_and_caused_in_a_test(self):
         def read(*patterns):
@@ -395,4 +397,4 @@ class Catalogue(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

@@ -2,10 +2,9 @@
 
 import re
 import shutil
-import unittest
 
 import harness
-from harness import proxies, servers
+from harness import partitions, servers
 from harness.doctor import DoctorCase
 
 FLAGS = ("--stall-timeout=2s", "--zookeeper-words=mntr")
@@ -33,7 +32,7 @@ class Health(DoctorCase):
             return (status and status["members"].get(server.id, {}).get("health") == health and
                     (server.http("/readyz")[0] == 200) == (health == "healthy"))
 
-        harness.wait_until(shown, 30, f"server {server.id} is {health}")
+        harness.wait_until(shown, f"server {server.id} is {health}")
 
     def wait_for_counts(self, ensemble, voters, learners=0):
         """Waits until the leader counts so many healthy members, in its metrics and in `mntr`."""
@@ -44,7 +43,7 @@ class Health(DoctorCase):
             return [metrics["pando_raft_voters_healthy"], metrics["pando_raft_learners_healthy"],
                     *map(int, re.findall(r"zk_synced_(?:followers|observers)\t(\d+)", mntr))]
 
-        harness.wait_until(lambda: counts() == [voters, learners, voters - 1, learners], 30,
+        harness.wait_until(lambda: counts() == [voters, learners, voters - 1, learners],
                            f"{voters} healthy voters and {learners} healthy learners")
 
     def test_a_follower_whose_disk_hangs_does_not_count_and_nor_does_a_learner(self):
@@ -64,7 +63,7 @@ class Health(DoctorCase):
                                (hung, 'pando_server_health{health="slow-disk"}'),
                                (hung, "pando_wal_wait_seconds")):
             harness.wait_until(lambda server=server, series=series: server.metrics()[series] >= 1,
-                               10, series)
+                               series)
         self.assertEqual(leader.metrics()["pando_raft_voters"], 3)
         report = self.expect({"no-spare-voter": [], "member-unhealthy": [hung.id],
                               "disk-stalled": [hung.id]}, leader, "members,disk-speed",
@@ -81,14 +80,15 @@ class Health(DoctorCase):
 
     def test_a_follower_that_the_leader_cannot_hear_is_not_ready(self):
         ensemble = self.ensemble(*FLAGS)
-        network = proxies.Network(ensemble)
+        network = partitions.Network(ensemble)
         self.addCleanup(network.close)
-        network.unheard = unheard = self.start(ensemble).followers()[0]
+        unheard = self.start(ensemble).followers()[0]
+        network.mute(unheard)
         self.wait_for_verdict(ensemble, unheard, "unreachable")
         self.wait_for_counts(ensemble, voters=2)
         self.expect({"no-spare-voter": [], "member-cut-off": [unheard.id]}, ensemble.leader(),
                     "members", "--timeout=1s")
-        network.unheard = None
+        network.heal()
         self.wait_for_verdict(ensemble, unheard, "healthy")
 
     def test_a_leader_with_a_slow_disk_hands_over(self):
@@ -102,7 +102,7 @@ class Health(DoctorCase):
             writer.pando("create", "-s", "/written-", check=False)
             return writer.metrics()["pando_raft_leader_id"] not in (0, slow.id)
 
-        harness.wait_until(replaced, 30, "another leader")
+        harness.wait_until(replaced, "another leader")
         writer.pando("create", "/goes-on")
 
     def test_a_repair_is_reported_until_it_ends(self):
@@ -133,4 +133,4 @@ class Health(DoctorCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

@@ -3,7 +3,6 @@
 import csv
 import socket
 import subprocess
-import unittest
 
 import harness
 from harness.console import Console
@@ -36,7 +35,7 @@ class Probes(harness.TestCase):
 
         def statuses():
             try:
-                with socket.create_connection(("127.0.0.1", stats), 10) as client:
+                with socket.create_connection(("127.0.0.1", stats), harness.DEADLINE_S) as client:
                     client.sendall(b"show stat\n")
                     with client.makefile() as lines:
                         return [row["check_code"] for row in csv.DictReader(lines)
@@ -45,8 +44,8 @@ class Probes(harness.TestCase):
                 return []
 
         wanted = [status for _, _, status in checks]
-        harness.wait_until(lambda: statuses() == wanted, 30, "the status of each check")
+        harness.wait_until(lambda: statuses() == wanted, "the status of each check")
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

@@ -2,7 +2,6 @@
 
 import json
 import shutil
-import unittest
 
 import harness
 
@@ -18,7 +17,7 @@ class Founding(harness.TestCase):
         return ensemble
 
     def await_reason(self, server, words):
-        harness.wait_until(lambda: words in server.http("/readyz?verbose")[1], 30, repr(words))
+        harness.wait_until(lambda: words in server.http("/readyz?verbose")[1], repr(words))
 
     def spawn_waiting(self, *servers):
         for server in servers:
@@ -33,6 +32,7 @@ class Founding(harness.TestCase):
             server.wait_ready()
         return founded
 
+    @harness.smoke
     def test_the_command_founds_the_named_ensemble_once(self):
         ensemble = self.ensemble("--cluster-id", ID)
         self.assertEqual(self.bootstrap(ensemble), {"cluster_id": ID, "founded": True})
@@ -96,7 +96,7 @@ class Founding(harness.TestCase):
         mount(first)
         harness.wait_until(
             lambda: "with the same --cluster-id" in ensemble.pando("doctor", check=False).stdout,
-            60, "the cause in the findings")
+            "the cause in the findings")
         for server in others:
             mount(server)
         for server in servers:
@@ -157,7 +157,7 @@ class Founding(harness.TestCase):
         first.start()
         for server in others:
             server.spawn()
-        self.assertEqual(first.process.wait(30), WRONG_DATA)
+        self.assertEqual(first.process.wait(harness.DEADLINE_S), WRONG_DATA)
         first.close()
         for server in others:
             server.kill()
@@ -199,4 +199,4 @@ class Founding(harness.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

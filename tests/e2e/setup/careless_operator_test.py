@@ -12,11 +12,9 @@ import random
 import shutil
 import signal
 import time
-import types
-import unittest
 
 import harness
-from harness import careless, proxies
+from harness import careless, partitions
 from harness.doctor import DoctorCase
 
 SEEDS = [int(seed) for seed in os.environ.get("SEEDS", "1").split(",")]
@@ -33,9 +31,10 @@ class Site(careless.Site):
         test.addCleanup(self.ensemble.close)
         super().__init__(test, list(self.ensemble.servers.values()))
         # The proxies that make partitions slow the servers down, so only some runs have them.
-        self.network = types.SimpleNamespace(cut_off=None)
+        self.network = None
+        self.cut_off = None
         if has_partitions:
-            self.network = proxies.Network(self.ensemble)
+            self.network = partitions.Network(self.ensemble)
             test.addCleanup(self.network.close)
         self.founding_flags = {server: list(server.flags) for server in self.servers}
         # The servers of other ensembles, by the server whose peer address each has taken.
@@ -59,7 +58,7 @@ class Site(careless.Site):
             self.await_all()
 
     def pando(self, *words, **run):
-        return self.ensemble.pando(*ROOT, "--timeout=30s", *words, **run)
+        return self.ensemble.pando(*ROOT, "--timeout=60s", *words, **run)
 
     def start(self, server):
         if server.process is None:
@@ -79,7 +78,7 @@ class Site(careless.Site):
 
     def await_all(self):
         for server in self.servers:
-            server.wait_ready(60)
+            server.wait_ready()
 
     def write(self):
         path = f"/written-{time.monotonic_ns()}"
@@ -126,7 +125,16 @@ class Site(careless.Site):
                 signal.SIGSTOP if server in self.suspended else signal.SIGCONT)
 
     def cut_off_or_reconnect(self, server):
-        self.network.cut_off = None if self.network.cut_off else server
+        if self.cut_off:
+            self.reconnect()
+        else:
+            self.network.cut_off(server)
+            self.cut_off = server
+
+    def reconnect(self):
+        if self.cut_off:
+            self.network.heal()
+            self.cut_off = None
 
     def give_address_away(self, server):
         """Starts the server of another ensemble, with the same id, at the server's peer address."""
@@ -145,7 +153,7 @@ class Site(careless.Site):
 
     def shrink_and_grow(self, last):
         """Removes all members but `last`, and lets them join it again with empty directories."""
-        if not self.all_ready() or self.network.cut_off:
+        if not self.all_ready() or self.cut_off:
             return
         others = [server for server in self.servers if server is not last]
         for server in others:
@@ -183,7 +191,7 @@ class Site(careless.Site):
     def restore(self, _):
         self.mistyped.clear()
         self.unmounted.clear()
-        self.network.cut_off = None
+        self.reconnect()
         for server in self.servers:
             self.stop(server)
             server.flags = list(self.founding_flags[server])
@@ -204,8 +212,8 @@ class Site(careless.Site):
 
     def settle(self, seconds):
         # A server needs a moment to notice that it is cut off.
-        if cut_off := self.network.cut_off:
-            harness.wait_until(lambda: not self.is_ready(cut_off), 30, "a failed probe")
+        if self.cut_off:
+            harness.wait_until(lambda: not self.is_ready(self.cut_off), "a failed probe")
         super().settle(seconds)
 
     def check_tree(self, server):
@@ -235,7 +243,7 @@ class Site(careless.Site):
 
     def heal(self):
         """Starts all servers with the right id first."""
-        self.network.cut_off = None
+        self.reconnect()
         for server in self.servers:
             if server in self.suspended or server in self.mistyped:
                 self.mistyped.discard(server)
@@ -279,4 +287,4 @@ class CarelessOperator(DoctorCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

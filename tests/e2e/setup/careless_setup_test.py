@@ -21,7 +21,6 @@ import socket
 import ssl
 import subprocess
 import time
-import unittest
 
 import harness
 from harness import careless
@@ -93,7 +92,7 @@ class Site(careless.Site):
 
     def run(self, *command):
         return subprocess.run(list(map(str, command)), env=harness.clean_environment(), text=True,
-                              capture_output=True, timeout=120, check=False)
+                              capture_output=True, timeout=harness.DEADLINE_S, check=False)
 
     def pando(self, *words, at=None, profile="admin.profile", timeout="30s", check=True):
         endpoints = [f"--endpoints={at.name}:{self.port}"] if at else []
@@ -115,7 +114,7 @@ class Site(careless.Site):
         return done.returncode == 0
 
     def set_up(self, *words, folder=None, refusal=None):
-        return self.attempt(harness.PANDO, *words, "--dir", folder or self.dir, "--timeout=3s",
+        return self.attempt(harness.PANDO, *words, "--dir", folder or self.dir, "--timeout=10s",
                             refusal=refusal)
 
     def init(self, folder, refusal=None):
@@ -130,7 +129,7 @@ class Site(careless.Site):
         if host.process is not None:
             host.process.send_signal(signal.SIGHUP)
         host.start()
-        harness.wait_until(lambda: self.http(host, "/readyz")[0], 60, "its ports")
+        harness.wait_until(lambda: self.http(host, "/readyz")[0], "its ports")
         return True
 
     def found(self):
@@ -144,7 +143,7 @@ class Site(careless.Site):
         self.install_from(self.dir / "hosts" / second.name, first, refusal="is for")
         self.install(first)
         self.install(second)
-        self.test.assertIn(third.name, self.pando("bootstrap", timeout="2s", check=False).stderr)
+        self.test.assertIn(third.name, self.pando("bootstrap", timeout="8s", check=False).stderr)
         self.set_up("add-app", "shop", refusal="")
         self.test.assertNotEqual(
             self.pando("backup", "--to", self.backups, timeout="1s", check=False).returncode, 0)
@@ -156,7 +155,7 @@ class Site(careless.Site):
 
     def accept_new_ensemble(self, *command):
         self.pando(*command)
-        harness.wait_until(self.all_ready, 60, "all servers")
+        harness.wait_until(self.all_ready, "all servers")
         self.cluster = json.loads(self.pando("status", "-o", "json").stdout)["cluster_id"]
         self.acknowledged.clear()
         self.check_service()
@@ -205,7 +204,7 @@ class Site(careless.Site):
 
     def rotate_ca_and_install(self, _):
         self.install_everywhere(None)
-        harness.wait_until(lambda: self.set_up("rotate-ca"), 60, "the next step")
+        harness.wait_until(lambda: self.set_up("rotate-ca"), "the next step")
         self.install_everywhere(None)
 
     def add_server(self, host):
@@ -217,7 +216,7 @@ class Site(careless.Site):
             self.install(spare)
 
     def add_app(self, _):
-        harness.wait_until(lambda: self.set_up("add-app", "shop"), 60, "the application")
+        harness.wait_until(lambda: self.set_up("add-app", "shop"), "the application")
         self.pando("set", "-p", "/till", "open", profile="apps/shop.profile")
 
     def back_up(self, host):
@@ -228,7 +227,7 @@ class Site(careless.Site):
         self.test.assertEqual(done.returncode, 0, done.stderr)
 
     def lose_disk(self, host):
-        harness.wait_until(self.is_whole, 60, "all voters")
+        harness.wait_until(self.is_whole, "all voters")
         host.stop()
         shutil.rmtree(host.data_dir)
         self.install(host)
@@ -256,7 +255,8 @@ class Site(careless.Site):
     def http(self, host, path):
         """Returns the status and the body, or 0 and nothing."""
         with contextlib.closing(http.client.HTTPSConnection(
-                host.name, self.port + 2, timeout=30, context=self.tls(self.dir))) as connection:
+                host.name, self.port + 2, timeout=harness.DEADLINE_S,
+                context=self.tls(self.dir))) as connection:
             try:
                 connection.request("GET", path)
                 response = connection.getresponse()
@@ -281,7 +281,8 @@ class Site(careless.Site):
     def admits_strangers(self, server):
         context = self.tls(self.other)
         context.set_alpn_protocols(["h2"])
-        with (socket.create_connection((server.name, self.port), timeout=30) as plain,
+        with (socket.create_connection((server.name, self.port),
+                                       timeout=harness.DEADLINE_S) as plain,
               contextlib.suppress(ssl.SSLError, ConnectionError),
               context.wrap_socket(plain, server_hostname=server.name) as secure):
             secure.sendall(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n")
@@ -295,7 +296,7 @@ class Site(careless.Site):
 
     def check(self):
         # No slip of this test may cost a server its place, not even until somebody repairs it.
-        harness.wait_until(self.all_ready, 60, "all servers")
+        harness.wait_until(self.all_ready, "all servers")
         super().check()
         self.test.assertLessEqual(self.lost_backups, set(self.backups.iterdir()), "rule 7")
 
@@ -310,7 +311,7 @@ class Site(careless.Site):
         for host in self.servers:
             host.stop()
             host.start()
-            harness.wait_until(self.all_ready, 60, f"server {host.id}")
+            harness.wait_until(self.all_ready, f"server {host.id}")
         super().heal()
 
 
@@ -348,4 +349,4 @@ class CarelessSetup(harness.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

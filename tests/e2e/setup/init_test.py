@@ -9,7 +9,6 @@ import signal
 import ssl
 import subprocess
 import types
-import unittest
 
 import harness
 from harness import certs, zookeeper_client
@@ -31,7 +30,7 @@ class Case(DoctorCase):
     def pando(self, *words, status=0, **variables):
         done = subprocess.run([harness.PANDO, *map(str, words)], cwd=self.folder, text=True,
                               env={**harness.clean_environment(), **variables},
-                              capture_output=True, timeout=120, check=False)
+                              capture_output=True, timeout=harness.DEADLINE_S, check=False)
         if status is not None:
             self.assertEqual(done.returncode, status, f"{words}: {done.stdout}{done.stderr}")
         return done
@@ -105,20 +104,20 @@ class Ensembles(Case):
             self.install(host)
         harness.wait_until(
             lambda: self.admin.pando("member", "check-voters", 5, check=False).returncode == 0,
-            60, "five voters")
+            "five voters")
         self.assertIn(f"127.0.0.5:{self.base}/shop\n", shop.read_text())
 
     def test_doctor_waits_for_the_first_backup_and_reports_one_that_does_not_come(self):
         self.found(HOSTS)
         harness.wait_until(lambda: "no-backup" in self.pando(
             "--profile", self.dir / "admin.profile", "doctor", "--timeout=1s", "--only=backups",
-            "-o", "raw", status=None).stdout, 60, "the finding")
+            "-o", "raw", status=None).stdout, "the finding")
         doctor = self.popen([harness.PANDO, "--profile", self.dir / "admin.profile", "doctor",
                              "--timeout=60s", "--only=backups", "-o", "raw"],
                             stdout=subprocess.PIPE, stderr=subprocess.PIPE)
         self.assertIn("waiting for its first backup", doctor.stderr.readline())
         self.admin.pando("backup", "--to", self.folder / "backups")
-        self.assertEqual((doctor.stdout.read(), doctor.wait(60)), ("", 0))
+        self.assertEqual((doctor.stdout.read(), doctor.wait(harness.DEADLINE_S)), ("", 0))
 
     def test_each_step_of_a_rotation_waits_for_all_servers(self):
         self.found(HOSTS)
@@ -131,10 +130,10 @@ class Ensembles(Case):
                 self.install(host)
             self.client(shop).pando("create", f"/before-{step}")
             harness.wait_until(lambda: f"because {HOSTS[2]} has not shown" in self.pando(
-                "rotate-ca", "--timeout=2s", status=REFUSED).stderr, 60, "the refusal")
+                "rotate-ca", "--timeout=2s", status=REFUSED).stderr, "the refusal")
             self.install(HOSTS[2])
             harness.wait_until(lambda step=step: f"Step {step}" in self.pando(
-                "rotate-ca", "--timeout=2s", status=None).stdout, 60, f"step {step}")
+                "rotate-ca", "--timeout=2s", status=None).stdout, f"step {step}")
         for host in HOSTS:
             self.install(host)
         self.client(shop).pando("create", "/after")
@@ -142,6 +141,7 @@ class Ensembles(Case):
         self.assertNotEqual(self.client(first).pando("ls", "/", check=False).returncode, 0)
         self.assert_no_finding()
 
+    @harness.smoke
     def test_a_ca_of_the_operator_signs_and_its_other_clients_have_no_rights(self):
         own = certs.Certs(self.folder / "own")
         own.sign("team", 30, constraints="basicConstraints=critical,CA:TRUE\n")
@@ -247,4 +247,4 @@ class Profiles(Case):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

@@ -4,7 +4,6 @@ and what it says if it is open to strangers."""
 import pathlib
 import socket
 import subprocess
-import unittest
 
 import harness
 from harness import zookeeper_client
@@ -23,7 +22,7 @@ class ServiceManager(harness.TestCase):
         self.environment = {**harness.clean_environment(), "NOTIFY_SOCKET": f"@{self.folder}"}
 
     def receive_until(self, *words):
-        self.socket.settimeout(harness.START_S)
+        self.socket.settimeout(harness.DEADLINE_S)
         said = ""
         while not all(word in said for word in words):
             said += self.socket.recv(4096).decode() + "\n"
@@ -148,4 +147,4 @@ class Ports(harness.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

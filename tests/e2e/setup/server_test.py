@@ -6,7 +6,6 @@ import re
 import shutil
 import signal
 import subprocess
-import unittest
 
 import harness
 
@@ -118,6 +117,7 @@ class Refusals(harness.TestCase):
         self.assertIn(str(self.folder / "file"), text)
 
 
+@harness.smoke
 class Signals(harness.TestCase):
     def test_sigterm_and_sigint_stop_cleanly(self):
         server = self.server()
@@ -142,9 +142,9 @@ class Signals(harness.TestCase):
     def test_clean_stop_with_an_open_watch(self):
         server = self.server().start()
         watch = harness.Watcher(server, "/", out=self.folder / "events")
-        harness.wait_until(lambda: server.metrics().get("pando_watch_streams") == 1, 10, "watching")
+        harness.wait_until(lambda: server.metrics().get("pando_watch_streams") == 1, "watching")
         server.pando("create", "/a")
-        harness.wait_until(lambda: list(watch.events()), 10, "the event")
+        harness.wait_until(lambda: list(watch.events()), "the event")
         self.assertEqual(server.stop(), 0, server.log())
         watch.stop()
         server.start()
@@ -167,12 +167,13 @@ class Crashes(harness.TestCase):
         server = self.server()
         for _ in range(5):
             server.spawn()
-            harness.wait_until(lambda: server.data_dir.exists(), 10, "the data dir")
+            harness.wait_until(lambda: server.data_dir.exists(), "the data dir")
             server.kill()
         server.start()
         server.pando("create", "/a")
 
 
+@harness.smoke
 class Observability(harness.TestCase):
     def test_metrics_match_their_documentation(self):
         server = self.server().start()
@@ -226,7 +227,7 @@ class Observability(harness.TestCase):
             after['pando_api_requests_total{method="TreeService/Get",reason="NO_NODE"}'], 1)
         self.assertEqual(after['pando_api_request_seconds_count{method="TreeService/Create"}'], 1)
         self.assertGreater(after["process_resident_memory_bytes"], 1 << 20)
-        harness.wait_until(lambda: server.metrics()["pando_store_lag_revisions"] == 0, 10, "stored")
+        harness.wait_until(lambda: server.metrics()["pando_store_lag_revisions"] == 0, "stored")
 
     def test_health_endpoints(self):
         server = self.server().start()
@@ -252,4 +253,4 @@ class Observability(harness.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

@@ -3,7 +3,6 @@
 import json
 import re
 import shutil
-import unittest
 
 import harness
 
@@ -17,7 +16,7 @@ class Slips(harness.TestCase):
         self.addCleanup(self.ensemble.close)
 
     def await_log(self, server, words):
-        harness.wait_until(lambda: words in server.log(), 30, f"{words!r} in the log")
+        harness.wait_until(lambda: words in server.log(), f"{words!r} in the log")
 
     def test_a_mistyped_list_is_shown_and_stops_nobody(self):
         one, two, three = self.ensemble.servers.values()
@@ -66,7 +65,7 @@ class Slips(harness.TestCase):
                 return all(path.exists() and path.read_bytes() != old
                            for path, old in zip(saved, before, strict=True))
 
-            harness.wait_until(saved_anew, 30, "the positions of the peers are saved")
+            harness.wait_until(saved_anew, "the positions of the peers are saved")
         for server in (follower, leader, other):
             server.stop()
         leader.spawn()
@@ -116,4 +115,4 @@ class Slips(harness.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

@@ -5,7 +5,6 @@ import os
 import re
 import shutil
 import subprocess
-import unittest
 
 import harness
 from harness import volumes
@@ -17,7 +16,8 @@ class DamageTest(harness.TestCase):
     def offline(self, server, flag="--check"):
         """Runs `pandod --check` or `--recover`. Returns its exit status and output."""
         done = subprocess.run([harness.PANDOD, flag, str(server.data_dir)], capture_output=True,
-                              text=True, timeout=60, env=harness.clean_environment())
+                              text=True, timeout=harness.DEADLINE_S,
+                              env=harness.clean_environment())
         return done.returncode, done.stdout + done.stderr
 
     def filled(self, *flags):
@@ -98,7 +98,8 @@ class Check(DamageTest):
     def test_other_folders_are_refused_and_unchanged(self):
         for flag in ("--check", "--recover"):
             done = subprocess.run([harness.PANDOD, flag, str(self.folder)], capture_output=True,
-                                  text=True, timeout=60, env=harness.clean_environment())
+                                  text=True, timeout=harness.DEADLINE_S,
+                                  env=harness.clean_environment())
             self.assertEqual(done.returncode, 1)
             self.assertIn(str(self.folder), done.stdout + done.stderr)
             self.assertEqual(list(self.folder.iterdir()), [])
@@ -118,6 +119,7 @@ class Wal(DamageTest):
         return [at for at in range(0, len(data), self.BLOCK)
                 if data[at:at + 16] == self.MAGIC + series]
 
+    @harness.smoke
     def test_corrupt_batch_is_located(self):
         server = self.filled("--store-interval=1m")  # so that the batch is needed
         for name in ("/late", "/later", "/latest"):
@@ -206,7 +208,7 @@ class Store(DamageTest):
         """Returns a stopped server with snapshots, and with its tree in LevelDB's tables."""
         server = self.filled("--snapshot-interval=1s", "--store-interval=5ms")
         server.pando("create", "/late", "written after the import")
-        harness.wait_until(lambda: server.metrics()["pando_store_snapshots_total"] > 0, 30,
+        harness.wait_until(lambda: server.metrics()["pando_store_snapshots_total"] > 0,
                            "a snapshot")
         server.pando("create", "/later", "perhaps after the snapshot")
         server.stop()
@@ -241,10 +243,9 @@ class Store(DamageTest):
         server.start()
         table = self.largest(server, "state-*/tree/*.ldb")
         self.flip(table, table.stat().st_size // 2)
-        done = server.pando("export", "/files", self.folder / "part", "--timeout", "1s",
-                            check=False)
+        done = server.pando("export", "/files", self.folder / "part", check=False)
         self.assertNotEqual(done.returncode, 0)
-        self.assertEqual(server.process.wait(20), 70)
+        self.assertEqual(server.process.wait(harness.DEADLINE_S), 70)
         self.assertIn(table.name, server.log())
         server.close()
         self.assert_recovers(server)
@@ -281,7 +282,7 @@ class Store(DamageTest):
             taken = server.metrics()["pando_store_snapshots_total"]
             server.pando("create", f"/turn{i}")
             harness.wait_until(
-                lambda: server.metrics()["pando_store_snapshots_total"] > taken, 30, "a snapshot")
+                lambda: server.metrics()["pando_store_snapshots_total"] > taken, "a snapshot")
         server.before = self.export(server, "before-again")
         server.stop()
         snapshots = sorted((server.data_dir / "snapshots").iterdir())
@@ -300,7 +301,8 @@ class Store(DamageTest):
         self.assert_check_names(server, segment.name)
         server.start()
         self.assert_same(server.before, self.export(server, "after"))
-        done = subprocess.run([harness.PANDO, "watch", "-r", "--from", "2", "/"], timeout=20,
+        done = subprocess.run([harness.PANDO, "watch", "-r", "--from", "2", "/"],
+                              timeout=harness.DEADLINE_S,
                               capture_output=True, text=True, env=server.environment())
         self.assertEqual(done.returncode, 1, done.stdout)
         self.assertIn("COMPACTED", done.stderr)
@@ -365,15 +367,14 @@ class Full(DamageTest):
         return server.pando("create", "--timeout", timeout, path, data, check=False)
 
     def assert_refused(self, server, path):
-        done = self.write(server, path)
+        done = server.pando_gives_up("NO_SPACE", "create", path, "x")
         self.assertEqual(done.returncode, 1, done.stdout + done.stderr)
-        self.assertIn("NO_SPACE", done.stderr)
 
     def test_only_reads_are_served_below_the_reserve(self):
         server = self.small("--disk-reserve=16MiB").start()
         server.pando("create", "/before", "x")
         volumes.fill(self.disk, leave=8 * MIB)
-        harness.wait_until(lambda: server.metrics()["pando_disk_no_space"] == 1, 20, "noticed")
+        harness.wait_until(lambda: server.metrics()["pando_disk_no_space"] == 1, "noticed")
         self.assert_refused(server, "/refused")
         self.assertEqual(server.pando("get", "/before").stdout, "x")
         self.assertEqual(server.pando("ls", "/").stdout, "before\n")
@@ -382,7 +383,7 @@ class Full(DamageTest):
         waiting = self.popen([harness.PANDO, "create", "--timeout", "30s", "/after"],
                              stdout=subprocess.DEVNULL, env=server.environment())
         self.make_room()
-        self.assertEqual(waiting.wait(30), 0, server.log())
+        self.assertEqual(waiting.wait(harness.DEADLINE_S), 0, server.log())
         self.assertEqual(server.metrics()["pando_disk_no_space"], 0)
         server.kill()
         server.start()
@@ -396,8 +397,7 @@ class Full(DamageTest):
         value = self.folder / "value"
         value.write_bytes(os.urandom(300_000))
         for i in range(60):
-            done = server.pando("create", "--timeout", "1s", f"/n{i:02}", "--file", value,
-                                check=False)
+            done = server.pando("create", f"/n{i:02}", "--file", value, check=False)
             if done.returncode != 0:
                 break
             acknowledged.append(f"n{i:02}")
@@ -405,7 +405,7 @@ class Full(DamageTest):
         self.assertEqual(server.pando("get", "/before").stdout, "x")
         self.assertEqual(server.http("/healthz")[0], 200)
         self.make_room()
-        harness.wait_until(lambda: self.write(server, "/after").returncode == 0, 30, "healed")
+        harness.wait_until(lambda: self.write(server, "/after").returncode == 0, "healed")
         names = server.pando("ls", "/").stdout.split()
         self.assertLessEqual({"after", "before", *acknowledged}, set(names))
         server.kill()
@@ -445,14 +445,14 @@ class Full(DamageTest):
         server.pando("create", "/unstored", "x" * 50_000)
         for _ in ("running", "restarted"):
             volumes.fill(self.disk)
-            saved = server.pando("snapshot", "save", self.folder / "backup", "--timeout", "20s")
+            saved = server.pando("snapshot", "save", self.folder / "backup")
             self.assertIn("saved 15 nodes", saved.stdout)
             self.assertIn("disk full, the store", server.log())
             server.kill()
             volumes.fill(self.disk)
             server.start()
         self.make_room()
-        server.pando("create", "--timeout", "30s", "/after")
+        server.pando("create", "/after")
         server.stop()
         self.assert_whole(server)
 
@@ -471,9 +471,9 @@ class Full(DamageTest):
             volumes.fill(self.disk, leave=14 * MIB)
             return server.metrics()["pando_disk_no_space"] == 1
 
-        harness.wait_until(is_full, 20, "noticed")
+        harness.wait_until(is_full, "noticed")
         server.pando("rm", "-r", "--no-undo", "/files")
-        server.pando("create", "--timeout", "20s", "/after")
+        server.pando("create", "/after")
 
     def test_server_killed_on_a_full_disk_recovers(self):
         server = self.small("--disk-reserve=0").start()
@@ -498,4 +498,4 @@ class Full(DamageTest):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

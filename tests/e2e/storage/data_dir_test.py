@@ -5,7 +5,6 @@ import os
 import resource
 import shutil
 import subprocess
-import unittest
 
 import harness
 from harness import zookeeper_client
@@ -14,8 +13,8 @@ FRESH = [".snapshot", "joins", "lost+found"]
 
 
 def run(*words):
-    done = subprocess.run([*map(str, words)], capture_output=True, text=True, timeout=60,
-                          env=harness.clean_environment())
+    done = subprocess.run([*map(str, words)], capture_output=True, text=True,
+                          timeout=harness.DEADLINE_S, env=harness.clean_environment())
     return done.returncode, done.stdout + done.stderr
 
 
@@ -29,7 +28,7 @@ class DataDirTest(harness.TestCase):
     def client(self, server):
         client = zookeeper_client.Client(server)
         self.addCleanup(client.close)
-        client.connect(timeout_ms=40_000)
+        client.connect()
         return client
 
 
@@ -141,7 +140,7 @@ class NoDescriptors(DataDirTest):
         resource.prlimit(server.process.pid, resource.RLIMIT_NOFILE, (3, limit[1]))
         asked = [client.ask_create(f"/n{i}", bytes(20_000)) for i in range(8)]
         harness.wait_until(lambda: "ulimit -n" in server.log() or server.process.poll() is not None,
-                           20, "the warning")
+                           "the warning")
         self.assertIsNone(server.process.poll(), server.log())
         resource.prlimit(server.process.pid, resource.RLIMIT_NOFILE, limit)
         for xid in asked:
@@ -151,4 +150,4 @@ class NoDescriptors(DataDirTest):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

@@ -3,7 +3,6 @@
 import contextlib
 import ctypes
 import struct
-import unittest
 
 import harness
 
@@ -69,4 +68,4 @@ class NewerData(harness.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

@@ -14,7 +14,6 @@ import shutil
 import signal
 import stat
 import subprocess
-import unittest
 
 import harness
 
@@ -29,7 +28,7 @@ HAPPENS_AT_LEAST = 20
 COUNTED = ("pando_store_snapshots_total", "pando_wal_deleted_segments_total",
            "pando_changes_deleted_segments_total")
 
-STEP_S = 60
+STEP_S = harness.DEADLINE_S
 # In nodes. The input may be larger than the change log, so a slow watch would be COMPACTED.
 WATCH_LAG_MAX = 500
 
@@ -77,7 +76,7 @@ class RealInput(harness.TestCase):
     def end_of(self, process):
         """Waits for the end of an import. Returns its summary."""
         self.addCleanup(process.kill)
-        out, err = process.communicate(timeout=STEP_S)
+        out, err = process.communicate(timeout=harness.DEADLINE_S)
         self.assertEqual(process.returncode, 0, f"{err}\n{self.pandod.log()}")
         return json.loads(out)
 
@@ -142,7 +141,7 @@ class RealInput(harness.TestCase):
         watch = harness.Watcher(self.pandod, "/", "--timeout", f"{STEP_S}s",
                                 out=self.folder / "events")
         self.addCleanup(lambda: watch.stop())
-        harness.wait_until(lambda: self.pandod.metrics().get("pando_watch_streams") == 1, 10,
+        harness.wait_until(lambda: self.pandod.metrics().get("pando_watch_streams") == 1,
                            "watching")
 
         events, seen = self.enterContext(open(watch.out, "rb")), 0
@@ -158,7 +157,7 @@ class RealInput(harness.TestCase):
             if not has_seen(nodes):
                 process.send_signal(signal.SIGSTOP)
                 try:
-                    harness.wait_until(lambda: has_seen(nodes), STEP_S, "the watch to catch up")
+                    harness.wait_until(lambda: has_seen(nodes), "the watch to catch up")
                 finally:
                     process.send_signal(signal.SIGCONT)
             return nodes
@@ -170,12 +169,12 @@ class RealInput(harness.TestCase):
             before = self.pandod.metrics()["pando_tree_nodes"]
             process, reports[root] = self.importing(root)
             if root == self.roots[-1]:
-                harness.wait_until(lambda: paced(process) > before + total / 3, STEP_S,
+                harness.wait_until(lambda: paced(process) > before + total / 3,
                                    "a third of the import")
                 self.kill()
                 self.assertIsNone(process.poll(), "killed after the end of the import")
                 self.pandod.start()
-            harness.wait_until(lambda: paced(process) and process.poll() is not None, STEP_S,
+            harness.wait_until(lambda: paced(process) and process.poll() is not None,
                                "the end of the import")
             said[root] = self.end_of(process)
         skipped = {root: reported(report) for root, report in reports.items()}
@@ -191,12 +190,12 @@ class RealInput(harness.TestCase):
             self.end_of(self.importing(self.roots[0])[0])
             return False
 
-        harness.wait_until(often_enough, 120, f"{HAPPENS_AT_LEAST} of each of {COUNTED}")
+        harness.wait_until(often_enough, f"{HAPPENS_AT_LEAST} of each of {COUNTED}")
         nodes = self.nodes()
         above = {self.folder, *self.folder.parents} - {pathlib.Path("/")}
         self.assertEqual(sum(done["files"] + done["folders"] for done in said.values()) +
                          len(above), len(nodes))
-        watch.wait_for(max(stat["modify_revision"] for stat in nodes.values()), STEP_S)
+        watch.wait_for(max(stat["modify_revision"] for stat in nodes.values()))
 
         # Kill the server again. A new watch continues where the last one ended.
         self.kill()
@@ -205,10 +204,10 @@ class RealInput(harness.TestCase):
         watch = harness.Watcher(self.pandod, "/", "--from", watch.last_revision() + 1,
                                 out=watch.out)
         exported = self.folder / "exported"
-        self.pandod.pando("export", "/", exported, timeout_s=STEP_S)
+        self.pandod.pando("export", "/", exported)
         self.pandod.pando("create", "/last")
         nodes = self.nodes()
-        watch.wait_for(nodes["/last"]["create_revision"], STEP_S)
+        watch.wait_for(nodes["/last"]["create_revision"])
         watch.stop()
 
         diff = subprocess.run(["diff", "-r", "--no-dereference", self.expected(skipped), exported],
@@ -219,10 +218,10 @@ class RealInput(harness.TestCase):
         self.assertEqual(status, 200)
         self.pandod.stop()
         check = subprocess.run([harness.PANDOD, "--check", self.pandod.data_dir],
-                               capture_output=True, text=True, timeout=STEP_S)
+                               capture_output=True, text=True, timeout=harness.DEADLINE_S)
         self.assertEqual(check.returncode, 0, check.stdout + check.stderr)
         print({name: self.counted[name] for name in COUNTED}, len(nodes), "nodes")
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

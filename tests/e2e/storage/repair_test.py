@@ -7,7 +7,6 @@ import os
 import pathlib
 import shutil
 import subprocess
-import unittest
 
 import harness
 from harness import doctor, zookeeper_client
@@ -68,8 +67,8 @@ FILES = {
 
 
 def offline(flag, data_dir):
-    return subprocess.run([harness.PANDOD, flag, str(data_dir)], capture_output=True, timeout=60,
-                          env=harness.clean_environment())
+    return subprocess.run([harness.PANDOD, flag, str(data_dir)], capture_output=True,
+                          timeout=harness.DEADLINE_S, env=harness.clean_environment())
 
 
 def storage_id(server):
@@ -107,7 +106,7 @@ class RepairTest(harness.TestCase):
             return condition()
 
         try:
-            harness.wait_until(met, 30, what)
+            harness.wait_until(met, what)
         except AssertionError as error:
             raise AssertionError(f"{error}\n{server.log()}") from None
 
@@ -165,7 +164,7 @@ class RepairTest(harness.TestCase):
             server.start()
             return False
 
-        harness.wait_until(intact, 30, "a data directory without damage")
+        harness.wait_until(intact, "a data directory without damage")
 
 
 class OwnFiles(RepairTest):
@@ -371,12 +370,13 @@ class FromPeers(RepairTest):
         for server in (first, second, third):
             self.assert_repaired(server)
 
+    @harness.smoke
     def test_directory_is_deleted_while_running(self):
         server = self.ensemble()[0]
         self.write(server, 3)
         before = storage_id(server)
         gone = server.data_dir.rename(self.folder / "gone")
-        harness.wait_until(lambda: shutil.rmtree(gone, ignore_errors=True) or not gone.exists(), 30,
+        harness.wait_until(lambda: shutil.rmtree(gone, ignore_errors=True) or not gone.exists(),
                            "the directory deleted")
         self.wait(server, lambda: whole_log(server).count("data dir opened") == 2, "a restart")
         self.assert_repaired(server)
@@ -593,6 +593,7 @@ class LeftAlone(RepairTest):
         self.assertIn(says, text)
         self.assertFalse((server.data_dir / "damaged").exists())
 
+    @harness.smoke
     def test_only_voter_rebuilds_its_tree_but_sets_no_data_aside(self):
         server = self.server(*FLAGS).start()
         self.write(server, 3)
@@ -644,7 +645,7 @@ class LeftAlone(RepairTest):
         for count in range(1, 7):
             self.wait(server, lambda n=count: whole_log(server).count(" serving ") == n, "serving")
             delete(FILES["LevelDB's CURRENT"](server))
-        self.assertEqual(server.process.wait(30), 70)
+        self.assertEqual(server.process.wait(harness.DEADLINE_S), 70)
         self.assertIn("replace the disk", server.log())
 
     def test_scrub_finds_nothing_in_files_that_change(self):
@@ -665,4 +666,4 @@ class LeftAlone(RepairTest):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

@@ -2,7 +2,6 @@
 
 import json
 import os
-import unittest
 
 import harness
 from harness import volumes, zookeeper_client
@@ -43,7 +42,7 @@ class SmallVolume(harness.TestCase):
 
         try:
             for _ in range(mib * MIB // VALUE_BYTES):
-                harness.wait_until(written, 60, "a write")
+                harness.wait_until(written, "a write")
         except AssertionError as error:
             raise AssertionError(f"{error}\n{self.pandod.log()}") from None
 
@@ -66,19 +65,19 @@ class SmallVolume(harness.TestCase):
         self.mount(512)
         self.start()
         harness.wait_until(lambda: self.pandod.metrics()["pando_disk_warning_bytes"] ==
-                           (512 - 64) * MIB // 10, 60, "the threshold")
+                           (512 - 64) * MIB // 10, "the threshold")
         self.assertEqual(findings(), [])
         volumes.fill(self.volume, leave=(64 + 32) * MIB)
-        harness.wait_until(lambda: findings() == ["disk-nearly-full"], 60, "a finding")
+        harness.wait_until(lambda: findings() == ["disk-nearly-full"], "a finding")
 
     def test_idle_server_makes_room_when_another_program_takes_the_free_space(self):
         self.mount(512)
         self.start()
         self.rewrite(80)
-        harness.wait_until(lambda: self.pandod.metrics()["pando_store_lag_revisions"] == 0, 60,
+        harness.wait_until(lambda: self.pandod.metrics()["pando_store_lag_revisions"] == 0,
                            "an idle server")
         volumes.fill(self.volume, leave=16 * MIB)
-        harness.wait_until(lambda: volumes.free_bytes(self.volume) > 128 * MIB, 60, "room")
+        harness.wait_until(lambda: volumes.free_bytes(self.volume) > 128 * MIB, "room")
         self.rewrite(300)
 
     def test_starts_on_a_volume_that_its_log_has_filled(self):
@@ -107,4 +106,4 @@ class SmallVolume(harness.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

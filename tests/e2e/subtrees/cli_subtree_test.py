@@ -4,7 +4,6 @@ import collections
 import json
 import signal
 import subprocess
-import unittest
 
 import harness
 
@@ -99,7 +98,7 @@ class Subtrees(harness.TestCase):
         process.send_signal(signal.SIGSTOP)
         meanwhile()
         process.send_signal(signal.SIGCONT)
-        self.assertEqual(process.wait(60), 0, process.stderr.read())
+        self.assertEqual(process.wait(harness.DEADLINE_S), 0, process.stderr.read())
 
     def test_concurrent_changes_and_a_restart(self):
         def change(gone):
@@ -117,4 +116,4 @@ class Subtrees(harness.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

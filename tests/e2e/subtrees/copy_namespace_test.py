@@ -2,7 +2,6 @@
 
 import base64
 import hashlib
-import unittest
 
 import harness
 from harness.subtree_case import ANN, BOB, REFUSED, SubtreeCase
@@ -27,7 +26,7 @@ class CopiesOfNamespaces(SubtreeCase):
     def make_namespace(self, path, *members):
         # The leader raises the ensemble's version soon after its start.
         harness.wait_until(lambda: self.pandod.pando("namespace", "create", path, "--max-nodes=50",
-                                                     *ROOT, check=False).returncode == 0, 20, path)
+                                                     *ROOT, check=False).returncode == 0, path)
         for member in members:
             self.out("namespace", "grant", path, f"digest:{digest(member)}", "write", *ROOT)
 
@@ -151,4 +150,4 @@ class CopiesOfNamespaces(SubtreeCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

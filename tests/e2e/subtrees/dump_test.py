@@ -7,7 +7,6 @@ import pty
 import select
 import signal
 import subprocess
-import unittest
 
 import harness
 from harness import certs, zookeeper_client
@@ -64,6 +63,7 @@ class Dumps(SubtreeCase):
     def test_a_small_tree_comes_back(self):
         self.round_trip([])
 
+    @harness.smoke
     def test_a_large_tree_comes_back(self):
         self.round_trip(MANY)
 
@@ -230,7 +230,7 @@ class Dumps(SubtreeCase):
         def load(top):
             process = self.popen([harness.PANDO, "load", file, top, "-o", "json", "--timeout=60s"],
                                  stdout=subprocess.PIPE, env=server.environment())
-            harness.wait_until(lambda: server.pando("get", top, check=False).returncode == 0, 60,
+            harness.wait_until(lambda: server.pando("get", top, check=False).returncode == 0,
                                "the first node")
             process.send_signal(signal.SIGSTOP)
             return process
@@ -239,7 +239,8 @@ class Dumps(SubtreeCase):
         server.kill()
         server.start()
         restarted.send_signal(signal.SIGCONT)
-        self.assertEqual(json.loads(restarted.communicate(timeout=120)[0]), counts(len(paths)))
+        self.assertEqual(json.loads(restarted.communicate(timeout=harness.DEADLINE_S)[0]),
+                         counts(len(paths)))
         load("/interrupted").kill()
         server.pando("load", file, "/interrupted")
         for top in ("/restarted", "/interrupted"):
@@ -259,7 +260,7 @@ class Dumps(SubtreeCase):
                   flush=True)
             return select.select([terminal], [], [], 0)[0]
 
-        harness.wait_until(feed, 30, "progress")
+        harness.wait_until(feed, "progress")
         self.assertRegex(os.read(terminal, 1000), rb"\d+  \d+ B  \d+/s")
 
     def test_a_large_tree_needs_a_temporary_folder_and_leaves_nothing_in_it(self):
@@ -273,4 +274,4 @@ class Dumps(SubtreeCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

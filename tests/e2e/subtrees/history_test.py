@@ -5,7 +5,6 @@ import pathlib
 import subprocess
 import tempfile
 import time
-import unittest
 
 import harness
 from harness import api
@@ -18,8 +17,8 @@ USAGE = 2
 def digest(user):
     name, password = user.split(":")
     return subprocess.run([harness.PANDO, "acl", "digest", name], input=password, text=True,
-                          capture_output=True, env=harness.clean_environment(), timeout=20,
-                          check=True).stdout.strip()
+                          capture_output=True, env=harness.clean_environment(),
+                          timeout=harness.DEADLINE_S, check=True).stdout.strip()
 
 
 class OneServer(harness.TestCase):
@@ -48,7 +47,7 @@ class OneServer(harness.TestCase):
         root = self.caller(ROOT)
         # The leader raises the ensemble's version soon after its start.
         harness.wait_until(
-            lambda: root.call("NamespaceService/CreateNamespace", path=path).reason == "OK", 20,
+            lambda: root.call("NamespaceService/CreateNamespace", path=path).reason == "OK",
             "a namespace")
         root.ask("NamespaceService/Grant", path=path,
                  member={"identity": {"scheme": "digest", "id": digest(member)},
@@ -95,11 +94,12 @@ class History(OneServer):
     def test_since_leaves_out_earlier_changes(self):
         self.write("Create", "/since")
         made_ms = self.history("/since")[0]["time_ms"]
-        harness.wait_until(lambda: time.time() * 1000 > made_ms + 50, 20, "the clock")
+        harness.wait_until(lambda: time.time() * 1000 > made_ms + 50, "the clock")
         done = self.pando("history", "/since", "--since", "10ms")
         self.assertEqual(done.stdout, "")
         self.assertIn("no changes of /since in that time", done.stderr)
 
+    @harness.smoke
     def test_get_returns_the_node_as_it_was(self):
         created = self.write("Create", "/past", b"one")
         changed = self.write("Set", "/past", b"two")
@@ -171,7 +171,7 @@ class Shares(OneServer):
         watch = harness.Watcher(self.pandod, "/bob", f"--auth=digest:{BOB}", "--from", first,
                                 out=self.folder / "events")
         self.addCleanup(watch.stop)
-        watch.wait_for(last, 20)
+        watch.wait_for(last)
         watch.stop()
         self.assertEqual([event["data"] for event in watch.events()], ["before", "after"])
         watch.out.unlink()
@@ -193,7 +193,7 @@ class Shares(OneServer):
         for _ in range(24):
             self.write("Set", "/ann", b"v" * 1_000_000)
         last = self.write("Set", "/bob/x", b"after", by=bob)
-        harness.wait_until(lambda: self.pandod.metrics()["pando_store_lag_revisions"] == 0, 20,
+        harness.wait_until(lambda: self.pandod.metrics()["pando_store_lag_revisions"] == 0,
                            "stored")
         self.assert_only_the_flood_lost_changes(first, last)
         self.pandod.kill()
@@ -202,4 +202,4 @@ class Shares(OneServer):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

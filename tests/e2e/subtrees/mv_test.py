@@ -5,7 +5,6 @@ import hashlib
 import itertools
 import subprocess
 import threading
-import unittest
 
 import harness
 from harness import proxies
@@ -220,7 +219,7 @@ class Moves(UndoCase):
         for is_due in (self.copies, self.deletes):
             said = self.move_during(is_due, lambda front, move: move.kill())[1]
             harness.wait_until(
-                lambda: self.pandod.metrics()['pando_connections{port="client"}'] == 0, 60,
+                lambda: self.pandod.metrics()['pando_connections{port="client"}'] == 0,
                 "the end of the move's connection")
             self.client.delete(self.top + names.pop())
             self.take_back(said)
@@ -253,4 +252,4 @@ class Moves(UndoCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

@@ -5,7 +5,6 @@ import select
 import shutil
 import subprocess
 import time
-import unittest
 
 import harness
 from harness import zookeeper_client as zk
@@ -74,7 +73,7 @@ class LastDeletion(UndoCase):
         self.pandod = self.server("--container-lifetime=1s", *self.FLAGS).start()
         self.create()
         self.run_all("create -c @/box", "create @/box/a x", "rm @/box/a")
-        harness.wait_until(lambda: self.out("ls", self.top) == "", 30, "the container's end")
+        harness.wait_until(lambda: self.out("ls", self.top) == "", "the container's end")
         self.undo()
         self.assertEqual(self.out("get", f"{self.top}/box/a"), "x")
 
@@ -86,7 +85,7 @@ class LastDeletion(UndoCase):
         # The plan is too long for the pipe, which holds the command before it writes.
         self.assertTrue(select.select([undo.stdout], [], [], 60)[0])
         self.run_all("create -p @/7 theirs")
-        said = undo.communicate(timeout=60)[1]
+        said = undo.communicate(timeout=harness.DEADLINE_S)[1]
         self.assertEqual(undo.returncode, 0, said)
         nodes = self.nodes(self.top)
         self.assertEqual((len(nodes), nodes["/7"]["data"]), (len(TOO_MANY) + 1, "theirs"))
@@ -121,7 +120,7 @@ class LastDeletion(UndoCase):
                                env=self.pandod.start().environment())
             return "COMPACTED" in watch.stdout.readline()
 
-        harness.wait_until(is_repaired_without_history, 120, "a repair from a snapshot")
+        harness.wait_until(is_repaired_without_history, "a repair from a snapshot")
         self.assertEqual(self.out("get", "/shop/key", "--revision", revision), "value")
         self.assertEqual(len(self.history("/shop/key")), 2)
         self.assertEqual(self.out("ls", "/shop", "--revision", revision), "key\n")
@@ -257,6 +256,7 @@ class NothingIsLost(UndoCase):
         self.undo(*ANN)
         self.assertEqual(self.contents(*ANN), before)
 
+    @harness.smoke
     def test_the_printed_command_needs_no_editing(self):
         path = f"{self.top}/it's $HOME"
         self.out("create", "-p", path, "x")
@@ -307,4 +307,4 @@ class Times(UndoCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

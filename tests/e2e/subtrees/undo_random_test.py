@@ -20,7 +20,6 @@ import struct
 import subprocess
 import threading
 import time
-import unittest
 
 import harness
 from harness import zookeeper_client as zk
@@ -112,8 +111,8 @@ class Mistakes(SubtreeCase):
     FLAGS = (f"--changes-bytes={HISTORY_BYTES}", "--store-interval=2ms", "--container-lifetime=1h")
 
     def client(self):
-        client = zk.Client(self.pandod, timeout_s=60)
-        client.connect(timeout_ms=120_000)
+        client = zk.Client(self.pandod)
+        client.connect()
         client.add_auth("digest", "ann:secret")
         return contextlib.closing(client)
 
@@ -177,7 +176,7 @@ class Mistakes(SubtreeCase):
     def wait_for_requests_in_flight(self):
         def is_idle():
             return self.pandod.metrics()['pando_connections{port="client"}'] == 0
-        harness.wait_until(is_idle, 60, "the end of the killed command's connection")
+        harness.wait_until(is_idle, "the end of the killed command's connection")
 
     def words_of(self, mistake, rng, top):
         if mistake == "rm":
@@ -286,4 +285,4 @@ class Mistakes(SubtreeCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

@@ -8,7 +8,6 @@ import select
 import subprocess
 import threading
 import time
-import unittest
 
 import harness
 from harness import proxies
@@ -99,7 +98,7 @@ class Undo(UndoCase):
     def test_time_and_a_single_node(self):
         self.create("/child")
         made = self.nodes(self.top)[""]["mtime_ms"] / 1000
-        harness.wait_until(lambda: time.time() > made + 0.05, 20, "the clock")
+        harness.wait_until(lambda: time.time() > made + 0.05, "the clock")
         self.run_all("set @ bad", "set @/child stays")
         zone = datetime.timezone(datetime.timedelta(hours=2))
         self.undo("--to", datetime.datetime.fromtimestamp(made + 0.01, zone).isoformat(),
@@ -129,7 +128,7 @@ class Undo(UndoCase):
             shown += os.read(terminal, 1000)
         self.run_all(*meanwhile)
         os.write(terminal, answer)
-        return undo.wait(30), self.out("get", self.top)
+        return undo.wait(harness.DEADLINE_S), self.out("get", self.top)
 
     def test_a_change_before_the_confirmation_stops_it(self):
         self.create("/other")
@@ -149,7 +148,7 @@ class Undo(UndoCase):
                           env=self.pandod.environment())
         self.assertTrue(select.select([undo.stdout], [], [], 60)[0])
         self.run_all(*meanwhile)
-        said = undo.communicate(timeout=60)[1]
+        said = undo.communicate(timeout=harness.DEADLINE_S)[1]
         self.assertEqual(undo.returncode, REFUSED, said)
         return said
 
@@ -279,6 +278,7 @@ class Readers(UndoCase):
 
 
 class MovesAndDeletions(UndoCase):
+    @harness.smoke
     def test_mv_keeps_all_and_is_one_write(self):
         top = self.top
         self.create("/a", "/a/b")
@@ -304,6 +304,7 @@ class MovesAndDeletions(UndoCase):
         self.assertEqual(self.nodes(f"{self.top}-new"), before)
         self.fails(REFUSED, "NO_NODE", "get", self.top)
 
+    @harness.smoke
     def test_load_deletes_only_with_a_complete_dump(self):
         self.create("/a")
         before, dump = self.contents(), self.out("dump", self.top)
@@ -315,4 +316,4 @@ class MovesAndDeletions(UndoCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

@@ -2,7 +2,6 @@
 
 import signal
 import time
-import unittest
 
 import harness
 from harness import certs
@@ -51,7 +50,7 @@ class Chain(DoctorCase):
         self.certs.sign("unrelated", 1)
         self.write_chain("leaf", "issuer", "unrelated", "renewed", "ca")
         server.process.send_signal(signal.SIGHUP)
-        harness.wait_until(lambda: self.days_left(server) == 20, 20, "the renewed chain")
+        harness.wait_until(lambda: self.days_left(server) == 20, "the renewed chain")
         self.expect({}, server, "certificates", *trust)
 
     def test_a_renewal_with_an_expired_intermediate_is_not_used(self):
@@ -59,7 +58,7 @@ class Chain(DoctorCase):
         self.sign_issuer_again("expired", -1)
         self.write_chain("leaf", "expired")
         server.process.send_signal(signal.SIGHUP)
-        harness.wait_until(lambda: "cannot be reloaded" in server.log(last=0), 20, "a refusal")
+        harness.wait_until(lambda: "cannot be reloaded" in server.log(last=0), "a refusal")
         self.assertRegex(server.log(last=0),
                          r"depends on that of \S*CN=issuer\S* which has expired")
         server.pando("ls", "/", *self.certs.client_flags(None))
@@ -72,9 +71,9 @@ class Chain(DoctorCase):
                   "-CAkey", path("old-root.key"), *certs.validity(-1), "-out", path("cross.crt"))
         self.write_chain("leaf", "issuer", "cross")
         server.process.send_signal(signal.SIGHUP)
-        harness.wait_until(lambda: self.days_left(server) < 0, 20, "the new chain")
+        harness.wait_until(lambda: self.days_left(server) < 0, "the new chain")
         server.pando("ls", "/", *self.certs.client_flags(None))
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

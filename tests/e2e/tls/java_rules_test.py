@@ -6,7 +6,6 @@ import hashlib
 import itertools
 import ssl
 import struct
-import unittest
 
 import harness
 from harness import certs, replacement
@@ -161,4 +160,4 @@ class Keys(Case):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

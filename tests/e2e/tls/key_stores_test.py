@@ -3,7 +3,6 @@
 import contextlib
 import pathlib
 import signal
-import unittest
 
 import harness
 from harness import certs
@@ -61,21 +60,21 @@ class KeyStores(harness.TestCase):
                              f"--listen-zookeeper-tls=127.0.0.1:{port}", "--http-tls=off").start()
 
         def ports_open_to(name):
-            done = server.pando(*made.client_flags(name), "--timeout=2s", "whoami", check=False)
+            done = server.pando(*made.client_flags(name), "whoami", check=False)
             session = None
             with contextlib.suppress(OSError), contextlib.closing(
                     zk.Client(server, tls=made.https(name), port=port)) as client:
                 session = client.connect()
             return done.returncode == 0, session is not None
 
-        harness.wait_until(lambda: ports_open_to("second") == (True, True), 30, "a valid client")
+        harness.wait_until(lambda: ports_open_to("second") == (True, True), "a valid client")
         self.assertEqual(ports_open_to("first"), (False, False))
         self.assertIn("revoked", server.log())
         server.pando(*made.client_flags("second"), "doctor", "--only=serving", "--plain-http")
         lists = made.revoke("second")
         certs.run("openssl", "crl", "-in", lists, "-outform", "DER", "-out", lists)
         server.process.send_signal(signal.SIGHUP)
-        harness.wait_until(lambda: ports_open_to("second") == (False, False), 30, "the new list")
+        harness.wait_until(lambda: ports_open_to("second") == (False, False), "the new list")
 
     def test_an_expired_list_refuses_everyone_until_it_is_renewed(self):
         made = certs.Certs(self.folder / "certs", "127.0.0.1", clients=("first", "second"))
@@ -87,16 +86,16 @@ class KeyStores(harness.TestCase):
             flags = made.client_flags("second")
             return server.pando(*flags, "--timeout=2s", "whoami", check=False).returncode == 0
 
-        harness.wait_until(is_admitted, 30, "a valid client")
+        harness.wait_until(is_admitted, "a valid client")
         made.as_authority("-gencrl", "-crl_lastupdate", "20200101000000Z",
                           "-crl_nextupdate", "20200102000000Z", "-out", lists)
         server.process.send_signal(signal.SIGHUP)
-        harness.wait_until(lambda: not is_admitted() and "CRL has expired" in server.log(), 30,
+        harness.wait_until(lambda: not is_admitted() and "CRL has expired" in server.log(),
                            "a refusal that names the expired list")
         made.as_authority("-gencrl", "-crldays", 1, "-out", lists)
         server.process.send_signal(signal.SIGHUP)
-        harness.wait_until(is_admitted, 30, "the renewed list")
+        harness.wait_until(is_admitted, "the renewed list")
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

@@ -6,7 +6,6 @@ import shutil
 import signal
 import socket
 import ssl
-import unittest
 
 import harness
 from harness.certs import Certs, run
@@ -22,7 +21,7 @@ class ReloadTest(harness.TestCase):
             return sum(all(word in line for word in words) for line in lines) >= times
 
         server.process.send_signal(signal.SIGHUP)
-        harness.wait_until(lambda: server.process.poll() is not None or logged(), 30,
+        harness.wait_until(lambda: server.process.poll() is not None or logged(),
                            f"{words} in the log")
         self.assertIsNone(server.process.poll(), server.log())
 
@@ -52,7 +51,7 @@ class AuditLog(ReloadTest):
             server.process.send_signal(signal.SIGHUP)
             pipe.write(f"audit-log = {self.folder / 'audit'}\n")
         server.wait_ready()
-        harness.wait_until(lambda: "audit log reopened" in server.log(), 30, "the reload")
+        harness.wait_until(lambda: "audit log reopened" in server.log(), "the reload")
 
 
 class Certificates(ReloadTest):
@@ -87,7 +86,8 @@ class Certificates(ReloadTest):
         context.set_alpn_protocols(["h2"])
         expected = ssl.PEM_cert_to_DER_cert(self.file(f"{name}.crt").read_text())
         for port in ports:
-            with socket.create_connection(("127.0.0.1", server.ports[port]), 30) as plain:
+            with socket.create_connection(("127.0.0.1", server.ports[port]),
+                                          harness.DEADLINE_S) as plain:
                 with context.wrap_socket(plain, server_hostname="127.0.0.1") as connection:
                     if connection.getpeercert(binary_form=True) != expected:
                         return False
@@ -124,7 +124,7 @@ class Certificates(ReloadTest):
         self.install("one-way")
         self.hang_up(server, "cannot be reloaded", "port=peer", "not for TLS clients")
         self.assertTrue(self.presents(server, "server", [PEER]))
-        harness.wait_until(lambda: self.presents(server, "one-way", [CLIENT, HTTP]), 30, "renewal")
+        harness.wait_until(lambda: self.presents(server, "one-way", [CLIENT, HTTP]), "renewal")
 
     def test_files_from_windows_and_a_key_from_a_pipe(self):
         # The certificate's file also has a key, which is not the one to use.
@@ -144,4 +144,4 @@ class Certificates(ReloadTest):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

@@ -6,14 +6,12 @@ import http.client
 import shutil
 import socket
 import ssl
-import unittest
 
 import harness
 from harness.certs import Certs
 
 NAMED = "127.0.0.1"
 # The server checks the files every 5 s, and its copy in memory every second.
-RELOAD_S = 20
 
 
 class TlsEnsembleTest(harness.TestCase):
@@ -29,12 +27,12 @@ class TlsEnsembleTest(harness.TestCase):
                 server.https = ssl._create_unverified_context()
         return ensemble
 
-    def assert_logged(self, server, *words, timeout_s=10):
+    def assert_logged(self, server, *words):
         def logged():
             return any(all(word in line for word in words)
                        for line in server.log_path.read_text().splitlines())
 
-        harness.wait_until(logged, timeout_s, f"{words} in the log:\n{server.log()}")
+        harness.wait_until(logged, f"{words} in the log:\n{server.log()}")
 
 
 class Members(TlsEnsembleTest):
@@ -44,7 +42,7 @@ class Members(TlsEnsembleTest):
         for i, server in ensemble.servers.items():
             server.pando("create", f"/n{i}", "x", *flags)
         harness.wait_until(lambda: ensemble.pando("status", "-o", "json", *flags)
-                           .stdout.count('"answers":true') == 3, 20, "all servers respond")
+                           .stdout.count('"answers":true') == 3, "all servers respond")
         self.assertEqual(ensemble.pando("whoami", "-o", "json", *self.certs.client_flags("alice"))
                          .stdout.count("x509:CN=alice,O=Pando try-out"), 1)
 
@@ -65,6 +63,7 @@ class Members(TlsEnsembleTest):
         # The ensemble does not form.
         self.assertEqual(first.http("/readyz")[0], 503)
 
+    @harness.smoke
     def test_application_certificate_cannot_join(self):
         self.certs.sign("shop", 30, "localhost")
         server = self.server(*self.certs.peer_flags(), f"--peer-names={NAMED}").start()
@@ -77,7 +76,7 @@ class Members(TlsEnsembleTest):
 
     def shake(self, server, folder, name):
         """Checks that the peer port closes the connection without a response."""
-        with socket.create_connection((NAMED, server.ports[1]), 10) as connection:
+        with socket.create_connection((NAMED, server.ports[1]), harness.DEADLINE_S) as connection:
             context = ssl._create_unverified_context()
             context.set_alpn_protocols(["h2"])
             if name:
@@ -103,8 +102,8 @@ class Members(TlsEnsembleTest):
                            for line in server.log_path.read_text().splitlines())
 
             with self.subTest(name):
-                harness.wait_until(refused, 10, f"{words} in the log")
-        with socket.create_connection((NAMED, server.ports[1]), 10) as plain:
+                harness.wait_until(refused, f"{words} in the log")
+        with socket.create_connection((NAMED, server.ports[1]), harness.DEADLINE_S) as plain:
             plain.sendall(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n")
         self.assert_logged(server, "refused a connection", "port=peer", "PLAINTEXT")
 
@@ -121,7 +120,8 @@ class Renewal(TlsEnsembleTest):
         """Returns the certificate of a port."""
         context = ssl._create_unverified_context()
         context.set_alpn_protocols(["h2"])
-        with socket.create_connection((NAMED, server.ports[port]), 10) as connection:
+        with socket.create_connection((NAMED, server.ports[port]),
+                                      harness.DEADLINE_S) as connection:
             with context.wrap_socket(connection) as shaken:
                 return shaken.getpeercert(binary_form=True)
 
@@ -136,27 +136,25 @@ class Renewal(TlsEnsembleTest):
         before.folder = shutil.copytree(self.certs.folder, self.folder / "before")
         # Only the key is new, as while the files are being replaced. The old ones stay in use.
         fresh = self.renew("server.key")
-        self.assert_logged(server, "certificates cannot be reloaded", "is not the key of",
-                           timeout_s=RELOAD_S)
+        self.assert_logged(server, "certificates cannot be reloaded", "is not the key of")
         self.assertEqual(self.serial(server, 0), old[0])
         self.renew("server.key", "server.crt", "ca.crt", "client.crt", "client.key")
         for port in (0, 1, 2):
-            harness.wait_until(lambda p=port: self.serial(server, p) != old[p], RELOAD_S,
+            harness.wait_until(lambda p=port: self.serial(server, p) != old[p],
                                f"another certificate on port {port}")
         flags = fresh.client_flags()
         written = harness.wait_until(
             lambda: not ensemble.pando("create", "/a", "x", *flags, "--timeout", "2s", check=False,
-                                       first=server).returncode, RELOAD_S, "a write")
+                                       first=server).returncode, "a write")
         self.assertTrue(written)
         # Existing connections remain open.
-        harness.wait_until(lambda: any("/a" in str(event) for event in held.events()), 10,
+        harness.wait_until(lambda: any("/a" in str(event) for event in held.events()),
                            "the watch goes on")
         # Neither side accepts certificates of the old CA any more.
-        done = ensemble.pando("ls", "/", *before.client_flags(), check=False, timeout_s=10)
+        done = ensemble.pando("ls", "/", *before.client_flags(), check=False)
         self.assertIn("is no CA of", done.stderr)
-        done = ensemble.pando("ls", "/", "--tls-ca", fresh.path("ca.crt"),
-                              *before.client_flags()[2:], "--timeout", "2s", check=False)
-        self.assertIn("does not take the client certificate", done.stderr)
+        ensemble.pando_gives_up("does not take the client certificate", "ls", "/", "--tls-ca",
+                                fresh.path("ca.crt"), *before.client_flags()[2:])
         # Servers reconnect with the new certificates.
         third = ensemble.servers[3]
         third.stop()
@@ -183,7 +181,8 @@ class Http(TlsEnsembleTest):
         server.start()
         self.assertEqual(server.http("/healthz")[0], 200)
         with self.assertRaises((http.client.HTTPException, OSError)):
-            connection = http.client.HTTPConnection(NAMED, server.ports[2], timeout=10)
+            connection = http.client.HTTPConnection(NAMED, server.ports[2],
+                                                    timeout=harness.DEADLINE_S)
             connection.request("GET", "/healthz")
             connection.getresponse()
         self.assert_logged(server, "refused a connection", "port=http",
@@ -201,4 +200,4 @@ class Http(TlsEnsembleTest):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

@@ -8,7 +8,6 @@ import socket
 import subprocess
 import threading
 import time
-import unittest
 from concurrent.futures import ThreadPoolExecutor
 
 import harness
@@ -18,7 +17,7 @@ from harness.certs import Certs
 
 OFF, OPTIONAL, REQUIRED = "off", "optional", "required"
 ALL_PORTS = "--tls-optional=client,peer,http,zookeeper"
-SESSION_MS = 60_000
+SESSION_MS = harness.BEYOND_DEADLINE_S * 1000
 ALICE = "x509:CN=alice,O=Pando try-out"
 
 
@@ -111,12 +110,12 @@ class Case(harness.TestCase):
             self.assertNotEqual(status, 200, server.log())
             return reason in body
 
-        harness.wait_until(says, harness.START_S, f"'{reason}' in /readyz")
+        harness.wait_until(says, f"'{reason}' in /readyz")
 
     def wait_for_log(self, server, *words):
         harness.wait_until(lambda: any(all(word in line for word in words)
                                        for line in server.log_path.read_text().splitlines()),
-                           harness.START_S, f"{words} in the log")
+                           f"{words} in the log")
 
 
 class UnderLoad(Case):
@@ -132,13 +131,13 @@ class UnderLoad(Case):
     def end_session(self, ensemble, holder, path):
         self.assertEqual(len(ensemble.pando("ls", path).stdout.split()), 1)
         holder.stdin.close()
-        self.assertEqual(holder.wait(60), 0)
+        self.assertEqual(holder.wait(harness.DEADLINE_S), 0)
 
     def test_tls_is_turned_on_and_off_again(self):
         ensemble = self.ensemble(OFF, OFF, OFF)
         zookeeper = ZooKeeperWriter(ensemble)
         self.addCleanup(zookeeper.close)
-        harness.wait_until(lambda: zookeeper.write("/of-zookeeper", zk.EPHEMERAL), 20, "a session")
+        harness.wait_until(lambda: zookeeper.write("/of-zookeeper", zk.EPHEMERAL), "a session")
         cli_flags = []
         acknowledged = {"zookeeper": [], "grpc": []}
         ended = threading.Event()
@@ -164,7 +163,7 @@ class UnderLoad(Case):
             harness.wait_until(
                 lambda: any(writer.done() and writer.result() for writer in writers) or
                 all(len(acknowledged[port]) >= goal for port, goal in goals.items()),
-                60, "writes on both ports")
+                "writes on both ports")
 
         def roll(state):
             for server in ensemble.servers.values():
@@ -230,7 +229,7 @@ class StepsTooEarly(Case):
                 second.pando("create", "/a")
                 harness.wait_until(lambda s=first: "ok   applied" in s.http("/readyz?verbose")[1]
                                    and "ok   leader" in s.http("/readyz?verbose")[1],
-                                   harness.START_S, "the server follows the leader")
+                                   "the server follows the leader")
                 self.assertEqual(first.http("/readyz")[0], 503)
                 third.wait_ready()
                 third.enter(OPTIONAL).wait_ready()
@@ -267,7 +266,7 @@ class Snapshots(Case):
             taken = leader.metrics()["pando_store_snapshots_total"]
             leader.pando("create", f"/last-{number}")
             harness.wait_until(lambda t=taken: leader.metrics()["pando_store_snapshots_total"] > t,
-                               60, "a snapshot")
+                               "a snapshot")
         joiner = ensemble.servers[2] = ensemble.make(2, f"--join=127.0.0.1:{leader.ports[1]}")
         joiner.start()
         self.assertGreater(joiner.metrics()["pando_peer_snapshot_received_bytes_total"], 20_000_000)
@@ -282,6 +281,7 @@ class OneServer(Case):
         self.assertIsNotNone(client.connect(timeout_ms=SESSION_MS))
         return client
 
+    @harness.smoke
     def test_only_a_certificate_gives_an_identity(self):
         server = self.optional_server()
         self.assertIn(ALICE, server.pando("whoami", *self.certs.client_flags("alice")).stdout)
@@ -290,7 +290,7 @@ class OneServer(Case):
         self.assertNotIn("x509", str(self.zookeeper_client(server).who_am_i()))
         self.assertIn("Mode:", servers.four_letters(f"127.0.0.1:{server.ports[3]}", "srvr"))
         # A client that does use TLS still needs a certificate.
-        done = server.pando("ls", "/", *self.certs.client_flags(None), "--timeout=2s", check=False)
+        done = server.pando("ls", "/", *self.certs.client_flags(None), check=False)
         self.assertNotEqual(done.returncode, 0)
         self.wait_for_log(server, "refused a connection", "port=client", "NO_CERTIFICATE")
         server.https = self.certs.https()
@@ -313,7 +313,8 @@ class OneServer(Case):
         server = self.server(*self.certs.server_flags(), *self.certs.peer_flags(),
                              "--tls-optional=http").start()
         for port, name in (0, "client"), (1, "peer"):
-            with socket.create_connection(("127.0.0.1", server.ports[port]), 10) as plain:
+            with socket.create_connection(("127.0.0.1", server.ports[port]),
+                                          harness.DEADLINE_S) as plain:
                 plain.sendall(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n")
                 self.wait_for_log(server, "refused a connection", f"port={name}", "PLAINTEXT")
         with self.assertRaises(OSError):
@@ -325,7 +326,7 @@ class OneServer(Case):
         def wait_for_counts(count):
             harness.wait_until(lambda: all(
                 server.metrics()[f'pando_plaintext_connections{{port="{port}"}}'] == count
-                for port in ("client", "zookeeper")), 20, f"{count} clients without TLS")
+                for port in ("client", "zookeeper")), f"{count} clients without TLS")
 
         def hold(path, *flags):
             holder = self.popen([harness.PANDO, "create", "-e", path, *flags],
@@ -348,7 +349,8 @@ class OneServer(Case):
         inputs = (b"", b"\x16", b"P", b"\0", b"\x16" + noise, b"\x16\x03\x01\xff\xff", noise)
         held = []
         for port, sent, stays in itertools.product(server.ports, inputs, (True, False)):
-            connection = self.enterContext(socket.create_connection(("127.0.0.1", port), 60))
+            connection = self.enterContext(socket.create_connection(("127.0.0.1", port),
+                                                                    harness.DEADLINE_S))
             connection.sendall(sent)
             if stays:
                 held.append(connection)
@@ -358,7 +360,7 @@ class OneServer(Case):
             server.pando("ls", "/", *flags)
         for tls in None, self.certs.https("alice"):
             self.zookeeper_client(server, tls)
-        deadline = time.monotonic() + 60
+        deadline = time.monotonic() + harness.DEADLINE_S
         for connection in held:
             with contextlib.suppress(ConnectionError):
                 while connection.recv(4096):
@@ -378,4 +380,4 @@ class OneServer(Case):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

@@ -8,7 +8,6 @@ import socket
 import ssl
 import stat
 import subprocess
-import unittest
 
 import harness
 from harness import http2
@@ -36,11 +35,12 @@ class TlsTest(harness.TestCase):
             return any(all(word in line for word in words)
                        for line in server.log_path.read_text().splitlines())
 
-        harness.wait_until(logged, 10, f"{words} in the log:\n{server.log()}")
+        harness.wait_until(logged, f"{words} in the log:\n{server.log()}")
 
     def assert_fails(self, server, flags, *words, status=REFUSED):
-        """Checks that the CLI fails quickly, with one line that contains the words."""
-        done = server.pando("ls", "/", *flags, "--timeout", "60s", check=False, timeout_s=30)
+        """Checks that the CLI does not retry, and fails with one line that contains the words."""
+        done = server.pando("ls", "/", *flags, f"--timeout={harness.BEYOND_DEADLINE_S}s",
+                            check=False)
         self.assertEqual(done.returncode, status, done.stderr)
         self.assertEqual(done.stderr.count("\n"), 1, done.stderr)
         for word in (server.endpoint, *words):
@@ -51,6 +51,7 @@ class TlsTest(harness.TestCase):
 
 
 class Allowed(TlsTest):
+    @harness.smoke
     def test_a_client_with_a_certificate(self):
         server = self.start(*self.certs.server_flags())
         flags = self.certs.client_flags()
@@ -68,7 +69,8 @@ class Allowed(TlsTest):
         context.maximum_version = ssl.TLSVersion.TLSv1_2  # sends the session early
         session = None
         for resumed in (False, True):
-            with socket.create_connection(("127.0.0.1", server.ports[0]), 10) as connection, \
+            with socket.create_connection(("127.0.0.1", server.ports[0]),
+                                          harness.DEADLINE_S) as connection, \
                     context.wrap_socket(connection, server_hostname="127.0.0.1",
                                         session=session) as shaken:
                 self.assertEqual(shaken.session_reused, resumed)
@@ -98,7 +100,7 @@ class Allowed(TlsTest):
         for version, good in ((ssl.TLSVersion.TLSv1_1, False), (ssl.TLSVersion.TLSv1_2, True),
                               (ssl.TLSVersion.TLSv1_3, True)):
             with self.subTest(version), socket.create_connection(
-                    ("127.0.0.1", server.ports[0]), 10) as connection:
+                    ("127.0.0.1", server.ports[0]), harness.DEADLINE_S) as connection:
                 context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
                 context.load_verify_locations(self.certs.path("ca.crt"))
                 context.set_ciphers("ALL:@SECLEVEL=0")
@@ -112,6 +114,7 @@ class Allowed(TlsTest):
 
 
 class Refused(TlsTest):
+    @harness.smoke
     def test_a_client_that_trusts_another_ca(self):
         server = self.start(*self.certs.server_flags(mutual=False))
         other = self.other_certs()
@@ -171,14 +174,15 @@ class Refused(TlsTest):
             for host in range(2, 7):
                 # Only the first byte of a handshake.
                 silent = held.enter_context(socket.create_connection(
-                    ("127.0.0.1", server.ports[0]), 10, source_address=(f"127.0.0.{host}", 0)))
+                    ("127.0.0.1", server.ports[0]), harness.DEADLINE_S,
+                    source_address=(f"127.0.0.{host}", 0)))
                 silent.sendall(b"\x16")
             address = self.refused_from(server, "127.0.0.99", "old")
         self.assert_logged(server, "reason=CERTIFICATE", "CN=old", f"caller={address}")
 
     def refused_from(self, server, host, name):
         """Connects from `host` and is refused. Returns the client's address and port."""
-        with socket.create_connection(("127.0.0.1", server.ports[0]), 10,
+        with socket.create_connection(("127.0.0.1", server.ports[0]), harness.DEADLINE_S,
                                       source_address=(host, 0)) as connection:
             address = ":".join(map(str, connection.getsockname()))
             context = ssl._create_unverified_context()
@@ -208,7 +212,8 @@ class Refused(TlsTest):
     def test_refusals_are_logged_once_per_second(self):
         server = self.start(*self.certs.server_flags())
         for _ in range(200):
-            with socket.create_connection(("127.0.0.1", server.ports[0]), 10) as connection:
+            with socket.create_connection(("127.0.0.1", server.ports[0]),
+                                          harness.DEADLINE_S) as connection:
                 with contextlib.suppress(ConnectionError):
                     connection.sendall(b"PRI")
                     self.assertEqual(connection.recv(1), b"")
@@ -264,7 +269,8 @@ class Docs(TlsTest):
 
         def run(block):
             done = subprocess.run(["bash", "-euo", "pipefail", "-c", block], cwd=self.folder,
-                                  env=environment, text=True, capture_output=True, timeout=60)
+                                  env=environment, text=True, capture_output=True,
+                                  timeout=harness.DEADLINE_S)
             self.assertEqual(done.returncode, 0, f"{block}\n{done.stdout}{done.stderr}")
             return done.stdout
 
@@ -281,4 +287,4 @@ class Docs(TlsTest):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

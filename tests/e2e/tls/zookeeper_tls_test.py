@@ -5,7 +5,6 @@ import shutil
 import ssl
 import struct
 import time
-import unittest
 import warnings
 
 import harness
@@ -15,6 +14,7 @@ from harness.zookeeper_case import TlsTest
 
 
 class Allowed(TlsTest):
+    @harness.smoke
     def test_a_certificate_is_the_same_identity_on_both_ports(self):
         audit = self.folder / "audit.log"
         server = self.start(f"--audit-log={audit}")
@@ -64,7 +64,7 @@ class Allowed(TlsTest):
     def test_large_requests_and_replies_stay_in_order(self):
         """Sends more than the sockets' buffers hold, both ways, to a client that reads slowly."""
         server = self.start()
-        client = self.client(server, self.certs.https("alice"), timeout_ms=60_000)
+        client = self.client(server, self.certs.https("alice"))
         client.create("/big", b"x" * 1_000_000)
         client.get("/big", watch=True)
         reads = [client.ask(zk.GET_DATA, zk.text("/big") + b"\0") for _ in range(30)]
@@ -83,7 +83,7 @@ class Allowed(TlsTest):
 
     def test_certificates_are_renewed_without_a_restart(self):
         server = self.start()
-        old = self.client(server, self.certs.https("alice"), timeout_ms=60_000)
+        old = self.client(server, self.certs.https("alice"))
         new = Certs(self.folder / "new", clients=("alice",))
         for name in ("ca.crt", "server.crt", "server.key"):
             shutil.copy(new.path(name), self.certs.path(name))
@@ -94,7 +94,7 @@ class Allowed(TlsTest):
             except (ssl.SSLError, ConnectionError):
                 return None
 
-        harness.wait_until(renewed, 20, "the new certificate is in use")
+        harness.wait_until(renewed, "the new certificate is in use")
         # The client trusts the server, but the server does not trust the client any more.
         mixed = new.https()
         mixed.load_cert_chain(self.certs.path("alice.crt"), self.certs.path("alice.key"))
@@ -177,4 +177,4 @@ class Refused(TlsTest):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

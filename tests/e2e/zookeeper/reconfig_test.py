@@ -4,7 +4,6 @@ import base64
 import hashlib
 import json
 import shutil
-import unittest
 
 import harness
 from harness import zookeeper_client as zk
@@ -47,14 +46,14 @@ class Reconfig(harness.TestCase):
                 self.assertEqual(failed.code, zk.NO_QUORUM)
                 return None
 
-        return harness.wait_until(attempt, 20, "reconfigured")
+        return harness.wait_until(attempt, "reconfigured")
 
     def member(self, server, asked):
         listed = json.loads(self.ensemble.pando("member", "ls", "-o", "json", first=asked).stdout)
         return next(member for member in listed if member["id"] == server.id)
 
     def wait_for_vote(self, server, asked):
-        harness.wait_until(lambda: self.member(server, asked)["role"] == "VOTER", 20, "a voter")
+        harness.wait_until(lambda: self.member(server, asked)["role"] == "VOTER", "a voter")
 
     def test_members_are_shown_as_given_and_every_reconfig_makes_a_version(self):
         client = self.client(self.ensemble.followers()[0])
@@ -110,6 +109,7 @@ class Reconfig(harness.TestCase):
             removed.wait_ready()
             self.assertEqual(removed.pando("get", "--linearizable", f"/{state}").stdout, "missed")
 
+    @harness.smoke
     def test_a_member_moves(self):
         moving, staying = self.ensemble.followers()
         client = self.client(staying)
@@ -120,7 +120,7 @@ class Reconfig(harness.TestCase):
         moving.stop()
         moved.start()
         peer = f"127.0.0.1:{moved.ports[1]}"
-        harness.wait_until(lambda: self.member(moved, staying)["peer"] == peer, 20, "moved")
+        harness.wait_until(lambda: self.member(moved, staying)["peer"] == peer, "moved")
         self.assertIn(line(moved), self.client(moved).get("/zookeeper/config")[0].decode())
 
     def test_the_server_that_is_asked_can_be_removed(self):
@@ -135,4 +135,4 @@ class Reconfig(harness.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

@@ -5,7 +5,6 @@ import contextlib
 import json
 import resource
 import threading
-import unittest
 
 import harness
 from harness import servers
@@ -38,7 +37,7 @@ class Admission(harness.TestCase):
         return len(json.loads(done.stdout))
 
     def assert_logged(self, text):
-        harness.wait_until(lambda: text in self.pandod.log(last=0), 20, text)
+        harness.wait_until(lambda: text in self.pandod.log(last=0), text)
 
     def test_connections_per_address(self):
         self.start("--max-connections-per-address=2", "--zookeeper-words=conf")
@@ -48,7 +47,7 @@ class Admission(harness.TestCase):
         self.assertIn("maxClientCnxns=2",
                       servers.four_letters(f"127.0.0.1:{self.pandod.ports[3]}", "conf"))
         first.close()
-        harness.wait_until(self.visit, 20, "room")
+        harness.wait_until(self.visit, "room")
 
     def test_connections_per_identity(self):
         self.start(SUPER, "--max-connections-per-identity=1")
@@ -58,7 +57,7 @@ class Admission(harness.TestCase):
         for credential in ("ann:another password", None, None, "super:test", "super:test"):
             self.assertTrue(self.visit(credential), credential)
         first.close()
-        harness.wait_until(lambda: self.visit("ann:a"), 20, "room")
+        harness.wait_until(lambda: self.visit("ann:a"), "room")
 
     def test_a_session_over_its_identitys_limit_is_closed(self):
         self.start(SUPER, "--max-sessions-per-identity=1")
@@ -66,7 +65,7 @@ class Admission(harness.TestCase):
         second = self.visit()
         second.add_auth("digest", "ann:a")
         self.assertIsNone(second.read())
-        harness.wait_until(lambda: self.sessions() == 1, 20, "one session")
+        harness.wait_until(lambda: self.sessions() == 1, "one session")
         self.assertTrue(self.visit("super:test") and self.visit("super:test"))
         first.get("/")
 
@@ -79,7 +78,7 @@ class Admission(harness.TestCase):
                 with contextlib.closing(zk.Client(self.pandod)) as leaves:
                     self.assertTrue(leaves.connect(timeout_ms=600_000))
                 administrator = self.visit("super:test")
-                harness.wait_until(lambda: self.sessions() == 2, 20, "two sessions")
+                harness.wait_until(lambda: self.sessions() == 2, "two sessions")
                 administrator.get("/")
 
     def test_without_administrators_no_session_is_opened_over_the_limit(self):
@@ -121,10 +120,10 @@ class Admission(harness.TestCase):
         self.addCleanup(flood.join)
         self.addCleanup(done.set)
         for _ in range(40):
-            self.assertTrue(attempts.acquire(timeout=20))
-        administrator = harness.wait_until(lambda: self.visit("super:test"), 20, "a connection")
+            self.assertTrue(attempts.acquire(timeout=harness.DEADLINE_S))
+        administrator = harness.wait_until(lambda: self.visit("super:test"), "a connection")
         self.assertIn("digest:super", administrator.who_am_i())
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

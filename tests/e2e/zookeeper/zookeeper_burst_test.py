@@ -3,19 +3,19 @@
 import concurrent.futures
 import struct
 import threading
-import unittest
 
+import harness
 from harness import zookeeper_client as zk
 from harness.own_network import in_own_network, narrow_links
 from harness.zookeeper_case import Case
 
+# A change of the leader ends a burst, so a pause of a busy machine must not cause one.
+PATIENT = "--election-timeout=4s"
+
 
 class Bursts(Case):
-    def burst(self, server, path, count, size):
+    def burst(self, client, path, count, size):
         """Each write expects the version of the one before, so none may be lost or overtaken."""
-        client = self.client(server)
-        client.create(path)
-
         def send():
             for version in range(count):
                 client.ask(zk.SET_DATA, zk.text(path) + zk.text(bytes(size)) +
@@ -26,24 +26,31 @@ class Bursts(Case):
             client.answer(version + 100)
 
     def run_bursts(self, servers, clients, count, size):
+        # All sessions are opened first, because a server gives up one that waits for too long.
+        writers = {f"/b{i}": self.client(servers[i % len(servers)]) for i in range(clients)}
+        for path, client in writers.items():
+            client.create(path)
         with concurrent.futures.ThreadPoolExecutor(clients) as pool:
-            for done in [pool.submit(self.burst, servers[i % len(servers)], f"/b{i}", count, size)
-                         for i in range(clients)]:
+            for done in [pool.submit(self.burst, client, path, count, size)
+                         for path, client in writers.items()]:
                 done.result()
 
     def test_pipelined_writes_are_slowed_and_all_succeed(self):
-        self.run_bursts(self.ensemble().start().running(), clients=20, count=500, size=10_000)
+        self.run_bursts(self.ensemble(PATIENT).start().running(), clients=20, count=500,
+                        size=10_000)
 
+    @harness.timed
     @in_own_network
     def test_burst_over_a_network_of_100_megabits_costs_no_election(self):
-        ensemble = self.ensemble()
+        ensemble = self.ensemble() if harness.BOUNDS_APPLY else self.ensemble(PATIENT)
         narrow_links(ensemble, bytes_per_second=100_000_000 // 8)
         servers = ensemble.start().running()
         elections = [server.metrics()["pando_raft_elections_total"] for server in servers]
         self.run_bursts(servers, clients=21, count=200, size=10_000)
-        self.assertEqual([server.metrics()["pando_raft_elections_total"] for server in servers],
-                         elections)
+        if harness.BOUNDS_APPLY:
+            self.assertEqual([server.metrics()["pando_raft_elections_total"] for server in servers],
+                             elections)
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

@@ -6,7 +6,6 @@ import hashlib
 import json
 import shutil
 import struct
-import unittest
 
 import harness
 from harness import zookeeper_client as zk
@@ -83,18 +82,18 @@ class ZooKeeperEnsemble(harness.TestCase):
             watcher.call(zk.PING, xid=-2)
             return watcher.events
 
-        self.assertEqual(harness.wait_until(told, 20, "an event")[0][:2], (DATA_CHANGED, CONFIG))
+        self.assertEqual(harness.wait_until(told, "an event")[0][:2], (DATA_CHANGED, CONFIG))
         leader = ensemble.leader()
-        observers = harness.wait_until(lambda: self.command(leader, "observers")["observers"], 20,
+        observers = harness.wait_until(lambda: self.command(leader, "observers")["observers"],
                                        "an observer")
         self.assertEqual([(one["sid"], one["remote_socket_address"]) for one in observers],
                          [(4, f"127.0.0.1:{joiner.ports[1]}")])
-        harness.wait_until(lambda: self.command(leader, "monitor")["synced_observers"] == 1, 20,
+        harness.wait_until(lambda: self.command(leader, "monitor")["synced_observers"] == 1,
                            "an observer")
         self.assertEqual(self.command(leader, "monitor")["quorum_size"], 3)
         # The new server may not be ready yet.
         voters = harness.wait_until(
-            lambda: self.command(joiner, "voting_view").get("current_config"), 20, "the members")
+            lambda: self.command(joiner, "voting_view").get("current_config"), "the members")
         self.assertEqual(list(voters), ["1", "2", "3"])
         ensemble.pando("member", "promote", "4")
         last = [*first, self.line(joiner, "participant")]
@@ -142,10 +141,10 @@ class ZooKeeperEnsemble(harness.TestCase):
                 self.assertEqual(failed.code, zk.NO_QUORUM)
                 return None
 
-        text = harness.wait_until(changed, 20, "the members changed")
+        text = harness.wait_until(changed, "the members changed")
         self.assertIn(wanted, text.split("\n"))
         self.assertNotIn(f"server.{leaving.id}=", text)
-        harness.wait_until(lambda: follower.metrics()["pando_raft_voters"] == 3, 20, "its vote")
+        harness.wait_until(lambda: follower.metrics()["pando_raft_voters"] == 3, "its vote")
         members = json.loads(ensemble.pando("member", "ls", "-o", "json", first=follower).stdout)
         self.assertEqual({member["id"]: member["role"] for member in members},
                          {member: "VOTER" for member in {1, 2, 3, 4} - {leaving.id}})
@@ -160,6 +159,7 @@ class ZooKeeperEnsemble(harness.TestCase):
         client = self.client(self.server(f"--super-digest={SUPER_DIGEST}").start(), auth=SUPER)
         self.assert_fails(zk.RECONFIG_DISABLED, client.reconfig, leaving="1")
 
+    @harness.smoke
     def test_a_quota_applies_to_both_ports_and_after_a_restart(self):
         server = self.server().start()
         client = self.client(server)
@@ -189,8 +189,8 @@ class ZooKeeperEnsemble(harness.TestCase):
         ensemble = self.ensemble("--watch-no-leader=1s", "--zookeeper-words=isro")
         one, *others = ensemble.servers.values()
         # If the ensemble took more than a second to form, the port reconnects to it once.
-        harness.wait_until(lambda: self.client(one).opened, 10, "a session")
-        writer = self.client(one, timeout_ms=60_000)
+        harness.wait_until(lambda: self.client(one).opened, "a session")
+        writer = self.client(one)
         _, session, password = writer.opened
         writer.create("/n", b"x")
         for server in others:
@@ -201,7 +201,7 @@ class ZooKeeperEnsemble(harness.TestCase):
             client.opened = client.connect(**more)
             return client if client.opened else None
 
-        reader = harness.wait_until(lambda: attach(read_only=True), 20, "read-only mode")
+        reader = harness.wait_until(lambda: attach(read_only=True), "read-only mode")
         self.assertTrue(reader.read_only)
         self.assertEqual(reader.get("/n")[0], b"x")
         self.assert_fails(zk.NOT_READ_ONLY, reader.set, "/n", b"y")
@@ -216,7 +216,7 @@ class ZooKeeperEnsemble(harness.TestCase):
             server.start()
         self.assertIsNone(reader.read(), "there is a majority again")
         back = harness.wait_until(
-            lambda: attach(session=session, password=password, read_only=True), 20, "back")
+            lambda: attach(session=session, password=password, read_only=True), "back")
         self.assertFalse(back.read_only)
         back.set("/n", b"y")
         self.assertEqual(self.say(one, b"isro"), b"rw")
@@ -226,6 +226,7 @@ class ZooKeeperEnsemble(harness.TestCase):
         stranger.socket.sendall(word)
         return b"".join(iter(lambda: stranger.socket.recv(4096), b""))
 
+    @harness.smoke
     def test_clickhouse_keeper_requests(self):
         server = self.server("--zookeeper-enable=keeper").start()
         client = self.client(server)
@@ -272,10 +273,10 @@ class PublishedAddresses(harness.TestCase):
             server.stop()
             server.start(f"--advertise-zookeeper=10.77.0.{server.id}:2181")
         self.restart_empty(third)
-        harness.wait_until(lambda: self.published(first) == 3, harness.START_S, "three addresses")
+        harness.wait_until(lambda: self.published(first) == 3, "three addresses")
         self.restart_empty(third, "--advertise-zookeeper=none")
-        harness.wait_until(lambda: self.published(first) == 2, harness.START_S, "two addresses")
+        harness.wait_until(lambda: self.published(first) == 2, "two addresses")
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

@@ -194,6 +194,7 @@ class Namespaces(unittest.TestCase):
         self.assertEqual(answer_of(outsider, zk.REMOVE_RECURSIVE, with_number(100)(self.parent)),
                          zk.NO_AUTH)
 
+    @harness.smoke
     def test_a_reader_cannot_write(self):
         self.admin("namespace", "grant", self.top, digest("bob"), "read")
         reader = self.client("bob")
@@ -235,7 +236,7 @@ class Namespaces(unittest.TestCase):
         self.ann.set(self.node, b"uses up the watch")
         self.ann.call(ADD_WATCH, with_number(0)(self.top))
         self.ann.close()
-        harness.wait_until(lambda: self.watches() == 0, 20, "no watches")
+        harness.wait_until(lambda: self.watches() == 0, "no watches")
 
     def test_max_sessions(self):
         self.admin("namespace", "set", self.top, "--max-sessions", 1)
@@ -246,7 +247,7 @@ class Namespaces(unittest.TestCase):
         self.ann.call(zk.CLOSE)
         second.call(ADD_WATCH, with_number(0)(self.node))
         harness.wait_until(lambda: self.admin("namespace", "show", self.top)["usage"]["sessions"],
-                           20, "the watcher is counted")
+                           "the watcher is counted")
 
     def test_words_and_commands_show_no_paths_inside(self):
         for path in (f"{self.top}/held", f"{self.parent}/public"):
@@ -281,7 +282,7 @@ class Namespaces(unittest.TestCase):
             own = [line for line in lines if line["event"] == "write" and line["path"] == self.node]
             return len(own) == 3 and own
 
-        created, changed, deleted = harness.wait_until(writes, 20, "three writes")
+        created, changed, deleted = harness.wait_until(writes, "three writes")
         self.assertEqual([line["operation"] for line in (created, changed, deleted)],
                          ["create", "set", "delete"])
         self.assertEqual([deleted[name] for name in ("caller", "session", "revision")],
@@ -291,4 +292,4 @@ class Namespaces(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

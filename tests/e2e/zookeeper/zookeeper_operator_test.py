@@ -2,7 +2,6 @@
 
 import json
 import re
-import unittest
 
 import harness
 from harness import zookeeper_client as zk
@@ -14,7 +13,7 @@ class Operators(harness.TestCase):
     def client(self, server):
         client = zk.Client(server)
         self.addCleanup(client.close)
-        client.opened = client.connect(timeout_ms=60_000)
+        client.opened = client.connect()
         return client
 
     def say(self, server, word):
@@ -64,7 +63,7 @@ class Operators(harness.TestCase):
             return dict(line.split("\t") for line in self.say(server, "mntr").splitlines())
 
         # The core updates its numbers after its reply.
-        harness.wait_until(lambda: tell()["zk_znode_count"] == "5", 5, "counted")
+        harness.wait_until(lambda: tell()["zk_znode_count"] == "5", "counted")
         told = tell()
         numbers = self.command(server, "monitor")
         for name in ("znode_count", "watch_count", "ephemerals_count", "global_sessions",
@@ -123,7 +122,7 @@ class Operators(harness.TestCase):
         self.assertFalse(self.command(one, "is_read_only")["read_only"])
         for other in others:
             other.kill()
-        harness.wait_until(lambda: self.say(one, "isro") == "ro", 20, "read-only mode")
+        harness.wait_until(lambda: self.say(one, "isro") == "ro", "read-only mode")
         self.assertTrue(self.command(one, "is_read_only")["read_only"])
         self.assertEqual(self.command(one, "monitor")["server_state"], "read-only")
         self.assertEqual(self.command(one, "zabstate")["zabstate"], "election")
@@ -150,4 +149,4 @@ class Operators(harness.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

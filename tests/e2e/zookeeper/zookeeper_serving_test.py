@@ -6,10 +6,9 @@ import signal
 import struct
 import threading
 import time
-import unittest
 
 import harness
-from harness import proxies
+from harness import partitions
 from harness import zookeeper_client as zk
 from harness.zookeeper_case import Case
 
@@ -32,7 +31,7 @@ class CutOff(Case):
                 return client.opened and client.create(path, flags=zk.EPHEMERAL) and client
             return None
 
-        client = harness.wait_until(acquire, 30, "a lock")
+        client = harness.wait_until(acquire, "a lock")
         told = threading.Event()
 
         def run():
@@ -47,7 +46,7 @@ class CutOff(Case):
 
     def check_holders_are_told_first(self, pick):
         ensemble = self.ensemble("--zookeeper-min-session-timeout=1s")
-        network = proxies.Network(ensemble)
+        network = partitions.Network(ensemble)
         self.addCleanup(network.close)
         victim = pick(ensemble.start())
         observer = self.client(next(one for one in ensemble.running() if one is not victim))
@@ -56,7 +55,7 @@ class CutOff(Case):
         holders = {f"{name}-{ms}": self.hold(victim, f"/{name}-{ms}", ms, habit)
                    for ms in (2_000, 1_000) for name, habit in habits.items()}
         observer.call(zk.SYNC, zk.text("/"))  # or a node that it lacks would count as gone
-        network.cut_off = victim
+        network.cut_off(victim)
 
         def all_gone():
             gone = holders.keys() - observer.children("/")
@@ -64,7 +63,7 @@ class CutOff(Case):
                 self.assertTrue(holders[name].is_set(), f"{name} still believes in its lock")
             return gone == holders.keys()
 
-        harness.wait_until(all_gone, 30, "the sessions expired")
+        harness.wait_until(all_gone, "the sessions expired")
 
     def test_clients_of_a_follower_are_disconnected_before_their_sessions_end(self):
         self.check_holders_are_told_first(lambda ensemble: ensemble.followers()[0])
@@ -86,7 +85,7 @@ class Serving(Case):
     def assert_shown(self, server, serving):
         """Waits for /readyz only: everything else must have changed by then."""
         status = 200 if serving else 503
-        harness.wait_until(lambda: server.http("/readyz")[0] == status, 30, f"status {status}")
+        harness.wait_until(lambda: server.http("/readyz")[0] == status, f"status {status}")
         self.assertEqual(server.metrics()["pando_server_ready"], serving)
         self.assertEqual(server.pando("health", check=False).returncode == 0, serving)
         self.assertEqual(say(server, "isro"), "rw" if serving else "null")
@@ -133,4 +132,4 @@ class Serving(Case):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

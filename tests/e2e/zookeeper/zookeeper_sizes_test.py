@@ -2,7 +2,6 @@
 
 import socket
 import struct
-import unittest
 
 import harness
 from harness import zookeeper_client as zk
@@ -22,7 +21,7 @@ def reads(path, count):
 
 class Sizes(harness.TestCase):
     def client(self, server):
-        client = zk.Client(server, timeout_s=120)
+        client = zk.Client(server)
         self.addCleanup(client.close)
         client.connect(timeout_ms=300_000)
         return client
@@ -90,8 +89,8 @@ class Sizes(harness.TestCase):
                 deaf.socket.recv(1, socket.MSG_PEEK)  # its reply exists
         for _ in range(3):
             self.assertGreater(len(client.call(zk.MULTI_READ, request)), 10_000_000)
-        harness.wait_until(lambda: "left its own unread" in server.log(), 20, "the log line")
+        harness.wait_until(lambda: "left its own unread" in server.log(), "the log line")
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

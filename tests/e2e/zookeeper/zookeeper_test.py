@@ -4,7 +4,6 @@ import pathlib
 import socket
 import struct
 import time
-import unittest
 
 import harness
 from harness import zookeeper_client as zk
@@ -14,6 +13,7 @@ GROWTH_BYTES_MAX = 128 << 20
 UNREAD_BYTES_MAX = 48 << 20  # memory for one client's replies
 INPUT_BYTES_MAX = 640 << 20  # of unfinished frames: 256 MiB, in buffers with room to grow
 IDLE_BYTES_MAX = 20 << 10  # memory of an idle connection with its session
+SESSION_MS = harness.BEYOND_DEADLINE_S * 1000  # what zk.Client asks for
 IDLE_CONNECTIONS = 500
 
 
@@ -23,8 +23,8 @@ class ZooKeeper(harness.TestCase):
         self.addCleanup(ensemble.close)
         return ensemble.start()
 
-    def stranger(self, server, timeout_s=20):
-        client = zk.Client(server, timeout_s)
+    def stranger(self, server):
+        client = zk.Client(server)
         self.addCleanup(client.close)
         return client
 
@@ -65,18 +65,19 @@ class ZooKeeper(harness.TestCase):
         server.pando("set", "/large", "-", input="x" * (1 << 20))
         self.assertEqual(len(client.get("/large")[0]), 1 << 20)
 
+    @harness.timed
     def test_a_large_fan_out_completes_without_further_traffic(self):
         server = self.server().start()
-        watchers = [self.client(server, timeout_ms=120_000) for _ in range(IDLE_CONNECTIONS)]
+        watchers = [self.client(server) for _ in range(IDLE_CONNECTIONS)]
         for watcher in watchers:
             watcher.get("/", watch=True)
         self.client(server).set("/", b"new")
-        began = time.monotonic()
-        for watcher in watchers:
-            self.assertTrue(watcher.read().endswith(zk.text("/")))
         # The port's periodic work would send forgotten events, too, but only a few each second.
-        self.assertLess(time.monotonic() - began, 5)
+        with harness.takes_at_most(5):
+            for watcher in watchers:
+                self.assertTrue(watcher.read().endswith(zk.text("/")))
 
+    @harness.smoke
     def test_an_event_arrives_before_the_new_data(self):
         """The reader uses another server than the writer, and always has reads in flight."""
         ensemble = self.ensemble()
@@ -88,7 +89,7 @@ class ZooKeeper(harness.TestCase):
             shown, version, _ = reader.get("/n", watch=True)
             reads = [reader.ask(zk.GET_DATA, zk.text("/n") + b"\0") for _ in range(20)]
             writer.set("/n", str(number))
-            deadline = time.monotonic() + 20
+            deadline = time.monotonic() + harness.DEADLINE_S
             while shown != str(number).encode():
                 self.assertLess(time.monotonic(), deadline)
                 if not reads:
@@ -101,6 +102,7 @@ class ZooKeeper(harness.TestCase):
             for xid in reads:
                 reader.answer(xid)
 
+    @harness.smoke
     def test_a_session_and_its_ephemeral_nodes_survive_their_server(self):
         ensemble = self.ensemble()
         leader = ensemble.leader()
@@ -115,8 +117,8 @@ class ZooKeeper(harness.TestCase):
             answer = again.connect(session, password, client.zxid)
             return answer and (again, answer)
 
-        again, answer = harness.wait_until(attach, 20, "attached elsewhere")
-        self.assertEqual(answer, (10_000, session, password))
+        again, answer = harness.wait_until(attach, "attached elsewhere")
+        self.assertEqual(answer, (SESSION_MS, session, password))
         self.assertEqual(again.get("/e")[2], session)
         again.call(zk.CLOSE)
         self.assert_fails(zk.NO_NODE, self.client(follower).get, "/e")
@@ -136,14 +138,14 @@ class ZooKeeper(harness.TestCase):
                 return True
             return False
 
-        harness.wait_until(closed, 10, "closed")
+        harness.wait_until(closed, "closed")
         again.create("/n")
 
     def test_pipelined_writes_are_applied_once_and_in_order_across_a_change_of_leader(self):
         """Through a follower, whose connections survive the change of leader."""
         ensemble = self.ensemble()
         leader = ensemble.leader()
-        client = self.client(ensemble.followers()[0], timeout_ms=30_000)
+        client = self.client(ensemble.followers()[0])
         client.create("/log")
         sent = []
         for number in range(500):
@@ -163,7 +165,7 @@ class ZooKeeper(harness.TestCase):
         self.assertEqual(wrong.connect(session, b"x" * 16), (0, 0, bytes(16)))
         self.assertIsNone(wrong.read())
         again = self.stranger(server)
-        self.assertEqual(again.connect(session, password), (10_000, session, password))
+        self.assertEqual(again.connect(session, password), (SESSION_MS, session, password))
         self.assertIsNone(first.read())  # its session has moved
         again.call(zk.CLOSE)
         self.assertIsNone(again.read())
@@ -171,19 +173,19 @@ class ZooKeeper(harness.TestCase):
         self.assertIsNone(self.stranger(server).connect(last_zxid=1 << 40))
 
     def test_a_silent_session_expires_and_its_connection_is_closed(self):
-        server = self.server().start("--zookeeper-min-session-timeout=1s")
-        silent = self.client(server, timeout_ms=1_000)
+        server = self.server().start()
+        silent = self.client(server, timeout_ms=8_000)
         silent.create("/silent", flags=zk.EPHEMERAL)
-        lively = self.client(server, timeout_ms=4_000)
+        lively = self.client(server, timeout_ms=10_000)
         lively.create("/lively", flags=zk.EPHEMERAL)
-        outlived = time.monotonic() + 5
+        outlived = time.monotonic() + 11
 
         def gone():
             lively.call(zk.PING, xid=-2)
             alone = lively.children("/") == ["lively", "zookeeper"]
             return alone and time.monotonic() > outlived
 
-        harness.wait_until(gone, 10, "expired")
+        harness.wait_until(gone, "expired")
         self.assertIsNone(silent.read(), "the server has closed the connection")
         self.assertEqual(lively.get("/lively")[0], b"")
 
@@ -200,8 +202,9 @@ class ZooKeeper(harness.TestCase):
                     return pending.split(":")[0]
             return None
 
-        harness.wait_until(lambda: timer() == keepalive, 5, "a keepalive timer")
+        harness.wait_until(lambda: timer() == keepalive, "a keepalive timer")
 
+    @harness.smoke
     def test_four_letter_words(self):
         server = self.server("--zookeeper-words=ruok,mntr,srvr").start()
         client = self.client(server)
@@ -220,7 +223,7 @@ class ZooKeeper(harness.TestCase):
             return dict(line.split("\t") for line in say(b"mntr").splitlines())
 
         # Includes the root and ZooKeeper's three nodes. The core updates the count after its reply.
-        harness.wait_until(lambda: tell()["zk_znode_count"] == "5", 5, "counted")
+        harness.wait_until(lambda: tell()["zk_znode_count"] == "5", "counted")
         numbers = tell()
         self.assertEqual(numbers["zk_server_state"], "standalone")
         self.assertGreater(int(numbers["zk_packets_received"]), 0)
@@ -258,7 +261,7 @@ class ZooKeeper(harness.TestCase):
 
     def test_invalid_clients_are_disconnected(self):
         server = self.server().start()
-        client = self.client(server, timeout_ms=60_000)
+        client = self.client(server)
         client.create("/n")
         before = server.resident_bytes()
         for nonsense in (b"GET / HTTP/1.1\r\n\r\n", b"\xff" * 64, b"\0\0\0\x04" + bytes(4),
@@ -280,11 +283,11 @@ class ZooKeeper(harness.TestCase):
 
     def test_unfinished_frames_of_all_clients_have_a_limit(self):
         server = self.server().start()
-        idle = self.client(server, timeout_ms=60_000)
+        idle = self.client(server)
         begun = struct.pack(">i", 1_000_000) + bytes(990_000)
         with server.grows_at_most(INPUT_BYTES_MAX):
             for _ in range(280):
-                self.client(server, timeout_ms=60_000).socket.sendall(begun)
+                self.client(server).socket.sendall(begun)
             self.assertEqual(idle.get("/")[0], b"")
             idle.set("/", bytes(1_000_000))  # waits until the stalled clients have made room
         self.assertIn("has not finished a large request", server.log())
@@ -301,7 +304,7 @@ class ZooKeeper(harness.TestCase):
             client = self.stranger(server)
             client.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
             client.send_at_once = at_once
-            self.assertEqual(client.connect()[0], 10_000)
+            self.assertEqual(client.connect()[0], SESSION_MS)
             asked = [client.ask_create(f"/n{number}", b"data"),
                      client.ask(zk.GET_DATA, zk.text(f"/n{number}") + b"\0"),
                      client.ask(zk.PING, xid=-2)]
@@ -311,7 +314,7 @@ class ZooKeeper(harness.TestCase):
 
     def test_a_client_that_does_not_read_is_paused(self):
         server = self.server().start()
-        client = self.client(server, timeout_ms=60_000)  # it is idle for a while
+        client = self.client(server)
         client.create("/big", b"x" * 1_000_000)
         greedy = self.client(server)
         for _ in range(1_000):  # it looks harmless at first
@@ -336,8 +339,7 @@ class ZooKeeper(harness.TestCase):
 
     def test_a_multi_read_over_the_limit_needs_little_memory(self):
         server = self.server().start("--zookeeper-reply-bytes=1MiB")
-        # This client sends no pings, so its session must outlast its wait for the reply.
-        client = self.client(server, timeout_ms=30_000)
+        client = self.client(server)
         client.create("/big", b"x" * 1_000_000)
         part = struct.pack(">ibi", zk.GET_DATA, 0, -1) + zk.text("/big") + b"\0"
         with server.grows_at_most(UNREAD_BYTES_MAX):
@@ -363,4 +365,4 @@ class ZooKeeper(harness.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

@@ -1,7 +1,5 @@
 """Tests the bounds of session timeouts on the ZooKeeper port."""
 
-import unittest
-
 import harness
 from harness import servers
 from harness import zookeeper_client as zk
@@ -30,4 +28,4 @@ class Timeouts(harness.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    harness.main()

@@ -3,6 +3,7 @@
 A suite prints its medians, with the lowest and highest value in brackets. Besides those below,
 `scripts/bench micro [FILTER]` runs the *_bench programs of the modules, `scripts/bench convert`
 times the conversion of ZooKeeper's files, and `scripts/bench takeover` the clients' wait in a move.
+`scripts/bench bounds [SUBJECT…]` checks the bounds on time of the end-to-end tests.
 PANDO_BIN names other programs than build/release/bin.
 """
 

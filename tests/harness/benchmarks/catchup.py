@@ -31,13 +31,12 @@ def catch_up(nodes, *flags, by_snapshot):
         fill(leader, nodes)
         if by_snapshot:
             harness.wait_until(lambda: leader.metrics()["pando_wal_deleted_segments_total"] > 0,
-                               120, "the log is cut")
-        harness.wait_until(lambda: leader.metrics()["pando_store_lag_revisions"] == 0, 120,
-                           "stored")
+                               "the log is cut")
+        harness.wait_until(lambda: leader.metrics()["pando_store_lag_revisions"] == 0, "stored")
         newest = applied(leader)
         began = time.monotonic()
         follower.spawn()
-        harness.wait_until(lambda: applied(follower) >= newest, 300, "caught up")
+        harness.wait_until(lambda: applied(follower) >= newest, "caught up", deadline_s=300)
         seconds = time.monotonic() - began
         installed = "snapshot installed" in follower.log(1 << 30)
         assert installed == by_snapshot, follower.log()

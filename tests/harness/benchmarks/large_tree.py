@@ -13,7 +13,6 @@ from . import plan, systems
 # Of the paced sets.
 RATE = 1_000
 SETTLE_S = 5
-START_S = 120
 FILL = ("--connections", 30, "--outstanding", 16, "--data-bytes", plan.DATA_BYTES, "--warmup", "0s",
         "--duration", "1h", "--timeout", "60s")
 
@@ -27,7 +26,7 @@ class Pando(systems.Pando):
         for server in self.ensemble.servers.values():
             server.spawn(*flags)
         for server in self.ensemble.servers.values():
-            server.wait_ready(START_S)
+            server.wait_ready()
 
     def take_snapshots(self):
         self.restart_all("--snapshot-interval=1s")
@@ -46,7 +45,7 @@ class Pando(systems.Pando):
 
         def start():
             server.spawn()
-            server.wait_ready(START_S)
+            server.wait_ready()
 
         return start
 

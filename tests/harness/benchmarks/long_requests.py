@@ -191,7 +191,7 @@ def play(name: str, times: int, results: Results) -> bool:
             ready = multiprocessing.Event()
             multiprocessing.Process(target=probe, args=(server, ready, done, reports),
                                     daemon=True).start()
-            ready.wait(harness.START_S)
+            ready.wait(harness.DEADLINE_S)
         with ThreadPoolExecutor(len(requests)) as threads:
             for result in [threads.submit(request) for request in requests]:
                 result.result()

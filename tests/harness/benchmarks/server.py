@@ -48,7 +48,7 @@ class Bench:
 
     def fill(self):
         yield "create all nodes", {RATE: self.load("create", *FILL)["operations_per_second"]}
-        harness.wait_until(lambda: self.lag() == 0, 120, "stored")
+        harness.wait_until(lambda: self.lag() == 0, "stored")
 
     def restarts(self):
         for _ in range(self.repeat):
@@ -64,7 +64,7 @@ class Bench:
         rate = report["operations_per_second"]
         yield "set", {RATE: rate, "operations in the lowest second": report["lowest_second"],
                       "store's lag s": self.lag() / rate}
-        harness.wait_until(lambda: self.lag() == 0, 120, "stored")
+        harness.wait_until(lambda: self.lag() == 0, "stored")
         time.sleep(SETTLE_S)
         yield "memory after the sets", self.memory()
 

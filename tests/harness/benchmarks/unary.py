@@ -31,7 +31,7 @@ class BareServers(servers.Processes):
         for port in self.ports:
             address = f"127.0.0.1:{port}"
             self.processes[address] = subprocess.Popen([PROGRAM, address])
-        harness.wait_until(lambda: all(map(listens, self.ports)), servers.START_S, self.name)
+        harness.wait_until(lambda: all(map(listens, self.ports)), self.name)
         return self
 
     def endpoints(self, _: str) -> list[str]:

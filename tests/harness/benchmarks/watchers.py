@@ -47,13 +47,13 @@ def write(system: Any, protocol: str, audience: tuple[int, int], flags: tuple[An
           seconds: float) -> tuple[Report, Report]:
     """The reports of the writer and of its watchers."""
     watches, connections = audience
-    harness.wait_until(lambda: watches_of(system) == 0, 30, "no watches")
+    harness.wait_until(lambda: watches_of(system) == 0, "no watches")
     with concurrent.futures.ThreadPoolExecutor() as pool:
         watchers = pool.submit(systems.load, system, protocol, "watch", "--listen-only",
                                "--watches", watches, "--connections", connections,
                                "--warmup", "400ms",
                                "--duration", f"{round(seconds * 1000) + 300}ms")
-        harness.wait_until(lambda: watchers.done() or watches_of(system) == watches, 30, "watches")
+        harness.wait_until(lambda: watchers.done() or watches_of(system) == watches, "watches")
         writer = systems.load(system, protocol, "set", *WRITER, *flags,
                               "--duration", f"{round(seconds * 1000)}ms")
     if watchers.result()["events"] == 0:
@@ -85,7 +85,7 @@ def memory(protocol: str, connections: int, idle: int) -> tuple[float, float]:
         load = pool.submit(systems.load, system, protocol, "watch", "--listen-only", "--timeout",
                            "60s", "--connections", connections, "--idle-watches", idle,
                            "--duration", "3s")
-        harness.wait_until(lambda: load.done() or watches_of(system) == connections + idle, 90,
+        harness.wait_until(lambda: load.done() or watches_of(system) == connections + idle,
                            "watches")
         seconds = time.monotonic() - start
         return load.result()["servers_resident_bytes"] - before, seconds

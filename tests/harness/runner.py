@@ -1,0 +1,101 @@
+"""Runs tests, and keeps the logs of the servers of each one that fails."""
+
+import contextlib
+import faulthandler
+import os
+import pathlib
+import shutil
+import sys
+import tempfile
+import unittest
+
+from .system import ROOT
+
+KEPT_LOGS = ROOT / "build" / "failed-tests"
+SHOWN_LINES = 15
+
+
+def smoke(test):
+    """Marks a test, or a class of tests, as the pass through its feature that `make test` makes."""
+    test.smoke = True
+    return test
+
+
+def timed(test):
+    """Marks a test, or a class of tests, as having bounds for `scripts/bench bounds` to check."""
+    test.timed = True
+    return test
+
+
+def keep_logs(folder, name):
+    """Copies the logs below `folder` to build/failed-tests/NAME.
+
+    It also prints the end of each, because a CI may keep nothing but the output."""
+    kept = KEPT_LOGS / name
+    shutil.rmtree(kept, ignore_errors=True)
+    for parent, _, files in os.walk(folder):
+        for log in (pathlib.Path(parent, file) for file in sorted(files)):
+            # LevelDB's files of recent writes have a number and the same suffix.
+            if log.suffix == ".log" and not log.stem.isdigit() and log.is_file():
+                copy = kept / log.relative_to(folder)
+                copy.parent.mkdir(parents=True, exist_ok=True)
+                with contextlib.suppress(OSError):  # A server that still runs may have removed it.
+                    shutil.copyfile(log, copy)
+                    end = copy.read_text(errors="replace").splitlines()[-SHOWN_LINES:]
+                    print(f"\nThe end of {copy}:", *end, sep="\n", file=sys.stderr)
+
+
+@contextlib.contextmanager
+def scratch_folder(name):
+    """Yields a temporary folder. If the block raises an error, the logs in it are kept."""
+    with tempfile.TemporaryDirectory(prefix="pando-", ignore_cleanup_errors=True) as folder:
+        try:
+            yield pathlib.Path(folder)
+        except BaseException as error:
+            if not isinstance(error, SystemExit) or error.code:
+                keep_logs(folder, name)
+            raise
+
+
+class _Result(unittest.TextTestResult):
+    """unittest reports a failure before the test's cleanups run, so its logs are still there."""
+
+    def addError(self, test, err):
+        self._keep_logs(test)
+        super().addError(test, err)
+
+    def addFailure(self, test, err):
+        self._keep_logs(test)
+        super().addFailure(test, err)
+
+    def addSubTest(self, test, subtest, err):
+        if err:
+            self._keep_logs(test)
+        super().addSubTest(test, subtest, err)
+
+    @staticmethod
+    def _keep_logs(test):
+        name = test.id().replace("__main__", pathlib.Path(sys.argv[0]).stem).replace(" ", "")
+        keep_logs(tempfile.gettempdir(), name)
+
+
+class _Runner(unittest.TextTestRunner):
+    resultclass = _Result
+
+    def run(self, test):
+        """Puts all temporary folders into one, where _Result finds the logs of this process."""
+        # ctest ends a test after its timeout, without a word about where it hung.
+        if timeout_s := os.environ.get("TEST_TIMEOUT_S"):
+            faulthandler.dump_traceback_later(int(timeout_s) - 20)
+        with scratch_folder(pathlib.Path(sys.argv[0]).stem) as folder:
+            folder.chmod(0o755)  # Some tests run programs as another user.
+            tempfile.tempdir = str(folder)
+            try:
+                return super().run(test)
+            finally:
+                tempfile.tempdir = None
+
+
+def main(**options):
+    """Is unittest.main for a file whose tests start servers."""
+    unittest.main(testRunner=_Runner, **options)
