@@ -1,6 +1,8 @@
 # Everything a developer types. Each recipe calls a script or a CMake preset; the rest is there.
 #   make run       build, start three servers in ./var and show what to try (ARGS=… go to `pando dev`)
-#   make test      the unit and end-to-end tests, and short runs of the other suites
+#   make test      the unit tests, the two promises, and one pass through each feature on real servers
+#   make test-long all end-to-end tests, or with SUBJECT=… those of some folders of tests/e2e
+#   make test-go   the tests that are written in Go
 #   make check     what CI runs
 #   make test-all  every suite, for hours. CONTRIBUTING.md has a table of them
 #   make format    lay out C++ and Go
@@ -10,10 +12,12 @@
 #   make mashup    the example application of examples/mashup
 #   make bench     the benchmarks of Pando alone (ARGS=… go to scripts/bench)
 #   make compare   Pando beside ZooKeeper and etcd, into docs/benchmarks.md; over an hour
-SUITES := check sanitize sim fuzz cluster upgrade-test examples-test test-clients client-packages-test compat convert-test \
-  kerberos-test apps mashup-test console-test doctor-test alerts-test backup-test grpc-test package-test image-test kubernetes-test
-.PHONY: run test test-all deploy-test package bench compare programs release clients mashup format lint docs clean \
-  $(SUITES)
+SUITES := test test-long test-go lint sanitize sim fuzz cluster upgrade-test examples-test test-clients client-packages-test \
+  compat convert-test kerberos-test apps mashup-test console-test doctor-test deploy-test alerts-test backup-test grpc-test \
+  package-test image-test kubernetes-test newcomer-test
+.PHONY: run check test-all package bench compare mutants programs release clients mashup format docs clean $(SUITES)
+# The prerequisites of a target are made in their order, so one that lacks a toolchain says so before it builds.
+.NOTPARALLEL:
 
 JOBS ?= $(shell nproc)
 RELEASE := build/release
@@ -21,10 +25,25 @@ RELEASE := build/release
 run: programs
 	@$(RELEASE)/bin/pando dev $(ARGS)
 
-test: release
-	@export PANDO_SKIPPED_FILE=$(CURDIR)/$(RELEASE)/skipped.txt; : >"$$PANDO_SKIPPED_FILE"; status=0; \
-	  ctest --test-dir $(RELEASE) --output-on-failure --schedule-random -j $$(($(JOBS) + 2)) || status=$$?; \
-	  cat "$$PANDO_SKIPPED_FILE"; exit $$status
+test:
+	@scripts/install-deps smoke
+	@scripts/test
+
+test-long:
+	@scripts/install-deps tests
+	@scripts/build release $(addprefix tests_of_,$(or $(SUBJECT),long))
+	@scripts/ctest release -L '^long$$' -L '^($(subst $() ,|,$(or $(SUBJECT),long)))$$' $(ARGS)
+
+test-go: needs-go
+	@scripts/install-deps tests cluster
+	@scripts/build release pandod pando tests_of_go
+	@scripts/ctest release -L '^go$$' $(ARGS)
+
+newcomer-test:
+	@scripts/newcomer-test $(ARGS)
+
+needs-%:
+	@scripts/needs $(subst -, ,$*)
 
 # One after the other, because they hold servers to time limits.
 test-all:
@@ -35,7 +54,7 @@ upgrade-test: programs
 	@scripts/install-deps tests
 	@scripts/upgrade-test $(ARGS)
 
-examples-test: programs
+examples-test: needs-go programs
 	@scripts/install-deps tests
 	@scripts/examples-test $(ARGS)
 
@@ -43,23 +62,23 @@ sanitize:
 	@scripts/install-deps tests checks
 	@scripts/sanitize $(ARGS)
 
-deploy-test: release
+deploy-test: needs-go-micromamba release
 	@scripts/deploy-test
 
-backup-test: programs
+backup-test: needs-go-micromamba programs
 	@scripts/deploy-test backups
 
-alerts-test: release
+alerts-test: needs-go-micromamba release
 	@scripts/deploy-tools
 	@scripts/python tests/deploy/alerts_test.py
 
-kubernetes-test: release
+kubernetes-test: needs-go-micromamba release
 	@scripts/kubernetes-test
 
 image-test: release
 	@scripts/image-test
 
-grpc-test:
+grpc-test: needs-micromamba
 	@scripts/install-deps tests
 	@scripts/grpc-test
 	@GRPC=pinned OPTIMIZE=no $(MAKE) --no-print-directory package-test image-test
@@ -75,7 +94,7 @@ package-test: package
 	@scripts/python tests/deploy/systemd_units.py
 	@scripts/python tests/deploy/production_page.py
 
-compat: release
+compat: needs-go release
 	@scripts/install-deps java cluster
 	@scripts/compat $(ARGS)
 
@@ -92,7 +111,7 @@ kerberos-test: programs
 	@PANDO_BIN=$${PANDO_BIN:-$(CURDIR)/$(RELEASE)/bin} tests/kerberos/run $(ARGS)
 
 bench: release
-	@$(if $(ARGS),scripts/bench $(ARGS),for suite in micro server failover catchup long-requests; do scripts/bench $$suite || exit; done)
+	@$(if $(ARGS),scripts/bench $(ARGS),for suite in micro server failover catchup long-requests bounds; do scripts/bench $$suite || exit; done)
 
 compare: release
 	@scripts/install-deps java
@@ -102,7 +121,7 @@ compare: release
 	@scripts/build release bare_grpc
 	@scripts/bench unary --save
 
-check:
+check: needs-go-node-rust-micromamba
 	@.ci/run
 
 programs:
@@ -112,26 +131,26 @@ programs:
 
 release:
 	@scripts/install-deps tests
-	@scripts/build release
+	@scripts/build --with-tests release pandod pando
 
 clients:
 	@scripts/install-deps tests
 	@scripts/build release pando
 	@scripts/gen-clients
 
-test-clients: release
+test-clients: needs-go-node-rust release
 	@scripts/install-deps checks java
 	@scripts/test-clients
 
-client-packages-test: programs
+client-packages-test: needs-go-node-rust programs
 	@scripts/install-deps tests java ruby
 	@status=0; for test in tests/packages/*_test.py; do scripts/python $$test || status=1; done; exit $$status
 
-mashup: programs
+mashup: needs-node programs
 	@examples/mashup/install
 	@build/mashup/python/bin/python -B examples/mashup/run.py $(ARGS)
 
-mashup-test: programs
+mashup-test: needs-node programs
 	@scripts/install-deps browser
 	@tests/mashup/run
 
@@ -147,11 +166,17 @@ sim:
 	@scripts/install-deps tests
 	@scripts/sim $(ARGS)
 	@test -n "$(SEED)" || { scripts/build release careless_operator && SLIPS=$${SLIPS:-3} $(RELEASE)/bin/careless_operator; }
-	@test -n "$(SEED)" || { scripts/build release sim_mutants pandod && $(RELEASE)/bin/sim_mutants && \
-	  tests/mutants/ship_test.sh $(RELEASE)/bin/sim_mutants $(RELEASE)/bin; }
+	@test -n "$(SEED)" || $(MAKE) --no-print-directory mutants
 
-cluster: release
+mutants:
+	@scripts/install-deps smoke
+	@scripts/build release sim_mutants pandod
+	@$(RELEASE)/bin/sim_mutants
+	@tests/mutants/ship_test.sh $(RELEASE)/bin/sim_mutants $(RELEASE)/bin
+
+cluster: needs-go release
 	@scripts/install-deps cluster
+	@scripts/build release pando_cluster
 	@scripts/cluster $(ARGS)
 	@test -n "$(RUN)" || SEEDS=1,2,3,4,5,6,7,8 STEPS=10 scripts/python tests/e2e/setup/careless_operator_test.py
 	@test -n "$(RUN)" || SEEDS=1,2,3,4,5,6,7,8 STEPS=10 scripts/python tests/e2e/setup/careless_setup_test.py
@@ -161,17 +186,18 @@ fuzz:
 	@scripts/install-deps checks
 	@scripts/fuzz
 
-format:
+format: needs-go
 	@scripts/install-deps checks
 	@scripts/check-format --fix
 
-lint:
+lint: needs-go-node-rust
 	@scripts/install-deps checks
 	@scripts/check-format
 	@scripts/check-graph
 	@scripts/lint
 	@scripts/lint-new
 	@scripts/lint-protos
+	@scripts/docs
 
 docs:
 	@scripts/install-deps tests

@@ -21,7 +21,7 @@ add_custom_command(OUTPUT ${completion} ${zsh_completion}
   COMMAND pando completion zsh > ${zsh_completion}
   DEPENDS pandod pando ${CMAKE_SOURCE_DIR}/scripts/man-pages
   WORKING_DIRECTORY ${CMAKE_SOURCE_DIR} COMMENT "Manual pages and completion" VERBATIM)
-add_custom_target(manual ALL DEPENDS ${completion})
+add_custom_target(manual DEPENDS ${completion})
 
 install(TARGETS pandod pando RUNTIME)
 # scripts/package names the folder of scripts/build-shipped, whose programs replace those of this build.

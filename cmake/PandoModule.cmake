@@ -6,13 +6,12 @@
 # error; tests/graph proves it. Sources and tests are globbed: a hand-kept list loses tests.
 #
 # `*_test.cc`, and what lies in testing/, become the test binary <NAME>_test, which may see
-# TEST_DEPS too;
+# TEST_DEPS too (cmake/PandoTests.cmake);
 # `*_bench.cc` become <NAME>_bench, on Google Benchmark.
 #
 # THREADS: its tests run several threads. They are labelled `threads`, and the target `threads` builds
 # them: in the others there is nothing for a thread sanitizer to find.
 if(PANDO_TESTS)
-  find_package(GTest REQUIRED)
   find_package(benchmark)
 endif()
 add_custom_target(threads)
@@ -41,8 +40,6 @@ function(pando_module FOLDER)
   list(TRANSFORM ARG_TEST_DEPS PREPEND pando_)
   if(sources)
     add_library(pando_${NAME} STATIC ${sources})
-    # A module is one unit, so that its templates are compiled once and its functions can be inlined.
-    set_target_properties(pando_${NAME} PROPERTIES UNITY_BUILD_BATCH_SIZE 0)
     target_include_directories(pando_${NAME} PUBLIC ${include_root})
     target_link_libraries(pando_${NAME} PUBLIC ${ARG_DEPS} ${ARG_LIBS} PRIVATE pando_warnings)
   else()
@@ -52,14 +49,11 @@ function(pando_module FOLDER)
   endif()
 
   if(tests AND PANDO_TESTS)
-    add_executable(${NAME}_test ${tests})
-    target_link_libraries(${NAME}_test PRIVATE pando_${NAME} ${ARG_TEST_DEPS} ${ARG_TEST_LIBS}
-      pando_warnings GTest::gtest GTest::gmock GTest::gtest_main)
-    target_compile_definitions(${NAME}_test PRIVATE PANDO_TESTDATA="${source_dir}/testdata")
-    pando_build_quickly(${NAME}_test)
-    add_test(NAME ${NAME} COMMAND ${NAME}_test --gtest_brief=1)
-    set_tests_properties(${NAME} PROPERTIES LABELS unit TIMEOUT 300)
-    if(ARG_THREADS)
+    # The first folder of a module's path is its layer.
+    string(REGEX MATCH "[a-z]+" layer ${FOLDER})
+    pando_unit_tests(${NAME} LAYER ${layer} TESTDATA ${source_dir}/testdata SOURCES ${tests}
+      LIBS pando_${NAME} ${ARG_TEST_DEPS} ${ARG_TEST_LIBS})
+    if(ARG_THREADS AND NOT PANDO_LAYER_TESTS)
       set_property(TEST ${NAME} APPEND PROPERTY LABELS threads)
       add_dependencies(threads ${NAME}_test)
     endif()

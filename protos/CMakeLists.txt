@@ -42,7 +42,7 @@ foreach(target pando_protos pando_other_protos)
   target_link_libraries(${target} PUBLIC gRPC::grpc++ protobuf::libprotobuf)
   # Every file of messages defines the same static names, which must differ within one unit. Only
   # newer versions of protoc use the last two.
-  set_target_properties(${target} PROPERTIES UNITY_BUILD_BATCH_SIZE 0 UNITY_BUILD_UNIQUE_ID PANDO_FILE
+  set_target_properties(${target} PROPERTIES UNITY_BUILD ON UNITY_BUILD_UNIQUE_ID PANDO_FILE
     UNITY_BUILD_CODE_BEFORE_INCLUDE [[
 #include <google/protobuf/generated_message_reflection.h>
 #define PANDO_PASTE(name, file) name##file

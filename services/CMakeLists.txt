@@ -108,7 +108,7 @@ if(PANDO_GRPC)
     target_sources(pandod PRIVATE server/allocator.cc)
     target_link_libraries(pandod PRIVATE -Wl,--no-as-needed PkgConfig::jemalloc -Wl,--as-needed)
   endif()
-  # tests/cluster links its own version of this file.
+  # tests/e2e links its own version of this file.
   set_source_files_properties(server/data_dir/machine_version_max.cc PROPERTIES
     SKIP_PRECOMPILE_HEADERS ON SKIP_UNITY_BUILD_INCLUSION ON)
   set_source_files_properties(server/process/version.cc PROPERTIES SKIP_PRECOMPILE_HEADERS ON

@@ -1,29 +1,28 @@
-# The Go client's tests as a program, which tests/conformance runs.
-find_program(PANDO_GO go)
-if(NOT PANDO_GO)
-  set(PANDO_GO_CLIENT_TEST "echo Go 1.25 or newer is missing && false" PARENT_SCOPE)
-  return()
-endif()
-
+# The Go client's tests, without those that only `make test-clients` runs.
 set(binary ${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/go_client_test)
 file(GLOB_RECURSE go_files CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.go)
 add_custom_command(
   OUTPUT ${binary}
-  COMMAND ${PANDO_GO} vet . ./pandotest
-  COMMAND ${PANDO_GO} test -c -o ${binary} .
+  COMMAND go vet . ./pandotest
+  COMMAND go test -c -o ${binary} .
   DEPENDS ${go_files} go.mod go.sum
   WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}
   COMMENT "go vet, go test -c clients/go"
   VERBATIM)
-add_custom_target(go_client ALL DEPENDS ${binary})
-add_dependencies(go_client pandod pando)
+add_custom_target(go_client DEPENDS ${binary})
 
-# `make test-clients` runs these tests, which wait for several session timeouts.
-set(slow "TestSpreading|TestAMoveHas.*|TestNameWithAddresses|TestRestoreRefused|TestSlowCallback")
-set(PANDO_GO_CLIENT_TEST "${binary} -test.v -test.timeout 240s \
--test.skip '^(TestPipelineThroughput|TestIdleSession|TestExamples|${slow})$'" PARENT_SCOPE)
+# These measure speed, or wait for several session timeouts.
+set(left_out TestPipelineThroughput TestIdleSession TestExamples TestSpreading TestAMoveHas.*
+  TestNameWithAddresses TestRestoreRefused TestSlowCallback)
+list(JOIN left_out | left_out)
+# The two halves mostly wait, so they run at the same time.
+set(halves 0 1)
+set(initials_of_halves A-O ^A-O)
+foreach(half initials IN ZIP_LISTS halves initials_of_halves)
+  pando_test(go_client_${half} WEIGHT 2 LABELS go NEEDS go_client COMMAND ${binary} -test.v
+    -test.run "^(Test|Example|Fuzz)[${initials}]" -test.skip "^(${left_out})$")
+endforeach()
 
 # tests/cluster makes the same stubs, with generators of the same versions.
-add_test(NAME go_client_stubs COMMAND diff -r -I "^// .*protoc  *v"
+pando_test(go_client_stubs LABELS go NEEDS cluster_stubs COMMAND diff -r -I "^// .*protoc  *v"
   ${CMAKE_SOURCE_DIR}/tests/cluster/gen ${CMAKE_CURRENT_SOURCE_DIR}/gen)
-set_tests_properties(go_client_stubs PROPERTIES LABELS clients)

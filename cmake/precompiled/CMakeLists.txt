@@ -98,8 +98,6 @@ function(adjust_target TARGET)
     set(headers grpc)
   elseif(pando_net IN_LIST libraries)
     set(headers asio)
-  elseif(SOURCES MATCHES "/clients/cli/")
-    return()  # The fuzzers of the command line need exceptions.
   endif()
   list(FILTER libraries INCLUDE REGEX "^GTest::")
   use_headers(${TARGET} ${headers} "${level}" "${libraries}")

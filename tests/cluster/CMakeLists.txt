@@ -1,17 +1,10 @@
 # Fault injection in ensembles of real servers, written in Go (README.md). The stubs are generated
 # in gen/, which git ignores. go.mod also pins the versions of the generators.
-find_program(PANDO_GO go)
-if(NOT PANDO_GO)
-  add_test(NAME pando_cluster_short COMMAND ${CMAKE_COMMAND} -E echo "Go 1.24 or newer is missing")
-  set_tests_properties(pando_cluster_short PROPERTIES LABELS cluster FAIL_REGULAR_EXPRESSION missing)
-  return()
-endif()
-
 set(tools_dir ${CMAKE_CURRENT_BINARY_DIR}/tools)
 set(tools ${tools_dir}/protoc-gen-go ${tools_dir}/protoc-gen-go-grpc)
 add_custom_command(
   OUTPUT ${tools}
-  COMMAND ${PANDO_GO} build -o ${tools_dir}/ google.golang.org/protobuf/cmd/protoc-gen-go
+  COMMAND go build -o ${tools_dir}/ google.golang.org/protobuf/cmd/protoc-gen-go
     google.golang.org/grpc/cmd/protoc-gen-go-grpc
   DEPENDS go.mod go.sum
   WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}
@@ -45,37 +38,30 @@ file(GLOB_RECURSE go_files CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.go)
 list(FILTER go_files EXCLUDE REGEX "/gen/")
 set(cluster ${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/pando_cluster)
 set(binaries ${cluster})
-set(compile COMMAND ${PANDO_GO} test -c -o ${cluster} ./scenarios)
+set(compile COMMAND go test -c -o ${cluster} ./scenarios)
 foreach(package check network)
   set(binary ${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/cluster_${package}_test)
   list(APPEND binaries ${binary})
-  list(APPEND compile COMMAND ${PANDO_GO} test -c -o ${binary} ./${package})
-  add_test(NAME cluster_${package} COMMAND ${binary})
-  set_tests_properties(cluster_${package} PROPERTIES LABELS unit TIMEOUT 60)
+  list(APPEND compile COMMAND go test -c -o ${binary} ./${package})
+  pando_test(cluster_${package} LABELS go NEEDS pando_cluster COMMAND ${binary})
 endforeach()
 add_custom_command(
   OUTPUT ${binaries}
-  COMMAND ${PANDO_GO} vet ./...
+  COMMAND go vet ./...
   ${compile}
   DEPENDS ${stubs} ${go_files} go.mod go.sum
   WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}
   COMMENT "go vet, go test -c tests/cluster"
   VERBATIM)
-add_custom_target(pando_cluster ALL DEPENDS ${binaries})
-
-# The server of the next version: it supports one more version of the machine.
-add_executable(pandod_next ${CMAKE_SOURCE_DIR}/services/server/main.cc next_version.cc)
-target_link_libraries(pandod_next PRIVATE pando_server pando_warnings)
+add_custom_target(pando_cluster DEPENDS ${binaries})
 
 # The library that slows a server's disk. The tests look for it beside the programs.
-add_library(cluster_faults MODULE ${CMAKE_SOURCE_DIR}/tests/doctor/faults.cc)
+add_library(cluster_faults MODULE EXCLUDE_FROM_ALL ${CMAKE_SOURCE_DIR}/tests/doctor/faults.cc)
 set_target_properties(cluster_faults PROPERTIES
   LIBRARY_OUTPUT_DIRECTORY ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
 add_dependencies(pando_cluster cluster_stubs pandod pandod_next cluster_faults)
 
 # Runs alone, because the servers must notice faults in time.
-add_test(NAME pando_cluster_short COMMAND ${cluster} -test.v -test.run "^TestShort$"
-  -test.timeout 180s)
-set_tests_properties(pando_cluster_short PROPERTIES
-  LABELS cluster TIMEOUT 200 RUN_SERIAL ON
-  ENVIRONMENT "${PANDO_TEST_ENVIRONMENT}")
+pando_test(pando_cluster_short LABELS go NEEDS pando_cluster
+  COMMAND ${cluster} -test.v -test.run "^TestShort$")
+set_tests_properties(pando_cluster_short PROPERTIES RUN_SERIAL ON)

@@ -1,22 +1,44 @@
-# Tests of the real binaries, with Python's standard library. Each *_test.py is one test for ctest.
-find_package(Python3 REQUIRED COMPONENTS Interpreter)
+# Tests of the real programs, with Python's standard library. Each folder is a subject (tests/README.md).
+file(GLOB files CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} */*_test.py)
 
-file(GLOB tests CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*/*_test.py)
-foreach(test ${tests})
-  cmake_path(GET test STEM name)
-  add_test(NAME e2e_${name} COMMAND ${Python3_EXECUTABLE} ${test})
-  set_tests_properties(e2e_${name} PROPERTIES
-    LABELS e2e TIMEOUT 600
-    ENVIRONMENT "${PANDO_TEST_ENVIRONMENT}")
+# Most files wait for their servers most of the time. These keep a processor busy.
+set(busy bench large_nodes real_input stranger undo_random watch_budget zookeeper_burst
+  zookeeper_idle_tls zookeeper_sizes)
+
+foreach(file IN LISTS files)
+  string(REGEX MATCH "^(.*)/(.*)_test\\.py$" matched ${file})
+  set(subject ${CMAKE_MATCH_1})
+  set(name ${CMAKE_MATCH_2})
+  if(NOT TEST smoke_${subject})
+    pando_test(smoke_${subject} WEIGHT 2 LABELS smoke
+      COMMAND ${Python3_EXECUTABLE} marked.py smoke ${subject})
+  endif()
+  set(weight 1)
+  if(name IN_LIST busy)
+    set(weight 4)
+  endif()
+  pando_test(e2e_${name} WEIGHT ${weight} LABELS long ${subject} NEEDS pandod pandod_next pando
+    COMMAND ${Python3_EXECUTABLE} ${file})
 endforeach()
 
-# These need the machine to themselves: one saturates three servers, which must keep their leader, and
-# one opens all its connections before the first is closed for its silence.
-set_tests_properties(e2e_zookeeper_burst_test e2e_zookeeper_idle_tls_test PROPERTIES RUN_SERIAL ON)
+# The server of the next version: it supports one more version of the machine.
+add_executable(pandod_next EXCLUDE_FROM_ALL ${CMAKE_SOURCE_DIR}/services/server/main.cc next_version.cc)
+set_target_properties(pandod_next PROPERTIES DISABLE_PRECOMPILE_HEADERS ON)
+target_link_libraries(pandod_next PRIVATE pando_server pando_warnings)
+
+# The commands of docs/api.md use grpcurl, which Debian does not have.
+set(grpcurl ${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/grpcurl)
+add_custom_command(OUTPUT ${grpcurl}
+  COMMAND go build -o ${grpcurl} github.com/fullstorydev/grpcurl/cmd/grpcurl
+  DEPENDS manual/tools/go.mod manual/tools/go.sum
+  WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/manual/tools COMMENT "go build grpcurl" VERBATIM)
+add_custom_target(build_grpcurl DEPENDS ${grpcurl})
+pando_test(grpcurl_pages WEIGHT 1 LABELS go NEEDS build_grpcurl
+  COMMAND ${Python3_EXECUTABLE} manual/grpcurl_pages.py)
 
 # TSan maps new shadow memory for each copy of a large value. With small pages, their faults take
 # most of this test's time.
 if(PANDO_SANITIZE STREQUAL thread)
-  set_tests_properties(e2e_large_nodes_test PROPERTIES
+  set_tests_properties(e2e_large_nodes PROPERTIES
     ENVIRONMENT_MODIFICATION "TSAN_OPTIONS=path_list_append:no_huge_pages_for_shadow=0")
 endif()

@@ -1,7 +1,7 @@
 // Common code of the fuzz targets. Each file <name>_fuzz.cc is a target. Its FUZZ(bytes) { … } is
 // called with arbitrary bytes and must return. A failed CHECK, a sanitizer's report or a hang is a
-// finding. The preset "fuzz" builds the targets with libFuzzer, all others with replay.cc, which
-// runs the inputs in corpus/<name>/ as a test.
+// finding. The preset "fuzz" builds each target with libFuzzer. All others link them together
+// with replay.cc, which runs the inputs in corpus/<name>/ as a test.
 #ifndef PANDO_TESTS_FUZZ_FUZZ_H_
 #define PANDO_TESTS_FUZZ_FUZZ_H_
 
@@ -14,6 +14,16 @@
 #include "base/check.h"
 #include "base/wire.h"
 
+#ifdef PANDO_FUZZ_REPLAY
+// All targets are one unit, in which CMake defines PANDO_FILE as another name for each file.
+#define PANDO_FUZZ_PASTE(name, file) name##file
+#define PANDO_FUZZ_UNIQUE(name, file) PANDO_FUZZ_PASTE(name, file)
+#define FUZZ(bytes)                                                         \
+  static void PANDO_FUZZ_UNIQUE(Fuzz, PANDO_FILE)(std::string_view bytes);  \
+  static const bool PANDO_FUZZ_UNIQUE(kRegistered, PANDO_FILE) =            \
+      pando::fuzz::Register(__FILE__, PANDO_FUZZ_UNIQUE(Fuzz, PANDO_FILE)); \
+  static void PANDO_FUZZ_UNIQUE(Fuzz, PANDO_FILE)(std::string_view bytes)
+#else
 #define FUZZ(bytes)                                                         \
   static void Fuzz(std::string_view bytes);                                 \
   extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) { \
@@ -21,8 +31,12 @@
     return 0;                                                               \
   }                                                                         \
   static void Fuzz(std::string_view bytes)
+#endif
 
 namespace pando::fuzz {
+
+// Makes the target in the source file `file` known to replay.cc. Returns true.
+bool Register(std::string_view file, void (*target)(std::string_view bytes));
 
 // Checks that encoding a decoded value yields the same bytes. For formats in which each value has
 // only one encoding. Returns false if `bytes` cannot be decoded.

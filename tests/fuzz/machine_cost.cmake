@@ -5,7 +5,7 @@ file(GLOB counted CONFIGURE_DEPENDS
   ${core}/acl/*.cc ${core}/machine/*.cc ${core}/quota/*.cc ${core}/tree/*.cc)
 list(FILTER counted EXCLUDE REGEX "_(test|bench)\\.cc$")
 add_library(machine_counted OBJECT ${counted} ${core}/admission/checks.cc)
-set_target_properties(machine_counted PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 0)
+set_target_properties(machine_counted PROPERTIES UNITY_BUILD ON)
 target_link_libraries(machine_counted PRIVATE pando_admission)
 # The same level in every build type, so that one bound fits them all. UBSan is off here, because its
 # checks would count as blocks; machine_fuzz runs the same code with it.

@@ -1,10 +1,6 @@
 # pipeline_outline_fuzz needs the messages of the API, which the preset "fuzz" does not generate.
 target_sources(pipeline_outline_fuzz PRIVATE ${CMAKE_SOURCE_DIR}/services/ports/grpc/api/pipeline_outline.cc)
 target_include_directories(pipeline_outline_fuzz PRIVATE ${CMAKE_SOURCE_DIR}/services/ports/grpc)
-if(PANDO_GRPC)
-  target_link_libraries(pipeline_outline_fuzz PRIVATE pando_protos)
-  return()
-endif()
 
 find_package(Protobuf REQUIRED)
 set(generated_dir ${CMAKE_CURRENT_BINARY_DIR}/gen)

@@ -6,10 +6,9 @@ function(graph_probe NAME)
   cmake_parse_arguments(ARG "" "FAILS_WITH" "" ${ARGN})
   add_library(graph_${NAME} OBJECT EXCLUDE_FROM_ALL ${NAME}.cc)
   target_link_libraries(graph_${NAME} PRIVATE pando_raft)
-  add_test(NAME graph_${NAME}
+  pando_test(graph_${NAME} LABELS graph
     COMMAND ${CMAKE_COMMAND} --build ${CMAKE_BINARY_DIR} --target graph_${NAME})
-  set_tests_properties(graph_${NAME} PROPERTIES
-    LABELS graph TIMEOUT 120 RESOURCE_LOCK build_dir)
+  set_tests_properties(graph_${NAME} PROPERTIES RESOURCE_LOCK build_dir)
   if(ARG_FAILS_WITH)
     # With this property, the exit status is ignored.
     set_tests_properties(graph_${NAME} PROPERTIES PASS_REGULAR_EXPRESSION "${ARG_FAILS_WITH}")

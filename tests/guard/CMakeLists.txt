@@ -5,7 +5,7 @@ if(NOT PANDO_GRPC OR PANDO_SANITIZE OR PANDO_FUZZ)
 endif()
 
 file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cc)
-add_executable(guard ${sources})
+add_executable(guard EXCLUDE_FROM_ALL ${sources})
 # Otherwise the compiler could inline its operators new and delete into other files.
 set_source_files_properties(allocations.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 target_include_directories(guard PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
@@ -19,7 +19,5 @@ if(NOT toolchain MATCHES "^GNU 12\\..* RelWithDebInfo$")
   message(STATUS "guard: no budgets for ${toolchain}")
   return()
 endif()
-find_package(Python3 REQUIRED COMPONENTS Interpreter)
-add_test(NAME guard
-  COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/check.py $<TARGET_FILE:guard>)
-set_tests_properties(guard PROPERTIES LABELS guard TIMEOUT 300)
+pando_test(guard LABELS long guard NEEDS guard
+  COMMAND ${Python3_EXECUTABLE} check.py $<TARGET_FILE:guard>)

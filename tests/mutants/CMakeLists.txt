@@ -1,6 +1,6 @@
 # Tests that the simulator finds intentional bugs (docs/simulation.md). Modules that use
 # model/mutant.h are compiled again with these bugs. All other modules are the normal ones.
-# This takes minutes and tests the simulator rather than the product, so only `make sim` runs it.
+# This takes minutes and tests the simulator rather than the product, so `make test` does not run it.
 if(PANDO_SANITIZE OR PANDO_FUZZ)
   return()  # one build is enough
 endif()
@@ -14,6 +14,5 @@ endforeach()
 list(FILTER sources EXCLUDE REGEX "_(test|bench)\\.cc$")
 
 add_executable(sim_mutants EXCLUDE_FROM_ALL main.cc ${sources})
-set_target_properties(sim_mutants PROPERTIES UNITY_BUILD_BATCH_SIZE 0)
 target_compile_definitions(sim_mutants PRIVATE PANDO_MUTANTS)
 target_link_libraries(sim_mutants PRIVATE pando_sim pando_warnings)

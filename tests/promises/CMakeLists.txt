@@ -1,15 +1,10 @@
 # Programs and stored data of earlier releases keep working (CONTRIBUTING.md).
-find_package(Python3 REQUIRED COMPONENTS Interpreter)
-
 foreach(name interface stored_data held_upgrade)
-  add_test(NAME promises_${name}
-    COMMAND ${Python3_EXECUTABLE} ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py)
-  set_tests_properties(promises_${name} PROPERTIES
-    LABELS e2e TIMEOUT 600 RESOURCE_LOCK fixture_ports ENVIRONMENT "${PANDO_TEST_ENVIRONMENT}")
+  pando_test(promises_${name} WEIGHT 2 LABELS promises COMMAND ${Python3_EXECUTABLE} ${name}_test.py)
+  set_tests_properties(promises_${name} PROPERTIES RESOURCE_LOCK fixture_ports)
 endforeach()
 
-add_test(NAME version COMMAND ${CMAKE_SOURCE_DIR}/scripts/version --check)
-set_tests_properties(version PROPERTIES LABELS unit)
+pando_test(version LABELS promises COMMAND ${CMAKE_SOURCE_DIR}/scripts/version --check)
 
 # released_examples(VERSION USE...) builds the C++ examples of a release on today's client, for
 # scripts/examples-test, which unpacks them.
@@ -32,3 +27,4 @@ set(uses sharing membership monitoring configuration lock failure_detection watc
 released_examples(0.1.0 ${uses})
 released_examples(0.2.0 ${uses} barrier queue counter)
 released_examples(0.3.0 ${uses} barrier queue counter)
+released_examples(0.4.0 ${uses} barrier queue counter)

@@ -2,11 +2,11 @@
 pando_module(../sim DEPS base model codec raft machine recipe watch io wal replica)
 # With a sanitizer these tests take over ten times as long, so they run in 32 shards.
 if(PANDO_SANITIZE)
-  set_tests_properties(sim PROPERTIES ENVIRONMENT "GTEST_TOTAL_SHARDS=32;GTEST_SHARD_INDEX=0")
+  set_property(TEST sim APPEND PROPERTY ENVIRONMENT GTEST_TOTAL_SHARDS=32 GTEST_SHARD_INDEX=0)
   foreach(shard RANGE 1 31)
-    add_test(NAME sim_shard_${shard} COMMAND sim_test --gtest_brief=1)
-    set_tests_properties(sim_shard_${shard} PROPERTIES LABELS unit TIMEOUT 300
-      ENVIRONMENT "GTEST_TOTAL_SHARDS=32;GTEST_SHARD_INDEX=${shard}")
+    pando_test(sim_shard_${shard} LABELS unit COMMAND sim_test --gtest_brief=1)
+    set_property(TEST sim_shard_${shard} APPEND PROPERTY ENVIRONMENT
+      GTEST_TOTAL_SHARDS=32 GTEST_SHARD_INDEX=${shard})
   endforeach()
 endif()
 add_executable(sim_seeds main.cc)
@@ -17,13 +17,14 @@ if(NOT PANDO_SANITIZE)
   pkg_check_modules(jemalloc REQUIRED IMPORTED_TARGET jemalloc)
   target_link_libraries(sim_seeds PRIVATE -Wl,--no-as-needed PkgConfig::jemalloc -Wl,--as-needed)
 endif()
-add_test(NAME sim_seeds_kept COMMAND sim_seeds --kept ${CMAKE_CURRENT_SOURCE_DIR}/seeds.txt)
-add_test(NAME sim_replay COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/replay_test.sh $<TARGET_FILE:sim_seeds>)
+pando_test(sim_seeds_kept LABELS sim COMMAND sim_seeds --kept ${CMAKE_CURRENT_SOURCE_DIR}/seeds.txt)
+pando_test(sim_replay LABELS sim COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/replay_test.sh $<TARGET_FILE:sim_seeds>)
 
-add_executable(careless_operator careless_operator/sequences_test.cc)
+add_executable(careless_operator EXCLUDE_FROM_ALL careless_operator/sequences_test.cc)
 target_link_libraries(careless_operator PRIVATE pando_sim pando_warnings GTest::gtest_main)
 # Its thousands of ensembles would take a quarter of an hour with a sanitizer.
 if(NOT PANDO_SANITIZE)
   target_link_libraries(careless_operator PRIVATE -Wl,--no-as-needed PkgConfig::jemalloc -Wl,--as-needed)
-  add_test(NAME sim_careless_operator COMMAND careless_operator --gtest_brief=1)
+  pando_test(sim_careless_operator LABELS long sim NEEDS careless_operator
+    COMMAND careless_operator --gtest_brief=1)
 endif()

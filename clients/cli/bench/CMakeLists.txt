@@ -25,17 +25,11 @@ target_include_directories(pando_etcd_proto SYSTEM PUBLIC ${etcd_dir})
 target_link_libraries(pando_etcd_proto PUBLIC protobuf::libprotobuf)
 
 add_library(pando_load STATIC ${sources})
-set_target_properties(pando_load PROPERTIES UNITY_BUILD_BATCH_SIZE 0)
 target_include_directories(pando_load PUBLIC ${include_root} ${CMAKE_BINARY_DIR}/include/cli)
 target_link_libraries(pando_load
   PUBLIC pando_base pando_jute pando_net pando_tls pando_rpc pando_protos
   PRIVATE pando_etcd_proto Threads::Threads pando_warnings)
 
-if(NOT PANDO_TESTS)
-  return()
+if(PANDO_TESTS)
+  pando_unit_tests(load LAYER cli SOURCES ${tests} LIBS pando_load)
 endif()
-add_executable(load_test ${tests})
-target_link_libraries(load_test PRIVATE pando_load pando_warnings
-  GTest::gtest GTest::gmock GTest::gtest_main)
-add_test(NAME load COMMAND load_test --gtest_brief=1)
-set_tests_properties(load PROPERTIES LABELS unit TIMEOUT 300)

@@ -40,6 +40,7 @@ target_link_libraries(pando_client_test PRIVATE PandoClient::client GTest::gtest
 if(NOT PROJECT_IS_TOP_LEVEL)
   # Halves the compile time of the tests. The library itself is optimised.
   target_compile_options(pando_client_test PRIVATE -O0)
+  set_target_properties(pando_client_test PROPERTIES EXCLUDE_FROM_ALL ON UNITY_BUILD_BATCH_SIZE 16)
   return()
 endif()
 
