@@ -42,5 +42,7 @@ pando_build_quickly(fuzz_replay)
 if(NOT PANDO_SANITIZE)
   replay_program(machine_cost_fuzz "fuzz;long" machine_cost_fuzz.cc)
   include(machine_cost.cmake)
+  # Otherwise the compiler could inline its operators new and delete into replay.cc.
+  set_target_properties(machine_cost_fuzz PROPERTIES UNITY_BUILD OFF)
   set_target_properties(machine_cost_fuzz machine_counted PROPERTIES EXCLUDE_FROM_ALL ON)
 endif()
