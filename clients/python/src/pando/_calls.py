@@ -6,6 +6,7 @@ They run in the caller's thread. In the blocking API, _wait blocks, so they neve
 from __future__ import annotations
 
 import contextlib
+import copy
 from collections.abc import Callable, Coroutine, Sequence
 from concurrent.futures import Future
 from typing import Any, TypeVar
@@ -17,6 +18,7 @@ from pando._candidate import Candidate
 from pando._claim import Claim
 from pando._client import Client
 from pando._core import SessionEvent
+from pando._holding import Holding
 from pando._mirror import Mirror
 from pando._observer import Observer
 from pando._operation import Request
@@ -277,7 +279,7 @@ class Calls:
 
     async def _lock(
         self, path: str, shared: bool, permits: int | None, data: Data, timeout: float | None
-    ) -> Claim:
+    ) -> Holding:
         if shared and permits is not None:
             raise ValueError("a lock is shared or has permits, not both")
         request = lock_pb2.LockRequest(name=path, data=to_bytes(data))
@@ -287,31 +289,35 @@ class Calls:
             request.mode, request.permits = lock_pb2.LOCK_MODE_SEMAPHORE, permits
         return await self._claim(request, timeout)
 
-    async def _campaign(self, path: str, data: Data, timeout: float | None) -> Claim:
+    async def _campaign(self, path: str, data: Data, timeout: float | None) -> Holding:
         request = election_pb2.CampaignRequest(name=path, data=to_bytes(data))
         return await self._claim(request, timeout)
 
     async def _claim(
         self, request: lock_pb2.LockRequest | election_pb2.CampaignRequest, timeout: float | None
-    ) -> Claim:
-        async def acquire(client: Client, left: float | None) -> Claim:
-            return await Claim(client, request).acquire(left)
+    ) -> Holding:
+        async def acquire_on(client: Client, left: float | None) -> Claim:
+            return await Claim(client, copy.copy(request)).acquire(left)
 
-        try:
-            return await self._run(self._client.on_newest(acquire, timeout))
-        except LockBusyError:
-            raise
-        except TimedOutError as error:
-            message = f"no server has said whether {request.name} is free: {error.message}"
-            raise UnavailableError(message, "", grpc.StatusCode.UNAVAILABLE) from None
+        async def acquire(seconds: float | None) -> Claim:
+            try:
+                return await self._client.on_newest(acquire_on, seconds)
+            except LockBusyError:
+                raise
+            except TimedOutError as error:
+                message = f"no server has said whether {request.name} is free: {error.message}"
+                raise UnavailableError(message, "", grpc.StatusCode.UNAVAILABLE) from None
+
+        return Holding(await self._run(acquire(timeout)), acquire, timeout)
 
     def _candidate(self, path: str, data: Data) -> Candidate:
         return Candidate(self._client, election_pb2.CampaignRequest(name=path, data=to_bytes(data)))
 
-    async def _begin_term(self, candidate: Candidate) -> Claim | None:
+    async def _begin_term(self, candidate: Candidate) -> Holding | None:
         """Returns None once the session is closed."""
         with contextlib.suppress(SessionClosedError):
-            return await self._run(candidate.next_term())
+            claim = await self._run(candidate.next_term())
+            return Holding(claim, lambda _: candidate.next_term(), None)
         return None
 
     async def _end_term(self, claim: Claim) -> None:

@@ -85,8 +85,12 @@ class Claim(Resource):
         self._releasing: asyncio.Task[PandoError | None] | None = None
 
     @property
+    def description(self) -> str:
+        return f"the {self._service.noun} {self._request.name}"
+
+    @property
     def held(self) -> bool:
-        return self._releasing is None and not self.lost.done() and self._core.is_guaranteed
+        return self._releasing is None and not self.lost.done() and self.client.is_guaranteed
 
     @property
     def guard(self) -> tree.Compare:

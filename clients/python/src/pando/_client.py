@@ -59,6 +59,20 @@ class Client:
         """The session of the program's calls: this one or, with `reopen`, its latest successor."""
         return self.lineage.latest if self.options.reopen else self
 
+    @property
+    def is_inherited(self) -> bool:
+        """Whether the session belongs to the process that this one was forked from."""
+        return is_inherited(self._inbox.loop)
+
+    @property
+    def is_guaranteed(self) -> bool:
+        """Whether this process has the session, and the ensemble cannot have ended it."""
+        return not self.is_inherited and self.core.is_guaranteed
+
+    def check_not_inherited(self) -> None:
+        if self.is_inherited:
+            raise _inherited()
+
     def seconds(self, timeout: float | None) -> float:
         return self.options.operation_timeout if timeout is None else timeout
 
@@ -71,7 +85,7 @@ class Client:
         on_newest: bool = False,
     ) -> LightFuture:
         operation = Operation(request, self.seconds(timeout), linearizable, self._default_acl)
-        if is_inherited(self._inbox.loop):
+        if self.is_inherited:
             operation.fail(_inherited())
         elif on_newest and self.options.reopen:
             self._inbox.post(self.lineage.submit, operation)
@@ -93,19 +107,19 @@ class Client:
 
     def post(self, callback: Callable[..., object], *arguments: object) -> None:
         """Calls `callback` on the event loop."""
-        if not is_inherited(self._inbox.loop):
+        if not self.is_inherited:
             self._inbox.post(callback, *arguments)
 
     def run(self, work: Coroutine[Any, Any, Result]) -> Future[Result]:
         """Runs `work` on the event loop, until it ends or the future is cancelled."""
-        if is_inherited(self._inbox.loop):
+        if self.is_inherited:
             work.close()
             raise _inherited()
         return spawn(self._inbox, work, cancellable=True)
 
     def clean_up(self, work: Coroutine[Any, Any, None]) -> Future[None]:
         """Runs `work` to its end even if the future is cancelled, and not in a forked process."""
-        if not is_inherited(self._inbox.loop):
+        if not self.is_inherited:
             return spawn(self._inbox, work, cancellable=False)
         work.close()
         skipped: Future[None] = Future()
@@ -117,7 +131,7 @@ class Client:
 
     def drain_callbacks(self, seconds: float | None = None) -> None:
         """Blocks, unlike the other methods, until the callbacks that are due have run."""
-        if not is_inherited(self._inbox.loop):
+        if not self.is_inherited:
             self.callbacks.drain(seconds)
 
     def successor(self) -> Client:

@@ -42,7 +42,7 @@ class Mirror(Survivor):
     def stale(self) -> bool:
         assert self._source is not None
         client, subscription = self._source
-        return not (subscription.is_current and client.core.is_guaranteed)
+        return not (subscription.is_current and client.is_guaranteed)
 
     def get(self, path: str) -> Node | None:
         with self._lock:

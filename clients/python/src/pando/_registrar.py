@@ -49,11 +49,16 @@ class Registrar(Survivor):
         node = self._node
         stat = node.stat if node is not None else None
         is_own = stat is not None and stat.create_revision == self._created
-        return is_own and self._owner.core.is_guaranteed
+        return is_own and self._owner.is_guaranteed
 
-    async def set_data(self, data: bytes | None, seconds: float) -> None:
+    def check_open(self) -> None:
+        """Raises the error that has ended the registration. Thread-safe."""
+        self.client.check_not_inherited()
         if self._task is None or self._task.done() or self._removal is not None:
             raise self.error or SessionClosedError(f"{self._description} is closed")
+
+    async def set_data(self, data: bytes | None, seconds: float) -> None:
+        self.check_open()
         await finish_within(background(self._write(data)), seconds, f"the write of {self.path}")
 
     async def remove(self, seconds: float) -> None:

@@ -8,6 +8,8 @@ from typing import Self
 
 from pando._bridge import wait
 from pando._claim import Claim
+from pando._client import Client
+from pando._holding import Holding
 from pando._values import Data, to_bytes
 from pando.v1 import tree_pb2 as tree
 
@@ -15,8 +17,10 @@ from pando.v1 import tree_pb2 as tree
 class BaseLock:
     """What the blocking and the asyncio Lock have in common."""
 
-    def __init__(self, claim: Claim) -> None:
-        self._claim = claim
+    def __init__(self, holding: Holding) -> None:
+        self._holding = holding
+        self._claim = holding.claim
+        self._follow(holding.claim, None)
 
     @property
     def fencing_token(self) -> int:
@@ -35,8 +39,24 @@ class BaseLock:
 
     @property
     def held(self) -> bool:
-        """False once it is released or lost."""
+        """False once it is released or lost, and in a forked process."""
         return self._claim.held
+
+    def _follow(self, claim: Claim, earlier: Claim | None) -> None:
+        """Lets `lost` tell of the claim's loss."""
+        raise NotImplementedError
+
+    def _enter(self, owner: object) -> Future[Holding]:
+        return self._claim.client.run(self._holding.enter(owner))
+
+    def _entered(self) -> Self:
+        earlier, self._claim = self._claim, self._holding.claim
+        if earlier is not self._claim:
+            self._follow(self._claim, earlier)
+        return self
+
+    def _leave(self) -> Future[None]:
+        return self._claim.client.clean_up(self._holding.leave())
 
     def _release(self, timeout: float | None) -> Future[None]:
         client = self._claim.client
@@ -47,14 +67,37 @@ class BaseLock:
         return client.run(self._claim.proclaim(to_bytes(data), client.seconds(timeout)))
 
 
-class Lock(BaseLock):
-    """A lock that has been acquired. As a context manager, it is released at the end."""
+class _Lost(threading.Event):
+    """An event that also counts as set in a forked process, which holds no lock of its parent."""
 
-    def __init__(self, claim: Claim) -> None:
-        super().__init__(claim)
-        # Set when the session is lost or closed, or the lock's node is deleted; not by a release.
-        self.lost = threading.Event()
-        claim.lost.add_done_callback(lambda _: self.lost.set())
+    def __init__(self, client: Client) -> None:
+        super().__init__()
+        self._client = client
+
+    def is_set(self) -> bool:
+        return self._client.is_inherited or super().is_set()
+
+    def wait(self, timeout: float | None = None) -> bool:
+        return self._client.is_inherited or super().wait(timeout)
+
+
+class Lock(BaseLock):
+    """A lock that has been acquired. As a context manager, it is released at the end.
+
+    A `with` block begins only while the lock is held. If it has been released or lost, entering
+    acquires it again, with the first arguments and a new fencing token. Threads that share the
+    object take turns. A nested block raises RuntimeError.
+    """
+
+    # Set when the session is lost or closed, or the lock's node is deleted; not by a release.
+    # The acquisition after a loss has a new event.
+    lost: threading.Event
+
+    def _follow(self, claim: Claim, earlier: Claim | None) -> None:
+        if earlier is None or earlier.lost.done():
+            self.lost = _Lost(claim.client)
+        lost = self.lost
+        claim.lost.add_done_callback(lambda _: lost.set())
 
     def release(self, *, timeout: float | None = None) -> None:
         """Releases the lock, unless it is released or lost.
@@ -64,10 +107,11 @@ class Lock(BaseLock):
         wait(self._release(timeout))
 
     def __enter__(self) -> Self:
-        return self
+        wait(self._enter(threading.current_thread()))
+        return self._entered()
 
     def __exit__(self, *_: object) -> None:
-        self.release()
+        wait(self._leave())
 
 
 class Leadership(Lock):

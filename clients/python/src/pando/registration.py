@@ -16,6 +16,7 @@ class BaseRegistration:
 
     def __init__(self, registrar: Registrar) -> None:
         self._registrar = registrar
+        self._is_entered = False
 
     @property
     def path(self) -> str:
@@ -31,6 +32,16 @@ class BaseRegistration:
         """The denial that keeps the node away for now, or the error that has ended it for good."""
         return self._registrar.problem
 
+    def _enter(self) -> Self:
+        self._registrar.check_open()
+        if self._is_entered:
+            raise RuntimeError(
+                f"the registration of {self.path} is in a `with` block already, and the end of"
+                " either block would delete its node"
+            )
+        self._is_entered = True
+        return self
+
     def _set_data(self, data: Data, timeout: float | None) -> Future[None]:
         client = self._registrar.client
         return client.run(self._registrar.set_data(to_bytes(data), client.seconds(timeout)))
@@ -45,7 +56,7 @@ class Registration(BaseRegistration):
 
     While the session is denied access, the node is deleted. It comes back when access does.
     If another session has taken the path meanwhile, it waits until that node is gone. As a context
-    manager, it is closed at the end.
+    manager, it is closed at the end, and cannot be entered again.
     """
 
     def set_data(self, data: Data, *, timeout: float | None = None) -> None:
@@ -60,7 +71,7 @@ class Registration(BaseRegistration):
         wait(self._close(timeout))
 
     def __enter__(self) -> Self:
-        return self
+        return self._enter()
 
     def __exit__(self, *_: object) -> None:
         self.close()

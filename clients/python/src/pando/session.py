@@ -233,14 +233,15 @@ class Session(BaseSession):
         return Leaderships(self._terms(candidate), candidate.denial)
 
     def _terms(self, candidate: Candidate) -> Generator[Leadership, None, None]:
-        while claim := _run(self._calls._begin_term(candidate)):
+        while term := _run(self._calls._begin_term(candidate)):
             try:
-                yield Leadership(claim)
+                yield Leadership(term)
             finally:
+                term.retire()
                 try:
-                    _run(self._calls._end_term(claim))
+                    _run(self._calls._end_term(term.claim))
                 except RuntimeError:  # The garbage collector runs this in the event loop's thread.
-                    self._client.post(claim.revoke)
+                    self._client.post(term.claim.revoke)
 
     leader = _blocking(Calls.leader)
 

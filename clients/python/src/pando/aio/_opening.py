@@ -8,6 +8,7 @@ from typing import Any, ParamSpec, Protocol, TypeVar
 
 
 class _Closable(Protocol):
+    async def __aenter__(self) -> object: ...
     async def __aexit__(self, *_: object) -> None: ...
 
 
@@ -35,6 +36,7 @@ class Opening(Coroutine[Any, Any, Opened]):
 
     async def __aenter__(self) -> Opened:
         self._opened = await self._coroutine
+        await self._opened.__aenter__()
         return self._opened
 
     async def __aexit__(self, *error: object) -> None:

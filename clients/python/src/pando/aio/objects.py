@@ -24,22 +24,25 @@ from pando.v1 import tree_pb2 as tree
 class Lock(BaseLock):
     """A lock that has been acquired; see pando.Lock."""
 
-    def __init__(self, claim: Claim) -> None:
-        super().__init__(claim)
-        # Set when the session is lost or closed, or the lock's node is deleted; not by a release.
-        self.lost = asyncio.Event()
-        inbox = running_inbox()
-        claim.lost.add_done_callback(lambda _: inbox.post(self.lost.set))
+    # Set when the session is lost or closed, or the lock's node is deleted; not by a release.
+    lost: asyncio.Event
+
+    def _follow(self, claim: Claim, earlier: Claim | None) -> None:
+        if earlier is None or earlier.lost.done():
+            self.lost = asyncio.Event()
+        inbox, lost = running_inbox(), self.lost
+        claim.lost.add_done_callback(lambda _: inbox.post(lost.set))
 
     async def release(self, *, timeout: float | None = None) -> None:
         """Releases the lock. If this is cancelled or times out, the release goes on."""
         await wait_async(self._release(timeout))
 
     async def __aenter__(self) -> Self:
-        return self
+        await wait_async(self._enter(asyncio.current_task()))
+        return self._entered()
 
     async def __aexit__(self, *_: object) -> None:
-        await self.release()
+        await wait_async(self._leave())
 
 
 class Leadership(Lock):
@@ -66,7 +69,7 @@ class Registration(BaseRegistration):
         await wait_async(self._close(timeout))
 
     async def __aenter__(self) -> Self:
-        return self
+        return self._enter()
 
     async def __aexit__(self, *_: object) -> None:
         await self.close()

@@ -145,11 +145,12 @@ class Session(BaseSession, Calls):
         return Leaderships(self._terms(candidate), candidate.denial)
 
     async def _terms(self, candidate: Candidate) -> AsyncGenerator[Leadership, None]:
-        while claim := await self._begin_term(candidate):
+        while term := await self._begin_term(candidate):
             try:
-                yield Leadership(claim)
+                yield Leadership(term)
             finally:
-                await self._end_term(claim)
+                term.retire()
+                await self._end_term(term.claim)
 
     @opener
     async def observe(self, path: str, *, timeout: float | None = None) -> Leaders:

@@ -1,0 +1,87 @@
+"""Holding: the acquisitions of one Lock object, and the `with` block that uses the latest."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+from collections.abc import Awaitable, Callable
+from typing import Self
+
+import grpc
+
+from pando._bridge import Resource
+from pando._claim import Claim
+from pando.errors import LockBusyError
+
+# Acquires the lock within that many seconds. It runs on the event loop.
+Acquire = Callable[[float | None], Awaitable[Claim]]
+
+
+class Holding(Resource):
+    """Its coroutines run on the event loop. Any thread may read `claim`.
+
+    Invariant: at most one block is open, and it began while `claim` was held.
+    """
+
+    def __init__(self, claim: Claim, acquire: Acquire, timeout: float | None) -> None:
+        self.claim = claim
+        self._acquire: Acquire | None = acquire
+        self._timeout = timeout
+        self._turn = asyncio.Lock()
+        self._owner: object = None  # The thread or the task whose block is open.
+
+    async def enter(self, owner: object) -> Self:
+        """Waits for the end of any other block, and then acquires the lock unless it is held."""
+        if owner is self._owner:
+            raise RuntimeError(
+                f"{self.claim.description} is not reentrant, and the caller is in its `with` block"
+            )
+        seconds = await self._wait_for_turn()
+        try:
+            if not self.claim.held:
+                await self._acquire_again(seconds)
+        except BaseException:
+            self._turn.release()
+            raise
+        self._owner = owner
+        return self
+
+    async def leave(self) -> None:
+        """The next block waits for the release, or it could find the lock busy."""
+        # There is no owner if ExitStack.push() ends a block that it has not begun.
+        owner, self._owner = self._owner, None
+        try:
+            await self.claim.release(self.claim.client.seconds(None))
+        finally:
+            if owner is not None:
+                self._turn.release()
+
+    def retire(self) -> None:
+        """Forbids further acquisitions, because its `leaderships` loop has gone on. Thread-safe."""
+        self._acquire = None
+
+    def _abandon(self) -> None:
+        self.claim.client.clean_up(self.leave())
+
+    async def _wait_for_turn(self) -> float | None:
+        """Returns what is left of the timeout."""
+        with contextlib.suppress(TimeoutError):
+            async with asyncio.timeout(self._timeout) as limit:
+                await self._turn.acquire()
+            if (deadline := limit.when()) is None:
+                return None
+            return max(round(deadline - asyncio.get_running_loop().time(), 3), 0.0)
+        raise LockBusyError(
+            f"did not get {self.claim.description} within {self._timeout} s, because another thread"
+            " or task uses the same object",
+            "TIMEOUT",
+            grpc.StatusCode.DEADLINE_EXCEEDED,
+            {"busy": "true"},
+        )
+
+    async def _acquire_again(self, seconds: float | None) -> None:
+        if self._acquire is None:
+            raise RuntimeError(
+                f"this term of {self.claim.description} is over: take the next one from its loop"
+            )
+        self.claim = await self._acquire(seconds)
