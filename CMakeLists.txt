@@ -15,11 +15,13 @@ option(PANDO_PRECOMPILE "Precompile the headers of libraries, see cmake/precompi
 # Most of what there is to compile is templates from headers, which each unit instantiates again.
 option(PANDO_UNITY "Compile the files of each module as one unit" ON)
 option(PANDO_LAYER_TESTS "Compile the unit tests of each layer as one unit, instead of each module's" OFF)
+set(PANDO_SHORT_TESTS "" CACHE STRING "Modules whose unit tests are compiled as one unit, short_tests")
 set(PANDO_SANITIZE "" CACHE STRING "Argument of -fsanitize=, empty for none")
 set(PANDO_GRPC_PREFIX "" CACHE PATH "Folder with another gRPC, Protobuf and abseil than the system's")
 
 list(APPEND CMAKE_MODULE_PATH ${CMAKE_SOURCE_DIR}/cmake)
 include(PandoToolchain)
+include(PandoMergeUnits)
 include(PandoModule)
 include(PandoTests)
 

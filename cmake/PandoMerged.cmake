@@ -1,40 +1,22 @@
-# Compiles nearly all modules of the server as two units, which takes clang about half as long as a unit for each.
+# Compiles both programs in a few large units, which takes clang about half as long as a unit for each module.
 # It is for builds that are made once and not optimized: those of the short runs with sanitizers, and that of an
 # earlier release in CI. CMAKE_PROJECT_pando_INCLUDE names this file, so it also works for a release that lacks it.
+include(${CMAKE_CURRENT_LIST_DIR}/PandoMergeUnits.cmake)
 
 # Moves the sources of each module whose folder matches FOLDERS into the library NAME.
 function(merge_modules NAME FOLDERS)
   add_library(${NAME} STATIC)
-  target_link_libraries(${NAME} PRIVATE pando_warnings)
-  set_target_properties(${NAME} PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 0)
   get_directory_property(targets DIRECTORY services BUILDSYSTEM_TARGETS)
   foreach(target IN LISTS targets)
     get_target_property(type ${target} TYPE)
     get_target_property(sources ${target} SOURCES)
-    if(NOT type STREQUAL STATIC_LIBRARY OR NOT sources MATCHES "/services/(${FOLDERS})/[a-z0-9_]+\\.cc")
-      continue()
+    if(type STREQUAL STATIC_LIBRARY AND sources MATCHES "/services/(${FOLDERS})/[a-z0-9_]+\\.cc")
+      pando_merge_units(${NAME} ${target})
     endif()
-    # The module stays, with its dependencies and the files that need options or a unit of their own.
-    set_target_properties(${target} PROPERTIES LINKER_LANGUAGE CXX)
-    target_link_libraries(${target} INTERFACE ${NAME})
-    target_link_libraries(${NAME} PRIVATE ${target})
-    foreach(source IN LISTS sources)
-      set(is_special OFF)
-      foreach(property COMPILE_OPTIONS COMPILE_DEFINITIONS SKIP_UNITY_BUILD_INCLUSION)
-        get_source_file_property(value ${source} TARGET_DIRECTORY ${target} ${property})
-        if(value)
-          set(is_special ON)
-        endif()
-      endforeach()
-      if(NOT is_special)
-        set_source_files_properties(${source} TARGET_DIRECTORY ${target} PROPERTIES HEADER_FILE_ONLY ON)
-        target_sources(${NAME} PRIVATE ${source})
-      endif()
-    endforeach()
   endforeach()
 endfunction()
 
-function(merge_server)
+function(merge_programs)
   merge_modules(merged_core "(foundation|core|storage)/[a-z_]+|ports/peer/protocol")
   # It has no gRPC and no Asio, so it catches nothing.
   target_compile_options(merged_core PRIVATE -fno-exceptions)
@@ -42,5 +24,13 @@ function(merge_server)
   merge_modules(merged_ports "frontend|(network|ports/(grpc|http|zookeeper))(/[a-z_]+)?|ports/peer|\
 server(/(audit|config|data_dir|from_zookeeper|monitoring))?")
   target_compile_options(merged_ports PRIVATE -Wno-deprecated-declarations)
+  pando_merge_units(pando_cli pando_cli_core pando_client pando_load)
+  pando_merge_units(pando_protos pando_other_protos)
+  # The short runs build only the server, which uses none of the generated stubs.
+  if(PANDO_SANITIZE)
+    get_target_property(sources pando_protos SOURCES)
+    list(FILTER sources EXCLUDE REGEX "\\.grpc\\.pb\\.cc$")
+    set_target_properties(pando_protos PROPERTIES SOURCES "${sources}")
+  endif()
 endfunction()
-cmake_language(DEFER CALL merge_server)
+cmake_language(DEFER CALL merge_programs)

@@ -46,13 +46,16 @@ endfunction()
 #
 # Makes the program MODULE_test. With PANDO_LAYER_TESTS, that is built only on request, and the
 # tests are a part of the program LAYER_tests, which takes about half as long to compile as those of
-# its modules. So the name of a test suite must be unique in its layer.
+# its modules. So the name of a test suite must be unique in its layer. The modules in
+# PANDO_SHORT_TESTS count as a layer named short.
 function(pando_unit_tests MODULE)
   cmake_parse_arguments(ARG "" "LAYER;TESTDATA" "SOURCES;LIBS" ${ARGN})
   add_gtest_program(${MODULE}_test ${ARG_SOURCES})
   target_link_libraries(${MODULE}_test PRIVATE ${ARG_LIBS})
   target_compile_definitions(${MODULE}_test PRIVATE PANDO_TESTDATA="${ARG_TESTDATA}")
-  if(NOT PANDO_LAYER_TESTS)
+  if(MODULE IN_LIST PANDO_SHORT_TESTS)
+    set(ARG_LAYER short)
+  elseif(NOT PANDO_LAYER_TESTS)
     pando_test(${MODULE} LABELS unit COMMAND ${MODULE}_test --gtest_brief=1)
     return()
   endif()

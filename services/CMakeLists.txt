@@ -63,8 +63,6 @@ pando_module(ports/zookeeper/takeover DEPS base model codec migration tls net LI
 find_package(nlohmann_json REQUIRED)
 pando_module(ports/zookeeper THREADS DEPS base model acl recipe io frontend jute sasl tls net
              LIBS absl::btree absl::flat_hash_map absl::strings nlohmann_json::nlohmann_json)
-# Its functions have the same names as those in four_letter.cc.
-set_source_files_properties(ports/zookeeper/commands.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 pando_module(ports/http/admin THREADS DEPS base model tls net LIBS prometheus-cpp::core absl::strings)
 if(PANDO_GRPC)
   # pando_protos is defined by protos/, which is added after this directory.
@@ -94,6 +92,8 @@ if(PANDO_GRPC)
   foreach(module process config audit data_dir monitoring from_zookeeper server)
     pando_build_quickly(pando_${module})
   endforeach()
+  # It is too small to be worth a set of precompiled headers that no other target uses.
+  set_target_properties(pando_process PROPERTIES DISABLE_PRECOMPILE_HEADERS ON)
   add_executable(pandod server/main.cc)
   set_target_properties(pandod PROPERTIES DISABLE_PRECOMPILE_HEADERS ON)
   # Of several copies of an inline function, the linker keeps the first. So the modules that requests
@@ -113,4 +113,8 @@ if(PANDO_GRPC)
     SKIP_PRECOMPILE_HEADERS ON SKIP_UNITY_BUILD_INCLUSION ON)
   set_source_files_properties(server/process/version.cc PROPERTIES SKIP_PRECOMPILE_HEADERS ON
     COMPILE_DEFINITIONS PANDO_VERSION="${PROJECT_VERSION}")
+  # Each of these includes Config, and with it the headers of nearly all other modules.
+  if(PANDO_UNITY)
+    pando_merge_units(pando_server pando_config pando_audit pando_data_dir pando_monitoring pando_from_zookeeper)
+  endif()
 endif()

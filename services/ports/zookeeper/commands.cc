@@ -29,6 +29,9 @@ Json ValueOf(const std::variant<Kinds...>& value) {
   return std::visit([](const auto& one) { return Json(one); }, value);
 }
 
+// These functions have the same names as those in four_letter.cc, which shares their unit.
+namespace as_json {
+
 Json Nothing(const Overview&) { return Json::object(); }
 
 Json Configuration(const Overview& overview) {
@@ -227,6 +230,7 @@ Json ZabState(const Overview& overview) {
           {"zabstate", facts.serving ? "broadcast" : "election"}};
 }
 
+}  // namespace as_json
 }  // namespace
 
 struct Command {
@@ -238,6 +242,7 @@ struct Command {
 };
 
 namespace {
+namespace as_json {
 
 constexpr Command kCommands[] = {
     {{{"configuration", "conf", "config"}}, Word::kConf, true, CoreQuery::kNothing, &Configuration},
@@ -261,10 +266,11 @@ constexpr Command kCommands[] = {
     {{{"zabstate"}}, Word::kSrvr, true, CoreQuery::kEnsemble, &ZabState},
 };
 
+}  // namespace as_json
 }  // namespace
 
 const Command* FindCommand(std::string_view name) {
-  for (const Command& command : kCommands) {
+  for (const Command& command : as_json::kCommands) {
     for (const std::string_view one : command.names) {
       if (one == name && !name.empty()) return &command;
     }
@@ -292,7 +298,7 @@ std::string RefuseCommand(std::string_view name, std::string_view error) {
 
 std::string ListCommands(const std::vector<Word>& enabled) {
   std::string out;
-  for (const Command& command : kCommands) {
+  for (const Command& command : as_json::kCommands) {
     if (!IsEnabled(command.word, enabled)) continue;
     const absl::string_view name = base::View(command.names.front());
     absl::StrAppend(&out, "<a href=\"/commands/", name, "\">", name, "</a>\n<br/>\n");

@@ -1,0 +1,37 @@
+# pando_merge_units(HOST GUEST...) compiles the sources of the libraries GUEST in the unit of the library HOST.
+# Most of a unit's time goes into templates from headers, which the merged ones then instantiate only once.
+#
+# A guest stays a target, with its dependencies and the files that need options or a unit of their own.
+function(pando_merge_units HOST)
+  # CMake refuses a library without sources.
+  set(empty ${CMAKE_BINARY_DIR}/empty.c)
+  file(CONFIGURE OUTPUT ${empty} CONTENT "")
+  set_target_properties(${HOST} PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 0)
+  foreach(guest IN LISTS ARGN)
+    get_target_property(sources ${guest} SOURCES)
+    get_target_property(folder ${guest} SOURCE_DIR)
+    set(kept ${empty})
+    foreach(source IN LISTS sources)
+      cmake_path(ABSOLUTE_PATH source BASE_DIRECTORY ${folder} NORMALIZE)
+      foreach(property COMPILE_OPTIONS COMPILE_DEFINITIONS SKIP_UNITY_BUILD_INCLUSION)
+        get_source_file_property(value ${source} TARGET_DIRECTORY ${guest} ${property})
+        if(value)
+          list(APPEND kept ${source})
+        endif()
+      endforeach()
+      if(NOT source IN_LIST kept)
+        target_sources(${HOST} PRIVATE ${source})
+      endif()
+    endforeach()
+    set_target_properties(${guest} PROPERTIES SOURCES "${kept}" UNITY_BUILD OFF DISABLE_PRECOMPILE_HEADERS ON)
+    get_property(libraries TARGET ${guest} PROPERTY LINK_LIBRARIES)
+    list(FILTER libraries INCLUDE REGEX "^pando_")  # Imported targets are not visible in other folders.
+    list(REMOVE_ITEM libraries ${HOST})
+    target_link_libraries(${HOST} PRIVATE ${guest} ${libraries})
+    target_link_libraries(${guest} INTERFACE $<LINK_ONLY:${HOST}>)
+    foreach(property INCLUDE_DIRECTORIES COMPILE_DEFINITIONS)
+      get_property(values TARGET ${guest} PROPERTY ${property})
+      set_property(TARGET ${HOST} APPEND PROPERTY ${property} ${values})
+    endforeach()
+  endforeach()
+endfunction()
