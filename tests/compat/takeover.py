@@ -139,9 +139,13 @@ class Run:
         self.check("ZooKeeper")
 
 
+def release_of(seed):
+    return RELEASES[seed % len(RELEASES)]
+
+
 def run_seed(seed, folder):
     chance = random.Random(seed)
-    release = RELEASES[seed % len(RELEASES)]
+    release = release_of(seed)
     voters, observers = chance.choice([(3, 0), (3, 1), (5, 0)])
     print(f"seed {seed}: ZooKeeper {release}, {voters} voters, {observers} observers", flush=True)
     with replacement.Site(folder, f"maxSessionTimeout={TIMEOUT_MS}", "snapCount=200",
@@ -169,10 +173,11 @@ def main():
     parser.add_argument("--first", type=int, default=0, help="the first seed")
     parser.add_argument("--seeds", type=int, default=8)
     arguments = parser.parse_args()
-    for release in RELEASES:
-        class_path(release)
+    seeds = range(arguments.first, arguments.first + arguments.seeds)
+    for seed in seeds:
+        class_path(release_of(seed))
     replacement.enter_own_network()
-    for seed in range(arguments.first, arguments.first + arguments.seeds):
+    for seed in seeds:
         folder = pathlib.Path(tempfile.mkdtemp(prefix="pando-takeover-"))
         try:
             run_seed(seed, folder)

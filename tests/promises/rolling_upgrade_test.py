@@ -38,11 +38,14 @@ class Writer(threading.Thread):
         super().__init__(daemon=True)
         self.ensemble, self.create = ensemble, create
         self.acknowledged = set()
+        self.wanted = 0  # The test waits until so many are acknowledged.
         self.over = threading.Event()
 
     def run(self):
         for number in range(WRITES_MAX):
-            if self.over.wait(0.02):
+            # Each start of the CLI takes as much processor time as hundreds of writes.
+            is_slowed = self.create is through_old_cli and len(self.acknowledged) >= self.wanted
+            if self.over.wait(0.25 if is_slowed else 0.02):
                 return
             server = self.ensemble.servers[number % 3 + 1]
             with contextlib.suppress(OSError, zk.Failed, subprocess.CalledProcessError):
@@ -153,8 +156,9 @@ class RollingUpgrade(harness.TestCase):
 
     def wait_for_writes(self):
         for writer in self.writers:
-            wanted = len(writer.acknowledged) + 10
-            harness.wait_until(lambda w=writer, n=wanted: len(w.acknowledged) >= n, "writes")
+            writer.wanted = len(writer.acknowledged) + 10
+        harness.wait_until(lambda: all(len(one.acknowledged) >= one.wanted for one in self.writers),
+                           "writes")
 
     def restart(self, server_id, pandod, stop):
         server = self.ensemble.servers[server_id]
