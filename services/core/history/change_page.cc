@@ -9,6 +9,7 @@
 #include "acl/scheme.h"
 #include "base/hash.h"
 #include "base/wire.h"
+#include "model/path.h"
 #include "model/usage.h"
 #include "model/watch.h"
 
@@ -29,6 +30,12 @@ base::WallTime TimeOf(const model::ChangeBatch& batch, const model::Change& chan
   const bool is_write =
       change.kind == model::ChangeKind::kCreated || change.kind == model::ChangeKind::kDataChanged;
   return batch.time.ms == 0 && is_write ? change.stat.mtime : batch.time;
+}
+
+ChangePage::Entry UnreadableEntry(const model::Change& change, base::WallTime time) {
+  return {.change = {.revision = change.revision, .kind = change.kind, .path = change.path},
+          .time = time,
+          .unreadable = true};
 }
 
 size_t BytesOfEntry(const ChangePage::Entry& entry) {
@@ -151,11 +158,32 @@ io::ChangeSource::Found ChangePage::FindBetween(io::ChangeSource* source, model:
   return found;
 }
 
-void ChangePage::NoteOldest(const model::KeptHistory& kept, const io::ChangeSource& source) {
+model::Revision ChangePage::OldestShown() const {
+  if (entries_.empty()) return {};
+  return std::min(entries_.front().change.revision, entries_.back().change.revision);
+}
+
+model::Revision ChangePage::Oldest(const model::KeptHistory& kept) const {
   using Kind = model::WatchTarget::Kind;
-  const model::Revision oldest =
-      acl::OldestKept(kept, namespaces(),
-                      {path(), request_.recursive ? Kind::kSubtree : Kind::kNode}, identities());
+  return acl::OldestKept(kept, namespaces(),
+                         {path(), request_.recursive ? Kind::kSubtree : Kind::kNode}, identities());
+}
+
+// The page's position stays, so a change of an ACL between two pages skips and repeats nothing.
+void ChangePage::KeepOnly(const StillReadable& readable) {
+  for (Entry& entry : std::exchange(entries_, {})) {
+    const model::Change& change = entry.change;
+    const bool has_only_name = entry.unreadable && change.kind != model::ChangeKind::kAclChanged;
+    if (!has_only_name && readable(change.path, change.stat.create_revision)) {
+      entries_.push_back(std::move(entry));
+    } else if (entry.may_be_named && readable(model::ParentPath(change.path), change.revision)) {
+      entries_.push_back(UnreadableEntry(change, entry.time));
+    }
+  }
+}
+
+void ChangePage::NoteOldest(const model::KeptHistory& kept, const io::ChangeSource& source) {
+  const model::Revision oldest = Oldest(kept);
   if (std::exchange(oldest_, oldest) != oldest && oldest > model::Revision(1)) {
     oldest_time_ = source.MadeBy(oldest - 1);
   }
@@ -205,11 +233,8 @@ bool ChangePage::MayKnowName(const model::Change& change) const {
 
 ChangePage::Entry ChangePage::EntryOf(const model::ChangeBatch& batch,
                                       const model::Change& change) const {
-  Entry entry;
-  entry.change.revision = change.revision;
-  entry.change.kind = change.kind;
-  entry.change.path = change.path;
-  entry.time = TimeOf(batch, change);
+  Entry entry = UnreadableEntry(change, TimeOf(batch, change));
+  entry.may_be_named = request_.with_previous && MayKnowName(change);
   entry.unreadable = !MayRead(change);
   if (entry.unreadable) return entry;
   entry.change.stat = change.stat;

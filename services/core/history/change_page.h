@@ -62,6 +62,8 @@ class ChangePage final : public PathReader {
     std::optional<PreviousNode> previous;
     bool unreadable = false;
     bool namespace_removed = false;
+    // By the ACLs of its time, the caller may get this entry as an unreadable one.
+    bool may_be_named = false;
   };
 
   ChangePage(Request request, std::vector<model::Identity> identities, std::function<void()> done,
@@ -78,6 +80,9 @@ class ChangePage final : public PathReader {
 
  private:
   bool Advance(io::ChangeSource* source) override;
+  model::Revision OldestShown() const override;
+  model::Revision Oldest(const model::KeptHistory& kept) const override;
+  void KeepOnly(const StillReadable& readable) override;
   bool AdvanceForwards(io::ChangeSource* source);
   bool AdvanceBackwards(io::ChangeSource* source);
   io::ChangeSource::Found FindBetween(io::ChangeSource* source, model::Revision from,

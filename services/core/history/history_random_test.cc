@@ -67,7 +67,26 @@ class RandomHistory : public HistoryFixture {
 
   bool MayRead(const model::Change& change, const Identities& caller) const {
     return acl::MaySee(*machine_.namespaces(), change, caller) &&
-           acl::Allows(*change.acl, model::kRead, caller);
+           acl::Allows(*change.acl, model::kRead, caller) &&
+           Get(change.path, caller).error.reason != model::Reason::kPermissionDenied &&
+           LastAclAllows(change, caller);
+  }
+  // True unless the log has a deletion of the change's node that the caller may not read.
+  bool LastAclAllows(const model::Change& change, const Identities& caller) const {
+    for (const auto& batch : batches_) {
+      for (const model::Change& later : batch->changes) {
+        if (later.kind != model::ChangeKind::kDeleted || later.revision < change.revision ||
+            later.path != change.path) {
+          continue;
+        }
+        auto dropped = log_->kept()->dropped;
+        if (later.revision <= dropped[later.space] || acl::Allows(*later.acl, model::kRead, caller))
+          return true;
+        ++outcomes_["hidden by the last ACL"];
+        return false;
+      }
+    }
+    return true;
   }
   // True if the caller may read the node by its first change after `revision`, or else now.
   bool MayReadAt(const std::string& path, model::Revision revision,
@@ -158,9 +177,9 @@ TEST(HistoryRandomTest, AnswersAreTrueOrRefused) {
     RandomHistory history(seed, &outcomes);
     for (int step = 0; step < 800 && !HasFailure(); ++step) history.Step();
   }
-  for (const char* outcome :
-       {"get OK", "get NO_NODE", "get COMPACTED", "get PERMISSION_DENIED", "list OK",
-        "list PERMISSION_DENIED", "list beyond other shares", "list in pages"}) {
+  for (const char* outcome : {"get OK", "get NO_NODE", "get COMPACTED", "get PERMISSION_DENIED",
+                              "list OK", "list PERMISSION_DENIED", "list beyond other shares",
+                              "list in pages", "hidden by the last ACL"}) {
     EXPECT_GE(outcomes[outcome], 30) << outcome;
   }
   EXPECT_EQ(outcomes["get COMPACTED within the log"], 0);

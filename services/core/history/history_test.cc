@@ -158,6 +158,31 @@ TEST_F(HistoryTest, PreviousNodeIsShownOnlyToItsReaders) {
   EXPECT_FALSE(of_bob.entries[1].previous);
 }
 
+TEST_F(HistoryTest, UndoLearnsOnlyTheNameOfANodeThatWasProtectedLater) {
+  const model::Acl only_ann = {{model::kRead, kAnn.front()}};
+  Create("/a", "");
+  Create("/a/x", "first");
+  Set("/a/x", "second");
+  Do(model::SetAcl{.path = "/a/x", .acl = only_ann});
+  const Listing of_bob = List({.path = "/a/x", .with_previous = true}, kBob);
+  ASSERT_EQ(of_bob.entries.size(), 1u);
+  EXPECT_TRUE(of_bob.entries[0].unreadable);
+  EXPECT_EQ(of_bob.entries[0].change.data, std::nullopt);
+  EXPECT_FALSE(of_bob.entries[0].author);
+
+  Do(model::SetAcl{.path = "/a", .acl = only_ann});
+  EXPECT_TRUE(List({.path = "/a/x", .with_previous = true}, kBob).entries.empty());
+}
+
+TEST_F(HistoryTest, PageIsRefusedIfALastAclIsForgottenWhileItIsRead) {
+  Create("/busy", "");
+  Create("/a", "secret");
+  Do(model::SetAcl{.path = "/a", .acl = {{model::kRead, kAnn.front()}}});
+  Do(model::Delete{"/a"});
+  ChangePage page({.path = "/a"}, kBob, [this] { Flood("/busy"); });
+  EXPECT_EQ(Read(&page).reason, Reason::kOverloaded);
+}
+
 TEST_F(HistoryTest, PreviousNodesTellOutsidersNothingOfANamespace) {
   MakeNamespace("/a", kAnn);
   const ChangePage::Request request{

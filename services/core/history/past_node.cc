@@ -98,6 +98,13 @@ model::Revision PastNode::Oldest(const model::KeptHistory& kept) const {
   return acl::OldestKept(kept, namespaces(), {.path = path()}, {acl::kSuper});
 }
 
+// The node existed at revision_, so only a deletion after that can be its own.
+model::Revision PastNode::OldestShown() const { return revision_ + 1; }
+
+void PastNode::KeepOnly(const StillReadable& readable) {
+  if (!readable(path(), stat_.create_revision)) FailDenied();
+}
+
 bool PastNode::Succeed(model::NodeBytes data, model::Stat stat) {
   data_ = std::move(data);
   stat_ = stat;

@@ -2,8 +2,9 @@
 //
 // The node's first change after that revision tells: a creation, that it did not exist; a change of
 // its ACL, by the data that it carries; a set or a delete, by Change::previous or else by the
-// node's change before it. That first change also decides who may read the data, because its ACL
-// was the node's while it had the data. Without any later change, the node is as it is now.
+// node's change before it. The caller needs that first change's ACL, which was the node's while
+// it had the data, and the node's present or last one. Without any later change, the node is as it
+// is now.
 #ifndef PANDO_HISTORY_PAST_NODE_H_
 #define PANDO_HISTORY_PAST_NODE_H_
 
@@ -32,11 +33,13 @@ class PastNode final : public PathReader {
 
  private:
   bool Advance(io::ChangeSource* source) override;
+  model::Revision OldestShown() const override;
+  model::Revision Oldest(const model::KeptHistory& kept) const override;
+  void KeepOnly(const StillReadable& readable) override;
   bool FindNextChange(io::ChangeSource* source);
   bool FindEarlierChange(io::ChangeSource* source);
   // Returns false if the earlier change is needed.
   bool Undo(const model::Change& next);
-  model::Revision Oldest(const model::KeptHistory& kept) const;
   // All return true, for Advance.
   bool Succeed(model::NodeBytes data, model::Stat stat);
   bool FailNoNode();

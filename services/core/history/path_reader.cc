@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "acl/membership.h"
+#include "acl/past_access.h"
 #include "acl/permission.h"
 
 namespace pando::history {
@@ -17,13 +18,16 @@ PathReader::PathReader(std::string path, std::vector<model::Identity> identities
       through_(through) {}
 
 model::Error PathReader::Begin(model::Revision applied,
-                               std::shared_ptr<const model::Namespaces> namespaces) {
+                               std::shared_ptr<const model::Namespaces> namespaces,
+                               const model::LastAcls& last_acls) {
   if (through_ > applied) {
     return {.reason = model::Reason::kBehind,
             .detail = absl::StrCat("revision ", through_.value(), " is not applied here yet")};
   }
   if (!through_) through_ = applied;
   namespaces_ = std::move(namespaces);
+  last_acls_ = model::LastAcls(last_acls.known_from());
+  generation_ = last_acls.generation();
   const model::Namespace* own = namespaces_->Of(path_);
   if (own == nullptr) return {};
   space_ = own->id;
@@ -33,7 +37,7 @@ model::Error PathReader::Begin(model::Revision applied,
 bool PathReader::Step(io::ChangeSource* source) {
   if (IsCancelled()) {
     Fail({.reason = model::Reason::kTimeout, .detail = "the read was cancelled"});
-  } else if (!Advance(source) && !read_failed_) {
+  } else if (!ReadPart(source) && !read_failed_) {
     return false;
   }
   if (read_failed_) {
@@ -42,6 +46,46 @@ bool PathReader::Step(io::ChangeSource* source) {
   }
   done_();
   return true;
+}
+
+bool PathReader::ReadPart(io::ChangeSource* source) {
+  if (has_result_) {
+    ReadLastAcls(source);
+  } else {
+    has_result_ = Advance(source);
+  }
+  return has_result_ && (!NeedsRedaction() || last_acls_.known_from() <= OldestShown());
+}
+
+// Reads the deletions of all paths, so that no later request has to read this part again.
+void PathReader::ReadLastAcls(io::ChangeSource* source) {
+  const model::Revision from = last_acls_.NextToRead(OldestShown());
+  const io::ChangeSource::Found found = source->Find(
+      {.path = "/", .recursive = true, .from = from, .through = last_acls_.known_from() - 1});
+  read_failed_ = found.read_failed;
+  if (from < Oldest(*found.kept)) FailDroppedMeanwhile();
+  last_acls_.AddRead(from, found.through, found.batches);
+}
+
+bool PathReader::NeedsRedaction() const {
+  return error_.ok() && OldestShown() && !acl::IsSuper(identities_);
+}
+
+model::Error PathReader::Redact(const PresentAcl& present, model::LastAcls* last_acls) {
+  last_acls->Merge(std::move(last_acls_));
+  if (last_acls->generation() != generation_) {
+    FailDroppedMeanwhile();
+    return error_;
+  }
+  KeepOnly([&](std::string_view path, model::Revision revision) {
+    return acl::MayStillRead(present(path), *last_acls, path, revision, identities_);
+  });
+  return error_;
+}
+
+bool PathReader::FailDroppedMeanwhile() {
+  return Fail({.reason = model::Reason::kOverloaded,
+               .detail = "this server dropped old changes while it read them: try again"});
 }
 
 void PathReader::Abort(model::Error error) {

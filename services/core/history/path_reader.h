@@ -1,13 +1,16 @@
 // PathReader: the base of the requests for the history of one path.
 //
 // The caller's thread makes it, the core begins it, and the store's scan thread runs it and then
-// calls `done`. From then on the result may be read. Cancel is thread-safe.
+// calls `done`. If NeedsRedaction(), the core must still call Redact. From then on the result may
+// be read. Cancel is thread-safe.
 #ifndef PANDO_HISTORY_PATH_READER_H_
 #define PANDO_HISTORY_PATH_READER_H_
 
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "base/mutex.h"
@@ -22,12 +25,15 @@ namespace pando::history {
 class PathReader : public io::HistoryReader {
  public:
   // PERMISSION_DENIED if the path is in a namespace of others.
-  model::Error Begin(model::Revision applied,
-                     std::shared_ptr<const model::Namespaces> namespaces) final;
+  model::Error Begin(model::Revision applied, std::shared_ptr<const model::Namespaces> namespaces,
+                     const model::LastAcls& last_acls) final;
   model::Revision through() const final { return through_; }
   model::NamespaceId space() const final { return space_; }
   bool Step(io::ChangeSource* source) final;
   void Abort(model::Error error) final;
+  model::Error Redact(const PresentAcl& present, model::LastAcls* last_acls) final;
+  // Returns true if a later ACL could hide something of the result from the caller.
+  bool NeedsRedaction() const;
 
   // Nobody waits for the result any more.
   void Cancel() PANDO_EXCLUDES(mutex_);
@@ -41,6 +47,14 @@ class PathReader : public io::HistoryReader {
 
   // Does one step. Returns true if the result is complete.
   virtual bool Advance(io::ChangeSource* source) = 0;
+  // Returns the oldest revision that the complete result shows, or none if it shows no past.
+  virtual model::Revision OldestShown() const = 0;
+  // Returns the first revision from which `kept` has all the changes that this request reads.
+  virtual model::Revision Oldest(const model::KeptHistory& kept) const = 0;
+  // Tells whether the caller may still read the node that a path had at a revision.
+  using StillReadable = std::function<bool(std::string_view path, model::Revision revision)>;
+  // Removes the other nodes from the result, or fails.
+  virtual void KeepOnly(const StillReadable& readable) = 0;
   // Both return true, for Advance.
   bool Fail(model::Error error);
   bool FailCompacted(model::Revision oldest);
@@ -55,6 +69,10 @@ class PathReader : public io::HistoryReader {
   const model::Namespaces& namespaces() const { return *namespaces_; }
 
  private:
+  // Does one step of the request. Returns true if that was the last.
+  bool ReadPart(io::ChangeSource* source);
+  void ReadLastAcls(io::ChangeSource* source);
+  bool FailDroppedMeanwhile();
   bool IsCancelled() const PANDO_EXCLUDES(mutex_);
 
   const std::string path_;
@@ -65,6 +83,10 @@ class PathReader : public io::HistoryReader {
   model::Revision through_;
   std::shared_ptr<const model::Namespaces> namespaces_;
   model::NamespaceId space_;
+  bool has_result_ = false;
+  // Those that the core did not know at Begin, and its generation of them at that time.
+  model::LastAcls last_acls_{model::Revision()};
+  uint64_t generation_ = 0;
   bool read_failed_ = false;
   model::Error error_;
 };

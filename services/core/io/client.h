@@ -75,6 +75,8 @@ struct InspectActivity {};
 // result; the result goes to the reader.
 struct ReadHistory {
   std::shared_ptr<class HistoryReader> reader;  // io/history.h
+  // The reader has its result, and this second request is for HistoryReader::Redact.
+  bool redacts = false;
 };
 
 // A command without its source, number and stamp, or a request that is not logged.

@@ -1,10 +1,12 @@
 // How a client's request reads the change log: the core admits a HistoryReader and hands it to the
-// store, whose scan thread lets it read in short steps.
+// store, whose scan thread lets it read in short steps. The core then removes from its result what
+// the nodes' later ACLs hide.
 #ifndef PANDO_IO_HISTORY_H_
 #define PANDO_IO_HISTORY_H_
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string_view>
 #include <vector>
@@ -13,6 +15,7 @@
 #include "model/change.h"
 #include "model/ids.h"
 #include "model/kept_history.h"
+#include "model/last_acls.h"
 #include "model/namespace.h"
 #include "model/reply.h"
 
@@ -64,7 +67,8 @@ class HistoryReader {
   virtual ~HistoryReader() = default;
   // Called by the core with its state. An error refuses the request, and no other call follows.
   [[nodiscard]] virtual model::Error Begin(model::Revision applied,
-                                           std::shared_ptr<const model::Namespaces> namespaces) = 0;
+                                           std::shared_ptr<const model::Namespaces> namespaces,
+                                           const model::LastAcls& last_acls) = 0;
   // The newest revision that it reads; at most `applied`.
   virtual model::Revision through() const = 0;
   // The namespace of its path, or none. Namespaces take turns.
@@ -72,6 +76,13 @@ class HistoryReader {
   // Calls Find at most once. `source` may differ between steps.
   virtual bool Step(ChangeSource* source) = 0;
   virtual void Abort(model::Error error) = 0;
+
+  // Returns the ACL that a node has now, or null if there is no such node.
+  using PresentAcl = std::function<const model::Acl*(std::string_view path)>;
+  // Called by the core after the last Step of a read that has succeeded. Removes what the client
+  // may no longer read, and adds what the reader has learned to `last_acls`.
+  [[nodiscard]] virtual model::Error Redact(const PresentAcl& present,
+                                            model::LastAcls* last_acls) = 0;
 };
 
 }  // namespace pando::io

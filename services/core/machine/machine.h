@@ -76,6 +76,8 @@ class Machine {
   bool Has(std::string_view path) const { return state_.tree().Find(path) != nullptr; }
   // Returns none if there is no such node.
   std::optional<model::Stat> StatOf(std::string_view path) const;
+  // Returns null if there is no such node. The pointer is valid until the next command.
+  const model::Acl* AclOf(std::string_view path) const;
   // True if the node exists and `identities` may read it, by its ACL and its namespace.
   bool MayRead(const std::vector<model::Identity>& identities, std::string_view path) const;
 

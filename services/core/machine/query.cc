@@ -370,6 +370,11 @@ std::optional<model::Stat> Machine::StatOf(std::string_view path) const {
   return node == nullptr ? std::nullopt : std::optional<model::Stat>(node->stat());
 }
 
+const model::Acl* Machine::AclOf(std::string_view path) const {
+  const tree::Node* node = state_.tree().Find(path);
+  return node == nullptr ? nullptr : state_.AclOf(node->acl()).get();
+}
+
 bool Machine::MayRead(const std::vector<model::Identity>& identities, std::string_view path) const {
   const tree::Node* node = state_.tree().Find(path);
   const Permissions permissions(state_, identities);

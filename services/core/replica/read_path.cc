@@ -196,10 +196,17 @@ void ReadPath::OnQueryInNamespaces(const model::Query& query, const model::Reply
 }
 
 void ReadPath::RunHistory(const Read& read) {
-  const auto& reader = std::get<io::ReadHistory>(read.request.body).reader;
-  model::Error error = reader->Begin(ctx_.state.applied(), ctx_.state.machine().namespaces());
+  const auto& [reader, redacts] = std::get<io::ReadHistory>(read.request.body);
+  const machine::Machine& machine = ctx_.state.machine();
+  model::LastAcls& last_acls = ctx_.state.streams().last_acls();
+  const auto present = [&](std::string_view path) {
+    ctx_.budget.Spend(1);
+    return machine.AclOf(path);
+  };
+  model::Error error = redacts ? reader->Redact(present, &last_acls)
+                               : reader->Begin(machine.applied(), machine.namespaces(), last_acls);
   if (!error.ok()) return ctx_.Refuse(read.responder, std::move(error));
-  ctx_.adapters.store->ReadHistory(reader);
+  if (!redacts) ctx_.adapters.store->ReadHistory(reader);
   ctx_.Answer(read.responder, {}, {.revision = ctx_.state.applied()});
 }
 

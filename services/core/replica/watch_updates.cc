@@ -261,6 +261,10 @@ void WatchUpdates::ReadChanges(model::Revision from) {
   ctx_.adapters.store->ReadChanges(from, model::kChangesReadBytesMax);
 }
 
+const model::Acl* WatchUpdates::PresentAcl(std::string_view path) {
+  return ctx_.state.machine().AclOf(path);
+}
+
 model::Error WatchUpdates::TryAddWatches(const model::Namespace& space, int64_t count) {
   model::Error error = ctx_.adapters.namespaces->TryAddWatches(space, count);
   if (!error.ok()) ctx_.limiter.CountRefused(&space);

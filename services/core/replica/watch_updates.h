@@ -76,6 +76,7 @@ class WatchUpdates final : public watch::Streams::Sink {
   void Hurry(model::StreamId id, model::Revision revision) override;
   void End(model::StreamId id, model::Error error) override;
   void ReadChanges(model::Revision from) override;
+  const model::Acl* PresentAcl(std::string_view path) override;
   model::Error TryAddWatches(const model::Namespace& space, int64_t count) override;
   void AddWatches(model::NamespaceId space, int64_t count) override;
   bool HasMemoryForWatches(size_t bytes) override;

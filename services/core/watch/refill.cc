@@ -4,8 +4,10 @@
 #include <utility>
 #include <vector>
 
+#include "acl/past_access.h"
 #include "base/check.h"
 #include "model/mutant.h"
+#include "model/path.h"
 #include "watch/streams.h"
 
 namespace pando::watch {
@@ -40,6 +42,7 @@ void Streams::Restart(model::Revision revision) {
   applied_ = stored_ = revision;
   AddKept(revision + 1, nullptr);
   window_.Restart(revision);
+  last_acls_.Restart();
   chunk_ = {};
   std::vector<Stream*> cut_off;
   for (const auto& [id, stream] : streams_) {
@@ -66,6 +69,7 @@ void Streams::ChangesRead(model::Revision from, model::Revision through,
   CHECK(reading_ == from);
   reading_.reset();
   AddKept(oldest_change, kept);
+  last_acls_.AddRead(from, through, batches);
   if (through < from) {
     CHECK(batches.empty());
     // The requested changes are below the window. If the change log has none of them but does not
@@ -76,6 +80,12 @@ void Streams::ChangesRead(model::Revision from, model::Revision through,
     return;
   }
   CHECK(through <= applied_);
+  // These changes cannot be judged before the later deletions are known, so they are read again.
+  // Meanwhile an empty chunk at their place lets the other streams have their turns.
+  if (from < last_acls_.known_from()) {
+    chunk_ = {through + 1, through};
+    return;
+  }
   chunk_ = {from, through};
   chunk_has_gaps_ = kept != nullptr && from < kept->oldest();
   model::Revision last = from - 1;
@@ -113,11 +123,17 @@ void Streams::RefillFromDisk() {
     Stream& stream = *Find(readers_.begin()->second);
     Lose(stream, Compacted(oldest()));
   }
-  if (reading_ || readers_.empty()) return;
+  if (reading_) return;
+  // No change from the log may stay in memory once the ACL that protects it is forgotten.
+  if (std::exchange(last_acls_version_, kept_version_) != kept_version_ &&
+      last_acls_.Forget(kept_, window_.run().from)) {
+    chunk_ = {};
+  }
+  if (readers_.empty()) return;
   // Read in ascending order, then start from the lowest again, so that every stream gets its turn.
   auto next = readers_.lower_bound({chunk_.through + 1, {}});
   if (next == readers_.end()) next = readers_.begin();
-  reading_ = next->first;
+  reading_ = last_acls_.NextToRead(next->first);
   sink_->ReadChanges(*reading_);
 }
 
@@ -170,6 +186,7 @@ Streams::RefillResult Streams::RefillStream(Stream& stream, const ChangeRun& run
       for (const TargetIndex::Targets* targets : found_) {
         for (auto it = targets->lower_bound(first);
              it != targets->end() && it->first.stream == stream.id; ++it, ++visited) {
+          if (stream.last_change != change_) ApplyLaterAcls(stream, batch->changes[c]);
           Select(*it->second, it->first.target, c, batch->changes[c]);
         }
       }
@@ -183,6 +200,27 @@ Streams::RefillResult Streams::RefillStream(Stream& stream, const ChangeRun& run
   }
   Advance(stream, run.through);
   return RefillResult::kCaughtUp;
+}
+
+// Settles what the stream may no longer read of the current change, before Select decides the rest.
+void Streams::ApplyLaterAcls(Stream& stream, const model::Change& change) {
+  stream.last_change = change_;
+  stream.may_read = stream.may_read_parent = std::nullopt;
+  if (stream.purpose != model::StreamPurpose::kClient) return;
+  const auto may_still_read = [&](std::string_view path, model::Revision revision) {
+    return acl::MayStillRead(sink_->PresentAcl(path), last_acls_, path, revision,
+                             stream.identities);
+  };
+  // A deletion has the node's last ACL and no data. A new node at its path must not hide it, or the
+  // client would keep the old one.
+  const bool is_deletion = change.kind == model::ChangeKind::kDeleted;
+  if (!is_deletion && !may_still_read(change.path, change.stat.create_revision)) {
+    stream.may_read = false;
+  }
+  if ((is_deletion || change.kind == model::ChangeKind::kCreated) &&
+      !may_still_read(model::ParentPath(change.path), change.revision)) {
+    stream.may_read_parent = false;
+  }
 }
 
 bool Streams::ChunkIsWanted() const {

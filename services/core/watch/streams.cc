@@ -47,7 +47,8 @@ Streams::Streams(Sink* sink, model::Revision applied, model::Revision oldest_cha
       limits_(limits),
       applied_(applied),
       stored_(applied),
-      window_(applied, limits.window_bytes_max) {
+      window_(applied, limits.window_bytes_max),
+      last_acls_(applied + 1) {
   CHECK(sink != nullptr);
   CHECK(oldest_change <= applied + 1);
   CHECK(limits.refill_changes_per_tick >= 2);  // visiting a stream, and one change
@@ -264,6 +265,7 @@ void Streams::Publish(model::Revision revision, std::shared_ptr<const model::Cha
   matched_ = revision;
   touched_.clear();
   if (batch == nullptr) return;
+  last_acls_.Add(*batch);
   for (uint32_t i = 0; i < batch->changes.size(); ++i) {
     FindTargets(batch->changes[i]);
     for (const TargetIndex::Targets* targets : found_) {

@@ -11,6 +11,7 @@
 //
 // A client gets no change that the present namespaces hide from it, however old the change is. A
 // watch with a target in a namespace ends with PERMISSION_DENIED once its client is not a member.
+// A lagging stream also gets no change that the node's later ACL hides (acl/past_access.h).
 //
 // Owned by the replica; core thread only, except for Match. The Sink is called from within calls to
 // this class and must not call it back. Work that the call itself does not bound is done by Tick in
@@ -24,6 +25,7 @@
 #include <deque>
 #include <memory>
 #include <optional>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -35,6 +37,7 @@
 #include "model/ids.h"
 #include "model/inspection.h"
 #include "model/kept_history.h"
+#include "model/last_acls.h"
 #include "model/limits.h"
 #include "model/namespace.h"
 #include "model/reply.h"
@@ -76,6 +79,8 @@ class Streams {
     virtual void End(model::StreamId stream, model::Error error) = 0;
     // Answered by ChangesRead. At most one is in flight.
     virtual void ReadChanges(model::Revision from) = 0;
+    // Returns the ACL that a node has now, or null if there is no such node.
+    virtual const model::Acl* PresentAcl(std::string_view /*path*/) { return nullptr; }
     // Count the targets in a namespace, as io::SharedNamespaces does.
     virtual model::Error TryAddWatches(const model::Namespace& /*space*/, int64_t /*count*/) {
       return {};
@@ -184,6 +189,9 @@ class Streams {
   model::InspectedWatches Inspect(const model::WatchFilter& filter) const;
   absl::btree_map<model::SessionId, int64_t> TargetsBySession() const;
 
+  // Readers of the history use and complete them, too.
+  model::LastAcls& last_acls() { return last_acls_; }
+
   // These two do not count internal streams.
   size_t size() const { return streams_.size() - internal_.size(); }
   size_t targets() const { return targets_; }
@@ -275,6 +283,7 @@ class Streams {
   void RefillFromDisk();
   void RefillFromWindow();
   RefillResult RefillStream(Stream& stream, const ChangeRun& run, size_t* budget);
+  void ApplyLaterAcls(Stream& stream, const model::Change& change);
   bool ChunkIsWanted() const;
   bool MustRefill() const;
 
@@ -287,6 +296,8 @@ class Streams {
   model::KeptHistory kept_;
   uint64_t kept_version_ = 1;  // rises whenever a result of OldestOf may
   ChangeWindow window_;
+  model::LastAcls last_acls_;
+  uint64_t last_acls_version_ = 0;  // kept_version_ when they were last trimmed
 
   absl::btree_map<model::StreamId, std::unique_ptr<Stream>> streams_;
   absl::flat_hash_map<model::SessionId, Session> sessions_;

@@ -15,11 +15,13 @@ class LetterReader final : public io::HistoryReader {
  public:
   LetterReader(char letter, uint64_t space, uint64_t through, int steps, std::string* transcript)
       : letter_(letter), space_(space), through_(through), steps_(steps), transcript_(transcript) {}
-  model::Error Begin(model::Revision, std::shared_ptr<const model::Namespaces>) override {
+  model::Error Begin(model::Revision, std::shared_ptr<const model::Namespaces>,
+                     const model::LastAcls&) override {
     return {};
   }
   model::Revision through() const override { return through_; }
   model::NamespaceId space() const override { return space_; }
+  model::Error Redact(const PresentAcl&, model::LastAcls*) override { return {}; }
   bool Step(io::ChangeSource*) override {
     transcript_->push_back(letter_);
     return --steps_ == 0;

@@ -144,13 +144,54 @@ class History(OneServer):
             outcome = self.caller().call(f"HistoryService/{method}", **fields)
             self.assertIn(cause, f"{outcome.reason} {outcome.message}")
 
-    def test_acl_of_the_time_decides(self):
+    def ways_to_the_past(self, top, revision, user):
+        """Returns what each command shows of TOP/key, which was written at `revision`."""
+        shown = [self.pando(*words, user=user, check=False).stdout for words in (
+            ("history", f"{top}/key"), ("history", "-r", top),
+            ("get", f"{top}/key", "--revision", revision))]
+        out = self.folder / f"events-{(last := self.write('Set', top))}"
+        watcher = harness.Watcher(self.pandod, top, f"--from={revision}",
+                                  f"--auth=digest:{user}", out=out)
+        self.addCleanup(watcher.stop)
+        watcher.wait_for(last)
+        watcher.stop()
+        return [*shown, out.read_text()]
+
+    def assert_only_ann_sees(self, top, revision):
+        for user in (BOB, ANN):
+            shown = self.ways_to_the_past(top, revision, user)
+            self.assertEqual(["swordfish" in text for text in shown], [user == ANN] * 4, shown)
+
+    @harness.smoke
+    def test_a_tightened_acl_hides_earlier_values_also_once_the_node_is_gone(self):
+        self.write("Create", "/later")
+        revision = self.write("Create", "/later/key", b"swordfish")
+        self.pando("acl", "set", "/later/key", f"digest:{digest(ANN)}:cdrwa")
+        self.assert_only_ann_sees("/later", revision)
+        self.pando("rm", "/later/key")
+        self.pandod.stop()
+        self.pandod.start()
+        undo = self.pando("undo", "/later", "--yes", "--to", revision, user=BOB, check=False)
+        self.assertIn("/later/key: you may not read it", undo.stderr)
+        self.write("Create", "/later/key", b"open again")
+        self.assert_only_ann_sees("/later", revision)
+
+    def test_a_protected_node_hides_the_open_one_that_it_has_replaced(self):
+        self.write("Create", "/again")
+        revision = self.write("Create", "/again/key", b"swordfish")
+        self.pando("rm", "/again/key")
+        self.pando("create", "/again/key", "swordfish", "--acl", f"digest:{digest(ANN)}:cdrwa")
+        self.assert_only_ann_sees("/again", revision)
+
+    def test_opening_a_node_shows_no_value_that_was_protected(self):
         self.write("Create", "/acl", b"public")
         self.pando("acl", "set", "/acl", f"digest:{digest(ANN)}:cdrwa")
         secret = self.write("Set", "/acl", b"secret")
         self.write("Set", "/acl", b"newer")
-        self.assertEqual(len(self.history("/acl")), 4)
-        self.assertEqual([entry["data"] for entry in self.history("/acl", user=BOB)], ["public"])
+        self.pando("acl", "set", "/acl", "world:anyone:cdrwa")
+        self.assertEqual(len(self.history("/acl")), 5)
+        self.assertEqual([entry["data"] for entry in self.history("/acl", user=BOB)],
+                         ["public", "newer"])
         self.assert_refused("PERMISSION_DENIED", "get", "/acl", "--revision", secret, user=BOB)
 
     def test_only_members_see_a_namespace_and_a_root_applies(self):

@@ -33,6 +33,7 @@ class HistoryFixture {
 
   void Reopen() {
     log_.reset();
+    last_acls_ = model::LastAcls(machine_.applied() + 1);
     log_ = *store::ChangeLog::Open(&disk_, "changes", machine_.applied(),
                                    {.bytes_max = 64 << 10, .wall_clock = [this] { return now_; }});
   }
@@ -45,9 +46,13 @@ class HistoryFixture {
     command.identities = caller;
     command.body = std::move(body);
     const machine::Applied applied = machine_.Apply(machine_.applied() + 1, command);
-    if (applied.changes != nullptr) batches_.push_back(applied.changes);
+    if (applied.changes != nullptr) {
+      batches_.push_back(applied.changes);
+      last_acls_.Add(*applied.changes);
+    }
     EXPECT_TRUE(log_->Append({{.revision = machine_.applied(), .changes = applied.changes}}).ok());
     log_->Trim();
+    last_acls_.Forget(*log_->kept(), machine_.applied() + 1);
     return machine_.applied();
   }
   model::Revision Create(std::string path, model::NodeBytes data) {
@@ -113,17 +118,20 @@ class HistoryFixture {
   }
 
   model::Error Read(PathReader* reader) {
-    model::Error error = reader->Begin(machine_.applied(), machine_.namespaces());
+    model::Error error = reader->Begin(machine_.applied(), machine_.namespaces(), last_acls_);
     if (!error.ok()) return error;
     while (!reader->Step(log_.get())) {
     }
-    return reader->error();
+    if (!reader->NeedsRedaction()) return reader->error();
+    return reader->Redact([this](std::string_view path) { return machine_.AclOf(path); },
+                          &last_acls_);
   }
 
   sim::SimDisk disk_;
   base::WallTime now_{1'000'000};
   machine::Machine machine_;
   std::unique_ptr<store::ChangeLog> log_;
+  model::LastAcls last_acls_{model::Revision()};
   store::ChangeBatches batches_;  // all that were ever made
 };
 

@@ -111,6 +111,11 @@ class StreamsTest : public testing::Test, public Streams::Sink {
   void SetUp() override { Restart({}); }
 
   void Restart(Limits limits) {
+    RestartWithUnreadLog(limits);
+    streams_->last_acls().AddRead(Revision(1), Revision(10), {});
+  }
+  // The server does not know yet which nodes were deleted before its start.
+  void RestartWithUnreadLog(Limits limits) {
     streams_ = std::make_unique<Streams>(this, Revision(10), Revision(5), seconds(5), limits);
     applied_ = Revision(10);
     streams_->SetLeader(true, now_);
@@ -235,6 +240,9 @@ class StreamsTest : public testing::Test, public Streams::Sink {
     sent_[id].push_back(line);
   }
   void ReadChanges(Revision from) override { reads_.push_back(from); }
+  const model::Acl* PresentAcl(std::string_view path) override {
+    return path == anns_node_ ? kAnnsAcl.get() : nullptr;
+  }
 
   base::Instant now_{seconds(1000)};
   std::unique_ptr<Streams> streams_;
@@ -246,6 +254,7 @@ class StreamsTest : public testing::Test, public Streams::Sink {
   std::set<StreamId> single_;                      // opened by Add
   std::map<StreamId, model::Error> watch_errors_;  // of the last watch that has ended with one
   std::map<StreamId, size_t> room_;
+  std::string anns_node_ = "none";  // the one node of the tree
   size_t refused_ = 0;
   std::vector<Revision> reads_;
 };

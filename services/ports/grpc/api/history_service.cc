@@ -66,7 +66,10 @@ class HistoryCall : public UnaryCall {
   // callback, even after the call is gone.
   std::function<void()> WhenRead() {
     return [this, weak = weak_from_this()] {
-      if (const auto alive = weak.lock()) RunOnLoop([this] { OnRead(); });
+      if (const auto alive = weak.lock())
+        RunOnLoop([this] {
+          if (model::Error error = OnPartDone(); !error.ok()) EndWith(error);
+        });
     };
   }
 
@@ -75,16 +78,25 @@ class HistoryCall : public UnaryCall {
   model::Error Read(std::shared_ptr<history::PathReader> reader, std::function<void()> write) {
     reader_ = std::move(reader);
     write_result_ = std::move(write);
-    return Ask(ReadOf(io::ReadHistory{reader_}),
-               [](io::Completion& done) { return done.reply.error; });
+    return Ask(ReadOf(io::ReadHistory{reader_}), [this](io::Completion& done) {
+      return done.reply.ok() ? OnPartDone() : done.reply.error;
+    });
   }
 
  private:
-  void OnRead() {
-    if (!reader_->error().ok()) return EndWith(reader_->error());
+  model::Error OnPartDone() {
+    if (--parts_left_ > 0) return {};
+    if (!reader_->NeedsRedaction()) return RespondUnless(reader_->error());
+    caller().header.consistency = io::Consistency::kLocal;
+    return Ask(ReadOf(io::ReadHistory{.reader = reader_, .redacts = true}),
+               [this](io::Completion& done) { return RespondUnless(done.reply.error); });
+  }
+  model::Error RespondUnless(const model::Error& error) {
+    if (!error.ok()) return error;
     SetTenant(reader_->path());
     write_result_();
     Respond(reader_->through());
+    return {};
   }
   void OnCancelled() override {
     if (reader_ != nullptr) reader_->Cancel();
@@ -92,6 +104,7 @@ class HistoryCall : public UnaryCall {
 
   std::shared_ptr<history::PathReader> reader_;
   std::function<void()> write_result_;
+  int parts_left_ = 2;  // The core's reply and the end of the read come in either order.
 };
 
 model::Error ListChanges(HistoryCall* call, const v1::ListChangesRequest& in,
@@ -141,8 +154,8 @@ model::Error GetAtRevision(HistoryCall* call, const v1::GetAtRevisionRequest& in
   if (in.revision() <= 0) return InvalidArgument("revision must be positive");
   const auto on_present = [call, &in, out](io::Completion& done) -> model::Error {
     const model::Reply& reply = done.reply;
-    // NO_NODE and PERMISSION_DENIED do not end the call: the node may have existed, or been
-    // readable, at the requested revision.
+    // NO_NODE and PERMISSION_DENIED do not end the call: whether the node existed at the requested
+    // revision is another question, which no ACL hides.
     if (!reply.ok() && reply.error.reason != model::Reason::kNoNode &&
         reply.error.reason != model::Reason::kPermissionDenied) {
       return reply.error;
