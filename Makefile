@@ -111,7 +111,7 @@ kerberos-test: programs
 	@PANDO_BIN=$${PANDO_BIN:-$(CURDIR)/$(RELEASE)/bin} tests/kerberos/run $(ARGS)
 
 bench: release
-	@$(if $(ARGS),scripts/bench $(ARGS),for suite in micro server failover catchup long-requests bounds; do scripts/bench $$suite || exit; done)
+	@$(if $(ARGS),scripts/bench $(ARGS),for suite in micro server failover catchup long-requests bounds unit-bounds; do scripts/bench $$suite || exit; done)
 
 compare: release
 	@scripts/install-deps java

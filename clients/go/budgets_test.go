@@ -68,7 +68,7 @@ func TestPipelineThroughput(t *testing.T) {
 		pipeline = max(pipeline, rate(t, session.Get))
 	}
 	t.Logf("unary %.0f/s, pipeline %.0f/s: %.1f times as many", unary, pipeline, pipeline/unary)
-	if pipeline < 5*unary {
+	if pipeline < 5*unary && boundsApply {
 		t.Fatal("under 5 times as many")
 	}
 }

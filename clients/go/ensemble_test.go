@@ -259,9 +259,15 @@ func (w *world) fragile() (session *pando.Session, lose, mend func()) {
 	}, func() { w.ask("cut %s", front) }
 }
 
+// Only `scripts/bench client-bounds`, which has the machine to itself, enforces speeds.
+var boundsApply = os.Getenv("TIME_BOUNDS") != ""
+
 // takes fails the test if body takes less time than `least` or more than `most`.
 func takes(t *testing.T, least, most time.Duration, body func()) {
 	t.Helper()
+	if !boundsApply {
+		most += patience
+	}
 	began := time.Now()
 	body()
 	if took := time.Since(began); took < least || took > most {

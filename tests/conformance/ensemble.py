@@ -377,6 +377,9 @@ def main():
                     print(json.dumps(answer(commands, words)), flush=True)
         finally:
             commands.end()
+            # This process never learns whether a test has failed.
+            kept = harness.ROOT / "build" / "clients" / "server-logs" / pathlib.Path(folder).name
+            harness.runner.copy_logs(folder, kept)
 
 
 if __name__ == "__main__":

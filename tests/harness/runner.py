@@ -27,11 +27,9 @@ def timed(test):
     return test
 
 
-def keep_logs(folder, name):
-    """Copies the logs below `folder` to build/failed-tests/NAME.
-
-    It also prints the end of each, because a CI may keep nothing but the output."""
-    kept = KEPT_LOGS / name
+def copy_logs(folder, kept):
+    """Replaces the folder `kept` by one with the logs below `folder`, and returns the copies."""
+    copies = []
     shutil.rmtree(kept, ignore_errors=True)
     for parent, _, files in os.walk(folder):
         for log in (pathlib.Path(parent, file) for file in sorted(files)):
@@ -41,8 +39,17 @@ def keep_logs(folder, name):
                 copy.parent.mkdir(parents=True, exist_ok=True)
                 with contextlib.suppress(OSError):  # A server that still runs may have removed it.
                     shutil.copyfile(log, copy)
-                    end = copy.read_text(errors="replace").splitlines()[-SHOWN_LINES:]
-                    print(f"\nThe end of {copy}:", *end, sep="\n", file=sys.stderr)
+                    copies.append(copy)
+    return copies
+
+
+def keep_logs(folder, name):
+    """Copies the logs below `folder` to build/failed-tests/NAME.
+
+    It also prints the end of each, because a CI may keep nothing but the output."""
+    for copy in copy_logs(folder, KEPT_LOGS / name):
+        end = copy.read_text(errors="replace").splitlines()[-SHOWN_LINES:]
+        print(f"\nThe end of {copy}:", *end, sep="\n", file=sys.stderr)
 
 
 @contextlib.contextmanager

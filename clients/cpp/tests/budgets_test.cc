@@ -80,7 +80,7 @@ TEST_F(Budgets, PipelineThroughput) {
   }
   std::printf("unary %.0f/s, pipeline %.0f/s: %.1f times as many\n", unary, pipeline,
               pipeline / unary);
-  EXPECT_GE(pipeline, 5 * unary);
+  EXPECT_TRUE(pipeline >= 5 * unary || !BoundsApply());
 }
 
 // Returns the first line of the file that starts with `key`, without the key.

@@ -3,6 +3,7 @@
 #include <grpcpp/support/client_interceptor.h>
 
 #include <algorithm>
+#include <cstdlib>
 #include <thread>
 #include <utility>
 
@@ -89,7 +90,10 @@ bool Eventually(const std::function<bool()>& condition) {
   return true;
 }
 
+bool BoundsApply() { return std::getenv("TIME_BOUNDS") != nullptr; }
+
 void Takes(milliseconds least, milliseconds most, const std::function<void()>& body) {
+  if (!BoundsApply()) most += kPatience;
   const Clock::time_point began = Clock::now();
   body();
   const auto took = std::chrono::duration_cast<milliseconds>(Clock::now() - began);

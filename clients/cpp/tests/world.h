@@ -26,6 +26,8 @@ using Clock = std::chrono::steady_clock;
 
 // Time for something that must happen.
 inline constexpr seconds kPatience{20};
+// Only `scripts/bench client-bounds`, which has the machine to itself, enforces speeds.
+bool BoundsApply();
 
 class World : public testing::Test {
  public:

@@ -8,7 +8,7 @@ import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { credentials, makeClientConstructor } from "@grpc/grpc-js";
 import { GetRequest, type GetResponse, TreeServiceService } from "../src/v1.js";
-import { World } from "./world.js";
+import { BOUNDS_APPLY, World } from "./world.js";
 
 const world = new World();
 // Both kinds of call are measured in turns, and their best rounds count, because other work on the
@@ -52,7 +52,7 @@ test("pipeline_throughput", async (t) => {
   stub.close();
   const said = `unary ${unary}/s, pipeline ${pipeline}/s: ${(pipeline / unary).toFixed(1)} times as many`;
   t.diagnostic(said);
-  assert.ok(pipeline >= 5 * unary, said);
+  assert.ok(pipeline >= 5 * unary || !BOUNDS_APPLY, said);
 });
 
 /** Returns how often the threads of a process have waited. */

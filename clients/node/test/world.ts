@@ -9,6 +9,8 @@ process.env.PANDO_BIN ??= new URL("../../../../build/release/bin", import.meta.u
 
 /** Time for something that must happen. */
 export const PATIENCE_MS = 30_000;
+/** Only `scripts/bench client-bounds`, which has the machine to itself, enforces speeds. */
+export const BOUNDS_APPLY = "TIME_BOUNDS" in process.env;
 /** On a busy machine, the session opens, stays on its server, and no call times out. */
 export const PATIENT = {
   sessionTimeoutMs: 60_000,
@@ -110,8 +112,9 @@ export async function takes<T>(
   const began = performance.now();
   const result = await body();
   const took = performance.now() - began;
+  const limit = BOUNDS_APPLY ? mostMs : mostMs + PATIENCE_MS;
   // Timers have a resolution of a millisecond.
-  assert.ok(leastMs - 1 <= took && took <= mostMs, `took ${took} ms`);
+  assert.ok(leastMs - 1 <= took && took <= limit, `took ${took} ms`);
   return result;
 }
 

@@ -20,6 +20,8 @@ Value = TypeVar("Value")
 
 # Seconds after which a test stops waiting for an event, and fails.
 PATIENCE = 30
+# Only `scripts/bench client-bounds`, which has the machine to itself, enforces speeds.
+BOUNDS_APPLY = "TIME_BOUNDS" in os.environ
 
 _NAMES = itertools.count(1)
 
@@ -55,7 +57,7 @@ def connect(ensemble: Ensemble) -> Iterator[Connect]:
     yield connect
     for session in sessions:
         session.close()
-    deadline = time.monotonic() + 2  # gRPC's tasks end a little later
+    deadline = time.monotonic() + PATIENCE  # gRPC's tasks end a little later
     while tasks := asyncio.all_tasks(shared_loop()):
         assert time.monotonic() < deadline, tasks
         time.sleep(0.01)

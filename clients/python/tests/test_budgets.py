@@ -10,6 +10,7 @@ from collections.abc import Callable
 from typing import Any
 
 import grpc
+from conftest import BOUNDS_APPLY
 from ensemble import Ensemble
 
 import pando
@@ -61,7 +62,7 @@ def test_pipeline_throughput(ensemble: Ensemble) -> None:
             unary = max(unary, rate(64, one_call))
             pipeline = max(pipeline, rate(8, many_futures))
     print(f"unary {unary:.0f}/s, pipeline {pipeline:.0f}/s: {pipeline / unary:.1f} times as many")
-    assert pipeline >= 5 * unary
+    assert pipeline >= 5 * unary or not BOUNDS_APPLY
 
 
 # Prints how often the session's thread wakes up, and the CPU time of all threads. gRPC's threads

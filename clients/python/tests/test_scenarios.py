@@ -12,7 +12,7 @@ from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor, as_completed
 
 import pytest
-from conftest import PATIENCE, Connect, eventually, lock
+from conftest import BOUNDS_APPLY, PATIENCE, Connect, eventually, lock
 from ensemble import Ensemble
 
 import pando
@@ -27,7 +27,7 @@ def takes(at_least: float, at_most: float) -> Iterator[None]:
     began = time.monotonic()
     yield
     took = time.monotonic() - began
-    assert at_least <= took <= at_most, f"took {took:.3f} s"
+    assert at_least <= took <= (at_most if BOUNDS_APPLY else at_most + PATIENCE)
 
 
 def names(session: pando.Session, path: str) -> list[str]:
@@ -130,7 +130,7 @@ def test_leaves_nothing(ensemble: Ensemble, root: str) -> None:
             session.watch(pando.watch_node(root))
     with pytest.raises(pando.UnavailableError):
         pando.connect(silent, connect_timeout=0.3)
-    deadline = time.monotonic() + 5
+    deadline = time.monotonic() + PATIENCE
     while any(now > then for now, then in zip(footprint(), before, strict=True)):
         assert time.monotonic() < deadline, (before, footprint())
         time.sleep(0.01)

@@ -252,19 +252,18 @@ TEST_F(OutgoingCallTest, TimesOutIfPeerNeverResponds) {
   EXPECT_EQ(RunCall(Make(AddressOf(acceptor))).message(), "the peer does not answer");
 }
 
-// Accepts the next connection and speaks HTTP/2 on it, until `mute_after` has passed.
+// Accepts the next connection and speaks HTTP/2 on it, until it has given `answers_max` answers.
 class FakePeer : private rpc::Server::Service {
  public:
-  FakePeer(tcp::acceptor* acceptor, std::chrono::milliseconds mute_after,
-           rpc::Metadata metadata = {})
-      : mute_at_(std::chrono::steady_clock::now() + mute_after), metadata_(std::move(metadata)) {
+  FakePeer(tcp::acceptor* acceptor, size_t answers_max, rpc::Metadata metadata = {})
+      : answers_max_(answers_max), metadata_(std::move(metadata)) {
     acceptor->async_accept([this](const asio::error_code&, tcp::socket socket) {
       socket_.emplace(std::move(socket));
       Read();
     });
   }
   size_t answers() const { return answers_; }
-  void Mute() { mute_at_ = {}; }
+  void Mute() { answers_max_ = 0; }
 
  private:
   void OnCall(rpc::CallId call, std::string_view) override {
@@ -278,7 +277,7 @@ class FakePeer : private rpc::Server::Service {
   void Read() {
     socket_->async_read_some(asio::buffer(buffer_),
                              [this](const asio::error_code& error, size_t count) {
-                               if (error || std::chrono::steady_clock::now() > mute_at_) return;
+                               if (error || answers_ >= answers_max_) return;
                                EXPECT_TRUE(server_.Read({buffer_.data(), count}).ok());
                                std::string out;
                                server_.Write(&out);
@@ -288,7 +287,7 @@ class FakePeer : private rpc::Server::Service {
                              });
   }
 
-  std::chrono::steady_clock::time_point mute_at_;
+  size_t answers_max_;
   const rpc::Metadata metadata_;
   std::optional<tcp::socket> socket_;
   std::array<char, 4096> buffer_;
@@ -298,9 +297,9 @@ class FakePeer : private rpc::Server::Service {
 
 TEST_F(OutgoingCallTest, TimesOutIfPeerStopsResponding) {
   tcp::acceptor acceptor = Listen();
-  const FakePeer peer(&acceptor, std::chrono::milliseconds(1'000));
+  const FakePeer peer(&acceptor, /*answers_max=*/8);
   EXPECT_EQ(RunCall(Make(AddressOf(acceptor))).message(), "the peer does not answer");
-  EXPECT_GT(peer.answers(), 3u);  // to pings
+  EXPECT_EQ(peer.answers(), 8u);  // most of them to pings
 }
 
 // The call and its peer share this thread, so that a busy machine delays both alike.
@@ -311,7 +310,7 @@ class ShortPingTimeout : public OutgoingCallTest {
   // Returns once the peer has sent its metadata.
   void Open(rpc::Metadata metadata) {
     metadata.emplace_back(protocol::kReadyMetadata, "1");
-    peer_.emplace(&acceptor_, std::chrono::hours(1), std::move(metadata));
+    peer_.emplace(&acceptor_, SIZE_MAX, std::move(metadata));
     call_->Start({.on_ready = [this] { ready_ = true; },
                   .on_end = [this](const absl::Status& status) { end_ = status; }},
                  "first");
@@ -351,14 +350,23 @@ TEST_F(ShortPingTimeout, DoesNotApplyToAnOlderPeer) {
   EXPECT_EQ(end_, std::nullopt);
 }
 
-// The queued data delays the pings, which must not count as silence.
+// The queued data delays the pings, which must not count as silence. The peer reads on the call's
+// thread, so that a busy machine delays both alike.
 TEST_F(OutgoingCallTest, SlowTransferDoesNotTimeOut) {
   tcp::acceptor acceptor = Listen();
   acceptor.set_option(tcp::acceptor::receive_buffer_size(64 << 10));
-  const auto began = std::chrono::steady_clock::now();
-  std::promise<void> over;
-  std::thread peer([&] {
-    tcp::socket socket = acceptor.accept();
+  tcp::socket socket(*context_);
+  asio::steady_timer pause(*context_);
+  std::string some(32 << 10, '\0');
+  int reads_left = 1'000;
+  std::function<void()> read = [&] {
+    asio::async_read(socket, asio::buffer(some), [&](const asio::error_code& error, size_t) {
+      if (error || --reads_left == 0) return;
+      pause.expires_after(std::chrono::milliseconds(1));
+      pause.async_wait([&](const asio::error_code&) { read(); });
+    });
+  };
+  acceptor.async_accept(socket, [&](const asio::error_code&) {
     // Settings with the largest window for streams, and a window update of that size for the
     // connection.
     const std::string windows(
@@ -366,28 +374,19 @@ TEST_F(OutgoingCallTest, SlowTransferDoesNotTimeOut) {
         "\0\0\x04\x08\0\0\0\0\0\x7f\xff\0\0",
         28);
     asio::write(socket, asio::buffer(windows));
-    std::string some(32 << 10, '\0');
-    asio::error_code error;
-    const std::future<void> end = over.get_future();
-    while (!error && std::chrono::steady_clock::now() - began < std::chrono::seconds(1)) {
-      asio::read(socket, asio::buffer(some), error);
-      end.wait_for(std::chrono::milliseconds(1));
-    }
-    end.wait();
+    read();
   });
   const auto call = Make(AddressOf(acceptor));
   EXPECT_TRUE(call->Send(std::string(64 << 20, 'x')));
   EXPECT_EQ(RunCall(call).message(), "the peer does not answer");
-  EXPECT_GT(std::chrono::steady_clock::now() - began, std::chrono::seconds(1));
-  over.set_value();
-  peer.join();
+  EXPECT_EQ(reads_left, 0);
 }
 
 // The core needs the same lock to send, so reading must not go on for as long as the peer sends.
 TEST_F(OutgoingCallTest, ContinuousInputDoesNotBlockOtherHandlers) {
   tcp::acceptor acceptor = Listen();
   std::atomic<bool> enough = false;
-  const auto patience = std::chrono::steady_clock::now() + std::chrono::seconds(10);
+  const auto patience = std::chrono::steady_clock::now() + std::chrono::minutes(2);
   std::thread peer([&] {
     tcp::socket socket = acceptor.accept();
     const std::string settings("\0\0\0\x04\0\0\0\0\0", 9);

@@ -4,6 +4,7 @@ A suite prints its medians, with the lowest and highest value in brackets. Besid
 `scripts/bench micro [FILTER]` runs the *_bench programs of the modules, `scripts/bench convert`
 times the conversion of ZooKeeper's files, and `scripts/bench takeover` the clients' wait in a move.
 `scripts/bench bounds [SUBJECT…]` checks the bounds on time of the end-to-end tests.
+`scripts/bench unit-bounds` and `client-bounds [LANGUAGE…]` check those of the other tests.
 PANDO_BIN names other programs than build/release/bin.
 """
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
-use crate::world::{exists, failed, linearizable, lock, took, unlock, until, World};
+use crate::world::{exists, failed, linearizable, lock, took, unlock, until, World, PATIENCE};
 use pando::v1::session_service_client::SessionServiceClient;
 use pando::v1::{
     AclEntry, CloseRequest, CreateRequest, EventKind, GetRequest, Identity, NodeKind, SetRequest,
@@ -112,7 +112,7 @@ async fn leaves_nothing() {
     failed(Session::connect(options).await, Reason::NoServer);
     let began = Instant::now();
     while footprint().0 > before.0 || footprint().1 > before.1 {
-        assert!(began.elapsed() < 5 * SECOND, "{before:?} have become {:?}", footprint());
+        assert!(began.elapsed() < PATIENCE, "{before:?} have become {:?}", footprint());
         sleep(SECOND / 100).await;
     }
     world.end().await;

@@ -6,7 +6,7 @@ use pando::v1::GetRequest;
 use pando::Options;
 use tokio::task::JoinSet;
 
-use crate::world::World;
+use crate::world::{bounds_apply, World};
 
 fn root() -> GetRequest {
     GetRequest { path: "/".into(), ..Default::default() }
@@ -57,6 +57,6 @@ async fn pipeline_throughput() {
     }
     let times = f64::from(pipeline) / f64::from(unary);
     println!("unary {unary}/s, pipeline {pipeline}/s: {times:.1} times as many");
-    assert!(times >= 5.0);
+    assert!(times >= 5.0 || !bounds_apply());
     world.end().await;
 }

@@ -233,10 +233,16 @@ pub async fn soon<T>(event: impl Future<Output = T>) -> T {
     timeout(PATIENCE, event).await.expect("it did not happen")
 }
 
+/// Only `scripts/bench client-bounds`, which has the machine to itself, enforces speeds.
+pub fn bounds_apply() -> bool {
+    std::env::var_os("TIME_BOUNDS").is_some()
+}
+
 /// Fails the test if less or more time than that has passed since `began`.
 #[track_caller]
 pub fn took(began: Instant, least_ms: u64, most_ms: u64) {
     let took = began.elapsed();
-    let right = Duration::from_millis(least_ms)..=Duration::from_millis(most_ms);
+    let slack = if bounds_apply() { Duration::ZERO } else { PATIENCE };
+    let right = Duration::from_millis(least_ms)..=Duration::from_millis(most_ms) + slack;
     assert!(right.contains(&took), "took {took:?}, not {right:?}");
 }

@@ -38,7 +38,7 @@ class AccessTest : public Loopback {
     grpc::GenericStub stub(channel_);
     grpc::ClientContext context;
     if (!credential.empty()) context.AddMetadata("pando-auth", credential);
-    context.set_deadline(std::chrono::system_clock::now() + std::chrono::seconds(5));
+    context.set_deadline(std::chrono::system_clock::now() + std::chrono::minutes(2));
     grpc::CompletionQueue queue;
     const auto call = stub.PrepareCall(&context, "/pando.v1." + std::string(method), &queue);
     const auto wait = [&queue] {

@@ -202,7 +202,10 @@ TEST_F(HttpServerTest, TrickledRequestTimesOut) {
   while (poll(&closed, 1, 100) == 0) send(connection, "a", 1, MSG_NOSIGNAL);
   const auto took = std::chrono::steady_clock::now() - began;
   EXPECT_GE(took, kHttpRequestTime - std::chrono::milliseconds(10));
-  EXPECT_LT(took, kHttpResponseTime);
+  // `scripts/bench unit-bounds` sets this, because it has the machine to itself.
+  if (std::getenv("TIME_BOUNDS") != nullptr) {
+    EXPECT_LT(took, kHttpResponseTime);
+  }
   EXPECT_EQ(refusals_.count(net::Refusals::Reason::kSilent), 1U);
   close(connection);
 }

@@ -90,7 +90,7 @@ class BudgetsTest {
         "unary %d/s, pipeline %d/s: %.1f times as many"
             .formatted(unary, pipeline, (double) pipeline / unary);
     System.out.println(said);
-    assertTrue(pipeline >= 5 * unary, said);
+    assertTrue(pipeline >= 5 * unary || !World.BOUNDS_APPLY, said);
   }
 
   /**

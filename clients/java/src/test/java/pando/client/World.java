@@ -31,6 +31,8 @@ import pando.v1.UnlockRequest;
 final class World implements BeforeEachCallback, AfterEachCallback {
   /** Limits waits for something that must happen. It is no measure of speed. */
   static final Duration PATIENCE = Duration.ofMinutes(1);
+  // Only `scripts/bench client-bounds`, which has the machine to itself, enforces speeds.
+  static final boolean BOUNDS_APPLY = System.getenv("TIME_BOUNDS") != null;
 
   /** A session that can be made to lose contact until it is lost. Its ephemeral nodes stay. */
   record Fragile(Session session, Ensemble ensemble, String front) {
@@ -171,7 +173,8 @@ final class World implements BeforeEachCallback, AfterEachCallback {
     long began = System.nanoTime();
     body.execute();
     long took = (System.nanoTime() - began) / 1_000_000;
-    assertTrue(atLeastMs <= took && took <= atMostMs, () -> "took " + took + " ms");
+    long limit = BOUNDS_APPLY ? atMostMs : atMostMs + PATIENCE.toMillis();
+    assertTrue(atLeastMs <= took && took <= limit, () -> "took " + took + " ms");
   }
 
   /** Returns the exception of {@code body}, which must be of this class and in this time. */
