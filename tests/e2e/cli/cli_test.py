@@ -641,7 +641,7 @@ class General(CliTest):
             environment = self.pandod.environment()
             environment["PATH"] = f"{harness.BIN}:{environment['PATH']}"
             done = subprocess.run(["bash", "-uc", ask], env=environment, capture_output=True,
-                                  text=True, timeout=harness.DEADLINE_S)
+                                  cwd=self.folder, text=True, timeout=harness.DEADLINE_S)
             self.assertEqual(done.returncode, 0, done.stderr)
             return done.stdout.split()
 
