@@ -16,6 +16,8 @@ set(plain_options -fno-exceptions)
 set(asio <asio.hpp>)
 set(grpc <grpcpp/grpcpp.h> <google/protobuf/generated_message_reflection.h>
   <google/protobuf/message.h> <google/protobuf/wire_format.h>)
+# On Debian 13 these define a macro, and GCC ignores headers that were precompiled without it.
+set(grpc_options $<TARGET_PROPERTY:gRPC::grpc++,INTERFACE_COMPILE_OPTIONS>)
 
 # Makes TARGET use the list of headers that is named LIBRARIES. Compilers refuse headers that were
 # compiled with another level of optimization, so there is one set for each LEVEL that is in use.

@@ -267,6 +267,14 @@ class Ensemble:
         return [server for server in self.running() if server is not leader]
 
 
+def help_of(*command):
+    """Returns the command's --help, with each default as KIND=DEFAULT.
+
+    That is how the CLI11 of Debian 12 writes it. Newer ones write KIND [DEFAULT]."""
+    text = subprocess.check_output([*command, "--help"], text=True, env=clean_environment())
+    return re.sub(r"^(  -\S+ \S+) \[(\S+)\] ", r"\1=\2", text, flags=re.M)
+
+
 def bench_command(endpoints, workload, *flags):
     return [PANDO, "bench", workload, "--endpoints", endpoints, "-o", "json", *map(str, flags)]
 

@@ -40,14 +40,9 @@ UNLISTED_FLAGS = ["--backup", "--backup-tree", "--backup-complete", "--restore",
 ROUTES = ["/", "/healthz", "/readyz", "/readyz?verbose", "/metrics", "/commands", "/no-such-route"]
 
 
-def help_of(*command):
-    return subprocess.run([*command, "--help"], capture_output=True, text=True, check=True,
-                          env=harness.clean_environment()).stdout
-
-
 def options(*command):
     """{"pando acl set": its options, their defaults, and the variables that its help names}."""
-    text = help_of(*command)
+    text = harness.help_of(*command)
     listed = re.findall(r"^  (-[\w,-]+)(?: \S+?=(\S+))?", text, re.M)
     names = [name for spellings, _ in listed for name in spellings.split(",")]
     names += [f"{name}={default}" for name, default in listed if default]
@@ -70,7 +65,7 @@ def all_options():
     found = options(harness.PANDOD) | options(harness.PANDO)
     found["pandod"] += unlisted_flags()
     for command in UNLISTED_COMMANDS:
-        if f"pando {command}" in help_of(harness.PANDO, *command.split()):
+        if f"pando {command}" in harness.help_of(harness.PANDO, *command.split()):
             found |= options(harness.PANDO, *command.split())
     return found
 

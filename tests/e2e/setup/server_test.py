@@ -12,8 +12,7 @@ import harness
 
 class Flags(harness.TestCase):
     def test_every_flag_and_default_is_documented(self):
-        usage = subprocess.run([harness.PANDOD, "--help"], capture_output=True, text=True,
-                               check=True).stdout
+        usage = harness.help_of(harness.PANDOD)
         flags = set(re.findall(r"^\s+(?:-\w,)?--([a-z-]+)", usage, re.MULTILINE))
         flags -= {"help", "version", "config"}
         page = (harness.ROOT / "docs" / "configuration.md").read_text()
