@@ -5,6 +5,7 @@
 #include <dlfcn.h>
 #include <gtest/gtest.h>
 #include <netdb.h>
+#include <poll.h>
 
 #include <array>
 #include <atomic>
@@ -350,36 +351,38 @@ TEST_F(ShortPingTimeout, DoesNotApplyToAnOlderPeer) {
   EXPECT_EQ(end_, std::nullopt);
 }
 
-// The queued data delays the pings, which must not count as silence. The peer reads on the call's
-// thread, so that a busy machine delays both alike.
+// The queued data delays the pings, which must not count as silence. The peer and the call take
+// turns, so the transfer advances between any two pings however busy the machine is.
 TEST_F(OutgoingCallTest, SlowTransferDoesNotTimeOut) {
   tcp::acceptor acceptor = Listen();
   acceptor.set_option(tcp::acceptor::receive_buffer_size(64 << 10));
   tcp::socket socket(*context_);
-  asio::steady_timer pause(*context_);
-  std::string some(32 << 10, '\0');
-  int reads_left = 1'000;
-  std::function<void()> read = [&] {
-    asio::async_read(socket, asio::buffer(some), [&](const asio::error_code& error, size_t) {
-      if (error || --reads_left == 0) return;
-      pause.expires_after(std::chrono::milliseconds(1));
-      pause.async_wait([&](const asio::error_code&) { read(); });
-    });
-  };
-  acceptor.async_accept(socket, [&](const asio::error_code&) {
-    // Settings with the largest window for streams, and a window update of that size for the
-    // connection.
-    const std::string windows(
-        "\0\0\x06\x04\0\0\0\0\0\0\x04\x7f\xff\xff\xff"
-        "\0\0\x04\x08\0\0\0\0\0\x7f\xff\0\0",
-        28);
-    asio::write(socket, asio::buffer(windows));
-    read();
-  });
+  acceptor.async_accept(socket, [](const asio::error_code&) {});
   const auto call = Make(AddressOf(acceptor));
   EXPECT_TRUE(call->Send(std::string(64 << 20, 'x')));
-  EXPECT_EQ(RunCall(call).message(), "the peer does not answer");
-  EXPECT_EQ(reads_left, 0);
+  std::optional<absl::Status> end;
+  call->Start({.on_end = [&](const absl::Status& status) { end = status; }}, "first");
+  while (!socket.is_open()) context_->run_one();
+  // Settings with the largest window for streams, and a window update of that size for the
+  // connection.
+  const std::string windows(
+      "\0\0\x06\x04\0\0\0\0\0\0\x04\x7f\xff\xff\xff"
+      "\0\0\x04\x08\0\0\0\0\0\x7f\xff\0\0",
+      28);
+  asio::write(socket, asio::buffer(windows));
+  context_->poll();
+
+  std::string some(64 << 10, '\0');
+  pollfd readable{socket.native_handle(), POLLIN, 0};
+  asio::error_code error;
+  for (int turn = 0; turn < 12 && !end; ++turn) {
+    // Each turn ends with a pause that is as long as the interval of the pings.
+    while (!error && poll(&readable, 1, 100) == 1) socket.read_some(asio::buffer(some), error);
+    context_->run_one();
+  }
+  EXPECT_EQ(end, std::nullopt);
+  while (!end) context_->run_one();
+  EXPECT_EQ(end->message(), "the peer does not answer");
 }
 
 // The core needs the same lock to send, so reading must not go on for as long as the peer sends.
