@@ -31,6 +31,7 @@ import pando.v1.UnlockRequest;
 final class World implements BeforeEachCallback, AfterEachCallback {
   /** Limits waits for something that must happen. It is no measure of speed. */
   static final Duration PATIENCE = Duration.ofMinutes(1);
+
   // Only `scripts/bench client-bounds`, which has the machine to itself, enforces speeds.
   static final boolean BOUNDS_APPLY = System.getenv("TIME_BOUNDS") != null;
 
