@@ -30,7 +30,9 @@ absl::StatusOr<std::vector<v1::LockPlace>> FetchContenders(Connection* connectio
   PANDO_RETURN_IF_ERROR(Walk(connection, request, [&](const v1::WalkEntry& node) {
     const v1::Stat& stat = node.stat();
     unread += node.path() == name ? stat.children_count() : -1;
-    if (recipe::QueueOfContender(node.path(), stat.ephemeral_owner() != 0) == name) {
+    const bool is_ephemeral = stat.ephemeral_owner() != 0;
+    if (recipe::IsStandIn(node.path())) return absl::OkStatus();
+    if (recipe::QueueOfContender(node.path(), is_ephemeral) == name) {
       v1::LockPlace& place = places.emplace_back();
       place.set_session_id(stat.ephemeral_owner());
       place.set_ownership_path(node.path());

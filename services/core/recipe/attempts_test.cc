@@ -107,7 +107,7 @@ TEST_F(AttemptsTest, RetryThatIsCancelledAtItsTurnLeaves) {
   EXPECT_TRUE(Places().empty());
 }
 
-TEST_F(AttemptsTest, RefusalThatHasEndedLeavesTheGrantedPlaceAlone) {
+TEST_F(AttemptsTest, TimeoutBehindAContenderLeavesTheGrantedPlaceAlone) {
   const std::string contender = std::string(kName) + "/_c_1-lock-0000000001";
   const model::Create create{
       .path = contender, .kind = model::NodeKind::kEphemeral, .create_parents = true};
@@ -117,6 +117,7 @@ TEST_F(AttemptsTest, RefusalThatHasEndedLeavesTheGrantedPlaceAlone) {
   const auto refused = Call(session_);
   RunToWrite(refused.get());
   Step(refused.get());
+  refused->waiter.OnTimeout();
   RunToWrite(refused.get());
   ASSERT_TRUE(Do(model::Delete{contender}).ok());
   Run(first.get());

@@ -176,19 +176,20 @@ TEST_F(ClaimTest, SeesAReleaseBetweenTwoPages) {
   EXPECT_TRUE(waiter->holds());
 }
 
-TEST_F(ClaimTest, OlderOfPlaceAndContenderWins) {
+TEST_F(ClaimTest, PlaceWaitsForOlderContenders) {
   for (const char* name :
        {"_c_1-lock-0000000003", "_c_1-latch-0000000003", "_c_1-__READ__0000000003",
         "_c_1-__WRIT__0000000003", "leases/_c_1-lease-0000000003", "1__lock__0000000003",
         "1__rlock__0000000003", "0123456789abcdef0123456789abcdef"}) {
     SCOPED_TRACE(name);
     const model::Revision older = Contend(name);
-    const auto refused = Call(session_);
-    while (Places().empty()) Step(refused.get());
+    const auto waiter = Lock();
     EXPECT_FALSE(HasOlderPlace(Ask(ListPlaces(kName)), older));
-    Run(refused.get());
-    EXPECT_EQ(refused->done()->error.reason, model::Reason::kInvalidArgument);
-    EXPECT_TRUE(Places().empty());
+    ASSERT_NE(waiter->watch(), nullptr);
+    EXPECT_EQ(CountHolders(Places()), 0U);
+    Do(model::Delete{std::string(kName) + "/" + name});
+    Run(waiter.get());
+    EXPECT_TRUE(waiter->holds());
     Do(model::Delete{.path = kName, .recursive = true});
 
     const auto winner = Joining();
@@ -197,12 +198,19 @@ TEST_F(ClaimTest, OlderOfPlaceAndContenderWins) {
     Run(winner.get());
     EXPECT_TRUE(winner->holds());
     const auto next = Lock();
-    EXPECT_NE(next->watch(), nullptr) << "the contender is about to withdraw";
+    EXPECT_NE(next->watch(), nullptr);
     EXPECT_TRUE(Unlock(*winner).ok());
     Run(next.get());
-    EXPECT_EQ(next->done()->error.reason, model::Reason::kInvalidArgument) << "it has not";
+    EXPECT_NE(next->watch(), nullptr) << "it is the turn of the contender";
     Do(model::Delete{.path = kName, .recursive = true});
   }
+}
+
+TEST_F(ClaimTest, ReaderDoesNotPassAContender) {
+  EXPECT_TRUE(Lock(kShared)->holds());
+  Contend("1__lock__0000000001");
+  EXPECT_NE(Lock(kShared)->watch(), nullptr);
+  EXPECT_EQ(CountHolders(Places()), 1U);
 }
 
 TEST_F(ClaimTest, OtherChildrenAreNoContenders) {

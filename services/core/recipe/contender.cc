@@ -5,6 +5,9 @@
 #include <string>
 #include <variant>
 
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_format.h"
+#include "base/status.h"
 #include "model/limits.h"
 #include "model/path.h"
 #include "recipe/claim.h"
@@ -13,6 +16,7 @@ namespace pando::recipe {
 namespace {
 
 constexpr size_t kSequenceDigits = 10;
+constexpr std::string_view kStandInPrefix = "pando-holder-";
 constexpr size_t kUuidDigits = 32;
 constexpr std::array<std::string_view, 6> kContenderStems = {"lock-",    "latch-",   "__READ__",
                                                              "__WRIT__", "__lock__", "__rlock__"};
@@ -23,6 +27,15 @@ std::string_view StemOf(std::string_view name) {
   const size_t stem = name.size() - kSequenceDigits;
   const bool numbered = name.find_first_not_of("0123456789", stem) == std::string_view::npos;
   return numbered ? name.substr(0, stem) : std::string_view();
+}
+
+// Returns the stem of the contenders that make one with `stem` wait, or "".
+std::string_view ExcludingStem(std::string_view stem) {
+  if (stem.ends_with("__lock__") || stem.ends_with("__rlock__")) return "__lock__";
+  for (const std::string_view of_curator : {"lock-", "latch-", "__WRIT__"}) {
+    if (stem.starts_with("_c_") && stem.ends_with(of_curator)) return of_curator;
+  }
+  return {};
 }
 
 }  // namespace
@@ -44,6 +57,24 @@ std::optional<std::string_view> QueueOfContender(std::string_view path, bool eph
                                  [stem](std::string_view one) { return stem.ends_with(one); });
   return known && (ephemeral || stem.ends_with("lock__")) ? std::optional(parent) : std::nullopt;
 }
+
+// The number before the contender's own puts the stand-in behind all contenders that are older
+// than the place, because the place has used up a number, too.
+std::optional<std::string> StandInFor(std::string_view contender) {
+  const std::string_view name = model::LastName(contender);
+  const std::string_view stem = StemOf(name);
+  const std::string_view excluding = ExcludingStem(stem);
+  int64_t number = 0;
+  if (excluding.empty() || !absl::SimpleAtoi(base::View(name.substr(stem.size())), &number) ||
+      number == 0) {
+    return std::nullopt;
+  }
+  return model::JoinPath(
+      model::ParentPath(contender),
+      absl::StrFormat("%s%s%010d", base::View(kStandInPrefix), base::View(excluding), number - 1));
+}
+
+bool IsStandIn(std::string_view path) { return model::LastName(path).starts_with(kStandInPrefix); }
 
 model::List ListPlaces(std::string_view queue) {
   return {.path = std::string(queue),

@@ -37,13 +37,16 @@ std::vector<Compare> IsUnchanged(const Place& place) {
 }  // namespace
 
 size_t CountHolders(const std::vector<Place>& places) {
-  if (places.empty()) return 0;
+  if (places.empty() || places.front().is_behind_contender) return 0;
   const Mode mode = places.front().mode;
   if (mode.kind == Mode::Kind::kExclusive) return 1;
   const size_t max =
       mode.kind == Mode::Kind::kShared ? places.size() : static_cast<size_t>(mode.permits);
   size_t count = 1;
-  while (count < std::min(max, places.size()) && places[count].mode == mode) ++count;
+  while (count < std::min(max, places.size()) && places[count].mode == mode &&
+         !places[count].is_behind_contender) {
+    ++count;
+  }
   return count;
 }
 
@@ -124,7 +127,7 @@ bool Listing::Add(model::Reply reply) {
   CHECK(!IsError(reply));
   if (reply.error.reason == Reason::kNoNode) {
     if (leases_ != Leases::kReading) Restart();
-    return true;
+    return EndPages();
   }
   auto* page = std::get_if<model::ListResult>(&reply.result);
   CHECK(page != nullptr);
@@ -138,21 +141,29 @@ bool Listing::Add(model::Reply reply) {
     leases_ = Leases::kReading;
     return false;
   }
-  if (data_ != Data::kNone && places_.empty() && page->parent.children_count > 0) {
-    return std::exchange(with_contenders_, true);
+  if (data_ != Data::kNone && !with_contenders_ &&
+      std::cmp_greater(page->parent.children_count, places_.size())) {
+    with_contenders_ = true;
+    return false;
   }
+  return EndPages();
+}
+
+bool Listing::EndPages() {
+  leases_ = Leases::kNone;
   reads_head_ = data_ == Data::kOfHead && !places_.empty();
   return !reads_head_;
 }
 
 model::Error Listing::CheckNoContender() const {
-  if (!oldest_contender_) return {};
+  if (!oldest_contender_ ||
+      (!places_.empty() && places_.front().token < oldest_contender_->created))
+    return {};
   return {.reason = Reason::kInvalidArgument,
           .path = name_,
           .detail =
               absl::StrCat("a recipe of Curator or kazoo uses this path (", oldest_contender_->path,
-                           "), and would ignore this caller: use that recipe, or another "
-                           "path"),
+                           "), and is first in its queue: ask that recipe who holds it"),
           .foreign_recipe = true};
 }
 
@@ -160,6 +171,8 @@ void Listing::Restart() {
   after_.clear();
   places_.clear();
   held_bytes_ = 0;
+  oldest_contender_.reset();
+  if (data_ != Data::kNone) with_contenders_ = false;
   reads_head_ = false;
 }
 
@@ -220,6 +233,10 @@ void Listing::SortAndDrop() {
   held_bytes_ = std::min(bytes, model::kPlacesShownBytesMax);
 }
 
-std::vector<Place> Listing::TakePlaces() { return std::exchange(places_, {}); }
+std::vector<Place> Listing::TakePlaces() {
+  for (Place& place : places_)
+    place.is_behind_contender = oldest_contender_ && oldest_contender_->created <= place.token;
+  return std::exchange(places_, {});
+}
 
 }  // namespace pando::recipe

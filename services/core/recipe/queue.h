@@ -37,6 +37,7 @@ struct Place {
   size_t data_bytes = 0;  // the size of its data, whether that was read or not
   model::NodeBytes data;
   Mode mode;
+  bool is_behind_contender = false;  // If it is, it does not hold the lock (contender.h).
 };
 
 // How many of `places`, from the head on, hold the lock.
@@ -83,12 +84,14 @@ class Listing {
   // All places, head first.
   std::vector<Place> TakePlaces();
   const std::optional<Contender>& oldest_contender() const { return oldest_contender_; }
-  // Returns an error if a contender was found. A listing with data looks for them if it finds no
-  // place, because the queue is then not free.
+  // Returns an error if a contender is at the head. A listing with data looks for contenders if the
+  // queue has other children than places. REQUIRES: the places were not taken yet.
   model::Error CheckNoContender() const;
 
  private:
   void Restart();
+  // Returns false if the data of the head is still to be read.
+  bool EndPages();
   void AddPlaces(model::ListResult* page);
   void AddContenders(const model::ListResult& page);
   bool AddHead(model::ListResult* page);

@@ -38,7 +38,8 @@ model::Error CheckPermits(const std::string& name, PlaceIterator head, PlaceIter
 }
 
 // What `own`, which does not hold the lock, has to wait for.
-Waiter::Watch WatchFor(const std::string& name, PlaceIterator head, PlaceIterator own) {
+Waiter::Watch WatchFor(const std::string& name, PlaceIterator head, PlaceIterator own,
+                       const std::optional<Listing::Contender>& contender) {
   const auto excludes = [own](const Place& place) {
     return own->mode.kind == Mode::Kind::kExclusive || place.mode != own->mode;
   };
@@ -46,6 +47,9 @@ Waiter::Watch WatchFor(const std::string& name, PlaceIterator head, PlaceIterato
   const auto last = std::find_if(std::make_reverse_iterator(own), end, excludes);
   if (last != end) {
     return {.targets = {{.path = last->path}, {.path = own->path}}, .token = own->token};
+  }
+  if (contender && own->is_behind_contender) {
+    return {.targets = {{.path = contender->path}, {.path = own->path}}, .token = own->token};
   }
   // Any place ahead may free a permit. Counting them costs less than a listing after each.
   CHECK(own->mode.kind == Mode::Kind::kSemaphore);
@@ -59,7 +63,7 @@ Waiter::Watch WatchFor(const std::string& name, PlaceIterator head, PlaceIterato
 bool Waiter::Watch::Wakes(const model::Change& change) {
   if (change.kind != model::ChangeKind::kDeleted || change.stat.create_revision > token)
     return false;
-  if (change.stat.create_revision == token) return true;
+  if (change.stat.create_revision == token || change.path == targets.front().path) return true;
   if (!model::LastName(change.path).starts_with(kPlacePrefix)) return false;
   if (ahead > 0) --ahead;
   return ahead == 0;
@@ -164,20 +168,14 @@ Waiter::Step Waiter::Decide() {
     return may_leave ? Leave(TimedOut()) : Done{.place = {}, .error = TimedOut()};
   }
   model::Error refusal = CheckPermits(name_, places.begin(), own);
-  const std::optional<Listing::Contender>& contender = listing_.oldest_contender();
-  may_have_contenders_ = contender && contender->created <= place_.token;
-  // A contender behind the head is about to withdraw, which a waiter can wait for.
-  if (refusal.ok() && contender &&
-      contender->created <= (holds ? place_.token : places.front().token)) {
-    refusal = listing_.CheckNoContender();
-  }
+  may_have_contenders_ = place_.is_behind_contender;
   const bool is_last_writer = written_version_ == place_.version;
   if (!refusal.ok()) return is_last_writer ? Leave(std::move(refusal)) : Keep(/*holds=*/false);
   if (holds) return is_last_writer && listed_at_once_ ? Done{.place = place_} : Keep(holds);
   if (!written_version_ && !is_resumed_) return Keep(holds);
   if (timed_out_) return Leave(TimedOut());
   phase_ = Phase::kWatching;
-  Watch watch = WatchFor(name_, places.begin(), own);
+  Watch watch = WatchFor(name_, places.begin(), own, listing_.oldest_contender());
   watch.from = listed_at_ + 1;
   return watch;
 }

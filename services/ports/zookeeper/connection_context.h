@@ -19,6 +19,7 @@
 #include "model/identities.h"
 #include "model/limits.h"
 #include "zookeeper/connection_stats.h"
+#include "zookeeper/contenders.h"
 #include "zookeeper/lane.h"
 #include "zookeeper/port_state.h"
 
@@ -90,6 +91,8 @@ struct ConnectionContext {
   model::Revision zxid;
   std::optional<std::string> why_ended;
   bool aborted = false;
+  // These have stand-ins, and are not being checked at present.
+  std::vector<Contender> waiting_contenders;
 };
 
 }  // namespace pando::zookeeper

@@ -1,19 +1,25 @@
-// Keeps the lock recipes of ZooKeeper's clients out of queues that Pando's own locks use
+// Keeps the lock recipes of ZooKeeper's clients behind the older places of Pando's own locks
 // (recipe/contender.h).
 //
 // The create of a contender is followed by a look at the queue. If an older place is there, the
-// contender is deleted and its create fails. A client that loses the connection before that reply
-// would find its contender later and go on with it, so ContenderCheck repeats the look when a
-// session is resumed.
+// contender gives way before its create is answered: it gets a stand-in, or it is deleted and the
+// create fails. A stand-in belongs to the contender's session.
+//
+// ContenderCheck repeats the look. It runs while a connection has stand-ins, to delete those that
+// have served their purpose. It also runs when a session is resumed, because a client that has
+// missed the reply to its create would find its contender and go on with it.
 #ifndef PANDO_ZOOKEEPER_CONTENDERS_H_
 #define PANDO_ZOOKEEPER_CONTENDERS_H_
 
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
+#include "base/time.h"
 #include "io/client.h"
 #include "model/command.h"
 #include "model/ids.h"
@@ -21,36 +27,52 @@
 
 namespace pando::zookeeper {
 
+// The pause between two checks of a connection's stand-ins. They read only this server's state.
+inline constexpr base::Duration kStandInCheckPause = std::chrono::milliseconds(200);
+
+struct Contender {
+  std::string path;
+  model::Revision created = {};
+  std::optional<std::string> stand_in = {};
+};
+
 // The request that looks at the queue, if `create` makes a contender.
 std::optional<io::Request> LookAtQueue(const model::Create& create);
 
-// The request that deletes a contender, if it is still the one that was created at `created`.
-io::Request Withdraw(const std::string& path, model::Revision created);
+// The request that creates the contender's stand-in, or deletes the contender if it has none. The
+// caller adds the token of the session.
+io::Request GiveWay(const Contender& contender, model::SessionId session);
 
-// The steps that withdraw a session's contenders that are behind a place. Performs no I/O.
+// The steps after which exactly those contenders of a session that are behind a place have given
+// way. Performs no I/O.
 class ContenderCheck {
  public:
-  // Checks only the `count_max` newest: the creates of the others have been answered.
+  // Checks all that have a stand-in, and the `count_max` newest. The creates of the others have
+  // been answered.
   ContenderCheck(model::SessionId session, size_t count_max);
+  // Checks the given ones, which have stand-ins.
+  explicit ContenderCheck(std::vector<Contender> waiting);
 
   // The next request to the core; none at the end.
   std::optional<io::Request> Next() const;
-  // Takes the reply to Next(). REQUIRES: it is OK or NO_NODE.
-  void Take(const model::Reply& reply);
+  // Takes the reply to Next(). Returns false if the check cannot go on after its error.
+  [[nodiscard]] bool Take(const model::Reply& reply);
+  // At the end, returns the contenders that have stand-ins.
+  std::vector<Contender> TakeWaiting() { return std::move(waiting_); }
 
  private:
-  enum class Phase : uint8_t { kListing, kReadingStats, kLooking, kWithdrawing };
-  struct Contender {
-    std::string path;
-    model::Revision created;
-  };
+  enum class Phase : uint8_t { kListing, kReadingStats, kLooking, kGivingWay };
 
+  void TakeEphemerals(const std::vector<std::string>& paths);
   void TakeStats(const model::StatsResult& result);
+  void FinishLast(bool is_behind);
 
-  const model::SessionId session_;
-  const size_t count_max_;
-  Phase phase_ = Phase::kListing;
-  std::vector<Contender> contenders_;  // still to check, the last one first
+  model::SessionId session_;
+  size_t count_max_ = 0;
+  Phase phase_;
+  std::vector<Contender> contenders_;  // These are still to be checked, the last one first.
+  std::vector<Contender> waiting_;
+  std::vector<std::string> obsolete_stand_ins_;  // These are deleted before the next step.
 };
 
 }  // namespace pando::zookeeper

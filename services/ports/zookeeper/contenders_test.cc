@@ -73,5 +73,23 @@ TEST_F(Contenders, AreCheckedBeforeASessionIsResumed) {
   EXPECT_EQ(attached_, 1);
 }
 
+TEST_F(Contenders, OfAResumedSessionGetStandInsAndLoseTheOrphanedOnes) {
+  ContenderCheck check(model::SessionId(1), 10);
+  const auto next = [&check] { return std::get<model::Command>(check.Next().value().body).body; };
+  ASSERT_TRUE(
+      check.Take({.result = model::NamesResult{
+                      .names = {"/a/1__rlock__0000000010", "/b/pando-holder-latch-0000000003"}}}));
+  EXPECT_EQ(std::get<model::Delete>(next()).path, "/b/pando-holder-latch-0000000003");
+  ASSERT_TRUE(check.Take({}));
+  ASSERT_TRUE(check.Take({.result = model::StatsResult{{Ephemeral(20)}}}));
+  ASSERT_TRUE(check.Take(PlaceSince(19)));
+  EXPECT_EQ(std::get<model::Create>(next()).path, "/a/pando-holder-__lock__0000000009");
+  ASSERT_TRUE(check.Take(model::Reply::Failure({.reason = Reason::kQuotaExceeded})));
+  EXPECT_EQ(std::get<model::Transaction>(next()).compares.at(0).path, "/a/1__rlock__0000000010");
+  ASSERT_TRUE(check.Take({}));
+  EXPECT_FALSE(check.Next());
+  EXPECT_TRUE(check.TakeWaiting().empty());
+}
+
 }  // namespace
 }  // namespace pando::zookeeper

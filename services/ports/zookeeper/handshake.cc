@@ -137,8 +137,8 @@ void Handshake::OnReply(const model::Reply& reply) {
   }
   // Without room for the nodes, the session is opened all the same. The next client tries again.
   const bool no_room = phase_ == Phase::kCreating && CodeOf(reason) == ErrorCode::kQuotaExceeded;
-  const bool no_queue = phase_ == Phase::kCheckingContenders && reason == model::Reason::kNoNode;
-  if (!reply.ok() && !no_room && !no_queue) {
+  const bool check_goes_on = phase_ == Phase::kCheckingContenders && resumption_->check.Take(reply);
+  if (!reply.ok() && !no_room && !check_goes_on) {
     return ctx_.Abort(absl::StrCat("its session cannot be opened: ", reply.error.detail, " (",
                                    model::ReasonName(reason), ")"));
   }
@@ -159,7 +159,6 @@ void Handshake::OnReply(const model::Reply& reply) {
   } else if (phase_ == Phase::kCheckingSession) {
     Accept(resumed_);
   } else if (phase_ == Phase::kCheckingContenders) {
-    resumption_->check.Take(reply);
     CheckContenders();
   } else if (resumed_) {
     resumption_.emplace(Resumption{reply, {resumed_, kOutstandingMax}});
@@ -195,8 +194,11 @@ void Handshake::OnSynced() {
 }
 
 void Handshake::CheckContenders() {
-  if (std::optional<io::Request> next = resumption_->check.Next())
+  if (std::optional<io::Request> next = resumption_->check.Next()) {
+    next->token_hash = grant_.token_hash;
     return Ask(Phase::kCheckingContenders, *std::move(next));
+  }
+  ctx_.waiting_contenders = resumption_->check.TakeWaiting();
   Open(resumption_->attached);
 }
 

@@ -13,10 +13,8 @@
 #include "base/overloaded.h"
 #include "jute/encode.h"
 #include "jute/frame.h"
-#include "recipe/contender.h"
 #include "zookeeper/answer.h"
 #include "zookeeper/connection_watches.h"
-#include "zookeeper/contenders.h"
 #include "zookeeper/errors.h"
 #include "zookeeper/request_queue.h"
 
@@ -42,9 +40,9 @@ bool IsLargeReply(size_t bytes, size_t frame_bytes_max) {
 }  // namespace
 
 void RequestQueue::OnCompletion(io::Completion&& completion) {
-  if (!withdrawals_.empty() && withdrawals_.front() == ctx_.lane.answered()) {
-    return OnWithdrawn(completion.reply);
-  }
+  if (!giving_way_.empty() && giving_way_.front() == ctx_.lane.answered())
+    return OnGivenWay(completion.reply);
+  if (check_answer_ == ctx_.lane.answered()) return OnCheckStep(completion.reply);
   CHECK(!outstanding_.empty());
   if (!completion.reply.ok() && EndsWith(completion.reply.error)) return;
   Outstanding& entry = outstanding_.front();
@@ -79,7 +77,7 @@ void RequestQueue::OnCompletion(io::Completion&& completion) {
     return;
   }
   if (entry.created) {
-    WithdrawIfBehind(completion.reply, entry.request.type, entry.created.get());
+    GiveWayIfBehind(completion.reply, entry.request.type, entry.created.get());
     completion.reply = std::move(*entry.created);
   }
   const Outstanding answered = std::move(entry);
@@ -112,31 +110,6 @@ void RequestQueue::GiveUp(std::string why) {
   ctx_.CloseAfterFlush(std::move(why));
 }
 
-void RequestQueue::WithdrawIfBehind(const model::Reply& queue, Opcode type, model::Reply* created) {
-  if (!created->ok()) return;
-  const auto& node = std::get<model::OperationResult>(created->result);
-  if (!recipe::HasOlderPlace(queue, node.stat.create_revision)) return;
-  ctx_.SubmitOwn(Withdraw(node.path, node.stat.create_revision));
-  withdrawals_.push_back(ctx_.lane.answered() + ctx_.lane.unanswered());
-  ctx_.lane.Flush();
-  // The protocol has no text for an error, so the audit log has the cause.
-  ctx_.host->Denied(
-      {NameOf(type), acl::NamesOf(ctx_.identities), node.path, "PATH_HAS_PANDO_LOCK"});
-  created->error = {.reason = model::Reason::kInvalidArgument};
-}
-
-void RequestQueue::OnWithdrawn(const model::Reply& reply) {
-  withdrawals_.erase(withdrawals_.begin());
-  if (!reply.ok()) {
-    return ctx_.Abort(
-        absl::StrCat("its node in the queue of a lock cannot be deleted: ", reply.error.detail));
-  }
-  if (!unsubmitted_parts_.empty() && ctx_.lane.unanswered() == 0) {
-    SubmitParts();
-    ctx_.lane.Flush();
-  }
-}
-
 void RequestQueue::TakePart(const PendingRequest& pending, model::Reply reply) {
   const model::Error& error = reply.error;
   if (error.reason == model::Reason::kPermissionDenied) {
@@ -150,10 +123,7 @@ void RequestQueue::TakePart(const PendingRequest& pending, model::Reply reply) {
   if (!kept) pending.parts->replies.clear();
   large_parts_bytes_ =
       kept && pending.answers > 0 && IsLargeReply(bytes, ctx_.options.frame_bytes_max) ? bytes : 0;
-  if (!unsubmitted_parts_.empty() && ctx_.lane.unanswered() == 0) {
-    SubmitParts();
-    ctx_.lane.Flush();
-  }
+  ResumeParts();
 }
 
 void RequestQueue::TakeAllParts(const PendingRequest& pending, model::ManyResult all) {

@@ -11,7 +11,6 @@
 #include "acl/membership.h"
 #include "model/zookeeper.h"
 #include "zookeeper/connection_watches.h"
-#include "zookeeper/contenders.h"
 #include "zookeeper/keeper.h"
 
 namespace pando::zookeeper {
@@ -148,15 +147,6 @@ void RequestQueue::SubmitReconfigurationStep() {
   ctx_.SubmitOwn(std::move(request));
 }
 
-void RequestQueue::LookAtQueueOfContender(PendingRequest* pending) {
-  const auto* command = std::get_if<model::Command>(&ctx_.lane.last().body);
-  const auto* create = command == nullptr ? nullptr : std::get_if<model::Create>(&command->body);
-  std::optional<io::Request> look = create == nullptr ? std::nullopt : LookAtQueue(*create);
-  if (!look) return;
-  ctx_.lane.Add() = *std::move(look);
-  ++pending->answers;
-}
-
 void RequestQueue::Submit(CoreRequest&& core_request) {
   io::Request& request = ctx_.lane.Add();
   request.token_hash = session_.grant().token_hash;
@@ -180,6 +170,12 @@ void RequestQueue::Submit(CoreRequest&& core_request) {
   if (!namespaces.empty() || ctx_.window.rate_limited())
     ctx_.window.OnWrite(RatedNamespaceOf(namespaces, command));
   request.short_versions = true;
+}
+
+void RequestQueue::ResumeParts() {
+  if (unsubmitted_parts_.empty() || ctx_.lane.unanswered() > 0) return;
+  SubmitParts();
+  ctx_.lane.Flush();
 }
 
 void RequestQueue::SubmitParts() {

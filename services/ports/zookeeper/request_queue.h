@@ -38,10 +38,10 @@ class RequestQueue {
   // Takes the core's next reply.
   void OnCompletion(io::Completion&& completion);
 
-  // Returns false while the output must wait for a renewal, or for a contender to be withdrawn.
+  // Returns false while the output must wait for a renewal, or for a contender to give way.
   bool MayWrite(base::Instant now) const {
     return session_.lease() == nullptr ||
-           (withdrawals_.empty() && session_.lease()->AllowsOutput(now));
+           (giving_way_.empty() && session_.lease()->AllowsOutput(now));
   }
 
   // A ping overtakes the requests before it after this time. Clients ping after a third of their
@@ -49,6 +49,12 @@ class RequestQueue {
   base::Duration PingPatience() const { return session_.timeout() / 8; }
   base::Instant pings_overtake_at() const { return pings_overtake_at_; }
   void AnswerWaitingPings();
+
+  // Returns when CheckStandIns has to be called.
+  base::Instant stand_ins_due() const {
+    return ctx_.waiting_contenders.empty() || check_ || closing_ ? base::kNever : next_check_;
+  }
+  void CheckStandIns();
 
   size_t size() const { return outstanding_.size(); }
   // Returns true once the client has sent its last request.
@@ -73,13 +79,21 @@ class RequestQueue {
   void SubmitReconfigurationStep();
   void Submit(CoreRequest&& core_request);
   void SubmitParts();
+  // Submits further parts of a multiRead if the core has answered all requests.
+  void ResumeParts();
+
+  // contender_requests.cc makes the requests of contenders.h.
   // Adds the look at the queue if the request that was submitted last creates a contender.
   void LookAtQueueOfContender(PendingRequest* pending);
+  // If `queue` has an older place, makes the new node give way, which may make `created` a failure.
+  void GiveWayIfBehind(const model::Reply& queue, jute::Opcode type, model::Reply* created);
+  void OnGivenWay(const model::Reply& reply);
+  void OnCheckStep(const model::Reply& reply);
+  void ContinueCheck();
+  // Submits a request for which the client does not wait, and returns the number of its answer.
+  uint64_t SubmitForContender(io::Request request);
 
   // replies.cc takes the core's answers to the client.
-  // Turns `created` into a failure, and deletes the node, if `queue` has an older place.
-  void WithdrawIfBehind(const model::Reply& queue, jute::Opcode type, model::Reply* created);
-  void OnWithdrawn(const model::Reply& reply);
   // Closes the connection, and returns true, if ZooKeeper would not send `error` to a client.
   bool EndsWith(const model::Error& error);
   // Ends the connection without a reply to its oldest request, whose outcome is unknown.
@@ -99,8 +113,10 @@ class RequestQueue {
   std::deque<Outstanding> outstanding_;
   std::unique_ptr<Reconfiguration> reconfiguration_;
   std::vector<CoreRequest> unsubmitted_parts_;
-  // These are the numbers of the core's answers to withdrawals, for which no request waits.
-  std::vector<uint64_t> withdrawals_;
+  std::vector<uint64_t> giving_way_;  // These are the numbers of the core's answers to GiveWay.
+  std::unique_ptr<ContenderCheck> check_;
+  uint64_t check_answer_ = 0;  // This is the number of the answer for which `check_` waits.
+  base::Instant next_check_;
   size_t large_parts_bytes_ = 0;
   base::Instant pings_overtake_at_ = base::kNever;
   bool speaks_keeper_ = false;  // The client has used an extension of keeper.h.

@@ -1,5 +1,6 @@
 """kazoo's recipes and Pando's locks on one path. Run by kazoo_locks.py, in kazoo's environment."""
 
+import concurrent.futures
 import select
 import subprocess
 import unittest
@@ -9,16 +10,15 @@ from kazoo.exceptions import BadArgumentsError
 
 import harness
 
-REFUSED = "a recipe of Curator or kazoo uses this path"
-
 
 class BesidePandoLocks(harness.TestCase):
     def setUp(self):
         super().setUp()
         ensemble = harness.Ensemble(self.folder).start()
         self.addCleanup(ensemble.close)
-        self.ours, theirs = ensemble.followers()
-        self.client = KazooClient(f"127.0.0.1:{theirs.ports[3]}", timeout=30)
+        self.ours, self.theirs = ensemble.followers()
+        self.threads = concurrent.futures.ThreadPoolExecutor()
+        self.client = KazooClient(f"127.0.0.1:{self.theirs.ports[3]}", timeout=30)
         self.client.start(30)
         self.addCleanup(self.client.close)
         self.addCleanup(self.client.stop)
@@ -29,40 +29,65 @@ class BesidePandoLocks(harness.TestCase):
                           stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE,
                           env=self.ours.environment())
 
-    def test_the_second_is_refused_in_either_order(self):
-        recipes = [("lock", self.client.Lock("/mutex")), ("lock", self.client.ReadLock("/read")),
-                   ("lock", self.client.WriteLock("/write")),
-                   ("lock", self.client.Semaphore("/semaphore", max_leases=3)),
-                   ("elect", self.client.Election("/election").lock)]
-        for command, theirs in recipes:
-            with self.subTest(theirs.path):
-                with theirs:
-                    out, error = self.hold(command, theirs.path).communicate(timeout=20)
-                    self.assertEqual(out, "")
-                    self.assertIn(REFUSED, error)
-                ours = self.hold(command, theirs.path)
-                self.assertEqual(ours.stdout.readline(), "\n")
-                with self.assertRaises(BadArgumentsError):
-                    theirs.acquire(timeout=20)
-                self.assertEqual(len(self.client.get_children(theirs.path)), 1)
-                ours.communicate(timeout=20)
-                self.assertTrue(theirs.acquire(timeout=20))
+    def await_children(self, path, count):
+        harness.wait_until(lambda: len(self.client.get_children(path)) == count,
+                           f"{count} children of {path}")
 
-    def test_a_race_has_one_winner(self):
+    def assert_waits(self, ours):
+        self.assertFalse(select.select([ours.stdout], [], [], 0.3)[0], "it holds or has ended")
+
+    def test_the_second_waits_in_either_order(self):
+        recipes = [("lock", self.client.Lock), ("lock", self.client.ReadLock),
+                   ("lock", self.client.WriteLock),
+                   ("elect", lambda path: self.client.Election(path).lock)]
+        for index, (command, recipe) in enumerate(recipes):
+            path = f"/queue-{index}"
+            with recipe(path):
+                ours = self.hold(command, path)
+                self.await_children(path, 2)
+                self.assert_waits(ours)
+                self.assertIn("Curator or kazoo", self.ours.pando("lock", "--show", path).stderr)
+                third = self.threads.submit(recipe(path).acquire, timeout=harness.DEADLINE_S)
+                self.await_children(path, 4)
+            self.assertEqual(ours.stdout.readline(), "\n")
+            self.assertFalse(recipe(path).acquire(blocking=False))
+            self.await_children(path, 3)
+            self.assertFalse(third.done())
+            ours.communicate(timeout=harness.DEADLINE_S)
+            self.assertTrue(third.result())
+            self.await_children(path, 1)
+
+    def test_a_semaphore_is_waited_for_but_cannot_wait(self):
+        theirs = self.client.Semaphore("/semaphore", max_leases=3)
+        with theirs:
+            ours = self.hold("lock", theirs.path)
+            self.await_children(theirs.path, 2)
+            self.assert_waits(ours)
+        self.assertEqual(ours.stdout.readline(), "\n")
+        with self.assertRaises(BadArgumentsError):
+            theirs.acquire(timeout=harness.DEADLINE_S)
+        self.assertEqual(len(self.client.get_children(theirs.path)), 1)
+
+    def test_one_that_was_disconnected_during_the_release_gets_the_lock(self):
+        ours = self.hold("lock", "/queue")
+        self.assertEqual(ours.stdout.readline(), "\n")
+        self.client.sync("/")
+        waiter = self.threads.submit(self.client.Lock("/queue").acquire, timeout=harness.DEADLINE_S)
+        self.await_children("/queue", 3)
+        self.theirs.kill()
+        ours.communicate(timeout=harness.DEADLINE_S)
+        self.theirs.start()
+        self.assertTrue(waiter.result())
+
+    def test_a_race_has_one_holder_at_a_time(self):
         for turn in range(15):
             theirs = self.client.Lock(f"/race-{turn}")
             ours = self.hold("lock", theirs.path)
-            # Tries until ours has entered the queue, or has been refused.
-            while ours.poll() is None:
-                try:
-                    with theirs:
-                        self.client.sync(theirs.path)
-                        self.assertFalse(select.select([ours.stdout], [], [], 0)[0] and
-                                         ours.stdout.readline(), "both hold the lock")
-                except BadArgumentsError:
-                    break
-            out, error = ours.communicate(timeout=20)
-            self.assertTrue(out or REFUSED in error, error)
+            while theirs.acquire(blocking=False):
+                self.client.sync(theirs.path)
+                self.assertFalse(select.select([ours.stdout], [], [], 0)[0], "both hold the lock")
+                theirs.release()
+            self.assertEqual(ours.communicate(timeout=harness.DEADLINE_S)[0], "\n")
 
 
 if __name__ == "__main__":

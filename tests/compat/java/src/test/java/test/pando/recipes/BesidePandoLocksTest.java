@@ -1,6 +1,5 @@
 package test.pando.recipes;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -20,7 +19,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfEnvironmentVariable;
 
-/** Curator's recipes and `pando lock` on one path: whichever comes second is refused. */
+/** Curator's recipes and `pando lock` on one path: whichever comes second waits, if it can. */
 @EnabledIfEnvironmentVariable(named = "PANDO_ENDPOINTS", matches = ".+")
 class BesidePandoLocksTest {
   private CuratorFramework client;
@@ -47,10 +46,15 @@ class BesidePandoLocksTest {
     for (Map.Entry<String, InterProcessLock> recipe : recipes.entrySet()) {
       InterProcessLock theirs = recipe.getValue();
       theirs.acquire();
-      assertPandoIsRefused(recipe.getKey());
+      Process ours = enqueue(recipe.getKey());
       theirs.release();
-      Process ours = hold(recipe.getKey());
-      assertThrows(KeeperException.BadArgumentsException.class, () -> theirs.acquire(20, SECONDS));
+      assertEquals('\n', ours.getInputStream().read());
+      if (recipe.getKey().equals("/read") || recipe.getKey().equals("/semaphore")) {
+        assertThrows(
+            KeeperException.BadArgumentsException.class, () -> theirs.acquire(20, SECONDS));
+      } else {
+        assertFalse(theirs.acquire(1, SECONDS));
+      }
       release(ours);
       assertTrue(theirs.acquire(20, SECONDS));
     }
@@ -58,51 +62,36 @@ class BesidePandoLocksTest {
 
   @Test
   void latch() throws Exception {
-    try (LeaderLatch first = new LeaderLatch(client, "/latch")) {
-      first.start();
-      first.await();
-      assertPandoIsRefused("/latch");
+    try (LeaderLatch third = new LeaderLatch(client, "/latch")) {
+      Process ours;
+      try (LeaderLatch first = new LeaderLatch(client, "/latch")) {
+        first.start();
+        first.await();
+        ours = enqueue("/latch");
+        third.start();
+      }
+      assertEquals('\n', ours.getInputStream().read());
+      assertFalse(third.await(1, SECONDS));
+      release(ours);
+      assertTrue(third.await(120, SECONDS));
     }
-    client.checkExists().forPath("/latch"); // answered after the latch's delete
-    Process ours = hold("/latch");
-    int changes = client.checkExists().forPath("/latch").getCversion();
-    try (LeaderLatch second = new LeaderLatch(client, "/latch")) {
-      second.start();
-      Await.until(
-          "its node is withdrawn",
-          () -> client.checkExists().forPath("/latch").getCversion() >= changes + 2);
-      assertFalse(second.hasLeadership());
-    }
-    release(ours);
   }
 
-  private static Process lock(String path) throws Exception {
+  /** Starts a `pando lock` that has to wait. It prints a line once it holds the lock. */
+  private Process enqueue(String path) throws Exception {
     String pando = System.getProperty("pando");
-    return new ProcessBuilder(pando, "lock", path, "--", "sh", "-c", "echo; cat")
-        .redirectErrorStream(true)
-        .start();
-  }
-
-  private Process hold(String path) throws Exception {
-    Process process = lock(path);
-    assertEquals('\n', process.getInputStream().read());
+    Process process =
+        new ProcessBuilder(pando, "lock", path, "--", "sh", "-c", "echo; cat").start();
     Await.until(
         "this client sees the place",
-        () ->
-            client.checkExists().forPath(path) != null
-                && client.getChildren().forPath(path).toString().contains("session-"));
+        () -> client.getChildren().forPath(path).toString().contains("session-"));
+    assertFalse(process.waitFor(1, SECONDS));
+    assertEquals(0, process.getInputStream().available());
     return process;
   }
 
   private static void release(Process process) throws Exception {
     process.getOutputStream().close();
     assertEquals(0, process.waitFor());
-  }
-
-  private static void assertPandoIsRefused(String path) throws Exception {
-    Process process = lock(path);
-    process.getOutputStream().close();
-    String output = new String(process.getInputStream().readAllBytes(), UTF_8);
-    assertTrue(output.contains("a recipe of Curator or kazoo uses this path"), output);
   }
 }
