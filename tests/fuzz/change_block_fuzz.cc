@@ -5,6 +5,7 @@
 #include "base/hash.h"
 #include "fuzz.h"
 #include "store/change_block.h"
+#include "store/change_summary.h"
 
 namespace pando::store {
 namespace {

@@ -13,10 +13,9 @@ model::Revision OldestKept(const model::KeptHistory& kept, const model::Namespac
                            const model::WatchTarget& target,
                            const std::vector<model::Identity>& identities) {
   model::Revision lost = kept.after;
-  if (kept.dropped.empty()) return lost + 1;
-  const auto dropped_of = [&kept](model::NamespaceId share) {
-    const auto found = kept.dropped.find(share);
-    return found == kept.dropped.end() ? model::Revision() : found->second;
+  if (kept.dropped.empty() && kept.dropped_busy.empty()) return lost + 1;
+  const auto dropped_of = [&](model::NamespaceId share) {
+    return kept.AllChangesAfter(share, target.path, target.kind != model::WatchTarget::Kind::kNode);
   };
 
   // The tree outside, and removed namespaces, whose paths are no longer known.
@@ -24,6 +23,9 @@ model::Revision OldestKept(const model::KeptHistory& kept, const model::Namespac
   if (IsSuper(identities)) {
     for (const auto& [share, revision] : kept.dropped) {
       if (namespaces.Find(share) == nullptr) outside = std::max(outside, revision);
+    }
+    for (const auto& [share, paths] : kept.dropped_busy) {
+      if (namespaces.Find(share) == nullptr) outside = std::max(outside, dropped_of(share));
     }
   }
   if (const model::Namespace* own = namespaces.Of(target.path)) {

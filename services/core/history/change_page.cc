@@ -165,8 +165,10 @@ model::Revision ChangePage::OldestShown() const {
 
 model::Revision ChangePage::Oldest(const model::KeptHistory& kept) const {
   using Kind = model::WatchTarget::Kind;
-  return acl::OldestKept(kept, namespaces(),
-                         {path(), request_.recursive ? Kind::kSubtree : Kind::kNode}, identities());
+  const model::WatchTarget target{path(), request_.recursive ? Kind::kSubtree : Kind::kNode};
+  if (!request_.allow_gaps) return acl::OldestKept(kept, namespaces(), target, identities());
+  return acl::OldestKept({.after = kept.after, .dropped = kept.dropped_deletions}, namespaces(),
+                         target, identities());
 }
 
 // The page's position stays, so a change of an ACL between two pages skips and repeats nothing.

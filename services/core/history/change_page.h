@@ -53,6 +53,7 @@ class ChangePage final : public PathReader {
     bool newest_first = false;
     model::Revision end = {};    // none: the revision that the server has applied
     bool with_previous = false;  // see ListChangesRequest
+    bool allow_gaps = false;     // see ListChangesRequest
   };
   struct Entry {
     model::Change change;                 // without ACLs and previous data

@@ -43,6 +43,14 @@ void ChangeWindow::Trim(model::Revision stored) {
   CHECK(run_.from <= run_.through + 1);
 }
 
+void ChangeWindow::DropThrough(model::Revision revision) {
+  while (!run_.batches.empty() && run_.batches.front()->revision <= revision) {
+    run_.from = run_.batches.front()->revision + 1;
+    bytes_ -= run_.batches.front()->bytes();
+    run_.batches.pop_front();
+  }
+}
+
 void ChangeWindow::Restart(model::Revision applied) {
   run_ = {applied + 1, applied};
   bytes_ = 0;

@@ -39,6 +39,8 @@ class ChangeWindow {
   void Append(model::Revision revision, ChangeBatchPtr batch);
   // Drops the oldest batches until the window is within its limit, but none above `stored`.
   void Trim(model::Revision stored);
+  // REQUIRES: `revision` is stored.
+  void DropThrough(model::Revision revision);
   // Drops everything; the next revision is above `applied`.
   void Restart(model::Revision applied);
 

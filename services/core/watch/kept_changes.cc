@@ -30,7 +30,7 @@ model::Revision Streams::OldestOf(const model::WatchTarget& target,
 
 model::Revision Streams::OldestOf(const Watch& watch) const {
   model::Revision first = oldest();
-  if (kept_.dropped.empty()) return first;
+  if (kept_.dropped.empty() && kept_.dropped_busy.empty()) return first;
   for (const Watch::Target& target : watch.targets) {
     if (!target.ended) first = std::max(first, OldestOf(target.watch, watch.stream->identities));
   }

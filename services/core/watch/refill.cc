@@ -35,6 +35,7 @@ void Streams::Stored(model::Revision revision, model::Revision oldest_change,
   stored_ = std::max(stored_, revision);
   AddKept(oldest_change, kept);
   window_.Trim(stored_);
+  window_.DropThrough(std::min(stored_, kept_.expired));
 }
 
 void Streams::Restart(model::Revision revision) {

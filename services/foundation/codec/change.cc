@@ -98,14 +98,47 @@ void WriteNumberedAcl(base::Writer* writer, const AclPointer& acl, AclNumbers* n
   if (number == known) Write(writer, *acl);
 }
 
-void WriteLoggedChange(base::Writer* writer, const model::ChangeBatch& batch,
+constexpr int64_t kBusyVersionMin = 3;
+constexpr int64_t kBusyPauseMsMax = 3'600'000;
+
+// `replaced_at` is the mtime of Change::previous, or null if the change has none.
+Tier TierOf(model::ChangeKind kind, const model::Stat& stat, const base::WallTime* replaced_at) {
+  // A deletion has a node's last ACL, which protects its other changes (model/last_acls.h).
+  if (kind == model::ChangeKind::kDeleted && (!stat.ephemeral_owner || stat.acl_version != 0))
+    return Tier::kDeletion;
+  const bool is_rewrite =
+      kind == model::ChangeKind::kDataChanged && stat.version >= kBusyVersionMin &&
+      (replaced_at == nullptr || TimeDistance(*replaced_at, stat.mtime) <= kBusyPauseMsMax);
+  return is_rewrite || stat.ephemeral_owner ? Tier::kBusy : Tier::kOrdinary;
+}
+
+ShareUse& UseOf(model::NamespaceId space, Tier tier, ShareUses* uses) {
+  const auto place = std::partition_point(uses->begin(), uses->end(), [&](const ShareUse& use) {
+    return use.space == space ? use.tier < tier : use.space < space;
+  });
+  if (place != uses->end() && place->space == space && place->tier == tier) return *place;
+  return *uses->insert(place, ShareUse{.space = space, .tier = tier});
+}
+
+void CountChange(std::string_view path, model::Revision revision, size_t bytes, ShareUse* use) {
+  use->bytes += bytes;
+  use->last = std::max(use->last, revision);
+  if (use->tier == Tier::kBusy) use->paths.Add(path, revision);
+}
+
+Tier WriteLoggedChange(base::Writer* writer, const model::ChangeBatch& batch,
                        const model::Change& change, model::Revision logged_after,
                        AclNumbers* acls) {
   CHECK(change.revision == batch.revision);
   // Until a namespace was created, its nodes were in another share.
   const model::Revision in_share_after =
       std::max(logged_after, model::Revision(change.space.value()));
-  const bool with_previous = change.previous && change.previous->modify_revision <= in_share_after;
+  const Tier tier =
+      TierOf(change.kind, change.stat, change.previous ? &change.previous->mtime : nullptr);
+  const bool may_outlast_it = tier == Tier::kDeletion ||
+                              (tier == Tier::kOrdinary && change.stat.version >= kBusyVersionMin);
+  const bool with_previous =
+      change.previous && (may_outlast_it || change.previous->modify_revision <= in_share_after);
   const int node_kind = change.node_kind ? static_cast<int>(*change.node_kind) + 1 : 0;
   writer->Byte(static_cast<uint8_t>(
       static_cast<int>(change.kind) | (change.previous_acl() ? kHasPreviousAcl : 0) |
@@ -123,6 +156,7 @@ void WriteLoggedChange(base::Writer* writer, const model::ChangeBatch& batch,
   WriteNumberedAcl(writer, change.parent_acl, acls);
   if (change.previous_acl()) WriteNumberedAcl(writer, change.previous_acl(), acls);
   if (change.node_kind == model::NodeKind::kTtl) writer->Signed(change.ttl_ms());
+  return tier;
 }
 
 // Decodes formats 2 and 3. Allocates nothing for a change that is not wanted.
@@ -164,15 +198,14 @@ class ChangeDecoder {
     if (kind < model::ChangeKind::kCreated || kind > model::ChangeKind::kAclChanged) reader_.Fail();
     const model::NamespaceId space(reader_.Varint());
     const std::string_view path = reader_.Bytes();
-    const bool wanted = reader_.ok() && (!wanted_ || wanted_(space, path));
     const model::Stat stat = ReadStatOfChange(&reader_, revision_, time_);
     const std::optional<std::string_view> data = ReadData(&reader_);
     std::optional<model::Change::Previous> previous;
+    std::optional<std::string_view> replaced;
     if ((first & kHasPrevious) != 0) {
-      const model::Revision modified = revision_ - reader_.Varint();
-      const base::WallTime mtime = ReadTimeAfter(&reader_, time_);
-      const std::optional<std::string_view> replaced = ReadData(&reader_);
-      if (wanted) previous = {replaced, modified, mtime};
+      previous.emplace().modify_revision = revision_ - reader_.Varint();
+      previous->mtime = ReadTimeAfter(&reader_, time_);
+      replaced = ReadData(&reader_);
     }
     const size_t acl = ReadAclNumber();
     const size_t parent_acl = ReadAclNumber();
@@ -182,8 +215,10 @@ class ChangeDecoder {
     const int64_t ttl_ms = node_kind == model::NodeKind::kTtl ? reader_.Signed() : 0;
     if (!reader_.ok()) return;
     const size_t before = std::exchange(uncounted_, BytesLeft());
-    AddUse({space, before - uncounted_, revision_}, &tally_->shares);
-    if (!wanted) return;
+    const Tier tier = TierOf(kind, stat, previous ? &previous->mtime : nullptr);
+    CountChange(path, revision_, before - uncounted_, &UseOf(space, tier, &tally_->shares));
+    if (wanted_ && !wanted_(space, path, tier)) return;
+    if (previous) previous->data = replaced;
     if (batch_ == nullptr) {
       batch_ = std::make_shared<model::ChangeBatch>();
       batch_->revision = revision_;
@@ -242,17 +277,10 @@ class ChangeDecoder {
 }  // namespace
 
 void AddUse(const ShareUse& use, ShareUses* uses) {
-  auto place = uses->begin();
-  if (uses->empty() || place->space != use.space) {
-    place = std::partition_point(uses->begin(), uses->end(),
-                                 [&use](const ShareUse& other) { return other.space < use.space; });
-    if (place == uses->end() || place->space != use.space) {
-      uses->insert(place, use);
-      return;
-    }
-  }
-  place->bytes += use.bytes;
-  place->last = std::max(place->last, use.last);
+  ShareUse& sum = UseOf(use.space, use.tier, uses);
+  sum.bytes += use.bytes;
+  sum.last = std::max(sum.last, use.last);
+  sum.paths.Add(use.paths);
 }
 
 ChangeTally EncodeChanges(const ChangeBatches& batches, model::Revision logged_after,
@@ -283,8 +311,9 @@ ChangeTally EncodeChanges(const ChangeBatches& batches, model::Revision logged_a
     }
     writer.Varint(batch->changes.size());
     for (const model::Change& change : batch->changes) {
-      WriteLoggedChange(&writer, *batch, change, logged_after, &acls);
-      AddUse({change.space, out->size() - counted, batch->revision}, &tally.shares);
+      const Tier tier = WriteLoggedChange(&writer, *batch, change, logged_after, &acls);
+      CountChange(change.path, batch->revision, out->size() - counted,
+                  &UseOf(change.space, tier, &tally.shares));
       counted = out->size();
     }
     before = batch.get();

@@ -12,20 +12,31 @@
 #include "absl/container/inlined_vector.h"
 #include "base/time.h"
 #include "model/change.h"
+#include "model/changed_paths.h"
 #include "model/ids.h"
 
 namespace pando::codec {
 
 using ChangeBatches = std::vector<std::shared_ptr<const model::ChangeBatch>>;
 
-// What the changes of one namespace, or those outside all of them, take of an encoding.
+// A full change log drops the lower tiers first. A change's tier follows from its encoding.
+enum class Tier : uint8_t {
+  // The node is ephemeral, or the change is at least its third set, within an hour of the last.
+  kBusy,
+  kOrdinary,
+  kDeletion,
+};
+
+// What the changes of one tier take of an encoding, for one namespace or the tree outside them.
 struct ShareUse {
   model::NamespaceId space;
   uint64_t bytes = 0;
   model::Revision last;  // of its newest change
+  Tier tier = Tier::kOrdinary;
+  model::ChangedPaths paths = {};  // Only kBusy has them.
   friend bool operator==(const ShareUse&, const ShareUse&) = default;
 };
-using ShareUses = absl::InlinedVector<ShareUse, 1>;  // sorted by space
+using ShareUses = absl::InlinedVector<ShareUse, 1>;  // sorted by space and tier
 void AddUse(const ShareUse& use, ShareUses* uses);
 
 struct ChangeTally {
@@ -35,11 +46,12 @@ struct ChangeTally {
 };
 
 // Returns true for the changes that are wanted. Null: all are.
-using ChangeFilter = std::function<bool(model::NamespaceId space, std::string_view path)>;
+using ChangeFilter =
+    std::function<bool(model::NamespaceId space, std::string_view path, Tier tier)>;
 
 // Appends format 3 to `*out`. Change::previous is left out if it is the data of a change of the
-// same share above revision `logged_after`, which a reader can look up. REQUIRES: the revisions
-// strictly increase, and no batch is empty.
+// same share above revision `logged_after`, which a reader can look up, and which cannot be of a
+// lower tier. REQUIRES: the revisions strictly increase, and no batch is empty.
 ChangeTally EncodeChanges(const ChangeBatches& batches, model::Revision logged_after,
                           std::string* out);
 // Reads format 2 or 3.

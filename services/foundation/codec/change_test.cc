@@ -105,7 +105,7 @@ TEST(Changes, DecoderReturnsTheWantedChangesAndTalliesAll) {
     ChangeBatches decoded;
     ChangeTally read;
     ASSERT_TRUE(DecodeChanges(
-        bytes, [&](model::NamespaceId space, std::string_view) { return space != unwanted; },
+        bytes, [&](model::NamespaceId space, std::string_view, Tier) { return space != unwanted; },
         &decoded, &read));
     EXPECT_EQ(read, written);
     size_t next = 0;
@@ -135,6 +135,8 @@ TEST(Changes, PreviousDataIsLeftOutOnlyIfItsChangeIsLoggedInTheSameShare) {
     batch->revision = model::Revision(100);
     model::Change& change = batch->changes.emplace_back(AnyChange(batch->revision, &rng));
     change.space = model::NamespaceId(space);
+    change.kind = model::ChangeKind::kDataChanged;
+    change.stat.version = 1;
     change.previous = {model::SharedBytes("old"), model::Revision(modified), {}};
     std::string bytes;
     ChangeTally tally = EncodeChanges({batch}, model::Revision(logged_after), &bytes);

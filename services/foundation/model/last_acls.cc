@@ -49,9 +49,7 @@ void LastAcls::Merge(LastAcls earlier) {
 bool LastAcls::Forget(const KeptHistory& kept, Revision end) {
   const auto is_dropped = [&](const auto& entry) {
     const Deletion& deletion = entry.second;
-    const auto share = kept.dropped.find(deletion.space);
-    return deletion.revision < end &&
-           deletion.revision <= (share == kept.dropped.end() ? kept.after : share->second);
+    return deletion.revision < end && deletion.revision <= kept.DeletionsAfter(deletion.space);
   };
   if (std::erase_if(deletions_, is_dropped) == 0) return false;
   ++generation_;

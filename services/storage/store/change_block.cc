@@ -14,18 +14,6 @@ namespace {
 
 constexpr uint64_t kSegmentMagic = 0x3130474843444e50;  // "PNDCHG01"
 constexpr uint32_t kBlockMagic = 0x314b4c42;            // "BLK1"
-constexpr uint32_t kFooterMagic = 0x324d5553;           // "SUM2"
-
-// Appends a checksum of the header so far.
-void Seal(uint64_t sequence, std::string* bytes) {
-  base::Writer(bytes).Fixed64(base::Hash64(*bytes, sequence));
-}
-
-bool Sealed(std::string_view bytes, uint64_t sequence) {
-  const size_t body = bytes.size() - sizeof(uint64_t);
-  base::Reader reader(bytes.substr(body));
-  return reader.Fixed64() == base::Hash64(bytes.substr(0, body), sequence);
-}
 
 // All changes of format 1 are outside namespaces.
 bool DecodeBodyOfFormat1(std::string_view body, const codec::ChangeFilter& wanted,
@@ -33,7 +21,7 @@ bool DecodeBodyOfFormat1(std::string_view body, const codec::ChangeFilter& wante
   ChangeBatches all;
   if (!codec::DecodeChangeBatches(body, &all)) return false;
   const auto is_wanted = [&wanted](const model::Change& change) {
-    return !wanted || wanted(change.space, change.path);
+    return !wanted || wanted(change.space, change.path, codec::Tier::kOrdinary);
   };
   for (auto& batch : all) {
     if (std::none_of(batch->changes.begin(), batch->changes.end(), is_wanted)) continue;
@@ -50,6 +38,16 @@ bool DecodeBodyOfFormat1(std::string_view body, const codec::ChangeFilter& wante
 }
 
 }  // namespace
+
+void Seal(uint64_t sequence, std::string* bytes) {
+  base::Writer(bytes).Fixed64(base::Hash64(*bytes, sequence));
+}
+
+bool Sealed(std::string_view bytes, uint64_t sequence) {
+  const size_t body = bytes.size() - sizeof(uint64_t);
+  base::Reader reader(bytes.substr(body));
+  return reader.Fixed64() == base::Hash64(bytes.substr(0, body), sequence);
+}
 
 std::string EncodeSegmentHeader(const SegmentHeader& header) {
   std::string bytes;
@@ -127,69 +125,6 @@ bool DecodeBlockBody(std::string_view body, const SegmentHeader& segment, const 
   }
   std::move(block.begin(), block.end(), std::back_inserter(*batches));
   return true;
-}
-
-std::string EncodeSummary(uint64_t sequence, const SegmentSummary& summary) {
-  std::string bytes;
-  base::Writer writer(&bytes);
-  writer.Varint(summary.last.value());
-  writer.Varint(summary.last_sequence);
-  writer.Varint(summary.spans.size());
-  for (const BlockSpan& span : summary.spans) {
-    writer.Varint(span.after.value());
-    writer.Varint(span.offset);
-    writer.Signed(span.newest.ms);
-    writer.Fixed64(span.share_bits);
-  }
-  writer.Varint(summary.shares.size());
-  for (const codec::ShareUse& use : summary.shares) {
-    writer.Varint(use.space.value());
-    writer.Varint(use.bytes);
-    writer.Varint(use.last.value());
-  }
-  writer.Varint(summary.dropped.size());
-  for (const auto& [space, revision] : summary.dropped) {
-    writer.Varint(space.value());
-    writer.Varint(revision.value());
-  }
-  const auto size = static_cast<uint32_t>(bytes.size());
-  writer.Fixed32(kFooterMagic);
-  writer.Fixed32(size);
-  Seal(sequence, &bytes);
-  return bytes;
-}
-
-std::optional<size_t> SummaryBytes(std::string_view footer) {
-  base::Reader reader(footer);
-  if (footer.size() != kSegmentFooterBytes || reader.Fixed32() != kFooterMagic) return std::nullopt;
-  return reader.Fixed32() + kSegmentFooterBytes;
-}
-
-bool DecodeSummary(std::string_view bytes, uint64_t sequence, SegmentSummary* summary) {
-  if (bytes.size() < kSegmentFooterBytes || !Sealed(bytes, sequence)) return false;
-  const size_t footer = bytes.size() - kSegmentFooterBytes;
-  if (SummaryBytes(bytes.substr(footer)) != bytes.size()) return false;
-  base::Reader reader(bytes.substr(0, footer));
-  *summary = {.last = model::Revision(reader.Varint()), .last_sequence = reader.Varint()};
-  summary->spans.resize(reader.Count(11));
-  for (BlockSpan& span : summary->spans) {
-    span = {model::Revision(reader.Varint()), reader.Varint(), {reader.Signed()}, reader.Fixed64()};
-  }
-  for (size_t left = reader.Count(3); left > 0; --left) {
-    codec::AddUse(
-        {model::NamespaceId(reader.Varint()), reader.Varint(), model::Revision(reader.Varint())},
-        &summary->shares);
-  }
-  for (size_t left = reader.Count(2); left > 0; --left) {
-    const model::NamespaceId space(reader.Varint());
-    summary->dropped[space] = model::Revision(reader.Varint());
-  }
-  const auto out_of_order = [](const BlockSpan& a, const BlockSpan& b) {
-    return a.after >= b.after;
-  };
-  return reader.done() && summary->last_sequence >= sequence &&
-         std::adjacent_find(summary->spans.begin(), summary->spans.end(), out_of_order) ==
-             summary->spans.end();
 }
 
 }  // namespace pando::store

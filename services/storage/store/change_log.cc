@@ -82,11 +82,9 @@ uint64_t ChangeLog::bytes() const {
   return BytesOfSegments(segments_);
 }
 
-void ChangeLog::Publish(Segments segments) {
-  model::KeptHistory kept{.after = segments.front()->header.after};
-  for (const auto& segment : segments) {
-    for (const auto& [space, revision] : segment->summary.dropped) kept.dropped[space] = revision;
-  }
+void ChangeLog::Publish(Segments segments, model::Revision expired) {
+  model::KeptHistory kept{.after = segments.front()->header.after, .expired = expired};
+  for (const auto& segment : segments) kept.Add(segment->summary.losses);
   const base::MutexLock lock(&mutex_);
   kept.Add(*kept_);
   if (kept != *kept_) kept_ = std::make_shared<model::KeptHistory>(std::move(kept));
@@ -185,19 +183,32 @@ absl::Status ChangeLog::Repair(const Segments& segments) {
 
 absl::Status ChangeLog::Append(const std::vector<io::StoreWrite>& window) {
   CHECK(!window.empty());
+  // The window's LevelDB batch did not fit on the disk, and the window is being retried.
+  if (window.back().revision == last()) return absl::OkStatus();
+  CHECK(window.front().revision > last());
+  return Extend([&](Segments* closed, Segment* newest) {
+    PANDO_RETURN_IF_ERROR(AppendBlocks(window, closed, newest));
+    // Trim leaves the newest segment alone, and on a full disk no further window may come.
+    if (newest->bytes <= std::max(bytes_max(), segment_bytes())) return absl::OkStatus();
+    return StartSegment(closed, newest);
+  });
+}
+
+absl::Status ChangeLog::Expire() {
+  DeleteOldest(UINT64_MAX);
+  const std::shared_ptr<const Segment> open = segments().back();
+  if (open->summary.shares.empty() || !IsOld(open->header.created, kSegmentsAim))
+    return absl::OkStatus();
+  return Extend([this](Segments* closed, Segment* newest) { return StartSegment(closed, newest); });
+}
+
+absl::Status ChangeLog::Extend(const std::function<absl::Status(Segments*, Segment*)>& write) {
   Segments next = segments();
   Segment newest = *next.back();
-  // The window's LevelDB batch did not fit on the disk, and the window is being retried.
-  if (window.back().revision == newest.summary.last) return absl::OkStatus();
-  CHECK(window.front().revision > newest.summary.last);
   if (must_repair_) PANDO_RETURN_IF_ERROR(Repair(next));
   must_repair_ = true;
   next.pop_back();
-  absl::Status written = AppendBlocks(window, &next, &newest);
-  // Trim leaves the newest segment alone, and on a full disk no further window may come.
-  if (written.ok() && newest.bytes > std::max(bytes_max(), segment_bytes())) {
-    written = StartSegment(&next, &newest);
-  }
+  const absl::Status written = write(&next, &newest);
   // The part that was written has taken the last free space. A snapshot needs that space in order
   // to shorten the WAL, which makes room for the next attempt.
   if (absl::IsResourceExhausted(written)) PANDO_RETURN_IF_ERROR(Repair(segments()));
@@ -296,6 +307,7 @@ void ChangeLog::Resize(uint64_t bytes_max, model::Revision stored) {
 void ChangeLog::DeleteOldest(uint64_t bytes_max, model::Revision kept) {
   Segments gone;
   Segments rest;
+  model::Revision expired;
   {
     const base::MutexLock lock(&mutex_);
     uint64_t total = BytesOfSegments(segments_);
@@ -304,13 +316,17 @@ void ChangeLog::DeleteOldest(uint64_t bytes_max, model::Revision kept) {
       // A segment was closed when the next one was created.
       const SegmentHeader& next = first[1]->header;
       if (next.after >= kept) break;
-      if (total <= bytes_max && !IsOld(next.created, 1) && next.after > kept_->after) break;
+      if (IsOld(next.created, 1)) {
+        expired = next.after;
+      } else if (total <= bytes_max && next.after > kept_->after) {
+        break;
+      }
     }
     if (first == segments_.begin()) return;
     gone.assign(segments_.begin(), first);
     rest.assign(first, segments_.end());
   }
-  Publish(std::move(rest));
+  Publish(std::move(rest), expired);
   trimmed_segments_ += gone.size();
   DeleteFiles(gone);
 }
@@ -320,7 +336,7 @@ absl::Status ChangeLog::Evict(const Eviction& eviction) {
   const auto begin = next.begin() + static_cast<ptrdiff_t>(eviction.first);
   const auto end = next.begin() + static_cast<ptrdiff_t>(eviction.last + 1);
   const Segments run(begin, end);
-  absl::StatusOr<Segment> replacement = WriteReplacement(disk_, dir_, run, eviction.dropped);
+  absl::StatusOr<Segment> replacement = WriteReplacement(disk_, dir_, run, eviction.kept);
   if (ProvesDamage(replacement.status())) {
     DiscardDamaged(run.back()->summary.last, replacement.status());
     return absl::OkStatus();

@@ -14,8 +14,8 @@
 // starting. A file that cannot be read is not proven to be damaged, so a running server drops
 // nothing for that reason until the scrub has confirmed it.
 //
-// Only the store thread may call Append, Trim and Resize; one other thread may read at the same
-// time.
+// Only the store thread may call Append, Trim, Expire and Resize; one other thread may read at the
+// same time.
 #ifndef PANDO_STORE_CHANGE_LOG_H_
 #define PANDO_STORE_CHANGE_LOG_H_
 
@@ -69,6 +69,9 @@ class ChangeLog final : public io::ChangeSource {
       PANDO_EXCLUDES(mutex_);
   // Drops what is beyond the limits. REQUIRES: the tree has stored revision last().
   void Trim() PANDO_EXCLUDES(mutex_);
+  // Applies the limit on age while nothing is appended. Has the errors of Append, and the
+  // requirement of Trim.
+  [[nodiscard]] absl::Status Expire() PANDO_EXCLUDES(mutex_);
   // Changes ChangeLogOptions::bytes_max, and drops what is beyond it. `stored` is the revision of
   // the tree, which is below last() while a window waits for space.
   void Resize(uint64_t bytes_max, model::Revision stored) PANDO_EXCLUDES(mutex_);
@@ -106,7 +109,7 @@ class ChangeLog final : public io::ChangeSource {
   // True if `created` is at least age_max / parts ago.
   bool IsOld(base::WallTime created, int64_t parts) const;
   // Makes readers use `segments`, and tells them what these lack.
-  void Publish(Segments segments) PANDO_EXCLUDES(mutex_);
+  void Publish(Segments segments, model::Revision expired = {}) PANDO_EXCLUDES(mutex_);
 
   // Steps of Open.
   absl::Status Load(model::Revision stored) PANDO_EXCLUDES(mutex_);
@@ -115,6 +118,8 @@ class ChangeLog final : public io::ChangeSource {
   absl::Status Repair(const Segments& segments);
 
   // Steps of Append. They work on copies, which are published on success.
+  absl::Status Extend(const std::function<absl::Status(Segments* closed, Segment* newest)>& write)
+      PANDO_EXCLUDES(mutex_);
   absl::Status CreateSegment(const SegmentHeader& header);
   absl::Status StartSegment(Segments* closed, Segment* newest);
   absl::Status AppendBlocks(const std::vector<io::StoreWrite>& window, Segments* closed,

@@ -194,6 +194,22 @@ TEST_F(ChangeLogTest, DropsSegmentsBeyondAgeLimit) {
   EXPECT_EQ(Read(20), "20: 20 21 -> 21") << "its segment was closed only now";
 }
 
+TEST_F(ChangeLogTest, AgeLimitHoldsWithoutAppends) {
+  options_.age_max = std::chrono::seconds(160);
+  Reopen(0);
+  ASSERT_TRUE(Append(1, 2).ok());
+  for (int second = 1; second <= 170; ++second) {
+    ASSERT_EQ(Read(1), "1: 1 2 -> 2") << second;
+    now_.ms += 1000;
+    ASSERT_TRUE(log_->Expire().ok());
+  }
+  EXPECT_EQ(log_->kept()->expired, R(2));
+  EXPECT_EQ(log_->bytes(), kSegmentHeaderBytes);
+  Reopen(2);
+  ASSERT_TRUE(Append(3, 3).ok());
+  EXPECT_EQ(Read(3), "3: 3 -> 3");
+}
+
 TEST_F(ChangeLogTest, TruncatesAboveStoredRevision) {
   ASSERT_TRUE(Append(1, 3).ok());
   ASSERT_TRUE(Append(4, 6).ok());

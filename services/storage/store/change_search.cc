@@ -62,7 +62,8 @@ absl::StatusOr<bool> ReadFromSegment(io::Disk* disk, const std::string& dir, con
 absl::StatusOr<bool> SearchSegment(io::Disk* disk, const std::string& dir, const Segment& segment,
                                    const io::ChangeSource::Search& search, size_t* budget,
                                    io::ChangeSource::Found* found) {
-  const codec::ChangeFilter wanted = [&search](model::NamespaceId, std::string_view path) {
+  const codec::ChangeFilter wanted = [&search](model::NamespaceId, std::string_view path,
+                                               codec::Tier) {
     return search.recursive ? model::IsWithin(path, search.path) : path == search.path;
   };
   const uint64_t share_bits = search.space ? ShareBit(search.space) : ~uint64_t{0};

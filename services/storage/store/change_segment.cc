@@ -4,6 +4,7 @@
 #include <charconv>
 #include <limits>
 #include <optional>
+#include <set>
 #include <tuple>
 #include <utility>
 
@@ -108,20 +109,27 @@ class BlockGatherer {
   size_t bytes_ = 0;
 };
 
+using ShareTiers = std::set<std::pair<model::NamespaceId, codec::Tier>>;
+
 // Copies the changes of the shares `kept`. Spans without any of them are not read.
 absl::Status CopyShares(io::Disk* disk, const std::string& dir, const Segment& from,
-                        const std::vector<model::NamespaceId>& kept, BlockGatherer* to) {
+                        const ShareTiers& kept, BlockGatherer* to) {
   if (kept.empty()) return absl::OkStatus();
   uint64_t bits = 0;
-  for (const model::NamespaceId space : kept) bits |= ShareBit(space);
-  const codec::ChangeFilter wanted = [&kept](model::NamespaceId space, std::string_view) {
-    return std::binary_search(kept.begin(), kept.end(), space);
+  uint64_t busy_bits = 0;
+  for (const auto& [space, tier] : kept) {
+    bits |= ShareBit(space);
+    if (tier == codec::Tier::kBusy) busy_bits |= ShareBit(space);
+  }
+  const codec::ChangeFilter wanted = [&](model::NamespaceId space, std::string_view,
+                                         codec::Tier tier) {
+    return kept.contains({space, from.summary.has_tiers ? tier : codec::Tier::kOrdinary});
   };
   absl::StatusOr<SegmentReader> reader = SegmentReader::Open(disk, dir, from);
   if (!reader.ok()) return reader.status();
   const std::vector<BlockSpan>& spans = from.summary.spans;
   for (size_t i = 0; i < spans.size(); ++i) {
-    if ((spans[i].share_bits & bits) == 0) continue;
+    if ((spans[i].share_bits & (spans[i].is_all_busy ? busy_bits : bits)) == 0) continue;
     const model::Revision end = i + 1 < spans.size() ? spans[i + 1].after : from.summary.last;
     for (reader->Seek(spans[i]); reader->after() < end;) {
       BlockHeader block;
@@ -136,24 +144,20 @@ absl::Status CopyShares(io::Disk* disk, const std::string& dir, const Segment& f
 }
 
 absl::Status FillReplacement(io::Disk* disk, const std::string& dir, const Segments& run,
-                             const std::map<model::NamespaceId, model::Revision>& dropped,
-                             io::File* file, Segment* segment) {
+                             const model::KeptHistory& kept, io::File* file, Segment* segment) {
   PANDO_RETURN_IF_ERROR(file->WriteAt(0, EncodeSegmentHeader(segment->header)));
   BlockGatherer blocks(file, segment);
   for (const auto& old : run) {
-    for (const auto& [space, revision] : old->summary.dropped) {
-      segment->summary.dropped[space] = revision;
-    }
-    std::vector<model::NamespaceId> kept;
+    segment->summary.losses.Add(old->summary.losses);
+    ShareTiers copied;
     for (const codec::ShareUse& use : old->summary.shares) {
-      const auto lost = dropped.find(use.space);
-      if (lost == dropped.end() || lost->second < use.last) {
-        kept.push_back(use.space);
+      if (IsLost(use, kept)) {
+        AddLoss(old->summary, use, &segment->summary.losses);
       } else {
-        segment->summary.dropped[use.space] = use.last;
+        copied.emplace(use.space, use.tier);
       }
     }
-    PANDO_RETURN_IF_ERROR(CopyShares(disk, dir, *old, kept, &blocks));
+    PANDO_RETURN_IF_ERROR(CopyShares(disk, dir, *old, copied, &blocks));
   }
   PANDO_RETURN_IF_ERROR(blocks.EndBlock(run.back()->summary.last));
   segment->summary.last_sequence = run.back()->summary.last_sequence;
@@ -186,14 +190,21 @@ absl::Status CheckOneSegment(io::Disk* disk, const std::string& dir, Segment seg
     PANDO_RETURN_IF_ERROR(reader->ReadHeader(&block));
     PANDO_RETURN_IF_ERROR(reader->ReadBody(block, all, &batches, &tally));
   }
-  return closed && segment.header.format > 1 ? reader->ReadSummary(&segment) : absl::OkStatus();
+  if (!closed || segment.header.format == 1) return absl::OkStatus();
+  const uint64_t blocks_end = reader->offset();
+  PANDO_RETURN_IF_ERROR(reader->ReadSummary(&segment));
+  if (reader->offset() == blocks_end) return absl::OkStatus();
+  return WrongBytes(absl::StrCat(dir, "/", segment.name(), " at ", blocks_end,
+                                 ": the segment's summary is damaged"));
 }
 
 }  // namespace
 
 Segment Segment::Empty(const SegmentHeader& header) {
   return {.header = header,
-          .summary = {.last = header.after, .last_sequence = header.sequence},
+          .summary = {.last = header.after,
+                      .last_sequence = header.sequence,
+                      .has_tiers = header.format > 1},
           .bytes = kSegmentHeaderBytes};
 }
 
@@ -206,12 +217,13 @@ std::string Segment::name() const {
 void Segment::AddBlock(model::Revision last, uint64_t block_bytes,
                        const codec::ChangeTally& tally) {
   if (summary.spans.empty() || bytes >= summary.spans.back().offset + kSpanBytesMin) {
-    summary.spans.push_back({summary.last, bytes});
+    summary.spans.push_back({.after = summary.last, .offset = bytes, .is_all_busy = true});
   }
   BlockSpan& span = summary.spans.back();
   span.newest = std::max(span.newest, tally.newest);
   for (const codec::ShareUse& use : tally.shares) {
     span.share_bits |= ShareBit(use.space);
+    if (use.tier != codec::Tier::kBusy) span.is_all_busy = false;
     codec::AddUse(use, &summary.shares);
   }
   summary.last = last;
@@ -266,24 +278,39 @@ void SegmentReader::Skip(const BlockHeader& block) {
 absl::Status SegmentReader::ReadSummary(Segment* segment) {
   const absl::StatusOr<uint64_t> size = file_->Size();
   if (!size.ok()) return size.status();
-  offset_ = *size - std::min<uint64_t>(*size, kSegmentFooterBytes);
+  PANDO_RETURN_IF_ERROR(ReadSummaryBefore(*size, &segment->summary));
+  segment->bytes = *size;
+  const uint64_t plain_at = offset_;
+  SegmentSummary tiered;
+  absl::Status read = ReadSummaryBefore(plain_at, &tiered);
+  if (!read.ok() && !ProvesDamage(read)) return read;
+  if (read.ok() && WithoutTiers(tiered) == segment->summary) {
+    segment->summary = std::move(tiered);
+  } else {
+    offset_ = plain_at;
+  }
+  return absl::OkStatus();
+}
+
+absl::Status SegmentReader::ReadSummaryBefore(uint64_t end, SegmentSummary* summary) {
+  offset_ = end - std::min<uint64_t>(end, kSegmentFooterBytes);
   std::string bytes;
   PANDO_RETURN_IF_ERROR(ReadWithRetry(file_.get(), offset_, kSegmentFooterBytes, &bytes));
   const std::optional<size_t> length = SummaryBytes(bytes);
-  if (!length || *length > *size) return Damage("the segment's footer is damaged or missing");
-  offset_ = *size - *length;
+  if (!length || *length > end) return Damage("the segment's footer is damaged or missing");
+  offset_ = end - *length;
   PANDO_RETURN_IF_ERROR(ReadWithRetry(file_.get(), offset_, *length, &bytes));
-  SegmentSummary& summary = segment->summary;
-  if (!DecodeSummary(bytes, header_.sequence, &summary) ||
-      (summary.spans.empty() ? summary.last : summary.spans.front().after) != header_.after) {
+  if (!DecodeSummary(bytes, header_.sequence, summary) ||
+      (summary->spans.empty() ? summary->last : summary->spans.front().after) != header_.after) {
     return Damage("the segment's summary is damaged");
   }
-  segment->bytes = *size;
   return absl::OkStatus();
 }
 
 absl::Status SegmentReader::Summarize(model::Revision last, Bodies bodies, Segment* segment) {
-  const codec::ChangeFilter none = [](model::NamespaceId, std::string_view) { return false; };
+  const codec::ChangeFilter none = [](model::NamespaceId, std::string_view, codec::Tier) {
+    return false;
+  };
   while (after_ < last) {
     BlockHeader block;
     PANDO_RETURN_IF_ERROR(ReadHeader(&block));
@@ -327,15 +354,15 @@ absl::Status WriteBlock(io::File* file, model::Revision last, const ChangeBatche
 }
 
 absl::Status WriteSummary(io::File* file, Segment* segment) {
-  const std::string bytes = EncodeSummary(segment->header.sequence, segment->summary);
+  const std::string bytes = EncodeSummary(segment->header.sequence, segment->summary) +
+                            EncodeSummary(segment->header.sequence, WithoutTiers(segment->summary));
   PANDO_RETURN_IF_ERROR(file->WriteAt(segment->bytes, bytes));
   segment->bytes += bytes.size();
   return absl::OkStatus();
 }
 
-absl::StatusOr<Segment> WriteReplacement(
-    io::Disk* disk, const std::string& dir, const Segments& run,
-    const std::map<model::NamespaceId, model::Revision>& dropped) {
+absl::StatusOr<Segment> WriteReplacement(io::Disk* disk, const std::string& dir,
+                                         const Segments& run, const model::KeptHistory& kept) {
   SegmentHeader header = run.front()->header;
   header.format = kChangeLogFormat;
   ++header.generation;
@@ -343,7 +370,7 @@ absl::StatusOr<Segment> WriteReplacement(
   const std::string unfinished = absl::StrCat(dir, "/", kUnfinishedReplacement);
   absl::StatusOr<std::unique_ptr<io::File>> file = disk->Open(unfinished, io::OpenMode::kCreate);
   absl::Status status = file.status();
-  if (status.ok()) status = FillReplacement(disk, dir, run, dropped, file->get(), &segment);
+  if (status.ok()) status = FillReplacement(disk, dir, run, kept, file->get(), &segment);
   if (status.ok()) status = disk->Rename(unfinished, absl::StrCat(dir, "/", segment.name()));
   if (status.ok()) return segment;
   disk->Delete(unfinished).IgnoreError();

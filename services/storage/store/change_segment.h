@@ -4,7 +4,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -16,6 +15,7 @@
 #include "io/disk.h"
 #include "model/ids.h"
 #include "store/change_block.h"
+#include "store/change_summary.h"
 
 namespace pando::store {
 
@@ -56,7 +56,8 @@ class SegmentReader {
                                       ChangeBatches* batches, codec::ChangeTally* tally);
   void Skip(const BlockHeader& block);
 
-  // Fills in the summary and the size of a closed segment of format 2.
+  // Fills in the summary and the size of a closed segment of format 2 or 3. Leaves offset() at
+  // the first of its intact summaries.
   [[nodiscard]] absl::Status ReadSummary(Segment* segment);
   // Does so from the blocks up to revision `last`, which must be the end of one.
   enum class Bodies : uint8_t { kVerify, kSkip };  // kSkip: only for format 1
@@ -64,6 +65,7 @@ class SegmentReader {
 
  private:
   SegmentReader(std::unique_ptr<io::File> file, std::string path, const SegmentHeader& header);
+  absl::Status ReadSummaryBefore(uint64_t end, SegmentSummary* summary);
   absl::Status Damage(std::string_view what) const;
 
   std::unique_ptr<io::File> file_;
@@ -83,11 +85,11 @@ bool ProvesDamage(const absl::Status& error);
                                       Segment* segment);
 [[nodiscard]] absl::Status WriteSummary(io::File* file, Segment* segment);
 
-// Writes and syncs a segment that stands for all of `run`, and lacks the changes of each share up
-// to its revision in `dropped`. Once `dir` is synced, a start no longer uses the files of `run`.
-[[nodiscard]] absl::StatusOr<Segment> WriteReplacement(
-    io::Disk* disk, const std::string& dir, const Segments& run,
-    const std::map<model::NamespaceId, model::Revision>& dropped);
+// Writes and syncs a segment that stands for all of `run`, and lacks what `kept` has
+// lost. Once `dir` is synced, a start no longer uses the files of `run`.
+[[nodiscard]] absl::StatusOr<Segment> WriteReplacement(io::Disk* disk, const std::string& dir,
+                                                       const Segments& run,
+                                                       const model::KeptHistory& kept);
 
 // Returns the newest run of segments with consecutive numbers and valid headers. Only replacements
 // come with their summaries.

@@ -2,17 +2,12 @@
 
 #include <algorithm>
 #include <chrono>
-#include <utility>
+#include <map>
+#include <set>
 #include <vector>
 
 namespace pando::store {
 namespace {
-
-// The changes of a share that has lost a newer one wait for their segment's turn.
-bool IsLost(const codec::ShareUse& use, const model::KeptHistory& kept) {
-  const auto dropped = kept.dropped.find(use.space);
-  return dropped != kept.dropped.end() && use.last <= dropped->second;
-}
 
 // Returns how much each share may have of `reserved_bytes`.
 uint64_t FairShareBytes(const Segments& segments, const model::KeptHistory& kept,
@@ -36,36 +31,60 @@ uint64_t FairShareBytes(const Segments& segments, const model::KeptHistory& kept
   return reserved_bytes;
 }
 
-// Returns the oldest segment that is mostly unreserved, and sets `*reserved` to the rest of it.
-std::optional<Eviction> ChooseSegment(const Segments& segments, const model::KeptHistory& kept,
-                                      uint64_t share_bytes, uint64_t* reserved) {
-  std::optional<size_t> chosen;
-  std::vector<codec::ShareUse> chosen_losses;
-  std::map<model::NamespaceId, uint64_t> newer_bytes;
+using Uses = std::set<const codec::ShareUse*>;
+
+// Returns the uses that are reserved if each share may have `share_bytes`.
+Uses Reserve(const Segments& segments, const model::KeptHistory& kept, uint64_t share_bytes) {
+  std::vector<const codec::ShareUse*> newest_first;
   for (size_t i = segments.size(); i-- > 0;) {
+    for (const codec::ShareUse& use : segments[i]->summary.shares) {
+      if (!IsLost(use, kept)) newest_first.push_back(&use);
+    }
+  }
+  std::map<model::NamespaceId, uint64_t> taken;
+  std::vector<const codec::ShareUse*> by_priority;
+  std::vector<const codec::ShareUse*> older;
+  for (const codec::ShareUse* use : newest_first)
+    ((taken[use->space] += use->bytes) <= share_bytes / 2 ? by_priority : older).push_back(use);
+  std::stable_sort(older.begin(), older.end(),
+                   [](const auto* a, const auto* b) { return a->tier > b->tier; });
+  by_priority.insert(by_priority.end(), older.begin(), older.end());
+  taken.clear();
+  Uses reserved;
+  for (const codec::ShareUse* use : by_priority) {
+    if ((taken[use->space] += use->bytes) <= share_bytes) reserved.insert(use);
+  }
+  return reserved;
+}
+
+// Returns the oldest segment that is mostly unreserved, and sets `*stays` to the rest of it.
+std::optional<Eviction> ChooseSegment(const Segments& segments, const model::KeptHistory& kept,
+                                      const Uses& reserved, uint64_t* stays) {
+  for (size_t i = 0; i + 1 < segments.size(); ++i) {
     const Segment& segment = *segments[i];
-    uint64_t stays = 0;
-    std::vector<codec::ShareUse> losses;
+    *stays = 0;
+    std::vector<const codec::ShareUse*> losses;
     for (const codec::ShareUse& use : segment.summary.shares) {
-      if (IsLost(use, kept) || (newer_bytes[use.space] += use.bytes) > share_bytes) {
-        losses.push_back(use);
+      if (reserved.contains(&use)) {
+        *stays += use.bytes;
       } else {
-        stays += use.bytes;
+        losses.push_back(&use);
       }
     }
-    if (i + 1 == segments.size()) continue;
     // An original segment may consist mostly of headers; a replacement cannot get smaller for that.
-    if (2 * stays >= segment.bytes || (losses.empty() && segment.header.generation > 0)) continue;
-    chosen = i;
-    chosen_losses = std::move(losses);
-    *reserved = stays;
+    if (2 * *stays >= segment.bytes || (losses.empty() && segment.header.generation > 0)) continue;
+    Eviction eviction{.first = i, .last = i, .kept = kept};
+    for (const codec::ShareUse* use : losses) AddLoss(segment.summary, *use, &eviction.kept);
+    return eviction;
   }
-  if (!chosen) return std::nullopt;
-  Eviction eviction{.first = *chosen, .last = *chosen, .dropped = kept.dropped};
-  for (const codec::ShareUse& use : chosen_losses) {
-    eviction.dropped[use.space] = std::max(eviction.dropped[use.space], use.last);
-  }
-  return eviction;
+  return std::nullopt;
+}
+
+// Returns how much of a replacement has to be copied when it is merged into another.
+uint64_t CopiedBytes(const Segment& replacement) {
+  uint64_t bytes = 0;
+  for (const codec::ShareUse& use : replacement.summary.shares) bytes += use.bytes;
+  return bytes;
 }
 
 }  // namespace
@@ -74,7 +93,8 @@ std::optional<Eviction> PlanEviction(const Segments& segments, const model::Kept
                                      const EvictionLimits& limits) {
   const uint64_t share_bytes = FairShareBytes(segments, kept, limits.log_bytes_max / 2);
   uint64_t bytes = 0;
-  std::optional<Eviction> eviction = ChooseSegment(segments, kept, share_bytes, &bytes);
+  std::optional<Eviction> eviction =
+      ChooseSegment(segments, kept, Reserve(segments, kept, share_bytes), &bytes);
   if (!eviction) return std::nullopt;
 
   // Only neighbours of a similar size are merged, or tiny ones, so that no change is copied more
@@ -83,12 +103,13 @@ std::optional<Eviction> PlanEviction(const Segments& segments, const model::Kept
   const base::WallTime closed = segments[eviction->last + 1]->header.created;
   for (; eviction->first > 0; --eviction->first) {
     const Segment& before = *segments[eviction->first - 1];
+    const uint64_t copied = CopiedBytes(before);
     const std::chrono::milliseconds age(closed.ms - before.header.created.ms);
-    if (before.header.generation == 0 || before.bytes > 2 * bytes + tiny_bytes ||
-        before.bytes + bytes > limits.segment_bytes_max || age > limits.segment_age_max) {
+    if (before.header.generation == 0 || copied > 2 * bytes + tiny_bytes ||
+        copied + bytes > limits.segment_bytes_max || age > limits.segment_age_max) {
       break;
     }
-    bytes += before.bytes;
+    bytes += copied;
   }
   return eviction;
 }

@@ -2,15 +2,17 @@
 // tree outside them.
 //
 // Half of the log is reserved, and divided max-min fairly: shares that need less than an equal part
-// keep all their changes, and the others divide the rest equally, for their newest changes. So a
+// keep all their changes, and the others divide the rest equally. So a
 // log over its limit has a segment that is mostly unreserved. The oldest of these is replaced by
 // one with its reserved changes only. That frees more bytes than it copies, which bounds the work.
+//
+// A share that exceeds its part uses half of that for its newest changes, which watches need. The
+// rest goes to its tiers from the highest down, so that a busy node erases no deletion.
 #ifndef PANDO_STORE_CHANGE_SHARES_H_
 #define PANDO_STORE_CHANGE_SHARES_H_
 
 #include <cstddef>
 #include <cstdint>
-#include <map>
 #include <optional>
 
 #include "base/time.h"
@@ -32,8 +34,7 @@ struct Eviction {
   // The indexes of the segments to replace.
   size_t first = 0;
   size_t last = 0;
-  // KeptHistory::dropped afterwards.
-  std::map<model::NamespaceId, model::Revision> dropped = {};
+  model::KeptHistory kept = {};  // This is what the log has afterwards.
 };
 
 // Returns the next step for a log that is over its limit, or none if it can give up nothing. The

@@ -64,6 +64,29 @@ class ChangeSharesTest : public ::testing::Test {
     }
   }
 
+  // Writes a change of `tier` outside the namespaces, and returns its revision.
+  model::Revision WriteTier(codec::Tier tier, const std::string& path, size_t bytes) {
+    std::vector<io::StoreWrite> window = {WriteOf(++stored_, {})};
+    auto batch = std::make_shared<model::ChangeBatch>(*BatchOf(stored_, bytes));
+    model::Change& change = batch->changes[0];
+    change.path = path;
+    change.kind = tier == codec::Tier::kDeletion ? model::ChangeKind::kDeleted
+                                                 : model::ChangeKind::kDataChanged;
+    change.stat.version = tier == codec::Tier::kBusy ? 100 : 1;
+    change.previous = {model::SharedBytes("old"), R(stored_ - 1), {}};
+    window[0].changes = batch;
+    EXPECT_TRUE(log_->Append(window).ok());
+    log_->Trim();
+    written_bytes_ += bytes;
+    return R(stored_);
+  }
+  std::map<model::Revision, model::Change> AllChanges() {
+    std::map<model::Revision, model::Change> all;
+    for (const auto& batch : log_->Read(R(1), SIZE_MAX).batches)
+      all[batch->revision] = batch->changes.at(0);
+    return all;
+  }
+
   // The last revision that the log says a share has lost.
   uint64_t Lost(model::NamespaceId space) const {
     const auto kept = log_->kept();
@@ -138,6 +161,50 @@ TEST_F(ChangeSharesTest, HalfOfAnEqualPartIsSafe) {
   EXPECT_GT(Lost(kQuiet), 0u);
   EXPECT_LT(Lost(kFlood), written_[kFlood][500 - 20]) << "now the others are protected from it";
   ExpectComplete();
+}
+
+TEST_F(ChangeSharesTest, BusyNodesGoFirstAndDeletionsLast) {
+  const auto flood = [this](codec::Tier tier) {
+    for (int i = 0; i < 1500; ++i) WriteTier(tier, absl::StrCat("/state/", i % 50), 1000);
+    EXPECT_TRUE(Reopen().ok());
+    EXPECT_LT(Files().size(), 22u);
+    return AllChanges();
+  };
+  const model::Revision set = WriteTier(codec::Tier::kOrdinary, "/setting", 10);
+  const model::Revision deleted = WriteTier(codec::Tier::kDeletion, "/setting", 0);
+  EXPECT_TRUE(flood(codec::Tier::kBusy).contains(set));
+  EXPECT_EQ(log_->kept()->AllChangesAfter(kOutside, "/setting"), R(0));
+  EXPECT_GT(log_->kept()->AllChangesAfter(kOutside, "/state/7"), R(1000));
+  const auto kept = flood(codec::Tier::kOrdinary);
+  EXPECT_FALSE(kept.contains(set));
+  EXPECT_TRUE(kept.at(deleted).previous);
+  EXPECT_EQ(log_->kept()->DeletionsAfter(kOutside), R(0));
+  EXPECT_FALSE(flood(codec::Tier::kDeletion).contains(deleted));
+}
+
+TEST_F(ChangeSharesTest, RandomTiersLoseOnlyWhatIsReported) {
+  base::Rng rng(7);
+  std::map<model::Revision, std::pair<codec::Tier, std::string>> written;
+  for (int phase = 0; phase < 30; ++phase) {
+    const uint64_t usual = rng.Chance(600) ? 0 : rng.Below(3);
+    for (int i = 0; i < 200; ++i) {
+      const auto tier = static_cast<codec::Tier>(rng.Chance(950) ? usual : rng.Below(3));
+      const std::string path = absl::StrCat("/", phase % 7, "/", rng.Below(9));
+      written[WriteTier(tier, path, rng.Below(2000))] = {tier, path};
+    }
+    ASSERT_LE(log_->bytes(), options_.bytes_max);
+    ASSERT_TRUE(Reopen().ok());
+    const auto found = AllChanges();
+    const auto kept = log_->kept();
+    for (const auto& [revision, change] : written) {
+      if (found.contains(revision)) continue;
+      ASSERT_LE(revision, kept->AllChangesAfter(kOutside, change.second, /*recursive=*/false));
+      ASSERT_TRUE(change.first != codec::Tier::kDeletion ||
+                  revision <= kept->DeletionsAfter(kOutside));
+    }
+  }
+  EXPECT_LT(log_->rewritten_bytes(), written_bytes_ / 2);
+  EXPECT_EQ(CheckSegments(&disk_, "changes", R(stored_)), absl::OkStatus());
 }
 
 TEST_F(ChangeSharesTest, AgeLimitHoldsForEveryShare) {

@@ -7,6 +7,7 @@
 
 #include "absl/strings/escaping.h"
 #include "store/change_block.h"
+#include "store/change_summary.h"
 #include "store/data_dir.h"
 #include "store/snapshot_file.h"
 #include "store/testing/crash_disk.h"
@@ -102,11 +103,12 @@ TEST(Golden, ChangeLogOfFormat2) {
             "0b39827877dc807d0109d00f010a6469676573743a616e6e0603617070018303"
             "022f61050000130004000000000005646174610409046f6c6400011f05776f72"
             "6c6406616e796f6e6500");
-  const SegmentSummary summary{model::Revision(12),
-                               9,
-                               {{segment.after, 48, tally.newest, ShareBit(model::NamespaceId(3))}},
-                               tally.shares,
-                               {{model::NamespaceId(), model::Revision(11)}}};
+  const SegmentSummary summary =
+      WithoutTiers({model::Revision(12),
+                    9,
+                    {{segment.after, 48, tally.newest, ShareBit(model::NamespaceId(3))}},
+                    tally.shares,
+                    {.dropped = {{model::NamespaceId(), model::Revision(11)}}}});
   const std::string bytes = EncodeSummary(7, summary);
   EXPECT_EQ(absl::BytesToHexString(bytes),
             "0c09010830d00f00000000000040000103410901000b53554d32160000004a5c"
@@ -114,6 +116,27 @@ TEST(Golden, ChangeLogOfFormat2) {
   SegmentSummary decoded;
   ASSERT_TRUE(DecodeSummary(bytes, 7, &decoded));
   EXPECT_EQ(decoded, summary);
+}
+
+TEST(Golden, SummaryOfFormat4) {
+  const model::NamespaceId space(3);
+  model::ChangedPaths paths;
+  paths.Add("/a", model::Revision(11), /*is_prefix=*/true);
+  const SegmentSummary summary{model::Revision(12),
+                               9,
+                               {{model::Revision(8), 48, {1'000}, 1, true}},
+                               {{space, 65, model::Revision(11), codec::Tier::kBusy, paths}},
+                               {.dropped = {{space, model::Revision(10)}},
+                                .dropped_deletions = {{space, model::Revision(9)}},
+                                .dropped_busy = {{space, paths}}}};
+  const std::string bytes = EncodeSummary(7, summary);
+  EXPECT_EQ(absl::BytesToHexString(bytes.substr(0, bytes.size() - sizeof(uint64_t))),
+            "0c09010830d00f0100000000000000010103410b0001022f610b0101030a0103"
+            "09010301022f610b0153554d3429000000");
+  SegmentSummary decoded;
+  ASSERT_TRUE(DecodeSummary(bytes, 7, &decoded));
+  EXPECT_EQ(decoded, summary);
+  EXPECT_EQ(WithoutTiers(summary).losses.dropped.at(space), model::Revision(11));
 }
 
 TEST(Golden, ChangeOfFormat3) {

@@ -215,7 +215,7 @@ void StoreThread::Run() {
     if (work.peers) WritePeerPositions(disk_, *work.peers).IgnoreError();
     if (work.install && !ActivateState(*std::move(work.install))) return;
     if (work.window == nullptr) {
-      if (SteadyNow() >= size_limits_due_) UpdateSizeLimits();
+      if (SteadyNow() >= size_limits_due_) ApplyLimitsWhileIdle();
       continue;
     }
     last_window_at_ = SteadyNow();
@@ -262,6 +262,17 @@ void StoreThread::UpdateSizeLimits() {
   const SizeLimits limits = options_.size_limits(dir_->current()->state_dir());
   state_.changes->Resize(limits.changes_bytes, state_.tree->mark().revision);
   scans_->SetSnapshotWalBytes(limits.snapshot_wal_bytes);
+}
+
+void StoreThread::ApplyLimitsWhileIdle() {
+  const std::shared_ptr<const model::KeptHistory> before = state_.changes->kept();
+  UpdateSizeLimits();
+  const model::Revision stored = state_.tree->mark().revision;
+  if (stored != state_.changes->last()) return;
+  // A failure loses nothing that was synced. The next window repairs the log, or reports the disk.
+  state_.changes->Expire().IgnoreError();
+  const std::shared_ptr<const model::KeptHistory> kept = state_.changes->kept();
+  if (kept != before) post_(io::Stored{stored, kept->oldest(), kept});
 }
 
 // Returns false if the process stops while the disk is full. The WAL still has what is lost here.

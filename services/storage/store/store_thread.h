@@ -140,6 +140,7 @@ class StoreThread final : public io::Store {
   bool TakeWork(Work* work) PANDO_EXCLUDES(mutex_);
   bool WindowIsDue(base::Duration* early) const PANDO_REQUIRES(mutex_);
   void UpdateSizeLimits();
+  void ApplyLimitsWhileIdle();
   bool Store(const std::shared_ptr<const Window>& window);
   void ShowBacklog(const std::shared_ptr<const Window>& first) PANDO_EXCLUDES(mutex_);
   void ReclaimSpace(const Window& window);

@@ -31,7 +31,8 @@ model::Error ChangeRequestFromProto(const v1::ListChangesRequest& in,
           .without_data = in.without_data(),
           .newest_first = in.newest_first(),
           .end = model::Revision(static_cast<uint64_t>(in.end_revision())),
-          .with_previous = in.with_previous()};
+          .with_previous = in.with_previous(),
+          .allow_gaps = in.allow_gaps()};
   if (in.page_token().empty()) return {};
   out->position = history::DecodePosition(in.page_token(), in.path(), in.recursive());
   if (out->position && out->position->newest_first == in.newest_first()) return {};
