@@ -12,6 +12,7 @@ namespace pando::watch {
 
 // Two threads report, so a report may be older than the one before.
 void Streams::AddKept(model::Revision oldest_change, const model::KeptHistory* kept) {
+  if (kept != nullptr && *kept == kept_) return;
   const model::KeptHistory before = kept_;
   if (kept != nullptr) {
     kept_.Add(*kept);

@@ -100,11 +100,22 @@ void WriteNumberedAcl(base::Writer* writer, const AclPointer& acl, AclNumbers* n
 
 constexpr int64_t kBusyVersionMin = 3;
 constexpr int64_t kBusyPauseMsMax = 3'600'000;
+constexpr int64_t kJobLifetimeMsMax = 60'000;
+constexpr size_t kJobNumberDigits = 10;
+
+// Returns true for the deletion of a young sequential node, as a queue makes them all the time.
+bool IsFinishedJob(std::string_view path, const model::Stat& stat, base::WallTime time) {
+  return TimeDistance(stat.ctime, time) < kJobLifetimeMsMax && path.size() > kJobNumberDigits &&
+         std::all_of(path.end() - kJobNumberDigits, path.end(),
+                     [](char c) { return c >= '0' && c <= '9'; });
+}
 
 // `replaced_at` is the mtime of Change::previous, or null if the change has none.
-Tier TierOf(model::ChangeKind kind, const model::Stat& stat, const base::WallTime* replaced_at) {
+Tier TierOf(model::ChangeKind kind, std::string_view path, const model::Stat& stat,
+            base::WallTime time, const base::WallTime* replaced_at) {
   // A deletion has a node's last ACL, which protects its other changes (model/last_acls.h).
-  if (kind == model::ChangeKind::kDeleted && (!stat.ephemeral_owner || stat.acl_version != 0))
+  if (kind == model::ChangeKind::kDeleted &&
+      (stat.acl_version != 0 || (!stat.ephemeral_owner && !IsFinishedJob(path, stat, time))))
     return Tier::kDeletion;
   const bool is_rewrite =
       kind == model::ChangeKind::kDataChanged && stat.version >= kBusyVersionMin &&
@@ -133,8 +144,8 @@ Tier WriteLoggedChange(base::Writer* writer, const model::ChangeBatch& batch,
   // Until a namespace was created, its nodes were in another share.
   const model::Revision in_share_after =
       std::max(logged_after, model::Revision(change.space.value()));
-  const Tier tier =
-      TierOf(change.kind, change.stat, change.previous ? &change.previous->mtime : nullptr);
+  const Tier tier = TierOf(change.kind, change.path, change.stat, batch.time,
+                           change.previous ? &change.previous->mtime : nullptr);
   const bool may_outlast_it = tier == Tier::kDeletion ||
                               (tier == Tier::kOrdinary && change.stat.version >= kBusyVersionMin);
   const bool with_previous =
@@ -215,7 +226,7 @@ class ChangeDecoder {
     const int64_t ttl_ms = node_kind == model::NodeKind::kTtl ? reader_.Signed() : 0;
     if (!reader_.ok()) return;
     const size_t before = std::exchange(uncounted_, BytesLeft());
-    const Tier tier = TierOf(kind, stat, previous ? &previous->mtime : nullptr);
+    const Tier tier = TierOf(kind, path, stat, time_, previous ? &previous->mtime : nullptr);
     CountChange(path, revision_, before - uncounted_, &UseOf(space, tier, &tally_->shares));
     if (wanted_ && !wanted_(space, path, tier)) return;
     if (previous) previous->data = replaced;

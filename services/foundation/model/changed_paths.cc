@@ -27,6 +27,9 @@ std::string LongestSharedPrefix(const std::vector<ChangedPaths::Entry>& sorted) 
 }  // namespace
 
 void ChangedPaths::Add(std::string_view text, Revision revision, bool is_prefix) {
+  constexpr size_t kTextBytesMax = 128;
+  is_prefix = is_prefix || text.size() > kTextBytesMax;
+  text = text.substr(0, kTextBytesMax);
   for (Entry& entry : entries_) {
     if ((is_prefix && !entry.is_prefix) || !StandsFor(entry, text)) continue;
     entry.newest = std::max(entry.newest, revision);

@@ -17,6 +17,8 @@ void RequestQueue::LookAtQueueOfContender(PendingRequest* pending) {
   const auto* create = command == nullptr ? nullptr : std::get_if<model::Create>(&command->body);
   std::optional<io::Request> look = create == nullptr ? std::nullopt : LookAtQueue(*create);
   if (!look) return;
+  if (create->path.ends_with("latch-"))
+    latch_answer_ = ctx_.lane.answered() + ctx_.lane.unanswered() + 1;
   ctx_.lane.Add() = *std::move(look);
   ++pending->answers;
 }
@@ -67,8 +69,8 @@ void RequestQueue::ContinueCheck() {
 }
 
 uint64_t RequestQueue::SubmitForContender(io::Request request) {
-  request.token_hash = session_.grant().token_hash;
-  ctx_.SubmitOwn(std::move(request));
+  ctx_.SubmitOwn(
+      InSession(std::move(request), session_.grant().token_hash, session_.grant().attachment));
   const uint64_t number = ctx_.lane.answered() + ctx_.lane.unanswered();
   ctx_.lane.Flush();
   return number;

@@ -58,6 +58,15 @@ io::Request GiveWay(const Contender& contender, model::SessionId session) {
   return WriteAsSuper(std::move(withdraw));
 }
 
+io::Request InSession(io::Request request, const std::string& token_hash,
+                      model::Attachment attachment) {
+  auto* command = std::get_if<model::Command>(&request.body);
+  if (command == nullptr || !command->session) return request;
+  command->attachment = attachment;
+  request.token_hash = token_hash;
+  return request;
+}
+
 ContenderCheck::ContenderCheck(model::SessionId session, size_t count_max)
     : session_(session), count_max_(count_max), phase_(Phase::kListing) {}
 

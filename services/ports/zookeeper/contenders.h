@@ -39,9 +39,13 @@ struct Contender {
 // The request that looks at the queue, if `create` makes a contender.
 std::optional<io::Request> LookAtQueue(const model::Create& create);
 
-// The request that creates the contender's stand-in, or deletes the contender if it has none. The
-// caller adds the token of the session.
+// The request that creates the contender's stand-in, or deletes the contender if it has none.
 io::Request GiveWay(const Contender& contender, model::SessionId session);
+
+// Completes a request of this file. The attachment keeps a server that the session has left from
+// creating a stand-in, which nobody would delete.
+io::Request InSession(io::Request request, const std::string& token_hash,
+                      model::Attachment attachment);
 
 // The steps after which exactly those contenders of a session that are behind a place have given
 // way. Performs no I/O.

@@ -73,6 +73,19 @@ TEST_F(Contenders, AreCheckedBeforeASessionIsResumed) {
   EXPECT_EQ(attached_, 1);
 }
 
+TEST_F(Contenders, LatchCannotListItsQueueBeforeItsStandIn) {
+  Open();
+  Send(1, jute::Create{.path = "/a/_c_1-latch-", .flags = 3});
+  Answer(
+      {.result = model::OperationResult{.path = "/a/_c_1-latch-0000000001", .stat = Ephemeral(20)}},
+      20);
+  EXPECT_FALSE(connection_.wants_input());
+  Answer(PlaceSince(19), 20);
+  EXPECT_EQ(AskedCommand<model::Create>(0).path, "/a/pando-holder-latch-0000000000");
+  EXPECT_TRUE(connection_.wants_input());
+  EXPECT_FALSE(connection_.MayWrite(now_));
+}
+
 TEST_F(Contenders, OfAResumedSessionGetStandInsAndLoseTheOrphanedOnes) {
   ContenderCheck check(model::SessionId(1), 10);
   const auto next = [&check] { return std::get<model::Command>(check.Next().value().body).body; };

@@ -195,8 +195,9 @@ void Handshake::OnSynced() {
 
 void Handshake::CheckContenders() {
   if (std::optional<io::Request> next = resumption_->check.Next()) {
-    next->token_hash = grant_.token_hash;
-    return Ask(Phase::kCheckingContenders, *std::move(next));
+    const auto& attached = std::get<model::SessionResult>(resumption_->attached.result);
+    return Ask(Phase::kCheckingContenders,
+               InSession(*std::move(next), grant_.token_hash, attached.attachment));
   }
   ctx_.waiting_contenders = resumption_->check.TakeWaiting();
   Open(resumption_->attached);

@@ -33,7 +33,8 @@ class RequestQueue {
   // Returns false while the queue is full, or its last request must end before the next begins.
   bool accepts() const {
     return !closing_ && reconfiguration_ == nullptr && unsubmitted_parts_.empty() &&
-           size() < kOutstandingMax && ctx_.lane.unanswered() < kOutstandingMax;
+           ctx_.lane.answered() >= latch_answer_ && size() < kOutstandingMax &&
+           ctx_.lane.unanswered() < kOutstandingMax;
   }
   // Takes the core's next reply.
   void OnCompletion(io::Completion&& completion);
@@ -117,6 +118,9 @@ class RequestQueue {
   std::unique_ptr<ContenderCheck> check_;
   uint64_t check_answer_ = 0;  // This is the number of the answer for which `check_` waits.
   base::Instant next_check_;
+  // A LeaderLatch may list its queue before its create is answered, and that list must have the
+  // stand-in. So no request is taken before this answer, which is that to the look at the queue.
+  uint64_t latch_answer_ = 0;
   size_t large_parts_bytes_ = 0;
   base::Instant pings_overtake_at_ = base::kNever;
   bool speaks_keeper_ = false;  // The client has used an extension of keeper.h.

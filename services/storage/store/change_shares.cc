@@ -57,15 +57,16 @@ Uses Reserve(const Segments& segments, const model::KeptHistory& kept, uint64_t 
   return reserved;
 }
 
-// Returns the oldest segment that is mostly unreserved, and sets `*stays` to the rest of it.
+// Returns the oldest segment that is mostly unreserved, and sets `*stays` to the rest of it. The
+// tiers above `tier_max` count as reserved.
 std::optional<Eviction> ChooseSegment(const Segments& segments, const model::KeptHistory& kept,
-                                      const Uses& reserved, uint64_t* stays) {
+                                      const Uses& reserved, codec::Tier tier_max, uint64_t* stays) {
   for (size_t i = 0; i + 1 < segments.size(); ++i) {
     const Segment& segment = *segments[i];
     *stays = 0;
     std::vector<const codec::ShareUse*> losses;
     for (const codec::ShareUse& use : segment.summary.shares) {
-      if (reserved.contains(&use)) {
+      if (reserved.contains(&use) || (use.tier > tier_max && !IsLost(use, kept))) {
         *stays += use.bytes;
       } else {
         losses.push_back(&use);
@@ -93,8 +94,10 @@ std::optional<Eviction> PlanEviction(const Segments& segments, const model::Kept
                                      const EvictionLimits& limits) {
   const uint64_t share_bytes = FairShareBytes(segments, kept, limits.log_bytes_max / 2);
   uint64_t bytes = 0;
+  const Uses reserved = Reserve(segments, kept, share_bytes);
   std::optional<Eviction> eviction =
-      ChooseSegment(segments, kept, Reserve(segments, kept, share_bytes), &bytes);
+      ChooseSegment(segments, kept, reserved, codec::Tier::kBusy, &bytes);
+  if (!eviction) eviction = ChooseSegment(segments, kept, reserved, codec::Tier::kDeletion, &bytes);
   if (!eviction) return std::nullopt;
 
   // Only neighbours of a similar size are merged, or tiny ones, so that no change is copied more

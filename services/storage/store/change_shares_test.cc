@@ -182,6 +182,12 @@ TEST_F(ChangeSharesTest, BusyNodesGoFirstAndDeletionsLast) {
   EXPECT_FALSE(flood(codec::Tier::kDeletion).contains(deleted));
 }
 
+TEST_F(ChangeSharesTest, DeletionsOfHalfTheLogOutlastABusyNode) {
+  for (int i = 0; i < 120; ++i) WriteTier(codec::Tier::kDeletion, "/gone", 1000);
+  for (int i = 0; i < 1000; ++i) WriteTier(codec::Tier::kBusy, "/state", 1000);
+  EXPECT_EQ(log_->kept()->DeletionsAfter(kOutside), R(0));
+}
+
 TEST_F(ChangeSharesTest, RandomTiersLoseOnlyWhatIsReported) {
   base::Rng rng(7);
   std::map<model::Revision, std::pair<codec::Tier, std::string>> written;
