@@ -99,6 +99,12 @@ void Claim::ReleaseAsync() {
 }
 
 std::stop_token Claim::lost() {
+  if (core_->is_inherited()) {
+    // Stopping `lost_` would run the callbacks of the parent.
+    const std::stop_source stopped;
+    stopped.request_stop();
+    return stopped.get_token();
+  }
   const std::lock_guard lock(mutex_);
   has_token_ = true;
   return lost_.get_token();

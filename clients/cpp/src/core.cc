@@ -26,6 +26,14 @@ constexpr milliseconds kCloseTimeout{1'000};
 // answered, including the Unlock that they wait for.
 constexpr int kWaitingCallsMax = 500;
 
+// Returns how many forks lie between this process and the first that has asked. That is cheaper to
+// ask for each request than the id of the process.
+int CountForks() {
+  static std::atomic<int> forks{0};
+  [[maybe_unused]] static const int kRegistered = pthread_atfork(nullptr, nullptr, [] { ++forks; });
+  return forks;
+}
+
 }  // namespace
 
 Core::Core(Options options, Kind kind) : Core(std::move(options), kind, nullptr) {}
@@ -33,6 +41,7 @@ Core::Core(Options options, Kind kind) : Core(std::move(options), kind, nullptr)
 Core::Core(Options options, Kind kind, Core* original)
     : options_(std::move(options)),
       kind_(kind),
+      forks_(CountForks()),
       default_acl_(ParseAcl(options_.default_acl).value_or(Acl())),
       original_(original != nullptr ? original : this),
       threads_(original != nullptr ? original->threads_
@@ -69,7 +78,10 @@ void Core::Close(Loop::Task over) {
   });
 }
 
+bool Core::is_inherited() const { return forks_ != CountForks(); }
+
 absl::Status Core::MayBlock() const {
+  if (is_inherited()) return Lost("a forked process cannot use the session of its parent");
   if (!IsCurrent()) return absl::OkStatus();
   return absl::FailedPreconditionError(
       "a blocking call in a callback of its session would never end; use its asynchronous form");
@@ -87,9 +99,12 @@ absl::Status Core::Await(milliseconds timeout, absl::AnyInvocable<void(Done)> be
   return result->Wait(timeout, stop);
 }
 
-milliseconds Core::time_left() const { return has_ended() ? milliseconds(0) : lease_.time_left(); }
+milliseconds Core::time_left() const {
+  return has_ended() || is_inherited() ? milliseconds(0) : lease_.time_left();
+}
 
 void Core::Post(Loop::Task task) {
+  if (is_inherited()) return;
   loop_->Post([self = shared_from_this(), task = std::move(task)]() mutable { task(); });
 }
 

@@ -64,7 +64,9 @@ class Core final : public std::enable_shared_from_this<Core> {
   void Stop() { loop_->Stop(); }
   bool IsCurrent() const { return threads_->IsCurrent(); }
   Worker& callbacks() { return threads_->callbacks; }
-  // Returns an error on any of the session's threads.
+  // Returns true in a forked process, which has none of the session's threads.
+  bool is_inherited() const;
+  // Returns an error on any of the session's threads, and in a forked process.
   absl::Status MayBlock() const;
   // Runs `begin` on the session's thread, and waits for the result that it is to report. kClosed:
   // the thread has ended.
@@ -155,6 +157,7 @@ class Core final : public std::enable_shared_from_this<Core> {
 
   const Options options_;
   const Kind kind_;
+  const int forks_;
   const Acl default_acl_;
   Core* const original_;                    // the first session; it exists while the loop runs
   const std::shared_ptr<Threads> threads_;  // must outlive the members with timers

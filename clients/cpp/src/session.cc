@@ -82,7 +82,7 @@ Session::Session(std::shared_ptr<Core> core, std::thread thread)
 
 Session::~Session() {
   core_->Close([core = core_.get()] { core->Stop(); });
-  if (core_->IsCurrent()) {
+  if (core_->IsCurrent() || core_->is_inherited()) {
     thread_.detach();  // the thread keeps the core alive until it ends
   } else {
     thread_.join();

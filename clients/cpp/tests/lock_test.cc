@@ -1,5 +1,8 @@
 #include "pando/client/lock.h"
 
+#include <sys/wait.h>
+#include <unistd.h>
+
 #include <atomic>
 #include <future>
 #include <latch>
@@ -34,6 +37,23 @@ TEST_F(Locks, LockDroppedInACallbackIsReleased) {
   auto lock = Must(Lock::Take(ann.get(), name, seconds(0)));
   ann->AsyncGet(GetOf(root_), [&](const absl::StatusOr<v1::GetResponse>&) { lock.reset(); });
   Must(Lock::Take(bob.get(), name, seconds(10)));
+}
+
+TEST_F(Locks, ForkedProcessHoldsNothingAndReleasesNothing) {
+  auto session = World::Connect();
+  auto lock = Must(session->Lock(root_));
+  const pid_t child = fork();
+  if (child == 0) {
+    if (lock->is_held() || !lock->lost().stop_requested() || session->Lock(root_).ok()) _exit(1);
+    lock.reset();
+    session.reset();
+    _exit(0);
+  }
+  int status = -1;
+  ASSERT_EQ(waitpid(child, &status, 0), child);
+  EXPECT_EQ(status, 0);
+  EXPECT_THAT(Lock::Take(session.get(), root_, seconds(0)), FailedWith(Reason::kTimeout));
+  EXPECT_TRUE(lock->is_held());
 }
 
 TEST_F(Locks, AcceptsAnUnlimitedTimeout) {

@@ -19,6 +19,7 @@ import type { RequestHeader, ResponseHeader } from "./gen/pando/v1/common.js";
 import type { LockRequest, LockResponse, UnlockRequest } from "./gen/pando/v1/lock.js";
 import { type Compare, CompareSubject, EventKind } from "./gen/pando/v1/tree.js";
 import type { CallOptions } from "./requests.js";
+import { SingleUse } from "./single-use.js";
 import { statOf } from "./stat.js";
 import type { Method } from "./stream.js";
 import {
@@ -190,7 +191,7 @@ function ignoreRefusal(thrown: unknown): undefined {
   }
 }
 
-/** A lock or a leadership that has been granted. `await using` releases it. */
+/** A lock or a leadership that has been granted. One `await using` may release it. */
 export class Claim {
   /** Higher than that of every earlier holder that this one excludes. */
   readonly fencingToken: bigint;
@@ -201,6 +202,7 @@ export class Claim {
 
   readonly #grant: Grant;
   readonly #lost = new AbortController();
+  readonly #use = new SingleUse();
   #left: Promise<void> | undefined;
 
   /** @internal */
@@ -253,8 +255,9 @@ export class Claim {
     }
   }
 
-  [Symbol.asyncDispose](): Promise<void> {
-    return this.release();
+  get [Symbol.asyncDispose](): () => Promise<void> {
+    this.#use.take(`the hold of ${this.ownershipPath}`, this.#left !== undefined);
+    return () => this.release();
   }
 
   async #leave(): Promise<void> {

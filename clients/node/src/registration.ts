@@ -14,6 +14,7 @@ import {
 import { type AclEntry, NodeKind, type Stat } from "./gen/pando/v1/common.js";
 import { CompareSubject, EventKind, type TransactResponse } from "./gen/pando/v1/tree.js";
 import { bytes, type CallOptions, type Data } from "./requests.js";
+import { SingleUse } from "./single-use.js";
 import type { Standing } from "./standing.js";
 import { statOf } from "./stat.js";
 import type { Successors } from "./successors.js";
@@ -60,6 +61,7 @@ export class Registration {
   /** The count of renewals at the first of the latest denials in a row. */
   #renewalsAtDenial = 0;
   /** Settles after the last write. Each write waits for the one before it. */
+  readonly #use = new SingleUse();
   #writes: Promise<unknown> = Promise.resolve();
   #closed: Promise<void> | undefined;
 
@@ -149,8 +151,9 @@ export class Registration {
     return this.#closed;
   }
 
-  [Symbol.asyncDispose](): Promise<void> {
-    return this.close();
+  get [Symbol.asyncDispose](): () => Promise<void> {
+    this.#use.take(`the registration of ${this.path}`, this.#closed !== undefined);
+    return () => this.close();
   }
 
   #end(why: PandoError): void {

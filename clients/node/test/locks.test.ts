@@ -185,3 +185,27 @@ test("election", async () => {
   await observer.close();
   assert.equal(await leaders.take(), undefined);
 });
+
+test("no block runs with a hold that is not its own", async () => {
+  const session = await world.connect(undefined, PATIENT);
+  const enter = async (hold: AsyncDisposable) => {
+    await using _ = hold;
+    assert.fail("the block has run");
+  };
+  for (const make of [
+    () => session.lock(world.root),
+    () => session.campaign(world.root),
+    () => session.register(`${world.root}/member`),
+  ]) {
+    const hold = await make();
+    {
+      await using _ = hold;
+      await assert.rejects(enter(hold), /belongs to another block/);
+    }
+    await assert.rejects(enter(hold), /has ended/);
+  }
+  const lock = await session.lock(world.root);
+  await session.delete(lock.ownershipPath);
+  await eventually("the loss", async () => lock.lost.aborted);
+  await assert.rejects(enter(lock), /has ended/);
+});

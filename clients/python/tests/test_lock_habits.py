@@ -48,6 +48,16 @@ def test_a_nested_block_raises_and_keeps_the_lock(connect: Connect, root: str) -
         assert is_holder(session, lock)
 
 
+def test_a_nested_call_raises_if_it_would_wait_for_ever(connect: Connect, root: str) -> None:
+    session = connect()
+    with session.lock(root, shared=True), session.lock(root, shared=True):
+        for acquire in (session.lock, session.campaign):
+            with pytest.raises(RuntimeError, match="is not reentrant"):
+                acquire(root)
+    with session.lock(root) as lock:
+        assert is_holder(session, lock)
+
+
 def test_each_block_has_the_first_timeout(connect: Connect, root: str) -> None:
     session = connect()
     with session.lock(root, timeout=0) as lock, ThreadPoolExecutor(1) as pool:

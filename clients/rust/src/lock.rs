@@ -69,6 +69,9 @@ impl IntoFuture for Acquire {
     fn into_future(self) -> Self::IntoFuture {
         let Self { session, service, request, timeout } = self;
         Box::pin(async move {
+            if runtime::is_inherited() {
+                return Err(Error::lost("a forked process cannot use the session of its parent"));
+            }
             let (claim, watch) = Claim::granted(&session, service, request, timeout).await?;
             let lock = Lock {
                 session: session.pinned_to(claim.session.life()),
@@ -139,9 +142,11 @@ impl Lock {
         equals(&self.ownership_path, CompareSubject::CreateRevision, self.fencing_token)
     }
 
-    /// Returns false once it is released or lost.
+    /// Returns false once it is released or lost, and in a forked process.
     pub fn is_held(&self) -> bool {
-        matches!(*self.state.borrow(), State::Held) && self.session.life().is_alive()
+        !runtime::is_inherited()
+            && matches!(*self.state.borrow(), State::Held)
+            && self.session.life().is_alive()
     }
 
     /// Resolves with the reason when the node is deleted, or the session is lost or closed. Never

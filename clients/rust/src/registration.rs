@@ -83,6 +83,7 @@ impl Registration {
     pub fn is_registered(&self) -> bool {
         let status = self.keeper.status.borrow();
         !status.closing
+            && !runtime::is_inherited()
             && status.is_present
             && status.own.as_ref().is_some_and(|(by, _)| by.life().is_alive())
     }

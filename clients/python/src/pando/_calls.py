@@ -18,7 +18,7 @@ from pando._candidate import Candidate
 from pando._claim import Claim
 from pando._client import Client
 from pando._core import SessionEvent
-from pando._holding import Holding
+from pando._holding import Holding, refuse_nesting
 from pando._mirror import Mirror
 from pando._observer import Observer
 from pando._operation import Request
@@ -278,7 +278,13 @@ class Calls:
         )
 
     async def _lock(
-        self, path: str, shared: bool, permits: int | None, data: Data, timeout: float | None
+        self,
+        path: str,
+        shared: bool,
+        permits: int | None,
+        data: Data,
+        timeout: float | None,
+        owner: object,
     ) -> Holding:
         if shared and permits is not None:
             raise ValueError("a lock is shared or has permits, not both")
@@ -287,17 +293,27 @@ class Calls:
             request.mode = lock_pb2.LOCK_MODE_SHARED
         elif permits is not None:
             request.mode, request.permits = lock_pb2.LOCK_MODE_SEMAPHORE, permits
-        return await self._claim(request, timeout)
+        return await self._claim(request, timeout, owner)
 
-    async def _campaign(self, path: str, data: Data, timeout: float | None) -> Holding:
+    async def _campaign(
+        self, path: str, data: Data, timeout: float | None, owner: object
+    ) -> Holding:
         request = election_pb2.CampaignRequest(name=path, data=to_bytes(data))
-        return await self._claim(request, timeout)
+        return await self._claim(request, timeout, owner)
 
     async def _claim(
-        self, request: lock_pb2.LockRequest | election_pb2.CampaignRequest, timeout: float | None
+        self,
+        request: lock_pb2.LockRequest | election_pb2.CampaignRequest,
+        timeout: float | None,
+        owner: object,
     ) -> Holding:
+        """`owner` is the calling thread or task. Holding checks those of later acquisitions."""
+
         async def acquire_on(client: Client, left: float | None) -> Claim:
-            return await Claim(client, copy.copy(request)).acquire(left)
+            claim = Claim(client, copy.copy(request))
+            if timeout is None:
+                refuse_nesting(claim, owner)
+            return await claim.acquire(left)
 
         async def acquire(seconds: float | None) -> Claim:
             try:
@@ -308,7 +324,9 @@ class Calls:
                 message = f"no server has said whether {request.name} is free: {error.message}"
                 raise UnavailableError(message, "", grpc.StatusCode.UNAVAILABLE) from None
 
-        return Holding(await self._run(acquire(timeout)), acquire, timeout)
+        first = await self._run(acquire(timeout))
+        owner = None
+        return Holding(first, acquire, timeout)
 
     def _candidate(self, path: str, data: Data) -> Candidate:
         return Candidate(self._client, election_pb2.CampaignRequest(name=path, data=to_bytes(data)))

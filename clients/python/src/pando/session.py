@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import functools
+import threading
 from collections.abc import Callable, Coroutine, Generator, Sequence
 from concurrent.futures import Future
 from types import TracebackType
@@ -216,11 +217,17 @@ class Session(BaseSession):
         hold the lock, and UnavailableError if no server has answered. Each call has its own place
         in the queue, so threads exclude each other, and the lock is not reentrant.
         """
-        return Lock(_run(self._calls._lock(path, shared, permits, data, timeout)))
+        return Lock(
+            _run(
+                self._calls._lock(path, shared, permits, data, timeout, threading.current_thread())
+            )
+        )
 
     def campaign(self, path: str, data: Data = None, *, timeout: float | None = None) -> Leadership:
         """Enters an election, and returns once elected. Waits as lock() does."""
-        return Leadership(_run(self._calls._campaign(path, data, timeout)))
+        return Leadership(
+            _run(self._calls._campaign(path, data, timeout, threading.current_thread()))
+        )
 
     def leaderships(self, path: str, data: Data = None) -> Leaderships:
         """Stays in an election, also after a lost session, and yields each time it is elected.

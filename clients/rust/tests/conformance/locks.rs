@@ -245,3 +245,26 @@ async fn election() {
     assert!(soon(leaders.next()).await.is_none());
     world.end().await;
 }
+
+#[tokio::test]
+async fn a_forked_process_holds_nothing() {
+    extern "C" {
+        fn fork() -> i32;
+        fn _exit(status: i32) -> !;
+        fn waitpid(process: i32, status: *mut i32, options: i32) -> i32;
+    }
+    let mut world = World::new().await;
+    let session = world.connect(world.options()).await;
+    let lock = session.lock(&world.root).await.unwrap();
+    let mut status = -1;
+    // SAFETY: These are the signatures in POSIX, and the child only reads before it exits.
+    unsafe {
+        let child = fork();
+        if child == 0 {
+            _exit(lock.is_held().into());
+        }
+        waitpid(child, &mut status, 0);
+    }
+    assert_eq!(status, 0);
+    assert!(lock.is_held());
+}

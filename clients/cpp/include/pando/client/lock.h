@@ -40,8 +40,8 @@ class Held {
   // Returns a compare for transactions that must be applied only while this is held.
   v1::Compare Guard() const;
 
-  // False after a loss or a release, and as soon as the session's lease has run out, even if lost()
-  // does not say so yet.
+  // False after a loss or a release, in a forked process, and as soon as the session's lease has
+  // run out, even if lost() does not say so yet.
   bool is_held() const;
   // A stop is requested when the session is lost or closed, or the node is deleted. A release is
   // not a loss. A std::stop_callback runs on a thread of this lock, and may block.

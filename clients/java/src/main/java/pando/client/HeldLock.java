@@ -1,6 +1,7 @@
 package pando.client;
 
 import io.grpc.Status;
+import java.lang.System.Logger.Level;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -20,6 +21,7 @@ public class HeldLock implements AutoCloseable {
   final Claim claim;
 
   private final AtomicBoolean held = new AtomicBoolean(true);
+  private final AtomicBoolean closed = new AtomicBoolean();
   private final CompletableFuture<Void> watching = new CompletableFuture<>();
   private final CompletableFuture<PandoException> lost = new CompletableFuture<>();
   private final CompletableFuture<Void> left = new CompletableFuture<>();
@@ -86,9 +88,17 @@ public class HeldLock implements AutoCloseable {
     return core.loop.within(core.options.operationTimeout, () -> left);
   }
 
-  /** Is the same as {@link #release}. */
+  /**
+   * Is the same as {@link #release}, but logs a warning if it is repeated. Java does not tell a
+   * resource when a block begins, so that is the only sign of a block that ran without the lock.
+   */
   @Override
   public final void close() {
+    if (closed.getAndSet(true)) {
+      Log.write(
+          Level.WARNING,
+          claim.name() + " was closed again, but is held only once: acquire it for each try block");
+    }
     release();
   }
 

@@ -28,6 +28,7 @@ import org.junit.jupiter.api.function.Executable;
 /** The scenarios of locks and elections. */
 class LockTest {
   @RegisterExtension final World world = new World();
+  @RegisterExtension final Warnings warnings = new Warnings();
 
   /** Starts to wait for the lock at the root, and returns once it is in the queue. */
   private CompletableFuture<HeldLock> enqueue(Session session, LockOptions options) {
@@ -47,6 +48,17 @@ class LockTest {
 
   private static String next(LeaderWatch leaders) throws InterruptedException {
     return leaders.poll(PATIENCE).map(leader -> leader.getData().toStringUtf8()).orElse("none");
+  }
+
+  @Test
+  void secondBlockOfOneLockIsReported() {
+    HeldLock lock = world.connect().lock(world.root);
+    for (int block = 0; block < 2; block++) {
+      try (lock) {
+        assertEquals(block == 0, lock.isHeld());
+      }
+    }
+    warnings.await(world.root, "was closed again");
   }
 
   @Test
