@@ -12,6 +12,7 @@
 #include "cli/commands/other_ensemble.h"
 #include "cli/commands/subtree_path.h"
 #include "cli/commands/take_back.h"
+#include "cli/copy/consent.h"
 #include "cli/copy/protection.h"
 #include "cli/copy/report.h"
 #include "cli/copy/take_back.h"
@@ -50,8 +51,8 @@ struct MvArguments {
 absl::Status ShowOrApply(const Globals& globals, Connection* connection, CopyPlan* plan) {
   const Format format = globals.FormatOr(Format::kTable);
   PANDO_RETURN_IF_ERROR(PrintPlan(plan, format));
-  return FinishUndoablePlan(globals.typed, connection, plan, /*dry_run=*/plan->options.list_steps,
-                            format);
+  return UndoableCommand(globals.typed, connection)
+      .Finish(plan, /*dry_run=*/plan->options.list_steps, format);
 }
 
 absl::Status RunDump(const Globals& globals, const subtree::DumpOptions& options) {
@@ -78,7 +79,8 @@ absl::Status RunDump(const Globals& globals, const subtree::DumpOptions& options
 
 absl::Status RunLoad(const Globals& globals, LoadArguments arguments) {
   if (arguments.has_path) {
-    PANDO_RETURN_IF_ERROR(RemoveTrailingSlash(arguments.copy.delete_extras, &arguments.path));
+    PANDO_RETURN_IF_ERROR(
+        RemoveTrailingSlash(arguments.copy.scope == CopyScope::kExact, &arguments.path));
     PANDO_RETURN_IF_ERROR(base::Annotate(model::ValidatePath(arguments.path), "PATH"));
   }
   subtree::SortedTree dump;
@@ -91,6 +93,7 @@ absl::Status RunLoad(const Globals& globals, LoadArguments arguments) {
   Connection connection = globals.Connect();
   CopyPlan plan;
   PANDO_RETURN_IF_ERROR(PlanCopy(&connection, std::move(dump), top, arguments.copy, &plan));
+  JudgeRoot(connection.options().root, arguments.has_path, &plan);
   return ShowOrApply(globals, &connection, &plan);
 }
 
@@ -180,19 +183,22 @@ void AddPlanOptions(CLI::App* command, CopyOptions* options) {
   options->show_progress = true;
   command->add_flag("--dry-run", options->list_steps,
                     "List what would be written or refused, and change nothing");
-  command->add_flag("--no-namespaces", options->no_namespaces,
-                    "Let nodes leave the protection of their namespace");
+  AddConsent(command, "--no-namespaces", Risk::kLeavesNamespace, options,
+             "Let nodes leave the protection of their namespace");
   command->add_flag("--no-acls", options->no_acls,
                     "New nodes are open to everyone, and existing ones keep their ACLs");
 }
 
 void AddCopyOptions(CLI::App* command, CopyOptions* options) {
   AddPlanOptions(command, options);
-  command->add_flag("--delete", options->delete_extras,
-                    "Delete the nodes that only the target has, except ephemeral ones, and replace "
-                    "those of another kind");
+  command->add_flag_callback(
+      "--delete", [options] { options->scope = CopyScope::kExact; },
+      "Delete the nodes that only the target has, except ephemeral ones, and replace "
+      "those of another kind");
   command->add_flag("-p,--preserve", options->preserve, "Copy versions and times, too");
-  AddNoUndo(command, &options->no_undo);
+  AddConsent(command, "--no-undo", Risk::kNoUndo, options, kNoUndoHelp);
+  AddConsent(command, "--force", Risk::kSurprise, options,
+             "Go on even if it widens an ACL, or a dump lands under another root");
 }
 
 constexpr char kCopyRules[] =

@@ -17,6 +17,7 @@ absl::StatusOr<v1::GetResponse> Read(const Globals& globals, const std::string& 
                                      bool without_data, const subtree::Moment& moment = {}) {
   Connection connection = globals.Connect();
   if (moment.is_present()) return FetchNode(&connection, path, without_data);
+  PANDO_RETURN_IF_ERROR(subtree::CheckIsNoUnixTime(&connection, moment));
   // A given revision needs no leader.
   absl::StatusOr<int64_t> revision = moment.revision;
   if (moment.time_ms != 0) {

@@ -81,6 +81,7 @@ absl::Status PrintHistory(const Globals& globals, const HistoryOptions& options)
   if (options.since.revision != 0)
     request.set_start_revision(std::min(options.since.revision, INT64_MAX - 1) + 1);
   Connection connection = globals.Connect();
+  PANDO_RETURN_IF_ERROR(subtree::CheckIsNoUnixTime(&connection, options.since));
   PANDO_RETURN_IF_ERROR(subtree::PreferLongestHistory(
       &connection, options.path, {request.start_revision(), request.since_ms()}));
   const Format format = globals.FormatOr(Format::kTable);

@@ -33,6 +33,7 @@ ConnectionOptions OtherEnsemble::OptionsFor(const Globals& globals,
   other.linearizable = globals.linearizable;
   other.credentials = credentials;
   other.tls = tls;
+  other.name = globals.name;
   return other.ToConnectionOptions();
 }
 

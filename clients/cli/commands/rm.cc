@@ -45,8 +45,9 @@ absl::Status CheckUndoable(const std::string& path, const DeletionForecast& fore
 }
 
 // Returns the number of nodes deleted.
-absl::StatusOr<int64_t> Delete(Connection* connection, const std::string& path,
-                               const RmOptions& options, TakeBackNote* take_back) {
+absl::StatusOr<int64_t> Delete(Connection* connection, subtree::CommandSession* session,
+                               const std::string& path, const RmOptions& options,
+                               TakeBackNote* take_back) {
   v1::DeleteRequest request;
   request.set_path(path);
   request.set_recursive(options.recursive);
@@ -61,8 +62,10 @@ absl::StatusOr<int64_t> Delete(Connection* connection, const std::string& path,
     PANDO_RETURN_IF_ERROR(CheckUndoable(path, *forecast, options.atomic));
     if (!forecast->warning.empty()) Note("warning: " + forecast->warning);
     needs_batches = !forecast->atomic_loss.empty();
-    take_back->command = TakeBackDeletion(path, forecast->revision, take_back->typed.text);
   }
+  if (options.recursive) PANDO_RETURN_IF_ERROR(session->Open(path));
+  if (is_undoable)
+    take_back->command = TakeBackDeletion(path, session->changes(), take_back->typed.text);
   if (!needs_batches) {
     v1::DeleteResponse response;
     const absl::Status status =
@@ -80,7 +83,7 @@ absl::StatusOr<int64_t> Delete(Connection* connection, const std::string& path,
       return status;
   }
   // The command is said before the first batch, because this process may be killed.
-  return DeleteInBatches(connection, request, [take_back] { take_back->Say(); });
+  return DeleteInBatches(connection, request, [take_back](const auto&) { take_back->Say(); });
 }
 
 void PrintRemoved(const std::string& path, int64_t removed, const RmOptions& options,
@@ -115,10 +118,12 @@ absl::Status Rm(const Globals& globals, RmOptions options) {
     PANDO_RETURN_IF_ERROR(RemoveTrailingSlash(options.recursive && !options.force, &path));
   if (options.paths.size() > 1) PANDO_RETURN_IF_ERROR(CheckSeveralPaths(options));
   Connection connection = globals.Connect();
+  subtree::CommandSession session(&connection);
   absl::Status last_failure;
   for (const std::string& path : options.paths) {
     TakeBackNote take_back{globals.typed};
-    const absl::StatusOr<int64_t> removed = Delete(&connection, path, options, &take_back);
+    const absl::StatusOr<int64_t> removed =
+        Delete(&connection, &session, path, options, &take_back);
     if (removed.ok()) {
       PrintRemoved(path, *removed, options, globals.FormatOr(Format::kTable));
       take_back.Say();
@@ -143,7 +148,7 @@ void AddRm(CommandLine* line) {
                     "Ignore nodes that do not exist. With -r, accept a trailing slash in a script");
   command->add_flag("-r,--recursive", options->recursive, "Delete all descendants, too");
   command->add_flag("--atomic", options->atomic, "With -r: fail instead of deleting in batches");
-  AddNoUndo(command, &options->no_undo);
+  command->add_flag("--no-undo", options->no_undo, kNoUndoHelp);
   command->footer(
       "With -r, a subtree of up to 10,000 nodes and 4 MiB is deleted in one transaction. A larger\n"
       "one is deleted in batches, children first, so other clients can see a part of it. If the\n"

@@ -3,7 +3,8 @@
 #include <set>
 
 #include "absl/strings/str_cat.h"
-#include "cli/copy/copy.h"
+#include "base/status.h"
+#include "cli/copy/consent.h"
 #include "cli/copy/report.h"
 #include "cli/copy/take_back.h"
 
@@ -27,9 +28,10 @@ TypedOptions TypedGlobalOptions(const CLI::App& app) {
   return typed;
 }
 
-void AddNoUndo(CLI::App* command, bool* no_undo) {
-  command->add_flag("--no-undo", *no_undo,
-                    "Go on even if the history cannot keep what is deleted or replaced");
+void AddConsent(CLI::App* command, const std::string& name, Risk risk, CopyOptions* options,
+                const std::string& description) {
+  command->add_flag_callback(
+      name, [risk, options] { options->accepted.insert(risk); }, description);
 }
 
 void NoteTakeBack(const TypedOptions& typed, const std::string& command) {
@@ -39,17 +41,24 @@ void NoteTakeBack(const TypedOptions& typed, const std::string& command) {
                     command));
 }
 
-absl::Status FinishUndoablePlan(const TypedOptions& typed, Connection* connection, CopyPlan* plan,
-                                bool dry_run, Format format) {
-  if (dry_run || !CheckFeasible(*plan).ok()) return FinishPlan(connection, plan, dry_run, format);
-  const std::string early = plan->atomic() && !plan->has_quotas()
-                                ? ""
-                                : TakeBackPlan(*plan, /*is_complete=*/false, typed.text);
-  NoteTakeBack(typed, early);
-  absl::Status finished = FinishPlan(connection, plan, /*dry_run=*/false, format);
-  const std::string late = TakeBackPlan(*plan, /*is_complete=*/finished.ok(), typed.text);
-  if (late != early) NoteTakeBack(typed, late);
+absl::Status UndoableCommand::Finish(CopyPlan* plan, bool dry_run, Format format) {
+  if (dry_run || plan->empty() || !CheckConsent(*plan).ok())
+    return FinishPlan(connection_, plan, dry_run, format);
+  PANDO_RETURN_IF_ERROR(base::Annotate(session_.Open(plan->top), "nothing was written"));
+  if (!plan->atomic() || plan->has_quotas()) SayTakeBack(*plan, /*is_complete=*/false);
+  absl::Status finished = FinishPlan(connection_, plan, /*dry_run=*/false, format);
+  if (plan->has_written) SayTakeBack(*plan, /*is_complete=*/finished.ok());
   return finished;
+}
+
+void UndoableCommand::SayTakeBack(const CopyPlan& plan, bool is_complete) {
+  const subtree::ChangeSelector changes =
+      is_complete ? session_.FinalChanges() : session_.changes();
+  // Only a command without a session knows better at its end than at its beginning.
+  if (!said_.empty() && changes.last == 0) return;
+  said_ = TakeBackPlan(plan, changes, is_complete, typed_.text);
+  if (!said_.empty() && tops_.size() > 1) said_ = TakeBackChanges(tops_, changes, typed_.text);
+  NoteTakeBack(typed_, said_);
 }
 
 }  // namespace pando::cli

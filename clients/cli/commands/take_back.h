@@ -4,9 +4,12 @@
 #define PANDO_CLIENTS_CLI_COMMANDS_TAKE_BACK_H_
 
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "cli/commands/command.h"
 #include "cli/copy/plan.h"
+#include "cli/subtree/command_session.h"
 
 namespace pando::cli {
 
@@ -14,15 +17,36 @@ namespace pando::cli {
 // Passwords are left out. REQUIRES: `app` has parsed.
 TypedOptions TypedGlobalOptions(const CLI::App& app);
 
-void AddNoUndo(CLI::App* command, bool* no_undo);
+inline constexpr char kNoUndoHelp[] =
+    "Go on even if the history cannot keep what is deleted or replaced";
+// Adds the flag `name`, which accepts `risk`.
+void AddConsent(CLI::App* command, const std::string& name, Risk risk, CopyOptions* options,
+                const std::string& description);
 
 // Says `command` on stderr, unless it is empty.
 void NoteTakeBack(const TypedOptions& typed, const std::string& command);
 
-// As FinishPlan, and says how to take the plan back. If the plan takes several requests, that also
-// comes before its first write, because the command may be killed.
-absl::Status FinishUndoablePlan(const TypedOptions& typed, Connection* connection, CopyPlan* plan,
-                                bool dry_run, Format format);
+// Applies the plans of one command in one session, and says once how to take them back. If that
+// takes several requests, it says so before the first, because the command may be killed.
+class UndoableCommand {
+ public:
+  // A command with several plans gives their `tops`, in the order in which to take them back.
+  UndoableCommand(const TypedOptions& typed, Connection* connection,
+                  std::vector<std::string> tops = {})
+      : typed_(typed), connection_(connection), session_(connection), tops_(std::move(tops)) {}
+
+  // As FinishPlan.
+  absl::Status Finish(CopyPlan* plan, bool dry_run, Format format);
+
+ private:
+  void SayTakeBack(const CopyPlan& plan, bool is_complete);
+
+  const TypedOptions& typed_;
+  Connection* const connection_;
+  subtree::CommandSession session_;
+  const std::vector<std::string> tops_;
+  std::string said_;
+};
 
 }  // namespace pando::cli
 

@@ -71,6 +71,7 @@ absl::Status RunFor(const v1::WatchEvent& event, const std::string& command) {
 
 absl::Status Watch(const Globals& globals, const WatchOptions& options) {
   Connection connection = globals.Connect();
+  PANDO_RETURN_IF_ERROR(subtree::CheckIsNoUnixTime(&connection, options.from));
   int64_t from = options.from.revision;
   if (options.from.time_ms != 0) {
     const absl::StatusOr<int64_t> before = subtree::RevisionOf(

@@ -1,4 +1,4 @@
-// Connection: makes single calls without a session, and says why if no server answers. Addresses,
+// Connection: makes single calls, and says why if no server answers. Addresses,
 // their order, pauses and channels are those of the C++ client, as are sessions, watches and
 // Pipelines. Each address of a name counts as an endpoint, and they are tried in the given order.
 //
@@ -9,8 +9,8 @@
 //   unary call   the timeout, divided by the number of endpoints
 //   stream       15 s (pings)
 // A single endpoint gets the whole timeout. A write is not retried if its response was lost,
-// because it may have been applied. Of several servers, one that does not serve is used only if no
-// other does: what it reads may be old.
+// because it may have been applied, unless it has a WriteSession. Of several servers, one that does
+// not serve is used only if no other does: what it reads may be old.
 //
 // The first response determines the cluster. Later calls are refused by servers of other clusters.
 // Reads see everything that earlier calls have seen, on any server.
@@ -32,6 +32,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <type_traits>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -63,6 +64,14 @@ struct Server {
   std::chrono::steady_clock::time_point next_health_check;
 };
 
+// The session in which a command writes to the tree, one request at a time. Each request has an id,
+// so it is sent until it is answered, and applied once. Its requests keep the session alive.
+struct WriteSession {
+  int64_t id = 0;
+  std::string token;
+  int64_t last_request_id = 0;
+};
+
 struct ConnectionOptions {
   // HOST:PORT each; at least one. Connection moves a path after them to `root`.
   std::vector<std::string> endpoints;
@@ -81,6 +90,7 @@ struct ConnectionOptions {
   bool warn_of_stale_reads = false;
   bool checks_root = true;  // false: the caller has another way to find a server that ignores roots
   bool waits = true;        // false: a call fails as soon as no endpoint takes it
+  std::shared_ptr<WriteSession> session = nullptr;  // The copies of these options share it.
 };
 
 // Adds the credentials and the root to a call.
@@ -103,7 +113,14 @@ class Connection {
   absl::Status Call(CallKind kind,
                     grpc::Status (Stub::*method)(grpc::ClientContext*, const Request&, Response*),
                     Request request, Response* response) {
+    const bool in_session = std::is_same_v<Stub, v1::TreeService::Stub> &&
+                            kind != CallKind::kRead && options_.session != nullptr;
+    if (in_session) {
+      NumberRequest(request.mutable_header());
+      kind = CallKind::kRepeatableWrite;
+    }
     return Call(kind, [&](const Server& server, grpc::ClientContext* context) {
+      if (in_session) AddSessionToken(context);
       if (kind == CallKind::kRead) {
         PrepareRead(request.mutable_header());
       } else {
@@ -148,6 +165,10 @@ class Connection {
   void MoveTo(const std::string& endpoint);
   void AcceptStaleReads() { options_.warn_of_stale_reads = false; }
 
+  absl::Status OpenWriteSession(const std::string& name);
+  // Makes one attempt, and leaves refusal() as it is. If that fails, the session expires.
+  void CloseWriteSession();
+
   // Opens a session, whose errors are for Failure.
   absl::StatusOr<std::unique_ptr<client::Session>> OpenSession(std::chrono::milliseconds timeout);
   // Closes it like Session::Close, but waits for a server, and says if there is none.
@@ -183,6 +204,8 @@ class Connection {
   const ConnectionOptions& options() const { return options_; }
 
  private:
+  void NumberRequest(v1::RequestHeader* header) const;
+  void AddSessionToken(grpc::ClientContext* context) const;
   // Finds a server, and returns options for the C++ client that begin with it.
   absl::StatusOr<client::Options> ClientOptions();
   // Returns those that do not depend on the server. REQUIRES: material_.

@@ -155,6 +155,12 @@ std::string Describe(const ServerError& error) {
   return absl::StrCat(words, " (gRPC code ", static_cast<int>(error.code), ")");
 }
 
+std::string DescribeOperationError(ServerError error) {
+  error.metadata.erase("branch");
+  error.metadata.erase("failed_operation");
+  return Describe(error);
+}
+
 absl::Status FinalStatus(const ServerError& error, bool is_write) {
   const std::string words = Describe(error);
   switch (Classify(error)) {

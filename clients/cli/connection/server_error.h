@@ -42,6 +42,9 @@ ErrorClass Classify(const ServerError& error);
 // Returns one line for the user: the problem, the solution if known, and the reason in parentheses.
 std::string Describe(const ServerError& error);
 
+// Describes the error of an operation, without mentioning the transaction around it.
+std::string DescribeOperationError(ServerError error);
+
 // Returns the status of a command that fails with `error`. `is_write`: if the response was lost,
 // the command may have been applied.
 absl::Status FinalStatus(const ServerError& error, bool is_write);

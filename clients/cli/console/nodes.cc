@@ -285,24 +285,22 @@ Response DeleteNode(const Exchange& exchange) {
     if (!failure) before = result.delete_().header().revision() - 1;
     if (failure && failure->Metadata("maybe_applied") == "true") before = known;
   }
+  const std::string reach = OptionsToReach(exchange.shared.backend.options());
+  std::string take_back = before == 0 ? "" : TakeBackDeletion(exchange.path, before, reach);
   if (NeedsBatches(exchange, failure)) {
     // The forecast may have taken long, and batches cannot carry the condition.
     failure = ResolveCondition(exchange, &condition);
     if (failure) return RefusedWrite(exchange, *failure);
     failure = exchange.shared.backend.Run(exchange.caller, [&](Connection* connection) {
-      const absl::StatusOr<int64_t> now = subtree::SyncedRevision(connection);
-      if (!now.ok()) return now.status();
       const absl::StatusOr<int64_t> removed =
-          DeleteInBatches(connection, request, [&] { before = *now; });
+          DeleteInBatches(connection, request, [&](const subtree::ChangeSelector& changes) {
+            take_back = TakeBackDeletion(exchange.path, changes, reach);
+          });
       result.mutable_delete_()->set_removed_count(removed.value_or(0));
       return removed.status();
     });
   }
-  const std::string take_back =
-      before == 0 || exchange.Flag("no_undo")
-          ? ""
-          : TakeBackDeletion(exchange.path, before,
-                             OptionsToReach(exchange.shared.backend.options()));
+  if (exchange.Flag("no_undo")) take_back.clear();
   if (failure) {
     if (!take_back.empty()) failure->metadata["take_back"] = take_back;
     return RefusedWrite(exchange, *failure);

@@ -10,9 +10,12 @@
 #include "base/status.h"
 #include "cli/console/exchange.h"
 #include "cli/console/http_connection.h"
+#include "cli/copy/consent.h"
 #include "cli/copy/copy.h"
 #include "cli/copy/report.h"
 #include "cli/copy/take_back.h"
+#include "cli/copy/undo.h"
+#include "cli/subtree/command_session.h"
 #include "cli/subtree/dump.h"
 
 namespace pando::cli::console {
@@ -41,15 +44,22 @@ ServerError PartlyApplied(const CopyPlan& plan) {
           .metadata = {{"partly_applied", "true"}}};
 }
 
+CopyOptions CopyOptionsOf(const Exchange& exchange) {
+  CopyOptions options{.scope = exchange.Flag("delete") ? CopyScope::kExact : CopyScope::kMerge,
+                      .only_top = exchange.Flag("only_node"),
+                      .list_steps = exchange.Flag("dry_run")};
+  if (exchange.Flag("force")) options.accepted.insert(Risk::kSurprise);
+  if (exchange.Flag("no_namespaces")) options.accepted.insert(Risk::kLeavesNamespace);
+  if (exchange.Flag("partial")) options.accepted.insert(Risk::kPartial);
+  if (exchange.Flag("no_undo")) options.accepted.insert(Risk::kNoUndo);
+  return options;
+}
+
 // A preview and its confirmation are two requests, and each makes the plan anew.
 Response RunPlan(const Exchange& exchange, const MakePlan& make) {
   const bool dry_run = exchange.Flag("dry_run");
-  const CopyOptions options{.no_namespaces = exchange.Flag("no_namespaces"),
-                            .delete_extras = exchange.Flag("delete"),
-                            .only_top = exchange.Flag("only_node"),
-                            .partial = exchange.Flag("partial"),
-                            .list_steps = dry_run,
-                            .no_undo = exchange.Flag("no_undo")};
+  const CopyOptions options = CopyOptionsOf(exchange);
+  subtree::ChangeSelector changes;
   CopyPlan plan;
   Json report = Json::object();
   bool has_begun = false;
@@ -61,19 +71,23 @@ Response RunPlan(const Exchange& exchange, const MakePlan& make) {
               CheckUnchanged(connection, plan, exchange.Number("unchanged_since")));
         }
         if (dry_run) return ListSteps(&plan, &report);
-        if (!plan.failures.empty() && !options.partial) {
+        if (!plan.failures.empty() && !options.Accepts(Risk::kPartial)) {
           return absl::FailedPreconditionError("nothing was written, because of " +
                                                plan.failures.front());
         }
-        PANDO_RETURN_IF_ERROR(CheckFeasible(plan));
+        PANDO_RETURN_IF_ERROR(CheckConsent(plan));
+        subtree::CommandSession session(connection);
+        PANDO_RETURN_IF_ERROR(session.Open(plan.top));
         has_begun = true;
-        return ApplyPlan(connection, &plan);
+        absl::Status applied = ApplyPlan(connection, &plan);
+        changes = applied.ok() ? session.FinalChanges() : session.changes();
+        return applied;
       });
   const std::string take_back =
-      has_begun ? TakeBackPlan(plan, /*is_complete=*/!failure,
-                               OptionsToReach(exchange.shared.backend.options()))
-                : "";
-  if (!failure && !dry_run && !options.partial && plan.counts.failed > 0)
+      plan.has_written ? TakeBackPlan(plan, changes, /*is_complete=*/!failure,
+                                      OptionsToReach(exchange.shared.backend.options()))
+                       : "";
+  if (!failure && !dry_run && !options.Accepts(Risk::kPartial) && plan.counts.failed > 0)
     failure = PartlyApplied(plan);
   if (failure) {
     if (!has_begun) failure->metadata.erase("maybe_applied");
@@ -86,6 +100,7 @@ Response RunPlan(const Exchange& exchange, const MakePlan& make) {
   report.update(Json{{"deleted", plan.counts.deleted},
                      {"atomic", plan.atomic()},
                      {"revision", plan.revision},
+                     {"needs_force", !plan.concerns.empty()},
                      {"notes", plan.notes},
                      {"take_back", take_back},
                      {"warnings", plan.warnings},
@@ -137,7 +152,9 @@ Response PostDump(const Exchange& exchange) {
                                                 subtree::NodesText(dump.unreadable),
                                                 " that its writer could not read"));
         }
-        return PlanCopy(connection, std::move(dump), exchange.path, options, plan);
+        PANDO_RETURN_IF_ERROR(PlanCopy(connection, std::move(dump), exchange.path, options, plan));
+        JudgeRoot(connection->options().root, /*has_path=*/true, plan);
+        return absl::OkStatus();
       });
 }
 

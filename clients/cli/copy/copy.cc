@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/status.h"
+#include "cli/copy/consent.h"
 #include "cli/copy/move.h"
 #include "cli/copy/plan_writer.h"
 #include "cli/copy/planner.h"
@@ -17,8 +18,6 @@
 #include "cli/subtree/changes.h"
 #include "cli/subtree/history_reach.h"
 #include "cli/subtree/namespaces.h"
-#include "cli/subtree/past_deletion.h"
-#include "cli/subtree/past_tree.h"
 #include "cli/subtree/reads.h"
 #include "model/path.h"
 
@@ -66,19 +65,6 @@ absl::Status CheckWritable(const Connection& connection, const std::string& top)
   return absl::InvalidArgumentError("/zookeeper belongs to the servers: name another node");
 }
 
-absl::Status BeginPlan(Connection* connection, CopyPurpose purpose, const std::string& top,
-                       const CopyOptions& options, CopyPlan* plan) {
-  PANDO_RETURN_IF_ERROR(CheckWritable(*connection, top));
-  // A plan that is made from an old state would leave out writes.
-  const absl::StatusOr<int64_t> revision = subtree::SyncedRevision(connection);
-  if (!revision.ok()) return revision.status();
-  plan->purpose = purpose;
-  plan->options = options;
-  plan->top = top;
-  plan->revision = *revision;
-  return absl::OkStatus();
-}
-
 absl::Status CheckPlace(const CopyPlan& plan, bool exists, const Ancestry& ancestry) {
   if (plan.purpose == CopyPurpose::kCopy) return absl::OkStatus();
   const bool moves = plan.purpose == CopyPurpose::kMove;
@@ -102,8 +88,8 @@ absl::Status CheckPlace(const CopyPlan& plan, bool exists, const Ancestry& ances
 
 // Finds out whether the history could take the plan back.
 absl::Status ForecastUndo(Connection* connection, CopyPlan* plan) {
-  plan->replaces_nodes = plan->counts.updated + plan->counts.deleted > 0;
-  if (!plan->replaces_nodes || plan->options.no_undo) return absl::OkStatus();
+  if (plan->counts.updated + plan->counts.deleted == 0 || plan->options.Accepts(Risk::kNoUndo))
+    return absl::OkStatus();
   const CopyPlan::Size& size = plan->size;
   absl::StatusOr<std::string> loss = subtree::WhyHistoryCannotKeep(
       connection, plan->top, size.bytes + size.replaced_bytes + size.logged_bytes);
@@ -138,47 +124,6 @@ void FindWhetherAclsAreChecked(Connection* connection, CopyPlan* plan) {
       "another client changes its ACL meanwhile");
 }
 
-// Reads the target, and completes a plan that has its source.
-absl::Status CompareWithTarget(Connection* connection, CopyPlan* plan) {
-  const absl::StatusOr<Caller> fetched = FetchCaller(connection);
-  if (!fetched.ok()) return fetched.status();
-  const TargetCaller caller(fetched->identities);
-  const absl::StatusOr<Ancestry> ancestry = ReadAncestry(connection, plan->top, caller);
-  if (!ancestry.ok()) return ancestry.status();
-  subtree::ReadOptions read = SourceReadOptions(plan->options);
-  read.with_acl = read.may_be_missing = true;
-  subtree::SortedTree target;
-  PANDO_RETURN_IF_ERROR(base::Annotate(subtree::ReadTree(connection, plan->top, read, &target),
-                                       "nothing was written, because the target cannot be read"));
-  PANDO_RETURN_IF_ERROR(CheckPlace(*plan, target.nodes.size() > 0, *ancestry));
-  if (!plan->source.kinds_known) plan->warnings.emplace_back(subtree::kUnknownKinds);
-  if (!plan->options.no_acls && target.hidden_hashes > 0)
-    plan->warnings.emplace_back(
-        "password hashes were not compared where you lack ADMIN permission");
-  // Taking the plan back restores the state before `written.first`, which must therefore have all
-  // that the plan has read. The read of a missing target does not tell its revision.
-  const absl::StatusOr<int64_t> read_at =
-      target.revision != 0 ? target.revision : subtree::SyncedRevision(connection);
-  if (!read_at.ok()) return read_at.status();
-  plan->written.first = std::max(plan->revision, *read_at) + 1;
-  PANDO_RETURN_IF_ERROR(PlanNamespaces(connection, *fetched, target.origin, plan));
-  PANDO_RETURN_IF_ERROR(PlanWrites(&target, caller, ancestry->permissions, plan));
-  plan->creates_ancestors = !ancestry->missing.empty() && plan->counts.created > 0;
-  if (plan->counts.opened > 0) {
-    plan->warnings.push_back(absl::StrCat("the earlier ACL allows more than the present one for ",
-                                          subtree::NodesText(plan->counts.opened)));
-  }
-  if (plan->purpose == CopyPurpose::kMove) {
-    if (plan->counts.failed > 0) return absl::OkStatus();
-    PANDO_RETURN_IF_ERROR(PlanQuotaMoves(connection, plan));
-    const absl::StatusOr<Ancestry> of_source = ReadAncestry(connection, plan->source.top, caller);
-    if (!of_source.ok()) return of_source.status();
-    PANDO_RETURN_IF_ERROR(PlanSourceRemoval(caller, of_source->permissions, plan));
-  }
-  FindWhetherAclsAreChecked(connection, plan);
-  return ForecastUndo(connection, plan);
-}
-
 absl::Status CreateNamespacesAndPlanAgain(Connection* connection, CopyPlan* plan) {
   const std::vector<model::Namespace> namespaces = plan->namespaces;
   for (const model::Namespace& space : namespaces) {
@@ -195,6 +140,40 @@ absl::Status CreateNamespacesAndPlanAgain(Connection* connection, CopyPlan* plan
   // The nodes that came with the namespaces still count as created.
   if (plan->counts.failed == planned.failed) plan->counts = planned;
   return absl::OkStatus();
+}
+
+// Applications create the parents that they need at any time, also between a plan and its writes.
+absl::Status WriteAndPlanAgain(Connection* connection, CopyPlan* plan) {
+  constexpr int kPlansMax = 20;
+  CopyCounts done;
+  const OnWritten count = [&done](const Write& write, int64_t) {
+    ++CountOf(write, &done);
+    return absl::OkStatus();
+  };
+  for (int plans = 1;; ++plans) {
+    absl::Status written = WritePlan(connection, plan, count);
+    if (!absl::IsAlreadyExists(written)) return written;
+    const std::string stopped =
+        absl::StrCat("this is not finished, because another client has written ", written.message(),
+                     " meanwhile");
+    if (plans == kPlansMax) return absl::FailedPreconditionError(stopped + "; run it again");
+    plan->warnings.clear();
+    plan->concerns.clear();
+    const uint64_t failed = plan->counts.failed;
+    std::vector<std::string> failures = plan->failures;
+    PANDO_RETURN_IF_ERROR(base::Annotate(CompareWithTarget(connection, plan), stopped));
+    if (const std::string why = WhyPlanStops(*plan); !why.empty())
+      return absl::FailedPreconditionError(absl::StrCat(stopped, ", and now ", why));
+    // The new plan passes over the nodes that could not be created.
+    if (plan->counts.failed < failed) {
+      plan->counts.failed = failed;
+      plan->failures = std::move(failures);
+    }
+    plan->counts.created += done.created;
+    plan->counts.updated += done.updated;
+    plan->counts.deleted += done.deleted;
+    plan->counts.unchanged -= std::min(plan->counts.unchanged, done.created + done.updated);
+  }
 }
 
 absl::Status CheckSubtreeUnchanged(Connection* connection, const std::string& top, bool recursive,
@@ -216,29 +195,52 @@ absl::Status CheckSubtreeUnchanged(Connection* connection, const std::string& to
   return subtree::ForEachChange(connection, request, check).status();
 }
 
-void NoteTime(const subtree::Moment& moment, CopyPlan* plan) {
-  if (moment.time_ms == 0) return;
-  plan->notes.push_back(absl::StrCat(moment.interpretation,
-                                     "; the state just before is that of revision ",
-                                     plan->source.revision));
-}
+}  // namespace
 
-absl::Status PlanToBringBack(Connection* connection, const subtree::PastDeletion& deletion,
-                             CopyPlan* plan) {
-  plan->options.only_missing = true;
-  PANDO_RETURN_IF_ERROR(subtree::ReadDeletedNodes(connection, plan->top, !plan->options.only_top,
-                                                  deletion, SourceReadOptions(plan->options),
-                                                  &plan->source));
-  PANDO_RETURN_IF_ERROR(CompareWithTarget(connection, plan));
-  if (plan->counts.kept == 0) return absl::OkStatus();
-  plan->warnings.push_back(
-      absl::StrCat("this keeps ", subtree::NodesText(plan->counts.kept),
-                   " that a client has created again with other contents; --to ", deletion.after,
-                   " puts the whole subtree back as it was"));
+absl::Status BeginPlan(Connection* connection, CopyPurpose purpose, const std::string& top,
+                       const CopyOptions& options, CopyPlan* plan) {
+  PANDO_RETURN_IF_ERROR(CheckWritable(*connection, top));
+  // A plan that is made from an old state would leave out writes.
+  const absl::StatusOr<int64_t> revision = subtree::SyncedRevision(connection);
+  if (!revision.ok()) return revision.status();
+  plan->purpose = purpose;
+  plan->options = options;
+  plan->top = top;
+  plan->revision = *revision;
   return absl::OkStatus();
 }
 
-}  // namespace
+absl::Status CompareWithTarget(Connection* connection, CopyPlan* plan) {
+  const absl::StatusOr<Caller> fetched = FetchCaller(connection);
+  if (!fetched.ok()) return fetched.status();
+  const TargetCaller caller(fetched->identities);
+  const absl::StatusOr<Ancestry> ancestry = ReadAncestry(connection, plan->top, caller);
+  if (!ancestry.ok()) return ancestry.status();
+  subtree::ReadOptions read = SourceReadOptions(plan->options);
+  read.with_acl = read.may_be_missing = true;
+  subtree::SortedTree target;
+  PANDO_RETURN_IF_ERROR(base::Annotate(subtree::ReadTree(connection, plan->top, read, &target),
+                                       "nothing was written, because the target cannot be read"));
+  PANDO_RETURN_IF_ERROR(CheckPlace(*plan, target.nodes.size() > 0, *ancestry));
+  if (!plan->source.kinds_known) plan->warnings.emplace_back(subtree::kUnknownKinds);
+  if (!plan->options.no_acls && target.hidden_hashes > 0)
+    plan->warnings.emplace_back(
+        "password hashes were not compared where you lack ADMIN permission");
+  PANDO_RETURN_IF_ERROR(PlanNamespaces(connection, *fetched, target.origin, plan));
+  PANDO_RETURN_IF_ERROR(PlanWrites(&target, caller, ancestry->permissions, plan));
+  if (!ancestry->missing.empty() && plan->counts.created > 0)
+    plan->new_ancestor = ancestry->missing;
+  JudgeAccess(plan);
+  if (plan->purpose == CopyPurpose::kMove) {
+    if (plan->counts.failed > 0) return absl::OkStatus();
+    PANDO_RETURN_IF_ERROR(PlanQuotaMoves(connection, plan));
+    const absl::StatusOr<Ancestry> of_source = ReadAncestry(connection, plan->source.top, caller);
+    if (!of_source.ok()) return of_source.status();
+    PANDO_RETURN_IF_ERROR(PlanSourceRemoval(caller, of_source->permissions, plan));
+  }
+  FindWhetherAclsAreChecked(connection, plan);
+  return ForecastUndo(connection, plan);
+}
 
 subtree::ReadOptions SourceReadOptions(const CopyOptions& options) {
   subtree::ReadOptions read;
@@ -251,115 +253,13 @@ subtree::ReadOptions SourceReadOptions(const CopyOptions& options) {
 
 absl::Status PlanCopy(Connection* connection, subtree::SortedTree source, const std::string& top,
                       const CopyOptions& options, CopyPlan* plan) {
-  if (options.delete_extras && (source.unreadable > 0 || source.nodes.size() == 0)) {
+  if (options.scope == CopyScope::kExact && (source.unreadable > 0 || source.nodes.size() == 0)) {
     return absl::FailedPreconditionError(
         "nothing was written, because the source is incomplete or empty, and --delete would delete "
         "what it lacks");
   }
   PANDO_RETURN_IF_ERROR(BeginPlan(connection, CopyPurpose::kCopy, top, options, plan));
   plan->source = std::move(source);
-  return CompareWithTarget(connection, plan);
-}
-
-absl::Status PlanUndo(Connection* connection, const std::string& top, const subtree::Moment& moment,
-                      const CopyOptions& options, CopyPlan* plan) {
-  PANDO_RETURN_IF_ERROR(BeginPlan(connection, CopyPurpose::kUndo, top, options, plan));
-  plan->options.delete_extras = true;
-  subtree::ReadOptions read = SourceReadOptions(options);
-  // A backup without the subtree is more likely the wrong file than a request to delete it.
-  read.may_be_missing = moment.backup.empty();
-  PANDO_RETURN_IF_ERROR(subtree::ReadTreeAt(connection, top, moment, read, &plan->source));
-  if (plan->source.origin.cluster != ClusterIdText(connection->cluster())) {
-    plan->warnings.push_back("the backup is of another ensemble, " + plan->source.origin.cluster);
-  }
-  if (moment.backup.empty())
-    PANDO_RETURN_IF_ERROR(subtree::FindRemovedNamespace(connection, &plan->source));
-  NoteTime(moment, plan);
-  return CompareWithTarget(connection, plan);
-}
-
-absl::Status PlanUndoOfDeletions(Connection* connection, const std::string& top,
-                                 const subtree::Moment& moment, const CopyOptions& options,
-                                 CopyPlan* plan) {
-  PANDO_RETURN_IF_ERROR(BeginPlan(connection, CopyPurpose::kUndo, top, options, plan));
-  const absl::StatusOr<int64_t> after =
-      subtree::RevisionOf(connection, top, !options.only_top, moment);
-  if (!after.ok()) return after.status();
-  PANDO_RETURN_IF_ERROR(PlanToBringBack(connection, {.after = *after}, plan));
-  NoteTime(moment, plan);
-  return absl::OkStatus();
-}
-
-absl::Status PlanUndoOfLastDeletion(Connection* connection, const std::string& top,
-                                    int64_t end_revision, const CopyOptions& options,
-                                    CopyPlan* plan) {
-  PANDO_RETURN_IF_ERROR(BeginPlan(connection, CopyPurpose::kUndo, top, options, plan));
-  PANDO_RETURN_IF_ERROR(subtree::PreferLongestHistory(connection, top));
-  const absl::StatusOr<subtree::PastDeletion> deletion = subtree::FindLastDeletion(
-      connection, top, !options.only_top,
-      end_revision == 0 ? plan->revision : std::min(end_revision, plan->revision));
-  if (!deletion.ok()) return deletion.status();
-  if (deletion->may_be_cut_off && !options.partial) {
-    return absl::FailedPreconditionError(
-        "the last deletion may have begun before the history does; use --backup, or --partial for "
-        "the nodes that the history has (COMPACTED)");
-  }
-  const int64_t first = deletion->after + 1;
-  plan->notes.push_back(absl::StrCat(
-      "the last deletion began at ", PreciseTimeText(deletion->first_time_ms), " with revision ",
-      first,
-      deletion->through == first
-          ? ""
-          : absl::StrCat(", and ended at ", PreciseTimeText(deletion->last_time_ms),
-                         " with revision ", deletion->through),
-      deletion->author ? "; its author is " + subtree::AuthorText(*deletion->author) : ""));
-  if (deletion->earlier_after != 0) {
-    plan->warnings.push_back(
-        absl::StrCat("the same author has deleted other nodes shortly before; --deleted-after ",
-                     deletion->earlier_after, " brings back those, too"));
-  }
-  return PlanToBringBack(connection, *deletion, plan);
-}
-
-absl::Status PlanTakeBack(Connection* connection, const std::string& top,
-                          const subtree::RevisionRange& range, const CopyOptions& options,
-                          CopyPlan* plan) {
-  PANDO_RETURN_IF_ERROR(CheckWritable(*connection, top));
-  const subtree::Moment before{.revision = range.first - 1};
-  // These fail for a revision in the future, and leave the connection with a server that has both.
-  for (const int64_t revision : {range.last, before.revision}) {
-    if (revision == 0) continue;
-    PANDO_RETURN_IF_ERROR(
-        subtree::RevisionOf(connection, top, /*recursive=*/true, {.revision = revision}).status());
-  }
-  absl::StatusOr<subtree::CommandChanges> changes =
-      subtree::ReadCommandChanges(connection, top, range);
-  if (!changes.ok()) return changes.status();
-  plan->taken_back = *std::move(changes);
-  PANDO_RETURN_IF_ERROR(PlanUndo(connection, top, before, options, plan));
-  if (range.last == 0) {
-    plan->notes.push_back(
-        absl::StrCat("this takes back all writes without a session from revision ", range.first,
-                     " on, also those of later commands"));
-  }
-  if (plan->counts.kept > 0) {
-    plan->warnings.push_back(absl::StrCat("this keeps ", subtree::NodesText(plan->counts.kept),
-                                          " that a client has written again; --to ",
-                                          before.revision,
-                                          " puts the whole subtree back as it was"));
-  }
-  return PlanQuotaTakeBack(connection, range, plan);
-}
-
-absl::Status PlanRollback(Connection* connection, subtree::CommandChanges changes, CopyPlan* plan) {
-  const CopyOptions options{.no_namespaces = true,
-                            .preserve = true,
-                            .delete_extras = true,
-                            .partial = true,
-                            .list_steps = true,
-                            .no_undo = true};
-  PANDO_RETURN_IF_ERROR(BeginPlan(connection, CopyPurpose::kUndo, plan->source.top, options, plan));
-  plan->taken_back = std::move(changes);
   return CompareWithTarget(connection, plan);
 }
 
@@ -391,39 +291,24 @@ absl::Status CheckUnchanged(Connection* connection, const CopyPlan& plan, int64_
   return CheckSubtreeUnchanged(connection, top, !plan.options.only_top, since);
 }
 
-absl::Status CheckFeasible(const CopyPlan& plan) {
-  if (!plan.loss.empty() && plan.options.delete_extras) {
-    return absl::FailedPreconditionError(
-        "nothing was written, because this could not be undone; save a backup, and add --no-undo");
-  }
-  const bool moves = plan.purpose == CopyPurpose::kMove;
-  if (plan.counts.failed == 0 || plan.purpose == CopyPurpose::kCopy ||
-      (!moves && plan.options.partial))
-    return absl::OkStatus();
-  return absl::FailedPreconditionError(absl::StrCat(
-      "nothing was written, because ", subtree::NodesText(plan.counts.failed),
-      moves ? " cannot be moved" : " cannot be put back; --partial writes the others"));
-}
-
 absl::Status CheckAtomic(const CopyPlan& plan) {
   if (!plan.options.atomic_only || plan.atomic()) return absl::OkStatus();
   return absl::FailedPreconditionError(
       plan.size.replaced_bytes > subtree::kUndoableRequestBytesMax &&
-              plan.purpose == CopyPurpose::kUndo && !plan.options.no_undo
+              plan.purpose == CopyPurpose::kUndo && !plan.options.Accepts(Risk::kNoUndo)
           ? "nothing was written, because this replaces more data than the history keeps of one "
             "transaction; leave out --atomic, or add --no-undo (TOO_LARGE)"
           : "nothing was written, because this does not fit one transaction (TOO_LARGE)");
 }
 
 absl::Status ApplyPlan(Connection* connection, CopyPlan* plan) {
-  plan->is_settled = true;
-  PANDO_RETURN_IF_ERROR(CheckFeasible(*plan));
-  if (plan->creates_ancestors) PANDO_RETURN_IF_ERROR(CreateAncestors(connection, plan->top));
+  PANDO_RETURN_IF_ERROR(CheckConsent(*plan));
+  if (!plan->new_ancestor.empty()) PANDO_RETURN_IF_ERROR(CreateAncestors(connection, plan->top));
   if (!plan->namespaces.empty())
     PANDO_RETURN_IF_ERROR(CreateNamespacesAndPlanAgain(connection, plan));
   if (plan->purpose == CopyPurpose::kMove) return ApplyMove(connection, plan);
   PANDO_RETURN_IF_ERROR(CreateNewQuotas(connection, plan));
-  PANDO_RETURN_IF_ERROR(WritePlan(connection, plan));
+  PANDO_RETURN_IF_ERROR(WriteAndPlanAgain(connection, plan));
   return plan->counts.failed > 0 ? absl::OkStatus() : RemoveOldQuotas(connection, plan);
 }
 

@@ -1,6 +1,5 @@
 #include "cli/copy/move.h"
 
-#include <map>
 #include <set>
 #include <string>
 #include <utility>
@@ -15,13 +14,11 @@
 #include "cli/copy/plan_writer.h"
 #include "cli/copy/quota_plan.h"
 #include "cli/copy/take_back.h"
-#include "cli/subtree/changes.h"
+#include "cli/copy/undo.h"
 #include "cli/subtree/command_changes.h"
 
 namespace pando::cli {
 namespace {
-
-constexpr char kDeletedMeanwhile[] = "another client has deleted it meanwhile";
 
 struct TakenBack {
   CopyCounts counts;
@@ -38,8 +35,8 @@ absl::StatusOr<TakenBack> TakeBackWrites(Connection* connection, subtree::Spool*
   subtree::CommandChanges changes;
   PANDO_RETURN_IF_ERROR(written->ForEach([&](const std::string& path, const std::string& value) {
     base::Reader reader(value);
-    changes.Add(subtree::RelativePath(earlier->top, path),
-                {reader.Signed(), reader.Signed(), reader.Bool()});
+    changes.last_changes[subtree::RelativePath(earlier->top, path)] = {
+        reader.Signed(), reader.Signed(), reader.Bool()};
     return absl::OkStatus();
   }));
   CopyPlan back;
@@ -61,57 +58,40 @@ absl::StatusOr<TakenBack> TakeBackWrites(Connection* connection, subtree::Spool*
 
 // Mover moves the nodes of a plan that is not atomic.
 //
-// Invariant: each write that is answered and has changed a node is in `copied_` or in `deleted_`,
-// or may have done so and is in `gone_`.
+// Invariant: each write that is answered and has changed a node is in `copied_` or in `deleted_`.
 class Mover {
  public:
   Mover(Connection* connection, CopyPlan* plan) : connection_(connection), plan_(*plan) {}
 
-  // Returns OK if the source is gone. Sets the plan's last revision to 0 if all is as before.
+  // Returns OK if the source is gone. Clears the plan's `has_written` if all is as before.
   absl::Status Run() {
-    absl::Status moved = Copy();
-    if (!plan_.is_settled) {
-      return base::Annotate(moved, "the source was not deleted, and its copy is incomplete");
+    PANDO_RETURN_IF_ERROR(
+        base::Annotate(Copy(), "the source was not deleted, and its copy is incomplete"));
+    absl::Status moved = plan_.failures.empty() ? CompareSource() : absl::OkStatus();
+    if (moved.ok() && plan_.failures.empty()) {
+      PANDO_RETURN_IF_ERROR(
+          base::Annotate(DeleteSource(), "the copy is complete, and the source is partly deleted"));
     }
-    if (moved.ok() && plan_.failures.empty()) moved = CompareSource();
-    if (moved.ok() && plan_.failures.empty()) moved = DeleteSource();
-    if (!plan_.is_settled)
-      return base::Annotate(moved, "the copy is complete, and the source is partly deleted");
     if (moved.ok() && !plan_.failures.empty())
       moved = absl::FailedPreconditionError(plan_.failures.front());
     return moved.ok() ? moved : RollBack(moved);
   }
 
-  // After a success: why it is not certain that no other client has deleted a node, or OK.
-  const absl::Status& doubt() const { return doubt_; }
-
  private:
-  static absl::Status Record(const std::string& path, int64_t revision, int64_t acl_version,
-                             bool deletes, subtree::Spool* written) {
+  static absl::Status Record(const Write& write, int64_t revision, subtree::Spool* written) {
     std::string value;
     base::Writer writer(&value);
     writer.Signed(revision);
-    writer.Signed(acl_version);
-    writer.Bool(deletes);
-    return written->Add(path, value);
-  }
-  absl::Status RecordDeletion(const std::string& path) {
-    return Record(path, /*revision=*/0, /*acl_version=*/0, /*deletes=*/true, &deleted_);
+    writer.Signed(ReachedBy(write, write.sets_stat).acl_version);
+    writer.Bool(write.kind == Write::Kind::kRemove);
+    return written->Add(write.path, value);
   }
 
   absl::Status Copy() {
-    absl::Status copied =
-        WritePlan(connection_, &plan_, [this](const Write& write, const WriteReport& outcome) {
-          if (outcome.was_done && !outcome.was_resent) {
-            plan_.AddFailure(write.path, "another client has created it meanwhile");
-            return absl::OkStatus();
-          }
-          if (write.is_new) ++copies_count_;
-          return Record(write.path, outcome.revision, outcome.reached.acl_version,
-                        /*deletes=*/false, &copied_);
-        });
-    copy_revision_ = plan_.written.last;
-    return copied;
+    return WritePlan(connection_, &plan_, [this](const Write& write, int64_t revision) {
+      if (write.is_new) ++copies_count_;
+      return Record(write, revision, &copied_);
+    });
   }
 
   absl::Status ReadSource(subtree::SortedTree* now) {
@@ -127,7 +107,7 @@ class Mover {
       const std::string path =
           subtree::AbsolutePath(plan_.source.top, (read != nullptr ? read : present)->path);
       if (present == nullptr) {
-        plan_.AddFailure(path, kDeletedMeanwhile);
+        plan_.AddFailure(path, "another client has deleted it meanwhile");
       } else if (read == nullptr) {
         plan_.AddFailure(path, "another client has created it meanwhile");
       } else if (present->modify_revision != read->modify_revision ||
@@ -143,55 +123,9 @@ class Mover {
   }
 
   absl::Status DeleteSource() {
-    PANDO_RETURN_IF_ERROR(WriteSourceRemovals(
-        connection_, &plan_, [this](const Write& write, const WriteReport& outcome) {
-          if (!outcome.was_done) return RecordDeletion(write.path);
-          if (outcome.was_resent || write.node_kind != model::NodeKind::kPersistent) {
-            gone_.emplace(write.path, outcome.was_resent);
-          } else {
-            plan_.AddFailure(write.path, kDeletedMeanwhile);
-          }
-          return absl::OkStatus();
-        }));
-    if (gone_.empty()) return absl::OkStatus();
-    const absl::Status read = FindWhoHasDeleted();
-    if (gone_.empty()) return absl::OkStatus();
-    doubt_ = absl::FailedPreconditionError(absl::StrCat(
-        "the nodes were moved, but the history cannot tell whether another client has deleted ",
-        subtree::NodesText(gone_.size()), " of the source meanwhile, such as ",
-        gone_.begin()->first, read.ok() ? "" : ": ", read.message()));
-    // It is better to bring back too much than to lose a node.
-    for (const auto& [path, was_resent] : gone_) PANDO_RETURN_IF_ERROR(RecordDeletion(path));
-    return absl::OkStatus();
-  }
-
-  // Removes the nodes from `gone_` whose deletions the history has.
-  absl::Status FindWhoHasDeleted() {
-    const auto author = subtree::AuthorAt(connection_, copy_revision_);
-    if (!author.ok()) return author.status();
-    v1::ListChangesRequest request;
-    request.set_path(plan_.source.top);
-    request.set_recursive(true);
-    request.set_newest_first(true);
-    request.set_without_data(true);
-    request.set_with_previous(true);
-    const auto take = [&](const v1::HistoryEntry& entry) -> absl::StatusOr<bool> {
-      const v1::WatchEvent& event = entry.event();
-      if (event.revision() <= copy_revision_) return false;
-      const auto found = gone_.find(event.path());
-      if (found == gone_.end() || event.kind() != v1::EVENT_KIND_DELETED || entry.unreadable() ||
-          event.stat().create_revision() > plan_.source.revision) {
-        return true;
-      }
-      if (found->second && subtree::MayBeOfCommand(entry, *author)) {
-        PANDO_RETURN_IF_ERROR(RecordDeletion(event.path()));
-      } else if (!subtree::IsExpiry(entry)) {
-        plan_.AddFailure(event.path(), kDeletedMeanwhile);
-      }
-      gone_.erase(found);
-      return !gone_.empty();
-    };
-    return subtree::ForEachChange(connection_, request, take).status();
+    return WriteSourceRemovals(connection_, &plan_, [this](const Write& write, int64_t revision) {
+      return Record(write, revision, &deleted_);
+    });
   }
 
   // `rm -r` and `acl set -R` cannot reach the nodes that the move has deleted. So these must not
@@ -209,7 +143,7 @@ class Mover {
       return absl::OkStatus();
     }));
     PANDO_RETURN_IF_ERROR(deleted_.ForEach([&](const std::string& path, const std::string&) {
-      if (!gone_.contains(path)) ancestors.erase(path);
+      ancestors.erase(path);
       return absl::OkStatus();
     }));
     subtree::SortedTree now;
@@ -217,7 +151,9 @@ class Mover {
     const auto compare = [&](const subtree::Node* read, const subtree::Node* present) {
       if (read == nullptr) return absl::OkStatus();
       const std::string path = subtree::AbsolutePath(top, read->path);
-      if (!ancestors.contains(path)) return absl::OkStatus();
+      // The ensemble deletes a container or a TTL node once the move has deleted its children.
+      const bool has_expired = present == nullptr && read->kind != model::NodeKind::kPersistent;
+      if (!ancestors.contains(path) || has_expired) return absl::OkStatus();
       const std::string copy = ShellWord(subtree::AbsolutePath(plan_.top, read->path));
       if (present == nullptr ||
           (!present->unreadable && present->create_revision != read->create_revision)) {
@@ -261,7 +197,6 @@ class Mover {
     if (absl::IsUnavailable(cause))
       return base::Annotate(cause, "the source was not deleted, and its copy stays");
     const std::string failed = absl::StrCat("the move has failed (", cause.message(), ")");
-    plan_.is_settled = false;
     if (const absl::Status back = PutSourceBack(); !back.ok()) {
       // No command to take the move back is printed, because that would delete the copy.
       plan_.loss = "the source cannot be put back";
@@ -278,8 +213,7 @@ class Mover {
     const absl::StatusOr<TakenBack> removed = TakeBackWrites(connection_, &copied_, &nothing);
     PANDO_RETURN_IF_ERROR(base::Annotate(
         removed.status(), failed + "; the source is whole, but its copy cannot be deleted"));
-    plan_.is_settled = true;
-    plan_.written.last = 0;
+    plan_.has_written = false;
     return absl::FailedPreconditionError(absl::StrCat(
         "nothing was moved: ", cause.message(),
         removed->counts.deleted == copies_count_
@@ -291,11 +225,7 @@ class Mover {
   CopyPlan& plan_;
   subtree::Spool copied_;
   uint64_t copies_count_ = 0;
-  int64_t copy_revision_ = 0;  // that of the last write of the copy
   subtree::Spool deleted_;
-  // The nodes that were gone already, each with whether its deletion was sent more than once.
-  std::map<std::string, bool> gone_;
-  absl::Status doubt_;
 };
 
 }  // namespace
@@ -303,15 +233,12 @@ class Mover {
 absl::Status ApplyMove(Connection* connection, CopyPlan* plan) {
   absl::Status moved = CreateNewQuotas(connection, plan);
   // From here on, it tells whether any node is written.
-  plan->written.last = 0;
-  Mover mover(connection, plan);
-  if (moved.ok()) moved = plan->atomic() ? WritePlan(connection, plan) : mover.Run();
-  if (!moved.ok()) {
-    if (plan->is_settled && plan->written.last == 0) RemoveNewQuotas(connection, *plan);
-    return moved;
-  }
-  PANDO_RETURN_IF_ERROR(RemoveOldQuotas(connection, plan));
-  return mover.doubt();
+  plan->has_written = false;
+  if (moved.ok())
+    moved = plan->atomic() ? WritePlan(connection, plan, nullptr) : Mover(connection, plan).Run();
+  if (moved.ok()) return RemoveOldQuotas(connection, plan);
+  if (!plan->has_written) RemoveNewQuotas(connection, *plan);
+  return moved;
 }
 
 }  // namespace pando::cli

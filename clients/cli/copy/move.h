@@ -5,9 +5,6 @@
 // is. If such a move fails, it puts back what it has deleted and deletes its copy, which would be
 // out of date. It needs no history for that. The copy stays if another client has created a deleted
 // node again, or has deleted a node above one or has set its ACL.
-//
-// A node may be gone already when its deletion is sent again after a broken connection, or if the
-// ensemble can delete it. Only then does the history have to tell who has deleted it.
 #ifndef PANDO_CLIENTS_CLI_COPY_MOVE_H_
 #define PANDO_CLIENTS_CLI_COPY_MOVE_H_
 

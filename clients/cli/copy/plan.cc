@@ -10,7 +10,7 @@ namespace pando::cli {
 
 absl::Status CopyPlan::AddWrite(subtree::Spool* phase, const std::string& key, const Write& write,
                                 uint64_t old_bytes, uint64_t new_bytes) {
-  const std::string encoded = EncodeWrite(write);
+  std::string encoded = EncodeWrite(write);
   // Each operation repeats the path, and has a Stat in the response. Scripts rely on what was
   // atomic in earlier releases, so `size.bytes` must not grow.
   constexpr uint64_t kOperationBytes = 156;
@@ -29,16 +29,27 @@ absl::Status CopyPlan::AddWrite(subtree::Spool* phase, const std::string& key, c
   if (write.sets_acl) size.rewritten_bytes += node_bytes;
   if (write.sets_acl && !write.is_new) size.logged_bytes += node_bytes;
   if (write.sets_stat) size.rewritten_bytes += node_bytes;
+  base::Writer(&encoded).Fixed32(static_cast<uint32_t>(encoded.size() + old_bytes));
   return phase->Add(key, encoded);
+}
+
+PlannedWrite CopyPlan::WriteOf(const std::string& value) const {
+  const std::string_view bytes = value;
+  const size_t end = bytes.size() - sizeof(uint32_t);
+  PlannedWrite planned{DecodeWrite(bytes.substr(0, end)),
+                       base::Reader(bytes.substr(end)).Fixed32()};
+  planned.write.checks_acl_version = checks_acl_versions;
+  return planned;
 }
 
 bool CopyPlan::atomic() const {
   constexpr uint64_t kBytesMax = model::kCommandBytesMax / 4 * 3;
   // The rest is for the identities of this client.
   constexpr uint64_t kLoggedBytesMax = model::kCommandBytesMax - 128 * model::kKiB;
-  const bool is_undoable = options.no_undo || writes.size() + source_removals.size() == 1 ||
+  const bool is_undoable = options.Accepts(Risk::kNoUndo) ||
+                           writes.size() + source_removals.size() == 1 ||
                            size.replaced_bytes <= subtree::kUndoableRequestBytesMax;
-  return purpose != CopyPurpose::kCopy && namespaces.empty() && !is_split && is_undoable &&
+  return purpose != CopyPurpose::kCopy && namespaces.empty() && is_undoable &&
          size.bytes <= kBytesMax && size.command_bytes <= kLoggedBytesMax &&
          size.compares <= model::kTransactComparesMax &&
          size.rewritten_bytes <= static_cast<uint64_t>(model::kRewrittenBytesMax);

@@ -10,7 +10,9 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -22,20 +24,32 @@
 
 namespace pando::cli {
 
+// What a plan may do only if its user accepts it (consent.h).
+enum class Risk {
+  kSurprise,         // It widens access, lands under another root, or may not be the one meant.
+  kOldMembers,       // It admits the members that a removed namespace had.
+  kLeavesNamespace,  // Nodes leave the protection of their namespace.
+  kPartial,          // An undo is written although some nodes cannot be put back.
+  kNoUndo,           // The history cannot keep what is replaced or deleted.
+};
+
+enum class CopyScope {
+  kMissing,  // It creates the nodes that the target lacks, and leaves the others as they are.
+  kMerge,    // It also updates the nodes that both trees have.
+  kExact,    // It also deletes the nodes that only the target has, and replaces other kinds.
+};
+
 struct CopyOptions {
-  bool no_acls = false;        // new nodes are open, and existing ones keep their ACLs
-  bool no_namespaces = false;  // nodes may leave the protection of their namespace
-  bool preserve = false;       // copies versions and times
-  // Deletes the nodes that only the target has, and replaces those of another kind.
-  bool delete_extras = false;
+  bool Accepts(Risk risk) const { return accepted.contains(risk); }
+
+  CopyScope scope = CopyScope::kMerge;
+  std::set<Risk> accepted = {};
+  bool no_acls = false;     // new nodes are open, and existing ones keep their ACLs
+  bool preserve = false;    // copies versions and times
   bool only_top = false;    // leaves all descendants alone
-  bool partial = false;     // an undo is written although some nodes cannot be put back
   bool list_steps = false;  // for ForEachStep
   bool show_progress = false;
   bool atomic_only = false;  // fails unless it is one transaction
-  bool no_undo = false;      // the history need not keep what is replaced or deleted
-  // Creates the nodes that the target lacks, and leaves the others as they are.
-  bool only_missing = false;
 };
 
 // An undo and a move never overwrite a change that was made after their plan. They are one
@@ -59,17 +73,21 @@ struct CopyCounts {
   uint64_t unchanged = 0;
   uint64_t ephemeral = 0;  // left alone, because they belong to a session
   uint64_t failed = 0;
-  // With only_missing or `taken_back`: those of the unchanged nodes that would have been written,
-  // had no other client done so.
+  // With CopyScope::kMissing or `taken_back`: those of the unchanged nodes that would have been
+  // written, had no other client done so.
   uint64_t kept = 0;
-  // For an undo: those of the updated nodes whose ACL will allow what the present one does not.
-  uint64_t opened = 0;
+  uint64_t opened = 0;  // the nodes whose ACL will allow more than it did
 };
 
 struct NewQuota {
   std::string path;
   std::string text;         // as in subtree::Quota
   bool is_created = false;  // this process has created it
+};
+
+struct PlannedWrite {
+  Write write;
+  size_t weight = 0;  // the bytes that it sends or replaces
 };
 
 struct CopyPlan {
@@ -80,6 +98,8 @@ struct CopyPlan {
   // and `new_bytes` in the source.
   absl::Status AddWrite(subtree::Spool* phase, const std::string& key, const Write& write,
                         uint64_t old_bytes, uint64_t new_bytes);
+  // Decodes a value of a phase.
+  PlannedWrite WriteOf(const std::string& value) const;
   absl::Status AddStep(const CopyStep& step);
   void AddFailure(const std::string& path, const std::string& reason);
   bool empty() const {
@@ -96,24 +116,28 @@ struct CopyPlan {
   int64_t revision = 0;  // the plan has seen all changes up to this one
   // If it is set, an undo takes back only these changes, and leaves all other nodes alone.
   std::optional<subtree::CommandChanges> taken_back;
-  // The writes have these revisions. The last is 0 while none has succeeded.
-  subtree::RevisionRange written;
-  bool is_settled = false;  // it has been applied, and no write can follow those of `written`
+  // It is set if the history has told which changes are to be taken back.
+  std::optional<subtree::ChangeSelector> selector;
+  bool command_may_run = false;  // The command of `selector` may not have ended yet.
+  // If the plan is made again, the writes before this path are done. Otherwise it is empty.
+  std::string resumes_at;
+  bool has_written = false;  // A write has taken effect, or may have.
   CopyCounts counts;
-  bool replaces_nodes = false;  // it updates or deletes some
   // Why the history could not take the plan back, or "".
   std::string loss;
   std::vector<std::string> notes;  // how the request was understood, and what else it does
   std::vector<std::string> warnings;
+  std::string first_opened;  // "PATH: ACL -> ACL" of the first node in counts.opened
+  // Each is a reason to stop unless its risk is accepted. The warnings have the details.
+  std::vector<std::pair<Risk, std::string>> concerns;
   std::vector<std::string> failures;  // "PATH: reason" of the first kFailuresMax
   subtree::Spool steps;
 
   // These are created first. That creates nodes, so the plan is then made again from `source`.
   std::vector<model::Namespace> namespaces;
   subtree::SortedTree source;
-  bool creates_ancestors = false;
+  std::string new_ancestor;         // the topmost of the ancestors of `top` that it creates, or ""
   bool checks_acl_versions = true;  // false: the ensemble refuses such a check
-  bool is_split = false;  // its transaction has failed, and its writes were sent one by one
   // Each phase begins when the one before is answered.
   subtree::Spool writes;
   subtree::Spool last_acls;        // those that would refuse this client a part of `writes`

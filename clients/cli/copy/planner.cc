@@ -15,6 +15,7 @@
 #include "cli/output/acl_text.h"
 #include "cli/output/output.h"
 #include "cli/output/progress.h"
+#include "cli/subtree/path_order.h"
 #include "model/path.h"
 
 namespace pando::cli {
@@ -107,7 +108,8 @@ class Planner {
     visit.path = source != nullptr ? source->path : target->path;
     while (!open_.empty() && !subtree::IsBelow(visit.path, open_.back().path))
       PANDO_RETURN_IF_ERROR(Close());
-    if (plan_.options.only_top && !visit.path.empty()) {
+    if ((plan_.options.only_top && !visit.path.empty()) ||
+        IsWorkOfOthers(visit.path, source, target)) {
       if (target != nullptr) parent().must_stay = true;
       return absl::OkStatus();
     }
@@ -121,11 +123,13 @@ class Planner {
         source == nullptr && target->is_ephemeral() && task_.removals != nullptr;
     if (skips_source || skips_target) ++plan_.counts.ephemeral;
     if (skips_source) source = nullptr;
+    const bool is_blank = IsBlankParent(visit.path, source, target);
+    if (is_blank) FillBlankParent(*target, source, &visit);
     visit.source_unknown = parent().source_unknown || (source != nullptr && source->unreadable);
     visit.removal_key = parent().removal_key;
     visit.replaces = parent().replaces || MustReplace(source, target);
     if (target != nullptr) OpenTarget(std::move(*target), /*is_extra=*/source == nullptr, &visit);
-    if (plan_.options.only_missing && target != nullptr) {
+    if (plan_.options.scope == CopyScope::kMissing && target != nullptr && !is_blank) {
       if (source != nullptr) {
         source = KeepTarget(source, &visit);
       } else if (NeedsTemporaryAcl(*visit.target)) {
@@ -138,9 +142,50 @@ class Planner {
     return absl::OkStatus();
   }
 
+  // A plan that is made again must not repeat a job that a client has consumed since the first plan
+  // created it, nor delete one that is newer than that plan.
+  bool IsWorkOfOthers(const std::string& path, const Node* source, const Node* target) const {
+    if (plan_.resumes_at.empty()) return false;
+    if (target != nullptr)
+      return source == nullptr && plan_.options.scope == CopyScope::kExact &&
+             target->create_revision > plan_.revision;
+    return PathBefore(Absolute(path), plan_.resumes_at) &&
+           !model::IsWithin(plan_.resumes_at, Absolute(path));
+  }
+
+  // A running registration or lock creates its deleted parents again, empty and often open.
+  bool IsBlankParent(const std::string& path, const Node* source, const Node* target) const {
+    const bool was_deleted = plan_.options.scope == CopyScope::kMissing ||
+                             (plan_.taken_back && plan_.taken_back->HasDeleted(path));
+    return was_deleted && source != nullptr && !source->unreadable && target != nullptr &&
+           target->is_blank() && source->next_sequence + target->next_sequence > 0;
+  }
+
+  // Such a parent gets its data back, and its ACL unless the present one is stricter. It is in use,
+  // so it keeps its kind.
+  void FillBlankParent(const Node& target, Node* source, Visit* visit) {
+    if (!AllowsMore(target.acl, source->acl)) source->acl = target.acl;
+    visit->is_kept = subtree::KindsDiffer(*source, target);
+    if (visit->is_kept && plan_.counts.kept++ < CopyPlan::kFailuresMax &&
+        target.kind == model::NodeKind::kContainer) {
+      plan_.warnings.push_back(Absolute(visit->path) +
+                               " was created again as a container; if `pando dump` still shows "
+                               "that afterwards, it goes with its last child");
+    }
+    source->kind = target.kind;
+    source->ttl_ms = target.ttl_ms;
+  }
+
+  void CountIfOpened(const std::string& path, const model::Acl& before, const model::Acl& after) {
+    if (!subtree::AclsDiffer(before, after) || !AllowsMore(after, before)) return;
+    if (plan_.counts.opened++ > 0) return;
+    plan_.first_opened = absl::StrCat(path, ": ", AclText(acl::RedactAcl({}, before)), " -> ",
+                                      AclText(acl::RedactAcl({}, after)));
+  }
+
   void LeaveAlone(const Node* source, Node target, Visit* visit) {
-    const bool was_written = plan_.taken_back->Contains(visit->path);
-    if (target.unreadable && plan_.taken_back->range() && (was_written || source != nullptr)) {
+    const bool was_written = plan_.taken_back->last_changes.contains(visit->path);
+    if (target.unreadable && plan_.selector && (was_written || source != nullptr)) {
       visit->obstacle = "you may not read it, so a write to it can be neither seen nor taken back";
     } else {
       visit->is_kept =
@@ -181,6 +226,9 @@ class Planner {
     }
     if (visit->is_kept) ++plan_.counts.kept;
     const int64_t next_sequence = source->next_sequence;
+    // Its children come back below a node that does not protect them as their parent did.
+    if (next_sequence > 0 && target.acl_version == 0)
+      CountIfOpened(Absolute(visit->path), source->acl, target.acl);
     if (target.unreadable || target.is_ephemeral() || next_sequence <= target.next_sequence) {
       KeepAsItIs(visit);
       return nullptr;
@@ -300,7 +348,9 @@ class Planner {
       last_logged_acl_ = visit.target->acl;
       plan_.size.logged_bytes += acl::BytesOf(last_logged_acl_);
     }
-    if (visit.is_kept) {
+    if (visit.is_kept && step.action == "update" && !step.detail.empty()) {
+      step.detail += ", but it keeps its present kind";
+    } else if (visit.is_kept) {
       step.action = "keep";
       step.reason =
           plan_.taken_back ? "it has been written again since" : "it has been created again since";
@@ -330,9 +380,10 @@ class Planner {
     const Node* target = visit->target ? &*visit->target : nullptr;
     const bool is_new = target == nullptr || visit->replaces;
     if (plan_.purpose == CopyPurpose::kUndo) step->detail = ValuesText(wanted, target);
-    if (plan_.purpose == CopyPurpose::kUndo && !is_new &&
-        subtree::AclsDiffer(wanted.acl, target->acl) && AllowsMore(wanted.acl, target->acl)) {
-      ++plan_.counts.opened;
+    if (target != nullptr &&
+        (is_new || acl::Allows(target->acl, model::kAdmin, caller_.identities()))) {
+      CountIfOpened(step->path, target->acl,
+                    is_new && wanted.acl.empty() ? model::OpenAcl() : wanted.acl);
     }
     const auto old_bytes = static_cast<uint64_t>(is_new ? 0 : target->data_length);
     const uint64_t new_bytes = wanted.data ? wanted.data->size() : 0;
@@ -355,8 +406,6 @@ class Planner {
     const auto add = [&](subtree::Spool* phase, std::optional<Write> write) {
       if (!write) return absl::OkStatus();
       write->expects_versions = plan_.purpose != CopyPurpose::kCopy;
-      write->hides_node =
-          write->is_new && !write->acl.empty() && (caller_.Granted(write->acl) & model::kRead) == 0;
       if (write->expects_versions && !is_new)
         write->expected_create_revision = target->create_revision;
       return plan_.AddWrite(phase, step->path, *write, old_bytes, new_bytes);
@@ -379,7 +428,8 @@ class Planner {
 absl::Status PlanWrites(subtree::SortedTree* target, const TargetCaller& caller,
                         uint32_t permissions_above, CopyPlan* plan) {
   std::set<std::string> irreplaceable;
-  subtree::Spool* const removals = plan->options.delete_extras ? &plan->writes : nullptr;
+  subtree::Spool* const removals =
+      plan->options.scope == CopyScope::kExact ? &plan->writes : nullptr;
   // Each further round goes one level deeper, so the depth of the tree limits their number.
   for (;;) {
     plan->counts = {};

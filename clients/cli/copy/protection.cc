@@ -80,10 +80,10 @@ absl::Status AddPresentNamespaces(Connection* connection, subtree::SortedTree* b
 absl::Status PlanNamespaces(Connection* connection, const Caller& caller,
                             const subtree::Origin& target, CopyPlan* plan) {
   const subtree::Origin& source = plan->source.origin;
-  const bool may_open = plan->options.no_namespaces;
+  const bool may_open = plan->options.Accepts(Risk::kLeavesNamespace);
   if (!may_open && source.expects_namespaces && source.namespaces.empty()) {
     return absl::FailedPreconditionError(
-        "nothing was written, because the dump has version 2 but has lost its namespace line; "
+        "nothing was written, because the dump has lost its namespace line; "
         "--no-namespaces writes the nodes without that protection");
   }
   const std::string source_top = source.WholePath(plan->source.top);

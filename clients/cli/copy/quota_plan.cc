@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/status.h"
+#include "cli/subtree/changes.h"
 #include "cli/subtree/quotas.h"
 #include "cli/subtree/reads.h"
 #include "model/path.h"
@@ -55,7 +56,7 @@ absl::Status PlanQuotaMoves(Connection* connection, CopyPlan* plan) {
   return absl::OkStatus();
 }
 
-absl::Status PlanQuotaTakeBack(Connection* connection, const subtree::RevisionRange& range,
+absl::Status PlanQuotaTakeBack(Connection* connection, const subtree::ChangeSelector& selector,
                                CopyPlan* plan) {
   Connection whole(OptionsWithoutRoot(*connection));
   const auto quotas = ReadAllQuotas(&whole);
@@ -64,7 +65,7 @@ absl::Status PlanQuotaTakeBack(Connection* connection, const subtree::RevisionRa
   std::set<std::string> seen;
   const auto take = [&](const v1::HistoryEntry& entry) {
     const std::string path(quota::ParseLimitsPath(entry.event().path()));
-    if (path.empty() || entry.unreadable() || !seen.insert(path).second) return;
+    if (path.empty() || !selector.Selects(entry) || !seen.insert(path).second) return true;
     const bool exists = FindQuota(*quotas, path) != nullptr;
     if (entry.event().kind() == v1::EVENT_KIND_CREATED && exists) {
       plan->old_quotas.push_back(path);
@@ -73,10 +74,11 @@ absl::Status PlanQuotaTakeBack(Connection* connection, const subtree::RevisionRa
       plan->new_quotas.push_back({path, entry.previous().data()});
       plan->notes.push_back(absl::StrCat("the quota of ", path, " comes back"));
     }
+    return true;
   };
   const std::string nodes = subtree::AbsolutePath(
       model::kQuotaPath, subtree::RelativePath("/", plan->source.origin.WholePath(plan->top)));
-  const absl::Status read = subtree::ForEachChangeOfCommand(&whole, nodes, range, take);
+  const absl::Status read = subtree::ForEachChange(&whole, selector.Request(nodes), take).status();
   if (whole.refusal().reason.empty()) return read;
   if (!read.ok())
     plan->warnings.push_back(absl::StrCat("quotas stay as they are: ", read.message()));
@@ -91,7 +93,7 @@ absl::Status CreateNewQuotas(Connection* connection, CopyPlan* plan) {
         base::Annotate(subtree::CreateQuota(&whole, path, text),
                        "no node was written, because " + path + " cannot get its quota"));
     is_created = true;
-    plan->written.last = whole.newest_revision();
+    plan->has_written = true;
   }
   return absl::OkStatus();
 }
@@ -102,7 +104,7 @@ absl::Status RemoveOldQuotas(Connection* connection, CopyPlan* plan) {
   absl::Status all;
   for (const std::string& path : plan->old_quotas) {
     const absl::Status removed = subtree::RemoveQuota(&whole, path);
-    if (removed.ok()) plan->written.last = whole.newest_revision();
+    if (removed.ok()) plan->has_written = true;
     all.Update(
         base::Annotate(removed, "the nodes were written, but " + path + " still has a quota"));
   }

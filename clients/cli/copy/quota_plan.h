@@ -13,9 +13,9 @@ namespace pando::cli {
 // Plans to move the quotas at and below the plan's source. FAILED_PRECONDITION: the path to which
 // one would go has another.
 absl::Status PlanQuotaMoves(Connection* connection, CopyPlan* plan);
-// Plans to take back what the command that has written in `range` has done to the quotas at and
+// Plans to take back what the selected changes have done to the quotas at and
 // below the plan's top.
-absl::Status PlanQuotaTakeBack(Connection* connection, const subtree::RevisionRange& range,
+absl::Status PlanQuotaTakeBack(Connection* connection, const subtree::ChangeSelector& selector,
                                CopyPlan* plan);
 
 absl::Status CreateNewQuotas(Connection* connection, CopyPlan* plan);

@@ -6,6 +6,7 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "base/status.h"
+#include "cli/copy/consent.h"
 #include "cli/copy/copy.h"
 
 namespace pando::cli {
@@ -23,7 +24,7 @@ void PrintStep(const CopyStep& step, Format format) {
 }
 
 bool MayDelete(const CopyPlan& plan) {
-  return plan.options.delete_extras || plan.purpose == CopyPurpose::kMove;
+  return plan.options.scope == CopyScope::kExact || plan.purpose == CopyPurpose::kMove;
 }
 
 std::string HowToFinish(const CopyPlan& plan) {
@@ -31,10 +32,11 @@ std::string HowToFinish(const CopyPlan& plan) {
     return absl::StrCat("finish it with `pando cp -rp`",
                         plan.has_quotas() ? ", `pando quota rm`" : "", " and `pando rm -r`");
   }
-  if (plan.taken_back && plan.taken_back->range())
-    return "run it again with --changes " + subtree::RevisionRangeText(*plan.taken_back->range());
-  return absl::StrCat(plan.options.only_missing ? "run it again with --deleted-after "
-                                                : "run it again for the same state, revision ",
+  if (plan.selector)
+    return "run it again with --changes " + subtree::ChangeSelectorText(*plan.selector);
+  return absl::StrCat(plan.options.scope == CopyScope::kMissing
+                          ? "run it again with --deleted-after "
+                          : "run it again for the same state, revision ",
                       plan.source.revision);
 }
 
@@ -56,12 +58,13 @@ Json SummaryJson(const CopyPlan& plan, bool dry_run) {
                {"unchanged", counts.unchanged},
                {"ephemeral", counts.ephemeral},
                {"failed", counts.failed}};
-  if (MayDelete(plan) || plan.options.only_missing) json["deleted"] = counts.deleted;
+  if (MayDelete(plan) || plan.options.scope == CopyScope::kMissing)
+    json["deleted"] = counts.deleted;
   for (const model::Namespace& space : plan.namespaces) json["namespaces"].push_back(space.path);
   if (plan.purpose == CopyPurpose::kCopy) return json;
   json["atomic"] = plan.atomic();
   json["revision"] = plan.revision;
-  if (plan.options.only_missing || plan.taken_back) json["kept"] = counts.kept;
+  if (plan.options.scope == CopyScope::kMissing || plan.taken_back) json["kept"] = counts.kept;
   if (plan.purpose == CopyPurpose::kUndo) json["to_revision"] = plan.source.revision;
   return json;
 }
@@ -72,7 +75,6 @@ absl::Status PrintPlan(CopyPlan* plan, Format format) {
   if (!FlushOutput()) return absl::InternalError("cannot write to the standard output");
   for (const std::string& note : plan->notes) Note(note);
   for (const std::string& warning : plan->warnings) Note("warning: " + warning);
-  if (!CheckFeasible(*plan).ok()) return absl::OkStatus();
   for (const model::Namespace& space : plan->namespaces) {
     std::string members;
     for (const auto& [identity, role] : space.members) {
@@ -86,7 +88,8 @@ absl::Status PrintPlan(CopyPlan* plan, Format format) {
                       " becomes a namespace, with the members and limits that it has in the source",
                       members));
   }
-  if (plan->purpose == CopyPurpose::kCopy || plan->atomic()) return absl::OkStatus();
+  if (plan->purpose == CopyPurpose::kCopy || plan->atomic() || !WhyPlanStops(*plan).empty())
+    return absl::OkStatus();
   Note(
       absl::StrCat("this does not fit one transaction, so it is not atomic; if it is interrupted, ",
                    HowToFinish(*plan)));

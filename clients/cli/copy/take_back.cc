@@ -27,23 +27,30 @@ std::string TakeBackDeletion(const std::string& top, int64_t revision, const std
   return absl::StrCat("pando undo ", ShellWord(top), " --deleted-after ", revision, options);
 }
 
-std::string TakeBackPlan(const CopyPlan& plan, bool is_complete, const std::string& options) {
-  if (plan.empty() || (plan.is_settled && plan.written.last == 0)) return "";
+std::string TakeBackDeletion(const std::string& top, const subtree::ChangeSelector& changes,
+                             const std::string& options) {
+  return changes.session != 0 ? TakeBackChanges({top}, changes, options)
+                              : TakeBackDeletion(top, changes.first - 1, options);
+}
+
+std::string TakeBackChanges(const std::vector<std::string>& tops,
+                            const subtree::ChangeSelector& changes, const std::string& options) {
+  std::string command = "pando undo";
+  for (const std::string& top : tops) absl::StrAppend(&command, " ", ShellWord(top));
+  return absl::StrCat(command, " --changes ", subtree::ChangeSelectorText(changes), options);
+}
+
+std::string TakeBackPlan(const CopyPlan& plan, const subtree::ChangeSelector& changes,
+                         bool is_complete, const std::string& options) {
   const bool moves = plan.purpose == CopyPurpose::kMove;
   // Moving the nodes back would not give them the ACLs that --no-acls has dropped.
   if (moves && !plan.options.no_acls && is_complete)
     return absl::StrCat("pando mv ", ShellWord(plan.top), " ", ShellWord(plan.source.top), options);
-  if (!plan.loss.empty() || plan.options.no_undo) return "";
-  if (plan.purpose == CopyPurpose::kCopy && !plan.replaces_nodes && !plan.options.delete_extras)
-    return "";
-  const std::string range =
-      subtree::RevisionRangeText({plan.written.first, plan.is_settled ? plan.written.last : 0});
-  const auto undo = [&](const std::string& top) {
-    return absl::StrCat("pando undo ", ShellWord(top), " --changes ", range,
-                        plan.options.only_top ? " --only-node" : "", options);
-  };
+  if (!plan.loss.empty() || plan.options.Accepts(Risk::kNoUndo)) return "";
   // The copy is deleted only once the source is whole again.
-  return moves ? absl::StrCat(undo(plan.source.top), " && ", undo(plan.top)) : undo(plan.top);
+  if (moves) return TakeBackChanges({plan.source.top, plan.top}, changes, options);
+  return TakeBackChanges({plan.new_ancestor.empty() ? plan.top : plan.new_ancestor}, changes,
+                         (plan.options.only_top ? " --only-node" : "") + options);
 }
 
 }  // namespace pando::cli

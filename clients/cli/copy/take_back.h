@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "cli/connection/connection.h"
 #include "cli/copy/plan.h"
@@ -22,11 +23,19 @@ std::string OptionsToReach(const ConnectionOptions& options);
 
 // The command brings back what was deleted at and below `top` after `revision`.
 std::string TakeBackDeletion(const std::string& top, int64_t revision, const std::string& options);
+// The same for the deletions among `changes`.
+std::string TakeBackDeletion(const std::string& top, const subtree::ChangeSelector& changes,
+                             const std::string& options);
 
-// The command takes back `plan`, which may have been applied in part unless `is_complete`, and
-// leaves the writes of other clients alone. It is empty if nothing was written, for a copy without
-// --delete that only creates nodes, and if the history is too small.
-std::string TakeBackPlan(const CopyPlan& plan, bool is_complete, const std::string& options);
+// The command takes back `changes` in one subtree after the other, and leaves the writes of other
+// clients alone.
+std::string TakeBackChanges(const std::vector<std::string>& tops,
+                            const subtree::ChangeSelector& changes, const std::string& options);
+
+// The command takes back `plan`, which may have been applied in part unless `is_complete`. It is
+// empty if the history is too small.
+std::string TakeBackPlan(const CopyPlan& plan, const subtree::ChangeSelector& changes,
+                         bool is_complete, const std::string& options);
 
 }  // namespace pando::cli
 

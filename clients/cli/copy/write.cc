@@ -13,9 +13,9 @@
 namespace pando::cli {
 namespace {
 
-constexpr bool Write::*kWriteFlags[] = {
-    &Write::is_new,    &Write::sets_data,        &Write::sets_acl,  &Write::sets_stat,
-    &Write::acl_first, &Write::expects_versions, &Write::hides_node};
+constexpr bool Write::*kWriteFlags[] = {&Write::is_new,    &Write::sets_data,
+                                        &Write::sets_acl,  &Write::sets_stat,
+                                        &Write::acl_first, &Write::expects_versions};
 constexpr int64_t Write::*kWriteNumbers[] = {&Write::ctime_ms, &Write::mtime_ms, &Write::ttl_ms,
                                              &Write::expected_create_revision};
 constexpr int64_t Counters::*kCounterFields[] = {&Counters::version, &Counters::acl_version,

@@ -40,7 +40,6 @@ struct Write {
   bool sets_stat = true;         // false: the versions are not raised, and the times are not set
   bool acl_first = false;        // the ACL is set before the data
   bool expects_versions = true;  // a kPut fails unless the node has the versions of `before`
-  bool hides_node = false;       // it creates a node that this client may not read
   // Unless it is 0, the write fails if the node has another create_revision. If it changes the data
   // or the ACL or deletes the node, it then also fails unless both versions are those of `before`.
   int64_t expected_create_revision = 0;
@@ -51,6 +50,9 @@ struct Write {
   // Returns the counters after writing the data and the ACL once.
   Counters Unraised() const;
 };
+
+inline constexpr char kStatNeedsUpgrade[] =
+    "Pando cannot raise counters until all its servers are upgraded";
 
 // Appends the operations of `write`. Without `with_stat` they need neither ADMIN permission nor a
 // server that can import a Stat, and raise only the sequence number of a new node.

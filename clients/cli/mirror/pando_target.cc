@@ -72,7 +72,6 @@ absl::StatusOr<bool> PandoTarget::Exchange(Mirror* mirror,
     Report(write, outcome, mirror);
     return failure;
   };
-  traffic.overwrites = true;
   traffic.prepend = [this](const Write& write, v1::TransactRequest* transact) {
     if (write.is_new && write.path == options_.top && top_lacks_parent_) {
       AppendAncestors(model::ParentPath(write.path), model::OpenAcl(), transact);

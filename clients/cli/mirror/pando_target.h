@@ -10,10 +10,10 @@
 
 #include "absl/status/statusor.h"
 #include "cli/connection/connection.h"
-#include "cli/copy/writer.h"
 #include "cli/mirror/mirror.h"
 #include "cli/mirror/quota_forecast.h"
 #include "cli/mirror/rehearsal.h"
+#include "cli/mirror/writer.h"
 #include "pando/v1/tree.pb.h"
 
 namespace pando::cli {

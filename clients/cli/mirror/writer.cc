@@ -1,4 +1,4 @@
-#include "cli/copy/writer.h"
+#include "cli/mirror/writer.h"
 
 #include <utility>
 
@@ -29,12 +29,6 @@ bool IsUnexpected(v1::Reason reason) {
          reason == v1::REASON_BAD_VERSION;
 }
 
-bool IsResultOf(const Write& write, const std::optional<subtree::Node>& found) {
-  if (write.kind == Write::Kind::kRemove) return !found;
-  return found && (!write.sets_data || found->data == write.data) &&
-         (!write.sets_acl || !subtree::AclsDiffer(found->acl, write.acl));
-}
-
 class NodeWriter {
  public:
   NodeWriter(Connection* connection, const WriteTraffic& traffic)
@@ -61,10 +55,6 @@ class NodeWriter {
     std::optional<Write> revised;  // once the node has been read
     std::optional<subtree::Node> found;
     std::string obstacle;  // why the Stat was refused; the next attempt leaves it out
-    // These are as in a WriteReport.
-    int64_t revision = 0;
-    bool was_done = false;
-    bool was_resent = false;
 
     const Write& current() const { return revised ? *revised : write; }
     bool with_stat() const { return write.sets_stat && obstacle.empty(); }
@@ -74,8 +64,6 @@ class NodeWriter {
     v1::PipelineOperation operation = OperationOf(job);
     pipeline_.Send(std::move(operation),
                    [this, job = std::move(job)](const Pipeline::Answer& answer) mutable {
-                     job.revision = answer.result.revision();
-                     job.was_resent = job.was_resent || answer.was_resent;
                      TakeWriteResult(std::move(job), answer.operation, answer.result);
                      return stopped_;
                    });
@@ -119,14 +107,11 @@ class NodeWriter {
 
   void TakeWriteResult(Job job, const v1::PipelineOperation& operation,
                        const v1::PipelineResult& result) {
-    if (result.has_transact() && !result.transact().compared_true())
-      return SendRead(std::move(job));
     if (!result.has_error()) return Succeed(job);
     const v1::Reason reason = result.error().reason();
     const v1::TransactOperation* failed = FailedOperation(operation.transact(), result.error());
     const Write::Kind kind = job.write.kind;
-    if (kind == Write::Kind::kRemove && reason == v1::REASON_NO_NODE)
-      return FindDone(std::move(job));
+    if (kind == Write::Kind::kRemove && reason == v1::REASON_NO_NODE) return Succeed(job);
     // A dry run finds the target without its earlier writes.
     if (traffic_.dry_run && ((failed != nullptr && failed->has_check()) || IsUnexpected(reason) ||
                              reason == v1::REASON_NOT_EMPTY)) {
@@ -138,8 +123,8 @@ class NodeWriter {
     const bool is_of_stat = is_unsupported || (failed != nullptr && failed->has_import_stat());
     if (kind == Write::Kind::kRemove || !job.with_stat() || !is_of_stat)
       return Fail(job, result.error());
-    job.obstacle = is_unsupported ? "Pando cannot raise counters until all its servers are upgraded"
-                                  : DescribeOperationError(ErrorOf(result.error()));
+    job.obstacle =
+        is_unsupported ? kStatNeedsUpgrade : DescribeOperationError(ErrorOf(result.error()));
     WriteRest(std::move(job));
   }
 
@@ -149,19 +134,12 @@ class NodeWriter {
       return SendRead(std::move(job));
     }
     const v1::Reason reason = result.error().reason();
-    // The ACL that a write has given its new node may keep this client from reading it.
-    if (job.write.hides_node && reason == v1::REASON_PERMISSION_DENIED)
-      return FindDone(std::move(job));
     if (result.has_error() && reason != v1::REASON_NO_NODE) return Fail(job, result.error());
     std::optional<subtree::Node> found = std::exchange(job.found, std::nullopt);
     if (result.has_error()) found.reset();
     if (found) found->acl = ToModel(result.get_acl().acl());
-    if (traffic_.overwrites) {
-      job.revised = Revised(job.write, found);
-      return WriteRest(std::move(job));
-    }
-    if (IsResultOf(job.write, found)) return FindDone(std::move(job));
-    Report(job.write, {.refusal = "another client has changed it meanwhile", .is_conflict = true});
+    job.revised = Revised(job.write, found);
+    WriteRest(std::move(job));
   }
 
   // Sends the job's current write, unless nothing is left of it.
@@ -171,19 +149,12 @@ class NodeWriter {
     SendWrite(std::move(job));
   }
 
-  void FindDone(Job job) {
-    job.was_done = true;
-    Succeed(job);
-  }
   void Succeed(const Job& job) {
-    Report(job.write, {.reached = ReachedBy(job.current(), job.with_stat()),
-                       .obstacle = job.obstacle,
-                       .revision = job.revision,
-                       .was_done = job.was_done,
-                       .was_resent = job.was_resent});
+    Report(job.write,
+           {.reached = ReachedBy(job.current(), job.with_stat()), .obstacle = job.obstacle});
   }
   void Fail(const Job& job, const v1::OperationError& error) {
-    Report(job.write, {.refusal = DescribeOperationError(ErrorOf(error)), .error = ErrorOf(error)});
+    Report(job.write, {.refusal = DescribeOperationError(ErrorOf(error))});
   }
   void Report(const Write& write, const WriteReport& outcome) {
     stopped_.Update(traffic_.on_outcome(write, outcome));
@@ -198,12 +169,6 @@ class NodeWriter {
 
 absl::Status RunWrites(Connection* connection, const WriteTraffic& traffic) {
   return NodeWriter(connection, traffic).Run();
-}
-
-std::string DescribeOperationError(ServerError error) {
-  error.metadata.erase("branch");
-  error.metadata.erase("failed_operation");
-  return Describe(error);
 }
 
 }  // namespace pando::cli

@@ -12,11 +12,12 @@
 #include "acl/permission.h"
 #include "acl/scheme.h"
 #include "base/status.h"
-#include "cli/connection/pipeline.h"
+#include "cli/connection/batch_writer.h"
 #include "cli/connection/server_error.h"
 #include "cli/output/acl_text.h"
 #include "cli/output/output.h"
 #include "cli/output/progress.h"
+#include "cli/subtree/command_session.h"
 #include "cli/subtree/reads.h"
 #include "cli/subtree/survey.h"
 #include "model/path.h"
@@ -27,41 +28,46 @@ namespace {
 using Stub = v1::TreeService::Stub;
 using Nodes = std::vector<SurveyedNode>;
 
-// A request is small, but the servers copy or free the data of its node. This bounds the data of
-// the unanswered requests, and so the time that other clients wait behind them.
-constexpr size_t kBatchesPendingBytesMax = 8 << 20;
 // What a node of unknown size counts for.
 constexpr size_t kUnreadableBytes = 256 << 10;
 // Each round deletes all that it finds, so further ones are needed only while others create nodes.
 constexpr int kDeleteRoundsMax = 10;
+// Each node that another client has deleted costs a request. After this many, a new round is
+// quicker.
+constexpr int kGoneNodesPerRoundMax = 1'000;
 
-struct Batches {
-  std::function<void(const SurveyedNode&, v1::PipelineOperation*)> fill;
-  // An error stops them.
-  std::function<absl::Status(const SurveyedNode&, const v1::PipelineResult&)> take;
+struct NodeOperation {
+  std::function<void(const SurveyedNode&, v1::TransactOperation*)> fill;
+  std::function<void(const v1::TransactResult&)> on_written;
+  // Returns whether to go on with the other nodes.
+  std::function<absl::StatusOr<bool>(const SurveyedNode&, const ServerError&)> on_refused;
 };
 
-// Runs one operation for each node, in order. An operation may be applied twice.
-absl::Status RunBatches(Connection* connection, const Nodes& nodes, const Batches& batches) {
-  const auto weight = [](const SurveyedNode& node) {
-    return node.readable ? node.data_bytes : kUnreadableBytes;
-  };
+absl::Status ApplyToEach(Connection* connection, const Nodes& nodes,
+                         const NodeOperation& operation) {
   Progress progress(nodes.size());
-  auto next = nodes.begin();
-  size_t pending_bytes = 0;
-  Pipeline pipeline(connection);
-  return pipeline.Run([&] {
-    if (next == nodes.end() || pending_bytes >= kBatchesPendingBytesMax) return false;
-    v1::PipelineOperation operation;
-    batches.fill(*next, &operation);
-    pending_bytes += weight(*next);
-    pipeline.Send(std::move(operation), [&, node = next++](const Pipeline::Answer& answer) {
-      pending_bytes -= weight(*node);
-      progress.Step(node->data_bytes);
-      return batches.take(*node, answer.result);
-    });
-    return true;
-  });
+  size_t front = 0;
+  BatchQueue queue;
+  queue.weigh = [&](size_t index) -> std::optional<size_t> {
+    if (front + index >= nodes.size()) return std::nullopt;
+    const SurveyedNode& node = nodes[front + index];
+    return node.path.size() + (node.readable ? node.data_bytes : kUnreadableBytes);
+  };
+  queue.append = [&](size_t index, v1::TransactRequest* request) {
+    operation.fill(nodes[front + index], request->add_then_operations());
+  };
+  queue.on_written = [&](size_t count, const v1::TransactResponse& response) {
+    for (const v1::TransactResult& result : response.results()) operation.on_written(result);
+    for (; count > 0; --count) progress.Step(nodes[front++].data_bytes);
+    return absl::OkStatus();
+  };
+  queue.on_refused = [&](const ServerError& error) {
+    progress.Step(0);
+    const absl::StatusOr<bool> goes_on = operation.on_refused(nodes[front++], error);
+    if (!goes_on.value_or(false)) front = nodes.size();
+    return goes_on.status();
+  };
+  return WriteInBatches(connection, queue);
 }
 
 absl::Status CheckVersion(const std::string& path, int64_t actual, int64_t expected) {
@@ -88,17 +94,18 @@ void AnnounceBatches(const std::string& path, const char* doing, size_t count) {
 
 class Deletion {
  public:
-  Deletion(Connection* connection, const v1::DeleteRequest& request, std::function<void()> on_begin)
+  Deletion(Connection* connection, const v1::DeleteRequest& request, OnFirstBatch on_begin)
       : connection_(connection), request_(request), on_begin_(std::move(on_begin)) {}
 
   absl::Status Run() {
     absl::StatusOr<Caller> caller = FetchCaller(connection_);
     if (!caller.ok()) return caller.status();
     identities_ = WithRedactedDigests(std::move(caller->identities));
-    for (int round = 0; round < kDeleteRoundsMax; ++round) {
+    for (int round = 0; round < kDeleteRoundsMax;) {
       const int64_t before = removed_;
+      gone_ = 0;
       const absl::Status emptied = DeleteDescendants();
-      if (connection_->refusal().reason == "NO_NODE") return absl::OkStatus();
+      if (!emptied.ok() && connection_->refusal().reason == "NO_NODE") return absl::OkStatus();
       PANDO_RETURN_IF_ERROR(emptied);
 
       v1::DeleteResponse response;
@@ -108,7 +115,8 @@ class Deletion {
       const std::string& reason = connection_->refusal().reason;
       if (reason == "NO_NODE") return absl::OkStatus();
       if (reason != "TOO_LARGE") return last;
-      if (removed_ == before) {
+      if (gone_ < kGoneNodesPerRoundMax) ++round;
+      if (removed_ == before && gone_ == 0) {
         return Denied(blocked_.empty() ? request_.path() : blocked_,
                       "list its children, which are too many to delete at once");
       }
@@ -137,35 +145,41 @@ class Deletion {
         connection_, request_.path(), [this](const v1::WalkEntry& node) { return Check(node); });
     if (!nodes.ok()) return nodes.status();
     if (nodes->empty()) return absl::OkStatus();
+    PANDO_RETURN_IF_ERROR(session_.Open(request_.path()));
     if (!std::exchange(began_, true)) {
       AnnounceBatches(request_.path(), "deleting", nodes->size() + 1);
-      if (on_begin_) on_begin_();
+      if (on_begin_) on_begin_(session_.changes());
     }
     std::reverse(nodes->begin(), nodes->end());
     blocked_.clear();
-    Batches batches;
-    batches.fill = [](const SurveyedNode& node, v1::PipelineOperation* operation) {
+    NodeOperation each;
+    each.fill = [](const SurveyedNode& node, v1::TransactOperation* operation) {
       operation->mutable_delete_()->set_path(node.path);
       // For children that are new or unreadable.
       operation->mutable_delete_()->set_recursive(true);
     };
-    batches.take = [this](const SurveyedNode& node, const v1::PipelineResult& result) {
+    each.on_written = [this](const v1::TransactResult& result) {
       removed_ += result.delete_().removed_count();
-      if (!result.has_error()) return absl::OkStatus();
-      const ServerError error = ErrorOf(result.error());
-      if (error.reason == "TOO_LARGE" && blocked_.empty()) blocked_ = node.path;
-      if (error.reason == "NO_NODE" || error.reason == "TOO_LARGE") return absl::OkStatus();
-      return FinalStatus(error, /*is_write=*/true);
     };
-    return RunBatches(connection_, *nodes, batches);
+    each.on_refused = [this](const SurveyedNode& node,
+                             const ServerError& error) -> absl::StatusOr<bool> {
+      if (error.reason == "NO_NODE") return ++gone_ < kGoneNodesPerRoundMax;
+      if (error.reason != "TOO_LARGE")
+        return absl::FailedPreconditionError(DescribeOperationError(error));
+      if (blocked_.empty()) blocked_ = node.path;
+      return true;
+    };
+    return ApplyToEach(connection_, *nodes, each);
   }
 
   Connection* const connection_;
+  subtree::CommandSession session_{connection_};
   const v1::DeleteRequest& request_;
-  const std::function<void()> on_begin_;
+  const OnFirstBatch on_begin_;
   std::vector<model::Identity> identities_;
   bool began_ = false;
   int64_t removed_ = 0;
+  int gone_ = 0;         // the nodes of this round that were gone already
   std::string blocked_;  // the first node of this round that still had too many descendants
 };
 
@@ -185,19 +199,26 @@ class AclChange {
                         " nodes that you may not change, and whose ACL is the ",
                         "same except perhaps for its hidden password hashes"));
     }
+    PANDO_RETURN_IF_ERROR(session_.Open(request_.path()));
     began_ = true;
-    Batches batches;
-    batches.fill = [this](const SurveyedNode& node, v1::PipelineOperation* operation) {
+    NodeOperation each;
+    each.fill = [this](const SurveyedNode& node, v1::TransactOperation* operation) {
       v1::SetAclRequest* set = operation->mutable_set_acl();
       set->set_path(node.path);
       *set->mutable_acl() = request_.acl();
       set->set_recursive(!node.readable);
     };
-    batches.take = [this](const SurveyedNode& node, const v1::PipelineResult& result) {
-      return Take(node, result);
+    each.on_written = [this](const v1::TransactResult& result) {
+      changed_ += result.set_acl().changed_count();
     };
-    PANDO_RETURN_IF_ERROR(RunBatches(connection_, *nodes, batches));
-    for (const SurveyedNode& node : denied_) PANDO_RETURN_IF_ERROR(CheckWasSet(node));
+    each.on_refused = [](const SurveyedNode& node,
+                         const ServerError& error) -> absl::StatusOr<bool> {
+      if (error.reason == "NO_NODE") return true;
+      if (error.reason == "TOO_LARGE" && !node.readable)
+        return Denied(node.path, "list its children, which are too many to change at once");
+      return absl::FailedPreconditionError(DescribeOperationError(error));
+    };
+    PANDO_RETURN_IF_ERROR(ApplyToEach(connection_, *nodes, each));
 
     v1::SetAclRequest top = request_;
     top.set_recursive(false);
@@ -248,35 +269,8 @@ class AclChange {
     return true;
   }
 
-  absl::Status Take(const SurveyedNode& node, const v1::PipelineResult& result) {
-    changed_ += result.set_acl().changed_count();
-    if (!result.has_error()) return absl::OkStatus();
-    const ServerError error = ErrorOf(result.error());
-    if (error.reason == "NO_NODE") return absl::OkStatus();
-    if (error.reason == "TOO_LARGE" && !node.readable) {
-      return Denied(node.path, "list its children, which are too many to change at once");
-    }
-    // If the new ACL takes ADMIN from this client, an operation that is sent again after a broken
-    // connection is denied because it has been applied.
-    if (error.reason == "PERMISSION_DENIED" && !acl::Allows(wanted_, model::kAdmin, identities_)) {
-      denied_.push_back(node);
-      return absl::OkStatus();
-    }
-    return FinalStatus(error, /*is_write=*/true);
-  }
-
-  absl::Status CheckWasSet(const SurveyedNode& node) {
-    const absl::StatusOr<model::Acl> read = FetchAcl(connection_, node.path);
-    const std::string& reason = connection_->refusal().reason;
-    if (reason == "NO_NODE") return absl::OkStatus();
-    if (!read.ok() && reason != "PERMISSION_DENIED") return read.status();
-    const bool was_set = read.ok()
-                             ? *read == wanted_as_seen_
-                             : node.readable && !acl::Allows(wanted_, model::kRead, identities_);
-    return was_set ? absl::OkStatus() : Denied(node.path, "change it");
-  }
-
   Connection* const connection_;
+  subtree::CommandSession session_{connection_};
   const v1::SetAclRequest& request_;
   std::vector<model::Identity> identities_;
   model::Acl wanted_;          // as the servers store it
@@ -285,13 +279,12 @@ class AclChange {
   int64_t alike_ = 0;  // nodes that seem to have `wanted_` already, but hide their hashes
   bool began_ = false;
   int64_t changed_ = 0;
-  Nodes denied_;
 };
 
 }  // namespace
 
 absl::StatusOr<int64_t> DeleteInBatches(Connection* connection, const v1::DeleteRequest& request,
-                                        std::function<void()> on_begin) {
+                                        OnFirstBatch on_begin) {
   Deletion deletion(connection, request, std::move(on_begin));
   const absl::Status status = deletion.Run();
   if (status.ok()) return deletion.removed();

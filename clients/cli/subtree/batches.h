@@ -12,15 +12,18 @@
 
 #include "absl/status/statusor.h"
 #include "cli/connection/connection.h"
+#include "cli/subtree/command_changes.h"
 #include "pando/v1/tree.pb.h"
 
 namespace pando::cli {
+
+using OnFirstBatch = std::function<void(const subtree::ChangeSelector&)>;
 
 // Returns the number of nodes deleted. Also deletes nodes that are created meanwhile, unless they
 // keep coming faster than it deletes them. Calls `on_begin`, if it is set, before the first
 // deletion.
 absl::StatusOr<int64_t> DeleteInBatches(Connection* connection, const v1::DeleteRequest& request,
-                                        std::function<void()> on_begin = nullptr);
+                                        OnFirstBatch on_begin = nullptr);
 
 // Returns the response for the topmost node. Leaves alone the descendants that have the ACL
 // already, and those that are created meanwhile.

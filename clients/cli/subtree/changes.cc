@@ -32,6 +32,14 @@ absl::StatusOr<int64_t> SyncedRevision(Connection* connection) {
   return response.header().revision();
 }
 
+absl::Status WriteNothing(Connection* connection, const std::string& path) {
+  v1::TransactRequest request;
+  request.add_else_operations()->mutable_check()->set_path(path);
+  v1::TransactResponse response;
+  return connection->Call(CallKind::kRepeatableWrite, &v1::TreeService::Stub::Transact, request,
+                          &response);
+}
+
 absl::StatusOr<HistoryStart> ForEachChange(
     Connection* connection, v1::ListChangesRequest request,
     const std::function<absl::StatusOr<bool>(const v1::HistoryEntry&)>& take) {

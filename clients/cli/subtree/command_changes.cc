@@ -1,15 +1,43 @@
 #include "cli/subtree/command_changes.h"
 
+#include <algorithm>
+#include <string_view>
+#include <utility>
+#include <vector>
+
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "base/status.h"
 #include "cli/subtree/changes.h"
+#include "cli/subtree/command_session.h"
 
 namespace pando::cli::subtree {
 
-absl::StatusOr<RevisionRange> ParseRevisionRange(const std::string& text) {
+v1::ListChangesRequest ChangeSelector::Request(const std::string& top) const {
+  v1::ListChangesRequest request;
+  request.set_path(top);
+  request.set_recursive(true);
+  request.set_without_data(true);
+  request.set_with_previous(true);
+  request.set_start_revision(first);
+  request.set_end_revision(last);
+  return request;
+}
+
+bool ChangeSelector::Selects(const v1::HistoryEntry& entry) const {
+  if (entry.event().stat().ephemeral_owner() != 0) return false;
+  return session != 0 ? entry.author().session_id() == session : IsByHand(entry.author());
+}
+
+absl::StatusOr<ChangeSelector> ParseChangeSelector(const std::string& text) {
+  constexpr std::string_view kSession = "session:";
+  if (int64_t id = 0; text.starts_with(kSession) &&
+                      absl::SimpleAtoi(text.substr(kSession.size()), &id) && id > 0 &&
+                      id < INT64_MAX) {
+    return ChangeSelector::OfSession(id);
+  }
   const size_t dots = text.find("..");
-  RevisionRange range;
+  ChangeSelector range;
   // The state before the first revision must have a revision, too.
   if (dots != std::string::npos && absl::SimpleAtoi(text.substr(0, dots), &range.first) &&
       range.first > 1) {
@@ -18,92 +46,78 @@ absl::StatusOr<RevisionRange> ParseRevisionRange(const std::string& text) {
       return range;
   }
   return absl::InvalidArgumentError(
-      "give two ascending revisions from 2 on, as in 120..135, or only the first, as in 120..");
+      "give a session, as in session:120, or two ascending revisions from 2 on, as in 120..135, or "
+      "only the first, as in 120..");
 }
 
-std::string RevisionRangeText(const RevisionRange& range) {
-  return absl::StrCat(range.first, "..", range.last == 0 ? "" : absl::StrCat(range.last));
+std::string ChangeSelectorText(const ChangeSelector& selector) {
+  if (selector.session != 0) return absl::StrCat("session:", selector.session);
+  return absl::StrCat(selector.first, "..", selector.last == 0 ? "" : absl::StrCat(selector.last));
+}
+
+bool CommandChanges::HasDeleted(const std::string& path) const {
+  const auto found = last_changes.find(path);
+  return found != last_changes.end() && found->second.deletes;
 }
 
 bool CommandChanges::IsToBeTakenBack(const std::string& path, const Node* present) const {
-  const auto found = changes_.find(path);
+  if (HasDeleted(path))
+    return present == nullptr || (present->is_blank() && present->next_sequence > 0);
   if (present != nullptr) {
-    if (found == changes_.end() || found->second.deletes) return false;
+    const auto found = last_changes.find(path);
+    if (found == last_changes.end()) return false;
     const Change& change = found->second;
     if (present->unreadable) return change.is_unreadable;
     return present->modify_revision <= change.revision &&
            present->acl_version <= change.acl_version;
   }
-  if (found != changes_.end() && found->second.deletes) return true;
-  for (auto below = changes_.lower_bound(path + "/");
-       below != changes_.end() && IsBelow(below->first, path); ++below) {
+  for (auto below = last_changes.lower_bound(path + "/");
+       below != last_changes.end() && IsBelow(below->first, path); ++below) {
     if (below->second.deletes) return true;
   }
   return false;
 }
 
-absl::StatusOr<std::optional<v1::Author>> AuthorAt(Connection* connection, int64_t revision) {
-  v1::ListChangesRequest request;
-  request.set_path("/");
-  request.set_recursive(true);
-  request.set_without_data(true);
-  request.set_newest_first(true);
-  request.set_end_revision(revision);
-  request.set_page_size(1);
-  request.set_start_revision(revision);
-  std::optional<v1::Author> author;
-  const absl::Status read =
-      ForEachChange(connection, request, [&author](const v1::HistoryEntry& entry) {
-        if (entry.has_author() && entry.author().session_id() == 0) author = entry.author();
-        return false;
-      }).status();
-  // The history of a namespace may reach further back than that of the whole tree.
-  if (!read.ok() && connection->refusal().reason != "COMPACTED") return read;
-  return author;
-}
-
-bool MayBeOfCommand(const v1::HistoryEntry& entry, const std::optional<v1::Author>& author) {
-  // The history hides the author of a change whose node this client may not read.
-  if (!entry.has_author()) return true;
-  if (entry.author().session_id() != 0 || entry.event().stat().ephemeral_owner() != 0 ||
-      IsExpiry(entry)) {
-    return false;
-  }
-  return !author || entry.author().identities() == author->identities();
-}
-
-absl::Status ForEachChangeOfCommand(Connection* connection, const std::string& top,
-                                    const RevisionRange& range,
-                                    const std::function<void(const v1::HistoryEntry&)>& take) {
-  absl::StatusOr<std::optional<v1::Author>> author = std::optional<v1::Author>();
-  if (range.last != 0) author = AuthorAt(connection, range.last);
-  if (!author.ok()) return author.status();
-  v1::ListChangesRequest request;
-  request.set_path(top);
-  request.set_recursive(true);
-  request.set_without_data(true);
-  request.set_with_previous(true);
-  request.set_start_revision(range.first);
-  request.set_end_revision(range.last);
-  const auto filter = [&](const v1::HistoryEntry& entry) {
-    if (MayBeOfCommand(entry, *author)) take(entry);
+absl::StatusOr<CommandChanges> ReadCommandChanges(Connection* connection, const std::string& top,
+                                                  const ChangeSelector& selector) {
+  CommandChanges changes;
+  std::set<std::string> overwritten;  // by other clients
+  // The history hides the author of a change whose node this client may not read. Such a change
+  // counts unless it is later than all that the command is known to have written.
+  std::vector<std::pair<std::string, CommandChanges::Change>> hidden;
+  const auto take = [&](const v1::HistoryEntry& entry) {
+    const v1::WatchEvent& event = entry.event();
+    if (entry.has_author() && !selector.Selects(entry)) {
+      if (event.kind() == v1::EVENT_KIND_DATA_CHANGED || event.kind() == v1::EVENT_KIND_ACL_CHANGED)
+        overwritten.insert(event.path());
+      return true;
+    }
+    if (entry.has_author() && overwritten.contains(event.path())) changes.contested = event.path();
+    const CommandChanges::Change change{.revision = event.revision(),
+                                        .acl_version = event.stat().acl_version(),
+                                        .deletes = event.kind() == v1::EVENT_KIND_DELETED,
+                                        .is_unreadable = !entry.has_author()};
+    if (change.is_unreadable) {
+      hidden.emplace_back(RelativePath(top, event.path()), change);
+      return true;
+    }
+    changes.last_changes[RelativePath(top, event.path())] = change;
+    if (changes.first_revision == 0) changes.first_revision = change.revision;
+    if (std::exchange(changes.last_revision, change.revision) != change.revision)
+      changes.authors.insert(AuthorKey(entry.author()));
+    changes.only_deletes = changes.only_deletes && change.deletes;
     return true;
   };
-  return ExplainCompacted(*connection, ForEachChange(connection, request, filter).status());
-}
-
-absl::StatusOr<CommandChanges> ReadCommandChanges(Connection* connection, const std::string& top,
-                                                  const RevisionRange& range) {
-  CommandChanges changes(range);
+  v1::ListChangesRequest request = selector.Request(top);
+  request.set_allow_gaps(true);
   PANDO_RETURN_IF_ERROR(
-      ForEachChangeOfCommand(connection, top, range, [&](const v1::HistoryEntry& entry) {
-        const v1::WatchEvent& event = entry.event();
-        changes.Add(RelativePath(top, event.path()),
-                    {.revision = event.revision(),
-                     .acl_version = event.stat().acl_version(),
-                     .deletes = event.kind() == v1::EVENT_KIND_DELETED,
-                     .is_unreadable = !entry.has_author()});
-      }));
+      ExplainCompacted(*connection, ForEachChange(connection, request, take).status()));
+  const int64_t end = std::max(selector.last, changes.last_revision);
+  for (const auto& [path, change] : hidden) {
+    if (end != 0 && change.revision > end) break;
+    CommandChanges::Change& last = changes.last_changes[path];
+    if (change.revision >= last.revision) last = change;
+  }
   return changes;
 }
 

@@ -69,9 +69,8 @@ absl::StatusOr<DeletionForecast> ForecastDeletion(Connection* connection,
   const std::string& top = request.path();
   DeletionForecast forecast;
   if (top == "/") return forecast;  // the server refuses
-  const absl::StatusOr<int64_t> revision = subtree::SyncedRevision(connection);
-  if (!revision.ok()) return revision.status();
-  forecast.revision = *revision;
+  // A server that lags may lack a part of the subtree.
+  PANDO_RETURN_IF_ERROR(subtree::SyncedRevision(connection).status());
 
   uint64_t nodes = 0;
   uint64_t data_bytes = 0;

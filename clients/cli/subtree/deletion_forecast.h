@@ -12,7 +12,6 @@
 namespace pando::cli {
 
 struct DeletionForecast {
-  int64_t revision = 0;  // the deletion comes after this one
   // Why the history would lack data even after a deletion in batches, or "".
   std::string loss;
   // Why it would after a deletion in one request, or "".

@@ -102,12 +102,10 @@ std::string NamespaceLine(const model::Namespace& space, bool with_members) {
 
 absl::Status WriteDumpHeader(const SortedTree& tree, bool no_acls, DumpOutput* output) {
   const Origin& origin = tree.origin;
-  Json header = {{"format", kDumpFormat},
-                 {"version", origin.namespaces.empty() ? 1 : kDumpVersion},
-                 {"path", tree.top},
-                 {"revision", tree.revision},
-                 {"cluster", origin.cluster}};
-  if (!origin.namespaces.empty() && !origin.root.empty()) header["root"] = origin.root;
+  Json header = {{"format", kDumpFormat},     {"version", kDumpVersion},
+                 {"path", tree.top},          {"revision", tree.revision},
+                 {"cluster", origin.cluster}, {"root", origin.WholePath("/")}};
+  if (!origin.namespaces.empty()) header["namespaces"] = origin.namespaces.size();
   PANDO_RETURN_IF_ERROR(output->Add(Line(header)));
   for (const auto& [space, members_known] : origin.namespaces) {
     // A dump of a part of a namespace does not need the password hashes of its members.

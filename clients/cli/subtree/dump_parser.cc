@@ -143,14 +143,16 @@ absl::Status DumpParser::TakeHeader(std::string_view line) {
   }
   const std::optional<std::string> top = fields->TakeString("path");
   fields->Ignore("revision");
+  origin_.is_root_known = version > 1;
   if (version > 1) {
-    origin_.expects_namespaces = true;
+    origin_.expects_namespaces =
+        version == 2 || fields->TakeNumber("namespaces", kCountMax).value_or(0) > 0;
     origin_.cluster = fields->TakeString("cluster").value_or("");
     origin_.root = fields->TakeString("root").value_or("");
   }
   fields->Ignore("cluster");
   PANDO_RETURN_IF_ERROR(fields->Finish());
-  if (version == 0) return Malformed("'version' must be 1 or ", kDumpVersion);
+  if (version == 0) return Malformed("'version' must be 1 to ", kDumpVersion);
   PANDO_RETURN_IF_ERROR(CheckDumpedPath(top));
   if (origin_.root == "/") origin_.root.clear();
   if (!origin_.root.empty()) PANDO_RETURN_IF_ERROR(CheckDumpedPath(origin_.root));

@@ -21,8 +21,8 @@
 namespace pando::cli::subtree {
 
 inline constexpr char kDumpFormat[] = "pando-dump";
-// Version 2 adds namespaces. A dump without any is written as version 1.
-inline constexpr int64_t kDumpVersion = 2;
+// Version 2 adds namespaces, and version 3 always names the root.
+inline constexpr int64_t kDumpVersion = 3;
 // In the order of model::kNamespaceLimits.
 inline constexpr const char* kDumpedLimits[] = {"max_nodes",         "max_bytes",
                                                 "max_sessions",      "max_watches",

@@ -39,6 +39,10 @@ struct Node {
   int64_t line = 0;
 
   bool is_ephemeral() const { return kind == model::NodeKind::kEphemeral; }
+  // Returns true if it is as a client creates a missing parent: without data, and never changed.
+  bool is_blank() const {
+    return !unreadable && !is_ephemeral() && data_length == 0 && version == 0 && acl_version == 0;
+  }
   friend bool operator==(const Node&, const Node&) = default;
 };
 

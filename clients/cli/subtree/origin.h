@@ -21,7 +21,8 @@ struct Origin {
   std::string root;     // the node that the subtree's paths are relative to; empty: none
   // Those above, at and below the subtree's topmost node.
   std::vector<SourceNamespace> namespaces;
-  bool expects_namespaces = false;  // the version of a dump says that it was written with some
+  bool expects_namespaces = false;  // the first line of a dump says that it was written with some
+  bool is_root_known = true;        // a dump of version 1 does not tell it
 
   std::string WholePath(const std::string& path) const {
     return path == "/" && !root.empty() ? root : root + path;

@@ -10,6 +10,7 @@
 #include "base/status.h"
 #include "cli/output/output.h"
 #include "cli/subtree/changes.h"
+#include "cli/subtree/command_session.h"
 #include "cli/subtree/counters.h"
 #include "cli/subtree/namespaces.h"
 #include "cli/subtree/past_tree.h"
@@ -31,10 +32,7 @@ bool IsDeletionOfLastingNode(const v1::HistoryEntry& entry) {
 
 // The history hides the author of a change whose node this client may not read.
 bool MayBeBy(const v1::HistoryEntry& entry, const std::optional<v1::Author>& author) {
-  if (!author || !entry.has_author()) return true;
-  // A session keeps its id when its client adds an identity or gets another address.
-  return entry.author().session_id() == author->session_id() &&
-         (author->session_id() != 0 || entry.author().identities() == author->identities());
+  return !author || !entry.has_author() || AuthorKey(entry.author()) == AuthorKey(*author);
 }
 
 v1::ListChangesRequest RequestForDeletions(const std::string& top, bool recursive) {
@@ -43,6 +41,7 @@ v1::ListChangesRequest RequestForDeletions(const std::string& top, bool recursiv
   request.set_recursive(recursive);
   request.set_without_data(true);
   request.set_with_previous(true);
+  request.set_allow_gaps(true);
   return request;
 }
 
@@ -59,7 +58,9 @@ class DeletionFinder {
   bool Take(const v1::HistoryEntry& entry) {
     const v1::WatchEvent& event = entry.event();
     const bool is_found = deletion_.through != 0;
-    const int64_t pause_ms = deletion_.first_time_ms - entry.time_ms();
+    const bool is_command = deletion_.author && IsBulkCommand(*deletion_.author);
+    if (is_command && event.revision() < deletion_.author->session_id()) return false;
+    const int64_t pause_ms = is_command ? 0 : deletion_.first_time_ms - entry.time_ms();
     if (is_found && pause_ms > kPauseBeforeParentMsMax) return false;
     if (is_found && event.kind() == v1::EVENT_KIND_CREATED && deleted_.contains(event.path())) {
       if (MayBeBy(entry, deletion_.author)) recreated_.insert(event.path());
@@ -245,6 +246,10 @@ absl::StatusOr<PastDeletion> FindLastDeletion(Connection* connection, const std:
         "the history has no deletion at ", recursive ? "or below " : "", top,
         start->time_ms != 0 ? " since about " + TimeText(start->time_ms) : "",
         "; --to or --backup takes back other changes, and `pando history -r` lists them"));
+  }
+  if (deletion.author && IsBulkCommand(*deletion.author)) {
+    deletion.may_be_cut_off = deletion.author->session_id() + 1 < start->revision;
+    return deletion;
   }
   const bool may_have_more_requests =
       deletion.through > deletion.after + 1 || deletion.through == start->revision;

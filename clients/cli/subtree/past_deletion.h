@@ -1,8 +1,8 @@
 // Finds a deletion in the history, and reads the nodes that it has deleted.
 //
 // A large subtree, and any that a ZooKeeper client deletes, goes in many requests, children first.
-// Nothing marks them as one, so they are told by their author and their times. Ephemeral nodes, and
-// the containers and TTL nodes that the ensemble has deleted, do not count.
+// Those of a bulk command share its session. Others are told by their author and their times.
+// Ephemeral nodes, and the containers and TTL nodes that the ensemble has deleted, do not count.
 #ifndef PANDO_CLIENTS_CLI_SUBTREE_PAST_DELETION_H_
 #define PANDO_CLIENTS_CLI_SUBTREE_PAST_DELETION_H_
 

@@ -93,8 +93,26 @@ absl::StatusOr<Moment> ParseMoment(const std::string& text,
           absl::FormatDuration(absl::Trunc(now - time, absl::Seconds(1))), " ago")};
 }
 
+absl::Status CheckIsNoUnixTime(Connection* connection, const Moment& moment) {
+  constexpr int64_t kRevisionsBehindMax = 100'000'000;
+  constexpr int64_t kRevisionsAheadMax = 1'000'000;
+  const int64_t number = moment.revision;
+  for (const absl::Time time : {absl::FromUnixSeconds(number), absl::FromUnixMillis(number),
+                                absl::FromUnixMicros(number), absl::FromUnixNanos(number)}) {
+    if (absl::AbsDuration(absl::Now() - time) > absl::Hours(24 * 365 * 5)) continue;
+    const absl::StatusOr<int64_t> now = SyncedRevision(connection);
+    if (!now.ok()) return now.status();
+    if (*now - number <= kRevisionsBehindMax && number - *now <= kRevisionsAheadMax) break;
+    return absl::FailedPreconditionError(absl::StrCat(
+        number, " looks like a Unix time, and the ensemble is at revision ", *now, "; for ",
+        TimeText(absl::ToUnixMillis(time)), ", write @", absl::ToUnixSeconds(time)));
+  }
+  return absl::OkStatus();
+}
+
 absl::StatusOr<int64_t> RevisionOf(Connection* connection, const std::string& path, bool recursive,
                                    const Moment& moment) {
+  PANDO_RETURN_IF_ERROR(CheckIsNoUnixTime(connection, moment));
   const absl::StatusOr<int64_t> now = SyncedRevision(connection);
   if (!now.ok()) return now.status();
   if (moment.revision > *now) {

@@ -29,6 +29,9 @@ struct Moment {
 absl::StatusOr<Moment> ParseMoment(const std::string& text,
                                    const std::optional<absl::TimeZone>& local = LocalZone());
 
+// Fails if the revision of `moment` is a recent Unix time, and far from those of the ensemble.
+absl::Status CheckIsNoUnixTime(Connection* connection, const Moment& moment);
+
 // Returns a revision at which the node at `path`, or with `recursive` its subtree, was as at
 // `moment`, and moves `connection` to a server that has the changes since. Fails if `moment` names
 // a change and several have its time. REQUIRES: `moment` is a revision or a time.

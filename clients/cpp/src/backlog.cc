@@ -22,7 +22,7 @@ Backlog::Operations Backlog::Take() {
           (bytes > kMessageBytesMax || operation->linearizable != taken.front()->linearizable)) {
         break;
       }
-      operation->resent = std::exchange(operation->sent, true);
+      operation->sent = true;
       unanswered_.push_back(operation);
       taken.push_back(operation);
     }

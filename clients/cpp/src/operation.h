@@ -30,9 +30,8 @@ struct Operation {
   Done done;
 
   // Set by the session.
-  bool sent = false;    // a server may have received it
-  bool resent = false;  // it has been sent more than once
-  bool ended = false;   // `done` was called
+  bool sent = false;   // a server may have received it
+  bool ended = false;  // `done` was called
   Loop::Timer deadline;
 
   int64_t request_id() const { return message.request_id(); }

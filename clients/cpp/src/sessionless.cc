@@ -31,7 +31,7 @@ void Sessionless::Send(v1::PipelineOperation operation, bool linearizable, Callb
                       const absl::StatusOr<v1::PipelineResult*>& result,
                       const v1::ResponseHeader&) mutable {
     if (!result.ok()) return done(result.status());
-    done(Answer{std::move(sent->message), std::move(**result), sent->resent});
+    done(Answer{std::move(sent->message), std::move(**result)});
   };
   core_->Submit(std::move(pending));
 }

@@ -86,7 +86,7 @@ class Dumps(SubtreeCase):
             f"update  {top}/acl: acl", f"update  {top}/data: data", f"create  {top}/gone",
             "dry run: 1 created, 2 updated, 2 unchanged"])
         self.assertEqual(self.nodes(top), before)
-        self.assertEqual(self.json("load", "-", input=dump), counts(1, 2, 2))
+        self.assertEqual(self.json("load", "-", "--force", input=dump), counts(1, 2, 2))
         self.assertEqual(self.fails(1, r"\A\Z", "diff", "-", top, input=dump).stdout, "+ extra\n")
         self.assertEqual(self.nodes(top)["/same"], before["/same"])
 
@@ -218,7 +218,8 @@ class Dumps(SubtreeCase):
         self.create("/zookeeper")
         self.out("create", self.top + "-copy")
         dump = self.out("dump", "/", "--endpoints", self.pandod.endpoint + self.top)
-        self.out("load", "-", "--endpoints", f"{self.pandod.endpoint}{self.top}-copy", input=dump)
+        self.out("load", "-", "/", "--endpoints", f"{self.pandod.endpoint}{self.top}-copy",
+                 input=dump)
         self.assertEqual(list(self.nodes(self.top + "-copy")), ["", "/zookeeper"])
 
     def test_a_load_outlasts_a_restart_and_can_be_interrupted(self):

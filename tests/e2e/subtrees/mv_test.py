@@ -14,7 +14,7 @@ from undo_case import UndoCase
 
 ROOT = ("--auth", "digest:root:secret")
 ROOT_DIGEST = "root:" + base64.b64encode(hashlib.sha1(b"root:secret").digest()).decode()
-# A pipeline has fewer unanswered requests, so the last node is untouched when the first is written.
+# A batch has fewer nodes, so the last node is untouched when the first is written.
 NAMES = [f"/{index:05}" for index in range(4200)]
 LAST = NAMES[-1]
 LIMITS = "/zookeeper/quota{}/zookeeper_limits"
@@ -44,9 +44,8 @@ class Moves(UndoCase):
         return self.new in self.quotas()
 
     def flood_the_history(self):
-        path = self.client.create("/flood-", flags=zk.SEQUENTIAL)
         for _ in range(12):
-            self.client.set(path, b"f" * 1_000_000)
+            self.client.delete(self.client.create("/flood", b"f" * 1_000_000))
 
     def quotas(self):
         return [path for path in (self.top, self.new) if self.exists(LIMITS.format(path))]
@@ -194,23 +193,16 @@ class Moves(UndoCase):
         for path in (self.new, f"{self.new}/a"):
             self.assertTrue(self.exists(LIMITS.format(path)), path)
 
-    def test_deletions_may_be_sent_twice(self):
-        self.create(*NAMES)
-        before = self.nodes(self.top)
-        status, said = self.move_during(self.deletes, lambda front, move: front.cut())
-        self.assertEqual(status, 0, said)
-        self.assertEqual(self.nodes(self.new), before)
-
-    def test_it_fails_if_nothing_tells_who_has_deleted_a_node(self):
+    def test_deletions_may_be_sent_twice_and_need_no_history(self):
         def disturb(front, move):
             self.flood_the_history()
             front.cut()
 
         self.create(*NAMES)
+        before = self.nodes(self.top)
         status, said = self.move_during(self.deletes, disturb)
-        self.assertEqual(status, REFUSED, said)
-        self.assertIn("the nodes were moved, but the history cannot tell", said)
-        self.assertEqual(len(self.nodes(self.new)), len(NAMES) + 1)
+        self.assertEqual(status, 0, said)
+        self.assertEqual(self.nodes(self.new), before)
 
     def test_one_that_is_killed_is_taken_back_with_its_quota(self):
         self.create(*NAMES)
@@ -218,9 +210,6 @@ class Moves(UndoCase):
         names = list(NAMES)
         for is_due in (self.copies, self.deletes):
             said = self.move_during(is_due, lambda front, move: move.kill())[1]
-            harness.wait_until(
-                lambda: self.pandod.metrics()['pando_connections{port="client"}'] == 0,
-                "the end of the move's connection")
             self.client.delete(self.top + names.pop())
             self.take_back(said)
             self.assertEqual((self.exists(self.new), self.quotas()), (False, [self.top]))

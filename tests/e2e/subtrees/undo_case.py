@@ -9,9 +9,9 @@ from harness.subtree_case import SubtreeCase
 TOO_MANY = [f"/{i}" for i in range(4097)]
 
 
-def printed_commands(stderr):
-    last = [line for line in stderr.splitlines() if "to take this back" in line][-1]
-    return [shlex.split(command)[1:] for command in last.split(": ", 2)[2].split(" && ")]
+def printed_command(stderr):
+    (line,) = (line for line in stderr.splitlines() if "to take this back" in line)
+    return shlex.split(line.split(": ", 2)[2])[1:]
 
 
 def without(nodes, *fields):
@@ -35,8 +35,7 @@ class UndoCase(SubtreeCase):
         return json.loads(lines.splitlines()[-1])
 
     def take_back(self, stderr, *words):
-        for command in printed_commands(stderr):
-            self.out(*command, "--yes", *words)
+        self.out(*printed_command(stderr), "--yes", *words)
 
     def history(self, *words):
         return [json.loads(line) for line in self.out("history", *words, "-o", "json").splitlines()]

@@ -9,7 +9,7 @@ import time
 import harness
 from harness import zookeeper_client as zk
 from harness.subtree_case import ANN, REFUSED, USAGE
-from undo_case import TOO_MANY, UndoCase, printed_commands
+from undo_case import TOO_MANY, UndoCase, printed_command
 
 MEGABYTE = b"x" * 1_000_000
 
@@ -27,10 +27,10 @@ class LastDeletion(UndoCase):
         client.delete(client.create(f"{top}/lock", flags=zk.EPHEMERAL))
         self.run_all("set @/other later", "create @/app anew", "create @/app/new")
 
-        shown = self.fails(REFUSED, "author is .*session(.|\n)*keeps 1 node(.|\n)*add --yes\n",
+        shown = self.fails(REFUSED, "author is .*session(.|\n)*keeps 1 node(.|\n)*--force\n",
                            "undo", top, input="")
         self.assertIn(f"keep    {top}/app: it has been created again", shown.stdout)
-        self.assertEqual(self.undo()["created"], 3)
+        self.assertEqual(self.undo("--force")["created"], 3)
         self.assertEqual({path: node["data"] for path, node in self.nodes(top).items()},
                          {"": "", "/app": "anew", "/app/a": "/app/a", "/app/b": "last",
                           "/app/n-0000000002": None, "/app/new": None, "/other": "later"})
@@ -138,7 +138,7 @@ class TakingBack(UndoCase):
                 said = self.pandod.pando("undo", self.top, "--yes").stderr
                 self.run_all("set @/other later", "create @/new n", "set @/gone/1 later",
                              "create @/gone/2/child c", "acl set @/gone/3 world:anyone:r")
-                (command,) = printed_commands(said)
+                command = printed_command(said)
                 shown = self.fails(REFUSED, "keeps 2 nodes(.|\n)*add --yes\n", *command, input="")
                 self.assertIn(f"keep    {self.top}/gone/1: it has been written", shown.stdout)
                 before = self.contents()
@@ -167,26 +167,26 @@ class TakingBack(UndoCase):
         self.run_all("acl set @/a auth::cdrwa", user=ANN)
         said = self.pandod.pando("load", "-", "--no-acls", *ANN, input=dump).stderr
         self.run_all("acl set @/b auth::cdrwa", user=ANN)
-        undo = (*printed_commands(said)[0], "--yes")
+        undo = (*printed_command(said), "--yes")
         for flags, data in (((), "/c"), (("--partial",), "mine")):
             self.fails(REFUSED, "/a: you may not read it.*\n.*/b: you may not read it", *undo,
                        *flags)
             self.assertEqual(self.out("get", f"{self.top}/c"), data)
 
-    def test_an_interrupted_take_back_is_to_be_repeated_with_its_range(self):
+    def test_an_interrupted_take_back_is_to_be_repeated_with_its_session(self):
         self.create(*TOO_MANY)
         self.run_all("create @-empty")
         said = self.pandod.pando("load", "-", self.top, "--delete",
                                  input=self.out("dump", f"{self.top}-empty")).stderr
-        said = self.pandod.pando(*printed_commands(said)[0], "--yes").stderr
-        undo = printed_commands(said)[0]
-        self.assertRegex(undo[-1], r"^\d+\.\.\d+$")
+        said = self.pandod.pando(*printed_command(said), "--yes").stderr
+        undo = printed_command(said)
+        self.assertRegex(undo[-1], r"^session:\d+$")
         self.fails(0, f"run it again with --changes {undo[-1]}\n", *undo, "--dry-run")
 
     def test_bad_ranges(self):
-        for text in ("7", "..7", "1..", "9..7", "7...9", "a..b"):
+        for text in ("7", "..7", "1..", "9..7", "7...9", "a..b", "session:", "session:0"):
             self.fails(USAGE, "two ascending revisions", "undo", self.top, "--changes", text)
-        for text in ("2..99999999", "99999999.."):
+        for text in ("2..99999999", "99999999..", "session:99999999"):
             self.fails(REFUSED, "in the future", "undo", self.top, "--changes", text)
 
 
@@ -199,9 +199,8 @@ class NothingIsLost(UndoCase):
         self.create()
         for index in range(megabytes):
             client.create(f"{self.top}/{index}", MEGABYTE)
-        flood = client.create("/flood-", flags=zk.SEQUENTIAL)
-        for _ in range(10):
-            client.set(flood, MEGABYTE)
+        for _ in range(18):
+            client.create("/flood-", MEGABYTE, flags=zk.SEQUENTIAL)
         return self.contents()
 
     def test_more_than_the_history_keeps_of_one_request_goes_in_many(self):
@@ -214,7 +213,7 @@ class NothingIsLost(UndoCase):
         self.fails(REFUSED, "add --no-undo", "undo", self.top, "--backup", file, "-y", "--atomic")
         for words in (("undo", self.top, "--backup", file, "-y"), ("rm", "-r", self.top),
                       ("load", "-", "--delete")):
-            (command,) = printed_commands(self.pandod.pando(*words, input=dump).stderr)
+            command = printed_command(self.pandod.pando(*words, input=dump).stderr)
             self.out(*command, "--yes")
             self.assertEqual(self.contents(), before)
 
@@ -264,7 +263,7 @@ class NothingIsLost(UndoCase):
         done = self.pandod.pando("rm", "-r", path, "--endpoints", self.pandod.endpoint, *ANN,
                                  **bare)
         self.assertNotIn("secret", done.stderr)
-        self.out(*printed_commands(done.stderr)[0], "--yes", **bare)
+        self.out(*printed_command(done.stderr), "--yes", **bare)
         self.assertEqual(self.out("get", path), "x")
 
 

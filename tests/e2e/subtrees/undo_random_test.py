@@ -130,10 +130,8 @@ class Mistakes(SubtreeCase):
 
     def outlive_the_history(self):
         with self.client() as client:
-            path = client.create("/flood-", flags=zk.SEQUENTIAL)
             for _ in range(HISTORY_BYTES // 2_000_000 + 3):
-                client.set(path, b"f" * 1_000_000)
-            client.delete(path)
+                client.delete(client.create("/flood", b"f" * 1_000_000))
 
     @contextlib.contextmanager
     def meanwhile(self, other, disturbance):
@@ -173,11 +171,6 @@ class Mistakes(SubtreeCase):
                 process.kill()
         return process.wait(), "".join(said)
 
-    def wait_for_requests_in_flight(self):
-        def is_idle():
-            return self.pandod.metrics()['pando_connections{port="client"}'] == 0
-        harness.wait_until(is_idle, "the end of the killed command's connection")
-
     def words_of(self, mistake, rng, top):
         if mistake == "rm":
             return ["rm", "-r", top]
@@ -187,7 +180,7 @@ class Mistakes(SubtreeCase):
             return ["undo", top, "--yes", "--partial"]
         if mistake == "load":
             (self.folder / "dump").write_text(random_dump(rng, top))
-            return ["load", self.folder / "dump", "--delete"]
+            return ["load", self.folder / "dump", "--delete", "--force"]
         return ["undo", top, "--backup", self.folder / "backup", "--yes"]
 
     def by_command(self, mistake, rng, top, before):
@@ -200,7 +193,6 @@ class Mistakes(SubtreeCase):
             with self.meanwhile(other, disturbance):
                 status, said = self.run_command(words, kill_after_s)
             print(f"  {disturbance}: exit {status}, {said[-300:]!r}", flush=True)
-            self.wait_for_requests_in_flight()
             other.change_leaf()
             other.create()
         commands = [line.removeprefix(TAKE_BACK) for line in said.splitlines()
@@ -213,7 +205,8 @@ class Mistakes(SubtreeCase):
         if not commands and status != 0:
             self.assertEqual(status, REFUSED)
             self.assertRegex(said, "nothing was (moved|(written|deleted).* (be undone|meanwhile))")
-        for command in commands[-1].split(" && ") if commands else ():
+        self.assertLessEqual(len(commands), 1)
+        for command in commands:
             words = shlex.split(command)[1:]
             self.take_back(*words, *(["--yes"] if words[0] == "undo" else []))
         self.assert_contents(top, other.contents)

@@ -39,7 +39,7 @@ class Undo(UndoCase):
         self.assertEqual(self.out("undo", top, "--to", revision, "--dry-run", "-y"), shown.stdout)
         self.assertEqual(self.contents(), broken)
 
-        self.assertTrue(self.undo("--to", revision)["atomic"])
+        self.assertTrue(self.undo("--to", revision, "--force")["atomic"])
         self.assertEqual(self.contents(), before)
         self.assertEqual(self.nodes(top)["/data"]["version"], 2)
         self.assertEqual(len({one["revision"] for one in self.history("-r", top, "-n", "8")}), 1)
@@ -66,7 +66,7 @@ class Undo(UndoCase):
                              without(nodes, "next_sequence"))
             self.assertEqual(self.out("ls", "-lR", self.top, *past), listing)
             self.out("acl", "set", "-R", self.top, "auth::cdrwa", *ANN)
-            self.undo("--to", revision, *ANN)
+            self.undo("--to", revision, "--force", *ANN)
             self.assertEqual(self.contents(*ANN), contents)
 
     def test_numbers_of_a_deleted_subtree_go_on(self):
@@ -143,7 +143,7 @@ class Undo(UndoCase):
 
     def undo_during(self, revision, *meanwhile):
         """The plan must be too long for a pipe, which then holds the command before it writes."""
-        undo = self.popen([harness.PANDO, "undo", self.top, "--to", revision, "--yes"],
+        undo = self.popen([harness.PANDO, "undo", self.top, "--to", revision, "-y", "--force"],
                           stdout=subprocess.PIPE, stderr=subprocess.PIPE,
                           env=self.pandod.environment())
         self.assertTrue(select.select([undo.stdout], [], [], 60)[0])
@@ -182,7 +182,7 @@ class Undo(UndoCase):
         self.run_all("acl set @ auth::rwa", "set @ secret", "acl set @ auth::ra", user=ANN)
         closed = self.revision()
         for revision, data in ((public, ""), (closed, "secret"), (public, "")):
-            self.undo("--to", revision, *ANN)
+            self.undo("--to", revision, "--force", *ANN)
             self.assertEqual(self.out("get", self.top, *ANN), data)
         self.assertNotIn("secret", [one["data"] for one in self.history(self.top, *BOB)])
         self.fails(REFUSED, "PERMISSION_DENIED", "dump", self.top, "--revision", closed, *BOB)

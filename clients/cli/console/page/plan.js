@@ -110,6 +110,8 @@ export function askWithPlan({ title, verb, fields, route, path, request, isCompl
     fill(shown, preview(plan));
     if (writesOf(plan) === 0 || (plan.failed > 0 && !query.partial)) return;
     confirmable = { query: { ...query, ...pinned(query, plan) }, body, failed: plan.failed };
+    // The preview has shown the warnings, so confirming it accepts them.
+    if (plan.needs_force) confirmable.query.force = true;
     confirm.textContent = verb;
   };
   const submit = async () => {

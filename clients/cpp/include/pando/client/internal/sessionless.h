@@ -30,7 +30,6 @@ class Sessionless final {
   struct Answer {
     v1::PipelineOperation operation;
     v1::PipelineResult result;  // its error, if any, is final
-    bool was_resent = false;    // an earlier attempt may have been applied
   };
 
   struct WatchHandlers {

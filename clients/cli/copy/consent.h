@@ -1,0 +1,31 @@
+// The one rule by which the command line and the console decide whether a plan is applied: it stops
+// if it has a risk that its user has not accepted.
+#ifndef PANDO_CLIENTS_CLI_COPY_CONSENT_H_
+#define PANDO_CLIENTS_CLI_COPY_CONSENT_H_
+
+#include <string>
+
+#include "absl/status/status.h"
+#include "cli/copy/plan.h"
+
+namespace pando::cli {
+
+// Adds the concerns about wider access. REQUIRES: the plan has its writes.
+void JudgeAccess(CopyPlan* plan);
+// Adds a concern if the dump that is the plan's source was made under another root than `root`.
+// `has_path` is true if the user has said where it goes.
+void JudgeRoot(const std::string& root, bool has_path, CopyPlan* plan);
+
+// Returns the options that would accept the plan's concerns, each after a blank.
+std::string OptionsToAccept(const CopyPlan& plan);
+// Accepts the concerns, for a user who is shown the plan and then asked.
+void AcceptConcerns(CopyPlan* plan);
+
+// Returns why the plan must not be applied and what the user can do, or "".
+std::string WhyPlanStops(const CopyPlan& plan);
+// The same as FAILED_PRECONDITION.
+absl::Status CheckConsent(const CopyPlan& plan);
+
+}  // namespace pando::cli
+
+#endif  // PANDO_CLIENTS_CLI_COPY_CONSENT_H_

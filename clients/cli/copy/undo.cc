@@ -1,0 +1,232 @@
+#include "cli/copy/undo.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "base/status.h"
+#include "cli/copy/copy.h"
+#include "cli/copy/quota_plan.h"
+#include "cli/copy/take_back.h"
+#include "cli/output/output.h"
+#include "cli/subtree/changes.h"
+#include "cli/subtree/history_reach.h"
+#include "cli/subtree/past_deletion.h"
+#include "cli/subtree/past_tree.h"
+#include "cli/subtree/rival_changes.h"
+
+namespace pando::cli {
+namespace {
+
+void NoteTime(const subtree::Moment& moment, CopyPlan* plan) {
+  if (moment.time_ms == 0) return;
+  plan->notes.push_back(absl::StrCat(moment.interpretation,
+                                     "; the state just before is that of revision ",
+                                     plan->source.revision));
+}
+
+absl::Status PlanToBringBack(Connection* connection, const subtree::PastDeletion& deletion,
+                             CopyPlan* plan) {
+  plan->options.scope = CopyScope::kMissing;
+  PANDO_RETURN_IF_ERROR(subtree::ReadDeletedNodes(connection, plan->top, !plan->options.only_top,
+                                                  deletion, SourceReadOptions(plan->options),
+                                                  &plan->source));
+  PANDO_RETURN_IF_ERROR(CompareWithTarget(connection, plan));
+  if (plan->counts.kept == 0) return absl::OkStatus();
+  plan->warnings.push_back(
+      absl::StrCat("this keeps ", subtree::NodesText(plan->counts.kept),
+                   " that a client has created again with other contents; --to ", deletion.after,
+                   " puts the whole subtree back as it was"));
+  return absl::OkStatus();
+}
+
+absl::Status PlanToReset(Connection* connection, const subtree::Moment& moment, CopyPlan* plan) {
+  plan->options.scope = CopyScope::kExact;
+  subtree::ReadOptions read = SourceReadOptions(plan->options);
+  // A backup without the subtree is more likely the wrong file than a request to delete it.
+  read.may_be_missing = moment.backup.empty();
+  PANDO_RETURN_IF_ERROR(subtree::ReadTreeAt(connection, plan->top, moment, read, &plan->source));
+  if (plan->source.origin.cluster != ClusterIdText(connection->cluster())) {
+    plan->warnings.push_back("the backup is of another ensemble, " + plan->source.origin.cluster);
+  }
+  if (moment.backup.empty())
+    PANDO_RETURN_IF_ERROR(subtree::FindRemovedNamespace(connection, &plan->source));
+  NoteTime(moment, plan);
+  return CompareWithTarget(connection, plan);
+}
+
+absl::Status JudgeRivals(Connection* connection, const subtree::PastDeletion& last,
+                         CopyPlan* plan) {
+  const auto rivals = subtree::DescribeRivals(connection, plan->top, !plan->options.only_top, last);
+  if (!rivals.ok() || rivals->empty()) return rivals.status();
+  plan->warnings.insert(plan->warnings.end(), rivals->begin(), rivals->end());
+  plan->warnings.push_back(
+      absl::StrCat("--deletion ", last.through, " brings back the last deletion, as in this plan"));
+  plan->concerns.emplace_back(Risk::kSurprise,
+                              "you may mean another change than the last deletion");
+  return absl::OkStatus();
+}
+
+// The history keeps deletions longest, so a command that has only deleted needs nothing else of it.
+absl::Status PlanToTakeBackDeletions(Connection* connection,
+                                     const subtree::ChangeSelector& selector,
+                                     subtree::CommandChanges changes, CopyPlan* plan) {
+  if (!changes.HasDeleted("")) {
+    v1::ListChangesRequest without_gaps = selector.Request(plan->top);
+    without_gaps.set_page_size(1);
+    absl::Status read = subtree::ForEachChange(connection, without_gaps, [](const auto&) {
+                          return false;
+                        }).status();
+    if (!read.ok() && connection->refusal().reason != "COMPACTED") return read;
+    if (!read.ok()) {
+      plan->warnings.emplace_back(
+          "only the command's deletions are taken back; if it has written more, the history has "
+          "lost that");
+      plan->concerns.emplace_back(Risk::kSurprise, "it may take back only a part");
+    }
+  }
+  changes.last_changes.clear();
+  v1::Author author;
+  author.set_session_id(selector.session);
+  return PlanToBringBack(connection, {selector.first - 1, changes.last_revision, author}, plan);
+}
+
+absl::Status PlanToTakeBackWrites(Connection* connection, const subtree::ChangeSelector& selector,
+                                  subtree::CommandChanges changes, CopyPlan* plan) {
+  const bool is_open = selector.session == 0 && selector.last == 0;
+  if (changes.authors.size() > 1 || (is_open && changes.first_revision != changes.last_revision)) {
+    plan->warnings.emplace_back(
+        "these revisions may have the writes of several commands; `pando history -r` lists them");
+    plan->concerns.emplace_back(Risk::kSurprise, "it may take back somebody else's writes");
+  } else if (!changes.contested.empty()) {
+    plan->warnings.push_back("another client has written " + changes.contested +
+                             " while the command ran, and it goes back to before both writes");
+    plan->concerns.emplace_back(Risk::kSurprise, "it takes back somebody else's write");
+  }
+  plan->taken_back = std::move(changes);
+  PANDO_RETURN_IF_ERROR(PlanToReset(connection, {.revision = selector.first - 1}, plan));
+  if (plan->counts.kept == 0) return absl::OkStatus();
+  plan->warnings.push_back(absl::StrCat("this keeps ", subtree::NodesText(plan->counts.kept),
+                                        " that a client has written again; --to ",
+                                        selector.first - 1,
+                                        " puts the whole subtree back as it was"));
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::Status PlanUndo(Connection* connection, const std::string& top, const subtree::Moment& moment,
+                      const CopyOptions& options, CopyPlan* plan) {
+  PANDO_RETURN_IF_ERROR(BeginPlan(connection, CopyPurpose::kUndo, top, options, plan));
+  return PlanToReset(connection, moment, plan);
+}
+
+absl::Status PlanUndoOfDeletions(Connection* connection, const std::string& top,
+                                 const subtree::Moment& moment, const CopyOptions& options,
+                                 CopyPlan* plan) {
+  PANDO_RETURN_IF_ERROR(BeginPlan(connection, CopyPurpose::kUndo, top, options, plan));
+  const absl::StatusOr<int64_t> after =
+      subtree::RevisionOf(connection, top, !options.only_top, moment);
+  if (!after.ok()) return after.status();
+  PANDO_RETURN_IF_ERROR(PlanToBringBack(connection, {.after = *after}, plan));
+  NoteTime(moment, plan);
+  return absl::OkStatus();
+}
+
+absl::Status PlanUndoOfLastDeletion(Connection* connection, const std::string& top,
+                                    int64_t end_revision, const CopyOptions& options,
+                                    CopyPlan* plan) {
+  PANDO_RETURN_IF_ERROR(BeginPlan(connection, CopyPurpose::kUndo, top, options, plan));
+  PANDO_RETURN_IF_ERROR(subtree::PreferLongestHistory(connection, top));
+  const absl::StatusOr<subtree::PastDeletion> deletion = subtree::FindLastDeletion(
+      connection, top, !options.only_top,
+      end_revision == 0 ? plan->revision : std::min(end_revision, plan->revision));
+  if (!deletion.ok()) return deletion.status();
+  if (deletion->may_be_cut_off && !options.Accepts(Risk::kPartial)) {
+    return absl::FailedPreconditionError(
+        "the last deletion may have begun before the history does; use --backup, or --partial for "
+        "the nodes that the history has (COMPACTED)");
+  }
+  const int64_t first = deletion->after + 1;
+  plan->notes.push_back(absl::StrCat(
+      "the last deletion began at ", PreciseTimeText(deletion->first_time_ms), " with revision ",
+      first,
+      deletion->through == first
+          ? ""
+          : absl::StrCat(", and ended at ", PreciseTimeText(deletion->last_time_ms),
+                         " with revision ", deletion->through),
+      deletion->author ? "; its author is " + subtree::AuthorText(*deletion->author) : ""));
+  if (deletion->earlier_after != 0) {
+    plan->warnings.push_back(
+        absl::StrCat("the same author has deleted other nodes shortly before; --deleted-after ",
+                     deletion->earlier_after, " brings back those, too"));
+  }
+  if (end_revision == 0) PANDO_RETURN_IF_ERROR(JudgeRivals(connection, *deletion, plan));
+  return PlanToBringBack(connection, *deletion, plan);
+}
+
+absl::Status PlanTakeBack(Connection* connection, const std::string& top,
+                          const subtree::ChangeSelector& selector, const CopyOptions& options,
+                          CopyPlan* plan) {
+  // The last batch of a command that has just been interrupted may still be in the log.
+  subtree::WriteNothing(connection, top).IgnoreError();
+  PANDO_RETURN_IF_ERROR(BeginPlan(connection, CopyPurpose::kUndo, top, options, plan));
+  plan->selector = selector;
+  // These fail for a revision in the future, and leave the connection with a server that has both.
+  for (const int64_t revision : {selector.last, selector.first - 1}) {
+    if (revision == 0) continue;
+    PANDO_RETURN_IF_ERROR(
+        subtree::RevisionOf(connection, top, /*recursive=*/true, {.revision = revision}).status());
+  }
+  absl::StatusOr<subtree::CommandChanges> changes =
+      subtree::ReadCommandChanges(connection, top, selector);
+  if (!changes.ok()) return changes.status();
+  // The topmost node is the last that a command deletes.
+  plan->command_may_run = selector.session != 0 && !changes->HasDeleted("");
+  if (changes->last_changes.empty())
+    plan->notes.push_back("the history has no such changes at or below " + top);
+  PANDO_RETURN_IF_ERROR(
+      selector.session != 0 && changes->last_revision != 0 && changes->only_deletes
+          ? PlanToTakeBackDeletions(connection, selector, *std::move(changes), plan)
+          : PlanToTakeBackWrites(connection, selector, *std::move(changes), plan));
+  return PlanQuotaTakeBack(connection, selector, plan);
+}
+
+absl::Status JudgeUseOfCopy(Connection* connection, const std::string& copy, CopyPlan* plan) {
+  if (!plan->selector || plan->command_may_run) return absl::OkStatus();
+  const subtree::ChangeSelector& selector = *plan->selector;
+  const auto take = [&](const v1::HistoryEntry& entry) {
+    if (!entry.has_author() || selector.Selects(entry)) return true;
+    plan->warnings.push_back(absl::StrCat(
+        "another client has written ", entry.event().path(), " since; `pando mv ", ShellWord(copy),
+        " ", ShellWord(plan->top), "` moves the nodes back as they are now"));
+    plan->concerns.emplace_back(Risk::kSurprise, "it leaves later writes behind");
+    return false;
+  };
+  return base::Annotate(subtree::ForEachChange(connection, selector.Request(copy), take).status(),
+                        "nothing was written; `pando mv` moves the nodes back without the history");
+}
+
+absl::Status CheckCommandHasEnded(Connection* connection, const CopyPlan& plan) {
+  if (!plan.selector || !plan.command_may_run) return absl::OkStatus();
+  const subtree::ChangeSelector since{.first = plan.revision + 1,
+                                      .session = plan.selector->session};
+  const auto later = subtree::ReadCommandChanges(connection, plan.top, since);
+  // A large undo may have displaced its own beginning from the history.
+  if (connection->refusal().reason == "COMPACTED") return absl::OkStatus();
+  if (!later.ok() || later->last_revision == 0) return later.status();
+  return absl::FailedPreconditionError(
+      "the command has written more meanwhile; stop it if it still runs, and run this again");
+}
+
+absl::Status PlanRollback(Connection* connection, subtree::CommandChanges changes, CopyPlan* plan) {
+  const CopyOptions options{.scope = CopyScope::kExact,
+                            .accepted = {Risk::kLeavesNamespace, Risk::kPartial, Risk::kNoUndo},
+                            .preserve = true,
+                            .list_steps = true};
+  PANDO_RETURN_IF_ERROR(BeginPlan(connection, CopyPurpose::kUndo, plan->source.top, options, plan));
+  plan->taken_back = std::move(changes);
+  return CompareWithTarget(connection, plan);
+}
+
+}  // namespace pando::cli

@@ -1,0 +1,44 @@
+// Makes the plans whose source is the past of their target. copy.h applies them.
+#ifndef PANDO_CLIENTS_CLI_COPY_UNDO_H_
+#define PANDO_CLIENTS_CLI_COPY_UNDO_H_
+
+#include <cstdint>
+#include <string>
+
+#include "absl/status/status.h"
+#include "cli/connection/connection.h"
+#include "cli/copy/plan.h"
+#include "cli/subtree/source.h"
+
+namespace pando::cli {
+
+// Makes `top` what it was at `moment`. Its parent must exist.
+absl::Status PlanUndo(Connection* connection, const std::string& top, const subtree::Moment& moment,
+                      const CopyOptions& options, CopyPlan* plan);
+// Brings back the nodes that were deleted at and below `top` after `moment`, which is a revision or
+// a time. Leaves all nodes that exist as they are.
+absl::Status PlanUndoOfDeletions(Connection* connection, const std::string& top,
+                                 const subtree::Moment& moment, const CopyOptions& options,
+                                 CopyPlan* plan);
+// The same for the last deletion up to `end_revision`, which is 0 for the present. The plan then
+// has a concern if the user may mean something else.
+absl::Status PlanUndoOfLastDeletion(Connection* connection, const std::string& top,
+                                    int64_t end_revision, const CopyOptions& options,
+                                    CopyPlan* plan);
+// Takes back what the selected changes have done at and below `top`, also to
+// quotas. Leaves alone all other nodes, and those that have been written again since.
+absl::Status PlanTakeBack(Connection* connection, const std::string& top,
+                          const subtree::ChangeSelector& selector, const CopyOptions& options,
+                          CopyPlan* plan);
+// The same for `changes` of this process, without the history. The plan has its source already,
+// which is the subtree before them.
+absl::Status PlanRollback(Connection* connection, subtree::CommandChanges changes, CopyPlan* plan);
+
+// Adds a concern if `plan` takes back a complete move to `copy`, where others have written since.
+absl::Status JudgeUseOfCopy(Connection* connection, const std::string& copy, CopyPlan* plan);
+// Fails if the command that `plan` has taken back has written more since the plan was begun.
+absl::Status CheckCommandHasEnded(Connection* connection, const CopyPlan& plan);
+
+}  // namespace pando::cli
+
+#endif  // PANDO_CLIENTS_CLI_COPY_UNDO_H_

@@ -1,0 +1,162 @@
+"""Tests that a plan stops if it widens access, lands elsewhere, or may not be the one meant."""
+
+import json
+import re
+import subprocess
+import time
+
+import harness
+from harness import zookeeper_client as zk
+from harness.subtree_case import ANN, REFUSED
+from undo_case import TOO_MANY, UndoCase, printed_command
+
+ANOTHER = "nothing was written, because you may mean another change"
+
+
+class Consent(UndoCase):
+    def rooted(self):
+        return ("--endpoints", self.pandod.endpoint + self.top)
+
+    def assert_stops(self, says, *words, **run):
+        before = self.nodes("/", *ANN)
+        said = self.fails(REFUSED, says, *words, **run).stderr
+        self.assertEqual(self.nodes("/", *ANN), before)
+        return said
+
+    @harness.smoke
+    def test_a_finished_job_is_not_taken_for_the_mistake(self):
+        self.create("/a", "/b")
+        before = self.contents()
+        self.run_all("rm -r @")
+        worker = self.session()[0]
+        worker.create(self.top)
+        worker.delete(worker.create(f"{self.top}/job"))
+        said = self.assert_stops(ANOTHER, "undo", self.top, "--yes")
+        self.undo(*re.search(r"(--deletion) (\d+) .* earlier .*pando rm", said).groups())
+        self.assertEqual(self.contents(), before)
+
+    def test_a_later_mistake_does_not_bring_back_an_earlier_deletion(self):
+        self.create("/revoked", "/setting")
+        self.run_all("rm @/revoked", "set @/setting wrong")
+        said = self.assert_stops(ANOTHER, "undo", self.top, "--yes")
+        self.undo(*re.search(r"--only-node --to \d+", said)[0].split(), path="/setting")
+        self.assertEqual(self.out("get", f"{self.top}/setting"), "/setting")
+
+    def test_the_routine_of_an_application_is_no_reason_to_stop(self):
+        self.create("/state", "/job", "/setting")
+        worker = self.session()[0]
+        worker.delete(f"{self.top}/job")
+        self.run_all("rm @/setting")
+        for _ in range(3):
+            worker.set(f"{self.top}/state", b"busy")
+        self.assertEqual(self.undo()["created"], 1)
+
+    def test_parents_that_were_created_again_get_their_data_and_acls(self):
+        self.create("/members", "/members/old")
+        self.run_all("acl set -R @ auth::cdrwa", user=ANN)
+        before = self.contents(*ANN)
+        self.run_all("rm -r @", user=ANN)
+        member = self.session()[0]
+        member.create(self.top)
+        member.create(f"{self.top}/members")
+        member.create(f"{self.top}/members/new", flags=zk.EPHEMERAL)
+        self.undo(*ANN)
+        after = self.contents(*ANN)
+        del after["/members/new"]
+        self.assertEqual(after, before)
+
+    @harness.smoke
+    def test_no_command_widens_an_acl_unasked(self):
+        self.create("/staging", "/staging/db", "/prod", "/prod/db")
+        staging, prod = f"{self.top}/staging", f"{self.top}/prod"
+        dump, revision = self.out("dump", prod), self.revision()
+        self.run_all("acl set -R @/prod auth::cdrwa", user=ANN)
+        closed = self.contents(*ANN)
+        for words in (("cp", "-r", staging, prod), ("load", "-"),
+                      ("undo", prod, "--to", revision, "--yes")):
+            self.assert_stops("db: digest:ann:x:cdrwa -> world(.|\n)*widens access.*--force",
+                              *words, *ANN, input=dump)
+            said = self.pandod.pando(*words, "--force", *ANN, input=dump).stderr
+            self.out("get", f"{prod}/db")
+            self.take_back(said, *ANN)
+            self.assertEqual(self.contents(*ANN), closed)
+
+    def test_a_dump_lands_only_under_its_own_root(self):
+        self.create("/setting")
+        inner, outer = self.out("dump", "/", *self.rooted()), self.out("dump", self.top)
+        self.run_all("set @/setting wrong")
+
+        def of_version_1(dump):
+            head, rest = dump.split("\n", 1)
+            return json.dumps({"format": "pando-dump", "version": 1,
+                               "path": json.loads(head)["path"]}) + "\n" + rest
+
+        for form in (str, of_version_1):
+            for words in ((), ("/",)):
+                self.assert_stops("another root", "load", "-", *words, "--delete", *ANN,
+                                  input=form(inner))
+            self.assert_stops("another root", "load", "-", *self.rooted(), input=form(outer))
+            for words in (self.rooted(), (self.top,)):
+                self.run_all("set @/setting wrong")
+                loaded = self.json("load", "-", "--delete", *words, input=form(inner))
+                self.assertEqual(loaded["updated"], 1)
+
+    def test_a_unix_time_is_no_revision(self):
+        self.create()
+        now = int(time.time())
+        for command, option in (("undo", "--to"), ("undo", "--deleted-after"), ("watch", "--from"),
+                                ("history", "--since"), ("get", "--revision")):
+            for number in (now, now * 1000):
+                self.fails(REFUSED, f"Unix time.*write @{now}", command, self.top, option, number)
+
+    def test_a_range_with_several_authors_stops(self):
+        self.create("/a", "/b")
+        first = self.revision()
+        self.run_all("cp @/a @/copy", "set @/b theirs")
+        self.assert_stops("somebody else", "undo", self.top, "-y", "--changes", f"{first}..")
+
+
+class Sessions(UndoCase):
+    def test_a_copy_is_taken_back_alone_and_with_its_new_ancestors(self):
+        self.create("/a", "/a/b")
+        before = self.contents()
+        said = self.pandod.pando("cp", "-r", f"{self.top}/a", f"{self.top}/new/below").stderr
+        self.assertEqual(self.history(f"{self.top}/new")[0]["author"]["name"], "pando cp")
+        self.take_back(said)
+        self.assertEqual(self.contents(), before)
+        self.assertNotIn("pando ", self.out("session", "ls", "-o", "raw"))
+
+    def test_a_namespace_without_a_free_session_can_be_repaired(self):
+        self.run_all("namespace create @ --max-sessions 1", "namespace grant @ world:anyone write")
+        self.session()[0].create(f"{self.top}/a")
+        self.take_back(self.pandod.pando("cp", f"{self.top}/a", f"{self.top}/b").stderr)
+        self.take_back(self.pandod.pando("rm", "-r", f"{self.top}/a").stderr)
+        self.assertEqual(self.out("ls", self.top), "a\n")
+
+    def test_the_same_copy_and_deletion_may_run_twice_at_once(self):
+        self.create(*(path + child for path in TOO_MANY for child in ("", "/a", "/b")))
+        for words in (("cp", "-r", self.top, "/twice"), ("diff", self.top, "/twice"),
+                      ("rm", "-rf", "/twice")):
+            both = [self.popen([harness.PANDO, *words, "--timeout=120s"], stdout=subprocess.DEVNULL,
+                               env=self.pandod.environment()) for _ in range(2)]
+            self.assertEqual([one.wait(harness.DEADLINE_S) for one in both], [0, 0], words)
+
+    def test_one_rm_of_two_subtrees_is_one_deletion(self):
+        self.create("/a", "/b")
+        self.run_all("rm -r @/a @/b")
+        self.assertEqual(self.undo()["created"], 2)
+
+    def test_a_large_move_that_is_in_use_is_not_split(self):
+        self.create(*TOO_MANY)
+        said = self.pandod.pando("mv", self.top, f"{self.top}-new").stderr
+        self.run_all("set @-new/7 later")
+        self.fails(REFUSED, "`pando mv (.|\n)*nothing was written", *printed_command(said), "--yes")
+
+    def test_a_full_quota_ends_a_large_copy(self):
+        self.create(*TOO_MANY)
+        self.run_all("create @-small", "quota set @-small --max-nodes 10")
+        self.fails(REFUSED, "incomplete.*QUOTA_EXCEEDED", "cp", "-r", self.top, f"{self.top}-small")
+
+
+if __name__ == "__main__":
+    harness.main()
