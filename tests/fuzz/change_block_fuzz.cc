@@ -12,7 +12,7 @@ namespace {
 
 constexpr uint64_t kSequence = 7;
 
-std::string Sealed(std::string_view bytes, size_t size) {
+std::string WithChecksum(std::string_view bytes, size_t size) {
   std::string sealed(bytes.substr(0, size - sizeof(uint64_t)));
   base::Writer(&sealed).Fixed64(base::Hash64(sealed, kSequence));
   return sealed;
@@ -24,16 +24,16 @@ std::string Sealed(std::string_view bytes, size_t size) {
 FUZZ(bytes) {
   using namespace pando::store;
   SegmentHeader segment;
-  const std::string segment_bytes = Sealed(bytes, kSegmentHeaderBytes);
+  const std::string segment_bytes = WithChecksum(bytes, kSegmentHeaderBytes);
   if (DecodeSegmentHeader(segment_bytes, kSequence, &segment)) {
     CHECK(EncodeSegmentHeader(segment) == segment_bytes);
   }
   BlockHeader header;
-  if (DecodeBlockHeader(Sealed(bytes, kBlockHeaderBytes), kSequence, &header)) {
+  if (DecodeBlockHeader(WithChecksum(bytes, kBlockHeaderBytes), kSequence, &header)) {
     CHECK(header.after < header.last);
   }
   SegmentSummary summary;
-  if (DecodeSummary(Sealed(bytes, bytes.size() + sizeof(uint64_t)), kSequence, &summary)) {
+  if (DecodeSummary(WithChecksum(bytes, bytes.size() + sizeof(uint64_t)), kSequence, &summary)) {
     SegmentSummary again;
     CHECK(DecodeSummary(EncodeSummary(kSequence, summary), kSequence, &again));
     CHECK(again == summary);

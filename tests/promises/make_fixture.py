@@ -148,7 +148,7 @@ def store(top, name, count):
     begin_with_zookeepers_data(clean, count)
     found_with_a_wrong_clock(clean, count)
     with running(clean, count, zookeeper_enable="keeper", election_timeout="500ms",
-                 max_value_bytes="3MiB") as servers:
+                 max_value_bytes="3MiB", changes_bytes="32MiB") as servers:
         owners = {"/app/old": contents.write_every_kind(servers[0], "/app/old")}
         write_kinds_of_version_3(servers[0], "/app/old")
         write_kinds_of_version_4(servers[0], "/app/old")
@@ -173,7 +173,7 @@ def store(top, name, count):
     # The new writes are only in the write-ahead log, and the third server misses them.
     with running(killed, count, store_interval="10s", snapshot_wal_bytes="1GiB",
                  zookeeper_enable="keeper", election_timeout="600ms",
-                 max_value_bytes="3MiB") as servers:
+                 max_value_bytes="3MiB", changes_bytes="32MiB") as servers:
         if count > 1:
             servers[2].kill()
         owners["/app/new"] = contents.write_every_kind(servers[0], "/app/new")

@@ -257,8 +257,12 @@ TEST_F(ChangeLogTest, FlippedByteNeverYieldsWrongChange) {
     const std::string path = "changes/" + name;
     const uint64_t size = *(*disk_.Open(path, io::OpenMode::kRead))->Size();
     const std::string bytes = *io::ReadFile(&disk_, path);
-    const uint64_t blocks_end =
-        size - SummaryBytes(bytes.substr(size - kSegmentFooterBytes)).value_or(0);
+    const auto summary_before = [&bytes](uint64_t end) {
+      return end -
+             SummaryBytes(bytes.substr(end - kSegmentFooterBytes, kSegmentFooterBytes)).value_or(0);
+    };
+    const uint64_t last_summary = summary_before(size);
+    const uint64_t blocks_end = summary_before(last_summary);
     for (uint64_t offset = 0; offset < size;
          offset += offset < 100 || offset + 97 >= blocks_end ? 1 : 97) {
       SCOPED_TRACE(absl::StrCat(path, " at ", offset));
@@ -270,7 +274,9 @@ TEST_F(ChangeLogTest, FlippedByteNeverYieldsWrongChange) {
       for (const bool reopened : {false, true}) {
         if (reopened) Reopen(12);
         const ChangeLog::Found first = log_->Read(R(1), SIZE_MAX);
-        if (reopened || (offset >= kSegmentHeaderBytes && offset < blocks_end)) {
+        if (offset >= blocks_end && offset < last_summary) {
+          EXPECT_EQ(first.batches.size(), 12U) << "the last summary stands in for the first";
+        } else if (reopened || (offset >= kSegmentHeaderBytes && offset < blocks_end)) {
           EXPECT_TRUE(first.batches.empty()) << "changes before the damage, followed by a gap";
           EXPECT_GT(first.kept->oldest(), R(1));
         }

@@ -129,7 +129,9 @@ class Sessions(UndoCase):
     def test_a_namespace_without_a_free_session_can_be_repaired(self):
         self.run_all("namespace create @ --max-sessions 1", "namespace grant @ world:anyone write")
         self.session()[0].create(f"{self.top}/a")
-        self.take_back(self.pandod.pando("cp", f"{self.top}/a", f"{self.top}/b").stderr)
+        said = self.pandod.pando("cp", f"{self.top}/a", f"{self.top}/b").stderr
+        self.assertRegex(said, r"--changes \d+\.\.\d+\n$")
+        self.take_back(said.splitlines()[-1])
         self.take_back(self.pandod.pando("rm", "-r", f"{self.top}/a").stderr)
         self.assertEqual(self.out("ls", self.top), "a\n")
 

@@ -738,8 +738,7 @@ pub mod election_service_client {
         /// Enters an election and returns once the caller is elected.
         /// Errors: INVALID_PATH (the name), TOO_LARGE (the data), TIMEOUT (wait_timeout_ms or the deadline
         /// passed; the candidacy has ended, and the error is not retriable), SESSION_EXPIRED,
-        /// UNAUTHENTICATED, PERMISSION_DENIED, NO_SPACE, NO_NODE (the candidacy of a claim was deleted),
-        /// INVALID_ARGUMENT (a recipe of Curator or kazoo uses the name).
+        /// UNAUTHENTICATED, PERMISSION_DENIED, NO_SPACE, NO_NODE (the candidacy of a claim was deleted).
         /// Ordering: linearizable; candidates are elected in the order of their revisions.
         /// Retries: safe. A session has one candidacy per election. A retry continues it, or returns the
         /// same token if the session is already the leader. See LockService.Lock for claims.
@@ -1779,6 +1778,11 @@ pub struct ListChangesRequest {
     /// PERMISSION_DENIED instead of leaving out the changes of a removed namespace.
     #[prost(bool, tag = "11")]
     pub with_previous: bool,
+    /// A full change log drops deletions last. This makes the list, oldest_revision and oldest_time_ms
+    /// reach as far back as it has all deletions of nodes that are not ephemeral, except those of
+    /// sequential nodes in their first minute. Any other change may then be missing.
+    #[prost(bool, tag = "12")]
+    pub allow_gaps: bool,
 }
 /// One page of changes.
 #[derive(Clone, PartialEq, ::prost::Message)]
@@ -2143,8 +2147,7 @@ pub mod lock_service_client {
         /// wait_timeout_ms or the deadline passed; the caller has left the queue, and the error is not
         /// retriable; a deadline that passes without this ErrorInfo means an outage), SESSION_EXPIRED,
         /// UNAUTHENTICATED, PERMISSION_DENIED, NO_SPACE, INVALID_ARGUMENT (the queue has places with
-        /// another number of permits, or a recipe of Curator or kazoo uses the name), NO_NODE (the place
-        /// of a claim was deleted while it waited).
+        /// another number of permits), NO_NODE (the place of a claim was deleted while it waited).
         /// Ordering: linearizable; the queue is in order of revision.
         /// Retries: safe. A session has one place in a lock's queue. A retry keeps waiting in that place,
         /// or returns the same token if the session already holds the lock. If a call is cancelled or its

@@ -21,7 +21,10 @@ const ADDED_FIELDS: &Fields = &[
     ("CampaignRequest", &["claim_id"]),
     ("DescribeResponse", &["other_holders", "holders_count"]),
     ("HistoryEntry", &["previous", "previous_data_omitted", "unreadable", "namespace_removed"]),
-    ("ListChangesRequest", &["newest_first", "page_size", "end_revision", "with_previous"]),
+    (
+        "ListChangesRequest",
+        &["newest_first", "page_size", "end_revision", "with_previous", "allow_gaps"],
+    ),
     ("ListChangesResponse", &["newest_first", "log_bytes_max"]),
     ("LockPlace", &["mode", "permits"]),
     ("LockRequest", &["mode", "permits", "claim_id"]),

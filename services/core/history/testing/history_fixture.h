@@ -65,9 +65,13 @@ class HistoryFixture {
     Do(model::CreateNamespace{top});
     Do(model::SetNamespaceRole{top, {member.front(), model::NamespaceRole::kWrite}, true});
   }
-  // Writes more than the log holds.
+  // Writes more than the log holds, in each tier.
   void Flood(const std::string& path) {
-    for (int i = 0; i < 100; ++i) Set(path, std::string(2'000, 'f'));
+    for (int i = 0; i < 100; ++i) {
+      Set(path, std::string(2'000, 'f'));
+      Create(path + "/flood", std::string(2'000, 'f'));
+      Do(model::Delete{path + "/flood"});
+    }
   }
 
   struct Node {

@@ -40,8 +40,7 @@ type ElectionServiceClient interface {
 	// Enters an election and returns once the caller is elected.
 	// Errors: INVALID_PATH (the name), TOO_LARGE (the data), TIMEOUT (wait_timeout_ms or the deadline
 	// passed; the candidacy has ended, and the error is not retriable), SESSION_EXPIRED,
-	// UNAUTHENTICATED, PERMISSION_DENIED, NO_SPACE, NO_NODE (the candidacy of a claim was deleted),
-	// INVALID_ARGUMENT (a recipe of Curator or kazoo uses the name).
+	// UNAUTHENTICATED, PERMISSION_DENIED, NO_SPACE, NO_NODE (the candidacy of a claim was deleted).
 	// Ordering: linearizable; candidates are elected in the order of their revisions.
 	// Retries: safe. A session has one candidacy per election. A retry continues it, or returns the
 	// same token if the session is already the leader. See LockService.Lock for claims.
@@ -131,8 +130,7 @@ type ElectionServiceServer interface {
 	// Enters an election and returns once the caller is elected.
 	// Errors: INVALID_PATH (the name), TOO_LARGE (the data), TIMEOUT (wait_timeout_ms or the deadline
 	// passed; the candidacy has ended, and the error is not retriable), SESSION_EXPIRED,
-	// UNAUTHENTICATED, PERMISSION_DENIED, NO_SPACE, NO_NODE (the candidacy of a claim was deleted),
-	// INVALID_ARGUMENT (a recipe of Curator or kazoo uses the name).
+	// UNAUTHENTICATED, PERMISSION_DENIED, NO_SPACE, NO_NODE (the candidacy of a claim was deleted).
 	// Ordering: linearizable; candidates are elected in the order of their revisions.
 	// Retries: safe. A session has one candidacy per election. A retry continues it, or returns the
 	// same token if the session is already the leader. See LockService.Lock for claims.

@@ -218,7 +218,11 @@ type ListChangesRequest struct {
 	// Adds what is needed to reconstruct a subtree as it was: the node before each change, and the
 	// creations and deletions of unreadable nodes whose parents are readable. Fails with
 	// PERMISSION_DENIED instead of leaving out the changes of a removed namespace.
-	WithPrevious  bool `protobuf:"varint,11,opt,name=with_previous,json=withPrevious,proto3" json:"with_previous,omitempty"`
+	WithPrevious bool `protobuf:"varint,11,opt,name=with_previous,json=withPrevious,proto3" json:"with_previous,omitempty"`
+	// A full change log drops deletions last. This makes the list, oldest_revision and oldest_time_ms
+	// reach as far back as it has all deletions of nodes that are not ephemeral, except those of
+	// sequential nodes in their first minute. Any other change may then be missing.
+	AllowGaps     bool `protobuf:"varint,12,opt,name=allow_gaps,json=allowGaps,proto3" json:"allow_gaps,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -326,6 +330,13 @@ func (x *ListChangesRequest) GetEndRevision() int64 {
 func (x *ListChangesRequest) GetWithPrevious() bool {
 	if x != nil {
 		return x.WithPrevious
+	}
+	return false
+}
+
+func (x *ListChangesRequest) GetAllowGaps() bool {
+	if x != nil {
+		return x.AllowGaps
 	}
 	return false
 }
@@ -579,7 +590,7 @@ const file_pando_v1_history_proto_rawDesc = "" +
 	"\n" +
 	"unreadable\x18\x06 \x01(\bR\n" +
 	"unreadable\x12+\n" +
-	"\x11namespace_removed\x18\a \x01(\bR\x10namespaceRemoved\"\x83\x03\n" +
+	"\x11namespace_removed\x18\a \x01(\bR\x10namespaceRemoved\"\xa2\x03\n" +
 	"\x12ListChangesRequest\x12/\n" +
 	"\x06header\x18\x01 \x01(\v2\x17.pando.v1.RequestHeaderR\x06header\x12\x12\n" +
 	"\x04path\x18\x02 \x01(\tR\x04path\x12\x1c\n" +
@@ -593,7 +604,9 @@ const file_pando_v1_history_proto_rawDesc = "" +
 	"\tpage_size\x18\t \x01(\x05R\bpageSize\x12!\n" +
 	"\fend_revision\x18\n" +
 	" \x01(\x03R\vendRevision\x12#\n" +
-	"\rwith_previous\x18\v \x01(\bR\fwithPrevious\"\xb7\x02\n" +
+	"\rwith_previous\x18\v \x01(\bR\fwithPrevious\x12\x1d\n" +
+	"\n" +
+	"allow_gaps\x18\f \x01(\bR\tallowGaps\"\xb7\x02\n" +
 	"\x13ListChangesResponse\x120\n" +
 	"\x06header\x18\x01 \x01(\v2\x18.pando.v1.ResponseHeaderR\x06header\x120\n" +
 	"\aentries\x18\x02 \x03(\v2\x16.pando.v1.HistoryEntryR\aentries\x12&\n" +

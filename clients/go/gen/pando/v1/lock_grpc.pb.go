@@ -44,8 +44,7 @@ type LockServiceClient interface {
 	// wait_timeout_ms or the deadline passed; the caller has left the queue, and the error is not
 	// retriable; a deadline that passes without this ErrorInfo means an outage), SESSION_EXPIRED,
 	// UNAUTHENTICATED, PERMISSION_DENIED, NO_SPACE, INVALID_ARGUMENT (the queue has places with
-	// another number of permits, or a recipe of Curator or kazoo uses the name), NO_NODE (the place
-	// of a claim was deleted while it waited).
+	// another number of permits), NO_NODE (the place of a claim was deleted while it waited).
 	// Ordering: linearizable; the queue is in order of revision.
 	// Retries: safe. A session has one place in a lock's queue. A retry keeps waiting in that place,
 	// or returns the same token if the session already holds the lock. If a call is cancelled or its
@@ -119,8 +118,7 @@ type LockServiceServer interface {
 	// wait_timeout_ms or the deadline passed; the caller has left the queue, and the error is not
 	// retriable; a deadline that passes without this ErrorInfo means an outage), SESSION_EXPIRED,
 	// UNAUTHENTICATED, PERMISSION_DENIED, NO_SPACE, INVALID_ARGUMENT (the queue has places with
-	// another number of permits, or a recipe of Curator or kazoo uses the name), NO_NODE (the place
-	// of a claim was deleted while it waited).
+	// another number of permits), NO_NODE (the place of a claim was deleted while it waited).
 	// Ordering: linearizable; the queue is in order of revision.
 	// Retries: safe. A session has one place in a lock's queue. A retry keeps waiting in that place,
 	// or returns the same token if the session already holds the lock. If a call is cancelled or its
