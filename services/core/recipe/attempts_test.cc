@@ -177,6 +177,7 @@ TEST_F(AttemptsTest, GrantedPlaceOutlastsAllOtherAttemptsInAnyOrder) {
     const model::SessionId own = Open();
     const std::string others_place = Finished(other)->done()->place.path;
     std::vector<std::unique_ptr<Caller>> attempts;
+    attempts.reserve(4);
     for (int i = 0; i < 4; ++i) attempts.push_back(Call(own, static_cast<int64_t>(seed % 2)));
     model::Revision granted;
     for (int step = 0; step < 80; ++step) {

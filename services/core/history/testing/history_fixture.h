@@ -68,10 +68,10 @@ class HistoryFixture {
   // Writes more than the log holds, in each tier.
   void Flood(const std::string& path) {
     for (int i = 0; i < 100; ++i) {
-      Set(path, std::string(2'000, 'f'));
       Create(path + "/flood", std::string(2'000, 'f'));
       Do(model::Delete{path + "/flood"});
     }
+    for (int i = 0; i < 100; ++i) Set(path, std::string(2'000, 'f'));
   }
 
   struct Node {
