@@ -8,6 +8,7 @@ import socket
 import subprocess
 import tempfile
 import threading
+import time
 import unittest
 import urllib.request
 
@@ -284,11 +285,14 @@ class SecuredTest(Reports):
 
         def reconnects(protocol):
             """On a busy machine, the server closes connections whose handshakes take too long."""
-            before = sessions()
+            before, began = sessions(), time.monotonic()
             try:
                 report = self.bench(protocol, "reconnect", "--connections", 400, "--timeout", "60s")
-            except AssertionError:
-                if "SILENT" in "".join(one.log() for one in self.pando.servers.values()):
+            except AssertionError as error:
+                # gRPC ends a handshake after 10 s, and the server does not hear of that.
+                is_late = protocol != "zookeeper" and time.monotonic() - began > 10
+                logs = "".join(one.log() for one in self.pando.servers.values())
+                if "SILENT" in logs or (is_late and "unexpected eof" in str(error)):
                     return False
                 raise
             self.assertEqual(report["operations"], 400)
