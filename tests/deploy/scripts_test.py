@@ -10,16 +10,19 @@ import subprocess
 import tempfile
 import unittest
 
+from harness import DEADLINE_S
+
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 FILES = ROOT / "helm/pando/files"
 
-# Records its command line. Prints the first file answer.WORDS whose words, with _ for a space, are
+# Records its command line. Prints the first file answer.WORDS whose words are
 # part of the command line; fails if there is none.
 FAKE = """#!/bin/sh
-echo "$(basename "$0") $*" >> "$STATE/calls"
+echo "${0##*/} $*" >> "$STATE/calls"
 for answer in "$STATE"/answer.*; do
-  words=$(basename "$answer" | cut -d . -f 2 | tr _ ' ')
-  case "$(basename "$0") $*" in *"$words"*) exec cat "$answer" ;; esac
+  words=${answer##*/answer.}
+  words=${words%%.*}
+  case "${0##*/} $*" in *"$words"*) exec cat "$answer" ;; esac
 done
 exit 69
 """
@@ -46,7 +49,7 @@ class Script(unittest.TestCase):
 
     def answer(self, words, text=""):
         """A command with these words prints `text` and succeeds."""
-        (self.folder / f"answer.{words.replace(' ', '_')}").write_text(text)
+        (self.folder / f"answer.{words}").write_text(text)
 
     def run_script(self, *arguments, **environment):
         """Returns the exit status, the output, and the command lines of all calls of the fakes."""
@@ -54,7 +57,7 @@ class Script(unittest.TestCase):
             ["sh", self.options, (FILES / self.name).read_text(), *arguments],
             env={"PATH": f"{self.bin}:{os.environ['PATH']}", "STATE": str(self.folder),
                  **self.environment, **environment},
-            capture_output=True, text=True, timeout=30)
+            capture_output=True, text=True, timeout=DEADLINE_S)
         calls = self.folder / "calls"
         made = calls.read_text().splitlines() if calls.exists() else []
         return done.returncode, done.stdout + done.stderr, made
@@ -214,7 +217,7 @@ class Resize(Script):
 
     def test_without_dns_nothing_is_changed(self):
         """getent fails as if no pod existed."""
-        (self.folder / f"answer.getent_ahosts_{KNOWN_HOST}").unlink()
+        (self.folder / f"answer.getent ahosts {KNOWN_HOST}").unlink()
         self.answer("sleep")
         code, output, changes = self.resize("before")
         self.assertEqual((code, changes), (1, []))
