@@ -164,10 +164,12 @@ class Planner {
   // Such a parent gets its data back, and its ACL unless the present one is stricter. It is in use,
   // so it keeps its kind.
   void FillBlankParent(const Node& target, Node* source, Visit* visit) {
-    if (!AllowsMore(target.acl, source->acl)) source->acl = target.acl;
-    visit->is_kept = subtree::KindsDiffer(*source, target);
+    const bool is_stricter =
+        AllowsMore(source->acl, target.acl) && !AllowsMore(target.acl, source->acl);
+    if (is_stricter) source->acl = target.acl;
+    visit->is_kept = is_stricter || subtree::KindsDiffer(*source, target);
     if (visit->is_kept && plan_.counts.kept++ < CopyPlan::kFailuresMax &&
-        target.kind == model::NodeKind::kContainer) {
+        target.kind == model::NodeKind::kContainer && source->kind != target.kind) {
       plan_.warnings.push_back(Absolute(visit->path) +
                                " was created again as a container; if `pando dump` still shows "
                                "that afterwards, it goes with its last child");
@@ -349,7 +351,7 @@ class Planner {
       plan_.size.logged_bytes += acl::BytesOf(last_logged_acl_);
     }
     if (visit.is_kept && step.action == "update" && !step.detail.empty()) {
-      step.detail += ", but it keeps its present kind";
+      step.detail += ", but it keeps its present kind or stricter ACL";
     } else if (visit.is_kept) {
       step.action = "keep";
       step.reason =

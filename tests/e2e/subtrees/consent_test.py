@@ -65,6 +65,15 @@ class Consent(UndoCase):
         del after["/members/new"]
         self.assertEqual(after, before)
 
+    def test_the_parents_that_a_lock_creates_are_put_back_too(self):
+        self.create("/lock")
+        self.run_all("acl set -R @ auth::cdrwa", user=ANN)
+        before = self.contents(*ANN)
+        self.run_all("rm -r @", user=ANN)
+        self.out("lock", f"{self.top}/lock", *ANN, "--", "true")
+        self.undo(*ANN)
+        self.assertEqual(self.contents(*ANN), before)
+
     @harness.smoke
     def test_no_command_widens_an_acl_unasked(self):
         self.create("/staging", "/staging/db", "/prod", "/prod/db")
