@@ -48,6 +48,10 @@ ChangeSelector CommandSession::FinalChanges() const {
 }
 
 bool IsBulkCommand(const v1::Author& author) {
+  // These commands have a session in order to own an ephemeral node, as an application has.
+  for (const char* command : {"lock", "elect", "create"}) {
+    if (author.name() == absl::StrCat(kCommandNamePrefix, command)) return false;
+  }
   return author.name().starts_with(kCommandNamePrefix);
 }
 
