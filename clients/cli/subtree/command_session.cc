@@ -1,12 +1,21 @@
 #include "cli/subtree/command_session.h"
 
+#include <string_view>
+
 #include "absl/strings/str_cat.h"
 #include "cli/subtree/changes.h"
+#include "model/limits.h"
 
 namespace pando::cli::subtree {
 namespace {
 
-constexpr char kCommandNamePrefix[] = "pando ";
+// The name of a bulk command's session ends with this, whatever its client is called.
+constexpr std::string_view kBulkMark = " (bulk)";
+
+std::string BulkSessionName(const std::string& client) {
+  const bool fits = client.size() + kBulkMark.size() <= model::kClientNameBytesMax;
+  return std::string(fits ? client : "pando").append(kBulkMark);
+}
 
 }  // namespace
 
@@ -18,10 +27,7 @@ absl::Status CommandSession::Open(const std::string& top) {
   if (changes_.first != 0) return absl::OkStatus();
   const ConnectionOptions& options = connection_.options();
   if (options.session == nullptr) {
-    absl::Status opened =
-        connection_.OpenWriteSession(options.name.starts_with(kCommandNamePrefix)
-                                         ? options.name
-                                         : absl::StrCat(kCommandNamePrefix, "for ", options.name));
+    absl::Status opened = connection_.OpenWriteSession(BulkSessionName(options.name));
     if (!opened.ok() && connection_.refusal().reason.empty() &&
         connection_.last_error().reason != "OVERLOADED") {
       return opened;
@@ -47,12 +53,10 @@ ChangeSelector CommandSession::FinalChanges() const {
   return {changes_.first, connection_.newest_revision()};
 }
 
-bool IsBulkCommand(const v1::Author& author) {
-  // These commands have a session in order to own an ephemeral node, as an application has.
-  for (const char* command : {"lock", "elect", "create"}) {
-    if (author.name() == absl::StrCat(kCommandNamePrefix, command)) return false;
-  }
-  return author.name().starts_with(kCommandNamePrefix);
+bool IsBulkCommand(const v1::Author& author) { return author.name().ends_with(kBulkMark); }
+
+bool IsUndoCommand(const v1::Author& author) {
+  return author.name() == BulkSessionName("pando undo");
 }
 
 bool IsByHand(const v1::Author& author) {

@@ -35,6 +35,8 @@ class CommandSession {
 };
 
 bool IsBulkCommand(const v1::Author& author);
+// An undo with a --client-name counts as any other bulk command.
+bool IsUndoCommand(const v1::Author& author);
 // Returns true for the command line and the console. Applications write in sessions of their own.
 bool IsByHand(const v1::Author& author);
 // Returns a text that is the same for all changes of one client. A session keeps its id when its

@@ -42,7 +42,7 @@ class RivalFinder {
     if (event.kind() == v1::EVENT_KIND_DELETED) return TakeDeletion(entry);
     if (event.kind() == v1::EVENT_KIND_CREATED) {
       created_.insert(base::Hash64(event.path(), 0));
-      if (!IsBulkCommand(author) || author.name() == "pando undo") return;
+      if (!IsBulkCommand(author) || IsUndoCommand(author)) return;
     }
     if (event.revision() <= last_.after && (own_.by_hand || !IsByHand(author))) return;
     if (!IsByHand(author) && overwrites_.size() >= kOverwrittenPathsMax &&

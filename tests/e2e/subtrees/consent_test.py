@@ -130,10 +130,16 @@ class Sessions(UndoCase):
         self.create("/a", "/a/b")
         before = self.contents()
         said = self.pandod.pando("cp", "-r", f"{self.top}/a", f"{self.top}/new/below").stderr
-        self.assertEqual(self.history(f"{self.top}/new")[0]["author"]["name"], "pando cp")
+        self.assertEqual(self.history(f"{self.top}/new")[0]["author"]["name"], "pando cp (bulk)")
         self.take_back(said)
         self.assertEqual(self.contents(), before)
         self.assertNotIn("pando ", self.out("session", "ls", "-o", "raw"))
+
+    def test_the_session_is_marked_whatever_its_client_is_called(self):
+        self.create("/a")
+        for name, shown in (("deploy", "deploy (bulk)"), ("n" * 256, "pando (bulk)")):
+            self.pandod.pando("--client-name", name, "cp", f"{self.top}/a", f"{self.top}/{name}")
+            self.assertEqual(self.history(f"{self.top}/{name}")[0]["author"]["name"], shown)
 
     def test_a_namespace_without_a_free_session_can_be_repaired(self):
         self.run_all("namespace create @ --max-sessions 1", "namespace grant @ world:anyone write")
