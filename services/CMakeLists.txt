@@ -42,7 +42,8 @@ find_package(prometheus-cpp CONFIG REQUIRED COMPONENTS core)
 find_package(CLI11 CONFIG REQUIRED)
 pando_module(network/tls THREADS DEPS base LIBS absl::function_ref OpenSSL::SSL OpenSSL::Crypto)
 pando_module(network/net THREADS DEPS base tls LIBS Threads::Threads)
-set_source_files_properties(network/net/asio.cc PROPERTIES
+# send_progress.cc needs the kernel's tcp_info, which has the name of libc's shorter one.
+set_source_files_properties(network/net/asio.cc network/net/send_progress.cc PROPERTIES
   SKIP_PRECOMPILE_HEADERS ON SKIP_UNITY_BUILD_INCLUSION ON)
 pkg_check_modules(sasl REQUIRED IMPORTED_TARGET libsasl2 krb5-gssapi krb5)
 # CMake 3.25 treats the -isystem flag of Kerberos differently on its first run than on later ones,

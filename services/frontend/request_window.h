@@ -7,7 +7,7 @@
 #include <cstddef>
 #include <map>
 
-#include "frontend/tenant_quota.h"
+#include "model/ids.h"
 
 namespace pando::frontend {
 

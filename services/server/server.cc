@@ -1,5 +1,6 @@
 #include "server/server.h"
 
+#include <algorithm>
 #include <functional>
 #include <string>
 #include <utility>
@@ -256,6 +257,7 @@ absl::Status Server::StartApi() {
   options.tls = client_tls_.get();
   options.connections = descriptors_.grpc;
   options.refusals = &client_refusals_;
+  options.memory = memory_;
   options.now = posix::Now;
   options.random_bytes = posix::RandomBytes;
   options.cluster = [this] { return model::ClusterId(facts_.cluster.load()); };
@@ -297,7 +299,12 @@ absl::Status Server::ListenZooKeeper() {
   if (options.secure) options.secure->refusals = &secure_zookeeper_refusals_;
   if (client_tls_ != nullptr) options.material = [this] { return client_tls_->current(); };
   options.connections = descriptors_.zookeeper;
-  options.watch_budget = &watch_budget_;
+  // A reply is charged only once it exists, so a small server limits its size. Any node fits.
+  const size_t node_bytes_max = model::kValueBytesHardMax + 2 * model::kPathBytesMax;
+  options.reply_bytes_max =
+      std::min(options.reply_bytes_max,
+               std::max(model::BufferBytesMax(SIZE_MAX, config_.tree_bytes_max), node_bytes_max));
+  options.memory = memory_;
   options.namespaces = &namespaces_;
   options.now = posix::Now;
   options.wall_now = posix::WallNow;
@@ -541,7 +548,7 @@ void Server::StartCore() {
   adapters.egress = egress_.get();
   adapters.peers = peers_.get();
   adapters.namespaces = &namespaces_;
-  adapters.watch_budget = &watch_budget_;
+  adapters.memory = memory_;
   adapters.disk_bytes = [this] { return facts_.disk_bytes.load(); };
   adapters.post = [this](io::Event event) { inbox_.Post(std::move(event)); };
   auto replica = std::make_unique<replica::Replica>(ReplicaOptions(), std::move(opened_.recovered),
@@ -633,7 +640,7 @@ void Server::Publish(const replica::Gauges& gauges) {
   const uint64_t tree_bytes_max = tree_limit_.bytes();
   tree_limit_.Update(posix::Now(), gauges.tree_bytes);
   if (tree_limit_.bytes() != tree_bytes_max)
-    watch_budget_.SetBytesMax(io::WatchBudget::BytesMaxFor(tree_limit_.bytes()));
+    memory_->SetLimits(io::MemoryLimits::For(tree_limit_.bytes(), tree_limit_.bytes()));
   if (awaits_repair_ && gauges.not_serving.empty() && !gauges.rejoining) {
     awaits_repair_ = false;
     cleaner_ = std::make_unique<posix::Thread>("pando-clean", [this] {

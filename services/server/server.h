@@ -108,9 +108,9 @@ class Server {
   Diagnostics diagnostics_{&config_};
   Facts facts_;
   TreeLimit tree_limit_{config_.tree_bytes_max, config_.tree_bytes_derived};
-  // The budget follows the memory, also where --max-tree-bytes keeps the tree smaller.
-  io::WatchBudget watch_budget_{
-      io::WatchBudget::BytesMaxFor(DefaultTreeBytes(FindMemoryLimit().bytes))};
+  // The room for watches follows the memory, also where --max-tree-bytes keeps the tree smaller.
+  const std::shared_ptr<io::MemoryAccount> memory_ = std::make_shared<io::MemoryAccount>(
+      io::MemoryLimits::For(DefaultTreeBytes(FindMemoryLimit().bytes), config_.tree_bytes_max));
   net::Refusals client_refusals_;
   net::Refusals peer_refusals_;
   net::Refusals http_refusals_;

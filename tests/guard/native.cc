@@ -43,7 +43,7 @@ class Pipeline : public io::Egress,
       if (auto* command = std::get_if<model::Command>(&one.body)) command->identities = identities_;
     }
     CHECK(server_.inbox()->TryPost(std::move(batch)));
-    results_.reserve(api::UsualResultBytes(shapes_.size()));
+    results_.text()->reserve(api::UsualResultBytes(shapes_.size()));
     server_.Run();
     CHECK(shapes_.size() == std::exchange(answered_, 0));
     shapes_.clear();
@@ -69,7 +69,7 @@ class Pipeline : public io::Egress,
   const model::Identities identities_ = {acl::kAnyone, {acl::kIpScheme, "10.0.0.1"}};
   std::vector<api::Shape> shapes_;
   size_t answered_ = 0;
-  std::string results_;
+  base::Rope results_;
   Server server_;
 };
 

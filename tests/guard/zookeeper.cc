@@ -46,7 +46,7 @@ class Port : public zookeeper::Host, private zookeeper::Feed::Reader {
     CHECK(clients_.at(id)->Consume(frames) == frames.size());
     Settle();
   }
-  std::string* OutputOf(WatcherId id) { return clients_.at(id)->output(); }
+  base::Rope* OutputOf(WatcherId id) { return clients_.at(id)->output(); }
   size_t watches() const { return state_.watches.watches(); }
 
   // Host

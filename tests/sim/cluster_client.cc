@@ -266,7 +266,7 @@ Call::Outcome ClusterClient::OutcomeOf(const model::Reply& reply) const {
   }
   if (!attempt_->is_write) {
     outcome.read = {Register()};
-    if (reply.ok()) outcome.read = {std::get<model::OperationResult>(reply.result).data};
+    if (reply.ok()) outcome.read = {std::get<model::OperationResult>(reply.result).data.Copy()};
   }
   return outcome;
 }
@@ -311,7 +311,7 @@ void ClusterClient::Finish(const model::Reply* reply) {
 void ClusterClient::CheckRead(const model::Reply& reply) const {
   const Attempt& attempt = *attempt_;
   const Register got =
-      reply.ok() ? std::get<model::OperationResult>(reply.result).data : Register();
+      reply.ok() ? std::get<model::OperationResult>(reply.result).data.Copy() : Register();
   if (reply.revision < attempt.min_revision) {
     FailInvariant(attempt.call.name + ": read backwards");
   }

@@ -34,7 +34,7 @@ class DoubtfulTailTest : public EnsembleTest {
   std::string Read(uint64_t id) {
     const std::optional<Reply> reply = Call(id, {.body = model::Query{.body = model::Get{"/"}}});
     if (!reply || !reply->ok()) return "no answer";
-    return std::get<model::OperationResult>(reply->result).data.value_or("");
+    return std::get<model::OperationResult>(reply->result).data.Copy().value_or("");
   }
   // Expects that the running servers elect a leader, end their doubts, and have `value`.
   void ExpectRecovery(const std::string& value) {

@@ -265,7 +265,7 @@ class World {
       if (event.kind == model::ChangeKind::kCreated && event.path.rfind("/once-", 0) == 0) {
         const model::Reply reply =
             server_.replica().machine().Query({.body = model::Get{event.path}});
-        ++nodes[*std::get<model::OperationResult>(reply.result).data];
+        ++nodes[*std::get<model::OperationResult>(reply.result).data.Copy()];
       }
     }
     for (uint64_t id = 1; id < request_; ++id) EXPECT_EQ(nodes[std::to_string(id)], 1) << id;

@@ -120,9 +120,9 @@ class SlowReader : public io::ReplySink, public std::enable_shared_from_this<Slo
  private:
   static std::string DataOf(const Reply& reply) {
     if (const auto* transaction = std::get_if<model::TransactionResult>(&reply.result)) {
-      return transaction->results.at(0).data.value_or("");
+      return transaction->results.at(0).data.Copy().value_or("");
     }
-    return std::get<model::OperationResult>(reply.result).data.value_or("");
+    return std::get<model::OperationResult>(reply.result).data.Copy().value_or("");
   }
 
   Schedule* const schedule_;

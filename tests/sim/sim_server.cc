@@ -295,6 +295,7 @@ void SimServer::Start() {
   adapters.peers = process->peers.get();
   adapters.egress = &process->egress;
   adapters.post = post;
+  adapters.memory = memory_;
   adapters.namespaces = &process->namespaces;
   adapters.tree_bytes_max = [this] { return tree_bytes_max_; };
   process->worker = std::make_unique<Worker>(this, post);

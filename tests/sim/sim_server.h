@@ -137,6 +137,7 @@ class SimServer {
   void SetJobDelay(base::Duration min, base::Duration max) { job_delay_ = {min, max}; }
   // Sets the limit on the memory of the state; 0: none.
   void SetTreeBytesMax(uint64_t bytes) { tree_bytes_max_ = bytes; }
+  const std::shared_ptr<io::MemoryAccount>& memory() const { return memory_; }
   // While the process has no file descriptor left, its log cannot open files. A restart ends it.
   void SetOutOfDescriptors(bool out) {
     if (running()) disk_->SetOutOfDescriptors(out);
@@ -231,6 +232,7 @@ class SimServer {
                                                        std::chrono::microseconds(200)};
   base::Instant turn_clock_;  // as the replica reads it within a turn
   uint64_t tree_bytes_max_ = 0;
+  const std::shared_ptr<io::MemoryAccount> memory_ = std::make_shared<io::MemoryAccount>();
   DiskSpace disk_space_ = DiskSpace::kEnough;
   std::string stop_reason_;
   std::map<model::Revision, Record> history_;

@@ -186,7 +186,7 @@ void Tenant::CheckList(const model::Reply& reply) {
   for (const auto& child : std::get<model::ListResult>(reply.result).children) {
     const std::string path = model::JoinPath(kSharedPath, child.name);
     const bool may = context_->truth->access().MayEnter(identity_, path, reply.revision);
-    if (child.stat.has_value() != may || child.data.has_value() != may) {
+    if (child.stat.has_value() != may || child.data.view().has_value() != may) {
       Fail("has listed the wrong parts of " + path, reply);
     }
   }

@@ -18,6 +18,8 @@ struct Responder {
   model::LaneId lane;
   // The request's position in its lane.
   uint64_t slot = 0;
+  // The reply's memory counts for this tenant.
+  io::Tenant tenant = {};
 };
 
 // How a request has arrived.

@@ -34,7 +34,7 @@ bool PastNode::FindNextChange(io::ChangeSource* source) {
     if (present_.error.reason == model::Reason::kNoNode) return FailNoNode();
     if (!present_.error.ok()) return Fail(present_.error);
     auto& node = std::get<model::OperationResult>(present_.result);
-    return Succeed(std::move(node.data), node.stat);
+    return Succeed(node.data.Copy(), node.stat);
   }
   if (const model::Revision oldest = Oldest(*source->kept()); next_ < oldest) {
     return FailCompacted(oldest);

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "base/time.h"
+#include "io/memory_account.h"
 #include "io/peers.h"
 #include "model/command.h"
 #include "model/ids.h"
@@ -105,6 +106,9 @@ struct Completion {
   model::Reply reply;
   // The lane is full: the adapter posts LaneDrained once the client has read most of its replies.
   bool lane_full = false;
+  // The port keeps this until the reply has left the server. It also covers the small replies
+  // before this one, for which it is null.
+  std::shared_ptr<const Charge> memory = nullptr;
 };
 
 // Receives replies. Shared by the adapter's call and the core's pending requests.

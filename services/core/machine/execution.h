@@ -207,10 +207,10 @@ class Execution {
   model::Error RunOperations(const std::vector<model::Operation>& operations,
                              model::TransactionResult* result);
 
-  // Adds a change with a copy of the node's data.
+  // Adds a change with the node's data.
   void RecordChange(model::ChangeKind kind, std::string path, const tree::Node& node) {
     const codec::NodeRecord record = node.record();
-    AddChange(kind, std::move(path), node, record).data = record.data;
+    AddChange(kind, std::move(path), node, record).data = node.ShareData(record);
   }
   // Adds a change without data.
   model::Change& AddChange(model::ChangeKind kind, std::string&& path, const tree::Node& node,

@@ -133,7 +133,7 @@ Error ReadNode(const State& state, const Permissions& permissions, const model::
     return permissions.Check(NeedOf(get), get.path, *node);
   const codec::NodeRecord record = node->record();
   result->stat = node->stat(record);
-  if (!get.without_data && record.data) result->data.emplace(*record.data);
+  if (!get.without_data) result->data = node->ShareData(record);
   return {};
 }
 
@@ -489,20 +489,22 @@ void Execution::CreateNode(const std::string& path, const model::Create& create,
     return error;
   }
   const bool keeps_previous = MayKeepPrevious(record);
+  const bool shares = node->is_large() || model::DataBytes(set.data) >= base::kSharedBytesMin;
   auto [data, previous_data] =
-      model::SharedBytes::CopyBoth(set.data, keeps_previous ? record.data : std::nullopt);
+      shares ? std::pair(model::SharedBytes(), node->ShareData(record))
+             : model::SharedBytes::CopyBoth(set.data, keeps_previous ? record.data : std::nullopt);
   model::Change::Previous previous{std::move(previous_data), record.modify_revision, record.mtime};
   record.data = set.data;
   record.modify_revision = revision_;
   record.mtime = state_->time();
   ++record.version;
   node = &state_->PutNode(set.path, record);
-  // Such a node may get another kind, or the data that the machine maintains.
-  if (record.implicit || of_system) {
+  // An implicit node gets another kind, and one of the system the data that the machine maintains.
+  if (shares || record.implicit || of_system) {
     if (record.implicit) MakeExplicit(set.path);
     node = state_->tree().Find(set.path);
     record = node->record();
-    data = record.data;
+    data = node->ShareData(record);
   }
   model::Change& change = AddChange(ChangeKind::kDataChanged, std::string(set.path), *node, record);
   change.data = std::move(data);

@@ -117,17 +117,17 @@ Reply Answer(const State& state, const Permissions& permissions, const model::Li
   if (!found.error.ok()) return Reply::Failure(std::move(found.error));
   const tree::Directory* directory = found.node->directory();
   if (!list.with_stat && !list.with_data) {
-    model::NamesResult result{.parent = found.node->stat()};
-    if (directory == nullptr) return {.result = std::move(result)};
-    const tree::Children& children = directory->children();
-    if (!children.empty() && list.prefix.empty()) {
-      const size_t count = std::min(children.size(), PageSizeOf(list));
-      const size_t bytes = children.name_bytes() * count / children.size();
-      result.names.Reserve(count, std::min(bytes, model::kListPageBytesMax));
-    }
-    result.next_after =
-        VisitPage(children, list, [&](const tree::Node& node) { result.names.Add(node.name()); });
-    return {.result = std::move(result)};
+    const auto fill = [&](model::NamesResult* page) {
+      const tree::Children& children = directory->children();
+      if (!children.empty() && list.prefix.empty()) {
+        const size_t count = std::min(children.size(), PageSizeOf(list));
+        const size_t bytes = children.name_bytes() * count / children.size();
+        page->names.Reserve(count, std::min(bytes, model::kListPageBytesMax));
+      }
+      page->next_after =
+          VisitPage(children, list, [&](const tree::Node& node) { page->names.Add(node.name()); });
+    };
+    return {.result = state.shared_lists().Answer(list, *found.node, fill)};
   }
   model::ListResult result{.parent = found.node->stat()};
   if (directory == nullptr) return {.result = std::move(result)};
@@ -138,7 +138,7 @@ Reply Answer(const State& state, const Permissions& permissions, const model::Li
     if (!state.namespaces()->empty() && !MayEnterChild(permissions, list.path, node)) return;
     const codec::NodeRecord record = node.record();
     if (list.with_stat) row.stat = node.stat(record);
-    if (list.with_data) row.data = record.data;
+    if (list.with_data) row.data = node.ShareData(record);
   });
   return {.result = std::move(result)};
 }
@@ -237,8 +237,8 @@ Reply ListWithDetails(const Permissions& permissions, const model::ListNames& li
     model::ListResult::Child& row = result.children.emplace_back();
     row.name = node.name();
     if (list.with_stat) row.stat = node.stat();
-    if (list.with_data) row.data = node.record().data.value_or("");
-    data_bytes += model::DataBytes(row.data);
+    if (list.with_data) row.data = node.data_bytes() == 0 ? "" : node.ShareData(node.record());
+    data_bytes += model::DataBytes(row.data.view());
     if (data_bytes > list.data_bytes_max) {
       return Reply::Failure({.reason = Reason::kTooLarge,
                              .path = list.path,
@@ -252,19 +252,17 @@ Reply Answer(const State& state, const Permissions& permissions, const model::Li
   Found found = Find(state, permissions, list);
   if (!found.error.ok()) return Reply::Failure(std::move(found.error));
   if (list.with_stat || list.with_data) return ListWithDetails(permissions, list, *found.node);
-  model::NamesResult result;
-  result.parent = found.node->stat();
-  if (const tree::Directory* directory = found.node->directory()) {
-    const tree::Children& children = directory->children();
+  const auto fill = [&](model::NamesResult* result) {
+    const tree::Children& children = found.node->directory()->children();
     PrefetchNames(children, children.begin(), children.size());
-    result.names.Reserve(children.size(), children.name_bytes());
-    for (const tree::ChildRef& child : children) {
-      if (Wants(list.only, *child.node)) result.names.Add(child.node->name());
+    if (list.only == model::ListNames::Only::kAll) {
+      result->names.Reserve(children.size(), children.name_bytes());
     }
-  }
-  Reply reply;
-  reply.result = std::move(result);
-  return reply;
+    for (const tree::ChildRef& child : children) {
+      if (Wants(list.only, *child.node)) result->names.Add(child.node->name());
+    }
+  };
+  return {.result = state.shared_lists().Answer(list, *found.node, fill)};
 }
 
 Reply Answer(const State& state, const Permissions& permissions,

@@ -72,7 +72,7 @@ class QuotaMachine {
   model::NodeBytes Get(const std::string& path) const {
     const model::Reply reply =
         machine_->Query({.identities = {{"super", ""}}, .body = model::Get{path}});
-    return reply.ok() ? std::get<model::OperationResult>(reply.result).data : std::nullopt;
+    return reply.ok() ? std::get<model::OperationResult>(reply.result).data.Copy() : std::nullopt;
   }
   model::Stat StatOf(const std::string& path) const {
     return std::get<model::OperationResult>(machine_->Query({.body = model::Get{path}}).result)

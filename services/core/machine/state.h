@@ -30,6 +30,7 @@
 #include "codec/key_reference.h"
 #include "codec/record.h"
 #include "machine/clock_offsets.h"
+#include "machine/shared_lists.h"
 #include "model/acl.h"
 #include "model/command.h"
 #include "model/delta.h"
@@ -53,6 +54,8 @@ class State {
   // --- Reading --------------------------------------------------------------------------------
 
   const tree::Tree& tree() const { return tree_; }
+  // This is no part of the replicated state, so queries may change it.
+  SharedLists& shared_lists() const { return shared_lists_; }
   const session::SessionTable& sessions() const { return sessions_; }
   // Returns null if there is no such session.
   const session::Session* FindSession(model::SessionId id) const;
@@ -253,6 +256,7 @@ class State {
   void EraseScalar(std::string_view name);
 
   tree::Tree tree_;
+  mutable SharedLists shared_lists_;
   session::SessionTable sessions_;
   absl::btree_map<codec::AclId, SharedAcl> acls_;
   absl::btree_map<model::Acl, codec::AclId> acl_ids_;

@@ -101,8 +101,8 @@ Error Execution::RunOperations(const std::vector<model::Operation>& operations,
     model::OperationResult& done = result->results.emplace_back();
     Error error =
         std::visit([&](const auto& operation) { return Perform(operation, &done); }, operations[i]);
-    read_bytes += model::DataBytes(done.data);
-    read_bytes_max = std::max(read_bytes_max, model::DataBytes(done.data));
+    read_bytes += model::DataBytes(done.data.view());
+    read_bytes_max = std::max(read_bytes_max, model::DataBytes(done.data.view()));
     if (error.ok() && read_bytes > read_bytes_max) {
       error = model::ErrorOf(model::Cause::kTooManyReadBytes, {},
                              absl::StrCat(model::kTransactReadBytesMax));

@@ -201,7 +201,7 @@ void Listing::AddPlaces(model::ListResult* page) {
                        .version = child.stat->version,
                        .since = child.stat->ctime,
                        .data_bytes = static_cast<size_t>(child.stat->data_length),
-                       .data = std::move(child.data),
+                       .data = child.data.Copy(),
                        .mode = ModeOfPlace(child.name)});
     held_bytes_ += model::DataBytes(places_.back().data);
   }
@@ -216,7 +216,7 @@ bool Listing::AddHead(model::ListResult* page) {
     Restart();
     return false;
   }
-  head.data = std::move(page->children[0].data);
+  head.data = page->children[0].data.Copy();
   reads_head_ = false;
   return true;
 }

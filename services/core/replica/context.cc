@@ -94,7 +94,7 @@ Context::Context(Options given_options, Recovered* recovered, Adapters given_ada
       lost_data(recovered->lost_data && !Is(model::Mutant::kLostDataFounds)),
       claimed_by(recovered->claimed_by),
       was_bootstrapped(recovered->formation.has_value()),
-      lanes(options.lane_unread_bytes_max),
+      lanes(options.lane_unread_bytes_max, adapters.memory),
       serving(silence_max(), options.stall_timeout),
       budget(observer.clock, options.raft.heartbeat / 5),
       limiter(options.fair_namespaces) {

@@ -39,7 +39,7 @@ std::optional<std::vector<Row>> NodesOf(const machine::Machine& machine,
     case Kind::kNode: {
       model::Reply reply = machine.Query({.identities = kReader, .body = model::Get{target.path}});
       auto* node = std::get_if<model::OperationResult>(&reply.result);
-      if (node != nullptr) rows.push_back({target.path, std::move(node->data), node->stat});
+      if (node != nullptr) rows.push_back({target.path, node->data.Copy(), node->stat});
       return rows;
     }
     case Kind::kChildren: {
@@ -53,8 +53,7 @@ std::optional<std::vector<Row>> NodesOf(const machine::Machine& machine,
       if (list == nullptr) return rows;
       if (!list->next_after.empty()) return std::nullopt;
       for (model::ListResult::Child& child : list->children) {
-        rows.push_back(
-            {model::JoinPath(target.path, child.name), std::move(child.data), *child.stat});
+        rows.push_back({model::JoinPath(target.path, child.name), child.data.Copy(), *child.stat});
       }
       return rows;
     }

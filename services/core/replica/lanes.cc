@@ -11,6 +11,10 @@ namespace pando::replica {
 
 namespace {
 
+constexpr size_t kUnlimitedBytes = std::numeric_limits<size_t>::max();
+// An encoded reply has about this much beside its data and names.
+constexpr size_t kReplyOverheadBytes = 96;
+
 auto CompletionOf(uint64_t tag, model::Revision stream_revision, model::Reply* reply) {
   return base::InPlace([=] { return io::Completion{tag, stream_revision, std::move(*reply)}; });
 }
@@ -40,14 +44,20 @@ void Lanes::Answer(const Responder& responder, model::Reply&& reply,
   CHECK(outstanding_ > 0);
   --outstanding_;
   if (!responder.lane) {
-    CompletionsOf(responder.sink, 1)
-        .emplace_back(CompletionOf(responder.tag, stream_revision, &reply));
+    const size_t bytes = model::BytesOf(reply);
+    io::Completion& completion =
+        CompletionsOf(responder.sink, 1)
+            .emplace_back(CompletionOf(responder.tag, stream_revision, &reply));
+    if (bytes >= model::kLargeResponseBytes) {
+      completion.memory = ChargeFor(completion.reply, bytes, responder.tenant);
+    }
     return;
   }
   const auto found = lanes_.find(responder.lane);
   CHECK(found != lanes_.end());
   Lane& lane = found->second;
   CHECK(responder.slot >= lane.first_slot);
+  if (responder.tenant) lane.tenant = responder.tenant;
   if (!lane.holding.empty() && lane.holding.erase(responder.slot) > 0) {
     --obstacles_;
     released_.push_back(responder.lane);
@@ -71,16 +81,43 @@ void Lanes::Answer(const Responder& responder, model::Reply&& reply,
 [[gnu::flatten]] void Lanes::AnswerFront(Lane* lane, uint64_t tag, model::Revision stream_revision,
                                          model::Reply&& reply) {
   if (!lane->closed) {
-    lane->unread_bytes += model::BytesOf(reply);
+    const size_t bytes = model::BytesOf(reply);
+    lane->unread_bytes += bytes;
+    lane->uncharged_bytes += bytes + kReplyOverheadBytes;
     io::Completion& completion = CompletionsOf(lane->sink, lane->batch_size)
                                      .emplace_back(CompletionOf(tag, stream_revision, &reply));
-    if (!lane->full && lane->unread_bytes > unread_bytes_max_) {
+    bool fills = lane->unread_bytes > unread_bytes_max_;
+    if (lane->uncharged_bytes >= io::kChargedBytesMin) {
+      completion.memory =
+          ChargeFor(completion.reply, std::exchange(lane->uncharged_bytes, 0), lane->tenant);
+      fills = fills || (unread_bytes_max_ != kUnlimitedBytes && completion.memory->IsShort());
+    }
+    if (fills && !lane->full) {
       lane->full = completion.lane_full = true;
       ++obstacles_;
     }
   }
   lane->slots.pop_front();
   ++lane->first_slot;
+}
+
+// A large value counts even while the tree has it too, because the next write leaves it to the
+// reply.
+[[gnu::noinline]] std::shared_ptr<const io::Charge> Lanes::ChargeFor(const model::Reply& reply,
+                                                                     size_t bytes,
+                                                                     io::Tenant tenant) const {
+  auto charge = std::make_shared<io::Charge>(memory_, io::MemoryUse::kReplies, tenant);
+  const auto* node = std::get_if<model::OperationResult>(&reply.result);
+  const auto* list = std::get_if<model::NamesResult>(&reply.result);
+  if (node != nullptr && model::DataBytes(node->data.view()) >= base::kSharedBytesMin) {
+    charge->AddShared(node->data->data(), node->data->size());
+    bytes -= node->data->size();
+  } else if (list != nullptr && list->names.shared() != nullptr) {
+    charge->AddShared(list->names.shared().get(), list->names.heap_bytes());
+    bytes -= list->names.bytes();
+  }
+  charge->Set(bytes);
+  return charge;
 }
 
 // A read that holds back the requests behind it can wait until the lane is drained.
@@ -177,7 +214,7 @@ void Lanes::Drained(model::LaneId id) {
 }
 
 void Lanes::LiftLimit() {
-  unread_bytes_max_ = std::numeric_limits<size_t>::max();
+  unread_bytes_max_ = kUnlimitedBytes;
   std::vector<model::LaneId> full;
   for (const auto& [id, lane] : lanes_) {
     if (lane.full) full.push_back(id);

@@ -17,6 +17,8 @@
 // cannot be postponed. To keep such reads few, a request far from the front holds back everything
 // behind it.
 //
+// Replies are charged to the MemoryAccount here. While memory is short, each charge fills its lane.
+//
 // Owned by the replica; core thread only.
 #ifndef PANDO_REPLICA_LANES_H_
 #define PANDO_REPLICA_LANES_H_
@@ -47,8 +49,9 @@ using admission::Responder;
 
 class Lanes {
  public:
-  explicit Lanes(size_t unread_bytes_max = model::kLaneUnreadBytesMax)
-      : unread_bytes_max_(unread_bytes_max) {}
+  explicit Lanes(size_t unread_bytes_max = model::kLaneUnreadBytesMax,
+                 std::shared_ptr<io::MemoryAccount> memory = std::make_shared<io::MemoryAccount>())
+      : unread_bytes_max_(unread_bytes_max), memory_(std::move(memory)) {}
 
   // Reserves the next slot of the lane, even if it is closed or has kLaneOutstandingMax slots.
   // `batch_size` requests have arrived together, and their replies are likely to leave together.
@@ -122,8 +125,10 @@ class Lanes {
     size_t batch_size = 1;
     bool closed = false;
     bool full = false;
-    bool overloaded = false;               // The lane is in overloaded_.
-    size_t unread_bytes = 0;               // size of the replies since the last drain
+    bool overloaded = false;  // The lane is in overloaded_.
+    size_t unread_bytes = 0;  // size of the replies since the last drain
+    size_t uncharged_bytes = 0;
+    io::Tenant tenant;                     // This is the tenant of the last reply that had one.
     absl::btree_set<uint64_t> holding;     // slots that hold back those behind them
     absl::btree_map<uint64_t, Held> held;  // by slot
   };
@@ -133,8 +138,12 @@ class Lanes {
                                              size_t expected);
   void AnswerFront(Lane* lane, uint64_t tag, model::Revision stream_revision, model::Reply&& reply);
   void CallFront(Lane* lane);
+  // Returns a charge for `reply`, which has `bytes` together with the uncharged ones before it.
+  std::shared_ptr<const io::Charge> ChargeFor(const model::Reply& reply, size_t bytes,
+                                              io::Tenant tenant) const;
 
   size_t unread_bytes_max_;
+  std::shared_ptr<io::MemoryAccount> memory_;
   absl::flat_hash_map<model::LaneId, Lane> lanes_;
   std::vector<uint64_t> fronts_;
   // In all lanes: slots that hold back others, requests held back, and full lanes.

@@ -15,11 +15,11 @@
 #include "io/client.h"
 #include "io/event.h"
 #include "io/log.h"
+#include "io/memory_account.h"
 #include "io/peer_position.h"
 #include "io/peers.h"
 #include "io/shared_namespaces.h"
 #include "io/store.h"
-#include "io/watch_budget.h"
 #include "io/worker.h"
 #include "machine/machine.h"
 #include "model/acl.h"
@@ -127,7 +127,7 @@ struct Adapters {
   // Posts an event to this replica's Inbox, from any thread. Scans use it when they finish.
   std::function<void(io::Event)> post;
   io::SharedNamespaces* namespaces = nullptr;  // null: no port needs them
-  io::WatchBudget* watch_budget = nullptr;     // null: watches may take any memory
+  std::shared_ptr<io::MemoryAccount> memory = std::make_shared<io::MemoryAccount>();
 };
 
 }  // namespace pando::replica

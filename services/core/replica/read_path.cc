@@ -20,6 +20,14 @@
 namespace pando::replica {
 namespace {
 
+// A cheaper query never waits for memory, so that locks and small reads go on beside a herd.
+constexpr uint64_t kLargeReplyCost = 32;
+
+bool HasLargeData(const model::Reply& reply) {
+  const auto* node = std::get_if<model::OperationResult>(&reply.result);
+  return node != nullptr && model::DataBytes(node->data.view()) >= base::kSharedBytesMin;
+}
+
 bool IsWalkTooLarge(const model::Reply& reply) {
   return reply.error.reason == model::Reason::kTooLarge;
 }
@@ -49,8 +57,11 @@ void ReadPath::OnRead(io::Request&& arrived, Responder responder) {
   if (query != nullptr && std::holds_alternative<model::Get>(query->body) &&
       arrived.consistency == io::Consistency::kLocal && ctx_.serving.readable() && ctx_.MayWork() &&
       arrived.min_revision <= ctx_.state.applied() && ctx_.lanes.MayRead(responder)) {
-    AnswerQuery(responder, *query, ctx_.state.machine().Query(*query));
-    return ctx_.budget.Spend(1);
+    model::Reply reply = ctx_.state.machine().Query(*query);
+    if (!HasLargeData(reply) || !read_queue_.LacksMemory(responder.tenant)) {
+      AnswerQuery(responder, *query, std::move(reply));
+      return ctx_.budget.Spend(1);
+    }
   }
   Read read{.request = std::move(arrived), .responder = std::move(responder)};
   const io::Request& request = read.request;
@@ -114,6 +125,14 @@ void ReadPath::RunReady() {
 }
 
 void ReadPath::RunQueued() {
+  while (read_queue_.waits_for_memory() && ctx_.MayWork()) {
+    std::optional<Read> read = read_queue_.TakeWithMemory();
+    if (!read) break;
+    Run(*std::move(read));
+    RunReady();
+    // A long read is charged only after its job, so the next one would find the same room.
+    if (read_queue_.Has(ReadQueue::Length::kLong)) break;
+  }
   while (read_queue_.Has(ReadQueue::Length::kShort) && ctx_.MayWork()) {
     Run(read_queue_.TakeOldest(ReadQueue::Length::kShort));
     RunReady();
@@ -128,10 +147,34 @@ void ReadPath::Run(Read&& queued) {
 void ReadPath::StartRead(Read&& read) {
   if (BypassesQueues(read.request, read.responder)) return RunRead(std::move(read));
   if (!ctx_.MayWork()) return read_queue_.Add(std::move(read), ReadQueue::Length::kShort);
+  if (read_queue_.LacksMemory(read) && MayHaveLargeReply(read))
+    return WaitForMemory(std::move(read));
   const uint64_t cost = CostOf(read);
   if (jobs_.IsLong(cost)) return read_queue_.Add(std::move(read), ReadQueue::Length::kLong);
   RunRead(std::move(read));
   ctx_.budget.Spend(cost);
+}
+
+bool ReadPath::MayHaveLargeReply(const Read& read) const {
+  const auto* query = std::get_if<model::Query>(&read.request.body);
+  // The second request for a page of the history has that page already.
+  if (const auto* history = std::get_if<io::ReadHistory>(&read.request.body))
+    return !history->redacts;
+  if (query == nullptr) return ReadsNodes(read.request);
+  // A client that restores its watches gets only events.
+  if (std::holds_alternative<model::GetStats>(query->body)) return false;
+  return ctx_.state.machine().CostOf(*query) >= kLargeReplyCost;
+}
+
+void ReadPath::WaitForMemory(Read&& read) {
+  // A lane has only one read here, but a client can cancel any number of calls.
+  if (!read.responder.lane && read_queue_.size() >= model::kInboxRequestsMax) {
+    return ctx_.Refuse(read.responder,
+                       {.reason = model::Reason::kOverloaded,
+                        .detail = "too many reads wait for memory: try again later"});
+  }
+  ctx_.lanes.HoldBack(read.responder);
+  read_queue_.Add(std::move(read), ReadQueue::Length::kWithoutMemory);
 }
 
 // A Get, which is the most common request, touches one node and is never long. So it is spared the
@@ -146,12 +189,7 @@ uint64_t ReadPath::CostOf(const Read& read) const {
 
 void ReadPath::RunRead(Read&& read) {
   if (const auto* query = std::get_if<model::Query>(&read.request.body)) {
-    model::Reply reply = ctx_.state.machine().Query(*query);
-    // CostOf has not counted the data that a Get has copied.
-    if (const auto* got = std::get_if<model::OperationResult>(&reply.result)) {
-      ctx_.budget.Spend(model::DataBytes(got->data) / model::kKiB);
-    }
-    AnswerQuery(read.responder, *query, std::move(reply));
+    AnswerQuery(read.responder, *query, ctx_.state.machine().Query(*query));
   } else if (const auto* keep_alive = std::get_if<io::KeepAlive>(&read.request.body)) {
     sessions_.KeepAlive(keep_alive->session, std::move(read.responder));
   } else if (std::holds_alternative<io::GetStatus>(read.request.body)) {
@@ -181,11 +219,27 @@ inline void ReadPath::AnswerQuery(const Responder& responder, const model::Query
   ctx_.Answer(responder, query.session, std::move(reply));
 }
 
+void ReadPath::CountEntry(const model::Namespace* space, const model::Query& query,
+                          model::Reason reason) {
+  if (reason == model::Reason::kQuotaExceeded) return ctx_.limiter.CountRefused(space);
+  if (space == nullptr) return;
+  ctx_.joins.OnEntered(ctx_.state.machine(), *space, query.session, query.identities);
+}
+
 void ReadPath::OnQueryInNamespaces(const model::Query& query, const model::Reply& reply) {
-  const machine::Machine& machine = ctx_.state.machine();
-  const model::Namespace* space = machine.NamespaceOf(query);
-  if (reply.error.reason == model::Reason::kQuotaExceeded) return ctx_.limiter.CountRefused(space);
-  if (space != nullptr) ctx_.joins.OnEntered(machine, *space, query.session, query.identities);
+  if (const auto* many = std::get_if<model::ManyResult>(&reply.result)) {
+    auto part = many->parts.begin();
+    for (const auto& read : std::get<model::ReadMany>(query.body).reads) {
+      const auto* error = std::get_if<model::Error>(&*part++);
+      const auto space_of = [this](const auto& one) {
+        return ctx_.state.namespaces().Of(one.path);
+      };
+      CountEntry(std::visit(space_of, read), query,
+                 error != nullptr ? error->reason : model::Reason::kOk);
+    }
+  } else {
+    CountEntry(ctx_.state.machine().NamespaceOf(query), query, reply.error.reason);
+  }
   const int64_t cost = admission::CostOfReply(reply);
   if (cost == 0) return;
   if (const std::optional<admission::Demand> demand =
@@ -250,6 +304,9 @@ void ReadPath::RunBackup(const Read& read) {
 
 void ReadPath::StartJob(Read&& queued) {
   if (RefuseIfExpired(queued)) return;
+  queued.has_waited_for_memory = true;
+  if (read_queue_.LacksMemory(queued) && MayHaveLargeReply(queued))
+    return WaitForMemory(std::move(queued));
   const auto query =
       std::make_shared<const model::Query>(std::get<model::Query>(std::move(queued.request.body)));
   const auto reply = std::make_shared<model::Reply>();
@@ -287,7 +344,8 @@ void ReadPath::RefuseExpired() {
 
 void ReadPath::RefuseAll() {
   for (const Read& read : reads_.TakeAll()) ctx_.Refuse(read.responder, ctx_.NotServing());
-  for (const ReadQueue::Length length : {ReadQueue::Length::kShort, ReadQueue::Length::kLong}) {
+  for (const ReadQueue::Length length :
+       {ReadQueue::Length::kShort, ReadQueue::Length::kLong, ReadQueue::Length::kWithoutMemory}) {
     while (read_queue_.Has(length))
       ctx_.Refuse(read_queue_.TakeOldest(length).responder, ctx_.NotServing());
   }

@@ -29,6 +29,10 @@ struct Read {
   Responder responder;
   bool at_front = true;
   bool granted = true;
+  // It has had its turn among the reads that wait for memory.
+  bool has_waited_for_memory = false;
+  // A later write of its lane is about to be applied, so it runs even without room for its reply.
+  bool is_due = false;
   model::Revision needs;
   base::Instant deadline = base::kNever;
 };

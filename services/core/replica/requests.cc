@@ -44,6 +44,7 @@ void Requests::OnRequests(io::RequestBatch batch, bool must_wait) {
     std::optional<admission::Demand> demand;
     if (has_tenants && !RefusesWrites())
       demand = admission::DemandOf(ctx_.state.namespaces(), request);
+    if (demand) responder.tenant = demand->tenant;
     // Only its first request shows to which tenant a connection belongs.
     if (std::exchange(batch.from_new_connection, false) && demand && demand->cost > 0) {
       ctx_.limiter.AddCost(demand->tenant, admission::kConnectionCost);

@@ -70,7 +70,7 @@ bool Replica::HasWorkLeft() const {
   if (ctx_.state.on_worker()) return false;
   return ctx_.lanes.has_output() || !postponed_.empty() ||
          (requests_.has_waiters() && requests_.NextDeadline() <= ctx_.now) ||
-         !reads_.queue().empty() || applier_.MayApply() || watches_.HasWork() ||
+         reads_.queue().waits_for_time() || applier_.MayApply() || watches_.HasWork() ||
          ctx_.joins.any_wanted();
 }
 

@@ -276,16 +276,12 @@ void WatchUpdates::AddWatches(model::NamespaceId space, int64_t count) {
 }
 
 bool WatchUpdates::HasMemoryForWatches(size_t bytes) {
-  const io::WatchBudget* const budget = ctx_.adapters.watch_budget;
-  return budget == nullptr || budget->Admits(watch_bytes_, bytes);
+  return ctx_.adapters.memory->AdmitsWatches(watch_memory_ ? watch_memory_->bytes() : 0, bytes);
 }
 
 void WatchUpdates::SetWatchBytes(size_t bytes) {
-  io::WatchBudget* const budget = ctx_.adapters.watch_budget;
-  if (budget == nullptr) return;
-  const size_t before = std::exchange(watch_bytes_, bytes);
-  if (bytes > before) return budget->Add(bytes - before);
-  budget->Remove(before - bytes);
+  if (!watch_memory_) watch_memory_.emplace(ctx_.adapters.memory, io::MemoryUse::kWatches);
+  watch_memory_->Set(bytes);
 }
 
 }  // namespace pando::replica

@@ -131,7 +131,8 @@ class WatchUpdates final : public watch::Streams::Sink {
   absl::btree_set<std::pair<base::Instant, model::StreamId>> delayed_;
   size_t waiting_bytes_ = 0;
   bool wrote_internal_ = false;
-  size_t watch_bytes_ = 0;  // This much has been added to the budget of watches.
+  // This is made with the first watch, because the context is constructed after this object.
+  std::optional<io::Charge> watch_memory_;
 };
 
 }  // namespace pando::replica

@@ -21,13 +21,17 @@ model::Usage OwnUsage(const Node& node) {
 // --- Node -------------------------------------------------------------------------------------
 
 Node* Node::Make(std::string_view name, std::string_view value) {
+  const size_t data_bytes = codec::DataOfNode(value).size();
+  const size_t owner_bytes = data_bytes >= base::kSharedBytesMin ? sizeof(Owner) : 0;
   // This form of new keeps a large node off the huge pages of server/allocator.cc. A node lives
   // long, and would hold a whole page after its neighbours are gone.
-  void* block = ::operator new(sizeof(Node) + name.size() + value.size(), std::nothrow);
+  void* block =
+      ::operator new(owner_bytes + sizeof(Node) + name.size() + value.size(), std::nothrow);
   CHECK(block != nullptr);
-  Node* node = new (block) Node();
+  if (owner_bytes > 0) new (block) Owner(block, [](void* unused) { ::operator delete(unused); });
+  Node* node = new (static_cast<char*>(block) + owner_bytes) Node();
   node->name_bytes_ = name.size() & 0xff'ffff;
-  node->head_bytes_ = static_cast<uint8_t>(value.size() - codec::DataOfNode(value).size());
+  node->head_bytes_ = static_cast<uint8_t>(value.size() - data_bytes);
   node->value_bytes_ = static_cast<uint32_t>(value.size());
   std::memcpy(node->bytes(), name.data(), name.size());
   std::memcpy(node->bytes() + name.size(), value.data(), value.size());
@@ -35,6 +39,11 @@ Node* Node::Make(std::string_view name, std::string_view value) {
 }
 
 void Node::Free(Node* node) {
+  if (node->is_large()) {
+    const Owner block = node->owner();
+    node->owner().~Owner();
+    return node->~Node();
+  }
   node->~Node();
   ::operator delete(node);
 }
@@ -248,7 +257,8 @@ const Node* Tree::PutNode(std::string_view path, std::string_view value, Detache
 }
 
 bool Tree::TryOverwrite(const Node& node, std::string_view value, size_t data_bytes) {
-  if (node.value_bytes_ != value.size() || node.data_bytes() != data_bytes) return false;
+  if (node.value_bytes_ != value.size() || node.data_bytes() != data_bytes || node.is_large())
+    return false;
   value.copy(const_cast<Node&>(node).bytes() + node.name_bytes_, value.size());
   return true;
 }

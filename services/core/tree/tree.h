@@ -7,6 +7,9 @@
 //   Node       [directory *][sizes][name …][record …]
 //   Directory  counters, usage of everything below, and the children by name
 //
+// The block of a large node begins with a shared pointer to itself. Its bytes never change, so
+// replies and changes refer to its data, and keep the block after the node has left the tree.
+//
 // The usage of a subtree is updated with each change, in every directory on the way to the root, so
 // that reading it needs no walk.
 //
@@ -29,9 +32,11 @@
 
 #include "absl/container/btree_set.h"
 #include "absl/functional/function_ref.h"
+#include "base/rope.h"
 #include "codec/record.h"
 #include "model/memory.h"
 #include "model/node.h"
+#include "model/shared_bytes.h"
 #include "model/usage.h"
 
 namespace pando::tree {
@@ -45,6 +50,11 @@ class Node {
   std::string_view value() const { return {bytes() + name_bytes_, value_bytes_}; }
   codec::NodeRecord record() const;
   size_t data_bytes() const { return value_bytes_ - head_bytes_; }
+  bool is_large() const { return data_bytes() >= base::kSharedBytesMin; }
+  // Returns the data of `record`, which is this node's. Only that of a small node is copied.
+  model::SharedBytes ShareData(const codec::NodeRecord& record) const {
+    return is_large() ? model::SharedBytes(*record.data, owner()) : model::SharedBytes(record.data);
+  }
   codec::AclId acl() const { return codec::AclOfNode(value()); }
   // Null if the node has never had a child.
   const Directory* directory() const { return directory_.get(); }
@@ -62,6 +72,10 @@ class Node {
   Node() = default;
   ~Node() = default;
 
+  using Owner = std::shared_ptr<const void>;
+
+  // REQUIRES: is_large().
+  const Owner& owner() const { return reinterpret_cast<const Owner*>(this)[-1]; }
   const char* bytes() const { return reinterpret_cast<const char*>(this + 1); }
   char* bytes() { return reinterpret_cast<char*>(this + 1); }
 
@@ -188,7 +202,8 @@ class Tree {
   const Node* PutNode(std::string_view path, std::string_view value,
                       DetachedNode* replaced = nullptr);
   // Replaces the record of `node` without a lookup. Returns false, and does nothing, if that would
-  // change the size of the record or of the data, which has `data_bytes` in `value`.
+  // change the size of the record or of the data, which has `data_bytes` in `value`, or if the
+  // node is large.
   bool TryOverwrite(const Node& node, std::string_view value, size_t data_bytes);
   // The same as PutNode with a node that was taken from `path`, without copying it.
   void Restore(std::string_view path, DetachedNode node);

@@ -62,7 +62,7 @@ void Write(Writer* w, const model::TransactionResult& result, const model::Error
   w->Varint(result.failed_operation ? *result.failed_operation + uint64_t{1} : 0);
   bool data_omitted = result.data_omitted;
   for (const model::OperationResult& operation : result.results) {
-    data_omitted = data_omitted || operation.data.has_value();
+    data_omitted = data_omitted || operation.data;
   }
   w->Bool(data_omitted);
   w->Varint(result.results.size());

@@ -104,8 +104,7 @@ inline constexpr size_t kChangesReadBytesMax = 1 * kMiB;
 inline constexpr size_t kPreviousBytesMax = 4 * kMiB;
 
 // Queues of one server.
-// Responses of at least kLargeResponseBytes that clients have not read yet.
-inline constexpr size_t kUnreadResponseBytesMax = 256 * kMiB;
+// A smaller response needs less memory than its gRPC call, and is not counted by itself.
 inline constexpr size_t kLargeResponseBytes = 4 * kKiB;
 inline constexpr size_t kInboxRequestsMax = 65'536;
 inline constexpr size_t kInboxRequestBytesMax = 64 * kMiB;

@@ -70,7 +70,6 @@ const std::map<std::string, uint64_t> kDocumented = {PANDO_LIMIT(kAclBytesMax),
                                                      PANDO_LIMIT(kTransactReadBytesMax),
 
                                                      PANDO_LIMIT(kTtlMsMax),
-                                                     PANDO_LIMIT(kUnreadResponseBytesMax),
                                                      PANDO_LIMIT(kUnstoredBytesMax),
                                                      PANDO_LIMIT(kValueBytesDefault),
                                                      PANDO_LIMIT(kValueBytesHardMax),

@@ -61,16 +61,16 @@ const char* ReasonName(Reason reason) {
 
 size_t BytesOf(const Reply& reply) {
   if (const auto* result = std::get_if<OperationResult>(&reply.result)) {
-    return result->path.size() + DataBytes(result->data);
+    return result->path.size() + DataBytes(result->data.view());
   }
   size_t bytes = 0;
   if (const auto* transaction = std::get_if<TransactionResult>(&reply.result)) {
     for (const OperationResult& result : transaction->results) {
-      bytes += result.path.size() + DataBytes(result.data);
+      bytes += result.path.size() + DataBytes(result.data.view());
     }
   } else if (const auto* list = std::get_if<ListResult>(&reply.result)) {
     for (const ListResult::Child& child : list->children) {
-      bytes += child.name.size() + DataBytes(child.data);
+      bytes += child.name.size() + DataBytes(child.data.view());
     }
   } else if (const auto* names = std::get_if<NamesResult>(&reply.result)) {
     bytes = names->names.bytes();

@@ -20,6 +20,7 @@
 #include "model/names.h"
 #include "model/node.h"
 #include "model/sequence.h"
+#include "model/shared_bytes.h"
 
 namespace pando::model {
 
@@ -85,7 +86,7 @@ struct Error {
 struct OperationResult {
   std::string path;      // Create: the actual path
   Stat stat;             // Create, Set, SetAcl, Get
-  NodeBytes data;        // Get
+  SharedBytes data;      // Get
   int64_t touched = 0;   // Delete: nodes removed; SetAcl: nodes changed
   bool existed = false;  // Create with if_not_exists: the node existed before
   friend bool operator==(const OperationResult&, const OperationResult&) = default;
@@ -116,7 +117,7 @@ struct ListResult {
   struct Child {
     std::string name;
     std::optional<Stat> stat;
-    NodeBytes data;
+    SharedBytes data;
     friend bool operator==(const Child&, const Child&) = default;
   };
   std::vector<Child> children;  // sorted by the bytes of their names

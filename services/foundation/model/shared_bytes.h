@@ -31,6 +31,7 @@ class SharedBytes {
   static std::pair<SharedBytes, SharedBytes> CopyBoth(View first, View second);
 
   const View& view() const { return view_; }
+  const std::shared_ptr<const void>& owner() const { return owner_; }
   NodeBytes Copy() const { return NodeBytes(view_); }
   explicit operator bool() const { return view_.has_value(); }
   // These REQUIRE that the data is not null.

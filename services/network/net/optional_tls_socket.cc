@@ -29,7 +29,7 @@ class OptionalTlsSocket : public Socket {
       state->chosen = *uses_tls ? tls_sockets->Make(std::move(state->undecided))
                                 : MakePlainSocket(std::move(state->undecided));
       state->chosen->Start(events);
-      state->chosen->Write(&state->early_output);
+      state->chosen->WriteRope(&state->early_output);
       if (!*uses_tls && events.on_plaintext) events.on_plaintext();
     });
   }
@@ -42,10 +42,10 @@ class OptionalTlsSocket : public Socket {
     CHECK(chosen() != nullptr);
     chosen()->Read();
   }
-  void Write(std::string* bytes) override {
+  void WriteRope(base::Rope* bytes) override {
     CHECK(!writing());
-    if (chosen()) return chosen()->Write(bytes);
-    state_->early_output.swap(*bytes);
+    if (chosen()) return chosen()->WriteRope(bytes);
+    std::swap(state_->early_output, *bytes);
   }
   void CloseWrite() override {
     if (chosen()) return chosen()->CloseWrite();
@@ -66,7 +66,7 @@ class OptionalTlsSocket : public Socket {
 
     asio::ip::tcp::socket undecided;
     std::unique_ptr<Socket> chosen;
-    std::string early_output;  // what Write has got before the first byte
+    base::Rope early_output;  // what Write has got before the first byte
   };
 
   Socket* chosen() const { return state_->chosen.get(); }

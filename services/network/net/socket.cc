@@ -1,6 +1,10 @@
 #include "net/socket.h"
 
+#include <algorithm>
+#include <array>
 #include <cstddef>
+#include <span>
+#include <string_view>
 #include <utility>
 
 #include "base/check.h"
@@ -15,6 +19,8 @@ using Error = asio::error_code;
 // waits for input: only busy connections get the large one.
 constexpr size_t kReadBytes = size_t{2} << 10;
 constexpr size_t kBusyReadBytes = size_t{32} << 10;
+constexpr size_t kReservedReadBytes = size_t{256} << 10;
+constexpr size_t kPiecesPerWrite = 9;
 
 class PlainSocket : public Socket {
  public:
@@ -35,12 +41,14 @@ class PlainSocket : public Socket {
     state_->reading = true;
     if (!state_->busy) ShrinkIfEmpty(&state_->input);
     const size_t had = state_->input.size();
-    const size_t room = state_->busy ? kBusyReadBytes : kReadBytes;
+    const size_t reserved = had == 0 ? 0 : state_->input.capacity() - had;
+    const size_t room =
+        std::clamp(reserved, state_->busy ? kBusyReadBytes : kReadBytes, kReservedReadBytes);
     state_->input.resize(had + room);
     state_->socket.async_read_some(asio::buffer(state_->input.data() + had, room),
                                    [state = state_, had, room](const Error& error, size_t count) {
                                      state->reading = false;
-                                     state->busy = count == room;
+                                     state->busy = count >= std::min(room, kBusyReadBytes);
                                      state->input.resize(had + (error ? 0 : count));
                                      if (state->closed) return;
                                      if (error) return state->Ended(error);
@@ -48,20 +56,12 @@ class PlainSocket : public Socket {
                                    });
   }
 
-  void Write(std::string* bytes) override {
+  void WriteRope(base::Rope* bytes) override {
     CHECK(!state_->writing);
     if (state_->closed || bytes->empty()) return;
     state_->writing = true;
-    state_->output.swap(*bytes);
-    asio::async_write(state_->socket, asio::buffer(state_->output),
-                      [state = state_](const Error& error, size_t) {
-                        state->writing = false;
-                        state->output.clear();
-                        ShrinkIfEmpty(&state->output);
-                        if (state->closed) return;
-                        if (error) return state->Ended(error);
-                        state->events.on_written();
-                      });
+    state_->output.Take(bytes);
+    WriteSome(state_);
   }
 
   void CloseWrite() override {
@@ -91,7 +91,8 @@ class PlainSocket : public Socket {
     tcp::socket socket;
     Events events;
     std::string input;
-    std::string output;
+    base::RopeReader output;
+    std::array<asio::const_buffer, kPiecesPerWrite> buffers;
     bool busy = false;  // the last read filled the buffer
     bool reading = false;
     bool writing = false;
@@ -99,10 +100,33 @@ class PlainSocket : public Socket {
     bool closed = false;
   };
 
+  static void WriteSome(const std::shared_ptr<State>& state) {
+    std::array<std::string_view, kPiecesPerWrite> pieces;
+    const size_t count = state->output.Peek(pieces);
+    for (size_t i = 0; i < count; ++i) state->buffers[i] = asio::buffer(pieces[i]);
+    auto on_written = [state](const Error& error, size_t bytes) {
+      state->output.Skip(bytes);
+      state->writing = !error && !state->closed && !state->output.done();
+      if (state->writing) return WriteSome(state);
+      if (state->closed) return;
+      if (error) return state->Ended(error);
+      state->events.on_written();
+    };
+    if (count == 1) return state->socket.async_write_some(state->buffers[0], std::move(on_written));
+    state->socket.async_write_some(std::span(state->buffers).first(count), std::move(on_written));
+  }
+
   const std::shared_ptr<State> state_;
 };
 
 }  // namespace
+
+void Socket::Write(std::string* bytes) {
+  base::Rope rope;
+  rope.text()->swap(*bytes);
+  WriteRope(&rope);
+  rope.text()->swap(*bytes);
+}
 
 void ShrinkIfEmpty(std::string* bytes) {
   if (bytes->empty() && bytes->capacity() > kSpareBytesMax) std::string().swap(*bytes);

@@ -10,6 +10,7 @@
 #include <memory>
 #include <string>
 
+#include "base/rope.h"
 #include "net/refusals.h"
 #include "tls/openssl.h"
 
@@ -35,11 +36,13 @@ class Socket {
   virtual void Start(Events events) = 0;
   // The received bytes. The caller removes what it has consumed from the front.
   virtual std::string* input() = 0;
-  // Waits for more input, then calls on_input. REQUIRES: !reading().
+  // Waits for more input, then calls on_input. If the caller has reserved memory in input(), more
+  // is read at once. REQUIRES: !reading().
   virtual void Read() = 0;
   virtual bool reading() const = 0;
   // Sends all of `*bytes`, which it takes over. REQUIRES: !writing().
-  virtual void Write(std::string* bytes) = 0;
+  virtual void WriteRope(base::Rope* bytes) = 0;
+  void Write(std::string* bytes);
   virtual bool writing() const = 0;
   // Ends the output: the client sees the end once it has read everything. Its input can still be
   // read. Closing a connection with unread input resets it, and the client might lose the end of

@@ -4,10 +4,12 @@
 #include <pthread.h>
 #include <sys/socket.h>
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -24,6 +26,8 @@ using Reason = Refusals::Reason;
 
 // The largest TLS record, and so the most that one SSL_read returns.
 constexpr size_t kRecordBytes = size_t{16} << 10;
+// After this much has been encrypted for one connection, the others have their turn.
+constexpr size_t kWriteQuantumBytes = 16 * kRecordBytes;
 
 // Handshakes that may wait for the thread. At up to 15 ms each, the last one takes its turn within
 // the 5 s that a port gives a new connection.
@@ -60,12 +64,11 @@ class TlsSocket : public Socket {
     ShrinkIfEmpty(&state_->input);
     state_->ReadOn();
   }
-  void Write(std::string* bytes) override {
+  void WriteRope(base::Rope* bytes) override {
     CHECK(!state_->writing);
     if (state_->closed || bytes->empty()) return;
     state_->writing = true;
-    state_->output.swap(*bytes);
-    state_->written = 0;
+    state_->output.Take(bytes);
     state_->Post(&State::WriteSome);
   }
   void CloseWrite() override { state_->CloseWrite(); }
@@ -176,11 +179,14 @@ class TlsSocket : public Socket {
 
     void WriteSome() {
       if (!handshake_done || !writing) return;  // OnHandshakeStep calls this, too
-      while (written < output.size()) {
+      size_t written = 0;
+      for (std::string_view piece; output.Peek({&piece, 1}) > 0;) {
+        if (written >= kWriteQuantumBytes) return Post(&State::WriteSome);
         ERR_clear_error();
-        const int result = SSL_write(connection.get(), output.data() + written,
-                                     static_cast<int>(output.size() - written));
+        const int result = SSL_write(connection.get(), piece.data(),
+                                     static_cast<int>(std::min(piece.size(), kWriteQuantumBytes)));
         if (result > 0) {
+          output.Skip(static_cast<size_t>(result));
           written += static_cast<size_t>(result);
           continue;
         }
@@ -188,8 +194,6 @@ class TlsSocket : public Socket {
         return;
       }
       writing = false;
-      output.clear();
-      ShrinkIfEmpty(&output);
       events.on_written();
     }
 
@@ -294,8 +298,7 @@ class TlsSocket : public Socket {
     HandshakeThread* const handshakes;
     Events events;
     std::string input;
-    std::string output;
-    size_t written = 0;              // bytes of `output` already sent
+    base::RopeReader output;
     bool handshake_running = false;  // a step of the handshake is queued or running
     bool handshake_done = false;
     bool broken = false;  // after a fatal error OpenSSL must not be called for this connection

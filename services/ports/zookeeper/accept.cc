@@ -87,6 +87,7 @@ void Clients::Accept(Port* port, tcp::socket accepted) {
   client->provisional = !permit.has_slot();
   client->connection = MakeConnection(id, std::move(permit));
   client->port = port;
+  client->fd = accepted.native_handle();
   client->socket = port->make_socket(std::move(accepted));
   client->caller = std::move(caller);
   client->established = options_.wall_now();
@@ -126,7 +127,7 @@ std::unique_ptr<Connection> Clients::MakeConnection(WatcherId id, frontend::Perm
   options.identities = {acl::kAnyone, {acl::kIpScheme, permit.host()}};
   options.access = &options_.access;
   options.frame_bytes_max = frame_bytes_max_;
-  options.reply_bytes_max = std::min(options_.reply_bytes_max, replies_.bytes_max());
+  options.reply_bytes_max = std::min(options_.reply_bytes_max, options_.memory->limits().buffer);
   options.reconfig = options_.reconfig;
   options.keeper = options_.keeper;
   options.new_errors = options_.new_errors;

@@ -19,10 +19,6 @@ using jute::Opcode;
 using model::Reason;
 using model::Reply;
 
-std::optional<std::string_view> View(const model::NodeBytes& data) {
-  return data ? std::optional<std::string_view>(*data) : std::nullopt;
-}
-
 ErrorCode CodeOf(Opcode type, const model::Error& error, bool knows_new_errors) {
   if (error.ok()) return ErrorCode::kOk;
   // ZooKeeper does not validate the path of a read, and so reports no node for an invalid one. The
@@ -49,7 +45,7 @@ void WriteOperation(Opcode type, const model::OperationResult& result, FrameWrit
       return out->Stat(result.stat);
     case Opcode::kGetData:
     case Opcode::kReconfig:
-      out->Buffer(View(result.data));
+      out->Data(result.data);
       return out->Stat(result.stat);
     default:
       return;  // delete and check have no record
@@ -76,7 +72,7 @@ void WriteDetailedList(const Reply& reply, FrameWriter* out) {
   }
   out->Int(count > 0 && list.children.front().data ? count : 0);
   for (const model::ListResult::Child& child : list.children) {
-    if (child.data) out->String(*child.data);
+    if (child.data) out->Data(child.data);
   }
 }
 
@@ -160,7 +156,7 @@ void WriteMultiRead(const PendingRequest& pending, FrameWriter* out) {
 }  // namespace
 
 void AppendAnswer(const PendingRequest& pending, const Reply& reply, int64_t zxid,
-                  std::string* out) {
+                  base::Rope* out) {
   ErrorCode error = ForClient(pending.refused, pending.knows_new_errors);
   const bool parted = pending.type == Opcode::kMulti || pending.type == Opcode::kMultiRead;
   const bool told_by_part = std::holds_alternative<model::TransactionResult>(reply.result) &&

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "base/rope.h"
 #include "jute/records.h"
 #include "model/acl.h"
 #include "model/reply.h"
@@ -16,7 +17,7 @@ namespace pando::zookeeper {
 // Appends the reply to the request described by `pending`. `reply` is the core's last answer to
 // it.
 void AppendAnswer(const PendingRequest& pending, const model::Reply& reply, int64_t zxid,
-                  std::string* out);
+                  base::Rope* out);
 
 // Appends the reply to whoAmI.
 void AppendWhoAmI(const PendingRequest& pending, const std::vector<model::Identity>& identities,

@@ -48,7 +48,7 @@ bool Authenticator::Grant(model::Identity identity, bool super) {
 }
 
 void Authenticator::RefuseUnauthenticated(const jute::RequestHeader& header) {
-  jute::AppendReply({header.xid, 0, ErrorCode::kAuthenticationRequired}, &ctx_.output);
+  jute::AppendReply({header.xid, 0, ErrorCode::kAuthenticationRequired}, ctx_.output.text());
   EndUnauthenticated(header.type, ctx_.port->now(),
                      absl::StrCat("it sent a request before it had authenticated with ",
                                   absl::StrJoin(ctx_.options.access->required_schemes, " or ")));
@@ -64,10 +64,10 @@ void Authenticator::EndUnauthenticated(Opcode type, base::Instant began, std::st
 // Disconnects a client whose credential is refused, because it does not want to continue without.
 void Authenticator::OnAuth(int32_t xid, const jute::Auth& auth) {
   if (std::optional<std::string> why = TakeCredential(auth)) {
-    jute::AppendReply({xid, 0, ErrorCode::kAuthFailed}, &ctx_.output);
+    jute::AppendReply({xid, 0, ErrorCode::kAuthFailed}, ctx_.output.text());
     return EndUnauthenticated(Opcode::kAuth, ctx_.port->now(), *std::move(why));
   }
-  jute::AppendReply({xid, 0, ErrorCode::kOk}, &ctx_.output);
+  jute::AppendReply({xid, 0, ErrorCode::kOk}, ctx_.output.text());
   ctx_.stats.CountSent();
 }
 
@@ -126,7 +126,7 @@ void Authenticator::OnSaslStep(sasl::Step step) {
   if (done && !Grant({acl::kSaslScheme, std::move(step.user)}, step.super)) {
     return FailSasl(WhyTooManyIdentities());
   }
-  AppendSaslReply(sasl_->xid, ErrorCode::kOk, step.token, &ctx_.output);
+  AppendSaslReply(sasl_->xid, ErrorCode::kOk, step.token, ctx_.output.text());
   ctx_.stats.CountSent();
   sasl_->awaits_step = false;
   if (!done) return;
@@ -138,7 +138,7 @@ void Authenticator::FailSasl(std::string why) {
   const ErrorCode error = ctx_.options.access->Requires(acl::kSaslScheme)
                               ? ErrorCode::kAuthenticationRequired
                               : ErrorCode::kAuthFailed;
-  AppendSaslReply(sasl_->xid, error, std::nullopt, &ctx_.output);
+  AppendSaslReply(sasl_->xid, error, std::nullopt, ctx_.output.text());
   EndUnauthenticated(Opcode::kSasl, sasl_->began, std::move(why));
 }
 

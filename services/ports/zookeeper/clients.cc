@@ -8,7 +8,6 @@
 #include "acl/scheme.h"
 #include "jute/frame.h"
 #include "model/limits.h"
-#include "model/memory.h"
 #include "net/detect_tls.h"
 #include "tls/server_context.h"
 #include "tls/subject.h"
@@ -24,14 +23,6 @@ using Refusal = net::Refusals::Reason;
 // The largest frame is ZooKeeper's default, or larger if --max-value-bytes needs it.
 constexpr size_t kFrameBytesMax = 0xfffff;
 constexpr size_t kFrameOverhead = model::kPathBytesMax + 64 * model::kKiB;
-// Limit of the large frames that all clients together are sending, and the size from which a frame
-// counts as large.
-constexpr size_t kLargeFramesBytesMax = 256 * model::kMiB;
-constexpr size_t kLargeFrameBytesMin = 16 * model::kKiB;
-// Limit of the large replies that clients have not read yet. It always has room for one node.
-constexpr size_t kLargeRepliesBytesMax = 256 * model::kMiB;
-// How long a client may take to send a large frame while others wait for the room.
-constexpr base::Duration kLargeFrameTimeout = std::chrono::seconds(5);
 // Events are written to this many connections before the port looks for other work.
 constexpr size_t kFanOutSliceMax = 8;
 // A connection with more events than this does not wait for its turn in a fan-out.
@@ -43,7 +34,7 @@ constexpr base::Duration kReplyHeadStart = std::chrono::microseconds(200);
 // A client without a session after this long is disconnected, as in ZooKeeper. Includes the TLS
 // handshake.
 constexpr base::Duration kHandshakeTimeout = std::chrono::seconds(10);
-constexpr std::chrono::seconds kSweepInterval(1);
+constexpr base::Duration kSweepInterval = frontend::StallDetector::kCheckInterval;
 // A read-only client that has sent nothing for the timeout of its session and this long is
 // disconnected: it would have sent pings. All others have a lease.
 constexpr base::Duration kSilenceMargin = std::chrono::seconds(5);
@@ -61,10 +52,6 @@ Clients::Clients(asio::io_context* context, const Options* options, io::Inbox* i
       events_(std::move(events)),
       frame_bytes_max_(std::max(kFrameBytesMax, options_.value_bytes_max + kFrameOverhead)),
       tls_sockets_(options_.material, tls::MakeServerContext),
-      frames_(std::max(model::BufferBytesMax(kLargeFramesBytesMax, options_.tree_bytes_max),
-                       2 * frame_bytes_max_)),
-      replies_(std::max(model::BufferBytesMax(kLargeRepliesBytesMax, options_.tree_bytes_max),
-                        model::kValueBytesHardMax + kFrameOverhead)),
       alarms_(context, options_.now, [this](WatcherId id) { Pump(id); }),
       gate_(&options_.connections, frontend::Gate::kGrace,
             [this](WatcherId id, auto why) { Evict(id, why); }),
@@ -168,7 +155,7 @@ bool Clients::Consume(Client* client) {
   if (connection.paused()) paused_.push_back(connection.id());
   input->erase(0, taken);
   if (taken > 0) {
-    frames_.Release(connection.id());
+    if (client->frame) ReleaseFrame(client);
     ScheduleResume();
     if (std::optional<std::string> token = connection.TakeSaslToken()) {
       sasl_->Submit(connection.id(), *std::move(token));
@@ -189,13 +176,10 @@ void Clients::Pump(WatcherId id) {
   // no progress is possible: no further input may come to trigger that.
   do {
     if (!socket.writing() && !connection.output()->empty() && connection.MayWrite(now)) {
-      client->large_bytes_written = connection.OnOutputTaken();
-      socket.Write(connection.output());
+      connection.OnOutputTaken();
+      socket.WriteRope(connection.output());
     }
   } while (Consume(client));
-  if (client->large_bytes + client->large_bytes_written + connection.large_reply_bytes() > 0) {
-    CountLargeReplies(client);
-  }
   if (connection.TakeDrained()) {
     inbox_->Post(io::LaneDrained{model::LaneId(id.value())}, io::Inbox::HandledBy::kCaller);
     ScheduleInlineRun();
@@ -206,7 +190,7 @@ void Clients::Pump(WatcherId id) {
     if (client->ended == base::Instant()) client->ended = options_.now();
     return;
   }
-  if (!socket.reading() && connection.wants_input()) ReadOn(client, now);
+  if (!socket.reading() && connection.wants_input()) ReadOn(client);
   if (std::optional<io::Request> renewal = connection.TakeRenewal(now)) {
     PostAside(Aside::kRenewal, id, *std::move(renewal));
   }
@@ -215,53 +199,23 @@ void Clients::Pump(WatcherId id) {
   alarms_.RingBy(id, connection.NextCheck());
 }
 
-void Clients::CountLargeReplies(Client* client) {
-  if (!client->socket->writing()) client->large_bytes_written = 0;
-  client->large_bytes = client->large_bytes_written + client->connection->large_reply_bytes();
-  replies_.Set(client->connection->id(), client->large_bytes);
-  while (const std::optional<WatcherId> id = replies_.TakeEvicted()) {
-    Client* evicted = Find(*id);
-    evicted->connection->Abort(absl::StrCat(
-        "the large replies that clients have not read take more than ", replies_.bytes_max(),
-        " bytes, and it has left its own unread for the longest time"));
-    if (evicted != client) Remove(*id);
-  }
-}
-
 void Clients::OnSaslStep(WatcherId id, sasl::Step step) {
   if (Client* client = Find(id)) client->connection->OnSaslStep(std::move(step));
   Pump(id);
 }
 
-// The input holds at most one unfinished frame, whose length the connection has checked.
-void Clients::ReadOn(Client* client, base::Instant now) {
-  const size_t length = jute::LengthOfFrame(*client->socket->input()).value_or(0);
-  if (length < kLargeFrameBytesMin || frames_.Reserve(client->connection->id(), length, now)) {
-    client->socket->Read();
-  } else {
-    client->connection->SetPaused(true);
-  }
-}
-
 void Clients::ResumePaused() {
-  const auto resume = [this](WatcherId id) {
-    if (Client* client = Find(id)) client->connection->SetPaused(false);
-    Pump(id);
-  };
   while (!paused_.empty() && state_->in_flight.bytes < frontend::RequestWindow::kPortBytesMax) {
     const WatcherId id = paused_.front();
     paused_.pop_front();
-    resume(id);
+    if (Client* client = Find(id)) client->connection->SetPaused(false);
+    Pump(id);
   }
-  while (frames_.has_waiting()) {
-    const std::optional<WatcherId> id = frames_.TakeGranted(options_.now());
-    if (!id) break;
-    resume(*id);
-  }
+  if (!frames_.empty()) ResumeFrames();
 }
 
 void Clients::ScheduleResume() {
-  if ((paused_.empty() && !frames_.has_waiting()) || std::exchange(resume_scheduled_, true)) return;
+  if ((paused_.empty() && frames_.empty()) || std::exchange(resume_scheduled_, true)) return;
   asio::post(*context_, [this] {
     resume_scheduled_ = false;
     ResumePaused();
@@ -278,8 +232,6 @@ void Clients::Remove(WatcherId id) {
   --client->port->open;
   if (client->declined_tls) --plaintext_open_;
   alarms_.Cancel(id);
-  frames_.Release(id);
-  if (client->large_bytes > 0) replies_.Set(id, 0);
   if (sasl_ != nullptr) sasl_->Forget(id);
   ScheduleResume();
   Connection& connection = *client->connection;
@@ -505,9 +457,7 @@ void Clients::Sweep() {
     }
     if (IsSilent(client.get()))
       connection.Abort("it has sent nothing for the timeout of its session");
-    if (BlocksLargeFrames(*client, now)) {
-      connection.Abort("it has not finished a large request within 5 s, while other clients wait");
-    }
+    CheckProgress(client.get(), now);
     if (connection.ended() && now - client->ended > kDrainTimeout) connection.Abort({});
     if (connection.ended()) ScheduleFlush(id);
   }
@@ -521,11 +471,6 @@ bool Clients::IsSilent(Client* client) {
   const Connection& connection = *client->connection;
   return connection.read_only() &&
          client->silent_sweeps * kSweepInterval > connection.session_timeout() + kSilenceMargin;
-}
-
-bool Clients::BlocksLargeFrames(const Client& client, base::Instant now) const {
-  return frames_.has_waiting() && client.socket->reading() &&
-         frames_.GrantedAt(client.connection->id()) < now - kLargeFrameTimeout;
 }
 
 }  // namespace pando::zookeeper

@@ -13,6 +13,7 @@
 #include <deque>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -23,10 +24,10 @@
 #include "frontend/connection_limit.h"
 #include "frontend/fan_out_pace.h"
 #include "frontend/gate.h"
-#include "frontend/receive_budget.h"
-#include "frontend/unread_budget.h"
+#include "frontend/stall_detector.h"
 #include "io/client.h"
 #include "io/inbox.h"
+#include "io/memory_queue.h"
 #include "model/inspection.h"
 #include "net/listener.h"
 #include "net/refusals.h"
@@ -133,8 +134,11 @@ class Clients : private Host {
     bool fan_out_scheduled = false;     // whether it is in fan_out_queue_
     DeferredEvents::Position deferred;  // it has been given the events before this
     base::Instant ended;                // since when the remaining output is being written
-    size_t large_bytes_written = 0;     // large replies in the socket's last write
-    size_t large_bytes = 0;             // its share of replies_
+    int fd = -1;
+    std::optional<io::Charge> frame;  // This is the memory of a large frame that is being received.
+    size_t frame_bytes_received = 0;
+    frontend::StallDetector sending;
+    frontend::StallDetector reading;
     // Sweeps since the last input, while the server waited for some. Not counted by the clock, so
     // that clients of a server that was suspended do not seem silent.
     int64_t silent_sweeps = 0;
@@ -169,10 +173,7 @@ class Clients : private Host {
   bool Consume(Client* client);
   // Writes pending output, handles input that has arrived, and then reads on or closes.
   void Pump(WatcherId id);
-  // If there is no room for its large replies, removes other clients, or aborts this one.
-  void CountLargeReplies(Client* client);
   void OnSaslStep(WatcherId id, sasl::Step step);
-  void ReadOn(Client* client, base::Instant now);
   // Lets paused clients go on, in their order, as far as there is room.
   void ResumePaused();
   void ScheduleResume();
@@ -189,10 +190,19 @@ class Clients : private Host {
   void ScheduleSweep();
   void Sweep();
   static bool IsSilent(Client* client);
-  bool BlocksLargeFrames(const Client& client, base::Instant now) const;
   // Runs the core on this thread once all input is posted, so that one turn of the core handles
   // all of it.
   void ScheduleInlineRun();
+
+  // client_memory.cc has what concerns the MemoryAccount.
+  // Reads on, unless the next frame is large and has to wait for its memory.
+  void ReadOn(Client* client);
+  void ReserveFrame(Client* client);
+  static void ReleaseFrame(Client* client);
+  void ResumeFrames();
+  void PollFrames();
+  // Ends the connection if it has stalled with memory that others need.
+  void CheckProgress(Client* client, base::Instant now);
 
   asio::io_context* const context_;
   const Options& options_;
@@ -207,8 +217,8 @@ class Clients : private Host {
   std::atomic<size_t> plaintext_open_{0};  // counted only if the plain port also takes TLS
   absl::flat_hash_map<WatcherId, std::unique_ptr<Client>> clients_;
   absl::flat_hash_map<model::SessionId, Connection*> of_session_;
-  frontend::ReceiveBudget frames_;
-  frontend::UnreadBudget<WatcherId> replies_;
+  io::MemoryQueue<WatcherId> frames_{options_.memory, io::MemoryUse::kRequests};
+  asio::steady_timer frames_poll_{*context_};
   std::unique_ptr<SaslWorker> sasl_;  // null without SASL, and before Start()
   std::deque<WatcherId> paused_;      // by frontend::RequestWindow::kPortBytesMax
   bool resume_scheduled_ = false;

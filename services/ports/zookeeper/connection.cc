@@ -43,7 +43,7 @@ void Connection::OnFourLetterWord() {
 
 void Connection::AnswerWord(std::string answer) {
   if (!sent_word_ || ended()) return;
-  ctx_.output = std::move(answer);
+  *ctx_.output.text() = std::move(answer);
   ctx_.CloseAfterFlush({});
 }
 
@@ -151,7 +151,19 @@ void Connection::OnCompletion(io::Completion&& completion) {
   ctx_.lane.OnAnswer();
   if (completion.lane_full) ctx_.window.SetBlockedByClient(true);
   if (handshake_ != nullptr) return OnHandshakeReply(completion.reply);
+  std::shared_ptr<const io::Charge> charge = std::move(completion.memory);
   requests_.OnCompletion(std::move(completion));
+  if (charge != nullptr) KeepUntilSent(std::move(charge));
+}
+
+void Connection::KeepUntilSent(std::shared_ptr<const io::Charge> charge) {
+  last_charge_ = charge;
+  ctx_.output.KeepUntilSent(std::move(charge));
+}
+
+bool Connection::HoldsScarceMemory() const {
+  const std::shared_ptr<const io::Charge> charge = last_charge_.lock();
+  return charge != nullptr && charge->IsShort();
 }
 
 void Connection::OnHandshakeReply(const model::Reply& reply) {
@@ -173,7 +185,10 @@ void Connection::TakeSessionIfGranted() {
 }
 
 bool Connection::TakeDrained() {
-  if (!ctx_.window.blocked_by_client() || ctx_.output.size() >= kUnreadBytesMax) return false;
+  if (!ctx_.window.blocked_by_client()) return false;
+  // Output that may not be written yet can be waiting for a later answer of the lane.
+  const bool must_be_empty = HoldsScarceMemory() && MayWrite(ctx_.port->now());
+  if (ctx_.output.size() >= (must_be_empty ? 1 : kUnreadBytesMax)) return false;
   ctx_.window.SetBlockedByClient(false);
   return true;
 }
@@ -182,12 +197,19 @@ void Connection::SendEvent(const model::Acl* acl, model::Revision revision, std:
                            size_t count) {
   if (ended()) return;
   if (acl != nullptr && !acl::Allows(*acl, model::kRead, ctx_.identities)) return;
-  if (ctx_.output.size() > kUnreadEventBytesMax + ctx_.large_output_bytes) {
+  if (unread_event_bytes_ > kUnreadEventBytesMax) {
     return Abort("the client does not read its events");
   }
   (void)ctx_.Zxid(revision);
-  ctx_.output.append(frame);
+  ctx_.output.text()->append(frame);
   ctx_.stats.CountSent(count);
+  unread_event_bytes_ += frame.size();
+  uncharged_event_bytes_ += frame.size();
+  if (uncharged_event_bytes_ < io::kChargedBytesMin) return;
+  const std::shared_ptr<const io::Charge> last = last_charge_.lock();
+  KeepUntilSent(std::make_shared<io::Charge>(ctx_.port->memory, io::MemoryUse::kReplies,
+                                             last != nullptr ? last->tenant() : io::Tenant(),
+                                             std::exchange(uncharged_event_bytes_, 0)));
 }
 
 // --- Limits on connections and sessions -------------------------------------------------------

@@ -40,7 +40,7 @@ class Connection {
   // Limit of the first frame's payload. That of a handshake has 45 bytes.
   static constexpr size_t kHandshakeBytesMax = size_t{1} << 10;
   // Limits of output that the client has not read. Above the first its requests are not read; above
-  // the second, without large replies, the next event ends the connection.
+  // the second, which is for events alone, the next event ends the connection.
   static constexpr size_t kUnreadBytesMax = size_t{1} << 20;
   static constexpr size_t kUnreadEventBytesMax = size_t{16} << 20;
 
@@ -115,13 +115,11 @@ class Connection {
   void Abort(std::string why) { ctx_.Abort(std::move(why)); }
 
   // Output for the socket. The caller removes what it has written.
-  std::string* output() { return &ctx_.output; }
-  // The size of the replies that are larger than any request, in output() or still being gathered.
-  size_t large_reply_bytes() const {
-    return ctx_.large_output_bytes + requests_.large_parts_bytes();
-  }
-  // The caller has taken all of output(). Returns the size of the large replies in it.
-  size_t OnOutputTaken() { return std::exchange(ctx_.large_output_bytes, 0); }
+  base::Rope* output() { return &ctx_.output; }
+  // The caller has taken all of output().
+  void OnOutputTaken() { unread_event_bytes_ = uncharged_event_bytes_ = 0; }
+  // Returns true if its unsent output holds memory that others need.
+  bool HoldsScarceMemory() const;
   // Whether the connection is over. The socket is to be closed once output() is written.
   bool ended() const { return ctx_.ended(); }
   // Whether to close the socket without writing the rest.
@@ -152,6 +150,7 @@ class Connection {
   // Applies the limits to the identities that the client has proved since the last call.
   void CheckIdentities();
   bool IsSlowedByServer() const;
+  void KeepUntilSent(std::shared_ptr<const io::Charge> charge);
 
   ConnectionContext ctx_;
   frontend::Permit permit_;
@@ -165,6 +164,9 @@ class Connection {
   // This is true if the next frame is larger than a ping, and has met a full window.
   bool request_waits_ = false;
   bool last_request_is_large_ = false;  // It fills the window alone. Pings do not count.
+  size_t unread_event_bytes_ = 0;
+  size_t uncharged_event_bytes_ = 0;
+  std::weak_ptr<const io::Charge> last_charge_;
 
   size_t checked_identities_ = 0;
   bool exempt_ = false;

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "acl/names.h"
+#include "base/rope.h"
 #include "frontend/access_policy.h"
 #include "frontend/request_window.h"
 #include "model/identities.h"
@@ -86,8 +87,7 @@ struct ConnectionContext {
   frontend::RequestWindow window{&port->in_flight};
   ConnectionStats stats{&port->traffic};
   model::Identities identities = options.identities;
-  std::string output;
-  size_t large_output_bytes = 0;  // This much of the output is large replies.
+  base::Rope output;
   model::Revision zxid;
   std::optional<std::string> why_ended;
   bool aborted = false;

@@ -175,31 +175,16 @@ TEST_F(LoadedConnection, OnlyANewIdentityCountsTowardsTheLimit) {
   EXPECT_EQ(Receive().back().error, ErrorCode::kAuthFailed);
 }
 
-TEST_F(LoadedConnection, ALongMultiReadGoesToTheCoreInSlices) {
+TEST_F(LoadedConnection, ALongMultiReadIsOneRequestToTheCore) {
   Open();
-  constexpr size_t kParts = RequestQueue::kPartsAtOnceMax + 1;
+  constexpr size_t kParts = 16'001;
   Send(1, jute::MultiRead{std::vector<jute::Read>(kParts, {.path = "/a"})});
-  for (const size_t slice : {RequestQueue::kPartsAtOnceMax, size_t{1}}) {
-    ASSERT_EQ(std::exchange(asked_, {}).size(), slice);
-    EXPECT_EQ(connection_.wants_input(), slice == 1);
-    for (size_t i = 0; i < slice; ++i) {
-      connection_.OnCompletion({.reply = model::Reply::Failure({.reason = Reason::kNoNode})});
-    }
-  }
+  ASSERT_EQ(asked_.size(), 1u);
+  model::ManyResult all;
+  all.parts.resize(kParts, model::Error{.reason = Reason::kNoNode});
+  Answer({.result = std::move(all)}, 11);
   constexpr size_t kHeaderBytes = 9;
   EXPECT_EQ(Receive().at(0).record.size(), kParts * (kHeaderBytes + 4) + kHeaderBytes);
-}
-
-TEST_F(LoadedConnection, LargeIdentitiesMakeTheSlicesOfAMultiReadSmaller) {
-  Open();
-  for (int i = 0; i < 32; ++i)
-    Authenticate("digest", absl::StrCat(i, std::string(1'000, 'u'), ":"));
-  Receive();
-  Send(1, jute::MultiRead{std::vector<jute::Read>(1'000, {.path = "/a"})});
-  EXPECT_LT(asked_.size(), RequestQueue::kIdentityCopiesBytesMax / 32'000);
-  EXPECT_FALSE(connection_.wants_input());
-  while (!asked_.empty()) Answer(Node(5), 11);
-  EXPECT_EQ(Receive().at(0).error, ErrorCode::kOk);
 }
 
 class LargeReplies : public ConnectionTest {
@@ -213,19 +198,28 @@ class LargeReplies : public ConnectionTest {
   }
 };
 
-TEST_F(LargeReplies, CountWhileTheyAreGatheredAndUntilTheyAreTaken) {
+TEST_F(LargeReplies, ShareTheirDataAndKeepTheirChargeUntilTheyAreSent) {
   Open();
   Get(1, "/a");
-  Send(2, jute::MultiRead{{{.path = "/a"}, {.path = "/a"}}});
-  AnswerData(900);
-  EXPECT_EQ(connection_.large_reply_bytes(), 0u);
-  connection_.output()->clear();
-  AnswerData(2'000);
-  EXPECT_EQ(connection_.large_reply_bytes(), 2'000u);
-  AnswerData(2'000);
-  EXPECT_EQ(connection_.large_reply_bytes(), connection_.output()->size());
-  EXPECT_EQ(connection_.OnOutputTaken(), connection_.output()->size());
-  EXPECT_EQ(connection_.large_reply_bytes(), 0u);
+  state_.memory->SetLimits({.buffer = 100'000});
+  connection_.OnCompletion(
+      {.reply = {.result = model::OperationResult{.data = std::string(100'000, 'x')}},
+       .lane_full = true,
+       .memory = std::make_shared<io::Charge>(state_.memory, io::MemoryUse::kReplies, io::Tenant(),
+                                              100'000)});
+  EXPECT_EQ(connection_.output()->shared_bytes(), 100'000u);
+  EXPECT_TRUE(connection_.HoldsScarceMemory());
+  EXPECT_FALSE(connection_.TakeDrained());
+  EXPECT_EQ(Receive().at(0).record.size(), 4 + 100'000u + 68);
+  EXPECT_EQ(state_.memory->bytes(io::MemoryUse::kReplies), 0u);
+  EXPECT_TRUE(connection_.TakeDrained());
+}
+
+TEST_F(LargeReplies, ShareTheirAccountWithUnreadEvents) {
+  Open();
+  for (size_t i = 0; i < io::kChargedBytesMin; ++i)
+    connection_.SendEvent(nullptr, model::Revision(12), "e");
+  EXPECT_EQ(state_.memory->bytes(io::MemoryUse::kReplies), io::kChargedBytesMin);
 }
 
 TEST_F(LargeReplies, AreNotTakenForUnreadEvents) {

@@ -160,8 +160,8 @@ TEST_F(KeeperExtensions, AMultiReadIsOneQueryAndSetsWatches) {
 TEST_F(KeeperExtensions, LeaveZooKeepersMultiReadAsItIs) {
   Open();
   Send(1, jute::MultiRead{{{Opcode::kGetData, "/gone"}, {Opcode::kGetData, "/a", /*watch=*/true}}});
-  Answer(Reason::kNoNode, 20);
-  Answer(Node(5), 20);
+  const model::Error gone{.reason = Reason::kNoNode};
+  Answer({.result = model::ManyResult{.parts = {gone, model::OperationResult()}}}, 20);
   const std::vector<Frame> frames = Receive();
   ASSERT_EQ(frames.size(), 1u);
   EXPECT_EQ(jute::Reader(frames[0].record).Part().type, Opcode::kError);
@@ -194,7 +194,7 @@ class ReadOnlyConnection : public ConnectionTest {
   }
   // Reads the connect response. Returns the session's id; 0 if it was refused.
   int64_t ConnectedSession(bool read_only = true) {
-    jute::Reader in(std::string_view(*connection_.output()).substr(4));
+    jute::Reader in(std::string_view(*connection_.output()->text()).substr(4));
     EXPECT_EQ(in.Int(), 0);
     const bool refused = in.Int() == 0;
     const int64_t session = in.Long();

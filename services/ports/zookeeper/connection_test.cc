@@ -75,18 +75,6 @@ TEST_F(ConnectionTest, TooManyRequestsPauseTheClient) {
   EXPECT_TRUE(connection_.wants_input());
 }
 
-TEST_F(ConnectionTest, MultiReadPartsCountAsRequests) {
-  Open();
-  const jute::MultiRead ten = {std::vector<jute::Read>(10, {.path = "/a"})};
-  for (size_t i = 0; i < kOutstandingMax / 10; ++i) {
-    EXPECT_TRUE(connection_.wants_input());
-    Send(1, ten);
-  }
-  EXPECT_FALSE(connection_.wants_input());
-  Answer(Node(5), 11);
-  EXPECT_TRUE(connection_.wants_input());
-}
-
 TEST_F(ConnectionTest, FullLaneDrainsOnceTheClientHasRead) {
   Open();
   EXPECT_FALSE(connection_.TakeDrained());
@@ -130,11 +118,8 @@ TEST_F(ConnectionTest, OversizedReplyBecomesAnError) {
 TEST_F(ConnectionTest, OversizedMultiReadBecomesAnError) {
   Open();
   Send(1, jute::MultiRead{{{.path = "/a"}, {.path = "/a"}}});
-  for (int i = 0; i < 2; ++i) {
-    model::Reply reply;
-    reply.result = model::OperationResult{.data = std::string(600'000, 'x')};
-    Answer(std::move(reply), 11);
-  }
+  const model::OperationResult half{.data = std::string(600'000, 'x')};
+  Answer({.result = model::ManyResult{.parts = {half, half}}}, 11);
   const std::vector<Frame> frames = Receive();
   ASSERT_EQ(frames.size(), 1u);
   EXPECT_EQ(frames[0].error, ErrorCode::kMarshallingError);
@@ -271,7 +256,7 @@ TEST_F(ConnectionTest, AcceptsFourLetterWordInsteadOfHandshake) {
   EXPECT_FALSE(connection_.wants_input());
   EXPECT_FALSE(connection_.ended());
   connection_.AnswerWord("imok");
-  EXPECT_EQ(*connection_.output(), "imok");
+  EXPECT_EQ(connection_.output()->Flatten(), "imok");
   EXPECT_TRUE(connection_.ended());
 }
 
@@ -324,8 +309,8 @@ TEST_F(ConnectionTest, DeniedRequestsAreReported) {
   Get(1, "/a");
   Answer(model::Reply::Failure({.reason = Reason::kPermissionDenied, .path = "/a"}), 11);
   Send(2, jute::MultiRead{{{.path = "/b"}, {.path = "/c"}}});
-  Answer(Node(5), 11);
-  Answer(model::Reply::Failure({.reason = Reason::kPermissionDenied, .path = "/c"}), 11);
+  const model::Error denied{.reason = Reason::kPermissionDenied, .path = "/c"};
+  Answer({.result = model::ManyResult{.parts = {model::OperationResult(), denied}}}, 11);
   Get(3, "/d");
   Answer(Reason::kNoNode, 11);
   EXPECT_EQ(denied_, (std::vector<std::string>{

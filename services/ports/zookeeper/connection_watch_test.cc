@@ -137,12 +137,12 @@ TEST_F(ConnectionTest, EventsRequireReadPermission) {
   connection_.SendEvent(&closed, {}, "frame");
   EXPECT_TRUE(connection_.output()->empty());
   connection_.SendEvent(nullptr, {}, "frame");
-  EXPECT_EQ(*connection_.output(), "frame");
+  EXPECT_EQ(connection_.output()->Flatten(), "frame");
   connection_.output()->clear();
   Authenticate("digest", "a:b");
   connection_.output()->clear();
   connection_.SendEvent(&closed, {}, "frame");
-  EXPECT_EQ(*connection_.output(), "frame");
+  EXPECT_EQ(connection_.output()->Flatten(), "frame");
 }
 
 TEST_F(ConnectionTest, DisconnectsClientThatDoesNotReadEvents) {

@@ -87,7 +87,7 @@ bool RestoreWatches(ConnectionContext& ctx, const PendingRequest& pending,
       if (reason == model::Reason::kQuotaExceeded) missed = change;
     }
     if (!missed) return;
-    jute::AppendEvent(*missed, path, -1, &ctx.output);
+    jute::AppendEvent(*missed, path, -1, ctx.output.text());
     ctx.stats.CountSent();
   };
   const auto when = [](bool happened, EventType type) {

@@ -41,7 +41,7 @@ void RequestQueue::GiveWayIfBehind(const model::Reply& queue, jute::Opcode type,
 
 void RequestQueue::OnGivenWay(const model::Reply& reply) {
   giving_way_.erase(giving_way_.begin());
-  if (reply.ok()) return ResumeParts();
+  if (reply.ok()) return;
   ctx_.Abort(absl::StrCat("its node cannot give way to an older lock: ", reply.error.detail));
 }
 
@@ -54,7 +54,6 @@ void RequestQueue::OnCheckStep(const model::Reply& reply) {
   if (!check_->Take(reply)) {
     return GiveUp(absl::StrCat("the queue of its lock cannot be checked: ", reply.error.detail));
   }
-  ResumeParts();
   ContinueCheck();
 }
 

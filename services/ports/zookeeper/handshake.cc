@@ -262,7 +262,7 @@ void Handshake::RefuseSession() {
 
 void Handshake::Respond(jute::ConnectResponse response) {
   if (request_.read_only) response.read_only = grant_.read_only;
-  jute::AppendConnectResponse(response, &ctx_.output);
+  jute::AppendConnectResponse(response, ctx_.output.text());
 }
 
 }  // namespace pando::zookeeper

@@ -66,7 +66,7 @@ TEST_F(ConnectionTest, OpensASession) {
                                .password = std::string(16, 'p'),
                                .read_only = false},
                               &expected);
-  EXPECT_EQ(*connection_.output(), expected);
+  EXPECT_EQ(connection_.output()->Flatten(), expected);
   EXPECT_EQ(attached_, 1);
   EXPECT_TRUE(connection_.wants_input());
 }
@@ -101,7 +101,7 @@ TEST_F(ConnectionTest, ReportsExpiredSession) {
   Answer(Reason::kSessionExpired, 20);
   std::string expected;
   jute::AppendConnectResponse({.password = std::string(16, '\0'), .read_only = false}, &expected);
-  EXPECT_EQ(*connection_.output(), expected);
+  EXPECT_EQ(connection_.output()->Flatten(), expected);
   EXPECT_TRUE(connection_.ended());
 }
 

@@ -14,8 +14,8 @@
 #include "base/time.h"
 #include "frontend/access_policy.h"
 #include "frontend/connection_limit.h"
+#include "io/memory_account.h"
 #include "io/shared_namespaces.h"
-#include "io/watch_budget.h"
 #include "model/acl.h"
 #include "model/ids.h"
 #include "model/limits.h"
@@ -41,8 +41,7 @@ struct Options {
   std::function<std::shared_ptr<const tls::Material>()> material;
   frontend::ConnectionLimit connections{10'000};  // for both ports together
   size_t value_bytes_max = 0;                     // limit for a node's data
-  uint64_t tree_bytes_max = 0;  // a small one also limits the port's buffers; 0: none
-  size_t reply_bytes_max = 0;   // limit for replies to reads
+  size_t reply_bytes_max = 0;                     // limit for replies to reads
   // The timeout that a client asks for is raised or lowered to these. REQUIRES: within the model's.
   // Clients that ask for less than 4 s rely on getting that, as from a ZooKeeper with the usual
   // tick.
@@ -53,7 +52,7 @@ struct Options {
   std::function<sasl::Exchange()> begin_sasl;
   frontend::AccessPolicy access;
   io::SharedNamespaces* namespaces = nullptr;  // null: there are none; must outlive the server
-  io::WatchBudget* watch_budget = nullptr;     // null: there is none; must outlive the server
+  std::shared_ptr<io::MemoryAccount> memory = std::make_shared<io::MemoryAccount>();
   std::function<base::Instant()> now;
   std::function<base::WallTime()> wall_now;
   std::function<std::string(size_t)> random_bytes;  // for passwords

@@ -7,10 +7,12 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <string>
 
 #include "base/time.h"
 #include "frontend/request_window.h"
+#include "io/memory_account.h"
 #include "io/shared_namespaces.h"
 #include "model/ids.h"
 #include "model/move.h"
@@ -39,7 +41,8 @@ struct PortState {
   // Whether ZooKeeper's predefined nodes are known to exist. If not, a connection looks for them,
   // and creates them if necessary.
   bool prepared = false;
-  WatchTable watches;
+  const std::shared_ptr<io::MemoryAccount> memory = std::make_shared<io::MemoryAccount>();
+  WatchTable watches{{.memory = memory}};
   io::SharedNamespaces* const shared_namespaces = nullptr;
   NamespaceWatches namespaces{shared_namespaces, &watches};  // adds all watches
   PortTraffic traffic;                                       // of all connections

@@ -24,17 +24,11 @@ namespace {
 using jute::ErrorCode;
 using jute::Opcode;
 
-model::OperationResult OwnNode(std::string data) {
+model::OperationResult OwnNode(const std::string& data) {
   model::OperationResult result;
   result.stat.data_length = static_cast<int64_t>(data.size());
-  result.data = std::move(data);
+  result.data = data;
   return result;
-}
-
-// A large reply counts for the port's budget of unread replies, and not for the connection's limit
-// of unread events.
-bool IsLargeReply(size_t bytes, size_t frame_bytes_max) {
-  return bytes > std::min(frame_bytes_max, model::kSmallValueBytesMax);
 }
 
 }  // namespace
@@ -60,10 +54,6 @@ void RequestQueue::OnCompletion(io::Completion&& completion) {
     reconfiguration_ = nullptr;
   }
   --entry.request.answers;
-  if (entry.request.type == Opcode::kMultiRead && !entry.request.parts->of_keeper) {
-    TakePart(entry.request, std::move(completion.reply));
-    return Advance();
-  }
   if (auto* all = std::get_if<model::ManyResult>(&completion.reply.result)) {
     TakeAllParts(entry.request, std::move(*all));
     return Advance();
@@ -110,24 +100,8 @@ void RequestQueue::GiveUp(std::string why) {
   ctx_.CloseAfterFlush(std::move(why));
 }
 
-void RequestQueue::TakePart(const PendingRequest& pending, model::Reply reply) {
-  const model::Error& error = reply.error;
-  if (error.reason == model::Reason::kPermissionDenied) {
-    ctx_.Deny(pending.type, error.path, error.reason);
-  }
-  pending.parts->bytes += model::BytesOf(reply);
-  pending.parts->replies.push_back(std::move(reply));
-  // A reply that is too large is not sent, so its parts need not be kept.
-  const size_t bytes = pending.parts->bytes;
-  const bool kept = !IsTooLarge(pending.type, bytes);
-  if (!kept) pending.parts->replies.clear();
-  large_parts_bytes_ =
-      kept && pending.answers > 0 && IsLargeReply(bytes, ctx_.options.frame_bytes_max) ? bytes : 0;
-  ResumeParts();
-}
-
 void RequestQueue::TakeAllParts(const PendingRequest& pending, model::ManyResult all) {
-  const PendingRequest::Parts& parts = *pending.parts;
+  PendingRequest::Parts& parts = *pending.parts;
   for (size_t i = 0; i < all.parts.size(); ++i) {
     model::Reply reply =
         std::visit(base::Overloaded{
@@ -138,7 +112,10 @@ void RequestQueue::TakeAllParts(const PendingRequest& pending, model::ManyResult
       const model::Reason refusal = SetReadWatch(ctx_, parts.types[i], *path, reply);
       if (refusal != model::Reason::kOk) reply.error = {.reason = refusal, .path = *path};
     }
-    TakePart(pending, std::move(reply));
+    if (reply.error.reason == model::Reason::kPermissionDenied) {
+      ctx_.Deny(pending.type, reply.error.path, reply.error.reason);
+    }
+    parts.replies.push_back(std::move(reply));
   }
 }
 
@@ -155,6 +132,7 @@ void RequestQueue::Finish(const Outstanding& entry, const model::Reply* reply) {
   ctx_.window.Remove(entry.bytes);
   model::Reason reason = model::Reason::kOk;
   const size_t before = ctx_.output.size();
+  const base::Rope::Mark start = ctx_.output.end();
   if (reply != nullptr) {
     if (pending.type == Opcode::kSetWatches && !RestoreWatches(ctx_, pending, *reply)) {
       return ctx_.Abort("it restored more watches than a connection may have");
@@ -170,20 +148,19 @@ void RequestQueue::Finish(const Outstanding& entry, const model::Reply* reply) {
     }
   } else if (pending.refused != ErrorCode::kOk) {
     jute::AppendReply({pending.xid, ctx_.Zxid(ctx_.port->delivered_revision), pending.refused},
-                      &ctx_.output);
+                      ctx_.output.text());
     reason = model::Reason::kInvalidArgument;
   } else {
     reason = FinishLocally(pending);
   }
-  const size_t of_parts = pending.parts == nullptr ? 0 : pending.parts->bytes;
   const auto fail_instead = [&](ErrorCode error, model::Reason why) {
-    ctx_.output.resize(before);
+    ctx_.output.Split(start);
     jute::AppendReply({pending.xid, ctx_.Zxid({}), ForClient(error, ctx_.options.new_errors)},
-                      &ctx_.output);
+                      ctx_.output.text());
     reason = why;
     if (why == model::Reason::kPermissionDenied) ctx_.Deny(pending.type, pending.path, why);
   };
-  const size_t bytes = std::max(of_parts, ctx_.output.size() - before);
+  const size_t bytes = ctx_.output.size() - before;
   if (IsTooLarge(pending.type, bytes)) {
     fail_instead(ErrorCode::kMarshallingError, model::Reason::kTooLarge);
   } else if (const model::Reason why = pending.watch && reply != nullptr
@@ -191,8 +168,6 @@ void RequestQueue::Finish(const Outstanding& entry, const model::Reply* reply) {
                                            : model::Reason::kOk;
              why != model::Reason::kOk) {
     fail_instead(CodeOf(why), why);
-  } else if (IsLargeReply(bytes, ctx_.options.frame_bytes_max)) {
-    ctx_.large_output_bytes += bytes;
   }
   CountReply(entry, reason);
   if (pending.ends_connection) ctx_.CloseAfterFlush({});
@@ -209,10 +184,9 @@ model::Reason RequestQueue::FinishLocally(const PendingRequest& pending) {
   switch (pending.type) {
     case Opcode::kWhoAmI:
       AppendWhoAmI(pending, ctx_.identities, ctx_.Zxid(ctx_.port->delivered_revision),
-                   &ctx_.output);
+                   ctx_.output.text());
       return reason;
     case Opcode::kMultiRead:  // all parts are answered
-      if (IsTooLarge(pending.type, pending.parts->bytes)) return reason;
       AppendAnswer(pending, {}, ctx_.Zxid(ctx_.port->delivered_revision), &ctx_.output);
       return reason;
     case Opcode::kPing:
@@ -255,7 +229,7 @@ void RequestQueue::AnswerWaitingPings() {
       pings_overtake_at_ = std::min(pings_overtake_at_, entry.began + PingPatience());
       return false;
     }
-    jute::AppendReply({request.xid, ctx_.Zxid({}), jute::ErrorCode::kOk}, &ctx_.output);
+    jute::AppendReply({request.xid, ctx_.Zxid({}), jute::ErrorCode::kOk}, ctx_.output.text());
     CountReply(entry, model::Reason::kOk);
     ctx_.window.Remove(entry.bytes);
     return true;

@@ -83,13 +83,11 @@ void RequestQueue::Add(const jute::RequestHeader& header, jute::Decoded decoded,
   entry.request.knows_new_errors = ctx_.options.new_errors;
   if (entry.request.ends_connection) closing_ = true;
   entry.bytes = bytes + core_requests.size() * IdentityBytes();
-  if (!core_requests.empty()) ctx_.lane.OnClientRequest();
-  if (core_requests.size() == 1) {
+  if (!core_requests.empty()) {
+    CHECK(core_requests.size() == 1);
+    ctx_.lane.OnClientRequest();
     Submit(std::move(core_requests.front()));
     LookAtQueueOfContender(&entry.request);
-  } else if (!core_requests.empty()) {
-    unsubmitted_parts_ = std::move(core_requests);
-    SubmitParts();
   }
   ctx_.window.Add(entry.bytes);
   outstanding_.push_back(std::move(entry));
@@ -170,21 +168,6 @@ void RequestQueue::Submit(CoreRequest&& core_request) {
   if (!namespaces.empty() || ctx_.window.rate_limited())
     ctx_.window.OnWrite(RatedNamespaceOf(namespaces, command));
   request.short_versions = true;
-}
-
-void RequestQueue::ResumeParts() {
-  if (unsubmitted_parts_.empty() || ctx_.lane.unanswered() > 0) return;
-  SubmitParts();
-  ctx_.lane.Flush();
-}
-
-void RequestQueue::SubmitParts() {
-  const size_t count = std::min({unsubmitted_parts_.size(), kPartsAtOnceMax,
-                                 kIdentityCopiesBytesMax / std::max<size_t>(IdentityBytes(), 1)});
-  const auto end = unsubmitted_parts_.begin() + static_cast<std::ptrdiff_t>(count);
-  for (auto part = unsubmitted_parts_.begin(); part != end; ++part) Submit(std::move(*part));
-  unsubmitted_parts_.erase(unsubmitted_parts_.begin(), end);
-  if (unsubmitted_parts_.empty()) unsubmitted_parts_.shrink_to_fit();
 }
 
 }  // namespace pando::zookeeper

@@ -20,11 +20,6 @@ namespace pando::zookeeper {
 
 class RequestQueue {
  public:
-  // Limits of the parts of a multiRead that go to the core at once, and of the copies of the
-  // client's identities in them. Further parts follow when these are answered.
-  static constexpr size_t kPartsAtOnceMax = 16'000;
-  static constexpr size_t kIdentityCopiesBytesMax = size_t{16} << 20;
-
   RequestQueue(ConnectionContext& ctx, Session& session) : ctx_(ctx), session_(session) {}
 
   // Takes a request whose frame has `bytes`. REQUIRES: accepts().
@@ -32,9 +27,8 @@ class RequestQueue {
            size_t bytes);
   // Returns false while the queue is full, or its last request must end before the next begins.
   bool accepts() const {
-    return !closing_ && reconfiguration_ == nullptr && unsubmitted_parts_.empty() &&
-           ctx_.lane.answered() >= latch_answer_ && size() < kOutstandingMax &&
-           ctx_.lane.unanswered() < kOutstandingMax;
+    return !closing_ && reconfiguration_ == nullptr && ctx_.lane.answered() >= latch_answer_ &&
+           size() < kOutstandingMax && ctx_.lane.unanswered() < kOutstandingMax;
   }
   // Takes the core's next reply.
   void OnCompletion(io::Completion&& completion);
@@ -60,8 +54,6 @@ class RequestQueue {
   size_t size() const { return outstanding_.size(); }
   // Returns true once the client has sent its last request.
   bool closing() const { return closing_; }
-  // Returns the size of a multiRead's reply that is being gathered, if that is large.
-  size_t large_parts_bytes() const { return large_parts_bytes_; }
 
  private:
   struct Outstanding {
@@ -79,9 +71,6 @@ class RequestQueue {
   void Reconfigure(jute::Reconfig request, PendingRequest* pending);
   void SubmitReconfigurationStep();
   void Submit(CoreRequest&& core_request);
-  void SubmitParts();
-  // Submits further parts of a multiRead if the core has answered all requests.
-  void ResumeParts();
 
   // contender_requests.cc makes the requests of contenders.h.
   // Adds the look at the queue if the request that was submitted last creates a contender.
@@ -104,7 +93,6 @@ class RequestQueue {
   // `reply` is the core's last answer; null if none was needed.
   void Finish(const Outstanding& entry, const model::Reply* reply);
   model::Reason FinishLocally(const PendingRequest& pending);
-  void TakePart(const PendingRequest& pending, model::Reply reply);
   void TakeAllParts(const PendingRequest& pending, model::ManyResult all);
   bool IsTooLarge(jute::Opcode type, size_t bytes) const;
   void CountReply(const Outstanding& entry, model::Reason reason);
@@ -113,7 +101,6 @@ class RequestQueue {
   Session& session_;
   std::deque<Outstanding> outstanding_;
   std::unique_ptr<Reconfiguration> reconfiguration_;
-  std::vector<CoreRequest> unsubmitted_parts_;
   std::vector<uint64_t> giving_way_;  // These are the numbers of the core's answers to GiveWay.
   std::unique_ptr<ContenderCheck> check_;
   uint64_t check_answer_ = 0;  // This is the number of the answer for which `check_` waits.
@@ -121,7 +108,6 @@ class RequestQueue {
   // A LeaderLatch may list its queue before its create is answered, and that list must have the
   // stand-in. So no request is taken before this answer, which is that to the look at the queue.
   uint64_t latch_answer_ = 0;
-  size_t large_parts_bytes_ = 0;
   base::Instant pings_overtake_at_ = base::kNever;
   bool speaks_keeper_ = false;  // The client has used an extension of keeper.h.
   bool closing_ = false;

@@ -36,8 +36,7 @@ class Server::Impl : private AdminCommands::Host, private Feed::Reader {
         intake_(std::make_shared<Intake>(
             [this] { asio::post(context_, [this] { ProcessIntake(); }); })),
         feed_(this),
-        state_{.watches = WatchTable({.budget = options_.watch_budget}),
-               .shared_namespaces = options_.namespaces},
+        state_{.memory = options_.memory, .shared_namespaces = options_.namespaces},
         clients_(&context_, &options_, inbox, intake_, &state_, EventsOfClients()),
         admin_commands_(options_.words, this),
         reopen_(context_) {

@@ -198,15 +198,7 @@ class Translator {
     AddRequest(model::CommandBody(model::CloseSession{sender_.session}));
   }
   void operator()(jute::Multi& in);
-  void operator()(jute::MultiRead& in) {
-    pending_->type = Opcode::kMultiRead;
-    pending_->parts = std::make_unique<PendingRequest::Parts>();
-    if (sender_.speaks_keeper) return AddKeeperMultiRead(std::move(in));
-    for (jute::Read& read : in.parts) {
-      pending_->parts->types.push_back(read.type);
-      AddRequest(ToQuery(std::move(read), sender_.reply_bytes_max));
-    }
-  }
+  void operator()(jute::MultiRead& in);
   void operator()(jute::Reconfig&) { pending_->type = Opcode::kReconfig; }  // reconfiguration.h
   void operator()(jute::CheckWatches& in) {
     pending_->type = Opcode::kCheckWatches;
@@ -240,7 +232,6 @@ class Translator {
   void operator()(jute::Sasl&) { pending_->type = Opcode::kSasl; }
 
  private:
-  void AddKeeperMultiRead(jute::MultiRead&& in);
   void AddRequest(model::CommandBody body) {
     core_requests_->push_back({std::move(body)});
     ++pending_->answers;
@@ -305,10 +296,13 @@ void Translator::operator()(jute::Multi& in) {
   AddRequest(model::CommandBody(std::move(transaction)));
 }
 
-// One query, because ClickHouse relies on all parts showing the same state.
-void Translator::AddKeeperMultiRead(jute::MultiRead&& in) {
+// This is one query. ClickHouse relies on all parts showing the same state, and a reply that had
+// memory for some parts could wait for ever for that of the others.
+void Translator::operator()(jute::MultiRead& in) {
+  pending_->type = Opcode::kMultiRead;
+  pending_->parts = std::make_unique<PendingRequest::Parts>();
   PendingRequest::Parts& parts = *pending_->parts;
-  parts.of_keeper = true;
+  parts.of_keeper = sender_.speaks_keeper;
   model::ReadMany many{.bytes_max = sender_.reply_bytes_max};
   for (jute::Read& read : in.parts) {
     if (!HasKnownFilter(read)) {
@@ -316,7 +310,8 @@ void Translator::AddKeeperMultiRead(jute::MultiRead&& in) {
       return;
     }
     parts.types.push_back(read.type);
-    parts.watched.push_back(read.watch ? std::optional(read.path) : std::nullopt);
+    parts.watched.push_back(read.watch && parts.of_keeper ? std::optional(read.path)
+                                                          : std::nullopt);
     many.reads.push_back(ToRead(std::move(read), sender_.reply_bytes_max));
   }
   AddRequest(std::move(many));

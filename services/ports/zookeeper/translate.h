@@ -42,9 +42,8 @@ struct PendingRequest {
   // For requests with several parts.
   struct Parts {
     std::vector<jute::Opcode> types;
-    std::vector<model::Reply> replies;  // of a MultiRead, as they arrive
-    size_t bytes = 0;                   // size of `replies`
-    bool of_keeper = false;             // Keeper's MultiRead, which the core answers at once
+    std::vector<model::Reply> replies;  // of a MultiRead
+    bool of_keeper = false;  // Keeper's MultiRead can set watches, and has errors of another form.
     std::vector<std::optional<std::string>> watched;  // by its parts: the path to watch
     // The part of a Multi that was refused without asking the core. In the transaction it is
     // replaced by an operation that always fails.

@@ -21,12 +21,13 @@ constexpr int32_t kTypeAny = 3;
 constexpr int32_t kTypePersistent = 4;
 constexpr int32_t kTypeRecursive = 5;
 
-// Returns about how much memory an entry for `path` takes. There is one for each watched path, and
-// one for each of its watchers.
-size_t EntryBytes(std::string_view path) {
-  constexpr size_t kEntryBytesWithoutPath = 96;
+// A watched path takes about this much memory, however many watchers it has.
+size_t PathBytes(std::string_view path) {
+  constexpr size_t kEntryBytesWithoutPath = 128;
   return kEntryBytesWithoutPath + model::StringHeapBytes(path.size());
 }
+// Each watcher of a path takes about this much.
+constexpr size_t kWatcherBytes = 48;
 
 void SortOnce(std::vector<WatcherId>* watchers) {
   std::sort(watchers->begin(), watchers->end());
@@ -63,15 +64,15 @@ bool WatchTable::Restore(Kind kind, std::string_view path, WatcherId watcher) {
 
 bool WatchTable::HasRoom(const Held& held, size_t bytes, bool restored) const {
   if (held.watches >= (restored ? 2 : 1) * limits_.watches) return false;
-  const io::WatchBudget* const budget = limits_.budget;
-  if (budget == nullptr || bytes == 0) return true;
-  return restored ? budget->AdmitsRestored(bytes) : budget->Admits(held.bytes, bytes);
+  if (bytes == 0) return true;
+  const io::MemoryAccount& account = memory_.account();
+  return restored ? account.AdmitsRestoredWatches(bytes) : account.AdmitsWatches(held.bytes, bytes);
 }
 
 bool WatchTable::Insert(Kind kind, std::string_view path, WatcherId watcher, bool restored) {
   const Kinds before = KindsOn(path, watcher);
   if ((before & BitOf(kind)) != 0) return true;
-  const size_t new_bytes = before == 0 ? 2 * EntryBytes(path) : 0;
+  const size_t new_bytes = before == 0 ? PathBytes(path) + kWatcherBytes : 0;
   Held& held = held_[watcher];
   if (!HasRoom(held, new_bytes, restored)) {
     if (held.watches == 0) held_.erase(watcher);
@@ -79,11 +80,12 @@ bool WatchTable::Insert(Kind kind, std::string_view path, WatcherId watcher, boo
   }
   ++held.watches;
   held.bytes += new_bytes;
-  if (before == 0) held.paths.emplace(path);
-  Watchers& watchers = paths_[base::View(path)];
+  auto& [key, watchers] = *paths_.try_emplace(base::View(path)).first;
   if (watchers.empty()) lengths_.Add(path);
-  if (limits_.budget != nullptr && before == 0)
-    limits_.budget->Add(watchers.empty() ? new_bytes : EntryBytes(path));
+  if (before == 0) {
+    held.paths.insert(&key);
+    memory_.Add(watchers.empty() ? new_bytes : kWatcherBytes);
+  }
   watchers[watcher] = before | BitOf(kind);
   ++watches_;
   if (kind == Kind::kRecursive) recursive_lengths_.Add(path);
@@ -108,9 +110,9 @@ bool WatchTable::Remove(std::string_view path, int32_t type, WatcherId watcher) 
 void WatchTable::RemoveAll(WatcherId watcher) {
   const auto found = held_.find(watcher);
   if (found == held_.end()) return;
-  const absl::flat_hash_set<std::string> paths = std::move(found->second.paths);
+  const absl::flat_hash_set<const std::string*> paths = std::move(found->second.paths);
   held_.erase(found);
-  for (const std::string& path : paths) Drop(path, KindsOf(kTypeAny), watcher);
+  for (const std::string* path : paths) Drop(*path, KindsOf(kTypeAny), watcher);
 }
 
 bool WatchTable::Drop(std::string_view path, Kinds kinds, WatcherId watcher) {
@@ -127,15 +129,14 @@ bool WatchTable::Drop(std::string_view path, Kinds kinds, WatcherId watcher) {
   if (const auto held = held_.find(watcher); held != held_.end()) {  // not during RemoveAll
     held->second.watches -= static_cast<size_t>(std::popcount(dropped));
     if (last) {
-      held->second.bytes -= 2 * EntryBytes(path);
-      held->second.paths.erase(base::View(path));
+      held->second.bytes -= PathBytes(path) + kWatcherBytes;
+      held->second.paths.erase(&watchers->first);
     }
     if (held->second.watches == 0) held_.erase(held);
   }
   if (!last) return true;
   watchers->second.erase(found);
-  if (limits_.budget != nullptr)
-    limits_.budget->Remove((watchers->second.empty() ? 2 : 1) * EntryBytes(path));
+  memory_.Remove(kWatcherBytes + (watchers->second.empty() ? PathBytes(path) : 0));
   if (!watchers->second.empty()) return true;
   lengths_.Remove(path);
   paths_.erase(watchers);
@@ -217,7 +218,8 @@ void WatchTable::ForEachOn(std::string_view path, Visitor visit) const {
 void WatchTable::ForEachOf(WatcherId watcher, Visitor visit) const {
   const auto held = held_.find(watcher);
   if (held == held_.end()) return;
-  for (const std::string& path : held->second.paths) {
+  for (const std::string* key : held->second.paths) {
+    const std::string& path = *key;
     Visit(KindsOn(path, watcher), path, watcher, visit);
   }
 }

@@ -13,6 +13,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -21,10 +22,11 @@
 #include "absl/container/btree_map.h"
 #include "absl/container/flat_hash_map.h"
 #include "absl/container/flat_hash_set.h"
+#include "absl/container/node_hash_map.h"
 #include "absl/functional/function_ref.h"
 #include "base/strong.h"
 #include "frontend/connection_id.h"
-#include "io/watch_budget.h"
+#include "io/memory_account.h"
 #include "jute/records.h"
 #include "model/acl.h"
 #include "model/change.h"
@@ -37,8 +39,7 @@ using WatcherId = frontend::ConnectionId;
 
 struct WatchLimits {
   size_t watches = 1'000'000;  // of one watcher
-  // This limits the memory of all watches, unless it is null. It must outlive the table.
-  io::WatchBudget* budget = nullptr;
+  std::shared_ptr<io::MemoryAccount> memory = std::make_shared<io::MemoryAccount>();
 };
 
 class WatchTable {
@@ -55,7 +56,7 @@ class WatchTable {
   };
 
   WatchTable() : WatchTable(WatchLimits()) {}
-  explicit WatchTable(WatchLimits limits) : limits_(limits) {}
+  explicit WatchTable(WatchLimits limits) : limits_(std::move(limits)) {}
 
   // Returns false, and adds nothing, if that would exceed the limits. Adding a watch
   // again has no effect.
@@ -103,7 +104,7 @@ class WatchTable {
   static void Visit(Kinds kinds, std::string_view path, WatcherId watcher, Visitor visit);
   // The watches of one watcher.
   struct Held {
-    absl::flat_hash_set<std::string> paths;
+    absl::flat_hash_set<const std::string*> paths;  // These are keys of `paths_`.
     size_t watches = 0;
     size_t bytes = 0;  // of the entries of `paths`, as if no other watcher had these paths
   };
@@ -119,8 +120,9 @@ class WatchTable {
   bool Drop(std::string_view path, Kinds kinds, WatcherId watcher);
 
   const WatchLimits limits_;
+  io::Charge memory_{limits_.memory, io::MemoryUse::kWatches};
   Dropped dropped_;
-  absl::flat_hash_map<std::string, Watchers> paths_;
+  absl::node_hash_map<std::string, Watchers> paths_;
   absl::flat_hash_map<WatcherId, Held> held_;
   size_t watches_ = 0;
   model::PathLengths lengths_;            // of paths_

@@ -213,10 +213,10 @@ size_t Leak(WatchTable* table, WatcherId watcher, bool restored = false) {
 }
 
 TEST(WatchTableTest, AWatcherTakesOnlyAsMuchOfTheBudgetAsItLeavesFree) {
-  io::WatchBudget budget(1'000);
-  WatchTable table({.budget = &budget});
+  const auto memory = std::make_shared<io::MemoryAccount>();
+  WatchTable table({.memory = memory});
   ASSERT_TRUE(table.Add(Kind::kData, "/a", kAda));
-  budget.SetBytesMax(100 * budget.bytes());
+  memory->SetLimits({.watches = 100 * memory->bytes(io::MemoryUse::kWatches)});
   EXPECT_EQ(Leak(&table, kAda), 49u);
   EXPECT_TRUE(table.Add(Kind::kChildren, "/a", kAda)) << "a path counts once";
   EXPECT_EQ(Leak(&table, kBob), 25u);
@@ -224,18 +224,20 @@ TEST(WatchTableTest, AWatcherTakesOnlyAsMuchOfTheBudgetAsItLeavesFree) {
 }
 
 TEST(WatchTableTest, EveryEndOfAWatchReturnsItsMemory) {
-  io::WatchBudget budget(1'000'000);
-  WatchTable table({.budget = &budget});
+  const auto memory = std::make_shared<io::MemoryAccount>();
+  WatchTable table({.memory = memory});
   const std::string path = "/" + std::string(1'000, 'x');
   for (const WatcherId watcher : {kAda, kBob}) {
     for (const Kind kind : {Kind::kData, Kind::kPersistent}) table.Add(kind, path, watcher);
     table.Add(Kind::kData, "/once", watcher);
   }
-  EXPECT_GT(budget.bytes(), 3 * path.size());
+  EXPECT_GT(memory->bytes(io::MemoryUse::kWatches), path.size());
+  EXPECT_LT(memory->bytes(io::MemoryUse::kWatches), 2 * path.size())
+      << "the watchers share the path";
   Fire(&table, ChangeKind::kDataChanged, "/once");
   table.Remove(path, 3, kAda);
   table.RemoveAll(kBob);
-  EXPECT_EQ(budget.bytes(), 0u);
+  EXPECT_EQ(memory->bytes(io::MemoryUse::kWatches), 0u);
 }
 
 TEST(WatchTableTest, RestoreAllowsTwiceTheLimit) {

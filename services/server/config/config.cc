@@ -37,8 +37,6 @@ void CompleteModuleOptions(Config* config) {
   peer.tls_is_optional = config->tls_optional.peer;
   zookeeper.plain_takes_tls = config->tls_optional.zookeeper;
 
-  api::FitBuffers(config->tree_bytes_max, &api);
-  zookeeper.tree_bytes_max = config->tree_bytes_max;
   config->store.window_bytes =
       model::BufferBytesMax(config->store.window_bytes, config->tree_bytes_max);
 

@@ -332,9 +332,7 @@ TEST(Config, ModulesGetSharedAndDerivedSettings) {
   EXPECT_TRUE(config.zookeeper.access.Requires("digest"));
   EXPECT_EQ(config.replica.raft.election_max, std::chrono::seconds(2));
   EXPECT_EQ(config.peer.ping_timeout, std::chrono::seconds(2));
-  EXPECT_EQ(config.zookeeper.tree_bytes_max, model::kMiB);
   EXPECT_LT(config.store.window_bytes, store::StoreOptions().window_bytes);
-  EXPECT_LT(config.api.received_bytes_max, api::Options().received_bytes_max);
 }
 
 TEST(Config, WarnsOfUnknownVariablesOnly) {

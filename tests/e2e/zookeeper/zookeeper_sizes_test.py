@@ -89,7 +89,7 @@ class Sizes(harness.TestCase):
                 deaf.socket.recv(1, socket.MSG_PEEK)  # its reply exists
         for _ in range(3):
             self.assertGreater(len(client.call(zk.MULTI_READ, request)), 10_000_000)
-        harness.wait_until(lambda: "left its own unread" in server.log(), "the log line")
+        harness.wait_until(lambda: "has not read its replies" in server.log(), "the log line")
 
 
 if __name__ == "__main__":

@@ -86,7 +86,7 @@ class HistoryFixture {
     const model::Reply reply = Ask(path, caller);
     if (!reply.ok()) return {.error = reply.error};
     const auto& result = std::get<model::OperationResult>(reply.result);
-    return {.stat = result.stat, .data = result.data};
+    return {.stat = result.stat, .data = result.data.Copy()};
   }
 
   Node GetAt(const std::string& path, model::Revision revision,

@@ -86,7 +86,7 @@ class MachineFixture : public testing::Test {
     return machine_.Query({.identities = identities_, .body = std::move(body)});
   }
   model::NodeBytes Data(const std::string& path) const {
-    return std::get<model::OperationResult>(Ask(model::Get{path}).result).data;
+    return std::get<model::OperationResult>(Ask(model::Get{path}).result).data.Copy();
   }
   bool Exists(const std::string& path) const { return Ask(model::Get{path}).ok(); }
   model::Stat StatOf(const std::string& path) const {

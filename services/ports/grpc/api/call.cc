@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <tuple>
 #include <utility>
 
 #include "api/audit.h"
@@ -54,6 +55,7 @@ void Call::OnReadDone(Buffer request) {
 
 void Call::OnWriteDone(bool ok) {
   writing_ = false;
+  EndWrite();
   if (!ok) return OnClosed();
   OnWritten();
   Proceed();
@@ -63,6 +65,7 @@ void Call::OnClosed() {
   closed_ = true;
   RunTasks();  // A result that is decided already counts for the metrics and the audit log.
   response_.reset();
+  unstarted_.reset();
   if (!ending()) {
     EndWithStatus(grpc::Status::CANCELLED);
     OnCancelled();
@@ -74,9 +77,8 @@ void Call::OnDone() {
   alarm_.Cancel();
   Release();
   if (lifetime_ != Lifetime::kUntilAnswered) server_->RemoveStream(this);
-  if (counted_as_stream_) server_->stream_quota()->Remove(tenant_, 1);
-  if (counted_as_unread_) CountUnread(0);
-  server_->SubtractResponse(counted_response_bytes_, tenant_);
+  stream_charge_.reset();
+  EndWrite();
   kept_request_.reset();
   context_ = nullptr;
 }
@@ -85,9 +87,12 @@ void Call::Deliver(std::vector<io::Completion> completions) {
   for (io::Completion& completion : completions) {
     if (completion.tag == kStreamRevisionTag) {
       OnStreamRevision(completion);
-    } else if (!ending() || takes_replies_after_end_) {
-      EndIfError(OnReply(completion));
+      continue;
     }
+    answered_ = std::min(answered_ + 1, posted_);
+    if (!request_charges_.empty() && request_charges_.front().first <= answered_)
+      request_charges_.pop_front();
+    if (!ending() || takes_replies_after_end_) EndIfError(OnReply(completion));
   }
   Proceed();
 }
@@ -104,6 +109,13 @@ void Call::OnStreamRevision(const io::Completion& completion) {
 void Call::Pump() {
   inbox_full_ = false;
   Proceed();
+}
+
+// After UNAVAILABLE, clients open their watches and pipelines again.
+void Call::CancelStalled() {
+  context_->Cancel(
+      lifetime_ == Lifetime::kUntilAnswered ? GRPC_STATUS_CANCELLED : GRPC_STATUS_UNAVAILABLE,
+      frontend::kStalledReader);
 }
 
 void Call::RunOnLoop(std::function<void()> task) {
@@ -133,17 +145,33 @@ void Call::Proceed() {
   if (!ending()) Advance();
   // A unary call sends its response in one batch with its status.
   if (!writing_ && !closed_ && !context_->is_unary()) {
-    Buffer response = NextResponse();
-    writing_ = response != nullptr;
-    if (writing_) context_->Write(std::move(response));
+    if (unstarted_ == nullptr) unstarted_ = NextResponse();
+    writing_ = unstarted_ != nullptr && MayWrite(unstarted_);
+    if (writing_) context_->Write(std::move(unstarted_));
+  }
+  // A client can also stall on a small response, behind which large ones wait.
+  if (writing_ && !has_large_write_ && HasQueuedResponses()) {
+    has_large_write_ = server_->call_memory()->MayWrite(this, CopyToBuffer({}), tenant_);
   }
   if (ending()) {
-    finished_ = !writing_ && (closed_ || !status_.ok() || stream_revision_.has_value());
+    finished_ = !writing_ && unstarted_ == nullptr &&
+                (closed_ || !status_.ok() || stream_revision_.has_value()) &&
+                (response_ == nullptr || MayWrite(response_));
     if (finished_) context_->Finish(std::move(status_), std::move(response_));
   } else if (may_read_ && WantsRequest()) {
     may_read_ = false;
     context_->Read();
   }
+}
+
+bool Call::MayWrite(const Buffer& response) {
+  if (response->data.raw.slice_buffer.length < model::kLargeResponseBytes) return true;
+  has_large_write_ = true;
+  return server_->call_memory()->MayWrite(this, response, tenant_);
+}
+
+void Call::EndWrite() {
+  if (std::exchange(has_large_write_, false)) server_->call_memory()->EndWrite(this);
 }
 
 void Call::RunTasks() {
@@ -284,55 +312,73 @@ io::RequestBatch Call::BatchOf(io::Request&& request) {
   return batch;
 }
 
+// Without namespaces, the limit of the Inbox is enough for small requests.
+bool Call::Post(io::RequestBatch* batch, bool waits) {
+  const io::Tenant tenant = server_->tenants()->Of(*batch);
+  if (tenant && !tenant_) tenant_ = tenant;
+  const size_t count = batch->requests.size();
+  const size_t bytes = batch->bytes + (tenant ? count * io::MemoryLimits::kRequestBytes : 0);
+  const bool is_charged = tenant || bytes >= io::kChargedBytesMin;
+  const std::shared_ptr<io::MemoryAccount>& memory = server_->options().memory;
+  if (is_charged && !(waits ? server_->call_memory()->MayPost(this, tenant)
+                            : memory->HasRoom(io::MemoryUse::kRequests, tenant))) {
+    return false;
+  }
+  if (!server_->loop()->TryPost(std::move(*batch),
+                                waits ? weak_from_this() : std::weak_ptr<Call>()))
+    return false;
+  posted_ += count;
+  if (is_charged) {
+    request_charges_.emplace_back(std::piecewise_construct, std::tuple(posted_),
+                                  std::tuple(memory, io::MemoryUse::kRequests, tenant, bytes));
+  }
+  return true;
+}
+
 model::Error Call::TryPost(io::Request&& request, bool from_new_connection) {
   io::RequestBatch batch = BatchOf(std::move(request));
   batch.from_new_connection = from_new_connection;
-  if (server_->loop()->TryPost(std::move(batch))) return {};
+  if (Post(&batch, /*waits=*/false)) return {};
   return {.reason = model::Reason::kOverloaded,
           .detail = "the server, or the namespace's share of it, has too many requests waiting"};
 }
 
 bool Call::PostWithBackpressure(io::RequestBatch* batch) {
   batch->sink = shared_from_this();
-  inbox_full_ = inbox_full_ || !server_->loop()->TryPost(std::move(*batch), weak_from_this());
+  inbox_full_ = inbox_full_ || !Post(batch, /*waits=*/true);
   batch->sink = nullptr;  // A batch that this call keeps must not keep the call.
   return !inbox_full_;
 }
 
 bool Call::IsFirstOfItsConnection() const {
-  InboxQuota* const quota = server_->loop()->inbox_quota();
-  return quota->in_use() && quota->connections()->Add(context_->peer());
+  Tenants* const tenants = server_->tenants();
+  return tenants->any() && tenants->connections()->Add(context_->peer());
 }
 
 // --- Quotas and metrics -----------------------------------------------------------------------
 
 void Call::SetTenant(std::string_view path) {
-  tenant_ = server_->loop()->inbox_quota()->TenantOf(path, caller_.identities);
+  tenant_ = server_->tenants()->Of(path, caller_.identities);
 }
 
 model::Error Call::CountStream() {
-  if (!tenant_) return {};
-  if (!server_->stream_quota()->Allows(tenant_, 1)) {
+  const std::shared_ptr<io::MemoryAccount>& memory = server_->options().memory;
+  // The core limits the streams of all tenants together.
+  if (tenant_ && !memory->HasRoom(io::MemoryUse::kStreams, tenant_)) {
     return {.reason = model::Reason::kOverloaded,
             .detail =
                 "the namespace has used its share of this server's streams: put many watches on "
                 "one stream, or use another server"};
   }
-  server_->stream_quota()->Add(tenant_, 1);
-  counted_as_stream_ = true;
+  stream_charge_ = std::make_unique<io::Charge>(memory, io::MemoryUse::kStreams, tenant_,
+                                                io::MemoryLimits::kStreamBytes);
   return {};
 }
 
-model::Error Call::CountResponse(size_t bytes, bool is_write) {
-  server_->SubtractResponse(std::exchange(counted_response_bytes_, 0), tenant_);
-  if (!server_->AddResponse(bytes, tenant_)) return TooManyUnreadResponses(is_write);
-  counted_response_bytes_ = bytes;
-  return {};
-}
-
-void Call::CountUnread(size_t bytes) {
-  counted_as_unread_ = true;
-  server_->SetUnread(context_, bytes, tenant_);
+model::Error Call::CheckRoomForResponse(size_t bytes, bool is_write) const {
+  const bool is_refused = bytes >= model::kLargeResponseBytes &&
+                          server_->options().memory->IsOverdrawn(io::MemoryUse::kReplies, tenant_);
+  return is_refused ? TooManyUnreadResponses(is_write) : model::Error();
 }
 
 void Call::CountOperation(base::Instant began, const model::Error& error) const {

@@ -18,9 +18,11 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <list>
 #include <memory>
 #include <optional>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "absl/functional/function_ref.h"
@@ -49,6 +51,8 @@ class Call : public io::ReplySink, public Writer, public std::enable_shared_from
   void OnDone();
   void Deliver(std::vector<io::Completion> completions) final;
   void Pump() final;
+  // CallMemory calls this if the client does not read a response whose memory others need.
+  void CancelStalled();
 
   // Has the loop run `task` as an event, unless the call is ending by then. Tasks run in their
   // order. Any thread may call this, even after the server is gone.
@@ -96,6 +100,8 @@ class Call : public io::ReplySink, public Writer, public std::enable_shared_from
   // Returns null if there is nothing to write.
   virtual Buffer NextResponse() { return std::move(response_); }
   virtual bool WantsRequest() { return false; }
+  // Returns true if responses that are charged to the MemoryAccount wait for the present write.
+  virtual bool HasQueuedResponses() const { return false; }
 
   // The client's connection has taken the last result of NextResponse.
   virtual void OnWritten() {}
@@ -107,11 +113,11 @@ class Call : public io::ReplySink, public Writer, public std::enable_shared_from
   [[nodiscard]] model::Error AuthorizeInStream(const v1::RequestHeader& header);
   // Counts the call as one of its tenant's streams in the core. Returns OVERLOADED over the quota.
   [[nodiscard]] model::Error CountStream();
-  // Counts a response in place of the previous one. Returns OVERLOADED if it must not be sent,
-  // because clients leave too much unread.
-  [[nodiscard]] model::Error CountResponse(size_t bytes, bool is_write = false);
-  // Counts the memory of a stream that only waits for its client to read. This may cancel others.
-  void CountUnread(size_t bytes);
+  // This is for a response that could not wait for memory before it was made. Returns OVERLOADED if
+  // it must not be sent, because clients leave far too much unread.
+  [[nodiscard]] model::Error CheckRoomForResponse(size_t bytes, bool is_write = false) const;
+  // Stops counting the unanswered requests for their tenant.
+  void ReleaseRequests() { request_charges_.clear(); }
   // Counts one operation of a stream whose method is counted by operations.
   void CountOperation(base::Instant began, const model::Error& error) const;
 
@@ -140,7 +146,7 @@ class Call : public io::ReplySink, public Writer, public std::enable_shared_from
   Buffer Encode(google::protobuf::Message* response) const;
   // Sets what NextResponse returns by default, or the response of a unary call.
   void SetResponse(Buffer response) { response_ = std::move(response); }
-  bool writing() const { return writing_ || response_ != nullptr; }
+  bool writing() const { return writing_ || response_ != nullptr || unstarted_ != nullptr; }
   void EndWith(const model::Error& error) PANDO_EXCLUDES(mutex_);
   void EndIfError(const model::Error& error) PANDO_EXCLUDES(mutex_);
   // The metrics and the audit log show `error`.
@@ -152,7 +158,7 @@ class Call : public io::ReplySink, public Writer, public std::enable_shared_from
   CallContext* context_;  // This is null after OnDone.
   const base::Instant began_;
   Caller caller_;
-  frontend::Tenant tenant_;
+  io::Tenant tenant_;
   std::unique_ptr<google::protobuf::Message> kept_request_;
   size_t request_bytes_ = 0;
   // The lock is for what other threads use. The call does not begin to end while one of them has
@@ -167,6 +173,10 @@ class Call : public io::ReplySink, public Writer, public std::enable_shared_from
   void FollowServer();
   void RunTasks() PANDO_EXCLUDES(mutex_);
   void Proceed();
+  bool MayWrite(const Buffer& response);
+  void EndWrite();
+  // If the call `waits`, it is pumped when a batch that was not taken should be tried again.
+  bool Post(io::RequestBatch* batch, bool waits);
   void Count(base::Instant began, const char* outcome, const model::Error& error) const;
 
   const Lifetime lifetime_;
@@ -180,9 +190,13 @@ class Call : public io::ReplySink, public Writer, public std::enable_shared_from
   Alarm alarm_;
   Buffer response_;
   grpc::Status status_;
-  size_t counted_response_bytes_ = 0;
-  bool counted_as_stream_ = false;
-  bool counted_as_unread_ = false;
+  std::unique_ptr<io::Charge> stream_charge_;
+  // Each of these ends when the call has got so many answers.
+  std::list<std::pair<uint64_t, io::Charge>> request_charges_;
+  uint64_t posted_ = 0;
+  uint64_t answered_ = 0;
+  Buffer unstarted_;              // This result of NextResponse waits for memory.
+  bool has_large_write_ = false;  // CallMemory knows the call.
   bool takes_replies_after_end_ = false;
   bool inbox_full_ = false;
   bool may_read_ = true;  // No read is in progress, and the client may send more.

@@ -85,8 +85,8 @@ std::optional<base::Duration> CallContext::TimeLeft() const {
   return std::chrono::seconds(left.tv_sec) + std::chrono::nanoseconds(left.tv_nsec);
 }
 
-void CallContext::Cancel() const {
-  grpc_call_cancel_with_status(call_, GRPC_STATUS_CANCELLED, "cancelled by the server", nullptr);
+void CallContext::Cancel(grpc_status_code code, const char* why) const {
+  grpc_call_cancel_with_status(call_, code, why, nullptr);
 }
 
 // --- Completions ------------------------------------------------------------------------------

@@ -81,7 +81,7 @@ class CallContext {
   const Root* root() const { return root_.get(); }
   // Returns the time until the client's deadline, or nothing if the client has set no deadline.
   std::optional<base::Duration> TimeLeft() const;
-  void Cancel() const;
+  void Cancel(grpc_status_code code, const char* why) const;
 
   // Makes `handler` the receiver of the call's events. The context never calls the handler from
   // within the functions below.

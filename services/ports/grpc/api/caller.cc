@@ -15,10 +15,9 @@ namespace {
 // NO_LEADER, like that of a server that does not serve, so that the client tries another server.
 model::Error CheckConnection(const CallContext& context, const Caller& caller) {
   const ServerState& server = *context.server();
-  const std::string peer = context.peer();
   const absl::Status status = server.connections()->Admit(
-      absl::StrCat("[", AddressOfPeer(peer), "]:", peer.substr(peer.rfind(':') + 1)),
-      server.options().access.IsExempt(caller.identities), caller.identities);
+      HostPortOfPeer(context.peer()), server.options().access.IsExempt(caller.identities),
+      caller.identities);
   if (status.ok()) return {};
   return {.reason = model::Reason::kNoLeader,
           .detail = absl::StrCat("the server has no room for this connection: ", status.message())};

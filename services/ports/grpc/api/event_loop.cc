@@ -108,22 +108,6 @@ void EventLoop::Wake::OnComplete(bool) {
 // --- For the calls ----------------------------------------------------------------------------
 
 bool EventLoop::TryPost(io::RequestBatch&& batch, std::weak_ptr<Writer> waiter) {
-  if (!inbox_quota_.in_use()) return PostToInbox(std::move(batch), std::move(waiter));
-  const io::ReplySink* const sink = batch.sink.get();
-  const InboxQuota::Charge charge = inbox_quota_.ChargeOf(batch);
-  if (!inbox_quota_.AdmitOrAddWaiter(charge, waiter)) return false;
-  if (!PostToInbox(std::move(batch), std::move(waiter))) return false;
-  inbox_quota_.Add(sink, charge);
-  return true;
-}
-
-void EventLoop::ReleaseQuota(const io::ReplySink* sink, size_t requests) {
-  for (const std::weak_ptr<Writer>& woken : inbox_quota_.Release(sink, requests)) {
-    if (std::shared_ptr<Writer> writer = woken.lock()) Schedule(std::move(writer));
-  }
-}
-
-bool EventLoop::PostToInbox(io::RequestBatch&& batch, std::weak_ptr<Writer> waiter) {
   posted_ = true;
   constexpr auto kByLoop = io::Inbox::HandledBy::kCaller;
   if (inbox_->TryPost(std::move(batch), nullptr, kByLoop)) return true;
@@ -235,7 +219,6 @@ bool EventLoop::WriteOutput() {
     TakeOutput();
     while (!replies_.empty() && now - start < kRepliesSlice) {
       Batch& batch = replies_.front();
-      if (inbox_quota_.in_use()) ReleaseQuota(batch.sink.get(), batch.completions.size());
       batch.sink->Deliver(std::move(batch.completions));
       replies_.pop_front();
       now = Clock::now();

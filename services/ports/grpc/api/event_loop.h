@@ -38,7 +38,6 @@
 #include <utility>
 #include <vector>
 
-#include "api/inbox_quota.h"
 #include "base/mutex.h"
 #include "base/time.h"
 #include "io/client.h"
@@ -68,9 +67,8 @@ class EventLoop : public io::Egress {
  public:
   using Clock = std::chrono::steady_clock;
 
-  // The arguments must outlive the loop.
-  explicit EventLoop(io::Inbox* inbox, const io::SharedNamespaces* namespaces = nullptr)
-      : inbox_(inbox), inbox_quota_(namespaces) {}
+  // `inbox` must outlive the loop.
+  explicit EventLoop(io::Inbox* inbox) : inbox_(inbox) {}
   // REQUIRES: Stop was called if Start was.
   ~EventLoop() override = default;
 
@@ -94,14 +92,9 @@ class EventLoop : public io::Egress {
   // The rest is for the loop's own thread.
 
   // Posts `batch` as Inbox::TryPost does. The loop later runs the core's turn itself if the core is
-  // idle. Returns false, and leaves `batch` unchanged, if the inbox is full or the batch's
-  // namespace has used its quota of the inbox. In that case `waiter`, if given, is scheduled when
-  // it is worth trying again.
+  // idle. Returns false, and leaves `batch` unchanged, if the inbox is full. In that case `waiter`,
+  // if given, is scheduled when it is worth trying again.
   [[nodiscard]] bool TryPost(io::RequestBatch&& batch, std::weak_ptr<Writer> waiter = {});
-  // Stops counting the unanswered requests of `sink` against their tenant's quota of the inbox. A
-  // pipeline calls this when its lane is closed or paused.
-  void ReleaseAllQuota(const io::ReplySink* sink) { ReleaseQuota(sink, SIZE_MAX); }
-  InboxQuota* inbox_quota() { return &inbox_quota_; }
   // Starts `operations` on `call`. `tag` is completed later, never within this function. Returns
   // true if the operations have completed at once, so that gRPC did not have to wait for the
   // client.
@@ -119,8 +112,6 @@ class EventLoop : public io::Egress {
     EventLoop* const loop;
   };
 
-  bool PostToInbox(io::RequestBatch&& batch, std::weak_ptr<Writer> waiter);
-  void ReleaseQuota(const io::ReplySink* sink, size_t requests);
   void Run() PANDO_EXCLUDES(mutex_);
   // Waits until there is something to do. Returns false if the loop is being stopped and has no
   // work left.
@@ -158,7 +149,6 @@ class EventLoop : public io::Egress {
   bool stopping_ PANDO_GUARDED_BY(mutex_) = false;
 
   // Only the loop's thread uses the fields from here to `posted_`.
-  InboxQuota inbox_quota_;
   std::deque<Batch> replies_;
   // These are the writers of the current round that have not been pumped yet.
   std::deque<std::shared_ptr<Writer>> round_;

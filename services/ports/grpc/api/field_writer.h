@@ -8,15 +8,17 @@
 #include <string>
 #include <string_view>
 
+#include "base/rope.h"
 #include "base/wire.h"
 #include "model/names.h"
+#include "model/shared_bytes.h"
 
 namespace pando::api {
 
-// FieldWriter appends fields in the wire format of protobuf to a string, which must outlive it.
+// FieldWriter appends fields in the wire format of protobuf to a rope, which must outlive it.
 class FieldWriter {
  public:
-  explicit FieldWriter(std::string* out) : out_(out) {}
+  explicit FieldWriter(base::Rope* out) : rope_(out), out_(out->text()) {}
 
   // Writes an integer or bool field at `at`, and returns the position after it. Writes nothing if
   // the value is 0.
@@ -33,22 +35,32 @@ class FieldWriter {
     Begin(field, bytes.size());
     out_->append(bytes);
   }
+  // Appends nothing for null data.
+  void Data(int field, const model::SharedBytes& data) {
+    if (!data) return;
+    Begin(field, data->size());
+    rope_->Append(*data, data.owner());
+  }
   // Appends to the repeated field `field` one message for each of `names`. Each message has its
-  // name in the field `inner`. REQUIRES: both field numbers are below 16.
+  // name in the field `inner`. REQUIRES: both field numbers are below 16, and the same in all
+  // calls.
   void NestedNames(int field, int inner, const model::Names& names) {
-    constexpr size_t kFramingBytesMax = 2 * (1 + 3);  // A name is shorter than 2 MiB.
-    const size_t begin = out_->size();
-    out_->resize(begin + names.size() * kFramingBytesMax + names.bytes());
-    char* at = out_->data() + begin;
-    names.ForEach([&](std::string_view name) {
-      const size_t length_bytes = name.size() < 0x80 ? 1 : name.size() < 0x4000 ? 2 : 3;
-      *at++ = static_cast<char>(field << 3 | kHasLength);
-      at = base::PutVarint(at, 1 + length_bytes + name.size());
-      *at++ = static_cast<char>(inner << 3 | kHasLength);
-      at = base::PutVarint(at, name.size());
-      at += name.copy(at, name.size());
-    });
-    out_->resize(static_cast<size_t>(at - out_->data()));
+    const auto encode = [&](std::string* out) {
+      constexpr size_t kFramingBytesMax = 2 * (1 + 3);  // A name is shorter than 2 MiB.
+      const size_t begin = out->size();
+      out->resize(begin + names.size() * kFramingBytesMax + names.bytes());
+      char* at = out->data() + begin;
+      names.ForEach([&](std::string_view name) {
+        const size_t length_bytes = name.size() < 0x80 ? 1 : name.size() < 0x4000 ? 2 : 3;
+        *at++ = static_cast<char>(field << 3 | kHasLength);
+        at = base::PutVarint(at, 1 + length_bytes + name.size());
+        *at++ = static_cast<char>(inner << 3 | kHasLength);
+        at = base::PutVarint(at, name.size());
+        at += name.copy(at, name.size());
+      });
+      out->resize(static_cast<size_t>(at - out->data()));
+    };
+    names.AppendEncoded(model::Protocol::kGrpc, encode, rope_);
   }
   void Message(int field, const google::protobuf::MessageLite& message) {
     Nested(field, [&] { message.AppendToString(out_); });
@@ -57,12 +69,13 @@ class FieldWriter {
   // message, and the length before them is corrected afterwards.
   void Nested(int field, const auto& write) {
     Begin(field, 0);
-    const size_t begin = out_->size();
+    const base::Rope::Mark begin = rope_->end();
+    const size_t before = rope_->size();
     write();
     char length[base::kVarintBytesMax];
-    const char* const end = base::PutVarint(length, out_->size() - begin);
-    (*out_)[begin - 1] = length[0];
-    if (end > length + 1) out_->insert(begin, std::string_view(length + 1, end));
+    const char* const end = base::PutVarint(length, rope_->size() - before);
+    (*out_)[begin.text_bytes - 1] = length[0];
+    if (end > length + 1) rope_->Insert(begin, std::string_view(length + 1, end));
   }
 
  private:
@@ -74,6 +87,7 @@ class FieldWriter {
     writer.Varint(bytes);
   }
 
+  base::Rope* const rope_;
   std::string* const out_;
 };
 

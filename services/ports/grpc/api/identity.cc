@@ -175,4 +175,8 @@ std::string_view ClientNameOf(const CallContext& context) {
   return {};
 }
 
+std::string HostPortOfPeer(const std::string& peer) {
+  return absl::StrCat("[", AddressOfPeer(peer), "]:", peer.substr(peer.rfind(':') + 1));
+}
+
 }  // namespace pando::api

@@ -6,14 +6,13 @@
 #include <list>
 #include <memory>
 #include <string>
+#include <thread>
 #include <utility>
 #include <vector>
 
 #include "acl/scheme.h"
-#include "api/event_loop.h"
 #include "api/inspection_service.h"
 #include "api/testing/loopback.h"
-#include "frontend/tenant_quota.h"
 #include "io/shared_namespaces.h"
 
 namespace pando::api {
@@ -32,79 +31,15 @@ void PublishThree(io::SharedNamespaces* shared) {
           .With({.id = model::NamespaceId(3), .path = "/closed"})));
 }
 
-// The core never takes what is posted, as if it were all waiting for a rate.
-class SharedInbox : public testing::Test {
- protected:
-  struct Stream : io::ReplySink, Writer {
-    void Deliver(std::vector<io::Completion>) override {}
-    void Pump() override { ++pumps; }
-    int pumps = 0;
-  };
-
-  SharedInbox() { PublishThree(&namespaces_); }
-
-  bool Post(const std::string& path, size_t bytes, bool waits = false) {
-    io::RequestBatch batch{.sink = stream_, .bytes = bytes};
-    batch.requests.push_back({.body = model::Query{.body = model::Get{path}}});
-    const bool posted = loop_.TryPost(std::move(batch), waits ? stream_ : nullptr);
-    posted_ += posted ? 1 : 0;
-    return posted;
-  }
-  size_t Fill(const std::string& path, size_t bytes, bool waits = false) {
-    size_t count = 0;
-    while (Post(path, bytes, waits)) ++count;
-    return count;
-  }
-  void AnswerAll() {
-    std::vector<io::Egress::Batch> batches;
-    batches.push_back({stream_, std::vector<io::Completion>(posted_)});
-    loop_.Send(std::move(batches));
-    loop_.Start(&queue_);
-    loop_.Stop();
-  }
-
-  io::SharedNamespaces namespaces_;
-  io::Inbox inbox_;
-  grpc::CompletionQueue queue_;
-  EventLoop loop_{&inbox_, &namespaces_};
-  const std::shared_ptr<Stream> stream_ = std::make_shared<Stream>();
-  size_t posted_ = 0;
-};
-
-TEST_F(SharedInbox, OneNamespaceLeavesRoomForTheOthers) {
-  EXPECT_EQ(Fill("/a/x", 0), model::kInboxRequestsMax / 2);
-  EXPECT_EQ(Fill("/b/x", model::kMiB), model::kInboxRequestBytesMax / model::kMiB / 2);
-  EXPECT_TRUE(Post("/outside", 0));
-}
-
-TEST_F(SharedInbox, OutsiderUsesTheTenantOfTheTreeOutside) {
-  Fill("/closed/x", model::kMiB);
-  EXPECT_FALSE(Post("/outside", model::kMiB));
-}
-
-TEST_F(SharedInbox, StreamLeavesRoomForCallsAndGoesOnAfterReplies) {
-  Fill("/a/x", model::kMiB, /*waits=*/true);
-  EXPECT_TRUE(Post("/a/x", model::kMiB));
-  AnswerAll();
-  EXPECT_EQ(stream_->pumps, 1);
-  EXPECT_TRUE(Post("/a/x", model::kMiB, /*waits=*/true));
-}
-
-TEST_F(SharedInbox, ClosedLaneGivesItsShareBack) {
-  Fill("/a/x", model::kMiB);
-  loop_.ReleaseAllQuota(stream_.get());
-  EXPECT_TRUE(Post("/a/x", model::kMiB));
-}
-
 class SharedServer : public Loopback {
  protected:
   SharedServer() {
     namespaces_ = std::make_unique<io::SharedNamespaces>();
     PublishThree(namespaces_.get());
-    streams_max_ = 4;
-    unread_response_bytes_max_ = 7 * model::kMiB;  // each paused walk counts 2 MiB
     server_->Shutdown(std::chrono::seconds(0));
     Restart("127.0.0.1:0");
+    // Each paused walk counts 2 MiB.
+    memory_->SetLimits({.buffer = 14 * model::kMiB, .streams = 4 * io::MemoryLimits::kStreamBytes});
     grpc::ChannelArguments small_window;
     small_window.SetInt(GRPC_ARG_HTTP2_BDP_PROBE, 0);
     tree_ = v1::TreeService::NewStub(
@@ -155,13 +90,54 @@ TEST_F(SharedServer, OneNamespaceLeavesStreamsForTheOthers) {
   EXPECT_EQ(NextRequests().requests.size(), 1u);
 }
 
-TEST_F(SharedServer, PausedWalksCancelThoseOfTheirOwnNamespace) {
+TEST_F(SharedServer, OnlyThePausedWalksOfANamespaceWithoutMemoryAreCancelled) {
   const auto other = PausedWalk("/b");
   const auto first = PausedWalk("/a/1");
   const auto second = PausedWalk("/a/2");
   const auto third = PausedWalk("/a/3");
+  while (memory_->bytes(io::MemoryUse::kReplies) > 3 * model::kMiB) std::this_thread::yield();
   EXPECT_EQ(EndOf(other.get()), grpc::OK);
   EXPECT_EQ(EndOf(first.get()), grpc::CANCELLED);
+}
+
+class SharedRequests : public SharedServer {
+ protected:
+  // Returns the reason for which a Get is refused, or nothing if it has reached the core.
+  std::string RefusalOfGet(const std::string& path, bool is_expected) {
+    v1::GetRequest request;
+    request.set_path(path);
+    v1::GetResponse response;
+    grpc::ClientContext context;
+    auto status = Async([&] { return tree_->Get(&context, request, &response); });
+    if (!is_expected) Answer(NextRequests(), {Ok(1)});
+    const grpc::Status ended = status.get();
+    return ended.ok() ? "" : ReasonIn(ended);
+  }
+};
+
+TEST_F(SharedRequests, OneTenantLeavesRoomForTheOthers) {
+  const io::Charge outside(memory_, io::MemoryUse::kRequests, model::NamespaceId(),
+                           7 * model::kMiB);
+  EXPECT_EQ(RefusalOfGet("/outside", true), "OVERLOADED");
+  EXPECT_EQ(RefusalOfGet("/closed/x", true), "OVERLOADED")
+      << "an outsider counts for the tree outside";
+  EXPECT_EQ(RefusalOfGet("/a/x", false), "");
+}
+
+TEST_F(SharedRequests, AStreamLeavesRoomForCallsAndGivesItsShareBackAtItsEnd) {
+  io::Charge others(memory_, io::MemoryUse::kRequests, kSpaceA, 6 * model::kMiB);
+  const auto stream = tree_->Pipeline(&contexts_.emplace_back());
+  v1::PipelineRequest request;
+  request.add_operations()->mutable_get()->set_path("/a/x");
+  ASSERT_TRUE(stream->Write(request));
+  EXPECT_EQ(RefusalOfGet("/a/x", false), "");
+  EXPECT_TRUE(NothingCame());
+  others.Set(0);
+  const io::RequestBatch unanswered = NextRequests();
+  EXPECT_TRUE(unanswered.lane);
+  contexts_.back().TryCancel();
+  Next<io::LaneClosed>();
+  EXPECT_EQ(memory_->bytes(io::MemoryUse::kRequests), 0u);
 }
 
 class RootInUpgrade : public Loopback {

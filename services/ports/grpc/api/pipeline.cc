@@ -86,14 +86,16 @@ void PipelineCall::Advance() {
   if (input_end_ && operations_.empty() && !holds_message() && phase_ != Phase::kAttaching) {
     EndWithStatus(*input_end_);
   }
-  if (lane_full_ && response_bytes_ <= kUnreadBytesMax) {
+  if (lane_full_ && response_bytes_ <= kUnreadBytesMax &&
+      (response_bytes_ == 0 ||
+       !server_->options().memory->IsShort(io::MemoryUse::kReplies, tenant_))) {
     lane_full_ = false;
     server_->inbox()->Post(io::LaneDrained{lane_});
   }
 }
 
 void PipelineCall::Release() {
-  server_->loop()->ReleaseAllQuota(this);
+  ReleaseRequests();
   server_->inbox()->Post(io::LaneClosed{lane_});
 }
 
@@ -188,7 +190,7 @@ void PipelineCall::Attach() {
 Error PipelineCall::OnReply(io::Completion& completion) {
   lane_full_ |= completion.lane_full;
   // The rest waits in the lane for a client that does not read, which must not block others.
-  if (completion.lane_full) server_->loop()->ReleaseAllQuota(this);
+  if (completion.lane_full) ReleaseRequests();
   if (phase_ == Phase::kAttaching) {
     if (!completion.reply.ok()) return completion.reply.error;
     phase_ = Phase::kOpen;
@@ -228,18 +230,18 @@ void PipelineCall::Answer(const Operation& operation, const io::Completion& comp
   // The first message of a Pipeline with a session has no results.
   if (responses_.empty() || responses_.back().results.empty()) {
     AddResponse({});
-    responses_.back().results.reserve(UsualResultBytes(operations_.size()));
+    responses_.back().results.text()->reserve(UsualResultBytes(operations_.size()));
   }
-  std::string& results = responses_.back().results;
+  base::Rope& results = responses_.back().results;
+  const base::Rope::Mark start = results.end();
   const size_t before = results.size();
   AppendResult(completion.reply, operation.shape, root(), &results);
   response_bytes_ += results.size() - before;
   if (before > 0 && kResponseHeaderBytesMax + results.size() > model::kWatchMessageBytesMax) {
-    AddResponse({.results = results.substr(before)});
-    results.resize(before);
-    results.shrink_to_fit();
+    AddResponse({.results = results.Split(start)});
   }
   Response& last = responses_.back();
+  if (completion.memory != nullptr) last.results.KeepUntilSent(completion.memory);
   last.revision = last_revision_;
   last.stream_revision = std::max(last.stream_revision, completion.stream_revision);
 }
@@ -251,12 +253,12 @@ void PipelineCall::AddResponse(Response response) {
 
 Buffer PipelineCall::NextResponse() {
   if (responses_.empty()) return nullptr;
-  const Response& response = responses_.front();
+  Response& response = responses_.front();
   v1::ResponseHeader header;
   WriteHeader(response.revision, response.stream_revision, &header);
-  std::string head;
+  base::Rope head;
   AppendHeader(header, &head);
-  Buffer bytes = CopyToBuffer(head, response.results);
+  Buffer bytes = RopeToBuffer(*head.text(), &response.results);
   written_bytes_ = kResponseHeaderBytesMax + response.results.size();
   responses_.pop_front();
   return bytes;

@@ -40,7 +40,7 @@ class PipelineCall : public Call {
   struct Response {
     model::Revision revision;
     model::Revision stream_revision;
-    std::string results;  // They are encoded.
+    base::Rope results;  // They are encoded.
   };
 
   bool WantsRequest() override;
@@ -50,6 +50,9 @@ class PipelineCall : public Call {
   void Advance() override;
   model::Error OnReply(io::Completion& completion) override;
   Buffer NextResponse() override;
+  bool HasQueuedResponses() const override {
+    return !responses_.empty() && (lane_full_ || response_bytes_ >= io::kChargedBytesMin);
+  }
   void OnWritten() override { response_bytes_ -= written_bytes_; }
   void Release() override;
 

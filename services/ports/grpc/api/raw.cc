@@ -6,6 +6,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "api/decompress.h"
@@ -75,6 +76,22 @@ Buffer CopyToBuffer(std::string_view head, std::string_view tail) {
   tail.copy(bytes + head.copy(bytes, head.size()), tail.size());
   const grpc::Slice owned(slice, grpc::Slice::STEAL_REF);
   return MakeBuffer({&owned, 1});
+}
+
+Buffer RopeToBuffer(std::string_view head, base::Rope* tail) {
+  if (tail->shared_bytes() == 0) return CopyToBuffer(head, *tail->text());
+  using Owner = base::Rope::Owner;
+  std::vector<grpc::Slice> slices;
+  if (!head.empty()) slices.emplace_back(head.data(), head.size());
+  tail->ForEachPiece([&slices](std::string_view bytes, const Owner& owner) {
+    if (owner == nullptr) {
+      slices.emplace_back(bytes.data(), bytes.size());
+      return;
+    }
+    const auto release = [](void* kept) { delete static_cast<Owner*>(kept); };
+    slices.emplace_back(const_cast<char*>(bytes.data()), bytes.size(), release, new Owner(owner));
+  });
+  return MakeBuffer(slices);
 }
 
 }  // namespace pando::api

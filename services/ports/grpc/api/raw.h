@@ -12,6 +12,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/rope.h"
 #include "model/limits.h"
 #include "model/reply.h"
 
@@ -71,6 +72,8 @@ grpc::Slice SerializeMessage(const google::protobuf::Message& message);
 Buffer MakeBuffer(const google::protobuf::Message& message);
 // Copies a message that has been encoded in one or two parts.
 Buffer CopyToBuffer(std::string_view head, std::string_view tail = {});
+// Copies `head` and the text of `tail`, and shares the blocks of `tail`.
+Buffer RopeToBuffer(std::string_view head, base::Rope* tail);
 
 // Valid as long as `slice` is, and stays where it is.
 inline std::string_view TextOf(const grpc_slice& slice) {

@@ -3,7 +3,7 @@
 //
 // It remembers two generations of connections, and forgets the older one when the newer one is
 // full. So a connection that has been silent while many others made calls counts as new again.
-// InboxQuota owns it, and only the loop's thread uses it.
+// Tenants owns it, and only the loop's thread uses it.
 //
 // Invariant: neither generation has more than kGenerationMax connections.
 #ifndef PANDO_API_RECENT_CONNECTIONS_H_

@@ -134,13 +134,11 @@ class ReflectionCall : public Call {
     const DynamicFields request = response.Mutable("original_request");
     PANDO_RETURN_IF_INVALID(Parse(std::move(bytes), request.message()));
     catalog_->Answer(request, response);
-    // The response counts against the limit of unread responses, because it repeats the request,
-    // which can be large.
-    PANDO_RETURN_IF_INVALID(CountResponse(message->ByteSizeLong()));
+    // The response repeats the request, which can be large.
+    PANDO_RETURN_IF_INVALID(CheckRoomForResponse(message->ByteSizeLong()));
     SetResponse(Encode(message.get()));
     return {};
   }
-  void OnWritten() override { EndIfError(CountResponse(0)); }
 
   Catalog* const catalog_;
 };

@@ -10,13 +10,14 @@ io::TakeResult ScanCall::Take(model::Revision revision,
                               const std::vector<model::RecordWrite>& records) {
   if (ending()) return io::TakeResult::kCancelled;
   if (unwritten_bytes_ > model::kOutboxBytesMax) return io::TakeResult::kFull;
+  // A walk has waited for memory before it was queued, but many may have found the same room.
+  if (memory_->IsOverdrawn(io::MemoryUse::kReplies, tenant_)) return io::TakeResult::kFull;
   if (EncodeRecords(revision, records)) return io::TakeResult::kAccepted;
   RunOnLoop([this] {
     EndWithStatus({grpc::StatusCode::INTERNAL,
                    "a record on this server's disk is damaged: use another server, and run "
                    "pandod --check on this one"});
     DropUnsent();
-    CountUnwrittenResponses();
   });
   return io::TakeResult::kCancelled;
 }
@@ -27,16 +28,15 @@ void ScanCall::Finish(model::Revision revision, absl::Status status) {
 
 void ScanCall::Send(Response response) {
   unwritten_bytes_ += response.bytes;
+  response.memory =
+      std::make_shared<io::Charge>(memory_, io::MemoryUse::kReplies, tenant_, response.bytes);
   RunOnLoop([this, response = std::move(response)] { responses_.push_back(response); });
 }
 
-// The loop runs all tasks that it finds before it writes. So the responses of a small walk, which
-// come in one event together with their end, are counted before the first of them is written.
 void ScanCall::Complete(model::Error error) {
   RunOnLoop([this, error = std::move(error)] {
     EndWith(error);
     if (!error.ok()) DropUnsent();
-    CountUnwrittenResponses();
   });
 }
 
@@ -46,12 +46,6 @@ void ScanCall::DropUnsent() {
   for (; responses_.size() > (writing() ? 1U : 0U); responses_.pop_back()) {
     unwritten_bytes_ -= responses_.back().bytes;
   }
-}
-
-// Counts the responses that wait for the client as unread memory. The first one counts twice,
-// because gRPC has a serialised copy of the response that it writes.
-void ScanCall::CountUnwrittenResponses() {
-  if (!responses_.empty()) CountUnread(unwritten_bytes_ + responses_.front().bytes);
 }
 
 Buffer ScanCall::NextResponse() {

@@ -34,6 +34,7 @@ class ScanCall : public Call, public io::ScanSink {
     v1::ResponseHeader* header = nullptr;
     model::Revision revision;
     size_t bytes = 0;
+    std::shared_ptr<const io::Charge> memory = nullptr;  // Send sets this.
   };
 
   explicit ScanCall(CallContext* context) : Call(context) {}
@@ -51,10 +52,12 @@ class ScanCall : public Call, public io::ScanSink {
 
  private:
   Buffer NextResponse() final;
+  bool HasQueuedResponses() const final { return responses_.size() > 1; }
   void OnWritten() final;
   void DropUnsent();
-  void CountUnwrittenResponses();
 
+  // A scan may outlive the server.
+  const std::shared_ptr<io::MemoryAccount> memory_ = server_->options().memory;
   // These responses wait to be written, oldest first.
   std::deque<Response> responses_;
   // This is the size of the responses that were passed to Send, and are neither written nor

@@ -17,7 +17,6 @@
 #include "base/check.h"
 #include "base/status.h"
 #include "model/limits.h"
-#include "model/memory.h"
 #include "transport/acceptor.h"
 
 namespace pando::api {
@@ -63,17 +62,6 @@ class Server::Parts {
   bool stopping PANDO_GUARDED_BY(serving_mutex) = false;
   bool shut_down = false;
 };
-
-void FitBuffers(uint64_t tree_bytes_max, Options* options) {
-  // There is always room for a response with the largest node.
-  options->unread_response_bytes_max =
-      std::max(model::BufferBytesMax(options->unread_response_bytes_max, tree_bytes_max),
-               model::kValueBytesHardMax + model::kMiB);
-  // Beyond these two, calls are cancelled instead of refused, so they keep four times the room.
-  for (size_t* limit : {&options->unread_stream_bytes_max, &options->received_bytes_max}) {
-    *limit = 4 * model::BufferBytesMax(*limit / 4, tree_bytes_max);
-  }
-}
 
 std::vector<std::string> MethodNames() {
   std::vector<std::string> names;
@@ -124,7 +112,11 @@ absl::StatusOr<std::unique_ptr<Server>> Server::Start(Options options, io::Inbox
   builder.AddChannelArgument(GRPC_ARG_ABSOLUTE_MAX_METADATA_SIZE,
                              static_cast<int>(kMetadataBytesMax));
 #endif
-  builder.SetResourceQuota(grpc::ResourceQuota("pando-client").Resize(o.received_bytes_max));
+  // gRPC counts incomplete messages itself, together with its TLS records, and reads a message
+  // completely whatever length it announces. Near this limit it reads more slowly, and beyond it
+  // cancels calls.
+  builder.SetResourceQuota(
+      grpc::ResourceQuota("pando-client").Resize(2 * o.memory->limits().buffer));
   // The calls apply this server's own limit, so that a Pipeline survives an operation beyond it.
   builder.SetMaxReceiveMessageSize(static_cast<int>(RequestBytesMax(model::kValueBytesHardMax)));
   builder.AddChannelArgument(GRPC_ARG_ENABLE_PER_MESSAGE_DECOMPRESSION, 0);

@@ -19,6 +19,7 @@
 #include "frontend/connection_limit.h"
 #include "io/client.h"
 #include "io/inbox.h"
+#include "io/memory_account.h"
 #include "io/shared_namespaces.h"
 #include "model/acl.h"
 #include "model/ids.h"
@@ -49,16 +50,7 @@ struct Options {
   net::Refusals* refusals = nullptr;  // counts rejected connections; must outlive the server
   model::ServerId server;
   size_t value_bytes_max = 0;  // limit for a node's data
-  // Large responses that clients have not read yet. Above this limit, calls get OVERLOADED.
-  size_t unread_response_bytes_max = model::kUnreadResponseBytesMax;
-  // The same for the ends of streams (frontend/unread_budget.h).
-  size_t unread_stream_bytes_max = model::kUnreadResponseBytesMax;
-  // The core's limit on streams of watches, which the namespaces share (frontend/tenant_quota.h).
-  size_t streams_max = model::kStreamsMax;
-  // Incomplete messages on all connections. gRPC reads a message completely before it applies the
-  // size limit, whatever length it announces. Above this limit gRPC slows down reading, and then
-  // cancels calls.
-  size_t received_bytes_max = 512 * model::kMiB;
+  std::shared_ptr<io::MemoryAccount> memory = std::make_shared<io::MemoryAccount>();
   std::function<base::Instant()> now;
   std::function<std::string(size_t)> random_bytes;  // for session tokens
   std::function<model::ClusterId()> cluster;        // none until it is known
@@ -82,9 +74,6 @@ struct Options {
   // transport. A batch without events is a mark. May be null.
   std::function<void(base::Duration, size_t events)> on_watch_delivery;
 };
-
-// Lowers the limits of buffers for a server with little memory (model/memory.h).
-void FitBuffers(uint64_t tree_bytes_max, Options* options);
 
 // Returns all methods that Options.on_request may name.
 std::vector<std::string> MethodNames();

@@ -5,29 +5,12 @@
 namespace pando::api {
 
 ServerState::ServerState(Options options, io::Inbox* inbox)
-    : options_(std::move(options)), inbox_(inbox), loop_(inbox, options_.namespaces) {}
+    : options_(std::move(options)), inbox_(inbox), loop_(inbox) {}
 
 std::set<std::string> ServerState::Services() const {
   std::set<std::string> names;
   for (const auto& [path, route] : routes_) names.insert(path.substr(1, path.rfind('/') - 1));
   return names;
-}
-
-bool ServerState::AddResponse(size_t bytes, frontend::Tenant tenant) {
-  if (bytes < model::kLargeResponseBytes) return true;
-  if (!unread_bytes_.Allows(tenant, bytes)) return false;
-  unread_bytes_.Add(tenant, bytes);
-  return true;
-}
-
-void ServerState::SubtractResponse(size_t bytes, frontend::Tenant tenant) {
-  if (bytes >= model::kLargeResponseBytes) unread_bytes_.Remove(tenant, bytes);
-}
-
-void ServerState::SetUnread(const CallContext* call, size_t bytes, frontend::Tenant tenant) {
-  if (bytes < model::kLargeResponseBytes) return unread_streams_.Set(call, 0);
-  while (const auto evicted = unread_streams_.TakeEvicted(bytes)) (*evicted)->Cancel();
-  unread_streams_.Set(call, bytes, tenant.value_or(model::NamespaceId()));
 }
 
 void ServerState::SetServing(bool serving) {

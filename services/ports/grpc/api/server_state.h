@@ -12,13 +12,13 @@
 
 #include "absl/container/flat_hash_set.h"
 #include "api/call_context.h"
+#include "api/call_memory.h"
 #include "api/event_cache.h"
 #include "api/event_loop.h"
 #include "api/fan_out.h"
 #include "api/java_subjects.h"
 #include "api/server.h"
-#include "frontend/tenant_quota.h"
-#include "frontend/unread_budget.h"
+#include "api/tenants.h"
 #include "io/inbox.h"
 #include "pando/v1/common.pb.h"
 #include "transport/open_connections.h"
@@ -62,24 +62,13 @@ class ServerState {
   // The rest is for the loop.
   EventCache* event_cache() { return &event_cache_; }
   JavaSubjects* java_subjects() { return &java_subjects_; }
-
-  // Counts a response of `bytes` that is given to gRPC, until SubtractResponse. Returns false if it
-  // must not be sent, because clients leave too much unread: gRPC keeps a response until the client
-  // takes it, and a client may never do so. Small responses always pass; they need no more memory
-  // than the call itself. `tenant` is from the loop's inbox_quota().
-  [[nodiscard]] bool AddResponse(size_t bytes, frontend::Tenant tenant);
-  void SubtractResponse(size_t bytes, frontend::Tenant tenant);
-
-  // Sets the memory of a stream that has produced its last response, and only waits for its client
-  // to read. This may cancel other such streams. The stream's OnDone must set it to zero.
-  void SetUnread(const CallContext* call, size_t bytes, frontend::Tenant tenant);
+  Tenants* tenants() { return &tenants_; }
+  CallMemory* call_memory() { return &call_memory_; }
 
   // These are the calls that stay open until one side ends them. Their OnDone must remove them.
   void AddStream(Writer* stream) { streams_.insert(stream); }
   void RemoveStream(Writer* stream) { streams_.erase(stream); }
   bool stopping() const { return stopping_; }
-  // This counts the calls that need a stream of the core.
-  frontend::TenantQuota* stream_quota() { return &stream_quota_; }
 
  private:
   static constexpr uint64_t kIdsOfApi = uint64_t{1} << 56;
@@ -99,10 +88,9 @@ class ServerState {
   // The loop's.
   EventCache event_cache_;
   JavaSubjects java_subjects_;
-  frontend::UnreadBudget<const CallContext*> unread_streams_{options_.unread_stream_bytes_max};
-  frontend::TenantQuota unread_bytes_{options_.unread_response_bytes_max};
+  Tenants tenants_{options_.namespaces};
+  CallMemory call_memory_{this};
   absl::flat_hash_set<Writer*> streams_;
-  frontend::TenantQuota stream_quota_{options_.streams_max};
   bool stopping_ = false;
 };
 

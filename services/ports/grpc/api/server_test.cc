@@ -189,9 +189,7 @@ TEST_F(Unary, DropsReplyAfterCancel) {
 
 // gRPC keeps the response until the client reads it.
 TEST_F(Unary, LimitsUnreadResponseBytes) {
-  server_->Shutdown(std::chrono::seconds(0));
-  unread_response_bytes_max_ = 3 * model::kValueBytesDefault;
-  Restart("127.0.0.1:0");
+  memory_->SetLimits({.buffer = model::kValueBytesDefault});
   // Calls of a client that never reads. Its window is smaller than the response.
   struct Stalled {
     grpc::ClientContext context;
@@ -218,7 +216,7 @@ TEST_F(Unary, LimitsUnreadResponseBytes) {
     wait();
     one.call->Write(grpc::ByteBuffer(&bytes, 1), grpc::WriteOptions().set_last_message(), this);
     wait();
-    Answer(NextRequests(), {large});
+    Answer(NextRequests(), {Ok(1, {.data = std::string(model::kValueBytesDefault, 'x')})});
   }
   auto status = Get(GetOf("/a"));
   Answer(NextRequests(), {large});

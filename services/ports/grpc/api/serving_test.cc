@@ -126,57 +126,5 @@ TEST_F(NotServingServer, HealthWatchFollowsInBothDirections) {
   server_.reset();
 }
 
-TEST(FitBuffers, ShrinksThemOnlyForASmallTree) {
-  Options large;
-  FitBuffers(4096 * model::kMiB, &large);
-  EXPECT_EQ(large.unread_response_bytes_max, Options().unread_response_bytes_max);
-  EXPECT_EQ(large.received_bytes_max, Options().received_bytes_max);
-  Options small;
-  FitBuffers(model::kMiB, &small);
-  EXPECT_EQ(small.unread_response_bytes_max, 17 * model::kMiB);
-  EXPECT_EQ(small.unread_stream_bytes_max, 64 * model::kMiB);
-  EXPECT_EQ(small.received_bytes_max, 64 * model::kMiB);
-}
-
-class PausedWalks : public NotServingServer {
- protected:
-  // Starts a walk whose scan is complete, and whose client has a small window and does not read.
-  std::unique_ptr<grpc::ClientReader<v1::WalkResponse>> PausedWalk(size_t bytes) {
-    v1::WalkRequest request;
-    request.set_path("/");
-    auto reader = tree_->Walk(NewContext(), request);
-    model::WalkResult all;
-    all.nodes.push_back({.path = "/", .data = std::string(bytes, 'x')});
-    model::Reply reply;
-    reply.result = std::move(all);
-    const size_t ended = counted().size();
-    Answer(NextRequests(), {reply});
-    while (counted().size() == ended) std::this_thread::yield();
-    return reader;
-  }
-  static grpc::Status ReadToEnd(grpc::ClientReader<v1::WalkResponse>* reader) {
-    v1::WalkResponse response;
-    while (reader->Read(&response)) {
-    }
-    return reader->Finish();
-  }
-};
-
-TEST_F(PausedWalks, OldestIsCancelledWhenTheyHoldTooMuch) {
-  server_->Shutdown(std::chrono::seconds(0));
-  unread_response_bytes_max_ = 5 * model::kMiB;  // each of the walks counts 2 MiB
-  Restart("127.0.0.1:0");
-  grpc::ChannelArguments small_window;
-  small_window.SetInt(GRPC_ARG_HTTP2_BDP_PROBE, 0);
-  tree_ = v1::TreeService::NewStub(
-      grpc::CreateCustomChannel(address_, grpc::InsecureChannelCredentials(), small_window));
-  const auto first = PausedWalk(model::kMiB);
-  const auto second = PausedWalk(model::kMiB);
-  const auto third = PausedWalk(model::kMiB);
-  EXPECT_TRUE(ReadToEnd(third.get()).ok());
-  EXPECT_TRUE(ReadToEnd(second.get()).ok());
-  EXPECT_EQ(ReadToEnd(first.get()).error_code(), grpc::CANCELLED);
-}
-
 }  // namespace
 }  // namespace pando::api

@@ -34,16 +34,16 @@ Body Parsed(const std::string& text) {
 }
 
 void Decode(const model::Reply& reply, const Shape& shape, google::protobuf::Message* out) {
-  std::string bytes;
+  base::Rope bytes;
   AppendResponse(reply, shape, nullptr, &bytes);
-  EXPECT_TRUE(out->ParseFromString(bytes));
+  EXPECT_TRUE(out->ParseFromString(bytes.Flatten()));
 }
 
 void Decode(const model::Reply& reply, const Shape& shape, v1::PipelineResult* out) {
-  std::string bytes;
+  base::Rope bytes;
   AppendResult(reply, shape, nullptr, &bytes);
   v1::PipelineResponse response;
-  ASSERT_TRUE(response.ParseFromString(bytes));
+  ASSERT_TRUE(response.ParseFromString(bytes.Flatten()));
   *out = response.results().at(0);
 }
 
@@ -526,11 +526,11 @@ TEST(Translate, PageOfNamesIsEncodedLikeOneOfChildren) {
     children.children.push_back({.name = std::string(length, 'n')});
   }
   const Shape shape{.operation = v1::PipelineOperation::kList, .list = codec::ListOf("/a", "")};
-  std::string of_names;
-  std::string of_children;
+  base::Rope of_names;
+  base::Rope of_children;
   AppendResponse(ReplyOf(names), shape, nullptr, &of_names);
   AppendResponse(ReplyOf(children), shape, nullptr, &of_children);
-  EXPECT_EQ(of_names, of_children);
+  EXPECT_EQ(of_names.Flatten(), of_children.Flatten());
 }
 
 TEST(Translate, TransactionReturnsResultsOfExecutedBranch) {
@@ -581,10 +581,10 @@ TEST(Translate, ResultsAreEncodedAsProtobufEncodesThem) {
     result->set_revision(42);
     result->mutable_get()->set_data(data);
     ToProto(stat, result->mutable_get()->mutable_stat());
-    std::string bytes;
+    base::Rope bytes;
     AppendResult(ReplyOf(model::OperationResult{.stat = stat, .data = data}),
                  {.operation = v1::PipelineOperation::kGet}, nullptr, &bytes);
-    ASSERT_TRUE(bytes == expected.SerializeAsString()) << size;
+    ASSERT_TRUE(bytes.Flatten() == expected.SerializeAsString()) << size;
   }
 }
 

@@ -12,11 +12,11 @@
 namespace pando::api {
 namespace {
 
-// ResponseWriter appends the fields of one reply to a string. Each private method encodes the
+// ResponseWriter appends the fields of one reply to a rope. Each private method encodes the
 // message, or the part of one, that it is named after.
 class ResponseWriter {
  public:
-  ResponseWriter(const Root* root, std::string* out) : root_(root), out_(out) {}
+  ResponseWriter(const Root* root, base::Rope* out) : root_(root), out_(out) {}
 
   void Response(const model::Reply& reply, const Shape& shape) {
     const auto& node = ResultOf<model::OperationResult>(reply);
@@ -89,7 +89,7 @@ class ResponseWriter {
     out_.Number(v1::CreateResponse::kExistedFieldNumber, node.existed);
   }
   void Get(const model::OperationResult& node) {
-    if (node.data) out_.Bytes(v1::GetResponse::kDataFieldNumber, *node.data);
+    out_.Data(v1::GetResponse::kDataFieldNumber, node.data);
     Stat(v1::GetResponse::kStatFieldNumber, node.stat);
   }
   void Set(const model::OperationResult& node) {
@@ -115,7 +115,7 @@ class ResponseWriter {
       out_.Nested(v1::ListResponse::kEntriesFieldNumber, [&] {
         out_.Bytes(v1::ListEntry::kNameFieldNumber, child.name);
         if (child.stat) Stat(v1::ListEntry::kStatFieldNumber, *child.stat);
-        if (child.data) out_.Bytes(v1::ListEntry::kDataFieldNumber, *child.data);
+        out_.Data(v1::ListEntry::kDataFieldNumber, child.data);
       });
     }
     EndOfPage(page.next_after, page.parent, shape);
@@ -189,17 +189,17 @@ Shape ShapeOf(const v1::PipelineOperation& operation) {
   return shape;
 }
 
-void AppendHeader(const v1::ResponseHeader& header, std::string* out) {
+void AppendHeader(const v1::ResponseHeader& header, base::Rope* out) {
   FieldWriter(out).Message(v1::PipelineResponse::kHeaderFieldNumber, header);
 }
 
 void AppendResponse(const model::Reply& reply, const Shape& shape, const Root* root,
-                    std::string* out) {
+                    base::Rope* out) {
   ResponseWriter(root, out).Response(reply, shape);
 }
 
 void AppendResult(const model::Reply& reply, const Shape& shape, const Root* root,
-                  std::string* out) {
+                  base::Rope* out) {
   FieldWriter(out).Nested(v1::PipelineResponse::kResultsFieldNumber,
                           [&] { ResponseWriter(root, out).Result(reply, shape); });
 }

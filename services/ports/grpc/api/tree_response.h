@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "api/root.h"
+#include "base/rope.h"
 #include "model/reply.h"
 #include "pando/v1/tree.pb.h"
 
@@ -39,15 +40,12 @@ constexpr size_t UsualResultBytes(size_t count) { return std::min<size_t>(count,
 // unless it is null.
 //
 // Appends the header of any response: it has the same field number in all of them.
-
-// The header has the same field in all responses.
-void AppendHeader(const v1::ResponseHeader& header, std::string* out);
+void AppendHeader(const v1::ResponseHeader& header, base::Rope* out);
 // Appends all fields of a unary response except its header. REQUIRES: reply.ok().
 void AppendResponse(const model::Reply& reply, const Shape& shape, const Root* root,
-                    std::string* out);
+                    base::Rope* out);
 // Appends one result of a PipelineResponse, which may be an error.
-void AppendResult(const model::Reply& reply, const Shape& shape, const Root* root,
-                  std::string* out);
+void AppendResult(const model::Reply& reply, const Shape& shape, const Root* root, base::Rope* out);
 
 }  // namespace pando::api
 

@@ -1,4 +1,4 @@
-#include <string>
+#include <algorithm>
 #include <utility>
 
 #include "api/pipeline.h"
@@ -37,11 +37,12 @@ class OperationCall : public UnaryCall {
     constexpr size_t kUsualBytes = 256;
     v1::ResponseHeader header;
     WriteHeader(done.reply.revision, done.stream_revision, &header);
-    std::string bytes;
-    bytes.reserve(kUsualBytes + model::BytesOf(done.reply));
+    base::Rope bytes;
+    bytes.text()->reserve(kUsualBytes +
+                          std::min(model::BytesOf(done.reply), base::kSharedBytesMin));
     AppendHeader(header, &bytes);
     AppendResponse(done.reply, shape_, root(), &bytes);
-    EndWithResponse(CopyToBuffer(bytes));
+    EndWithResponse(RopeToBuffer({}, &bytes));
   }
 
   Shape shape_;

@@ -8,8 +8,6 @@ namespace pando::api {
 model::Error UnaryCall::Forward(io::Request&& request, WriteResponse write) {
   write_ = std::move(write);
   is_write_ = std::holds_alternative<model::Command>(request.body);
-  InboxQuota* const quota = server_->loop()->inbox_quota();
-  if (quota->in_use()) tenant_ = quota->TenantOf(request);
   return TryPost(std::move(request), IsFirstOfItsConnection());
 }
 
@@ -47,7 +45,8 @@ void UnaryCall::SendMessage() {
 }
 
 void UnaryCall::EndWithResponse(Buffer response) {
-  const model::Error error = CountResponse(grpc_byte_buffer_length(response.get()), is_write_);
+  const model::Error error =
+      CheckRoomForResponse(grpc_byte_buffer_length(response.get()), is_write_);
   if (error.ok()) SetResponse(std::move(response));
   EndWith(error);
 }

@@ -29,7 +29,7 @@ using model::Reason;
 // queue, and neither could the caller after a change of its password.
 model::Acl AclOfNewPlace(ServerState* server, const std::string& name, const model::Acl& queue,
                          const std::vector<model::Identity>& identities) {
-  const frontend::Tenant tenant = server->loop()->inbox_quota()->TenantOf(name, identities);
+  const io::Tenant tenant = server->tenants()->Of(name, identities);
   const bool in_namespace = tenant.value_or(model::NamespaceId()) != model::NamespaceId();
   if (in_namespace && queue == model::OpenAcl()) return {};
   return acl::AclOfPlace(queue, identities);

@@ -47,24 +47,18 @@ bool WatchCall::Write(model::WatchOutput output) {
   return WatchStreamCall::Write(std::move(output));
 }
 
-// An incomplete initial state is of no use. The client may be paused, which is one reason why a
-// scan is ended, and then gRPC still holds one message.
+// An incomplete initial state is of no use.
 void WatchCall::End(model::Error error) {
-  if (DropInitialState()) {
-    RunOnLoop([this] {
-      if (writing()) CountUnread(model::kOutboxBytesMax);
-    });
-  }
+  DropInitialState();
   WatchStreamCall::End(std::move(error));
 }
 
-bool WatchCall::DropInitialState() {
+void WatchCall::DropInitialState() {
   const base::MutexLock lock(&mutex_);
-  if (!send_initial_ || std::exchange(started_, true)) return false;
+  if (!send_initial_ || std::exchange(started_, true)) return;
   ended_by_core_ = true;
   queue_.Clear();
   v1::WatchResponse().Swap(&next_);
-  return true;
 }
 
 WatchQueue::Message WatchCall::NextMessage() {

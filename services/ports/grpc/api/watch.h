@@ -21,8 +21,7 @@ class WatchCall : public WatchStreamCall {
   void End(model::Error error) override PANDO_EXCLUDES(mutex_);
 
  private:
-  // Returns false if there is no incomplete initial state.
-  bool DropInitialState() PANDO_EXCLUDES(mutex_);
+  void DropInitialState() PANDO_EXCLUDES(mutex_);
   WatchQueue::Message NextMessage() override PANDO_REQUIRES(mutex_);
   // These take output from the front of the queue, and return true if a message is to be sent.
   bool TakeInitial(const model::WatchInitial& initial) PANDO_REQUIRES(mutex_);

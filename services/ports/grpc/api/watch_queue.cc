@@ -76,7 +76,7 @@ class WatchQueue::Builder {
   void AddMatch(std::span<const model::WatchId> ids, base::Instant pushed) {
     if (message_.events == 0) message_.oldest = pushed;
     message_.events += ids.size();
-    FieldWriter fields(&copied_);
+    FieldWriter fields(&rope_);
     fields.Nested(ManyResponse::kMatchesFieldNumber, [&] {
       fields.Nested(v1::WatchMatch::kWatchIdsFieldNumber, [&] {
         base::Writer packed(&copied_);
@@ -104,7 +104,8 @@ class WatchQueue::Builder {
   }
 
   Message message_;
-  std::string copied_;
+  base::Rope rope_;
+  std::string& copied_ = *rope_.text();
   ManyResponse rest_;
   Stage stage_ = Stage::kStarts;
   // This is an upper bound of the size of the admitted elements.

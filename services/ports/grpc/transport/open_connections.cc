@@ -107,6 +107,23 @@ void OpenConnections::Sweep(base::Instant now) {
   overflow_.Expire(now);
 }
 
+const OpenConnections::Entry* OpenConnections::Find(std::string_view peer) const {
+  const std::string key = WithoutZone(peer);
+  const auto found = by_peer_.lower_bound({key, {}});
+  return found != by_peer_.end() && found->first == key ? &entries_.at(found->second) : nullptr;
+}
+
+net::SendProgress OpenConnections::ProgressOf(std::string_view peer) const {
+  const base::MutexLock lock(&mutex_);
+  const Entry* const entry = Find(peer);
+  return entry == nullptr ? net::SendProgress() : net::SendProgressOf(entry->fd);
+}
+
+void OpenConnections::Close(std::string_view peer) {
+  const base::MutexLock lock(&mutex_);
+  if (const Entry* entry = Find(peer)) Disconnect(entry->fd);
+}
+
 size_t OpenConnections::size() const {
   const base::MutexLock lock(&mutex_);
   return entries_.size();

@@ -19,6 +19,7 @@
 #include "base/mutex.h"
 #include "frontend/gate.h"
 #include "net/refusals.h"
+#include "net/send_progress.h"
 
 namespace pando::transport {
 
@@ -48,6 +49,10 @@ class OpenConnections {
   // Ends the connections that Admit has refused, and those that have timed out.
   void Sweep(base::Instant now) PANDO_EXCLUDES(mutex_);
 
+  // These are for the connection from `peer`. They do nothing if it has ended.
+  net::SendProgress ProgressOf(std::string_view peer) const PANDO_EXCLUDES(mutex_);
+  void Close(std::string_view peer) PANDO_EXCLUDES(mutex_);
+
   size_t size() const PANDO_EXCLUDES(mutex_);
 
  private:
@@ -59,6 +64,7 @@ class OpenConnections {
     std::optional<std::string> refusal = {};  // This answers all its calls.
   };
 
+  const Entry* Find(std::string_view peer) const PANDO_REQUIRES(mutex_);
   // The gate calls this with the lock held.
   void Evict(Id id, frontend::Gate::Eviction why) PANDO_ATTRIBUTE(no_thread_safety_analysis);
   // Only the first refusal of a connection counts.

@@ -42,7 +42,16 @@ FrameWriter::FrameWriter(std::string* out, const ReplyHeader& header)
   out_->append(bytes, sizeof bytes);
 }
 
-FrameWriter::~FrameWriter() { PutInt(out_->data() + begin_, out_->size() - begin_ - kLengthBytes); }
+FrameWriter::FrameWriter(base::Rope* out, const ReplyHeader& header)
+    : FrameWriter(out->text(), header) {
+  rope_ = out;
+  shared_bytes_before_ = out->shared_bytes();
+}
+
+FrameWriter::~FrameWriter() {
+  const size_t shared = rope_ == nullptr ? 0 : rope_->shared_bytes() - shared_bytes_before_;
+  PutInt(out_->data() + begin_, out_->size() - begin_ - kLengthBytes + shared);
+}
 
 void FrameWriter::Byte(uint8_t value) { out_->push_back(static_cast<char>(value)); }
 
@@ -73,14 +82,24 @@ void FrameWriter::Strings(const std::vector<std::string>& values) {
   for (const std::string& value : values) String(value);
 }
 
+void FrameWriter::Data(const model::SharedBytes& data) {
+  if (rope_ == nullptr || !data) return Buffer(data.view());
+  Int(static_cast<int32_t>(data->size()));
+  rope_->Append(*data, data.owner());
+}
+
 void FrameWriter::Names(const model::Names& names) {
-  const size_t begin = out_->size();
-  out_->resize(begin + (1 + names.size()) * kLengthBytes + names.bytes());
-  char* at = PutInt(out_->data() + begin, names.size());
-  names.ForEach([&at](std::string_view name) {
-    at = PutInt(at, name.size());
-    at += name.copy(at, name.size());
-  });
+  const auto encode = [&names](std::string* out) {
+    const size_t begin = out->size();
+    out->resize(begin + (1 + names.size()) * kLengthBytes + names.bytes());
+    char* at = PutInt(out->data() + begin, names.size());
+    names.ForEach([&at](std::string_view name) {
+      at = PutInt(at, name.size());
+      at += name.copy(at, name.size());
+    });
+  };
+  if (rope_ == nullptr) return encode(out_);
+  names.AppendEncoded(model::Protocol::kZooKeeper, encode, rope_);
 }
 
 void FrameWriter::Stat(const model::Stat& stat) {

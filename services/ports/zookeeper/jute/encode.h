@@ -9,10 +9,12 @@
 #include <string_view>
 #include <vector>
 
+#include "base/rope.h"
 #include "jute/records.h"
 #include "model/acl.h"
 #include "model/names.h"
 #include "model/node.h"
+#include "model/shared_bytes.h"
 
 namespace pando::jute {
 
@@ -22,6 +24,8 @@ class FrameWriter {
   // `out` must outlive the writer.
   explicit FrameWriter(std::string* out);
   FrameWriter(std::string* out, const ReplyHeader& header);
+  // The frame refers to large values and lists instead of copying them.
+  FrameWriter(base::Rope* out, const ReplyHeader& header);
   ~FrameWriter();
 
   void Byte(uint8_t value);
@@ -30,6 +34,7 @@ class FrameWriter {
   void Long(int64_t value);
   void String(std::string_view value);
   void Buffer(std::optional<std::string_view> value);  // no value: null
+  void Data(const model::SharedBytes& data);           // The bytes are those of Buffer.
   void Strings(const std::vector<std::string>& values);
   void Names(const model::Names& names);  // The bytes are those of Strings.
   // ZooKeeper's Stat of 68 bytes. Versions are truncated to 32 bits. Those that requests can expect
@@ -42,6 +47,8 @@ class FrameWriter {
  private:
   std::string* const out_;
   const size_t begin_;
+  base::Rope* rope_ = nullptr;  // If this is set, `out_` is its text.
+  size_t shared_bytes_before_ = 0;
 };
 
 void AppendConnectResponse(const ConnectResponse& response, std::string* out);

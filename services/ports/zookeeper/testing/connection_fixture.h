@@ -153,7 +153,8 @@ class ConnectionTest : public testing::Test, public Host {
   // Returns the frames that the server has sent since the last call.
   std::vector<Frame> Receive() {
     std::vector<Frame> all;
-    std::string_view rest = *connection_.output();
+    const std::string output = connection_.output()->Flatten();
+    std::string_view rest = output;
     while (!rest.empty()) {
       jute::Reader length(rest);
       const auto size = static_cast<size_t>(length.Int());

@@ -62,8 +62,6 @@ class Loopback : public testing::Test {
     options.refusals = &refusals_;
     options.server = model::ServerId(3);
     options.value_bytes_max = model::kValueBytesDefault;
-    options.unread_response_bytes_max = unread_response_bytes_max_;
-    options.unread_stream_bytes_max = unread_response_bytes_max_;
     options.now = [this] { return base::Instant{base::Duration(now_ns_.load())}; };
     options.random_bytes = [](size_t size) { return std::string(kToken).substr(0, size); };
     options.cluster = [] { return kCluster; };
@@ -73,7 +71,7 @@ class Loopback : public testing::Test {
       counted_.push_back(std::string(method) + " " + reason);
     };
     options.namespaces = namespaces_.get();
-    options.streams_max = streams_max_;
+    options.memory = memory_;
     options.access.super_digest = super_digest_;
     options.access.administrators = administrators_;
     options.on_audit = [this](const AuditEntry& entry) {
@@ -203,8 +201,7 @@ class Loopback : public testing::Test {
   base::Mutex mutex_;
   std::vector<std::string> counted_ PANDO_GUARDED_BY(mutex_);
   std::vector<std::string> audited_ PANDO_GUARDED_BY(mutex_);
-  size_t unread_response_bytes_max_ = model::kUnreadResponseBytesMax;
-  size_t streams_max_ = model::kStreamsMax;
+  const std::shared_ptr<io::MemoryAccount> memory_ = std::make_shared<io::MemoryAccount>();
   std::string super_digest_;
   model::Acl administrators_ = {{model::kAdmin, {"world", "anyone"}}};
   net::Refusals refusals_{"client",

@@ -1,0 +1,106 @@
+#include "io/memory_account.h"
+
+#include <algorithm>
+
+namespace pando::io {
+
+// The watches get about a quarter of the memory. That is taken from the room for a second tree,
+// which only a server needs that installs a snapshot, and so has no clients.
+MemoryLimits MemoryLimits::For(uint64_t possible_tree_bytes, uint64_t tree_bytes_max) {
+  MemoryLimits limits;
+  limits.watches = std::min(possible_tree_bytes, possible_tree_bytes / 2 + 256 * model::kMiB);
+  limits.buffer = std::clamp<uint64_t>(tree_bytes_max / 2, 32 * model::kMiB, limits.buffer);
+  return limits;
+}
+
+void MemoryAccount::SetLimits(MemoryLimits limits) {
+  const base::MutexLock lock(&mutex_);
+  limits_ = limits;
+}
+
+MemoryLimits MemoryAccount::limits() const {
+  const base::MutexLock lock(&mutex_);
+  return limits_;
+}
+
+size_t MemoryAccount::bytes(MemoryUse use) const {
+  const base::MutexLock lock(&mutex_);
+  return UsageOf(use).bytes;
+}
+
+size_t MemoryAccount::LimitOf(MemoryUse use) const {
+  if (use == MemoryUse::kWatches) return limits_.watches;
+  if (use == MemoryUse::kStreams) return limits_.streams;
+  size_t others = 0;
+  for (const Usage& usage : usages_) others += usage.bytes;
+  others -= UsageOf(use).bytes;
+  const size_t left = limits_.total() - std::min(others, limits_.total());
+  const size_t limit = std::clamp(left, limits_.buffer / 2, limits_.buffer);
+  // With more, the share of one tenant could fill the Inbox.
+  return use == MemoryUse::kRequests ? std::min(limit, model::kInboxRequestBytesMax) : limit;
+}
+
+bool MemoryAccount::UsesQuarters(size_t quarters, MemoryUse use, Tenant tenant) const {
+  const base::MutexLock lock(&mutex_);
+  const Usage& usage = UsageOf(use);
+  size_t bytes = usage.bytes;
+  if (tenant) {
+    const auto own = usage.by_tenant.find(*tenant);
+    if (own != usage.by_tenant.end()) {
+      bytes += own->second;
+    } else if (use == MemoryUse::kRequests) {
+      return false;  // The large requests of others must not get a tenant's only request refused.
+    }
+  }
+  return 4 * bytes >= quarters * LimitOf(use);
+}
+
+bool MemoryAccount::AdmitsWatches(size_t held, size_t more) const {
+  const base::MutexLock lock(&mutex_);
+  return UsageOf(MemoryUse::kWatches).bytes + more + held + more <= limits_.watches;
+}
+
+bool MemoryAccount::AdmitsRestoredWatches(size_t more) const {
+  const base::MutexLock lock(&mutex_);
+  return UsageOf(MemoryUse::kWatches).bytes + more <= limits_.watches + limits_.watches / 2;
+}
+
+void MemoryAccount::Count(MemoryUse use, Tenant tenant, size_t before, size_t after) {
+  Usage& usage = usages_[static_cast<size_t>(use)];
+  usage.bytes = usage.bytes - before + after;
+  if (!tenant) return;
+  const auto own = usage.by_tenant.try_emplace(*tenant).first;
+  own->second = own->second - before + after;
+  if (own->second == 0) usage.by_tenant.erase(own);
+}
+
+Charge::~Charge() {
+  MemoryAccount& account = *account_;
+  const base::MutexLock lock(&account.mutex_);
+  account.Count(use_, tenant_, bytes_, 0);
+  for (const void* block : shared_) {
+    const auto found = account.shared_.find(block);
+    if (--found->second.charges > 0) continue;
+    account.Count(found->second.use, found->second.tenant, found->second.bytes, 0);
+    account.shared_.erase(found);
+  }
+}
+
+void Charge::Set(size_t bytes) {
+  if (bytes == bytes_) return;
+  MemoryAccount& account = *account_;
+  const base::MutexLock lock(&account.mutex_);
+  account.Count(use_, tenant_, std::exchange(bytes_, bytes), bytes);
+}
+
+void Charge::AddShared(const void* block, size_t bytes) {
+  shared_.push_back(block);
+  MemoryAccount& account = *account_;
+  const base::MutexLock lock(&account.mutex_);
+  const auto [entry, is_new] =
+      account.shared_.try_emplace(block, MemoryAccount::SharedBlock{use_, tenant_, bytes});
+  ++entry->second.charges;
+  if (is_new) account.Count(use_, tenant_, 0, bytes);
+}
+
+}  // namespace pando::io

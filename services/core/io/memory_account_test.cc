@@ -1,0 +1,85 @@
+#include "io/memory_account.h"
+
+#include <gtest/gtest.h>
+
+#include <memory>
+#include <optional>
+
+#include "io/memory_queue.h"
+
+namespace pando::io {
+namespace {
+
+class MemoryAccountTest : public testing::Test {
+ protected:
+  static constexpr Tenant kFirst = model::NamespaceId(1);
+  static constexpr Tenant kSecond = model::NamespaceId(2);
+
+  size_t Fill(Charge* charge) {
+    while (account_->HasRoom(MemoryUse::kReplies, charge->tenant())) charge->Add(1);
+    return charge->bytes();
+  }
+
+  const std::shared_ptr<MemoryAccount> account_ =
+      std::make_shared<MemoryAccount>(MemoryLimits{.watches = 200, .buffer = 100});
+};
+
+TEST_F(MemoryAccountTest, ATenantTakesAsMuchAsItLeavesFree) {
+  Charge first(account_, MemoryUse::kReplies, kFirst);
+  Charge second(account_, MemoryUse::kReplies, kSecond);
+  Charge nobody(account_, MemoryUse::kReplies);
+  EXPECT_EQ(Fill(&first), 50u);
+  EXPECT_TRUE(first.IsShort());
+  EXPECT_FALSE(second.IsShort());
+  EXPECT_EQ(Fill(&second), 25u);
+  EXPECT_EQ(Fill(&nobody), 25u);
+}
+
+TEST_F(MemoryAccountTest, TheUsesShareATotalButCannotStopEachOther) {
+  const Charge watches(account_, MemoryUse::kWatches, {}, 200);
+  Charge requests(account_, MemoryUse::kRequests, {}, 100);
+  Charge replies(account_, MemoryUse::kReplies);
+  EXPECT_EQ(Fill(&replies), 50u);
+  requests.Set(20);
+  EXPECT_EQ(Fill(&replies), 80u);
+}
+
+TEST_F(MemoryAccountTest, ASharedBlockCountsOnceUntilItsLastChargeEnds) {
+  std::optional<Charge> first(std::in_place, account_, MemoryUse::kReplies, kFirst, 1);
+  std::optional<Charge> second(std::in_place, account_, MemoryUse::kReplies, kSecond, 2);
+  first->AddShared(this, 40);
+  second->AddShared(this, 40);
+  EXPECT_EQ(account_->bytes(MemoryUse::kReplies), 43u);
+  first.reset();
+  EXPECT_EQ(account_->bytes(MemoryUse::kReplies), 42u);
+  second.reset();
+  Charge again(account_, MemoryUse::kReplies, kFirst);
+  EXPECT_EQ(Fill(&again), 50u);
+}
+
+TEST_F(MemoryAccountTest, WaitersKeepTheirOrderAndDoNotHoldUpAnotherTenant) {
+  MemoryQueue<int> queue(account_, MemoryUse::kReplies);
+  Charge first(account_, MemoryUse::kReplies, kFirst, 50);
+  queue.Add(kFirst, 1);
+  queue.Add(kFirst, 2);
+  queue.Add(kSecond, 3);
+  EXPECT_EQ(queue.TakeReady(), 3);
+  EXPECT_EQ(queue.TakeReady(), std::nullopt);
+  first.Set(0);
+  EXPECT_TRUE(queue.MustWait(kFirst));
+  queue.Add(kSecond, 4);
+  for (const int next : {1, 4, 2}) EXPECT_EQ(queue.TakeReady(), next);
+  EXPECT_TRUE(queue.empty());
+}
+
+TEST(MemoryLimits, FollowTheMemoryAndASmallTree) {
+  constexpr size_t kMiB = model::kMiB;
+  EXPECT_EQ(MemoryLimits::For(96 * kMiB, 96 * kMiB).total(), 144 * kMiB);
+  EXPECT_EQ(MemoryLimits::For(4096 * kMiB, 4096 * kMiB).buffer, 256 * kMiB);
+  EXPECT_EQ(MemoryLimits::For(4096 * kMiB, kMiB).buffer, 32 * kMiB);
+  EXPECT_EQ(MemoryLimits::For(4096 * kMiB, kMiB).watches, 2304 * kMiB);
+}
+
+}  // namespace
+
+}  // namespace pando::io

@@ -1,0 +1,139 @@
+#include "call_memory.h"
+
+#include <algorithm>
+#include <span>
+#include <utility>
+
+#include "api/call.h"
+#include "api/identity.h"
+#include "api/server_state.h"
+
+namespace pando::api {
+namespace {
+
+constexpr size_t kTlsBytesPerConnectionMax = model::kMiB;
+// gRPC does not show the progress of one call. So on a connection that carries other responses, a
+// call has stalled only after this many checks.
+constexpr int kChecksOfOneWriteMax = 60;
+
+}  // namespace
+
+CallMemory::CallMemory(ServerState* server)
+    : server_(server),
+      waiting_to_post_(server->options().memory, io::MemoryUse::kRequests, /*leaves_reserve=*/true),
+      waiting_to_write_(server->options().memory, io::MemoryUse::kTlsRecords),
+      poll_(server->loop()),
+      check_(server->loop()) {}
+
+bool CallMemory::MayPost(Call* stream, io::Tenant tenant) {
+  if (stream == may_post_ || !waiting_to_post_.MustWait(tenant)) return true;
+  waiting_to_post_.Add(tenant, stream->weak_from_this());
+  SchedulePoll();
+  return false;
+}
+
+bool CallMemory::MayWrite(Call* call, const Buffer& response, io::Tenant tenant) {
+  const auto [entry, is_new] = writes_.try_emplace(call);
+  Write& write = entry->second;
+  if (!is_new) return write.started;
+  const grpc_slice_buffer& slices = response->data.raw.slice_buffer;
+  size_t own_bytes = write.bytes = slices.length;
+  write.charge =
+      std::make_unique<io::Charge>(server_->options().memory, io::MemoryUse::kReplies, tenant);
+  for (const grpc_slice& slice : std::span(slices.slices, slices.count)) {
+    const std::string_view bytes = TextOf(slice);
+    if (bytes.size() < model::kLargeResponseBytes) continue;
+    write.charge->AddShared(bytes.data(), bytes.size());
+    own_bytes -= bytes.size();
+  }
+  write.charge->Set(own_bytes);
+  write.connection = connections_.try_emplace(call->context().peer()).first;
+  ++write.connection->second.writes;
+  if (!check_.is_set())
+    check_.Set(frontend::StallDetector::kCheckInterval, [this] { CheckProgress(); });
+  if (server_->options().tls != nullptr && write.bytes >= io::kChargedBytesMin &&
+      waiting_to_write_.MustWait(tenant)) {
+    waiting_to_write_.Add(tenant, call->weak_from_this());
+    SchedulePoll();
+    return false;
+  }
+  Start(&write);
+  return true;
+}
+
+void CallMemory::Start(Write* write) {
+  write->started = true;
+  write->connection->second.started_bytes += write->bytes;
+  CountTlsRecords(&write->connection->second, write->charge->tenant());
+}
+
+void CallMemory::EndWrite(Call* call) {
+  const Write write = std::move(writes_.extract(call).mapped());
+  Connection& connection = write.connection->second;
+  if (--connection.writes == 0) {
+    connections_.erase(write.connection);
+  } else if (write.started) {
+    connection.started_bytes -= write.bytes;
+    CountTlsRecords(&connection, write.charge->tenant());
+  }
+}
+
+void CallMemory::CountTlsRecords(Connection* connection, io::Tenant tenant) {
+  if (server_->options().tls == nullptr) return;
+  if (!connection->tls_records) {
+    connection->tls_records.emplace(server_->options().memory, io::MemoryUse::kTlsRecords, tenant);
+  }
+  connection->tls_records->Set(std::min(connection->started_bytes, kTlsBytesPerConnectionMax));
+}
+
+void CallMemory::SchedulePoll() {
+  if (!poll_.is_set()) poll_.Set(io::kMemoryPollInterval, [this] { Poll(); });
+}
+
+void CallMemory::Poll() {
+  while (const auto waiter = waiting_to_post_.TakeReady()) {
+    const std::shared_ptr<Call> stream = waiter->lock();
+    may_post_ = stream.get();
+    if (stream != nullptr) stream->Pump();
+  }
+  may_post_ = nullptr;
+  // Encrypting takes time, in which the loop serves nobody else.
+  const auto end = EventLoop::Clock::now() + io::kMemoryPollInterval;
+  while (const auto waiter = waiting_to_write_.TakeReady()) {
+    const std::shared_ptr<Call> call = waiter->lock();
+    const auto found = writes_.find(call.get());
+    if (found == writes_.end() || found->second.started) continue;
+    Start(&found->second);
+    call->Pump();
+    if (EventLoop::Clock::now() >= end) return poll_.Set({}, [this] { Poll(); });
+  }
+  if (!waiting_to_post_.empty() || !waiting_to_write_.empty()) SchedulePoll();
+}
+
+void CallMemory::CheckProgress() {
+  transport::OpenConnections& sockets = *server_->connections();
+  for (auto& [peer, connection] : connections_) {
+    connection.reading.Check(sockets.ProgressOf(HostPortOfPeer(peer)).acknowledged_bytes);
+  }
+  for (auto& [call, write] : writes_) {
+    if (!write.started) continue;
+    const auto& [peer, connection] = *write.connection;
+    write.checks = std::min(write.checks + 1, kChecksOfOneWriteMax);
+    if (write.checks <= frontend::StallDetector::kChecksMax) continue;
+    if (!write.charge->IsShort() && !(connection.tls_records && connection.tls_records->IsShort()))
+      continue;
+    const std::string address = HostPortOfPeer(peer);
+    // If the socket is full, the call waits for the network or for its whole client. Otherwise its
+    // client has paused this call.
+    const bool socket_is_full = sockets.ProgressOf(address).has_unsent_bytes;
+    if (!connection.reading.stalled() && (socket_is_full || write.checks < kChecksOfOneWriteMax))
+      continue;
+    call->CancelStalled();
+    // gRPC frees what it has given to a socket only when that is written or closed.
+    if (socket_is_full) sockets.Close(address);
+  }
+  if (!writes_.empty())
+    check_.Set(frontend::StallDetector::kCheckInterval, [this] { CheckProgress(); });
+}
+
+}  // namespace pando::api

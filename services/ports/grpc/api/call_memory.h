@@ -1,0 +1,74 @@
+// CallMemory is the gRPC port's use of the MemoryAccount. It lets calls wait for memory, charges
+// the large responses that gRPC holds, and cancels the calls that have stalled with memory that
+// others need. Only the loop's thread uses it.
+//
+// Responses share their large values up to the socket, except with TLS: gRPC encrypts up to a
+// megabyte for each connection ahead of time. So there a response waits before gRPC gets it.
+#ifndef PANDO_API_CALL_MEMORY_H_
+#define PANDO_API_CALL_MEMORY_H_
+
+#include <cstddef>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "absl/container/flat_hash_map.h"
+#include "api/event_loop.h"
+#include "api/raw.h"
+#include "frontend/stall_detector.h"
+#include "io/memory_queue.h"
+
+namespace pando::api {
+
+class Call;
+class ServerState;
+
+class CallMemory {
+ public:
+  // `server` must outlive this object.
+  explicit CallMemory(ServerState* server);
+
+  // Returns false if the stream has to wait before it posts more. It is pumped when it may.
+  bool MayPost(Call* stream, io::Tenant tenant);
+  // Charges the call's response, unless that is done. Returns false if the call has to wait before
+  // it gives the response to gRPC. It is pumped when it may.
+  bool MayWrite(Call* call, const Buffer& response, io::Tenant tenant);
+  // The response of MayWrite has been sent, or never will be.
+  void EndWrite(Call* call);
+
+ private:
+  struct Connection {
+    size_t writes = 0;
+    size_t started_bytes = 0;
+    std::optional<io::Charge> tls_records;
+    frontend::StallDetector reading;
+  };
+  using Connections = std::map<std::string, Connection>;  // The key is CallContext::peer().
+  struct Write {
+    Connections::iterator connection;
+    std::unique_ptr<io::Charge> charge;
+    size_t bytes = 0;
+    bool started = false;
+    int checks = 0;  // It has been started for so many checks.
+  };
+
+  void Start(Write* write);
+  void CountTlsRecords(Connection* connection, io::Tenant tenant);
+  void SchedulePoll();
+  void Poll();
+  void CheckProgress();
+
+  ServerState* const server_;
+  io::MemoryQueue<std::weak_ptr<Call>> waiting_to_post_;
+  io::MemoryQueue<std::weak_ptr<Call>> waiting_to_write_;
+  const Call* may_post_ = nullptr;  // This call has just left `waiting_to_post_`.
+  Connections connections_;
+  absl::flat_hash_map<Call*, Write> writes_;
+  Alarm poll_;
+  Alarm check_;
+};
+
+}  // namespace pando::api
+
+#endif  // PANDO_API_CALL_MEMORY_H_
