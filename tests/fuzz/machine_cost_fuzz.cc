@@ -248,11 +248,12 @@ class CostedLog {
   void Apply(const model::Command& command) {
     uint64_t size = codec::EncodeCommand(command).size();
     counters = {};
+    admission::Admitted found;
     const bool admitted = admission::Admit(command, model::kValueBytesHardMax, machine_,
-                                           {.bytes_max = 256 * model::kMiB})
+                                           {.bytes_max = 256 * model::kMiB}, &found)
                               .ok();
     const Counters admission = counters;
-    const bool writes = NoteShapes(command, &size);
+    const bool writes = NoteShapes(command, &size) || found.returns_data;
     uint64_t nodes = machine_.CostOf(command);
     CheckWork(admission, size, admitted ? nodes : 1);
     if (!admitted) return;
@@ -300,7 +301,7 @@ class CostedLog {
       }
     };
     for (const model::Operation& each : transaction->then_operations) std::visit(note, each);
-    return !admission::IsAcceptedOnFullDisk(command.body) || admission::MayReturnData(command.body);
+    return !admission::IsAcceptedOnFullDisk(command.body);
   }
 
   // A node that is touched costs as much as its path. Each ACL of the state may be evaluated once,

@@ -171,7 +171,14 @@ class Acls {
 };
 
 Error CheckOperations(const model::Command& command, size_t value_bytes_max,
-                      const machine::Machine& machine) {
+                      const machine::Machine& machine, Admitted* admitted) {
+  admitted->bytes = sizeof(model::Command);
+  const auto* transaction = std::get_if<model::Transaction>(&command.body);
+  if (transaction != nullptr) {
+    for (const model::Compare& compare : transaction->compares) {
+      admitted->bytes += sizeof compare + compare.path.size() + model::DataBytes(compare.bytes);
+    }
+  }
   size_t largest = 0;
   Parents parents(machine, command.identities);
   Acls acls(command.identities);
@@ -180,8 +187,17 @@ Error CheckOperations(const model::Command& command, size_t value_bytes_max,
     reserved = reserved || Traits<T>::TakesZooKeepersNodes(operation);
     largest = std::max(largest, machine::DataBytesOf(operation));
     if (Traits<T>::ScopeOf(operation).missing_parents) parents.Add(operation.path);
-    VisitField(operation, Traits<T>::kAcl,
-               [&](const model::Acl& acl) { acls.Add(acl, operation.path); });
+    VisitField(operation, Traits<T>::kAcl, [&](const model::Acl& acl) {
+      acls.Add(acl, operation.path);
+      admitted->bytes += acl.size() * sizeof(model::AclEntry) + acl::BytesOf(acl);
+      admitted->may_repeat_acl_entries |= acl.size() > 1;
+    });
+    admitted->bytes +=
+        sizeof(model::Operation) + operation.path.size() + machine::DataBytesOf(operation);
+    admitted->returns_data |= Traits<T>::kReturnsData && transaction != nullptr;
+    // Creating a child with its parents would create the record.
+    admitted->changes_backup_record |=
+        machine::IsWrite(operation) && model::IsWithin(operation.path, model::kBackupPath);
   });
   if (largest > value_bytes_max) {
     return TooLarge(
@@ -224,7 +240,12 @@ Error CheckMemory(const model::Command& command, const machine::Machine& machine
       command.request ? machine.FindSession(command.session) : nullptr;
   // A retry of a request that was applied must get its reply, not a refusal.
   if (session != nullptr && session->kept.contains(command.request)) return {};
-  if (growth > 0) {
+  // Commands that are not applied yet can take back what a transaction frees. So a client could
+  // make the tree creep with such transactions, and they pass only up to a quarter beyond the
+  // limit.
+  const uint64_t ceiling = std::max(budget.bytes_max, budget.initial_bytes) + budget.bytes_max / 4;
+  if (growth > 0 &&
+      (counts.tree_bytes + budget.reserved_bytes > ceiling || !machine.FreesWhatItAdds(command))) {
     return {.reason = Reason::kQuotaExceeded,
             .detail = absl::StrCat("the tree is at its memory limit: it takes ",
                                    counts.tree_bytes + budget.reserved_bytes, " of ",
@@ -249,7 +270,9 @@ Error CheckMemory(const model::Command& command, const machine::Machine& machine
 }  // namespace
 
 Error Admit(const model::Command& command, size_t value_bytes_max, const machine::Machine& machine,
-            TreeBudget budget, uint64_t* growth) {
+            TreeBudget budget, Admitted* admitted) {
+  Admitted unwanted;
+  if (admitted == nullptr) admitted = &unwanted;
   if (Error error = CheckCounts(command.body); !error.ok()) return error;
   if (machine.version() < model::kNewestVersion) {
     if (Error error = CheckVersion(command, machine); !error.ok()) return error;
@@ -259,21 +282,14 @@ Error Admit(const model::Command& command, size_t value_bytes_max, const machine
     return {.reason = Reason::kInvalidArgument,
             .detail = "this ensemble has no move from ZooKeeper to finalize"};
   }
-  if (Error error = CheckOperations(command, value_bytes_max, machine); !error.ok()) return error;
-  const uint64_t bytes = budget.bytes_max == 0 ? 0 : machine.GrowthOf(command);
-  if (growth != nullptr) *growth = bytes;
-  return CheckMemory(command, machine, budget, bytes);
+  if (Error error = CheckOperations(command, value_bytes_max, machine, admitted); !error.ok())
+    return error;
+  admitted->growth = budget.bytes_max == 0 ? 0 : machine.GrowthOf(command);
+  return CheckMemory(command, machine, budget, admitted->growth);
 }
 
 Error CheckBackupRecord(const model::Command& command, const model::Acl& administrators) {
-  bool changes = false;
-  ForEachOperation(command.body, [&changes]<class T>(const T& operation) {
-    // Creating a child with its parents would create the record.
-    if constexpr (Traits<T>::kNeed.permissions != model::kRead) {
-      changes = changes || model::IsWithin(operation.path, model::kBackupPath);
-    }
-  });
-  if (!changes || acl::IsSuper(command.identities) ||
+  if (acl::IsSuper(command.identities) ||
       acl::Allows(administrators, model::kAdmin, command.identities)) {
     return {};
   }
@@ -327,29 +343,6 @@ void WidenVersions(model::CommandBody* body, const machine::Machine& machine) {
       widen(&version, operation.path, &model::Stat::acl_version);
     });
   });
-}
-
-bool MayReturnData(const model::CommandBody& body) {
-  if (!std::holds_alternative<model::Transaction>(body)) return false;
-  bool reads = false;
-  ForEachOperation(body, [&]<class T>(const T&) { reads = reads || Traits<T>::kReturnsData; });
-  return reads;
-}
-
-size_t BytesOf(const model::CommandBody& body) {
-  size_t bytes = sizeof(model::Command);
-  ForEachOperation(body, [&]<class T>(const T& operation) {
-    bytes += sizeof(model::Operation) + operation.path.size() + machine::DataBytesOf(operation);
-    VisitField(operation, Traits<T>::kAcl, [&](const model::Acl& acl) {
-      bytes += acl.size() * sizeof(model::AclEntry) + acl::BytesOf(acl);
-    });
-  });
-  if (const auto* transaction = std::get_if<model::Transaction>(&body)) {
-    for (const model::Compare& compare : transaction->compares) {
-      bytes += sizeof compare + compare.path.size() + model::DataBytes(compare.bytes);
-    }
-  }
-  return bytes;
 }
 
 }  // namespace pando::admission

@@ -18,18 +18,30 @@ namespace pando::admission {
 struct TreeBudget {
   uint64_t bytes_max = 0;       // 0: no limit
   uint64_t reserved_bytes = 0;  // the growth of the commands that are admitted and not yet applied
+  // The tree had this size when it got the limit, which may have been lowered below that.
+  uint64_t initial_bytes = 0;
 };
 
-// Returns OK, or why `command` is refused in the present state of `machine`. Sets `*growth`, unless
-// it is null, to the bytes that the caller reserves until an admitted command is applied. Takes
-// time linear in the size of the command.
+// This is what the caller has to know of an admitted command. One pass over the operations finds
+// it, together with the checks.
+struct Admitted {
+  uint64_t growth = 0;  // The caller reserves this much of the tree until the command is applied.
+  size_t bytes = 0;     // This is about the command's size in memory.
+  bool returns_data = false;  // The reply may carry data of nodes.
+  bool may_repeat_acl_entries = false;
+  bool changes_backup_record = false;
+};
+
+// Returns OK, or why `command` is refused in the present state of `machine`. Fills in `*admitted`,
+// unless it is null. Takes time linear in the size of the command.
 model::Error Admit(const model::Command& command, size_t value_bytes_max,
                    const machine::Machine& machine, TreeBudget budget = {},
-                   uint64_t* growth = nullptr);
+                   Admitted* admitted = nullptr);
 
-// Refuses a change of the record of backups (model/last_backup.h) unless its caller has the
-// permission ADMIN in `administrators`. Any client could otherwise silence the alert about backups.
-// An ACL would not prevent that, because the node can be created, or deleted, through its parent.
+// This is for a change of the record of backups (model/last_backup.h). It refuses a caller without
+// the permission ADMIN in `administrators`. Any client could otherwise silence the alert about
+// backups. An ACL would not prevent that, because the node can be created, or deleted, through its
+// parent.
 model::Error CheckBackupRecord(const model::Command& command, const model::Acl& administrators);
 
 // Returns true for what clients need in order to connect and to free space: the commands of
@@ -59,11 +71,6 @@ void ClampSessionTimeout(model::CommandBody* body, const machine::Machine& machi
 // expects to 64 bits: to the value with these low bits that is nearest to the node's version in
 // `machine`.
 void WidenVersions(model::CommandBody* body, const machine::Machine& machine);
-
-// Returns true if the reply may carry data of nodes.
-bool MayReturnData(const model::CommandBody& body);
-// Returns the approximate size in memory.
-size_t BytesOf(const model::CommandBody& body);
 
 }  // namespace pando::admission
 

@@ -136,14 +136,16 @@ TEST_F(AdmissionTest, ProtectsZooKeeperNodes) {
   EXPECT_EQ(ReasonFor(model::Delete{.path = "/zookeeper/quota/a", .recursive = true}), Reason::kOk);
 }
 
-TEST_F(AdmissionTest, BytesOfCountsTransactionData) {
+TEST_F(AdmissionTest, TheSizeCountsTransactionData) {
   model::Transaction transaction;
   for (int i = 0; i < 3; ++i) {
     transaction.then_operations.emplace_back(
         model::Set{.path = "/a", .data = std::string(1'000, 'x')});
   }
-  EXPECT_GT(BytesOf(transaction), 3'000u);
-  EXPECT_LT(BytesOf(transaction), 5'000u);
+  Admitted admitted;
+  ASSERT_TRUE(Admit({.body = transaction}, 1'000, machine_, {}, &admitted).ok());
+  EXPECT_GT(admitted.bytes, 3'000u);
+  EXPECT_LT(admitted.bytes, 5'000u);
 }
 
 TEST_F(AdmissionTest, RefusesWhatAnOlderMemberDoesNotKnow) {
@@ -248,17 +250,17 @@ class TreeLimitTest : public AdmissionTest {
   TreeLimitTest() { Apply(model::Create{.path = "/a", .data = std::string(50, 'x')}); }
   Reason WithRoom(int64_t room, const model::Command& command, uint64_t reserved = 0) {
     const uint64_t bytes_max = machine_.counts().tree_bytes + static_cast<uint64_t>(room);
-    return Admit(command, 100, machine_, {bytes_max, reserved}, &growth_).reason;
+    return Admit(command, 100, machine_, {bytes_max, reserved}, &admitted_).reason;
   }
 
   const model::OpenSession open_{10'000, std::string(32, 't')};
-  uint64_t growth_ = 0;
+  Admitted admitted_;
 };
 
 TEST_F(TreeLimitTest, RefusesGrowthBeyondLimit) {
   const model::Command create{.body = model::Create{.path = "/b"}};
   ASSERT_EQ(WithRoom(1'000, create), Reason::kOk);
-  const auto needed = static_cast<int64_t>(growth_);
+  const auto needed = static_cast<int64_t>(admitted_.growth);
   EXPECT_EQ(WithRoom(needed, create), Reason::kOk);
   EXPECT_EQ(WithRoom(needed - 1, create), Reason::kQuotaExceeded);
   EXPECT_EQ(WithRoom(needed, create, /*reserved=*/1), Reason::kQuotaExceeded);
@@ -271,6 +273,32 @@ TEST_F(TreeLimitTest, TreeOverLimitAcceptsWhatDoesNotGrowIt) {
            model::SetAcl{"/a", model::OpenAcl()}}) {
     EXPECT_EQ(WithRoom(-100, {.body = body}), Reason::kOk) << body.index();
   }
+}
+
+TEST_F(TreeLimitTest, FullTreeAcceptsATransactionThatFreesWhatItAdds) {
+  const std::string data(50, 'y');
+  Apply(
+      model::Create{.path = "/dir/large", .data = std::string(1'000, 'x'), .create_parents = true});
+  const auto when_full = [this](std::vector<model::Operation> then, uint64_t reserved = 0) {
+    return WithRoom(0, {.body = model::Transaction{.then_operations = std::move(then)}}, reserved);
+  };
+  const model::Create other{"/b", data};
+  const model::Delete del{"/a"};
+  const model::Delete all{.path = "/dir", .recursive = true};
+  EXPECT_EQ(when_full({other, del}), Reason::kOk);
+  EXPECT_EQ(when_full({model::Set{"/dir/large", ""}, other}), Reason::kOk);
+  EXPECT_EQ(when_full({all, model::Create{"/dir"}, other}), Reason::kOk);
+  EXPECT_EQ(when_full({del, del, other, model::Create{"/c", data}}), Reason::kQuotaExceeded);
+  EXPECT_EQ(when_full({del, model::Create{"/a", data}, other}), Reason::kQuotaExceeded);
+  EXPECT_EQ(when_full({model::Delete{"/missing"}, other}), Reason::kQuotaExceeded);
+  EXPECT_EQ(when_full({del, other}, machine_.counts().tree_bytes), Reason::kQuotaExceeded);
+  EXPECT_EQ(WithRoom(0, {.body = model::Transaction{.then_operations = {del},
+                                                    .else_operations = {other}}}),
+            Reason::kQuotaExceeded);
+  const TreeBudget lowered{.bytes_max = 1, .initial_bytes = machine_.counts().tree_bytes};
+  EXPECT_TRUE(
+      Admit({.body = model::Transaction{.then_operations = {del, other}}}, 100, machine_, lowered)
+          .ok());
 }
 
 TEST_F(TreeLimitTest, RetryOfAppliedRequestIsAdmitted) {

@@ -5,6 +5,7 @@
 #include <type_traits>
 #include <variant>
 
+#include "absl/container/flat_hash_map.h"
 #include "acl/membership.h"
 #include "acl/scheme.h"
 #include "machine/footprint.h"
@@ -23,10 +24,9 @@ const tree::Node* GrowthEstimator::Find(std::string_view path) const {
   return IsHidden(path) ? nullptr : state_.tree().Find(path);
 }
 
-size_t GrowthEstimator::NodeGrowth(std::string_view path, model::NodeKind kind,
-                                   const model::NodeBytes& data) {
+size_t GrowthEstimator::NodeGrowth(std::string_view path, model::NodeKind kind, size_t data_bytes) {
   const size_t name = path.size() - (path.rfind('/') + 1);
-  return tree::NodeHeapBytes(name + kStatBytes + model::DataBytes(data)) +
+  return tree::NodeHeapBytes(name + kStatBytes + data_bytes) +
          (kind == model::NodeKind::kPersistent ? LongPathBytes(path) : IndexedBytes(path));
 }
 
@@ -79,6 +79,51 @@ uint64_t Machine::GrowthOf(const model::Command& command) const {
   };
   std::visit(add, command.body);
   return highest;
+}
+
+namespace {
+
+// A deletion that may be skipped frees nothing for certain.
+size_t FreedBy(const model::Delete& del, const tree::Node& node) {
+  if (del.if_possible) return 0;
+  const model::Usage usage = node.usage();
+  const size_t descendants = static_cast<size_t>(usage.nodes - 1) * tree::NodeHeapBytes(0) +
+                             static_cast<size_t>(usage.bytes) - node.data_bytes();
+  return GrowthEstimator::NodeGrowth(del.path, node.record().kind, node.data_bytes()) +
+         (del.recursive ? descendants : 0);
+}
+
+bool BranchFreesWhatItAdds(const std::vector<model::Operation>& branch, GrowthEstimator estimator) {
+  size_t added = 0;
+  // The last operation that deletes or sets a node decides what is freed of it.
+  absl::flat_hash_map<const tree::Node*, size_t> freed_of;
+  const auto count = [&]<class T>(const T& operation) {
+    added += Traits<T>::Growth(operation, &estimator);
+    const tree::Node* const node = estimator.Find(operation.path);
+    if (node == nullptr) return;
+    if constexpr (std::is_same_v<T, model::Delete>) {
+      freed_of[node] = FreedBy(operation, *node);
+    } else if constexpr (std::is_same_v<T, model::Set>) {
+      freed_of[node] = node->data_bytes() - std::min(node->data_bytes(), DataBytesOf(operation));
+    } else if constexpr (std::is_same_v<T, model::Create>) {
+      // Growth takes this for a node that stays, but the branch may have deleted it.
+      if (operation.sequential || (operation.if_not_exists && !freed_of.contains(node))) return;
+      added += GrowthEstimator::NodeGrowth(operation.path, operation.kind,
+                                           std::min(node->data_bytes(), DataBytesOf(operation)));
+    }
+  };
+  for (const model::Operation& operation : branch) std::visit(count, operation);
+  for (const auto& [node, freed] : freed_of) added -= std::min(added, freed);
+  return added == 0;
+}
+
+}  // namespace
+
+bool Machine::FreesWhatItAdds(const model::Command& command) const {
+  const auto* transaction = std::get_if<model::Transaction>(&command.body);
+  return transaction != nullptr &&
+         BranchFreesWhatItAdds(transaction->then_operations, {state_, command.identities}) &&
+         BranchFreesWhatItAdds(transaction->else_operations, {state_, command.identities});
 }
 
 }  // namespace pando::machine

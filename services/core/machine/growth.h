@@ -32,8 +32,7 @@ class GrowthEstimator {
   const tree::Node* Find(std::string_view path) const;
 
   // Returns the size of a new node, without its ACL and its parents.
-  static size_t NodeGrowth(std::string_view path, model::NodeKind kind,
-                           const model::NodeBytes& data);
+  static size_t NodeGrowth(std::string_view path, model::NodeKind kind, size_t data_bytes);
   // Returns how much `node` grows if it gets `data`. `node` is null if it does not exist.
   static size_t DataGrowth(const tree::Node* node, const model::NodeBytes& data);
   // Returns the size of the missing parents of `path` that no earlier call has counted.

@@ -121,6 +121,9 @@ class Machine {
   uint64_t CostOf(const model::Query& query) const;
   // About how many bytes the command's operations add to Counts::tree_bytes; 0 if they add none.
   uint64_t GrowthOf(const model::Command& command) const;
+  // Returns true for a transaction whose branches each free at least as much as they add, if it is
+  // applied to the present state.
+  bool FreesWhatItAdds(const model::Command& command) const;
 
   // --- Properties -----------------------------------------------------------------------------
 

@@ -107,7 +107,7 @@ struct Traits<model::Create> {
     const size_t acl = estimator->AclGrowth(create.acl);
     const tree::Node* existing = create.sequential ? nullptr : estimator->Find(path);
     if (existing != nullptr) return GrowthEstimator::DataGrowth(existing, create.data) + acl;
-    return GrowthEstimator::NodeGrowth(path, create.kind, create.data) + acl +
+    return GrowthEstimator::NodeGrowth(path, create.kind, model::DataBytes(create.data)) + acl +
            (create.create_parents ? estimator->ParentsGrowth(path) : 0);
   }
 };

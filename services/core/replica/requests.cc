@@ -194,27 +194,36 @@ inline Error Requests::CheckDisk(const model::CommandBody& body) const {
 
 // Refuses what exceeds this server's own limits, before the command gets a number. This includes
 // commands that could be committed but not be accepted or applied here, and so would get no reply.
-[[gnu::flatten]] Error Requests::CheckCommand(const model::Command& command, Arrival arrival,
-                                              uint64_t* growth) const {
+[[gnu::flatten]] Error Requests::CheckCommand(model::Command* checked, Arrival arrival,
+                                              admission::Admitted* admitted) {
+  const model::Command& command = *checked;
   if (Error error = CheckDisk(command.body); !error.ok()) return error;
   if (Error error = CheckOverload(); !error.ok()) return error;
-  if (Error error = admission::CheckBackupRecord(command, ctx_.options.administrators);
-      !error.ok()) {
-    return error;
+  if (tree_budget_.bytes_max != storage_.tree_bytes_max() || !ctx_.serving.readable()) {
+    tree_budget_ = {.bytes_max = storage_.tree_bytes_max(),
+                    .initial_bytes = ctx_.state.machine().counts().tree_bytes};
   }
+  tree_budget_.reserved_bytes = pending_.growth();
   // An administrator needs a session in order to make room.
-  const admission::TreeBudget budget{
-      .bytes_max = arrival.by_administrator ? 0 : storage_.tree_bytes_max(),
-      .reserved_bytes = pending_.growth()};
-  if (Error error = admission::Admit(command, ctx_.options.value_bytes_max, ctx_.state.machine(),
-                                     budget, growth);
+  if (Error error = admission::Admit(
+          command, ctx_.options.value_bytes_max, ctx_.state.machine(),
+          arrival.by_administrator ? admission::TreeBudget() : tree_budget_, admitted);
       !error.ok()) {
     return error;
   }
+  if (admitted->changes_backup_record) {
+    Error error = admission::CheckBackupRecord(command, ctx_.options.administrators);
+    if (!error.ok()) return error;
+  }
+  if (admitted->may_repeat_acl_entries) admission::DropRepeatedAclEntries(&checked->body);
   // A command in a small batch is small. Only commands in large batches are measured.
   if (arrival.batch_bytes <= model::kCommandBytesMax / 4) return {};
   const size_t bytes_max = model::CommandBytesMax(
       std::min(ctx_.options.value_bytes_max, model::ValueBytesMax(ctx_.state.machine().version())));
+  // The encoding of a set is little more than its path, its data and its caller's identities. It is
+  // not made just to measure it, because that copies the data.
+  const bool is_set = std::holds_alternative<model::Set>(command.body);
+  if (is_set && admitted->bytes + model::kMiB <= bytes_max) return {};
   if (codec::EncodeCommand(command).size() <= bytes_max) return {};
   return {.reason = Reason::kTooLarge,
           .detail = absl::StrCat("the request is over the limit of ", bytes_max, " bytes")};
@@ -222,15 +231,14 @@ inline Error Requests::CheckDisk(const model::CommandBody& body) const {
 
 void Requests::OnCommand(model::Command&& command, base::Instant deadline, Responder responder,
                          Arrival arrival) {
-  admission::DropRepeatedAclEntries(&command.body);
   const bool about_session = admission::IsAboutSession(command.body);
   if (about_session && !PrepareSessionCommand(&command, responder, arrival)) return;
   if (auto* finalize = std::get_if<model::SetMachineVersion>(&command.body)) [[unlikely]] {
     Error error = ChooseFinalVersion(ctx_, administration_.channels, finalize);
     if (!error.ok()) return ctx_.Refuse(responder, std::move(error));
   }
-  uint64_t growth = 0;
-  if (Error error = CheckCommand(command, arrival, &growth); !error.ok()) {
+  admission::Admitted admitted;
+  if (Error error = CheckCommand(&command, arrival, &admitted); !error.ok()) {
     // A command waits only if CheckOverload has refused it. NextReleased tests nothing else, so any
     // other would be released at once and loop.
     if (error.reason != Reason::kOverloaded || !arrival.waits_when_overloaded ||
@@ -252,13 +260,12 @@ void Requests::OnCommand(model::Command&& command, base::Instant deadline, Respo
     last_close_ = pending_.end_number();
   }
   // It is sent with the next Flush, together with the others of this turn.
-  if (admission::MayReturnData(command.body)) ctx_.lanes.HoldBackIfFar(responder);
-  const size_t bytes = admission::BytesOf(command.body);
-  ctx_.budget.Spend(1 + bytes / model::kKiB);
+  if (admitted.returns_data) ctx_.lanes.HoldBackIfFar(responder);
+  ctx_.budget.Spend(1 + admitted.bytes / model::kKiB);
   if (about_session) session_limits_.OnAdmitted(command, ctx_.state.machine(), pending_);
   pending_.Add({.command = std::move(command),
-                .bytes = bytes,
-                .growth = growth,
+                .bytes = admitted.bytes,
+                .growth = admitted.growth,
                 .responder = std::move(responder),
                 .arrived = ctx_.now,
                 .deadline = deadline});
@@ -286,9 +293,10 @@ void Requests::ProposeJoins() {
   for (model::Command& join : ctx_.joins.Take()) {
     if (ctx_.shutting_down || !CheckDisk(join.body).ok() || !CheckOverload().ok()) continue;
     ctx_.joins.OnNumbered(join);
-    const size_t bytes = admission::BytesOf(join.body);
-    pending_.Add(
-        {.command = std::move(join), .bytes = bytes, .arrived = ctx_.now, .answered = true});
+    pending_.Add({.command = std::move(join),
+                  .bytes = sizeof(model::Command),
+                  .arrived = ctx_.now,
+                  .answered = true});
   }
 }
 

@@ -20,6 +20,7 @@
 #include <deque>
 #include <optional>
 
+#include "admission/checks.h"
 #include "admission/wait_queue.h"
 #include "base/time.h"
 #include "io/client.h"
@@ -99,7 +100,8 @@ class Requests {
   // not committed yet.
   model::Error CheckOverload() const;
   model::Error CheckDisk(const model::CommandBody& body) const;
-  model::Error CheckCommand(const model::Command& command, Arrival arrival, uint64_t* growth) const;
+  model::Error CheckCommand(model::Command* checked, Arrival arrival,
+                            admission::Admitted* admitted);
   void OnCommand(model::Command&& command, base::Instant deadline, Responder responder,
                  Arrival arrival);
   // Adapts a command about a session to the machine's version, and checks the limits on sessions.
@@ -119,6 +121,7 @@ class Requests {
   const Administration administration_;
   SessionLimits session_limits_;
   admission::WaitQueue queue_;
+  admission::TreeBudget tree_budget_;
   SessionEndPace close_pace_;
   model::SourceNumber last_close_;  // the number of the last command that `close_pace_` has counted
   std::deque<Lanes::Held> waiting_closes_;
