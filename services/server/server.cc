@@ -93,11 +93,11 @@ Server::Server(const Config& config, Restart* restart)
       restart_(*restart),
       descriptors_(ReserveDescriptors(config.connections_max, config.client_limits)),
       metrics_(kVersion, RequestNames()),
-      client_refusals_("client", posix::Now),
+      client_refusals_("client", posix::Now, on_crowded_),
       peer_refusals_("peer", posix::Now),
       http_refusals_("http", posix::Now),
-      zookeeper_refusals_("zookeeper", posix::Now),
-      secure_zookeeper_refusals_("zookeeper-tls", posix::Now) {}
+      zookeeper_refusals_("zookeeper", posix::Now, on_crowded_),
+      secure_zookeeper_refusals_("zookeeper-tls", posix::Now, on_crowded_) {}
 
 Server::~Server() = default;
 
@@ -180,7 +180,8 @@ absl::Status Server::StartHttp() {
          .peer_renewal_refused = peer_tls_ && peer_tls_->has_refused_files(),
          .damage = damage_.summary(),
          .disk_warning_bytes = facts_.disk_warning_bytes.load(),
-         .lost_write_refusals = metrics_.Get(Counter::kLostWriteRefusals)});
+         .lost_write_refusals = metrics_.Get(Counter::kLostWriteRefusals),
+         .limit_hits = limit_hits_.Summarize()});
   };
   absl::StatusOr<HttpPorts> http =
       StartHttpPorts(config_, std::move(options), std::bind_front(&Server::AnswerCommand, this));
@@ -258,6 +259,7 @@ absl::Status Server::StartApi() {
   options.connections = descriptors_.grpc;
   options.refusals = &client_refusals_;
   options.memory = memory_;
+  options.on_limit = std::bind_front(&LimitHits::Record, &limit_hits_);
   options.now = posix::Now;
   options.random_bytes = posix::RandomBytes;
   options.cluster = [this] { return model::ClusterId(facts_.cluster.load()); };
@@ -305,6 +307,7 @@ absl::Status Server::ListenZooKeeper() {
       std::min(options.reply_bytes_max,
                std::max(model::BufferBytesMax(SIZE_MAX, config_.tree_bytes_max), node_bytes_max));
   options.memory = memory_;
+  options.on_limit = std::bind_front(&LimitHits::Record, &limit_hits_);
   options.namespaces = &namespaces_;
   options.now = posix::Now;
   options.wall_now = posix::WallNow;
@@ -526,6 +529,8 @@ void Server::CollectMetrics(admin::Exposition* out) const {
         {&secure_zookeeper_refusals_, zookeeper_->secure_connections(), current(client_tls_)});
   }
   CollectPorts(ports, out);
+  CollectMemory(*memory_, out);
+  limit_hits_.Collect(out);
   CollectPeers(peers_->Statuses(), peers_->refusals(), out);
   CollectZooKeeper(zookeeper_->Measure(), out);
   out->Gauge("pando_disk_warning_bytes",

@@ -111,6 +111,10 @@ class Server {
   // The room for watches follows the memory, also where --max-tree-bytes keeps the tree smaller.
   const std::shared_ptr<io::MemoryAccount> memory_ = std::make_shared<io::MemoryAccount>(
       io::MemoryLimits::For(DefaultTreeBytes(FindMemoryLimit().bytes), config_.tree_bytes_max));
+  LimitHits limit_hits_;
+  const std::function<void()> on_crowded_ = [this] {
+    limit_hits_.Count(model::LimitKind::kConnections);
+  };
   net::Refusals client_refusals_;
   net::Refusals peer_refusals_;
   net::Refusals http_refusals_;

@@ -269,6 +269,8 @@ class Clients(BrowserCase):
             expect(page.locator(".queue tbody tr")).to_have_count(count)
         self.screenshot("locks")
         second = page.locator("tr", has_text="waits").first.get_by_role("link").text_content()
+        page.get_by_role("link", name="Load", exact=True).click()
+        self.shows("Clients with most requests")
         page.get_by_role("link", name="Sessions").click()
         self.shows(MARKUP)
         self.screenshot("sessions")

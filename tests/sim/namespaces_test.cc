@@ -310,8 +310,8 @@ TEST_F(NamespacesTest, InspectionCountsRequestsAndWatchesButNoHeartbeats) {
   ReasonOf(Command(model::Set{"/", "x"}, session));
   Watch({.session = session, .targets = {{"/x"}}});
   const Reply activity = Call(1, {.body = io::InspectActivity{}}).value();
-  EXPECT_EQ(std::get<model::SessionActivity>(activity.result),
-            (model::SessionActivity{{{session, 2, 1}}}));
+  EXPECT_EQ(std::get<model::SessionActivity>(activity.result).sessions,
+            (std::vector<model::SessionActivity::Row>{{session, 2, 1}}));
   const Reply watches = Call(1, {.body = io::InspectWatches{{.path = "/x"}}}).value();
   EXPECT_EQ(std::get<model::InspectedWatches>(watches.result).watches.at(0).session, session);
   EXPECT_EQ(ReasonOf({.body = io::InspectWatches{{.path = "x"}}}), Reason::kInvalidPath);

@@ -21,8 +21,8 @@ constexpr int64_t kTopMax = 1'000;
 
 constexpr char kDoctorFooter[] =
     R"(Checks: members, lag, versions, upgrade, serving, disk-speed, disk-space, damage, memory,
-files, clocks, settings, certificates, access, backups, move, sequences, cluster-id, namespaces.
-Lists: subtrees, which reads all paths, and sessions.
+files, limits, clocks, settings, certificates, access, backups, move, sequences, cluster-id,
+namespaces. Lists: subtrees, which reads all paths, and sessions, with the heaviest clients.
 It asks every endpoint, and every member on its client port and its HTTP port, and changes nothing.
 Exit status: 0 no problem; 3 no problem found, but not everything could be checked; 4 warnings;
 5 critical problems; otherwise as for every command.)";
@@ -74,7 +74,7 @@ absl::Status RunDoctor(const Globals& globals, const Arguments& arguments) {
   Report report = RunChecks(*examination, *wanted);
   const auto top = static_cast<size_t>(arguments.top);
   if (wanted->contains(kNamespacesCheck)) CheckNamespaces(&connection, *examination, &report);
-  if (wanted->contains(kSubtreesCheck)) ListSubtrees(&connection, top, &report);
+  if (wanted->contains(kSubtreesCheck)) ListSubtrees(&connection, *examination, top, &report);
   if (wanted->contains(kSessionsCheck)) ListSessions(&connection, *examination, top, &report);
   Print(ReportText(report, globals.FormatOr(Format::kTable)));
   return Verdict(report);

@@ -3,12 +3,15 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "base/text.h"
 #include "cli/console/exchange.h"
 #include "cli/ensemble/ensemble_status.h"
+#include "cli/ensemble/heaviest.h"
+#include "cli/ensemble/inspection.h"
 #include "pando/v1/inspection.grpc.pb.h"
 #include "pando/v1/lock.grpc.pb.h"
 #include "pando/v1/namespace.grpc.pb.h"
@@ -19,6 +22,7 @@ namespace {
 using Inspection = v1::InspectionService::Stub;
 
 constexpr int64_t kSessionsPageMax = 1'000;
+constexpr size_t kHeaviestShown = 10;
 
 // Returns the error if `text` is no id.
 template <class In>
@@ -67,6 +71,25 @@ Response GetSessions(const Exchange& exchange) {
     if (wrong) return *wrong;
   }
   return exchange.Read(&Inspection::ListSessions, request);
+}
+
+Response GetHeaviest(const Exchange& exchange) {
+  absl::StatusOr<std::map<int64_t, v1::GetActivityResponse>> by_server;
+  const Failure failure =
+      exchange.shared.backend.Use(CallKind::kRead, exchange.caller, [&](Connection* connection) {
+        by_server = FetchActivityOfServers(connection);
+        return by_server.status();
+      });
+  if (failure) return ErrorResponse(*failure);
+  Json json = Json::object();
+  std::vector<v1::GetActivityResponse> answers;
+  for (const auto& [server, answer] : *by_server) {
+    json["servers"].push_back(server);
+    answers.push_back(answer);
+  }
+  for (const LoadRanking& ranking : RankLoads(answers, kHeaviestShown))
+    json[ranking.key] = ranking.ToJson();
+  return JsonResponse(json);
 }
 
 Response GetSession(const Exchange& exchange) {

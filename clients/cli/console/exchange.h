@@ -89,6 +89,7 @@ Response GetLocks(const Exchange& exchange);
 // ensemble.cc
 Response GetStatus(const Exchange& exchange);
 Response GetWhoAmI(const Exchange& exchange);
+Response GetHeaviest(const Exchange& exchange);
 Response GetSessions(const Exchange& exchange);
 Response GetSession(const Exchange& exchange);
 Response DeleteSession(const Exchange& exchange);

@@ -68,6 +68,7 @@ constexpr Entry kEntries[] = {
     {"GET", "/v1/sessions", "", "page_size# after$", GetSessions},
     {"GET", "/v1/sessions/", "", "", GetSession},
     {"DELETE", "/v1/sessions/", "", "", DeleteSession},
+    {"GET", "/v1/heaviest", "", "", GetHeaviest},
     {"GET", "/v1/namespaces", "", "after$", GetNamespaces},
     {"GET", "/v1/status", "", "", GetStatus},
     {"GET", "/v1/whoami", "", "", GetWhoAmI},

@@ -27,6 +27,7 @@ constexpr NamedCheck kChecks[] = {
     {"damage", Needs::kEachHttpPort, CheckDamage},
     {"memory", Needs::kEachHttpPort, CheckMemory},
     {"files", Needs::kEachHttpPort, CheckFiles},
+    {"limits", Needs::kEachHttpPort, CheckLimits},
     {"clocks", Needs::kEachHttpPort, CheckClocks},
     {"settings", Needs::kEachHttpPort, CheckSettings},
     {"certificates", Needs::kEachHttpPort, CheckCertificates},

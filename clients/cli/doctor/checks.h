@@ -35,6 +35,7 @@ Findings CheckDamage(const Examination& examination);
 Findings CheckDiskSpace(const Examination& examination);
 Findings CheckMemory(const Examination& examination);
 Findings CheckFiles(const Examination& examination);
+Findings CheckLimits(const Examination& examination);
 
 // setup_checks.cc
 Findings CheckClocks(const Examination& examination);

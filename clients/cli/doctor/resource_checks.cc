@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "cli/doctor/checks.h"
 #include "cli/doctor/wording.h"
+#include "model/limit_kind.h"
 
 namespace pando::cli::doctor {
 namespace {
@@ -14,6 +15,7 @@ namespace {
 constexpr int64_t kSlowSyncsMin = 3;
 constexpr int64_t kIdleMsMentioned = 60'000;
 constexpr int64_t kDiskWaitMsMax = 1'000;
+constexpr int64_t kLimitHitReportedMs = 3'600'000;
 
 std::string ShareText(int64_t used, int64_t limit) {
   return absl::StrCat(SizeText(used), ", ", used * 100 / limit, " % of ");
@@ -205,6 +207,27 @@ Findings CheckFiles(const Examination& examination) {
                         absl::StrCat(says.open_files, " of at most ", says.open_files_max,
                                      " files and sockets are open"),
                         "Raise the hard limit: LimitNOFILE of systemd, or `ulimit -Hn`."});
+  }
+  return findings;
+}
+
+Findings CheckLimits(const Examination& examination) {
+  Findings findings;
+  for (const ServerState& server : examination.servers) {
+    for (const model::LimitDescription& limit : model::kLimitDescriptions) {
+      const auto hit = server.says.limit_hits.find(limit.name);
+      if (hit == server.says.limit_hits.end() || hit->second.last_ms_ago > kLimitHitReportedMs)
+        continue;
+      const auto [count, last_ms_ago] = hit->second;
+      findings.push_back({limit.is_fault ? Severity::kWarning : Severity::kNote,
+                          "limit-hit",
+                          {server.says.id},
+                          absl::StrCat(SpanText(last_ms_ago), " ago it ", limit.effect,
+                                       count == 1 ? ""
+                                                  : absl::StrCat("; that has happened ", count,
+                                                                 " times since its start")),
+                          absl::StrCat(limit.advice, " The server's log names the client.")});
+    }
   }
   return findings;
 }

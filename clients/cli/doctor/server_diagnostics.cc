@@ -91,6 +91,13 @@ absl::StatusOr<ServerDiagnostics> FromJson(const nlohmann::json& all) {
   // Older servers send none of these.
   if (all.contains("lost_write_refusals"))
     server.lost_write_refusals = read.Number(all, "lost_write_refusals");
+  if (all.contains("value_bytes_max")) server.value_bytes_max = read.Number(all, "value_bytes_max");
+  if (all.contains("limit_hits")) {
+    for (const nlohmann::json& hit : read.Array(all, "limit_hits")) {
+      server.limit_hits[read.Text(hit, "limit")] = {read.Number(hit, "count"),
+                                                    read.Number(hit, "last_ms_ago")};
+    }
+  }
   if (all.contains("disk_wait_ms")) server.disk_wait_ms = read.Number(all, "disk_wait_ms");
   if (all.contains("inherits_open_peer_port"))
     server.inherits_open_peer_port = read.Flag(all, "inherits_open_peer_port");

@@ -30,6 +30,10 @@ struct ServerDiagnostics {
     std::string reach;  // "loopback", "private" or "public"
     bool authenticates = false;
   };
+  struct LimitHit {
+    int64_t count = 0;  // since the start
+    int64_t last_ms_ago = 0;
+  };
   struct Backup {
     int64_t last_ms = 0;  // 0: the server knows of none
     int64_t max_age_ms = 0;
@@ -66,6 +70,10 @@ struct ServerDiagnostics {
   std::map<std::string, std::string> kept_data;
   // Of clients that have seen writes which a move from ZooKeeper lacks.
   int64_t lost_write_refusals = 0;
+
+  // Servers before 0.5.0 report neither of these. The key is a name of model/limit_kind.h.
+  std::map<std::string, LimitHit> limit_hits;
+  int64_t value_bytes_max = 0;
 
   int64_t tree_bytes = 0;
   int64_t tree_bytes_max = 0;  // 0 while the server starts

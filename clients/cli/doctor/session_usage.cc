@@ -15,6 +15,7 @@
 #include "cli/doctor/checks.h"
 #include "cli/doctor/usage.h"
 #include "cli/doctor/wording.h"
+#include "cli/ensemble/heaviest.h"
 #include "cli/ensemble/inspection.h"
 #include "pando/v1/inspection.grpc.pb.h"
 
@@ -32,9 +33,14 @@ struct SessionLoad {
   int64_t requests = 0;
 };
 
+struct MemberLoad {
+  std::vector<SessionLoad> sessions;
+  v1::GetActivityResponse activity;
+};
+
 // Servers count since a session's start, so an old session would seem busy after one reading. A
 // response has at most 100,000 sessions.
-absl::StatusOr<std::vector<SessionLoad>> SampleMember(Connection* connection) {
+absl::StatusOr<MemberLoad> SampleMember(Connection* connection) {
   v1::GetActivityResponse activity;
   const auto ask = [&] {
     const absl::Status asked = connection->Call(CallKind::kRead, &Inspection::GetActivity,
@@ -57,22 +63,25 @@ absl::StatusOr<std::vector<SessionLoad>> SampleMember(Connection* connection) {
     loads.push_back({one.session_id(), std::llround(static_cast<double>(added) / taken.count()),
                      one.watches(), one.requests()});
   }
-  return loads;
+  activity.clear_sessions();
+  return MemberLoad{std::move(loads), std::move(activity)};
 }
 
 // The busiest first.
 std::vector<SessionLoad> SampleMembers(const Connection& connection, const Examination& examination,
+                                       std::vector<v1::GetActivityResponse>* activities,
                                        Report* report) {
   std::map<int64_t, SessionLoad> sums;
   for (auto& [id, answer] : AskEachMember(connection, examination, SampleMember)) {
-    const absl::StatusOr<std::vector<SessionLoad>> loads = answer.get();
+    const absl::StatusOr<MemberLoad> loads = answer.get();
     if (!loads.ok()) {
       const char* advice = absl::IsUnimplemented(loads.status()) ? "Upgrade it." : kRunAgainLater;
       report->unchecked.push_back(
           {{kSessionsCheck}, {id}, absl::StrCat(loads.status().message()), advice, false});
       continue;
     }
-    for (const SessionLoad& load : *loads) {
+    activities->push_back(loads->activity);
+    for (const SessionLoad& load : loads->sessions) {
       SessionLoad& sum = sums[load.id];
       sum = {load.id, sum.requests_per_second + load.requests_per_second,
              sum.watches + load.watches, sum.requests + load.requests};
@@ -104,6 +113,17 @@ void AddSessionRow(const SessionLoad& load, const v1::SessionDetails& client, Li
                            {"identities", identities}});
 }
 
+Listing ListingOf(const LoadRanking& ranking) {
+  Listing listing = {ranking.key, ranking.title,
+                     Table({{"REQUESTS", true}, {"BYTES", true}, {ranking.column}}),
+                     ranking.ToJson()};
+  for (const v1::Load& load : ranking.loads) {
+    listing.table.Add(
+        {absl::StrCat(load.requests()), SizeText(load.bytes()), ShortText(load.name())});
+  }
+  return listing;
+}
+
 }  // namespace
 
 void ListSessions(Connection* connection, const Examination& examination, size_t count,
@@ -114,7 +134,8 @@ void ListSessions(Connection* connection, const Examination& examination, size_t
     gap.affects_status = false;
     return;
   }
-  std::vector<SessionLoad> loads = SampleMembers(*connection, examination, report);
+  std::vector<v1::GetActivityResponse> activities;
+  std::vector<SessionLoad> loads = SampleMembers(*connection, examination, &activities, report);
   loads.resize(std::min(loads.size(), count));
   Listing listing = {"sessions", "Busiest sessions",
                      Table({{"SESSION", true},
@@ -137,6 +158,8 @@ void ListSessions(Connection* connection, const Examination& examination, size_t
     AddSessionRow(load, found.session(), &listing);
   }
   report->listings.push_back(std::move(listing));
+  for (const LoadRanking& ranking : RankLoads(activities, count))
+    report->listings.push_back(ListingOf(ranking));
 }
 
 }  // namespace pando::cli::doctor

@@ -18,10 +18,12 @@ inline constexpr char kSessionsCheck[] = "sessions";
 void CheckNamespaces(Connection* connection, const Examination& examination, Report* report);
 
 // Lists the `count` subtrees with most nodes, and those with most data. Walks the whole tree
-// without its data, in bounded memory.
-void ListSubtrees(Connection* connection, size_t count, Report* report);
+// without its data, in bounded memory. Warns of nodes and lists that near what clients can read.
+void ListSubtrees(Connection* connection, const Examination& examination, size_t count,
+                  Report* report);
 
-// Lists the `count` sessions with most requests on all members within a second.
+// Lists the `count` sessions with most requests on all members within a second, and the
+// heaviest clients and paths of the last minutes.
 void ListSessions(Connection* connection, const Examination& examination, size_t count,
                   Report* report);
 

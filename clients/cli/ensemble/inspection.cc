@@ -132,9 +132,13 @@ absl::StatusOr<std::map<int64_t, v1::ListWatchesResponse>> FetchWatches(
   return AskEveryMember(connection, &InspectionStub::ListWatches, request);
 }
 
+absl::StatusOr<std::map<int64_t, v1::GetActivityResponse>> FetchActivityOfServers(
+    Connection* connection) {
+  return AskEveryMember(connection, &InspectionStub::GetActivity, v1::GetActivityRequest());
+}
+
 absl::StatusOr<std::map<int64_t, v1::SessionActivity>> FetchActivity(Connection* connection) {
-  const auto answers =
-      AskEveryMember(connection, &InspectionStub::GetActivity, v1::GetActivityRequest());
+  const auto answers = FetchActivityOfServers(connection);
   if (!answers.ok()) return answers.status();
   std::map<int64_t, v1::SessionActivity> sums;
   for (const auto& [server, answer] : *answers) {

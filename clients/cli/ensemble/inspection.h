@@ -39,9 +39,11 @@ absl::StatusOr<v1::GetSessionResponse> FetchSession(Connection* connection, int6
 // These ask every member, because only a watch's server knows it. They name on stderr the members
 // that do not answer, and go on without them.
 
-// Returns each server's answer, by its id.
+// These two return each server's answer, by its id.
 absl::StatusOr<std::map<int64_t, v1::ListWatchesResponse>> FetchWatches(
     Connection* connection, const v1::ListWatchesRequest& request);
+absl::StatusOr<std::map<int64_t, v1::GetActivityResponse>> FetchActivityOfServers(
+    Connection* connection);
 // Returns the sums over all servers, by session.
 absl::StatusOr<std::map<int64_t, v1::SessionActivity>> FetchActivity(Connection* connection);
 

@@ -17,6 +17,7 @@ absl::Status ForEachSize(SortedTree* tree, size_t depth_max,
     if (!open.empty()) {
       open.back().nodes += size.nodes;
       open.back().bytes += size.bytes;
+      open.back().list_bytes += sizeof(int32_t) + size.path.size() - (size.path.rfind('/') + 1);
     }
     size.path = AbsolutePath(tree->top, size.path);
     take(size);
@@ -27,6 +28,8 @@ absl::Status ForEachSize(SortedTree* tree, size_t depth_max,
     while (open.size() <= depth_max && open.back().path != node.path) {
       open.push_back({node.path.substr(0, node.path.find('/', open.back().path.size() + 1))});
     }
+    if (open.back().path == node.path)
+      open.back().own_bytes = static_cast<uint64_t>(node.data_length);
     ++open.back().nodes;
     open.back().bytes += static_cast<uint64_t>(node.data_length);
     return absl::OkStatus();

@@ -18,6 +18,8 @@ struct SubtreeSize {
   std::string path;  // absolute
   uint64_t nodes = 0;
   uint64_t bytes = 0;
+  uint64_t own_bytes = 0;   // This is the data of the node itself.
+  uint64_t list_bytes = 0;  // A ZooKeeper client gets this much as the list of its children.
 };
 
 // Calls `take` for each node down to `depth_max` levels below the top, after its descendants.

@@ -200,8 +200,10 @@ Error CheckOperations(const model::Command& command, size_t value_bytes_max,
         machine::IsWrite(operation) && model::IsWithin(operation.path, model::kBackupPath);
   });
   if (largest > value_bytes_max) {
-    return TooLarge(
-        absl::StrCat("data of ", largest, " bytes is over the limit of ", value_bytes_max));
+    return {.reason = Reason::kTooLarge,
+            .detail =
+                absl::StrCat("data of ", largest, " bytes is over the limit of ", value_bytes_max),
+            .limit = model::LimitKind::kRequestSize};
   }
   if (parents.too_many()) {
     return TooLarge(absl::StrCat("the request would create more than ", model::kRecursiveNodesMax,
@@ -251,7 +253,8 @@ Error CheckMemory(const model::Command& command, const machine::Machine& machine
                                    counts.tree_bytes + budget.reserved_bytes, " of ",
                                    budget.bytes_max, " bytes, and this write adds ", growth,
                                    "; delete nodes, or give the servers more memory "
-                                   "(--max-tree-bytes)")};
+                                   "(--max-tree-bytes)"),
+            .limit = model::LimitKind::kTreeSize};
   }
   const uint64_t session_bytes_max = model::BufferBytesMax(SIZE_MAX, budget.bytes_max);
   if (counts.session_bytes > session_bytes_max && GrowsSessions(command, session) &&
@@ -260,9 +263,10 @@ Error CheckMemory(const model::Command& command, const machine::Machine& machine
     const auto* open = std::get_if<model::OpenSession>(&command.body);
     const bool of_zookeeper = open != nullptr && open->protocol == model::Protocol::kZooKeeper;
     return {.reason = of_zookeeper ? Reason::kQuotaExceeded : Reason::kOverloaded,
-            .detail = absl::StrCat("the tree is at its memory limit, and sessions take more than ",
-                                   session_bytes_max,
-                                   " bytes of it: close sessions, or try again later")};
+            .detail =
+                absl::StrCat("the tree is at its memory limit, and sessions take more than ",
+                             session_bytes_max, " bytes of it: close sessions, or try again later"),
+            .limit = model::LimitKind::kSessions};
   }
   return {};
 }

@@ -242,7 +242,8 @@ Reply ListWithDetails(const Permissions& permissions, const model::ListNames& li
     if (data_bytes > list.data_bytes_max) {
       return Reply::Failure({.reason = Reason::kTooLarge,
                              .path = list.path,
-                             .detail = "the children have too much data for one answer"});
+                             .detail = "the children have too much data for one answer",
+                             .limit = model::LimitKind::kReplySize});
     }
   }
   return {.result = std::move(result)};
@@ -333,8 +334,9 @@ Reply Machine::AnswerEach(const model::Query& query, const model::ReadMany& many
     Reply reply = Query(one);
     result.bytes += model::BytesOf(reply);
     if (result.bytes > many.bytes_max) {
-      return Reply::Failure(
-          {.reason = Reason::kTooLarge, .detail = "the results are too large for one answer"});
+      return Reply::Failure({.reason = Reason::kTooLarge,
+                             .detail = "the results are too large for one answer",
+                             .limit = model::LimitKind::kReplySize});
     }
     result.parts.push_back(AsPart(std::move(reply)));
   }

@@ -34,6 +34,7 @@
 #include "replica/lanes.h"
 #include "replica/observer.h"
 #include "replica/options.h"
+#include "replica/recent_load.h"
 #include "replica/serving.h"
 #include "replica/turn_budget.h"
 #include "watch/streams.h"
@@ -165,6 +166,7 @@ class Context {
   Serving serving;
   TurnBudget budget;
   Joins joins;
+  RecentLoad load;
   admission::RateLimiter limiter;
   bool shutting_down = false;
 

@@ -10,9 +10,11 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "acl/names.h"
 #include "acl/permission.h"
 #include "admission/checks.h"
 #include "base/check.h"
+#include "base/text.h"
 #include "codec/command.h"
 #include "codec/membership.h"
 #include "model/limits.h"
@@ -264,11 +266,27 @@ uint64_t Leadership::CostOfEnding(model::SessionId session) const {
   return ctx_.state.machine().CostOf(model::Command{.body = model::CloseSession{session}});
 }
 
+// ZooKeeper's clients log the id of their session in hexadecimal.
+void Leadership::LogExpiry(model::SessionId id) const {
+  const session::Session* const session = ctx_.state.machine().FindSession(id);
+  if (session == nullptr) return;
+  std::string client = "that is not known";
+  if (const auto& known = session->client) {
+    client = absl::StrCat(known->name.empty() ? "" : base::Quoted(known->name) + " ",
+                          acl::NamesOf(known->identities), " on server ", known->server.value());
+  }
+  const std::optional<base::Duration> silence = leases_.SilenceOf(id, ctx_.now);
+  ctx_.LogEvent(
+      absl::StrCat("session ", static_cast<int64_t>(id.value()), " (0x", absl::Hex(id.value()),
+                   ") of a client ", client, " expires: its timeout is ",
+                   session->record.timeout_ms, " ms, and it was last heard ",
+                   silence ? absl::StrCat(*silence / std::chrono::milliseconds(1), " ms ago")
+                           : "before this server became the leader"));
+}
+
 void Leadership::ProposeExpiry(model::ExpireSessions expire) {
   if (ctx_.observer.on_event) {
-    ctx_.observer.on_event(absl::StrCat(expire.sessions.size(), expire.sessions.size() == 1
-                                                                    ? " session expires"
-                                                                    : " sessions expire"));
+    for (const model::SessionId session : expire.sessions) LogExpiry(session);
   }
   ProposeOwn(std::move(expire));
 }

@@ -86,6 +86,7 @@ class Leadership {
   void ExpireSessions();
   void ExpireLargeSessions();
   uint64_t CostOfEnding(model::SessionId session) const;
+  void LogExpiry(model::SessionId id) const;
   void ProposeExpiry(model::ExpireSessions expire);
   void ReapNodes();
 

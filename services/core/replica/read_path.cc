@@ -216,6 +216,7 @@ void ReadPath::RunRead(Read&& read) {
 inline void ReadPath::AnswerQuery(const Responder& responder, const model::Query& query,
                                   model::Reply&& reply) {
   if (!ctx_.state.namespaces().empty()) OnQueryInNamespaces(query, reply);
+  ctx_.load.Count(query, reply, ctx_.state.machine(), ctx_.now);
   ctx_.Answer(responder, query.session, std::move(reply));
 }
 
@@ -267,9 +268,11 @@ void ReadPath::RunHistory(const Read& read) {
 void ReadPath::RunInspection(const Read& read) {
   const auto* watches = std::get_if<io::InspectWatches>(&read.request.body);
   ctx_.budget.Spend(ctx_.state.streams().size());
-  ctx_.Answer(read.responder, {},
-              watches != nullptr ? InspectWatches(ctx_.state, watches->filter)
-                                 : InspectActivity(ctx_.state));
+  if (watches != nullptr)
+    return ctx_.Answer(read.responder, {}, InspectWatches(ctx_.state, watches->filter));
+  model::Reply reply = InspectActivity(ctx_.state);
+  ctx_.load.Report(ctx_.now, &std::get<model::SessionActivity>(reply.result));
+  ctx_.Answer(read.responder, {}, std::move(reply));
 }
 
 void ReadPath::RunLargeWalk(const Read& read) {

@@ -226,7 +226,8 @@ inline Error Requests::CheckDisk(const model::CommandBody& body) const {
   if (is_set && admitted->bytes + model::kMiB <= bytes_max) return {};
   if (codec::EncodeCommand(command).size() <= bytes_max) return {};
   return {.reason = Reason::kTooLarge,
-          .detail = absl::StrCat("the request is over the limit of ", bytes_max, " bytes")};
+          .detail = absl::StrCat("the request is over the limit of ", bytes_max, " bytes"),
+          .limit = model::LimitKind::kRequestSize};
 }
 
 void Requests::OnCommand(model::Command&& command, base::Instant deadline, Responder responder,
@@ -262,6 +263,7 @@ void Requests::OnCommand(model::Command&& command, base::Instant deadline, Respo
   // It is sent with the next Flush, together with the others of this turn.
   if (admitted.returns_data) ctx_.lanes.HoldBackIfFar(responder);
   ctx_.budget.Spend(1 + admitted.bytes / model::kKiB);
+  ctx_.load.Count(command, admitted.bytes, ctx_.state.machine(), ctx_.now);
   if (about_session) session_limits_.OnAdmitted(command, ctx_.state.machine(), pending_);
   pending_.Add({.command = std::move(command),
                 .bytes = admitted.bytes,

@@ -30,7 +30,8 @@ model::Error CheckSessionsExist(const model::ExpireSessions& expire,
 model::Error TooManySessions(const std::string& whose, int64_t max, const char* flag) {
   return {.reason = model::Reason::kQuotaExceeded,
           .detail = absl::StrCat(whose, " has reached its limit of ", max,
-                                 " sessions: close some, or raise ", flag)};
+                                 " sessions: close some, or raise ", flag),
+          .limit = model::LimitKind::kSessions};
 }
 
 }  // namespace
@@ -48,7 +49,8 @@ model::Error SessionLimits::Check(const model::Command& command, bool by_adminis
     if (static_cast<int64_t>(machine.sessions().size()) + opening_ >= max) {
       return {.reason = model::Reason::kQuotaExceeded,
               .detail = absl::StrCat("the ensemble has reached its limit of ", max,
-                                     " sessions: only administrators can open more")};
+                                     " sessions: only administrators can open more"),
+              .limit = model::LimitKind::kSessions};
     }
   }
   for (const model::Identity& identity : AddedBy(command, machine)) {

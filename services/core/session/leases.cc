@@ -27,7 +27,7 @@ void Leases::Grant(model::SessionId session, base::Duration timeout, base::Insta
   Advance(now);
   const auto [place, added] = leases_.try_emplace(session);
   CHECK(added);
-  place->second = {.timeout = timeout, .due = clock_ + timeout};
+  place->second = {.timeout = timeout, .due = clock_ + timeout, .heard = now};
   by_due_.emplace(place->second.due, session);
 }
 
@@ -36,6 +36,7 @@ void Leases::Renew(model::SessionId session, base::Instant now) {
   const auto found = leases_.find(session);
   if (found == leases_.end() || found->second.expiring) return;
   Lease& lease = found->second;
+  lease.heard = now;
   if (lease.due >= clock_ + lease.timeout) return;
   by_due_.erase({lease.due, session});
   lease.due = clock_ + lease.timeout;
@@ -48,7 +49,7 @@ void Leases::Change(model::SessionId session, base::Duration timeout, base::Inst
   if (found == leases_.end() || found->second.expiring) return;
   Lease& lease = found->second;
   by_due_.erase({lease.due, session});
-  lease = {.timeout = timeout, .due = std::max(clock_, grace_end_) + timeout};
+  lease = {.timeout = timeout, .due = std::max(clock_, grace_end_) + timeout, .heard = now};
   by_due_.emplace(lease.due, session);
 }
 
@@ -64,6 +65,12 @@ base::Duration Leases::TimeLeft(model::SessionId session, base::Instant now) con
   if (found == leases_.end() || found->second.expiring) return base::Duration(0);
   const base::Duration clock = clock_ + std::min(now - advanced_at_, step_max_);
   return std::clamp(found->second.due - clock, base::Duration(0), found->second.timeout);
+}
+
+std::optional<base::Duration> Leases::SilenceOf(model::SessionId session, base::Instant now) const {
+  const auto found = leases_.find(session);
+  if (found == leases_.end() || found->second.heard == base::kNever) return std::nullopt;
+  return now - found->second.heard;
 }
 
 bool Leases::AnyDue(base::Instant now) {

@@ -10,6 +10,7 @@
 
 #include <chrono>
 #include <cstddef>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -43,6 +44,9 @@ class Leases {
   // Returns zero if the session is unknown or its expiry is in progress. The result is at most the
   // session's timeout, because the next leader does not know of this one's grace.
   base::Duration TimeLeft(model::SessionId session, base::Instant now) const;
+  // Returns for how long this leader has not heard of the session's client. Returns nothing if it
+  // never has, because the session is older than its leadership.
+  std::optional<base::Duration> SilenceOf(model::SessionId session, base::Instant now) const;
   bool AnyDue(base::Instant now);
   std::vector<model::SessionId> TakeDue(base::Instant now, size_t max);
   // When AnyDue must be called again at the latest; kNever before Start or without sessions.
@@ -53,6 +57,7 @@ class Leases {
     base::Duration timeout{0};
     base::Duration due{0};  // on the leases' own clock
     bool expiring = false;
+    base::Instant heard = base::kNever;
   };
 
   void Advance(base::Instant now);

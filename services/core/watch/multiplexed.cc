@@ -26,12 +26,14 @@ model::Error Streams::CheckWatch(model::StreamId stream,
     return {.reason = model::Reason::kOverloaded,
             .detail =
                 "this server has too many watches for its memory: cancel some, or use another "
-                "server"};
+                "server",
+            .limit = model::LimitKind::kWatches};
   }
   if (targets_ + targets.size() <= limits_.targets_max) return {};
   return {.reason = model::Reason::kOverloaded,
           .detail = absl::StrCat("this server has too many watches: at most ", limits_.targets_max,
-                                 " targets; cancel some, or use another server")};
+                                 " targets; cancel some, or use another server"),
+          .limit = model::LimitKind::kWatches};
 }
 
 void Streams::AddWatch(model::StreamId id, model::WatchId watch,

@@ -87,7 +87,9 @@ model::Error Streams::Open(model::StreamId id, model::SessionId session,
                            bool lags_until_started) {
   CHECK(id);
   if (streams_.size() >= limits_.streams_max) {
-    return {.reason = Reason::kOverloaded, .detail = "this server has too many watch streams"};
+    return {.reason = Reason::kOverloaded,
+            .detail = "this server has too many watch streams",
+            .limit = model::LimitKind::kWatches};
   }
   const auto [place, added] =
       streams_.emplace(id, std::make_unique<Stream>(limits_.matches_per_revision_max));

@@ -84,6 +84,14 @@ struct InspectedWatches {
   friend bool operator==(const InspectedWatches&, const InspectedWatches&) = default;
 };
 
+// A Load is what one client, or all clients of one path, have asked of a server recently.
+struct Load {
+  std::string name;
+  int64_t requests = 0;
+  int64_t bytes = 0;  // These are the data and names that were read or written.
+  friend bool operator==(const Load&, const Load&) = default;
+};
+
 struct SessionActivity {
   struct Row {
     SessionId session;
@@ -92,6 +100,9 @@ struct SessionActivity {
     friend bool operator==(const Row&, const Row&) = default;
   };
   std::vector<Row> sessions;  // in the order of their ids; those with requests or watches
+  // These are the heaviest by requests and by bytes.
+  std::vector<Load> clients = {};
+  std::vector<Load> paths = {};
   friend bool operator==(const SessionActivity&, const SessionActivity&) = default;
 };
 

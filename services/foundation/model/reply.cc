@@ -59,6 +59,22 @@ const char* ReasonName(Reason reason) {
   base::Fatal("a Reason outside its enumeration");
 }
 
+std::optional<LimitKind> LimitOf(const Error& error) {
+  if (error.limit) return error.limit;
+  switch (error.reason) {
+    case Reason::kNoSpace:
+      return LimitKind::kDiskSpace;
+    case Reason::kOverloaded:
+      return LimitKind::kOverload;
+    case Reason::kQuotaExceeded:
+      return LimitKind::kQuota;
+    case Reason::kTooLarge:
+      return error.oversized_message ? LimitKind::kRequestSize : LimitKind::kFixedSize;
+    default:
+      return std::nullopt;
+  }
+}
+
 size_t BytesOf(const Reply& reply) {
   if (const auto* result = std::get_if<OperationResult>(&reply.result)) {
     return result->path.size() + DataBytes(result->data.view());

@@ -15,6 +15,7 @@
 #include "model/health.h"
 #include "model/ids.h"
 #include "model/inspection.h"
+#include "model/limit_kind.h"
 #include "model/membership.h"
 #include "model/move.h"
 #include "model/names.h"
@@ -73,7 +74,8 @@ struct Error {
   bool foreign_recipe = false;
   // True if kTooLarge is about the size of a gRPC message, which was therefore not read.
   bool oversized_message = false;
-  Cause cause = Cause::kNone;  // This and `subject` are set by ErrorOf.
+  std::optional<LimitKind> limit = {};  // See LimitOf.
+  Cause cause = Cause::kNone;           // This and `subject` are set by ErrorOf.
   // For kWrongCluster, this server's ensemble if it was restored from the one that was asked for.
   ClusterId restored_cluster = {};
   ErrorSubject subject = {};
@@ -81,6 +83,9 @@ struct Error {
   bool ok() const { return reason == Reason::kOk; }
   friend bool operator==(const Error&, const Error&) = default;
 };
+
+// Returns the kind of limit that has caused `error`, if a limit has.
+std::optional<LimitKind> LimitOf(const Error& error);
 
 // The result of one operation on one node. Which fields are set depends on the operation.
 struct OperationResult {

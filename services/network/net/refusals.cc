@@ -27,6 +27,7 @@ const char* Refusals::Name(Reason reason) {
 void Refusals::Record(Reason reason, std::string_view caller, std::string_view why) {
   Kind& kind = kinds_[static_cast<size_t>(reason)];
   ++kind.count;
+  if (reason == Reason::kCrowded && on_crowded_) on_crowded_();
   uint64_t suppressed = 0;
   if (!kind.limit.Due(now_(), &suppressed)) return;
   base::Log(base::Severity::kWarning, "refused a connection",

@@ -32,9 +32,11 @@ class Refusals {
   };
   static const char* Name(Reason reason);
 
-  // `port` is the name of the port in log lines: "client".
-  Refusals(std::string port, std::function<base::Instant()> now)
-      : port_(std::move(port)), now_(std::move(now)) {}
+  // `port` is the name of the port in log lines: "client". `on_crowded`, unless it is null, is
+  // called for each refusal with that reason.
+  Refusals(std::string port, std::function<base::Instant()> now,
+           std::function<void()> on_crowded = nullptr)
+      : port_(std::move(port)), now_(std::move(now)), on_crowded_(std::move(on_crowded)) {}
 
   // `caller` is the client's address; empty if unknown.
   void Record(Reason reason, std::string_view caller, std::string_view why);
@@ -49,6 +51,7 @@ class Refusals {
 
   const std::string port_;
   const std::function<base::Instant()> now_;
+  const std::function<void()> on_crowded_;
   std::array<Kind, static_cast<size_t>(Reason::kEnd)> kinds_;
 };
 

@@ -73,7 +73,8 @@ void Clients::CheckProgress(Client* client, base::Instant now) {
   if (client->frame && client->socket->reading()) {
     client->sending.Check(client->frame_bytes_received);
     if (client->sending.stalled() && !frames_.empty()) {
-      connection.Abort("it has not gone on with a large request for 5 s, while other clients wait");
+      connection.AbortStalled(
+          "it has not gone on with a large request for 5 s, while other clients wait");
     }
   }
   if (!client->socket->writing()) {
@@ -86,7 +87,7 @@ void Clients::CheckProgress(Client* client, base::Instant now) {
     ScheduleFlush(connection.id());
   } else if (client->reading.stalled() &&
              (connection.HoldsScarceMemory() || (client->frame && !frames_.empty()))) {
-    connection.Abort(frontend::kStalledReader);
+    connection.AbortStalled(frontend::kStalledReader);
   }
 }
 

@@ -79,10 +79,14 @@ size_t Connection::Consume(std::string_view bytes) {
     const size_t length_max =
         awaiting_handshake() ? kHandshakeBytesMax : ctx_.options.frame_bytes_max;
     if (*length > length_max) {
-      Abort(awaiting_handshake()
-                ? "its first bytes are neither a ZooKeeper handshake nor a four-letter word"
-                : absl::StrCat("it sent a request of ", *length, " bytes, over the limit of ",
-                               length_max, "; split the request or raise --max-value-bytes"));
+      if (awaiting_handshake()) {
+        Abort("its first bytes are neither a ZooKeeper handshake nor a four-letter word");
+      } else {
+        ctx_.AbortAtLimit(
+            model::LimitKind::kRequestSize,
+            absl::StrCat("it sent a request of ", *length, " bytes, over the limit of ", length_max,
+                         "; split the request or raise --max-value-bytes"));
+      }
       break;
     }
     request_waits_ = ctx_.window.full() && *length > kPingBytes;
@@ -149,6 +153,7 @@ void Connection::OnSaslStep(sasl::Step step) {
 void Connection::OnCompletion(io::Completion&& completion) {
   if (ended()) return;
   ctx_.lane.OnAnswer();
+  if (!completion.reply.ok()) ctx_.port->on_limit(completion.reply.error, ctx_.identities);
   if (completion.lane_full) ctx_.window.SetBlockedByClient(true);
   if (handshake_ != nullptr) return OnHandshakeReply(completion.reply);
   std::shared_ptr<const io::Charge> charge = std::move(completion.memory);
@@ -198,7 +203,7 @@ void Connection::SendEvent(const model::Acl* acl, model::Revision revision, std:
   if (ended()) return;
   if (acl != nullptr && !acl::Allows(*acl, model::kRead, ctx_.identities)) return;
   if (unread_event_bytes_ > kUnreadEventBytesMax) {
-    return Abort("the client does not read its events");
+    return AbortStalled("the client does not read its events");
   }
   (void)ctx_.Zxid(revision);
   ctx_.output.text()->append(frame);

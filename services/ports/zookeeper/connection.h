@@ -113,6 +113,7 @@ class Connection {
   void AnswerWord(std::string answer);
   // Ends the connection and discards unwritten output. `why` is logged unless empty.
   void Abort(std::string why) { ctx_.Abort(std::move(why)); }
+  void AbortStalled(const char* why) { ctx_.AbortAtLimit(model::LimitKind::kStalledClient, why); }
 
   // Output for the socket. The caller removes what it has written.
   base::Rope* output() { return &ctx_.output; }

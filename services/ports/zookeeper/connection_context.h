@@ -77,6 +77,10 @@ struct ConnectionContext {
     output.clear();
     CloseAfterFlush(std::move(why));
   }
+  void AbortAtLimit(model::LimitKind limit, std::string why) {
+    port->on_limit({.detail = why, .limit = limit}, identities);
+    Abort(std::move(why));
+  }
   bool ended() const { return why_ended.has_value(); }
 
   const WatcherId id;

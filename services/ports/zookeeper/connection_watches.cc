@@ -25,6 +25,18 @@ bool IsChildrenRead(Opcode type) {
          type == Opcode::kFilteredList || type == Opcode::kDetailedList;
 }
 
+model::Reason AddWithinLimits(ConnectionContext& ctx, WatchTable::Kind kind,
+                              const std::string& path, bool restored = false) {
+  const model::Reason reason =
+      ctx.port->namespaces.Add(kind, path, ctx.id, ctx.identities, restored);
+  if (reason == model::Reason::kOk) return reason;
+  model::Error error{
+      .reason = reason, .path = path, .detail = "there is no room for one more watch"};
+  if (reason == model::Reason::kOverloaded) error.limit = model::LimitKind::kWatches;
+  ctx.port->on_limit(error, ctx.identities);
+  return reason;
+}
+
 }  // namespace
 
 // The read also makes the session count for the namespace. Only QUOTA_EXCEEDED matters of its
@@ -47,7 +59,7 @@ model::Reason AddWatch(ConnectionContext& ctx, const PendingRequest& pending, Er
     return model::Reason::kInvalidArgument;
   }
   const auto kind = recursive ? WatchTable::Kind::kRecursive : WatchTable::Kind::kPersistent;
-  const model::Reason reason = ctx.port->namespaces.Add(kind, pending.path, ctx.id, ctx.identities);
+  const model::Reason reason = AddWithinLimits(ctx, kind, pending.path);
   if (reason == model::Reason::kPermissionDenied) ctx.Deny(pending.type, pending.path, reason);
   *error = CodeOf(reason);
   return reason;
@@ -59,7 +71,7 @@ model::Reason SetReadWatch(ConnectionContext& ctx, Opcode type, const std::strin
   const bool absent = type == Opcode::kExists && reply.error.reason == model::Reason::kNoNode;
   if (!reply.ok() && !absent) return model::Reason::kOk;
   const auto kind = IsChildrenRead(type) ? WatchTable::Kind::kChildren : WatchTable::Kind::kData;
-  return ctx.port->namespaces.Add(kind, path, ctx.id, ctx.identities);
+  return AddWithinLimits(ctx, kind, path);
 }
 
 // Restores the watches of a client that has reconnected. Sends an event for each node that has
@@ -81,8 +93,7 @@ bool RestoreWatches(ConnectionContext& ctx, const PendingRequest& pending,
     if (!acl::MayEnter(ctx.port->namespaces.namespaces(), path, ctx.identities)) missed = change;
     // No node has a longer path.
     if (!missed && fits && path.size() <= model::kPathBytesMax) {
-      const model::Reason reason =
-          ctx.port->namespaces.Add(kind, path, ctx.id, ctx.identities, /*restored=*/true);
+      const model::Reason reason = AddWithinLimits(ctx, kind, path, /*restored=*/true);
       fits = reason != model::Reason::kOverloaded;
       if (reason == model::Reason::kQuotaExceeded) missed = change;
     }

@@ -14,6 +14,7 @@
 #include "base/time.h"
 #include "frontend/access_policy.h"
 #include "frontend/connection_limit.h"
+#include "frontend/limit_listener.h"
 #include "io/memory_account.h"
 #include "io/shared_namespaces.h"
 #include "model/acl.h"
@@ -66,6 +67,7 @@ struct Options {
   // Called after each request with its name ("zookeeper/getData"), its duration, and "OK" or the
   // native API's name of the error. May be null.
   std::function<void(const char* name, base::Duration taken, const char* reason)> on_request;
+  frontend::LimitListener on_limit = frontend::IgnoreLimit;
   // Called when a request was denied. May be null.
   std::function<void(const Denial&)> on_denied;
   // Called for each handshake of a client that has seen writes which the move lacks. May be null.

@@ -11,6 +11,7 @@
 #include <string>
 
 #include "base/time.h"
+#include "frontend/limit_listener.h"
 #include "frontend/request_window.h"
 #include "io/memory_account.h"
 #include "io/shared_namespaces.h"
@@ -36,6 +37,7 @@ struct PortState {
   std::function<model::ServerStatus()> status = [] { return model::ServerStatus(); };
   // Called for each handshake of a client that has seen `zxid`, which the move lacks.
   std::function<void(const model::Move& move, model::Revision zxid)> on_lost_writes = nullptr;
+  frontend::LimitListener on_limit = frontend::IgnoreLimit;
   // The newest revision whose changes were delivered to all connections.
   model::Revision delivered_revision;
   // Whether ZooKeeper's predefined nodes are known to exist. If not, a connection looks for them,

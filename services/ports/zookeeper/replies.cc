@@ -162,6 +162,12 @@ void RequestQueue::Finish(const Outstanding& entry, const model::Reply* reply) {
   };
   const size_t bytes = ctx_.output.size() - before;
   if (IsTooLarge(pending.type, bytes)) {
+    ctx_.port->on_limit(
+        {.path = pending.path,
+         .detail = absl::StrCat("a reply of ", bytes, " bytes is over the limit of ",
+                                ctx_.options.reply_bytes_max),
+         .limit = model::LimitKind::kReplySize},
+        ctx_.identities);
     fail_instead(ErrorCode::kMarshallingError, model::Reason::kTooLarge);
   } else if (const model::Reason why = pending.watch && reply != nullptr
                                            ? SetReadWatch(ctx_, pending.type, pending.path, *reply)

@@ -41,6 +41,7 @@ class Server::Impl : private AdminCommands::Host, private Feed::Reader {
         admin_commands_(options_.words, this),
         reopen_(context_) {
     state_.now = options_.now;
+    state_.on_limit = options_.on_limit;
     state_.random_bytes = options_.random_bytes;
     state_.read_only = [this] { return service_ == Service::kReadOnly; };
     state_.status = [this] { return options_.facts().status; };

@@ -148,6 +148,13 @@ std::string Diagnostics::ToJson(const CurrentState& current) const {
       {"inherits_open_peer_port", config_.replaced && config_.replaced->has_open_quorum_port},
       {"settings", config_.shared_settings},
       {"time_ms", posix::WallNow().ms}};
+  all["value_bytes_max"] = config_.value_bytes_max;
+  all["limit_hits"] = nlohmann::json::array();
+  for (const LimitHits::Summary& hit : current.limit_hits) {
+    all["limit_hits"].push_back({{"limit", hit.name},
+                                 {"count", hit.count},
+                                 {"last_ms_ago", WholeMilliseconds(posix::Now() - hit.last)}});
+  }
   if (config_.replaced) all["zoo_cfg_voters"] = VotersOfZooCfg(config_);
   if (server.nodes > 0) {
     all["backup"] = {{"last_ms", server.last_backup.time.ms},

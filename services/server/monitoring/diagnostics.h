@@ -21,6 +21,7 @@
 #include "base/time.h"
 #include "config/config.h"
 #include "data_dir/damage.h"
+#include "monitoring/limit_hits.h"
 #include "monitoring/reach.h"
 #include "tls/material.h"
 
@@ -41,6 +42,7 @@ class Diagnostics {
     DamageRecord::Summary damage;
     uint64_t disk_warning_bytes = 0;
     uint64_t lost_write_refusals = 0;
+    std::vector<LimitHits::Summary> limit_hits;
   };
 
   // `config` must outlive this object. The constructor resolves the host names that the server

@@ -104,4 +104,11 @@ zookeeper::Totals TotalsOf(const admin::Metrics& metrics, const admin::LeaderHis
           .elections = latency(history.elections)};
 }
 
+void CollectMemory(const io::MemoryAccount& account, admin::Exposition* out) {
+  Family& held = out->Gauge("pando_client_memory_bytes", "Memory that is held for clients, by use");
+  for (size_t use = 0; use < io::kMemoryUseNames.size(); ++use) {
+    held.Add(account.bytes(static_cast<io::MemoryUse>(use)), {{"use", io::kMemoryUseNames[use]}});
+  }
+}
+
 }  // namespace pando::server

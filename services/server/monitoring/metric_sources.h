@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "admin/metrics.h"
+#include "io/memory_account.h"
 #include "net/refusals.h"
 #include "peer/grpc_peers.h"
 #include "tls/material.h"
@@ -37,6 +38,8 @@ void CollectZooKeeper(const zookeeper::Measurements& measurements, admin::Exposi
 // reports.
 zookeeper::Totals TotalsOf(const admin::Metrics& metrics, const admin::LeaderHistory& history,
                            base::Instant now);
+
+void CollectMemory(const io::MemoryAccount& account, admin::Exposition* out);
 
 }  // namespace pando::server
 

@@ -244,6 +244,11 @@ class Api(harness.TestCase):
         self.assertNotIn("holder", self.get("/v1/queues/held"))
         self.assertEqual(self.call("GET", session).refusal, (409, "SESSION_EXPIRED"))
 
+    def test_the_heaviest_paths_are_shown(self):
+        for _ in range(20):
+            self.ok("PUT", NODES + "/heavy", "x" * 500_000)
+        self.assertIn("/heavy", [one["name"] for one in self.get("/v1/heaviest")["paths_by_bytes"]])
+
     def test_history(self):
         first = self.ok("PUT", NODES + "/past", "one", basic("ann", "a")).json["revision"]
         self.ok("PUT", NODES + "/past", "two")

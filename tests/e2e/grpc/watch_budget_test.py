@@ -61,6 +61,9 @@ class Budget(harness.TestCase):
             self.assertLess(third, second * 0.7)
             self.assertGreater(third, 0)
             self.assertLess(self.pandod.resident_bytes(), 512 * MIB)
+            self.assertGreater(self.pandod.metrics()['pando_limit_hits_total{limit="watches"}'], 0)
+            self.assertIn("refused a watch",
+                          self.pandod.pando("doctor", "--only", "limits", check=False).stdout)
 
         def is_free_again():
             with contextlib.ExitStack() as stack:

@@ -15,7 +15,7 @@ from harness.doctor import DoctorCase
 # What depends on the machine that runs the test.
 MACHINE = "disk-speed,disk-space"
 HTTP_CHECKS = ["upgrade", "serving", "disk-speed", "disk-space", "damage", "memory", "files",
-               "clocks", "settings", "certificates", "access", "backups", "move"]
+               "limits", "clocks", "settings", "certificates", "access", "backups", "move"]
 SOON = "--timeout=1s"
 
 
@@ -30,8 +30,8 @@ class Ensembles(DoctorCase):
         self.assertEqual((report["findings"], report["unchecked"]), ([], []))
         self.assertEqual(report["passed"], [
             "members", "lag", "versions", "upgrade", "serving", "damage", "memory", "files",
-            "clocks", "settings", "certificates", "access", "backups", "move", "sequences",
-            "namespaces"])
+            "limits", "clocks", "settings", "certificates", "access", "backups", "move",
+            "sequences", "namespaces"])
 
         first, second = ensemble.followers()
         first.kill()

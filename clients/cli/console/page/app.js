@@ -5,6 +5,7 @@ import { browseView } from "./browse.js";
 import { ask, fill, h } from "./dom.js";
 import { ensembleView } from "./ensemble.js";
 import { href } from "./format.js";
+import { heaviestView } from "./heaviest.js";
 import { locksView } from "./locks.js";
 import { healthOf, Monitor } from "./monitor.js";
 import { namespacesView } from "./namespaces.js";
@@ -33,6 +34,7 @@ const VIEWS = {
   tree: browseView,
   search: searchView,
   sessions: sessionsView,
+  load: heaviestView,
   locks: locksView,
   namespaces: namespacesView,
   ensemble: (_, signal) => ensembleView(monitor, signal),

@@ -2240,3 +2240,250 @@ pub mod lock_service_client {
         }
     }
 }
+/// The activity of one server's sessions.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct GetActivityResponse {
+    /// State of the server that answered.
+    #[prost(message, optional, tag = "1")]
+    pub header: ::core::option::Option<crate::v1::ResponseHeader>,
+    /// Those with requests or watches; of more than 100,000, those with most requests.
+    #[prost(message, repeated, tag = "2")]
+    pub sessions: ::prost::alloc::vec::Vec<crate::v1::SessionActivity>,
+    /// The 64 clients with most requests, and the 64 with most bytes, whether or not their sessions
+    /// have ended.
+    #[prost(message, repeated, tag = "3")]
+    pub clients: ::prost::alloc::vec::Vec<crate::v1::Load>,
+    /// The same for paths.
+    #[prost(message, repeated, tag = "4")]
+    pub paths: ::prost::alloc::vec::Vec<crate::v1::Load>,
+}
+/// Generated client implementations.
+pub mod inspection_service_client {
+    #![allow(
+        unused_variables,
+        dead_code,
+        missing_docs,
+        clippy::wildcard_imports,
+        clippy::let_unit_value,
+    )]
+    use tonic::codegen::*;
+    use tonic::codegen::http::Uri;
+    /// InspectionService shows and ends the sessions of both ports, and shows their watches.
+    #[derive(Debug, Clone)]
+    pub struct InspectionServiceClient<T> {
+        inner: tonic::client::Grpc<T>,
+    }
+    impl InspectionServiceClient<tonic::transport::Channel> {
+        /// Attempt to create a new client by connecting to a given endpoint.
+        pub async fn connect<D>(dst: D) -> Result<Self, tonic::transport::Error>
+        where
+            D: TryInto<tonic::transport::Endpoint>,
+            D::Error: Into<StdError>,
+        {
+            let conn = tonic::transport::Endpoint::new(dst)?.connect().await?;
+            Ok(Self::new(conn))
+        }
+    }
+    impl<T> InspectionServiceClient<T>
+    where
+        T: tonic::client::GrpcService<tonic::body::Body>,
+        T::Error: Into<StdError>,
+        T::ResponseBody: Body<Data = Bytes> + std::marker::Send + 'static,
+        <T::ResponseBody as Body>::Error: Into<StdError> + std::marker::Send,
+    {
+        pub fn new(inner: T) -> Self {
+            let inner = tonic::client::Grpc::new(inner);
+            Self { inner }
+        }
+        pub fn with_origin(inner: T, origin: Uri) -> Self {
+            let inner = tonic::client::Grpc::with_origin(inner, origin);
+            Self { inner }
+        }
+        pub fn with_interceptor<F>(
+            inner: T,
+            interceptor: F,
+        ) -> InspectionServiceClient<InterceptedService<T, F>>
+        where
+            F: tonic::service::Interceptor,
+            T::ResponseBody: Default,
+            T: tonic::codegen::Service<
+                http::Request<tonic::body::Body>,
+                Response = http::Response<
+                    <T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody,
+                >,
+            >,
+            <T as tonic::codegen::Service<
+                http::Request<tonic::body::Body>,
+            >>::Error: Into<StdError> + std::marker::Send + std::marker::Sync,
+        {
+            InspectionServiceClient::new(InterceptedService::new(inner, interceptor))
+        }
+        /// Compress requests with the given encoding.
+        ///
+        /// This requires the server to support it otherwise it might respond with an
+        /// error.
+        #[must_use]
+        pub fn send_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.inner = self.inner.send_compressed(encoding);
+            self
+        }
+        /// Enable decompressing responses.
+        #[must_use]
+        pub fn accept_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.inner = self.inner.accept_compressed(encoding);
+            self
+        }
+        /// Limits the maximum size of a decoded message.
+        ///
+        /// Default: `4MB`
+        #[must_use]
+        pub fn max_decoding_message_size(mut self, limit: usize) -> Self {
+            self.inner = self.inner.max_decoding_message_size(limit);
+            self
+        }
+        /// Limits the maximum size of an encoded message.
+        ///
+        /// Default: `usize::MAX`
+        #[must_use]
+        pub fn max_encoding_message_size(mut self, limit: usize) -> Self {
+            self.inner = self.inner.max_encoding_message_size(limit);
+            self
+        }
+        /// Lists the ensemble's sessions in order of id, one page at a time.
+        /// Errors: BEHIND.
+        /// Ordering: see RequestHeader.consistency and min_revision.
+        /// Retries: always safe.
+        pub async fn list_sessions(
+            &mut self,
+            request: impl tonic::IntoRequest<crate::v1::ListSessionsRequest>,
+        ) -> std::result::Result<
+            tonic::Response<crate::v1::ListSessionsResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/pando.v1.InspectionService/ListSessions",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("pando.v1.InspectionService", "ListSessions"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Returns one session with its ephemeral nodes and locks.
+        /// Errors: SESSION_EXPIRED (no such session), BEHIND.
+        /// Ordering: see RequestHeader.consistency and min_revision.
+        /// Retries: always safe.
+        pub async fn get_session(
+            &mut self,
+            request: impl tonic::IntoRequest<crate::v1::GetSessionRequest>,
+        ) -> std::result::Result<
+            tonic::Response<crate::v1::GetSessionResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/pando.v1.InspectionService/GetSession",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("pando.v1.InspectionService", "GetSession"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Ends a session as if it had expired.
+        /// Errors: SESSION_EXPIRED (no such session), NO_LEADER, NO_SPACE.
+        /// Ordering: linearizable.
+        /// Retries: safe; fails with SESSION_EXPIRED if the first try was applied.
+        pub async fn kill_session(
+            &mut self,
+            request: impl tonic::IntoRequest<crate::v1::KillSessionRequest>,
+        ) -> std::result::Result<
+            tonic::Response<crate::v1::KillSessionResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/pando.v1.InspectionService/KillSession",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("pando.v1.InspectionService", "KillSession"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Lists watches on the server that answers. Ask each member to see all.
+        /// Retries: always safe.
+        pub async fn list_watches(
+            &mut self,
+            request: impl tonic::IntoRequest<crate::v1::ListWatchesRequest>,
+        ) -> std::result::Result<
+            tonic::Response<crate::v1::ListWatchesResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/pando.v1.InspectionService/ListWatches",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("pando.v1.InspectionService", "ListWatches"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Counts the requests and watches of sessions on the server that answers.
+        /// Retries: always safe.
+        pub async fn get_activity(
+            &mut self,
+            request: impl tonic::IntoRequest<crate::v1::GetActivityRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::GetActivityResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/pando.v1.InspectionService/GetActivity",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("pando.v1.InspectionService", "GetActivity"));
+            self.inner.unary(req, path, codec).await
+        }
+    }
+}

@@ -4091,6 +4091,20 @@ pub struct SessionActivity {
     #[prost(int64, tag = "3")]
     pub watches: i64,
 }
+/// What one client, or all clients of one path, have asked of one server in the last ten minutes.
+/// The numbers are estimates, because a busy server samples its small requests.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct Load {
+    /// The path, or the client's address, identities and name. It is cut after 512 bytes.
+    #[prost(string, tag = "1")]
+    pub name: ::prost::alloc::string::String,
+    /// Number of requests. A transaction counts for the path of its largest operation.
+    #[prost(int64, tag = "2")]
+    pub requests: i64,
+    /// Size of the data and names that were read or written.
+    #[prost(int64, tag = "3")]
+    pub bytes: i64,
+}
 /// The activity of one server's sessions.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct GetActivityResponse {

@@ -20,6 +20,7 @@ const ADDED_FIELDS: &Fields = &[
     ("AddMemberRequest", &["becomes_voter"]),
     ("CampaignRequest", &["claim_id"]),
     ("DescribeResponse", &["other_holders", "holders_count"]),
+    ("GetActivityResponse", &["clients", "paths"]),
     ("HistoryEntry", &["previous", "previous_data_omitted", "unreadable", "namespace_removed"]),
     (
         "ListChangesRequest",

@@ -113,6 +113,9 @@ void Call::Pump() {
 
 // After UNAVAILABLE, clients open their watches and pipelines again.
 void Call::CancelStalled() {
+  server_->options().on_limit(
+      {.detail = frontend::kStalledReader, .limit = model::LimitKind::kStalledClient},
+      caller_.identities);
   context_->Cancel(
       lifetime_ == Lifetime::kUntilAnswered ? GRPC_STATUS_CANCELLED : GRPC_STATUS_UNAVAILABLE,
       frontend::kStalledReader);
@@ -209,6 +212,7 @@ void Call::EndWithStatus(grpc::Status status, const model::Error& error) {
     if (ending_.exchange(true)) return;
   }
   status_ = std::move(status);
+  if (!error.ok()) server_->options().on_limit(error, caller_.identities);
   if (context_->method() == nullptr) return;
   const char* outcome = model::ReasonName(error.reason);
   if (context_->method()->counted != Counted::kByCall) {
@@ -368,7 +372,8 @@ model::Error Call::CountStream() {
     return {.reason = model::Reason::kOverloaded,
             .detail =
                 "the namespace has used its share of this server's streams: put many watches on "
-                "one stream, or use another server"};
+                "one stream, or use another server",
+            .limit = model::LimitKind::kWatches};
   }
   stream_charge_ = std::make_unique<io::Charge>(memory, io::MemoryUse::kStreams, tenant_,
                                                 io::MemoryLimits::kStreamBytes);
@@ -382,6 +387,7 @@ model::Error Call::CheckRoomForResponse(size_t bytes, bool is_write) const {
 }
 
 void Call::CountOperation(base::Instant began, const model::Error& error) const {
+  if (!error.ok()) server_->options().on_limit(error, caller_.identities);
   Count(began, model::ReasonName(error.reason), error);
 }
 

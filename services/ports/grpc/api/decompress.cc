@@ -32,7 +32,8 @@ model::Error Decompress(std::string_view input, bool gzip, size_t bytes_max, std
     if (stream.total_out > bytes_max) {
       return {.reason = model::Reason::kTooLarge,
               .detail = absl::StrCat("the request has more than ", bytes_max,
-                                     " bytes once it is decompressed")};
+                                     " bytes once it is decompressed"),
+              .limit = model::LimitKind::kRequestSize};
     }
     output->append(buffer.data(), buffer.size() - stream.avail_out);
   }

@@ -26,7 +26,8 @@ Error CheckData(const std::string& path, const model::NodeBytes& data, size_t va
   return {.reason = Reason::kTooLarge,
           .path = path,
           .detail = absl::StrCat("data of ", data->size(), " bytes is over the limit of ",
-                                 value_bytes_max, " (the server's --max-value-bytes)")};
+                                 value_bytes_max, " (the server's --max-value-bytes)"),
+          .limit = model::LimitKind::kRequestSize};
 }
 
 // These copy from a message that is const, and take from one that is not.

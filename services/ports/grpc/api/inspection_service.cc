@@ -181,6 +181,13 @@ void WriteWatches(const model::InspectedWatches& of_core,
 
 void WriteActivity(const model::SessionActivity& of_core,
                    const model::SessionActivity& of_zookeeper, v1::GetActivityResponse* out) {
+  const auto write_load = [](const model::Load& load, v1::Load* row) {
+    row->set_name(load.name);
+    row->set_requests(load.requests);
+    row->set_bytes(load.bytes);
+  };
+  for (const model::Load& load : of_core.clients) write_load(load, out->add_clients());
+  for (const model::Load& load : of_core.paths) write_load(load, out->add_paths());
   using Row = model::SessionActivity::Row;
   const auto by_id = [](const Row& a, const Row& b) { return a.session < b.session; };
   std::vector<Row> both;

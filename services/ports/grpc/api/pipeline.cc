@@ -48,6 +48,7 @@ Error PipelineCall::OnRequest(Buffer bytes) {
   if (input_end_) return {};
   message_ = std::make_unique<ArenaMessage<v1::PipelineRequest>>();
   if (const Error error = ReadMessage(std::move(bytes)); !error.ok()) {
+    server_->options().on_limit(error, caller_.identities);
     input_end_ = ToStatus(error);
     message_.reset();
   }

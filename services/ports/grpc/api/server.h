@@ -17,6 +17,7 @@
 #include "base/time.h"
 #include "frontend/access_policy.h"
 #include "frontend/connection_limit.h"
+#include "frontend/limit_listener.h"
 #include "io/client.h"
 #include "io/inbox.h"
 #include "io/memory_account.h"
@@ -65,6 +66,7 @@ struct Options {
   std::function<void(model::WatchFilter, std::function<void(model::InspectedWatches)> done)>
       inspect_zookeeper_watches;
   std::function<void(std::function<void(model::SessionActivity)> done)> inspect_zookeeper_activity;
+  frontend::LimitListener on_limit = frontend::IgnoreLimit;
   // Called for calls that are denied or administrative. May be null.
   std::function<void(const AuditEntry&)> on_audit;
   // Called after each call with its method ("TreeService/Get"), its duration, and the error's name,

@@ -46,7 +46,7 @@ model::Error WatchStreamCall::OnReply(io::Completion& completion) {
       .stream = stream_,
       .outbox = std::static_pointer_cast<WatchStreamCall>(shared_from_this()),
       .session = caller_.header.session,
-      .identities = std::move(caller_.identities),
+      .identities = caller_.identities,
       .lags_until_started = update->is_last && update->add.front().send_initial});
   server_->inbox()->Post(std::move(*update));
   return {};
@@ -69,6 +69,11 @@ bool WatchStreamCall::TryWrite(model::WatchOutput&& output) {
 }
 
 bool WatchStreamCall::Write(model::WatchOutput output) {
+  const auto* ended = std::get_if<model::WatchEnded>(&output);
+  if (ended != nullptr && ended->error != nullptr) {
+    RunOnLoop(
+        [this, error = ended->error] { server_->options().on_limit(*error, caller_.identities); });
+  }
   const size_t bytes = WatchQueue::BytesOf(output);
   const base::MutexLock lock(&mutex_);
   Push(std::move(output), bytes);

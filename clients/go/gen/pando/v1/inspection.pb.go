@@ -884,20 +884,90 @@ func (x *SessionActivity) GetWatches() int64 {
 	return 0
 }
 
+// What one client, or all clients of one path, have asked of one server in the last ten minutes.
+// The numbers are estimates, because a busy server samples its small requests.
+type Load struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The path, or the client's address, identities and name. It is cut after 512 bytes.
+	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// Number of requests. A transaction counts for the path of its largest operation.
+	Requests int64 `protobuf:"varint,2,opt,name=requests,proto3" json:"requests,omitempty"`
+	// Size of the data and names that were read or written.
+	Bytes         int64 `protobuf:"varint,3,opt,name=bytes,proto3" json:"bytes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Load) Reset() {
+	*x = Load{}
+	mi := &file_pando_v1_inspection_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Load) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Load) ProtoMessage() {}
+
+func (x *Load) ProtoReflect() protoreflect.Message {
+	mi := &file_pando_v1_inspection_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Load.ProtoReflect.Descriptor instead.
+func (*Load) Descriptor() ([]byte, []int) {
+	return file_pando_v1_inspection_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *Load) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *Load) GetRequests() int64 {
+	if x != nil {
+		return x.Requests
+	}
+	return 0
+}
+
+func (x *Load) GetBytes() int64 {
+	if x != nil {
+		return x.Bytes
+	}
+	return 0
+}
+
 // The activity of one server's sessions.
 type GetActivityResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// State of the server that answered.
 	Header *ResponseHeader `protobuf:"bytes,1,opt,name=header,proto3" json:"header,omitempty"`
 	// Those with requests or watches; of more than 100,000, those with most requests.
-	Sessions      []*SessionActivity `protobuf:"bytes,2,rep,name=sessions,proto3" json:"sessions,omitempty"`
+	Sessions []*SessionActivity `protobuf:"bytes,2,rep,name=sessions,proto3" json:"sessions,omitempty"`
+	// The 64 clients with most requests, and the 64 with most bytes, whether or not their sessions
+	// have ended.
+	Clients []*Load `protobuf:"bytes,3,rep,name=clients,proto3" json:"clients,omitempty"`
+	// The same for paths.
+	Paths         []*Load `protobuf:"bytes,4,rep,name=paths,proto3" json:"paths,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *GetActivityResponse) Reset() {
 	*x = GetActivityResponse{}
-	mi := &file_pando_v1_inspection_proto_msgTypes[12]
+	mi := &file_pando_v1_inspection_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -909,7 +979,7 @@ func (x *GetActivityResponse) String() string {
 func (*GetActivityResponse) ProtoMessage() {}
 
 func (x *GetActivityResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_pando_v1_inspection_proto_msgTypes[12]
+	mi := &file_pando_v1_inspection_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -922,7 +992,7 @@ func (x *GetActivityResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetActivityResponse.ProtoReflect.Descriptor instead.
 func (*GetActivityResponse) Descriptor() ([]byte, []int) {
-	return file_pando_v1_inspection_proto_rawDescGZIP(), []int{12}
+	return file_pando_v1_inspection_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *GetActivityResponse) GetHeader() *ResponseHeader {
@@ -935,6 +1005,20 @@ func (x *GetActivityResponse) GetHeader() *ResponseHeader {
 func (x *GetActivityResponse) GetSessions() []*SessionActivity {
 	if x != nil {
 		return x.Sessions
+	}
+	return nil
+}
+
+func (x *GetActivityResponse) GetClients() []*Load {
+	if x != nil {
+		return x.Clients
+	}
+	return nil
+}
+
+func (x *GetActivityResponse) GetPaths() []*Load {
+	if x != nil {
+		return x.Paths
 	}
 	return nil
 }
@@ -1011,10 +1095,16 @@ const file_pando_v1_inspection_proto_rawDesc = "" +
 	"\n" +
 	"session_id\x18\x01 \x01(\x03R\tsessionId\x12\x1a\n" +
 	"\brequests\x18\x02 \x01(\x03R\brequests\x12\x18\n" +
-	"\awatches\x18\x03 \x01(\x03R\awatches\"~\n" +
+	"\awatches\x18\x03 \x01(\x03R\awatches\"L\n" +
+	"\x04Load\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1a\n" +
+	"\brequests\x18\x02 \x01(\x03R\brequests\x12\x14\n" +
+	"\x05bytes\x18\x03 \x01(\x03R\x05bytes\"\xce\x01\n" +
 	"\x13GetActivityResponse\x120\n" +
 	"\x06header\x18\x01 \x01(\v2\x18.pando.v1.ResponseHeaderR\x06header\x125\n" +
-	"\bsessions\x18\x02 \x03(\v2\x19.pando.v1.SessionActivityR\bsessions*j\n" +
+	"\bsessions\x18\x02 \x03(\v2\x19.pando.v1.SessionActivityR\bsessions\x12(\n" +
+	"\aclients\x18\x03 \x03(\v2\x0e.pando.v1.LoadR\aclients\x12$\n" +
+	"\x05paths\x18\x04 \x03(\v2\x0e.pando.v1.LoadR\x05paths*j\n" +
 	"\x0eClientProtocol\x12\x1f\n" +
 	"\x1bCLIENT_PROTOCOL_UNSPECIFIED\x10\x00\x12\x18\n" +
 	"\x14CLIENT_PROTOCOL_GRPC\x10\x01\x12\x1d\n" +
@@ -1040,7 +1130,7 @@ func file_pando_v1_inspection_proto_rawDescGZIP() []byte {
 }
 
 var file_pando_v1_inspection_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_pando_v1_inspection_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
+var file_pando_v1_inspection_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
 var file_pando_v1_inspection_proto_goTypes = []any{
 	(ClientProtocol)(0),          // 0: pando.v1.ClientProtocol
 	(*SessionDetails)(nil),       // 1: pando.v1.SessionDetails
@@ -1055,47 +1145,50 @@ var file_pando_v1_inspection_proto_goTypes = []any{
 	(*ListWatchesResponse)(nil),  // 10: pando.v1.ListWatchesResponse
 	(*GetActivityRequest)(nil),   // 11: pando.v1.GetActivityRequest
 	(*SessionActivity)(nil),      // 12: pando.v1.SessionActivity
-	(*GetActivityResponse)(nil),  // 13: pando.v1.GetActivityResponse
-	(*Identity)(nil),             // 14: pando.v1.Identity
-	(*RequestHeader)(nil),        // 15: pando.v1.RequestHeader
-	(*ResponseHeader)(nil),       // 16: pando.v1.ResponseHeader
-	(*WatchTarget)(nil),          // 17: pando.v1.WatchTarget
+	(*Load)(nil),                 // 13: pando.v1.Load
+	(*GetActivityResponse)(nil),  // 14: pando.v1.GetActivityResponse
+	(*Identity)(nil),             // 15: pando.v1.Identity
+	(*RequestHeader)(nil),        // 16: pando.v1.RequestHeader
+	(*ResponseHeader)(nil),       // 17: pando.v1.ResponseHeader
+	(*WatchTarget)(nil),          // 18: pando.v1.WatchTarget
 }
 var file_pando_v1_inspection_proto_depIdxs = []int32{
 	0,  // 0: pando.v1.SessionDetails.protocol:type_name -> pando.v1.ClientProtocol
-	14, // 1: pando.v1.SessionDetails.identities:type_name -> pando.v1.Identity
-	15, // 2: pando.v1.ListSessionsRequest.header:type_name -> pando.v1.RequestHeader
-	16, // 3: pando.v1.ListSessionsResponse.header:type_name -> pando.v1.ResponseHeader
+	15, // 1: pando.v1.SessionDetails.identities:type_name -> pando.v1.Identity
+	16, // 2: pando.v1.ListSessionsRequest.header:type_name -> pando.v1.RequestHeader
+	17, // 3: pando.v1.ListSessionsResponse.header:type_name -> pando.v1.ResponseHeader
 	1,  // 4: pando.v1.ListSessionsResponse.sessions:type_name -> pando.v1.SessionDetails
-	15, // 5: pando.v1.GetSessionRequest.header:type_name -> pando.v1.RequestHeader
-	16, // 6: pando.v1.GetSessionResponse.header:type_name -> pando.v1.ResponseHeader
+	16, // 5: pando.v1.GetSessionRequest.header:type_name -> pando.v1.RequestHeader
+	17, // 6: pando.v1.GetSessionResponse.header:type_name -> pando.v1.ResponseHeader
 	1,  // 7: pando.v1.GetSessionResponse.session:type_name -> pando.v1.SessionDetails
-	15, // 8: pando.v1.KillSessionRequest.header:type_name -> pando.v1.RequestHeader
-	16, // 9: pando.v1.KillSessionResponse.header:type_name -> pando.v1.ResponseHeader
-	15, // 10: pando.v1.ListWatchesRequest.header:type_name -> pando.v1.RequestHeader
-	17, // 11: pando.v1.WatchDetails.target:type_name -> pando.v1.WatchTarget
+	16, // 8: pando.v1.KillSessionRequest.header:type_name -> pando.v1.RequestHeader
+	17, // 9: pando.v1.KillSessionResponse.header:type_name -> pando.v1.ResponseHeader
+	16, // 10: pando.v1.ListWatchesRequest.header:type_name -> pando.v1.RequestHeader
+	18, // 11: pando.v1.WatchDetails.target:type_name -> pando.v1.WatchTarget
 	0,  // 12: pando.v1.WatchDetails.protocol:type_name -> pando.v1.ClientProtocol
-	14, // 13: pando.v1.WatchDetails.identities:type_name -> pando.v1.Identity
-	16, // 14: pando.v1.ListWatchesResponse.header:type_name -> pando.v1.ResponseHeader
+	15, // 13: pando.v1.WatchDetails.identities:type_name -> pando.v1.Identity
+	17, // 14: pando.v1.ListWatchesResponse.header:type_name -> pando.v1.ResponseHeader
 	9,  // 15: pando.v1.ListWatchesResponse.watches:type_name -> pando.v1.WatchDetails
-	15, // 16: pando.v1.GetActivityRequest.header:type_name -> pando.v1.RequestHeader
-	16, // 17: pando.v1.GetActivityResponse.header:type_name -> pando.v1.ResponseHeader
+	16, // 16: pando.v1.GetActivityRequest.header:type_name -> pando.v1.RequestHeader
+	17, // 17: pando.v1.GetActivityResponse.header:type_name -> pando.v1.ResponseHeader
 	12, // 18: pando.v1.GetActivityResponse.sessions:type_name -> pando.v1.SessionActivity
-	2,  // 19: pando.v1.InspectionService.ListSessions:input_type -> pando.v1.ListSessionsRequest
-	4,  // 20: pando.v1.InspectionService.GetSession:input_type -> pando.v1.GetSessionRequest
-	6,  // 21: pando.v1.InspectionService.KillSession:input_type -> pando.v1.KillSessionRequest
-	8,  // 22: pando.v1.InspectionService.ListWatches:input_type -> pando.v1.ListWatchesRequest
-	11, // 23: pando.v1.InspectionService.GetActivity:input_type -> pando.v1.GetActivityRequest
-	3,  // 24: pando.v1.InspectionService.ListSessions:output_type -> pando.v1.ListSessionsResponse
-	5,  // 25: pando.v1.InspectionService.GetSession:output_type -> pando.v1.GetSessionResponse
-	7,  // 26: pando.v1.InspectionService.KillSession:output_type -> pando.v1.KillSessionResponse
-	10, // 27: pando.v1.InspectionService.ListWatches:output_type -> pando.v1.ListWatchesResponse
-	13, // 28: pando.v1.InspectionService.GetActivity:output_type -> pando.v1.GetActivityResponse
-	24, // [24:29] is the sub-list for method output_type
-	19, // [19:24] is the sub-list for method input_type
-	19, // [19:19] is the sub-list for extension type_name
-	19, // [19:19] is the sub-list for extension extendee
-	0,  // [0:19] is the sub-list for field type_name
+	13, // 19: pando.v1.GetActivityResponse.clients:type_name -> pando.v1.Load
+	13, // 20: pando.v1.GetActivityResponse.paths:type_name -> pando.v1.Load
+	2,  // 21: pando.v1.InspectionService.ListSessions:input_type -> pando.v1.ListSessionsRequest
+	4,  // 22: pando.v1.InspectionService.GetSession:input_type -> pando.v1.GetSessionRequest
+	6,  // 23: pando.v1.InspectionService.KillSession:input_type -> pando.v1.KillSessionRequest
+	8,  // 24: pando.v1.InspectionService.ListWatches:input_type -> pando.v1.ListWatchesRequest
+	11, // 25: pando.v1.InspectionService.GetActivity:input_type -> pando.v1.GetActivityRequest
+	3,  // 26: pando.v1.InspectionService.ListSessions:output_type -> pando.v1.ListSessionsResponse
+	5,  // 27: pando.v1.InspectionService.GetSession:output_type -> pando.v1.GetSessionResponse
+	7,  // 28: pando.v1.InspectionService.KillSession:output_type -> pando.v1.KillSessionResponse
+	10, // 29: pando.v1.InspectionService.ListWatches:output_type -> pando.v1.ListWatchesResponse
+	14, // 30: pando.v1.InspectionService.GetActivity:output_type -> pando.v1.GetActivityResponse
+	26, // [26:31] is the sub-list for method output_type
+	21, // [21:26] is the sub-list for method input_type
+	21, // [21:21] is the sub-list for extension type_name
+	21, // [21:21] is the sub-list for extension extendee
+	0,  // [0:21] is the sub-list for field type_name
 }
 
 func init() { file_pando_v1_inspection_proto_init() }
@@ -1111,7 +1204,7 @@ func file_pando_v1_inspection_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_pando_v1_inspection_proto_rawDesc), len(file_pando_v1_inspection_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   13,
+			NumMessages:   14,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
