@@ -40,8 +40,10 @@ def message(payload, compressed=False):
 class Call:
     """A connection with one call."""
 
-    def __init__(self, port, path, timeout_s=DEADLINE_S, metadata=None):
+    def __init__(self, port, path, timeout_s=DEADLINE_S, metadata=None, tls=None):
         self.socket = socket.create_connection(("127.0.0.1", port), timeout=timeout_s)
+        if tls:
+            self.socket = tls.wrap_socket(self.socket, server_hostname="127.0.0.1")
         self.socket.sendall(PREFACE + frame(SETTINGS, 0, 0) +
                             frame(HEADERS, END_HEADERS, 1, headers(path, metadata)))
         self.received = b""

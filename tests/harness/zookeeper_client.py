@@ -71,7 +71,7 @@ class Client:
         return head and self._read(struct.unpack(">i", head)[0])
 
     def _read(self, size):
-        data = b""
+        data = bytearray()
         while len(data) < size:
             try:
                 more = self.socket.recv(size - len(data))
@@ -80,7 +80,7 @@ class Client:
             if not more:
                 return None
             data += more
-        return data
+        return bytes(data)
 
     def connect(self, session=0, password=bytes(16), last_zxid=0,
                 timeout_ms=BEYOND_DEADLINE_S * 1000, read_only=False):

@@ -6,7 +6,7 @@ A page has a table between the lines `<!-- scripts/bench page: NAME -->` and `<!
 import re
 
 from ..system import ROOT
-from . import clients, floor, isolation, large_values, plan, unary
+from . import clients, floor, herd, isolation, large_values, plan, unary
 from .results import ALL_BACK, EVENTS, P99, RATE, Saved, cell, markdown, number
 
 PAGES = (ROOT / "docs" / "benchmarks.md", ROOT / "docs" / "performance.md")
@@ -77,6 +77,13 @@ def beside_large_values(saved: Saved) -> str:
         for figure in (large_values.LARGE_P50, large_values.BYSTANDER_P99)))
 
 
+def herds(saved: Saved) -> str:
+    contenders = ("ZooKeeper", "Pando")
+    return markdown(("", *contenders), (
+        (f"{one.name}, {figure}", *medians(saved, "herd", one.name, figure, *contenders))
+        for one in herd.HERDS for figure in (herd.LAST_READER, herd.PEAK)))
+
+
 def beside_bare_grpc(saved: Saved) -> str:
     contenders = ("Pando", unary.BareServers.name)
     return markdown(("unary calls per second", *contenders), (
@@ -139,7 +146,7 @@ def stock_clients(saved):
 TABLES = {"comparison": comparison, "production": production, "large-tree": large_tree,
           "slower": slower, "failover": failover, "long-requests": long_requests,
           "floor": lower_bounds, "isolation": floods, "clients": stock_clients,
-          "large-values": beside_large_values, "unary": beside_bare_grpc}
+          "herd": herds, "large-values": beside_large_values, "unary": beside_bare_grpc}
 
 
 def updated(text, saved):
