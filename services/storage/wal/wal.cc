@@ -18,6 +18,13 @@ namespace {
 // A leader reads the first entry only for its term, and has to get at least one that it can send.
 constexpr size_t kReadEntriesMin = 2;
 
+// A sync that extends a file also writes about this much to the file system's journal.
+constexpr uint64_t kLargeEntryBytes = 16 * model::kKiB;
+// These are bounds for Wal::large_entry_bytes_. Segments grow above the first. The second makes the
+// log return to its spare at most a thousand batches after the last large entry.
+constexpr uint64_t kGrowingBytesMin = 2 * model::kMiB;
+constexpr uint64_t kGrowingBytesMax = 16 * model::kMiB;
+
 std::string ParentOf(const std::string& dir) {
   const size_t slash = dir.rfind('/');
   return slash == std::string::npos ? "." : dir.substr(0, slash);
@@ -285,9 +292,14 @@ absl::Status Wal::CommitBatch() {
   if (batch_formation_) formation_ = std::move(batch_formation_);
   for (const Run& run : batch_runs_) {
     contents_.TruncateAfter(run.previous);
-    for (const raft::EntryRef& entry : run.entries) contents_.Push(*place, entry->term);
+    for (const raft::EntryRef& entry : run.entries) {
+      contents_.Push(*place, entry->term);
+      if (entry->payload.size() >= kLargeEntryBytes) large_entry_bytes_ += entry->payload.size();
+    }
     CHECK(contents_.last().index == run.entries.back()->index);
   }
+  large_entry_bytes_ =
+      std::clamp(large_entry_bytes_, kLargeEntryBytes, kGrowingBytesMax) - kLargeEntryBytes;
   BeginBatch();
   return absl::OkStatus();
 }
@@ -310,14 +322,21 @@ absl::StatusOr<BatchPlace> Wal::WriteBatch() {
 
 // An empty segment takes a batch of any size. A segment begun without a spare, as the first one is,
 // grows with every batch, which doubles the cost of a sync; it therefore ends as soon as there is a
-// spare.
+// spare, unless growing is cheaper.
 bool Wal::NeedsSegment() const {
   if (segments_.empty() || taken_spare_) return true;
   const uint64_t bytes = segments_.back().bytes;
   const uint64_t end = bytes + BatchBytes(body_.size());
   if (bytes == 0) return false;
   if (!segments_.back().damage.empty()) return true;
-  return end > options_.segment_bytes || (end > file_bytes_ && spares_.ready());
+  return end > options_.segment_bytes || (end > file_bytes_ && spares_.ready() && !PrefersGrowing());
+}
+
+// A spare saves a fixed time for each sync, but its zeros double the bytes that the disk gets. So
+// large entries leave the spare alone. A disk that is nearly full needs the spare's space.
+bool Wal::PrefersGrowing() const {
+  return large_entry_bytes_ >= kGrowingBytesMin &&
+         disk_->FreeBytes().value_or(0) >= options_.segment_bytes + body_.size();
 }
 
 uint64_t Wal::preallocated_bytes() const {
@@ -350,7 +369,7 @@ absl::Status Wal::BeginSegment() {
   const SegmentName name = taken_spare_.value_or(
       SegmentName{.first = next_, .id = SegmentId(std::max<uint64_t>(rng_.Next(), 1))});
   const std::string path = PathOf(name);
-  if (!taken_spare_) {
+  if (!taken_spare_ && !PrefersGrowing()) {
     const absl::StatusOr<bool> taken = spares_.Take(path);
     if (!taken.ok()) return taken.status();
     if (*taken) taken_spare_ = name;

@@ -171,6 +171,7 @@ class Wal {
   absl::Status CommitBatch();
   absl::StatusOr<BatchPlace> WriteBatch();
   bool NeedsSegment() const;
+  bool PrefersGrowing() const;
   std::string FrameBatch(bool with_head) const;
   absl::Status BeginSegment();
   absl::Status SyncTimed();
@@ -200,6 +201,8 @@ class Wal {
   std::optional<SegmentName> taken_spare_;
   BatchNumber next_;
   uint64_t bytes_ = 0;
+  // The size of the recent large entries, less kLargeEntryBytes for each batch since.
+  uint64_t large_entry_bytes_ = 0;
   Stats stats_;
   bool failed_ = false;
 

@@ -565,6 +565,37 @@ TEST_F(WalTest, NextSegmentUsesSpare) {
   EXPECT_TRUE(wal_->spares()->needs_maintenance());
 }
 
+class LargeEntriesTest : public WalTest {
+ protected:
+  LargeEntriesTest() {
+    options_.segment_bytes = 512 * kBlock;
+    Open();
+    SparesTakenBy(/*batches=*/12, /*blocks=*/100);
+  }
+  int SparesTakenBy(int batches, uint64_t blocks) {
+    int taken = 0;
+    for (; batches > 0; --batches) {
+      Maintain();
+      AppendBlocks(wal_->last().index.value() + 1, blocks);
+      taken += !wal_->spares()->ready();
+    }
+    return taken;
+  }
+};
+
+TEST_F(LargeEntriesTest, NeedNoZerosButLaterSmallOnesGetTheSpare) {
+  EXPECT_EQ(SparesTakenBy(/*batches=*/60, /*blocks=*/100), 0);
+  EXPECT_EQ(SparesTakenBy(/*batches=*/1000, /*blocks=*/1), 1);
+  KillAndOpen();
+  EXPECT_EQ(recovered_.entries.size(), 1072u);
+}
+
+TEST_F(LargeEntriesTest, GetTheSpareOnAFullDisk) {
+  Maintain();
+  disk_->SetCapacity(disk_->used_bytes());
+  EXPECT_EQ(SparesTakenBy(/*batches=*/1, /*blocks=*/100), 1);
+}
+
 TEST_F(WalTest, SwitchesFromGrowingSegmentToSpare) {
   Open();
   AppendBlocks(1, 1);
