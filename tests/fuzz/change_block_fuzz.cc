@@ -54,7 +54,7 @@ FUZZ(bytes) {
     if (!DecodeBlockBody(body, segment, header, nullptr, &batches, &tally)) return;
   }
   const auto encode = [&](const ChangeBatches& from) {
-    return EncodeBlock(kSequence, header.after, header.last, from, header.after, &tally);
+    return EncodeBlock(kSequence, header.after, header.last, from, {header.after}, &tally);
   };
   const std::string block = encode(batches);
   ChangeBatches again;

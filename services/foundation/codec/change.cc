@@ -137,15 +137,21 @@ void CountChange(std::string_view path, model::Revision revision, size_t bytes, 
   if (use->tier == Tier::kBusy) use->paths.Add(path, revision);
 }
 
+bool ReplacesShortLived(const model::Change& change, Tier tier) {
+  return change.previous && model::DataBytes(change.previous->data.view()) >= kShortLivedBytesMin &&
+         tier == Tier::kBusy && change.kind == model::ChangeKind::kDataChanged &&
+         TimeDistance(change.previous->mtime, change.stat.mtime) <= kShortLivedMsMax;
+}
+
 Tier WriteLoggedChange(base::Writer* writer, const model::ChangeBatch& batch,
-                       const model::Change& change, model::Revision logged_after,
+                       const model::Change& change, LoggedAfter logged_after,
                        AclNumbers* acls) {
   CHECK(change.revision == batch.revision);
-  // Until a namespace was created, its nodes were in another share.
-  const model::Revision in_share_after =
-      std::max(logged_after, model::Revision(change.space.value()));
   const Tier tier = TierOf(change.kind, change.path, change.stat, batch.time,
                            change.previous ? &change.previous->mtime : nullptr);
+  // Until a namespace was created, its nodes were in another share.
+  const model::Revision in_share_after =
+      std::max(ReplacesShortLived(change, tier) ? logged_after.short_lived : logged_after.all, model::Revision(change.space.value()));
   const bool may_outlast_it = tier == Tier::kDeletion ||
                               (tier == Tier::kOrdinary && change.stat.version >= kBusyVersionMin);
   const bool with_previous =
@@ -294,7 +300,7 @@ void AddUse(const ShareUse& use, ShareUses* uses) {
   sum.paths.Add(use.paths);
 }
 
-ChangeTally EncodeChanges(const ChangeBatches& batches, model::Revision logged_after,
+ChangeTally EncodeChanges(const ChangeBatches& batches, LoggedAfter logged_after,
                           std::string* out) {
   // Changes take more room in memory than encoded, so `*out` rarely has to grow.
   size_t room = out->size();

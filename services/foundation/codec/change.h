@@ -2,6 +2,7 @@
 #ifndef PANDO_CODEC_CHANGE_H_
 #define PANDO_CODEC_CHANGE_H_
 
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -49,10 +50,21 @@ struct ChangeTally {
 using ChangeFilter =
     std::function<bool(model::NamespaceId space, std::string_view path, Tier tier)>;
 
+// A value is short-lived if it has at least this size, and a set of a busy node replaces it within
+// this time.
+inline constexpr size_t kShortLivedBytesMin = size_t{16} << 10;
+inline constexpr int64_t kShortLivedMsMax = 10'000;
+
+// The values that were written above these revisions are in the log, where a reader can find them.
+struct LoggedAfter {
+  model::Revision all;
+  model::Revision short_lived = all;
+};
+
 // Appends format 3 to `*out`. Change::previous is left out if it is the data of a change of the
-// same share above revision `logged_after`, which a reader can look up, and which cannot be of a
-// lower tier. REQUIRES: the revisions strictly increase, and no batch is empty.
-ChangeTally EncodeChanges(const ChangeBatches& batches, model::Revision logged_after,
+// same share above `logged_after`, which cannot be of a lower tier. REQUIRES: the revisions
+// strictly increase, and no batch is empty.
+ChangeTally EncodeChanges(const ChangeBatches& batches, LoggedAfter logged_after,
                           std::string* out);
 // Reads format 2 or 3.
 // Appends the batches that have wanted changes, with only these; the others are not copied. The

@@ -12,7 +12,7 @@
 namespace pando::codec {
 namespace {
 
-constexpr model::Revision kKeepAllPrevious(UINT64_MAX);
+constexpr LoggedAfter kKeepAllPrevious{model::Revision(UINT64_MAX)};
 
 // Mostly small, but with the extremes, so that distances wrap around.
 uint64_t AnyNumber(base::Rng* rng) { return rng->Chance(200) ? rng->Next() : rng->Below(300); }
@@ -139,7 +139,7 @@ TEST(Changes, PreviousDataIsLeftOutOnlyIfItsChangeIsLoggedInTheSameShare) {
     change.stat.version = 1;
     change.previous = {model::SharedBytes("old"), model::Revision(modified), {}};
     std::string bytes;
-    ChangeTally tally = EncodeChanges({batch}, model::Revision(logged_after), &bytes);
+    ChangeTally tally = EncodeChanges({batch}, {model::Revision(logged_after)}, &bytes);
     ChangeBatches decoded;
     EXPECT_TRUE(DecodeChanges(bytes, nullptr, &decoded, &tally));
     return decoded.at(0)->changes.at(0).previous.has_value();

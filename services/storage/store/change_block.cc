@@ -78,7 +78,7 @@ bool DecodeSegmentHeader(std::string_view bytes, uint64_t sequence, SegmentHeade
 }
 
 std::string EncodeBlock(uint64_t sequence, model::Revision after, model::Revision last,
-                        const ChangeBatches& batches, model::Revision logged_after,
+                        const ChangeBatches& batches, codec::LoggedAfter logged_after,
                         codec::ChangeTally* tally) {
   CHECK(after < last);
   // Encoding the body behind space reserved for the header avoids a copy.

@@ -56,7 +56,7 @@ bool DecodeBlockHeader(std::string_view bytes, uint64_t sequence, BlockHeader* h
 // Returns a block, header and body. `logged_after` is as for codec::EncodeChanges. REQUIRES: the
 // batches' revisions strictly increase in (after, last].
 std::string EncodeBlock(uint64_t sequence, model::Revision after, model::Revision last,
-                        const ChangeBatches& batches, model::Revision logged_after,
+                        const ChangeBatches& batches, codec::LoggedAfter logged_after,
                         codec::ChangeTally* tally);
 // Appends the wanted changes to `*batches`. Returns false, and appends nothing, if the body does
 // not match `header` or these changes are out of order.

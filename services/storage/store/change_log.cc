@@ -23,6 +23,25 @@ uint64_t BytesOfSegments(const Segments& segments) {
   return bytes;
 }
 
+// Returns the revision above which the changes are in the newer half of the room that the log has
+// for busy nodes. That room excludes the segments up to `lost`, which hold what outlasts them.
+// A value in this half stays about half as long as a second copy of it would, or longer.
+model::Revision NewerHalfAfter(const Segments& closed, const Segment& newest, model::Revision lost,
+                               uint64_t room) {
+  auto first = closed.begin();
+  for (; first != closed.end() && (*first)->header.after < lost; ++first) {
+    room -= std::min(room, (*first)->bytes);
+  }
+  model::Revision after = newest.header.after;
+  uint64_t bytes = newest.bytes;
+  for (auto next = closed.end(); next != first && bytes < room / 2;) {
+    const Segment& segment = **--next;
+    after = segment.header.after;
+    bytes += segment.bytes;
+  }
+  return after;
+}
+
 // Completes a segment from ListSegments that ends at revision `last`. Only the blocks of the newest
 // are verified: a start must not take longer the longer the history is. The others are verified
 // when they are read.
@@ -250,7 +269,10 @@ absl::Status ChangeLog::AppendBlock(model::Revision last, const ChangeBatches& b
                                 IsOld(newest->header.created, kSegmentsAim)))) {
     PANDO_RETURN_IF_ERROR(StartSegment(closed, newest));
   }
-  return WriteBlock(file_.get(), last, batches, newest->header.after, newest);
+  const codec::LoggedAfter logged_after{
+      .all = newest->header.after,
+      .short_lived = NewerHalfAfter(*closed, *newest, oldest() - 1, bytes_max_)};
+  return WriteBlock(file_.get(), last, batches, logged_after, newest);
 }
 
 absl::Status ChangeLog::StartSegment(Segments* closed, Segment* newest) {

@@ -99,7 +99,7 @@ class BlockGatherer {
     bytes_ = 0;
     // Change::previous is kept: the change before it may be one of those that are left out.
     const model::Revision never(std::numeric_limits<uint64_t>::max());
-    return WriteBlock(file_, last, std::exchange(batches_, {}), never, segment_);
+    return WriteBlock(file_, last, std::exchange(batches_, {}), {never}, segment_);
   }
 
  private:
@@ -343,7 +343,7 @@ bool ProvesDamage(const absl::Status& error) {
 // --- Writing ----------------------------------------------------------------------------------
 
 absl::Status WriteBlock(io::File* file, model::Revision last, const ChangeBatches& batches,
-                        model::Revision logged_after, Segment* segment) {
+                        codec::LoggedAfter logged_after, Segment* segment) {
   CHECK(segment->header.format == kChangeLogFormat);
   codec::ChangeTally tally;
   const std::string block = EncodeBlock(segment->header.sequence, segment->summary.last, last,

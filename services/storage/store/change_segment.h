@@ -81,7 +81,7 @@ bool ProvesDamage(const absl::Status& error);
 
 // These append to the file of `*segment`, and update it. Neither syncs.
 [[nodiscard]] absl::Status WriteBlock(io::File* file, model::Revision last,
-                                      const ChangeBatches& batches, model::Revision logged_after,
+                                      const ChangeBatches& batches, codec::LoggedAfter logged_after,
                                       Segment* segment);
 [[nodiscard]] absl::Status WriteSummary(io::File* file, Segment* segment);
 

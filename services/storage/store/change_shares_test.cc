@@ -182,6 +182,45 @@ TEST_F(ChangeSharesTest, BusyNodesGoFirstAndDeletionsLast) {
   EXPECT_FALSE(flood(codec::Tier::kDeletion).contains(deleted));
 }
 
+class ReplacedValueTest : public ChangeSharesTest {
+ protected:
+  struct Replaced {
+    size_t bytes = codec::kShortLivedBytesMin;
+    int64_t lived_ms = codec::kShortLivedMsMax;
+    int kilobytes_ago = 20;  // A segment has 16.
+    int64_t version = 100;
+  };
+  // Returns whether the log repeats the value that a set replaces.
+  bool Repeats(const Replaced& replaced) {
+    const model::Revision written = WriteTier(codec::Tier::kBusy, "/state", 1000);
+    for (int i = 0; i < replaced.kilobytes_ago; ++i) WriteTier(codec::Tier::kBusy, "/other", 1000);
+    auto batch = std::make_shared<model::ChangeBatch>(*BatchOf(++stored_));
+    model::Change& change = batch->changes[0];
+    change.kind = model::ChangeKind::kDataChanged;
+    change.stat.version = replaced.version;
+    change.stat.mtime = {replaced.lived_ms};
+    change.previous = {model::SharedBytes(std::string(replaced.bytes, 'x')), written, {}};
+    EXPECT_TRUE(log_->Append({{.revision = R(stored_), .changes = batch}}).ok());
+    return AllChanges().at(R(stored_)).previous.has_value();
+  }
+};
+
+TEST_F(ReplacedValueTest, IsLoggedOnceOnlyIfItIsLargeShortLivedAndBusy) {
+  EXPECT_FALSE(Repeats({}));
+  EXPECT_TRUE(Repeats({.bytes = codec::kShortLivedBytesMin - 1}));
+  EXPECT_TRUE(Repeats({.lived_ms = codec::kShortLivedMsMax + 1}));
+  EXPECT_TRUE(Repeats({.version = 2}));
+}
+
+TEST_F(ReplacedValueTest, IsRepeatedIfTheLogWillSoonDropIt) {
+  EXPECT_FALSE(Repeats({.kilobytes_ago = 100}));
+  EXPECT_TRUE(Repeats({.kilobytes_ago = 150}));
+  for (int i = 0; i < 120; ++i) WriteTier(codec::Tier::kDeletion, "/gone", 1000);
+  for (int i = 0; i < 300; ++i) WriteTier(codec::Tier::kBusy, "/state", 1000);
+  EXPECT_TRUE(Repeats({.kilobytes_ago = 100})) << "the deletions have taken half of the room";
+  EXPECT_FALSE(Repeats({}));
+}
+
 TEST_F(ChangeSharesTest, DeletionsOfHalfTheLogOutlastABusyNode) {
   for (int i = 0; i < 120; ++i) WriteTier(codec::Tier::kDeletion, "/gone", 1000);
   for (int i = 0; i < 1000; ++i) WriteTier(codec::Tier::kBusy, "/state", 1000);

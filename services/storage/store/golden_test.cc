@@ -98,7 +98,7 @@ TEST(Golden, ChangeLogOfFormat2) {
             "0068e5cf8b010000206ba340fec17a5f");
   codec::ChangeTally tally;
   EXPECT_EQ(absl::BytesToHexString(EncodeBlock(7, segment.after, model::Revision(12), SomeBatches(),
-                                               segment.after, &tally)),
+                                               {segment.after}, &tally)),
             "424c4b314200000008000000000000000c00000000000000f8829c5f84a6ae1c"
             "0b39827877dc807d0109d00f010a6469676573743a616e6e0603617070018303"
             "022f61050000130004000000000005646174610409046f6c6400011f05776f72"
@@ -149,7 +149,7 @@ TEST(Golden, ChangeOfFormat3) {
   change.node_kind = model::NodeKind::kTtl;
   change.SetRare({change.previous_acl(), 5});
   std::string body;
-  codec::EncodeChanges({batch}, model::Revision(8), &body);
+  codec::EncodeChanges({batch}, {model::Revision(8)}, &body);
   EXPECT_EQ(absl::BytesToHexString(body),
             "0109d00f010a6469676573743a616e6e0603617070014c03022f610500001300"
             "040000000000056461746100011f05776f726c6406616e796f6e650001010104"
