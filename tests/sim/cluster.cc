@@ -47,6 +47,7 @@ Cluster::Cluster(uint64_t seed, TraceLine trace)
   common_.store.snapshot_revisions = rng_.Between(10, 1'000);
   common_.store.changes_bytes_max = size_t{1} << rng_.Between(11, 20);
   common_.store.scan_chunk_bytes = size_t{1} << rng_.Between(8, 14);
+  if (seed % 5 == 0) common_.store.windows_per_tree_write = 4;
   common_.raft.tail_bytes_max = rng_.Between(1, 400) * 200;
   common_.raft.append_bytes_max = size_t{1} << rng_.Between(8, 20);
   // In half of the runs, all servers begin with an older version and are upgraded one by one.

@@ -115,9 +115,16 @@ struct SimStore::Core : std::enable_shared_from_this<SimStore::Core> {
     if (full && installing) in_flight.clear();
     if (in_flight.empty()) return PlanWindow();
     if (full) return After(options.interval, &Core::EndWindow);
+    if (++windows % options.windows_per_tree_write == 0) {
+      lagging.reset();
+    } else if (!lagging) {
+      lagging = state;
+    }
     ApplyWindow(in_flight, options.changes_bytes_max, &state);
     in_flight.clear();
-    post(io::Stored{state.revision, state.changes_after + 1});
+    io::Stored stored{state.revision, state.changes_after + 1};
+    if (lagging) stored.tree = lagging->revision;
+    post(stored);
     TakeSnapshot();
     StartScans();
     PlanWindow();
@@ -131,6 +138,7 @@ struct SimStore::Core : std::enable_shared_from_this<SimStore::Core> {
     StoredState copy = state;
     copy.snapshot = nullptr;
     state.snapshot = std::make_shared<const StoredState>(std::move(copy));
+    if (lagging) lagging->snapshot = state.snapshot;
     post(io::SnapshotTaken{state.revision});
   }
 
@@ -141,6 +149,7 @@ struct SimStore::Core : std::enable_shared_from_this<SimStore::Core> {
     if (full) return After(options.interval, &Core::EndInstall);
     const io::InstallId id = *installing;
     state = ToInstall();
+    lagging.reset();
     received.erase(id);
     --arriving;
     installing.reset();
@@ -246,6 +255,8 @@ struct SimStore::Core : std::enable_shared_from_this<SimStore::Core> {
   base::Rng rng;
   const SimStoreOptions options;
   StoredState state;
+  std::optional<StoredState> lagging;  // If set, a crash goes back to this state.
+  uint64_t windows = 0;
   const std::function<void(io::Event)> post;
   model::Revision written;
   base::Instant last_window_at;
@@ -385,14 +396,17 @@ void SimStore::SetFull(bool full) { core_->full = full; }
 
 StoredState SimStore::Crash() {
   core_->crashed = true;
-  StoredState found = core_->state;
+  StoredState found = stored();
   if (!core_->in_flight.empty() && !core_->full && core_->rng.Chance(500)) {
+    found = core_->state;
     ApplyWindow(core_->in_flight, core_->options.changes_bytes_max, &found);
   }
   if (core_->install_planned && !core_->full && core_->rng.Chance(500)) found = core_->ToInstall();
   return found;
 }
 
-const StoredState& SimStore::stored() const { return core_->state; }
+const StoredState& SimStore::stored() const {
+  return core_->lagging ? *core_->lagging : core_->state;
+}
 
 }  // namespace pando::sim

@@ -1,6 +1,6 @@
 // SimStore: an in-memory io::Store under virtual time, with the crash rule of io/store.h: a restart
-// finds the complete state of some revision that includes every window reported as Stored. Passes
-// store/store_contract_test.cc, like the real store. Single-threaded.
+// finds the complete state of some revision that includes every window reported to be in the tree.
+// Passes store/store_contract_test.cc, like the real store. Single-threaded.
 #ifndef PANDO_SIM_SIM_STORE_H_
 #define PANDO_SIM_SIM_STORE_H_
 
@@ -55,6 +55,8 @@ struct SimStoreOptions {
   uint64_t snapshot_revisions = 0;
   // Takes a snapshot with the first window, regardless of snapshot_revisions.
   bool snapshot_at_once = false;
+  // The tree gets only one of so many windows at once, as with store/deferred_writes.h.
+  uint64_t windows_per_tree_write = 1;
   // Makes the object that decodes a received snapshot; null: none can be received.
   std::function<std::shared_ptr<io::StateBuilder>()> builder;
 };

@@ -68,15 +68,17 @@ struct DiskSpace {
 
 // --- From the store thread --------------------------------------------------------------------
 
-// Everything up to `revision` is in LevelDB, synced.
+// Everything up to `revision` is synced: in the change log and, unless `tree` is set, in LevelDB.
 struct Stored {
   model::Revision revision;
   // The oldest revision in the change log. Watching from an earlier one fails with COMPACTED.
   model::Revision oldest_change;
   // If set, some namespaces' changes reach further back. Its oldest() is `oldest_change`.
   std::shared_ptr<const model::KeptHistory> kept = nullptr;
+  // If set, LevelDB is still at this earlier revision, and a restart needs the WAL above it.
+  std::optional<model::Revision> tree = std::nullopt;
 };
-// A newer complete snapshot exists. The WAL is kept from the older of this snapshot and Stored.
+// A newer complete snapshot exists. The WAL is kept from the older of this snapshot and LevelDB.
 struct SnapshotTaken {
   model::Revision revision;
 };

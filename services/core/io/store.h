@@ -2,8 +2,9 @@
 // results arrive as events in the Inbox. Called by the core thread only.
 //
 // After a crash the store holds exactly the state at some revision r (`stored`). It includes all
-// windows that were reported as Stored, and possibly the one in flight, as a whole. The change log
-// holds, for each of its shares, the changes of a contiguous range of revisions that ends at r.
+// windows that Stored has reported to be in LevelDB, and possibly later ones, as a whole. The
+// change log holds, for each of its shares, the changes of a contiguous range of revisions that
+// ends at r.
 #ifndef PANDO_IO_STORE_H_
 #define PANDO_IO_STORE_H_
 
@@ -30,6 +31,7 @@ struct StoreWrite {
   uint64_t digest = 0;  // of the whole state after it
   model::Delta delta;
   std::shared_ptr<const model::ChangeBatch> changes;  // null: none
+  size_t entry_bytes = 0;  // A restart needs this much memory to apply the entry again.
 };
 
 using model::StateMark;

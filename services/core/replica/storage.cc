@@ -29,6 +29,7 @@ Storage::Storage(Context& ctx, const Recovered& recovered)
     : ctx_(ctx),
       first_kept_(recovered.raft.first_on_disk),
       stored_(ctx.state.applied()),
+      tree_(stored_),
       snapshot_(recovered.snapshot_revision) {
   UpdateMemoryLimits();
 }
@@ -43,13 +44,15 @@ void Storage::Write(const model::Entry& entry, model::Delta&& delta,
                               .term = entry.term,
                               .digest = ctx_.state.machine().digest(),
                               .delta = std::move(delta),
-                              .changes = std::move(changes)});
+                              .changes = std::move(changes),
+                              .entry_bytes = entry.bytes()});
 }
 
 void Storage::OnStored(const io::Stored& stored) {
   CHECK(stored.revision <= ctx_.state.applied());
   if (stored.revision > stored_) store_kept_up_ = ctx_.now;
   stored_ = stored.revision;
+  tree_ = stored.tree.value_or(stored_);
   while (!unstored_.empty() && unstored_.front().first <= stored_) {
     unstored_bytes_ -= unstored_.front().second;
     unstored_.pop_front();
@@ -59,7 +62,7 @@ void Storage::OnStored(const io::Stored& stored) {
 }
 
 void Storage::OnInstalled(model::Revision revision) {
-  stored_ = revision;
+  stored_ = tree_ = revision;
   first_kept_ = std::max(first_kept_, revision + 1);
   unstored_.clear();
   unstored_bytes_ = 0;
@@ -71,10 +74,10 @@ void Storage::OnDiskSpace(const io::DiskSpace& space) {
   has_reserve_ = space.reserve_bytes > 0;
 }
 
-// A restart needs the log above the stored revision, and --recover needs it above the newest
-// snapshot. Invariant: wal.first_index <= min(stored, snapshot) + 1.
+// A restart needs the log above the tree on disk, and --recover needs it above the newest
+// snapshot. Invariant: wal.first_index <= min(tree, snapshot) + 1.
 void Storage::DropLogPrefix(std::optional<model::Revision> pinned) {
-  model::Revision first_kept = std::min(stored_, snapshot_) + 1;
+  model::Revision first_kept = std::min(tree_, snapshot_) + 1;
   if (pinned) first_kept = std::min(first_kept, *pinned);
   ctx_.raft.Compact(stored_);
   if (first_kept <= first_kept_) return;
@@ -135,7 +138,7 @@ void Storage::TransferIfOverloaded(bool slow_disk) {
 }
 
 void Storage::FillIn(Gauges* gauges) const {
-  gauges->stored = stored_;
+  gauges->stored = tree_;
   gauges->unstored_bytes = unstored_bytes_;
   gauges->disk_free_bytes = disk_free_bytes_;
   gauges->no_space = no_space_;

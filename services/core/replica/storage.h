@@ -66,9 +66,11 @@ class Storage {
   Context& ctx_;
   // The first entry that the log on disk must have. Earlier ones may be deleted.
   model::Revision first_kept_;
-  // The revision of the store, and that of the newest snapshot. The log is needed above the older
-  // of the two.
+  // The store has taken over the writes up to this revision, and the change log has their changes.
   model::Revision stored_;
+  // The revision of the tree on disk, and that of the newest snapshot. The log is needed above the
+  // older of the two.
+  model::Revision tree_;
   model::Revision snapshot_;
   // The revision and size of each write that was passed to the store and is not on disk yet, oldest
   // first.

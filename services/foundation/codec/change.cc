@@ -144,14 +144,14 @@ bool ReplacesShortLived(const model::Change& change, Tier tier) {
 }
 
 Tier WriteLoggedChange(base::Writer* writer, const model::ChangeBatch& batch,
-                       const model::Change& change, LoggedAfter logged_after,
-                       AclNumbers* acls) {
+                       const model::Change& change, LoggedAfter logged_after, AclNumbers* acls) {
   CHECK(change.revision == batch.revision);
   const Tier tier = TierOf(change.kind, change.path, change.stat, batch.time,
                            change.previous ? &change.previous->mtime : nullptr);
   // Until a namespace was created, its nodes were in another share.
   const model::Revision in_share_after =
-      std::max(ReplacesShortLived(change, tier) ? logged_after.short_lived : logged_after.all, model::Revision(change.space.value()));
+      std::max(ReplacesShortLived(change, tier) ? logged_after.short_lived : logged_after.all,
+               model::Revision(change.space.value()));
   const bool may_outlast_it = tier == Tier::kDeletion ||
                               (tier == Tier::kOrdinary && change.stat.version >= kBusyVersionMin);
   const bool with_previous =

@@ -64,8 +64,7 @@ struct LoggedAfter {
 // Appends format 3 to `*out`. Change::previous is left out if it is the data of a change of the
 // same share above `logged_after`, which cannot be of a lower tier. REQUIRES: the revisions
 // strictly increase, and no batch is empty.
-ChangeTally EncodeChanges(const ChangeBatches& batches, LoggedAfter logged_after,
-                          std::string* out);
+ChangeTally EncodeChanges(const ChangeBatches& batches, LoggedAfter logged_after, std::string* out);
 // Reads format 2 or 3.
 // Appends the batches that have wanted changes, with only these; the others are not copied. The
 // tally counts all. Returns false if `bytes` is not a valid encoding; the results are then

@@ -131,10 +131,9 @@ absl::StatusOr<std::unique_ptr<ChangeLog>> ChangeLog::Open(io::Disk* disk, std::
 }
 
 absl::Status ChangeLog::Load(model::Revision stored) {
-  absl::StatusOr<std::vector<Segment>> found = ListSegments(disk_, dir_);
+  absl::StatusOr<std::vector<Segment>> found = ListSegments(disk_, dir_, stored);
   if (!found.ok()) return found.status();
   const uint64_t next = found->empty() ? 1 : found->back().summary.last_sequence + 1;
-  while (!found->empty() && found->back().header.after > stored) found->pop_back();
 
   Segments segments;
   model::Revision last = stored;
@@ -202,9 +201,9 @@ absl::Status ChangeLog::Repair(const Segments& segments) {
 
 absl::Status ChangeLog::Append(const std::vector<io::StoreWrite>& window) {
   CHECK(!window.empty());
-  // The window's LevelDB batch did not fit on the disk, and the window is being retried.
+  // The window's LevelDB batch was deferred, or did not fit on the disk.
   if (window.back().revision == last()) return absl::OkStatus();
-  CHECK(window.front().revision > last());
+  CHECK(window.back().revision > last());
   return Extend([&](Segments* closed, Segment* newest) {
     PANDO_RETURN_IF_ERROR(AppendBlocks(window, closed, newest));
     // Trim leaves the newest segment alone, and on a full disk no further window may come.
@@ -248,6 +247,7 @@ absl::Status ChangeLog::AppendBlocks(const std::vector<io::StoreWrite>& window, 
   for (const io::StoreWrite& write : window) {
     if (write.changes == nullptr) continue;
     CHECK(write.changes->revision == write.revision);
+    CHECK(write.revision > newest->summary.last);
     bytes += write.changes->bytes();
     batches.push_back(write.changes);
     if (bytes < bytes_aim) continue;
@@ -269,9 +269,10 @@ absl::Status ChangeLog::AppendBlock(model::Revision last, const ChangeBatches& b
                                 IsOld(newest->header.created, kSegmentsAim)))) {
     PANDO_RETURN_IF_ERROR(StartSegment(closed, newest));
   }
+  const uint64_t room = bytes_max_ + (lagging_tree_ ? segment_bytes() : 0);
   const codec::LoggedAfter logged_after{
       .all = newest->header.after,
-      .short_lived = NewerHalfAfter(*closed, *newest, oldest() - 1, bytes_max_)};
+      .short_lived = NewerHalfAfter(*closed, *newest, oldest() - 1, room)};
   return WriteBlock(file_.get(), last, batches, logged_after, newest);
 }
 
@@ -297,9 +298,21 @@ absl::Status ChangeLog::CreateSegment(const SegmentHeader& header) {
 
 // --- Trim -------------------------------------------------------------------------------------
 
+std::shared_ptr<const Segment> ChangeLog::SegmentOfLaggingTree() const {
+  if (!lagging_tree_) return nullptr;
+  std::shared_ptr<const Segment> found;
+  for (const auto& segment : segments()) {
+    if (segment->header.after <= *lagging_tree_) found = segment;
+  }
+  return found;
+}
+
 void ChangeLog::Trim() {
-  const EvictionLimits limits{bytes_max_, segment_bytes(), options_.age_max / kSegmentsAim};
-  for (DeleteOldest(UINT64_MAX); bytes() > bytes_max_; DeleteOldest(UINT64_MAX)) {
+  const std::shared_ptr<const Segment> spared = SegmentOfLaggingTree();
+  const uint64_t allowed = bytes_max_ + (spared ? spared->bytes : 0);
+  const EvictionLimits limits{bytes_max_, segment_bytes(), options_.age_max / kSegmentsAim,
+                              spared.get()};
+  for (DeleteOldest(UINT64_MAX); bytes() > allowed; DeleteOldest(UINT64_MAX)) {
     const std::optional<Eviction> eviction = PlanEviction(segments(), *kept(), limits);
     if (!eviction) return;
     const absl::Status status = Evict(*eviction);

@@ -14,8 +14,8 @@
 // starting. A file that cannot be read is not proven to be damaged, so a running server drops
 // nothing for that reason until the scrub has confirmed it.
 //
-// Only the store thread may call Append, Trim, Expire and Resize; one other thread may read at the
-// same time.
+// Only the store thread may call Append, SetLaggingTree, Trim, Expire and Resize; one other thread
+// may read at the same time.
 #ifndef PANDO_STORE_CHANGE_LOG_H_
 #define PANDO_STORE_CHANGE_LOG_H_
 
@@ -24,6 +24,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -67,13 +68,18 @@ class ChangeLog final : public io::ChangeSource {
   // process must stop.
   [[nodiscard]] absl::Status Append(const std::vector<io::StoreWrite>& window)
       PANDO_EXCLUDES(mutex_);
-  // Drops what is beyond the limits. REQUIRES: the tree has stored revision last().
+  // Notes that the tree stays at `revision` for a while, or with none that it has caught up. A
+  // start after a crash cuts the log at that revision, which is impossible in a replacement. So
+  // Trim does not replace that one segment, and does not count it towards the log's size.
+  void SetLaggingTree(std::optional<model::Revision> revision) { lagging_tree_ = revision; }
+  // Drops what is beyond the limits. REQUIRES: the tree has stored revision last(), or that of
+  // SetLaggingTree.
   void Trim() PANDO_EXCLUDES(mutex_);
   // Applies the limit on age while nothing is appended. Has the errors of Append, and the
   // requirement of Trim.
   [[nodiscard]] absl::Status Expire() PANDO_EXCLUDES(mutex_);
-  // Changes ChangeLogOptions::bytes_max, and drops what is beyond it. `stored` is the revision of
-  // the tree, which is below last() while a window waits for space.
+  // Changes ChangeLogOptions::bytes_max, and drops what is beyond it. `stored` is the end of the
+  // last complete window, which is below last() while a window waits for space.
   void Resize(uint64_t bytes_max, model::Revision stored) PANDO_EXCLUDES(mutex_);
 
   // The same pointer is returned as long as nothing more is lost.
@@ -128,6 +134,8 @@ class ChangeLog final : public io::ChangeSource {
                            Segment* newest);
 
   // Steps of Trim.
+  // Returns the segment that SetLaggingTree protects, or null.
+  std::shared_ptr<const Segment> SegmentOfLaggingTree() const PANDO_EXCLUDES(mutex_);
   void DeleteOldest(uint64_t bytes_max, model::Revision kept = model::Revision(UINT64_MAX))
       PANDO_EXCLUDES(mutex_);
   absl::Status Evict(const Eviction& eviction) PANDO_EXCLUDES(mutex_);
@@ -148,6 +156,7 @@ class ChangeLog final : public io::ChangeSource {
   bool last_read_failed_ = false;
   // Store thread only.
   std::unique_ptr<io::File> file_;  // the newest segment, open for appending
+  std::optional<model::Revision> lagging_tree_;
   bool must_repair_ = false;
   bool eviction_failed_ = false;  // the last time
   uint64_t trimmed_segments_ = 0;

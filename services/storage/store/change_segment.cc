@@ -382,13 +382,14 @@ absl::StatusOr<Segment> WriteReplacement(io::Disk* disk, const std::string& dir,
 // Only the newest segment can have a torn header, and then nothing in it was needed yet. A crash
 // may have undone deletions: of replaced segments, or of old ones, which leaves gaps in the
 // numbers.
-absl::StatusOr<std::vector<Segment>> ListSegments(io::Disk* disk, const std::string& dir) {
+absl::StatusOr<std::vector<Segment>> ListSegments(io::Disk* disk, const std::string& dir,
+                                                  model::Revision stored) {
   absl::StatusOr<std::vector<Segment>> named = NamedSegments(disk, dir);
   if (!named.ok()) return named.status();
   std::vector<Segment> run;
   for (Segment& segment : *named) {
     if (!run.empty() && segment.header.sequence <= run.back().summary.last_sequence) continue;
-    if (!IdentifySegment(disk, dir, &segment).ok()) continue;
+    if (!IdentifySegment(disk, dir, &segment).ok() || segment.header.after > stored) continue;
     const bool next = !run.empty() &&
                       run.back().summary.last_sequence + 1 == segment.header.sequence &&
                       run.back().header.after <= segment.header.after;
@@ -408,7 +409,8 @@ absl::Status VerifySegment(io::Disk* disk, const std::string& dir, const Segment
 absl::Status CheckSegments(io::Disk* disk, const std::string& dir, model::Revision stored) {
   absl::Status torn;
   PANDO_RETURN_IF_ERROR(CheckSegmentHeaders(disk, dir, &torn));
-  const absl::StatusOr<std::vector<Segment>> segments = ListSegments(disk, dir);
+  const absl::StatusOr<std::vector<Segment>> segments =
+      ListSegments(disk, dir, model::Revision(UINT64_MAX));
   if (!segments.ok()) return segments.status();
   // A crash while the newest segment was created tears its header. Without any other segment, that
   // is damage if something had been stored.

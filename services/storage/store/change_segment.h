@@ -92,9 +92,11 @@ bool ProvesDamage(const absl::Status& error);
                                                        const model::KeptHistory& kept);
 
 // Returns the newest run of segments with consecutive numbers and valid headers. Only replacements
-// come with their summaries.
+// come with their summaries. Segments that begin above `stored` are ignored: a start that was
+// deleting them may have left gaps.
 [[nodiscard]] absl::StatusOr<std::vector<Segment>> ListSegments(io::Disk* disk,
-                                                                const std::string& dir);
+                                                                const std::string& dir,
+                                                                model::Revision stored);
 
 // Verifies a segment of an open log, as far as its summary reaches. `closed`: it is not the newest.
 [[nodiscard]] absl::Status VerifySegment(io::Disk* disk, const std::string& dir,

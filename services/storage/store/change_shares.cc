@@ -60,9 +60,11 @@ Uses Reserve(const Segments& segments, const model::KeptHistory& kept, uint64_t 
 // Returns the oldest segment that is mostly unreserved, and sets `*stays` to the rest of it. The
 // tiers above `tier_max` count as reserved.
 std::optional<Eviction> ChooseSegment(const Segments& segments, const model::KeptHistory& kept,
-                                      const Uses& reserved, codec::Tier tier_max, uint64_t* stays) {
+                                      const Uses& reserved, const Segment* spared,
+                                      codec::Tier tier_max, uint64_t* stays) {
   for (size_t i = 0; i + 1 < segments.size(); ++i) {
     const Segment& segment = *segments[i];
+    if (&segment == spared) continue;
     *stays = 0;
     std::vector<const codec::ShareUse*> losses;
     for (const codec::ShareUse& use : segment.summary.shares) {
@@ -96,8 +98,10 @@ std::optional<Eviction> PlanEviction(const Segments& segments, const model::Kept
   uint64_t bytes = 0;
   const Uses reserved = Reserve(segments, kept, share_bytes);
   std::optional<Eviction> eviction =
-      ChooseSegment(segments, kept, reserved, codec::Tier::kBusy, &bytes);
-  if (!eviction) eviction = ChooseSegment(segments, kept, reserved, codec::Tier::kDeletion, &bytes);
+      ChooseSegment(segments, kept, reserved, limits.spared, codec::Tier::kBusy, &bytes);
+  if (!eviction)
+    eviction =
+        ChooseSegment(segments, kept, reserved, limits.spared, codec::Tier::kDeletion, &bytes);
   if (!eviction) return std::nullopt;
 
   // Only neighbours of a similar size are merged, or tiny ones, so that no change is copied more

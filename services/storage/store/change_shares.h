@@ -28,6 +28,7 @@ struct EvictionLimits {
   // first and the last change. Otherwise a flood would leave a file for each segment that it wrote.
   uint64_t segment_bytes_max = 0;
   base::Duration segment_age_max{0};
+  const Segment* spared = nullptr;  // It is not replaced. REQUIRES: it is no replacement.
 };
 
 struct Eviction {

@@ -227,6 +227,25 @@ TEST_F(ChangeSharesTest, DeletionsOfHalfTheLogOutlastABusyNode) {
   EXPECT_EQ(log_->kept()->DeletionsAfter(kOutside), R(0));
 }
 
+TEST_F(ChangeSharesTest, StartFarBehindTheLogKeepsOlderChangesEvenIfItIsInterrupted) {
+  const model::Revision deleted = WriteTier(codec::Tier::kDeletion, "/setting", 10);
+  for (uint64_t operations = 1; operations < 30 && !HasFailure(); ++operations) {
+    SCOPED_TRACE(operations);
+    const model::Revision tree = WriteTier(codec::Tier::kBusy, "/state", 6000);
+    log_->SetLaggingTree(tree);
+    for (int i = 0; i < 100; ++i) WriteTier(codec::Tier::kBusy, "/state", 6000);
+    EXPECT_GT(log_->oldest(), tree + 10);
+    EXPECT_LT(log_->bytes(), options_.bytes_max * 9 / 8);
+    stored_ = tree.value();
+    disk_.CutAfter(operations);
+    Reopen().IgnoreError();
+    disk_.LosePower(operations);
+    ASSERT_TRUE(Reopen().ok());
+    EXPECT_EQ(log_->last(), tree);
+    EXPECT_TRUE(AllChanges().contains(deleted));
+  }
+}
+
 TEST_F(ChangeSharesTest, RandomTiersLoseOnlyWhatIsReported) {
   base::Rng rng(7);
   std::map<model::Revision, std::pair<codec::Tier, std::string>> written;

@@ -4,6 +4,7 @@
 
 #include <map>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -105,6 +106,7 @@ class CrashingDir {
     // Revisions above this one are gone, and everything up to it must survive from here on.
     stored_ = mark.revision.value();
     revision_ = stored_;
+    deferred_.clear();
     history_.erase(history_.upper_bound(stored_), history_.end());
     batches_.erase(batches_.upper_bound(stored_), batches_.end());
     return true;
@@ -146,7 +148,8 @@ class CrashingDir {
 
   bool StoreWindowOrSnapshot() {
     if (rng_.Chance(60) && !TakeSnapshot()) return false;
-    std::vector<io::StoreWrite> window;
+    const bool defers = rng_.Chance(deferred_.empty() ? 100 : 800);
+    std::vector<io::StoreWrite> window = std::exchange(deferred_, {});
     Records records = history_[revision_];
     for (uint64_t i = rng_.Between(1, 6); i > 0; --i) {
       revision_ += rng_.Between(1, 2);
@@ -171,11 +174,16 @@ class CrashingDir {
       batches_[revision_] = batch;
       write.changes = batch;
     }
-    const absl::Status status = StoreWindow(state_, window);
+    const absl::Status status = defers ? StoreChanges(state_, window) : StoreWindow(state_, window);
     // The change log may have been trimmed before the cut hit the tree.
     oldest_max_ = std::max(oldest_max_, state_.changes->oldest().value());
     if (!Succeeded(status)) return false;
-    stored_ = revision_;
+    if (defers) {
+      for (io::StoreWrite& write : window) write.changes = nullptr;
+      deferred_ = std::move(window);
+    } else {
+      stored_ = revision_;
+    }
     return true;
   }
 
@@ -197,6 +205,7 @@ class CrashingDir {
   CrashDisk disk_;
   StateOptions options_;
   State state_;
+  std::vector<io::StoreWrite> deferred_;
   std::map<uint64_t, Records> history_;
   std::map<uint64_t, std::shared_ptr<const model::ChangeBatch>> batches_;
   uint64_t revision_ = 0;  // of the last write

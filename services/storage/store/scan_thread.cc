@@ -131,10 +131,12 @@ class ScanThread::SnapshotSink final : public io::ScanSink {
 };
 
 ScanThread::ScanThread(io::Disk* disk, const State& state, model::Revision newest_snapshot,
-                       SnapshotOptions options, std::function<void(io::Event)> post)
+                       SnapshotOptions options, std::function<void(io::Event)> post,
+                       std::function<model::Revision()> catch_up)
     : disk_(disk),
       options_(std::move(options)),
       post_(std::move(post)),
+      catch_up_(std::move(catch_up)),
       source_{state.tree.get(), state.changes.get()},
       snapshot_at_(Now()),
       snapshot_not_before_(snapshot_at_),
@@ -396,12 +398,16 @@ void ScanThread::StartSnapshotIfDue() {
   const base::Instant now = Now();
   const uint64_t wal_bytes = options_.wal_bytes_written ? options_.wal_bytes_written() : 0;
   const bool due = SnapshotIsWanted() || WalIsLong() || now >= snapshot_at_ + options_.interval;
+  if (!due || now < snapshot_not_before_) return;
+  // A snapshot of a tree that lags would release only a part of the WAL.
+  if (!snapshot_at_least_) snapshot_at_least_ = catch_up_ ? catch_up_() : model::Revision();
   {
     const base::MutexLock lock(&mutex_);
+    if (stored_ < *snapshot_at_least_) return;
+    snapshot_at_least_.reset();
     const bool replaces = !damaged_snapshots_.empty();
     if (stored_ < newest_snapshot_ || (stored_ == newest_snapshot_ && !replaces)) return;
   }
-  if (!due || now < snapshot_not_before_) return;
   const model::ClusterId cluster = options_.cluster ? options_.cluster() : model::ClusterId();
   absl::StatusOr<std::unique_ptr<TreeDb::View>> view = source_.tree->TakeView();
   StopIfTreeIsDamaged(view.status());

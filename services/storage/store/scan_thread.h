@@ -90,9 +90,12 @@ struct SnapshotOptions {
 class ScanThread {
  public:
   // `disk` must outlive this object, and so must the contents of `state`, unless SwitchTo()
-  // replaces them. `post` receives the answers.
+  // replaces them. `post` receives the answers. `catch_up` is called before a snapshot, unless it
+  // is null. It makes the tree get the writes that were deferred, and returns the revision to wait
+  // for.
   ScanThread(io::Disk* disk, const State& state, model::Revision newest_snapshot,
-             SnapshotOptions options, std::function<void(io::Event)> post);
+             SnapshotOptions options, std::function<void(io::Event)> post,
+             std::function<model::Revision()> catch_up = nullptr);
   // Ends all remaining scans with CANCELLED.
   ~ScanThread();
 
@@ -177,6 +180,7 @@ class ScanThread {
   io::Disk* const disk_;
   const SnapshotOptions options_;
   const std::function<void(io::Event)> post_;
+  const std::function<model::Revision()> catch_up_;
   HistoryQueue history_;
 
   // Scan thread only.
@@ -186,6 +190,7 @@ class ScanThread {
   std::unique_ptr<Job> snapshot_;
   base::Instant snapshot_at_;  // when the last one was taken, or this thread started
   base::Instant snapshot_not_before_;
+  std::optional<model::Revision> snapshot_at_least_;  // It is set while a due snapshot waits.
   base::Instant space_warning_not_before_;
   bool wal_has_gap_;  // The WAL does not reach back to the newest snapshot.
   uint64_t snapshot_wal_bytes_ = 0;

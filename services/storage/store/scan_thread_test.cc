@@ -56,12 +56,15 @@ class ScanThreadTest : public ::testing::Test {
       const base::MutexLock lock(&mutex_);
       return now_ = now_ + std::chrono::milliseconds(1);  // a snapshot is written at a limited rate
     };
-    scans_ = std::make_unique<ScanThread>(&disk_, state_, R(0), options_, [this](io::Event event) {
-      Change([&] {
-        snapshots_ += std::holds_alternative<io::SnapshotTaken>(event) ? 1 : 0;
-        if (auto* read = std::get_if<io::ChangesRead>(&event)) changes_read_ = std::move(*read);
-      });
-    });
+    scans_ = std::make_unique<ScanThread>(
+        &disk_, state_, R(0), options_,
+        [this](io::Event event) {
+          Change([&] {
+            snapshots_ += std::holds_alternative<io::SnapshotTaken>(event) ? 1 : 0;
+            if (auto* read = std::get_if<io::ChangesRead>(&event)) changes_read_ = std::move(*read);
+          });
+        },
+        catch_up_);
   }
   void StartWithSnapshots() {
     options_.at_once = true;
@@ -113,6 +116,7 @@ class ScanThreadTest : public ::testing::Test {
   CrashDisk disk_;
   StateOptions state_options_;
   SnapshotOptions options_;
+  std::function<model::Revision()> catch_up_;
   State state_;
   base::Mutex mutex_;
   base::CondVar changed_;
@@ -335,6 +339,16 @@ TEST_F(ScanThreadTest, DoesNotStartSnapshotThatWouldNotFit) {
   StartWithSnapshots();
   Await([this] { return attempts_.size() >= 2; });
   EXPECT_EQ(attempts_[1], Files{"no folder"});
+}
+
+TEST_F(ScanThreadTest, SnapshotWaitsForDeferredWrites) {
+  catch_up_ = [] { return R(2); };
+  StartWithSnapshots();
+  EXPECT_EQ(Scan([] { return io::TakeResult::kAccepted; }), absl::OkStatus());
+  ASSERT_TRUE(StoreWindow(state_, {WriteOf(2, {})}).ok());
+  scans_->Stored(R(2));
+  Await([this] { return snapshots_ == 1; });
+  EXPECT_EQ(scans_->newest_snapshot(), R(2));
 }
 
 TEST_F(ScanThreadTest, OverwrittenValuesInTheTablesDoNotPreventASnapshot) {

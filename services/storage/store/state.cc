@@ -46,7 +46,14 @@ absl::Status StoreWindow(const State& state, const std::vector<io::StoreWrite>& 
   PANDO_RETURN_IF_ERROR(WriteFailed(state.changes->Append(window)));
   CHECK(state.changes->last() == window.back().revision);
   PANDO_RETURN_IF_ERROR(state.tree->Write(window));
-  // Not before: a start after a crash needs a block that ends at the tree's revision.
+  state.changes->SetLaggingTree(std::nullopt);
+  state.changes->Trim();
+  return absl::OkStatus();
+}
+
+absl::Status StoreChanges(const State& state, const std::vector<io::StoreWrite>& window) {
+  PANDO_RETURN_IF_ERROR(WriteFailed(state.changes->Append(window)));
+  state.changes->SetLaggingTree(state.tree->mark().revision);
   state.changes->Trim();
   return absl::OkStatus();
 }

@@ -43,6 +43,9 @@ struct State {
 // or NOT_FOUND: the state is damaged. After any other error the process must stop.
 [[nodiscard]] absl::Status StoreWindow(const State& state,
                                        const std::vector<io::StoreWrite>& window);
+// Like StoreWindow, but writes only the changes. A later StoreWindow must include the deltas.
+[[nodiscard]] absl::Status StoreChanges(const State& state,
+                                        const std::vector<io::StoreWrite>& window);
 
 }  // namespace pando::store
 

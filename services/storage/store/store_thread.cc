@@ -25,6 +25,13 @@ constexpr base::Duration kSizeLimitsInterval = std::chrono::seconds(1);
 // A compaction rewrites the whole tree, so it waits until a share of it is deleted.
 constexpr uint64_t kReclaimBytesMin = model::kMiB;
 constexpr uint64_t kReclaimShare = 32;
+// Deferred writes go to LevelDB after so many intervals without a window, and at the latest after
+// so many in all. An interval that is longer than the default does not make them wait longer.
+constexpr int kDeferredIdleIntervals = 4;
+constexpr int kDeferredIntervalsMax = 120;
+base::Duration Intervals(int count, const StoreOptions& options) {
+  return count * std::min<base::Duration>(options.interval, std::chrono::milliseconds(500));
+}
 
 // REQUIRES: the core adds no more writes. Scans may be reading them if they are resolved already.
 void ResolveKeys(std::vector<io::StoreWrite>* writes) {
@@ -42,11 +49,14 @@ StoreThread::StoreThread(io::Disk* disk, DataDir* dir, State state, model::Revis
       options_(std::move(options)),
       post_(std::move(post)),
       state_(std::move(state)),
+      stored_(state_.tree->mark().revision),
+      deferred_(options_.replay_bytes),
       last_window_at_(SteadyNow() - options_.interval),
+      readable_(stored_.load()),
       written_(state_.tree->mark().revision),
       last_state_(dir->current()->state),
-      scans_(
-          std::make_unique<ScanThread>(disk, state_, newest_snapshot, options_.snapshots, post_)),
+      scans_(std::make_unique<ScanThread>(disk, state_, newest_snapshot, options_.snapshots, post_,
+                                          [this] { return CatchUp(); })),
       thread_([this] { Run(); }) {
   CHECK(post_ != nullptr);
 }
@@ -100,8 +110,7 @@ void StoreThread::StartScan(io::Scan scan) {
   model::Revision at_least;
   {
     const base::MutexLock lock(&mutex_);
-    at_least = written_;
-    flush_asked_ = true;
+    at_least = wanted_ = written_;
   }
   due_.NotifyOne();
   const std::shared_ptr<io::ScanSink> sink = scan.sink;
@@ -110,6 +119,14 @@ void StoreThread::StartScan(io::Scan scan) {
                  absl::ResourceExhaustedError(
                      "too many large reads are waiting on this server: try again later"));
   }
+}
+
+model::Revision StoreThread::CatchUp() {
+  const model::Revision stored = stored_;
+  const base::MutexLock lock(&mutex_);
+  wanted_ = std::max(wanted_, stored);
+  due_.NotifyOne();
+  return stored;
 }
 
 void StoreThread::SavePeerPositions(std::vector<io::PeerPosition> positions) {
@@ -227,21 +244,19 @@ bool StoreThread::TakeWork(Work* work) {
   std::shared_ptr<Window> window;
   {
     const base::MutexLock lock(&mutex_);
-    base::Duration early{0};
+    base::Duration early = kSizeLimitsInterval;
     while (!install_ && discarded_.empty() && !peers_ && !WindowIsDue(&early)) {
-      if (windows_.empty()) {
-        flush_asked_ = false;
-        if (stopping_) return false;
-      }
+      if (stopping_) return false;
       const base::Duration left = size_limits_due_ - SteadyNow();
       if (left <= base::Duration(0)) return true;
-      due_.WaitFor(&mutex_, windows_.empty() ? left : std::min(left, early));
+      due_.WaitFor(&mutex_, std::min(left, early));
     }
     // Before any window: the windows queued now are for the state to be installed.
     work->install = std::exchange(install_, std::nullopt);
     work->discarded.swap(discarded_);
     work->peers = std::exchange(peers_, std::nullopt);
     if (work->install || !work->discarded.empty() || !WindowIsDue(&early)) return true;
+    if (windows_.empty()) windows_.push_back(std::make_shared<Window>());
     window = std::move(windows_.front());
     windows_.pop_front();
   }
@@ -251,37 +266,44 @@ bool StoreThread::TakeWork(Work* work) {
 }
 
 bool StoreThread::WindowIsDue(base::Duration* early) const {
-  if (windows_.empty()) return false;
-  *early = last_window_at_ + options_.interval - SteadyNow();
-  return windows_.front()->closed || flush_asked_ || stopping_ || *early <= base::Duration(0);
+  if (windows_.empty() && deferred_.empty()) return false;
+  if (!windows_.empty() && windows_.front()->closed) return true;
+  const base::Duration pause =
+      windows_.empty() ? Intervals(kDeferredIdleIntervals, options_) : options_.interval;
+  *early = last_window_at_ + pause - SteadyNow();
+  return wanted_ > readable_ || stopping_ || *early <= base::Duration(0);
 }
 
 void StoreThread::UpdateSizeLimits() {
   size_limits_due_ = SteadyNow() + kSizeLimitsInterval;
   if (!options_.size_limits) return;
   const SizeLimits limits = options_.size_limits(dir_->current()->state_dir());
-  state_.changes->Resize(limits.changes_bytes, state_.tree->mark().revision);
+  state_.changes->Resize(limits.changes_bytes, stored_);
   scans_->SetSnapshotWalBytes(limits.snapshot_wal_bytes);
 }
 
 void StoreThread::ApplyLimitsWhileIdle() {
   const std::shared_ptr<const model::KeptHistory> before = state_.changes->kept();
   UpdateSizeLimits();
-  const model::Revision stored = state_.tree->mark().revision;
-  if (stored != state_.changes->last()) return;
+  if (stored_.load() != state_.changes->last()) return;
   // A failure loses nothing that was synced. The next window repairs the log, or reports the disk.
   state_.changes->Expire().IgnoreError();
-  const std::shared_ptr<const model::KeptHistory> kept = state_.changes->kept();
-  if (kept != before) post_(io::Stored{stored, kept->oldest(), kept});
+  if (state_.changes->kept() != before) PostStored();
 }
 
 // Returns false if the process stops while the disk is full. The WAL still has what is lost here.
-bool StoreThread::Store(const std::shared_ptr<const Window>& window) {
+bool StoreThread::Store(const std::shared_ptr<Window>& window) {
+  if (deferred_.empty()) deferred_since_ = last_window_at_;
+  // If the window is readable already, scans share it as a part of a backlog.
+  const bool is_new = !window->writes.empty() && window->writes.back().revision > readable_;
+  bool defers = deferred_.MergeInto(&window->writes) && is_new && MayDefer();
   absl::Status stored;
   const bool done = RetryWhileDiskFull(
       [&] {
         UpdateSizeLimits();
-        stored = StoreWindow(state_, window->writes);
+        stored =
+            defers ? StoreChanges(state_, window->writes) : StoreWindow(state_, window->writes);
+        if (!stored.ok()) defers = false;
         return stored;
       },
       window);
@@ -289,8 +311,21 @@ bool StoreThread::Store(const std::shared_ptr<const Window>& window) {
   // Otherwise an install has begun, and this window was for the state that it replaces.
   if (!stored.ok()) return true;
   ReportStored(*window, SteadyNow() - last_window_at_);
-  ReclaimSpace(*window);
+  if (defers) {
+    deferred_.Hold(std::move(window->writes));
+  } else {
+    ReclaimSpace(*window);
+  }
   return true;
+}
+
+// A disk that is getting full must not be left with a large batch to write, because the WAL cannot
+// be shortened before that.
+bool StoreThread::MayDefer() {
+  if (last_window_at_ - deferred_since_ >= Intervals(kDeferredIntervalsMax, options_)) return false;
+  if (disk_->FreeBytes().value_or(0) < 2 * options_.replay_bytes) return false;
+  const base::MutexLock lock(&mutex_);
+  return wanted_ <= readable_;
 }
 
 // LevelDB frees the space of deleted records when later writes make it compact, and a full disk
@@ -322,6 +357,8 @@ bool StoreThread::ActivateState(Installing installing) {
                          /*window=*/nullptr);
   if (!done) return false;
   scans_->SwitchTo(received.state);
+  deferred_.Clear();
+  stored_ = readable_ = received.mark.revision;
   {
     const base::MutexLock lock(&state_mutex_);
     std::swap(state_, received.state);
@@ -378,7 +415,7 @@ StoreThread::Woken StoreThread::WaitToRetry(base::Instant until, bool for_old_st
   while (true) {
     if (for_old_state && install_) return Woken::kInstall;
     if (stopping_) return Woken::kStop;
-    if (for_old_state && flush_asked_) return Woken::kScan;
+    if (for_old_state && wanted_ > readable_) return Woken::kScan;
     if (SteadyNow() >= until) return Woken::kTimeToRetry;
     due_.WaitFor(&mutex_, until - SteadyNow());
   }
@@ -391,8 +428,6 @@ void StoreThread::ShowBacklog(const std::shared_ptr<const Window>& first) {
     const base::MutexLock lock(&mutex_);
     // The queued windows are for the state to be installed.
     if (install_) return;
-    flush_asked_ = false;
-    if (written_ <= readable_) return;
     for (const std::shared_ptr<Window>& window : windows_) {
       window->closed = true;
       behind.push_back(window);
@@ -409,17 +444,24 @@ void StoreThread::ShowBacklog(const std::shared_ptr<const Window>& first) {
   TellScans(revision);
 }
 
+// It also wakes the readers of the history, for which only the change log needs to have advanced.
 void StoreThread::TellScans(model::Revision readable) {
-  if (readable <= readable_) return;
-  readable_ = readable;
-  scans_->Stored(readable);
+  readable_ = std::max(readable_, readable);
+  scans_->Stored(readable_);
+}
+
+void StoreThread::PostStored() {
+  const std::shared_ptr<const model::KeptHistory> kept = state_.changes->kept();
+  io::Stored event{stored_, kept->oldest(), kept};
+  const model::Revision tree = state_.tree->mark().revision;
+  if (tree < event.revision) event.tree = tree;
+  post_(std::move(event));
 }
 
 void StoreThread::ReportStored(const Window& window, base::Duration taken) {
-  const model::Revision revision = window.writes.back().revision;
-  const std::shared_ptr<const model::KeptHistory> kept = state_.changes->kept();
-  post_(io::Stored{revision, kept->oldest(), kept});
-  TellScans(revision);
+  stored_ = window.writes.back().revision;
+  PostStored();
+  TellScans(state_.tree->mark().revision);
   if (!options_.on_stored) return;
   options_.on_stored({.taken = taken,
                       .window_bytes = window.bytes,

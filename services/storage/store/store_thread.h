@@ -7,13 +7,17 @@
 //
 // Writes are gathered into windows. A window is stored when `interval` has passed since the last
 // one or when it reaches `window_bytes`; only the last write of each key in it goes to
-// LevelDB. A scan causes everything written so far to be stored at once. If the disk is full, the
+// LevelDB. While large values keep coming, only the change log gets each window, and LevelDB gets
+// many of them at once (deferred_writes.h).
+//
+// A scan causes everything written so far to be stored at once. If the disk is full, the
 // store retries until there is space: nothing is lost, but Stored is delayed. Scans meanwhile read
 // the waiting windows from memory (backlog.h). Any other disk error stops the process;
 // SnapshotOptions::on_damaged_tree hears of damage first.
 #ifndef PANDO_STORE_STORE_THREAD_H_
 #define PANDO_STORE_STORE_THREAD_H_
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -35,6 +39,7 @@
 #include "model/ids.h"
 #include "model/limits.h"
 #include "store/data_dir.h"
+#include "store/deferred_writes.h"
 #include "store/scan_thread.h"
 #include "store/state.h"
 #include "store/state_receiver.h"
@@ -58,6 +63,8 @@ struct StoreOptions {
   base::Duration interval = std::chrono::milliseconds(500);
   // A window is stored at once when its deltas have this size.
   size_t window_bytes = model::kStoreWindowBytesMax;
+  // LevelDB may be behind the change log by entries of this size.
+  size_t replay_bytes = kReplayBytesMax;
   // Delay between retries while the disk is full; longer if an attempt takes long.
   base::Duration full_retry = std::chrono::milliseconds(500);
   SnapshotOptions snapshots;
@@ -130,7 +137,7 @@ class StoreThread final : public io::Store {
     std::optional<Installing> install;
     std::vector<ReceivedState> discarded;
     std::optional<std::vector<io::PeerPosition>> peers;
-    std::shared_ptr<const Window> window;
+    std::shared_ptr<Window> window;  // It is empty if only the deferred writes are due.
   };
 
   // Store thread only.
@@ -141,16 +148,21 @@ class StoreThread final : public io::Store {
   bool WindowIsDue(base::Duration* early) const PANDO_REQUIRES(mutex_);
   void UpdateSizeLimits();
   void ApplyLimitsWhileIdle();
-  bool Store(const std::shared_ptr<const Window>& window);
+  bool Store(const std::shared_ptr<Window>& window);
+  bool MayDefer() PANDO_EXCLUDES(mutex_);
   void ShowBacklog(const std::shared_ptr<const Window>& first) PANDO_EXCLUDES(mutex_);
   void ReclaimSpace(const Window& window);
   void TellScans(model::Revision readable);
+  void PostStored();
   void ReportStored(const Window& window, base::Duration taken);
   bool ActivateState(Installing installing);
   bool RetryWhileDiskFull(const std::function<absl::Status()>& step,
                           const std::shared_ptr<const Window>& window) PANDO_EXCLUDES(mutex_);
   enum class Woken { kTimeToRetry, kScan, kInstall, kStop };
   Woken WaitToRetry(base::Instant until, bool for_old_state) PANDO_EXCLUDES(mutex_);
+
+  // Asks for the deferred writes to go to LevelDB, and returns their revision. Scan thread.
+  model::Revision CatchUp() PANDO_EXCLUDES(mutex_);
 
   // Called when a receiver ends; `state` is none if it did not finish.
   void OnReceiverDone(std::optional<ReceivedState> state, std::shared_ptr<io::StateBuilder> builder)
@@ -164,7 +176,10 @@ class StoreThread final : public io::Store {
   // Only the store thread replaces the state. It holds the mutex for that, and others to read.
   mutable base::Mutex state_mutex_;
   State state_;
+  std::atomic<model::Revision> stored_;  // It is the end of the last window that was reported.
   // Store thread only.
+  DeferredWrites deferred_;
+  base::Instant deferred_since_;
   base::Instant last_window_at_;
   base::Instant size_limits_due_;
   uint64_t deleted_bytes_ = 0;  // of nodes, since the disk became full or the last compaction
@@ -175,7 +190,7 @@ class StoreThread final : public io::Store {
   // All but the last are closed: they have reached `window_bytes`, or scans read them.
   std::deque<std::shared_ptr<Window>> windows_ PANDO_GUARDED_BY(mutex_);
   model::Revision written_ PANDO_GUARDED_BY(mutex_);
-  bool flush_asked_ PANDO_GUARDED_BY(mutex_) = false;
+  model::Revision wanted_ PANDO_GUARDED_BY(mutex_);  // Scans wait until this is readable.
   bool stopping_ PANDO_GUARDED_BY(mutex_) = false;
   // Snapshots being received, waiting to be installed, or being discarded.
   size_t arriving_ PANDO_GUARDED_BY(mutex_) = 0;

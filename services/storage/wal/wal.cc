@@ -329,7 +329,8 @@ bool Wal::NeedsSegment() const {
   const uint64_t end = bytes + BatchBytes(body_.size());
   if (bytes == 0) return false;
   if (!segments_.back().damage.empty()) return true;
-  return end > options_.segment_bytes || (end > file_bytes_ && spares_.ready() && !PrefersGrowing());
+  return end > options_.segment_bytes ||
+         (end > file_bytes_ && spares_.ready() && !PrefersGrowing());
 }
 
 // A spare saves a fixed time for each sync, but its zeros double the bytes that the disk gets. So

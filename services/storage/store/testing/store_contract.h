@@ -122,7 +122,7 @@ class StoreContract : public ::testing::TestWithParam<Kind> {
     if (keep_history_) history_[revision] = expected_;
     store()->Write(std::move(write));
   }
-  // Waits until the store reports `revision` as stored. Any other event fails the test.
+  // Waits until the store has `revision` in its tree. Any other event fails the test.
   io::Stored AwaitStored(uint64_t revision) {
     while (true) {
       const std::optional<io::Event> event = driven_->Next();
@@ -131,6 +131,7 @@ class StoreContract : public ::testing::TestWithParam<Kind> {
         return {};
       }
       const auto& stored = std::get<io::Stored>(*event);
+      if (stored.tree) continue;
       EXPECT_GT(stored.revision, stored_);
       stored_ = stored.revision;
       if (stored.revision >= R(revision)) return stored;
