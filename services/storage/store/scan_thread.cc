@@ -19,6 +19,8 @@ namespace {
 constexpr base::Duration kFullSinkRetryDelay = std::chrono::milliseconds(5);
 // A snapshot reads so much at a time, so that it never keeps a processor for long.
 constexpr size_t kSnapshotChunkBytes = 32 * model::kKiB;
+// A routine snapshot is this many times slower while a backup or a repair needs the thread.
+constexpr uint64_t kSnapshotSlowdown = 16;
 // How often the growth of the WAL is checked while nothing else happens.
 constexpr base::Duration kIdleTimeout = std::chrono::seconds(1);
 // So long a watch waits for a change log that cannot be read. It then ends with COMPACTED.
@@ -84,8 +86,8 @@ class ScanThread::SnapshotSink final : public io::ScanSink {
     CHECK(revision == header_.mark.revision);
     const base::Instant now = options_.clock();
     const std::chrono::duration<double> passed = now - std::exchange(allowed_at_, now);
-    const uint64_t rate = urgent_ ? options_.bytes_per_second : options_.routine_bytes_per_second;
-    allowed_bytes_ += static_cast<uint64_t>(passed.count() * static_cast<double>(rate));
+    allowed_bytes_ +=
+        static_cast<uint64_t>(passed.count() * static_cast<double>(bytes_per_second_));
     const uint64_t wal_growth =
         options_.wal_bytes_written ? options_.wal_bytes_written() - wal_bytes_ : 0;
     allowed_bytes_ = std::max(allowed_bytes_, wal_growth * options_.bytes_per_wal_byte);
@@ -110,7 +112,7 @@ class ScanThread::SnapshotSink final : public io::ScanSink {
     if (status_.ok()) status_ = DeleteOldSnapshots(disk_);
   }
 
-  void set_urgent(bool urgent) { urgent_ = urgent; }
+  void set_bytes_per_second(uint64_t rate) { bytes_per_second_ = rate; }
   const absl::Status& status() const { return status_; }
   uint64_t bytes() const { return writer_->bytes(); }
   uint64_t wal_bytes() const { return wal_bytes_; }
@@ -124,7 +126,7 @@ class ScanThread::SnapshotSink final : public io::ScanSink {
   const base::Instant started_;
   base::Instant allowed_at_ = started_;
   uint64_t allowed_bytes_ = model::kScanChunkBytesMax;
-  bool urgent_ = false;
+  uint64_t bytes_per_second_ = 0;
   std::unique_ptr<SnapshotWriter> writer_;
   uint64_t digest_ = 0;
   absl::Status status_;
@@ -249,7 +251,7 @@ void ScanThread::Run() {
     bool progress = history_.Step(source_.changes, source_.changes->last(), Now());
     for (const auto& job : running_) progress = Step(job.get()) || progress;
     if (snapshot_) {
-      static_cast<SnapshotSink&>(*snapshot_->scan.sink).set_urgent(SnapshotIsUrgent());
+      static_cast<SnapshotSink&>(*snapshot_->scan.sink).set_bytes_per_second(SnapshotRate());
       progress = Step(snapshot_.get()) || progress;
     }
     EndStalledScans();
@@ -389,8 +391,14 @@ bool ScanThread::WalIsLong() const {
 }
 
 // A long WAL alone is no reason to hurry, as long as the disk has room for as much again.
-bool ScanThread::SnapshotIsUrgent() const {
-  return SnapshotIsWanted() || (WalIsLong() && disk_->FreeBytes().value_or(0) < WalGrowth());
+uint64_t ScanThread::SnapshotRate() const {
+  if (SnapshotIsWanted() || (WalIsLong() && disk_->FreeBytes().value_or(0) < WalGrowth())) {
+    return options_.bytes_per_second;
+  }
+  const bool gives_way = std::any_of(running_.begin(), running_.end(), [](const auto& job) {
+    return !job->ended && job->pool != kRanges;
+  });
+  return options_.routine_bytes_per_second / (gives_way ? kSnapshotSlowdown : 1);
 }
 
 void ScanThread::StartSnapshotIfDue() {

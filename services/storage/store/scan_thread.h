@@ -56,7 +56,7 @@ struct SnapshotOptions {
   std::function<uint64_t()> state_bytes;
   // The rate of a snapshot that a repair waits for, or that has to free space on the disk.
   uint64_t bytes_per_second = uint64_t{32} << 20;
-  // The rate of any other, which delays writes less.
+  // The rate of any other, which delays writes less. It is lower during a backup or a repair.
   uint64_t routine_bytes_per_second = uint64_t{8} << 20;
   // A snapshot advances by at least this much for each byte that the WAL grows meanwhile. So the
   // log grows by a bounded share of the tree's size, however fast it is written.
@@ -167,8 +167,8 @@ class ScanThread {
   bool SnapshotIsWanted() const PANDO_EXCLUDES(mutex_);
   // Returns whether the WAL has grown enough for a snapshot.
   bool WalIsLong() const PANDO_EXCLUDES(mutex_);
-  // Returns whether the running snapshot has to be written at the higher rate.
-  bool SnapshotIsUrgent() const PANDO_EXCLUDES(mutex_);
+  // Returns the bytes per second at which the running snapshot is to be written now.
+  uint64_t SnapshotRate() const PANDO_EXCLUDES(mutex_);
   void StartSnapshotIfDue() PANDO_EXCLUDES(mutex_);
   // Does one chunk of work. Returns true if the scan made progress.
   bool Step(Job* job);

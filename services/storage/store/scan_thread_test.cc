@@ -322,6 +322,23 @@ TEST_F(ScanThreadTest, RoutineSnapshotKeepsPaceWithTheWal) {
   scans_.reset();
 }
 
+TEST_F(ScanThreadTest, RoutineSnapshotGivesWayToABackup) {
+  options_.interval = base::Duration(0);
+  options_.routine_bytes_per_second = 4'000;
+  constexpr std::chrono::seconds kTimeOfSnapshot(200);
+  options_.cluster = [] { return model::ClusterId(3); };
+  Start();
+  int offers = 0;
+  const auto take = [&] {
+    if (++offers == 2) AdvanceClock(kTimeOfSnapshot);
+    return offers < 20 ? io::TakeResult::kFull : io::TakeResult::kAccepted;
+  };
+  EXPECT_EQ(Scan(take), absl::OkStatus());
+  Change([this] { EXPECT_EQ(snapshots_, 0); });
+  AdvanceClock(kTimeOfSnapshot);
+  Await([this] { return snapshots_ == 1; });
+}
+
 TEST_F(ScanThreadTest, FailedSnapshotLeavesNoFile) {
   disk_.SetFreeBytes(300'000);
   StartWithSnapshots();
