@@ -39,7 +39,8 @@ void CompleteModuleOptions(Config* config) {
 
   config->store.window_bytes =
       model::BufferBytesMax(config->store.window_bytes, config->tree_bytes_max);
-  config->store.replay_bytes = store::FitReplayBytes(config->tree_bytes_max);
+  config->store.replay_bytes =
+      model::BufferBytesMax(config->store.replay_bytes, config->tree_bytes_max);
 
   peer.ping_timeout = replica.raft.election_max = 2 * replica.raft.election_min;
 }

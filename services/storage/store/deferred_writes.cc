@@ -28,12 +28,6 @@ std::vector<size_t> NeededWrites(const WindowWrites& window) {
 
 }  // namespace
 
-// A starting server has this room, because it holds only one tree and serves no clients yet.
-size_t FitReplayBytes(uint64_t tree_bytes_max) {
-  if (tree_bytes_max == 0) return kReplayBytesMax;
-  return std::min<uint64_t>(kReplayBytesMax, tree_bytes_max / 2);
-}
-
 bool DeferredWrites::MergeInto(WindowWrites* window) {
   if (held_.empty()) replay_bytes_ = records_ = 0;
   for (const io::StoreWrite& write : *window) {

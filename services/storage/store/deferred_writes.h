@@ -14,7 +14,6 @@
 #define PANDO_STORE_DEFERRED_WRITES_H_
 
 #include <cstddef>
-#include <cstdint>
 #include <vector>
 
 #include "model/limits.h"
@@ -22,16 +21,15 @@
 
 namespace pando::store {
 
-inline constexpr size_t kReplayBytesMax = 512 * model::kMiB;
-// Returns `replay_bytes_max` for a server with this limit of its tree, which is 0 if it has none.
-size_t FitReplayBytes(uint64_t tree_bytes_max);
+// More would save further writes, but make a start after a crash slow.
+inline constexpr size_t kReplayBytesMax = 256 * model::kMiB;
 
 class DeferredWrites {
  public:
   // Writes are deferred only if the newest values take at least this much. Less is cheap to write.
   static constexpr size_t kHeldBytesMin = 256 * model::kKiB;
   // They may take this fraction of `replay_bytes_max`.
-  static constexpr size_t kHeldDivisor = 8;
+  static constexpr size_t kHeldDivisor = 4;
   // They go to LevelDB once they are no more than this fraction of the entries, because waiting
   // longer would save next to nothing.
   static constexpr size_t kPaidOffDivisor = 32;

@@ -58,9 +58,6 @@ TEST_F(DeferredWritesTest, BoundsTheEntriesThatAStartLoads) {
   EXPECT_TRUE(Add(Taking(kHeldBytesMax), kReplayBytes));
   EXPECT_FALSE(Add({}, 1));
   EXPECT_TRUE(Add(Taking(kHeldBytesMax), kReplayBytes));
-  EXPECT_EQ(FitReplayBytes(90 * model::kMiB), 45 * model::kMiB);
-  EXPECT_EQ(FitReplayBytes(0), kReplayBytesMax);
-  EXPECT_EQ(FitReplayBytes(4 * kReplayBytesMax), kReplayBytesMax);
 }
 
 TEST_F(DeferredWritesTest, WritesOneOfManyVersions) {

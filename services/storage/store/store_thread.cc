@@ -323,7 +323,7 @@ bool StoreThread::Store(const std::shared_ptr<Window>& window) {
 // be shortened before that.
 bool StoreThread::MayDefer() {
   if (last_window_at_ - deferred_since_ >= Intervals(kDeferredIntervalsMax, options_)) return false;
-  if (disk_->FreeBytes().value_or(0) < 2 * options_.replay_bytes) return false;
+  if (disk_->FreeBytes().value_or(0) < 4 * options_.replay_bytes) return false;
   const base::MutexLock lock(&mutex_);
   return wanted_ <= readable_;
 }

@@ -26,7 +26,7 @@ class RewrittenValues(harness.TestCase):
         self.fail("LevelDB has got every window")
 
     def test_kill_loses_neither_values_nor_history(self):
-        server = self.server(f"--changes-bytes={CHANGES_BYTES}", "--max-tree-bytes=64MiB").start()
+        server = self.server(f"--changes-bytes={CHANGES_BYTES}", "--max-tree-bytes=256MiB").start()
         client = zookeeper_client.Client(server)
         self.addCleanup(client.close)
         client.connect()
