@@ -6,7 +6,7 @@ A page has a table between the lines `<!-- scripts/bench page: NAME -->` and `<!
 import re
 
 from ..system import ROOT
-from . import clients, floor, herd, isolation, large_values, plan, unary
+from . import clients, disk_bytes, floor, herd, isolation, large_values, plan, unary
 from .results import ALL_BACK, EVENTS, P99, RATE, Saved, cell, markdown, number
 
 PAGES = (ROOT / "docs" / "benchmarks.md", ROOT / "docs" / "performance.md")
@@ -75,6 +75,11 @@ def beside_large_values(saved: Saved) -> str:
         (f"{what}, {figure}", *medians(saved, "large-values", what, figure, *contenders))
         for what in map(large_values.name_of, large_values.MEGABYTES)
         for figure in (large_values.LARGE_P50, large_values.BYSTANDER_P99)))
+
+
+def bytes_on_disk(saved: Saved) -> str:
+    return markdown(("sets of", disk_bytes.RATIO), (
+        (row.what, cell(row)) for row in saved.of("disk-bytes") if row.figure == disk_bytes.RATIO))
 
 
 def herds(saved: Saved) -> str:
@@ -146,7 +151,8 @@ def stock_clients(saved):
 TABLES = {"comparison": comparison, "production": production, "large-tree": large_tree,
           "slower": slower, "failover": failover, "long-requests": long_requests,
           "floor": lower_bounds, "isolation": floods, "clients": stock_clients,
-          "herd": herds, "large-values": beside_large_values, "unary": beside_bare_grpc}
+          "herd": herds, "large-values": beside_large_values, "unary": beside_bare_grpc,
+          "disk-bytes": bytes_on_disk}
 
 
 def updated(text, saved):
