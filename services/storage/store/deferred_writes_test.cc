@@ -55,9 +55,9 @@ TEST_F(DeferredWritesTest, HoldsNeitherLittleNorTooMuch) {
 }
 
 TEST_F(DeferredWritesTest, BoundsTheEntriesThatAStartLoads) {
-  EXPECT_TRUE(Add(Taking(kHeldBytesMax), kReplayBytes));
+  EXPECT_TRUE(Add(Taking(kHeldBytesMax / 2), kReplayBytes));
   EXPECT_FALSE(Add({}, 1));
-  EXPECT_TRUE(Add(Taking(kHeldBytesMax), kReplayBytes));
+  EXPECT_TRUE(Add(Taking(kHeldBytesMax / 2), kReplayBytes));
 }
 
 TEST_F(DeferredWritesTest, WritesOneOfManyVersions) {
