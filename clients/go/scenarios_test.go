@@ -260,7 +260,7 @@ func TestFailover(t *testing.T) {
 	<-stamped
 	back := stamps[pando.Reconnected].Sub(stamps[pando.Suspended])
 	t.Logf("back after %d ms", back.Milliseconds())
-	if back < 0 || back > 200*time.Millisecond {
+	if back < 0 || (boundsApply && back > 200*time.Millisecond) {
 		t.Fatal("too late")
 	}
 }

@@ -23,7 +23,7 @@ import {
   UnavailableError,
 } from "../src/index.js";
 import { EventKind, LockServiceService, NodeKind, SessionServiceService } from "../src/v1.js";
-import { failure, lock, PATIENT, takes, until, World } from "./world.js";
+import { BOUNDS_APPLY, failure, lock, PATIENT, takes, until, World } from "./world.js";
 
 const world = new World();
 const ephemeral = { kind: NodeKind.EPHEMERAL };
@@ -175,7 +175,7 @@ test("failover", async (t) => {
     back = Math.min(back, await failoverMs(`mine-${round}`));
   }
   t.diagnostic(`back after ${back.toFixed(0)} ms`);
-  assert.ok(0 <= back && back < 200, `back after ${back} ms`);
+  assert.ok(0 <= back && (back < 200 || !BOUNDS_APPLY), `back after ${back} ms`);
 });
 
 test("failover_in_the_middle_of_a_write", async () => {

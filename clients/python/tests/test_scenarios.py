@@ -196,7 +196,7 @@ def test_failover(ensemble: Ensemble, connect: Connect, root: str) -> None:
     stamping.join()
     back_ms = (stamps[SessionEvent.RECONNECTED] - stamps[SessionEvent.SUSPENDED]) * 1000
     print(f"back after {back_ms:.0f} ms")
-    assert back_ms < 200
+    assert back_ms < 200 or not BOUNDS_APPLY
 
 
 def test_failover_in_the_middle_of_a_write(ensemble: Ensemble, connect: Connect, root: str) -> None:

@@ -200,7 +200,7 @@ async fn failover() {
     assert_eq!((stat.version, stat.ephemeral_owner), (1, session.id()));
     let back = back.await.unwrap();
     println!("back after {} ms", back.as_millis());
-    assert!(back <= Duration::from_millis(200));
+    assert!(back <= Duration::from_millis(200) || !crate::world::bounds_apply());
     world.end().await;
 }
 

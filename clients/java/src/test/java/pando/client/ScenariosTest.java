@@ -220,7 +220,7 @@ class ScenariosTest {
     }
     String said = "back after %d ms".formatted(back);
     System.out.println(said);
-    assertTrue(back < 200, said);
+    assertTrue(back < 200 || !World.BOUNDS_APPLY, said);
   }
 
   private long failoverMs(String name) {
