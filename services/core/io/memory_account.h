@@ -35,12 +35,13 @@ using Tenant = std::optional<model::NamespaceId>;
 enum class MemoryUse : uint8_t {
   kWatches,
   kStreams,     // These are the gRPC calls that watch something or wait for a lock.
-  kRequests,    // They are being received, or have not been answered yet.
+  kFrames,      // These are the large requests that the ZooKeeper port is receiving.
+  kRequests,    // These are the gRPC requests that have not been answered yet.
   kReplies,     // These are the replies and events that clients have not read yet.
   kTlsRecords,  // gRPC has encrypted these, and not sent them yet.
 };
-inline constexpr std::array kMemoryUseNames = {"watches", "streams", "requests", "replies",
-                                               "tls_records"};
+inline constexpr std::array kMemoryUseNames = {"watches",  "streams", "frames",
+                                               "requests", "replies", "tls_records"};
 
 struct MemoryLimits {
   // One gRPC call takes about this much, and one request this much beside its bytes.
@@ -53,8 +54,8 @@ struct MemoryLimits {
   size_t total() const { return watches + buffer; }
 
   size_t watches = 1024 * model::kMiB;
-  // Requests, replies and TLS records may each take this much while the total allows it, and half
-  // of it in any case, so that no use can stop another.
+  // Frames, requests, replies and TLS records may each take this much while the total allows it,
+  // and half of it in any case, so that no use can stop another.
   size_t buffer = 256 * model::kMiB;
   size_t streams = model::kStreamsMax * kStreamBytes;
 };

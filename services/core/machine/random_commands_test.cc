@@ -207,7 +207,7 @@ class RandomCommands {
             machine->Query({.identities = {{"super", ""}}, .body = model::Get{path}});
         ASSERT_TRUE(reply.ok()) << path;
         const auto& result = std::get<model::OperationResult>(reply.result);
-        EXPECT_EQ(result.data, node.data) << path;
+        EXPECT_EQ(result.data.Copy(), node.data) << path;
         EXPECT_EQ(result.stat.version, node.version) << path;
         EXPECT_EQ(result.stat.children_version, node.changes) << path;
         EXPECT_EQ(result.stat.ephemeral_owner, node.owner) << path;

@@ -1,7 +1,6 @@
 // This part of Clients lets large frames wait for their memory, and closes the clients that have
 // stalled with memory that others need.
 #include <cstddef>
-#include <cstdint>
 #include <optional>
 #include <string>
 
@@ -12,9 +11,8 @@
 namespace pando::zookeeper {
 namespace {
 
-// A frame shows its tenant only once it is complete. Until then all frames count as one tenant, so
-// that they leave room for the requests of the gRPC port.
-constexpr io::Tenant kTenantOfFrames = model::NamespaceId(UINT64_MAX);
+// A frame shows its tenant only once it is complete.
+constexpr io::Tenant kTenantOfFrames = std::nullopt;
 // One read may bring this much of the next frame.
 constexpr size_t kFrameSlackBytes = 32 * model::kKiB;
 
@@ -39,7 +37,7 @@ void Clients::ReadOn(Client* client) {
 void Clients::ReserveFrame(Client* client) {
   std::string* const input = client->socket->input();
   const size_t bytes = jute::kLengthBytes + jute::LengthOfFrame(*input).value_or(0);
-  client->frame.emplace(options_.memory, io::MemoryUse::kRequests, kTenantOfFrames, bytes);
+  client->frame.emplace(options_.memory, io::MemoryUse::kFrames, kTenantOfFrames, bytes);
   client->sending = {};
   input->reserve(bytes + kFrameSlackBytes);
 }

@@ -217,7 +217,7 @@ class Clients : private Host {
   std::atomic<size_t> plaintext_open_{0};  // counted only if the plain port also takes TLS
   absl::flat_hash_map<WatcherId, std::unique_ptr<Client>> clients_;
   absl::flat_hash_map<model::SessionId, Connection*> of_session_;
-  io::MemoryQueue<WatcherId> frames_{options_.memory, io::MemoryUse::kRequests};
+  io::MemoryQueue<WatcherId> frames_{options_.memory, io::MemoryUse::kFrames};
   asio::steady_timer frames_poll_{*context_};
   std::unique_ptr<SaslWorker> sasl_;  // null without SASL, and before Start()
   std::deque<WatcherId> paused_;      // by frontend::RequestWindow::kPortBytesMax

@@ -202,19 +202,22 @@ void Connection::SendEvent(const model::Acl* acl, model::Revision revision, std:
                            size_t count) {
   if (ended()) return;
   if (acl != nullptr && !acl::Allows(*acl, model::kRead, ctx_.identities)) return;
-  if (unread_event_bytes_ > kUnreadEventBytesMax) {
-    return AbortStalled("the client does not read its events");
-  }
   (void)ctx_.Zxid(revision);
   ctx_.output.text()->append(frame);
   ctx_.stats.CountSent(count);
   unread_event_bytes_ += frame.size();
-  uncharged_event_bytes_ += frame.size();
-  if (uncharged_event_bytes_ < io::kChargedBytesMin) return;
+  if (unread_event_bytes_ >= charged_event_bytes_ + io::kChargedBytesMin) ChargeEvents();
+}
+
+[[gnu::noinline]] void Connection::ChargeEvents() {
+  if (unread_event_bytes_ > kUnreadEventBytesMax)
+    return AbortStalled("the client does not read its events");
+  const size_t bytes =
+      unread_event_bytes_ - std::exchange(charged_event_bytes_, unread_event_bytes_);
   const std::shared_ptr<const io::Charge> last = last_charge_.lock();
   KeepUntilSent(std::make_shared<io::Charge>(ctx_.port->memory, io::MemoryUse::kReplies,
                                              last != nullptr ? last->tenant() : io::Tenant(),
-                                             std::exchange(uncharged_event_bytes_, 0)));
+                                             bytes));
 }
 
 // --- Limits on connections and sessions -------------------------------------------------------

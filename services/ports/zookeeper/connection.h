@@ -118,7 +118,7 @@ class Connection {
   // Output for the socket. The caller removes what it has written.
   base::Rope* output() { return &ctx_.output; }
   // The caller has taken all of output().
-  void OnOutputTaken() { unread_event_bytes_ = uncharged_event_bytes_ = 0; }
+  void OnOutputTaken() { unread_event_bytes_ = charged_event_bytes_ = 0; }
   // Returns true if its unsent output holds memory that others need.
   bool HoldsScarceMemory() const;
   // Whether the connection is over. The socket is to be closed once output() is written.
@@ -151,6 +151,7 @@ class Connection {
   // Applies the limits to the identities that the client has proved since the last call.
   void CheckIdentities();
   bool IsSlowedByServer() const;
+  void ChargeEvents();
   void KeepUntilSent(std::shared_ptr<const io::Charge> charge);
 
   ConnectionContext ctx_;
@@ -166,7 +167,7 @@ class Connection {
   bool request_waits_ = false;
   bool last_request_is_large_ = false;  // It fills the window alone. Pings do not count.
   size_t unread_event_bytes_ = 0;
-  size_t uncharged_event_bytes_ = 0;
+  size_t charged_event_bytes_ = 0;
   std::weak_ptr<const io::Charge> last_charge_;
 
   size_t checked_identities_ = 0;

@@ -123,6 +123,7 @@ class Neighbours(LimitsTest):
             for i in range(20):
                 nobody.ask("TreeService/Create", path=f"/{i}")
 
+    @harness.timed
     def test_paused_readers_of_one_namespace_leave_room_for_another(self):
         nobody = self.start("--max-tree-bytes=64MiB")
         operator = nobody.but(user=OPERATOR)
@@ -135,15 +136,22 @@ class Neighbours(LimitsTest):
                 "identity": identity(caller.user), "role": "NAMESPACE_ROLE_WRITE"})
             caller.ask("TreeService/Set", path="/", data=bytes(1_000_000))
 
-        def is_refused():
+        def pause_in_a_new_value():
+            harness.wait_until(
+                lambda: ann.call("TreeService/Set", path="/", data=bytes(1_000_000)).reason == "OK",
+                "a store that keeps up")
             rpc = self.enterContext(ann.start("TreeService/Get", path="/"))
-            while b"grpc-status" not in rpc.call.header_blocks:
-                if rpc.call.read_frame()[0] == http2.DATA:
-                    return False
-            return b"have not read" in rpc.call.header_blocks
+            while rpc.call.read_frame()[0] != http2.DATA:
+                self.assertNotIn(b"grpc-status", rpc.call.header_blocks)
+            return rpc
 
-        self.assertTrue(any(is_refused() for _ in range(100)))
-        self.assertEqual(len(bob.ask("TreeService/Get", path="/")["data"]), 1_000_000)
+        # These fill the namespace's half of 32 MiB.
+        paused = [pause_in_a_new_value() for _ in range(17)]
+        with harness.takes_at_most(1):
+            self.assertEqual(len(bob.ask("TreeService/Get", path="/")["data"]), 1_000_000)
+        self.assertEqual(len(ann.ask("TreeService/Get", path="/")["data"]), 1_000_000)
+        paused[0].call.open_window()
+        self.assertLess(len(paused[0].call.read_to_end()), 100_000, "it has not been cancelled")
 
 
 if __name__ == "__main__":

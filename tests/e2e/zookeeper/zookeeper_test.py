@@ -290,7 +290,7 @@ class ZooKeeper(harness.TestCase):
                 self.client(server).socket.sendall(begun)
             self.assertEqual(idle.get("/")[0], b"")
             idle.set("/", bytes(1_000_000))  # waits until the stalled clients have made room
-        self.assertIn("has not finished a large request", server.log())
+        self.assertIn("has not gone on with a large request", server.log())
 
     def test_idle_connections_are_cheap(self):
         server = self.server().start()
