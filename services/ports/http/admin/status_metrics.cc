@@ -43,7 +43,7 @@ void CollectStatus(const Status& status, Exposition* out) {
   gauge("pando_store_stored_revision", "Newest revision stored in LevelDB", server.stored.value());
   gauge("pando_raft_ready_at_revision", "Revision that this server must apply to be up to date",
         ReadyAt(server).value());
-  gauge("pando_store_unstored_bytes", "Size of the changes applied but not yet stored in LevelDB",
+  gauge("pando_store_unstored_bytes", "Size of the changes applied but not yet stored",
         server.unstored_bytes);
   gauge("pando_tree_nodes", "Nodes in the tree, including the root", server.nodes);
   gauge("pando_tree_data_bytes", "Total size of the data of all nodes", server.data_bytes);
