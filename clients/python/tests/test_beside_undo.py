@@ -50,6 +50,7 @@ class CommandLine:
         with subprocess.Popen(
             command, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True
         ) as process:
+            assert process.stderr is not None
             said = next((line for line in process.stderr if line.startswith(TAKE_BACK)), None)
             with contextlib.suppress(subprocess.TimeoutExpired):
                 process.wait(kill_after)
