@@ -116,7 +116,7 @@ bench: release
 compare: release
 	@scripts/install-deps java
 	@scripts/build-shipped
-	@for suite in compare clients watchers herd growth large-tree large-values; do \
+	@for suite in compare clients watchers herd growth large-tree large-values disk-bytes; do \
 	  PANDO_BIN=$(CURDIR)/build/shipped/bin scripts/bench $$suite --save || exit; done
 	@scripts/build release bare_grpc
 	@scripts/bench unary --save
