@@ -25,7 +25,6 @@ size_t Pacer::Room(base::Instant now) {
 }
 
 void Pacer::Queue(std::string data) {
-  window_.OnQueued(data.size());
   if (pieces_ == Pieces::kFragments) return queue_.Push(std::move(data));
   std::string message;
   rpc::AppendMessage(data, &message);

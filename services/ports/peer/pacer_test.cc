@@ -62,7 +62,7 @@ TEST_F(PacerTest, SendsAMessageOfASnapshotInWindowsThatDoubleAfterTheFirstBurst)
   const std::string message(60'000, 'm');
   pacer_->Queue(message);
   for (int i = 0; i < 15; ++i) EXPECT_LT(RoundTrip(), 6 * model::kKiB);
-  EXPECT_GE(pacer_->window().acknowledged(), SendWindow::kBurstBytes);
+  EXPECT_GE(pacer_->window().acknowledged(), 2 * SendWindow::kBytesMin);
   const size_t first = RoundTrip();
   EXPECT_TRUE(received_.empty());
   SendWindow window = pacer_->window();

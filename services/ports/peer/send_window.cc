@@ -14,10 +14,7 @@ size_t SendWindow::SizeWithoutFloor(base::Instant now) {
     recent_bytes_ -= acks_.front().bytes;
     acks_.pop_front();
   }
-  const auto burst = static_cast<int64_t>(std::min(recent_bytes_, kBurstBytes));
-  const auto unproven = static_cast<size_t>(burst * (kQueueDelay - kBurstQueueDelay) /
-                                            std::max(horizon_, kQueueDelay));
-  return std::max(kBytesMin + recent_bytes_ - unproven, quiet_bytes_);
+  return std::max(kBytesMin, recent_bytes_ + kBytesMin / 2);
 }
 
 size_t SendWindow::Room(base::Instant now) {
@@ -36,7 +33,7 @@ uint64_t SendWindow::OnPing(base::Instant now, size_t overtaken_bytes) {
   pings_.push_back({.id = ++last_ping_id_,
                     .at = now,
                     .position = pinged_,
-                    .collapsed = size <= kQuietBytesMax,
+                    .collapsed = size <= 4 * kBytesMin,
                     .raised = floor_.bytes(now) > size});
   return last_ping_id_;
 }
@@ -59,10 +56,6 @@ void SendWindow::OnPingAck(base::Instant now, uint64_t id) {
   }
   if (bytes > 0) acks_.push_back({.at = now, .bytes = bytes});
   recent_bytes_ += bytes;
-  if (late) quiet_bytes_ = waited_bytes_ = 0;
-  const size_t size = SizeWithoutFloor(now);
-  const size_t carried = kBytesMin + std::min(recent_bytes_, waited_bytes_);
-  quiet_bytes_ = std::min(std::max(size, carried), kQuietBytesMax);
 }
 
 void SendWindow::RecordRoundTrip(base::Instant now, base::Duration round_trip) {

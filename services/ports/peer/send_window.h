@@ -1,14 +1,14 @@
 // SendWindow: how many bytes of bulk data may be in flight on one connection, so that a heartbeat
-// behind them waits for about kQueueDelay however narrow the link is.
+// behind them waits for about kQueueDelay. The narrowest link that Pando supports has 8 Mbit/s.
 //
 // The peer's answer to a ping acknowledges all that was sent before the ping. The window therefore
 // covers every queue on the way: socket buffers, relays, routers, and a peer that is slow to read.
 //
-//   window  = kBytesMin + the bytes acknowledged within the horizon, the first ones only in part
+//   window  = the bytes acknowledged within the horizon + one ping's worth, at least kBytesMin
 //   horizon = the shortest round trip + the shortest recent one + kQueueDelay
 //
-// While answers come sooner than the horizon, the window about doubles with each round trip beyond
-// kBurstBytes. After a quiet time it is small again, because the link may have changed. While
+// While answers come sooner than the horizon, the window about doubles with each round trip.
+// After a quiet time it is small again, because the link may have changed. While
 // answers come later than the horizon, it shrinks, but not below a WindowFloor.
 //
 // Has no clock. Not thread-safe.
@@ -28,16 +28,9 @@ namespace pando::peer {
 
 class SendWindow {
  public:
-  // Less than one packet, so that even the narrowest link passes it within an election timeout.
-  static constexpr size_t kBytesMin = model::kKiB;
-  // A link that has carried this much in time keeps it through quiet times, like TCP's initial
-  // window. Otherwise a write of this size would need several round trips.
-  static constexpr size_t kQuietBytesMax = 16 * model::kKiB;
+  // The narrowest link passes this much for each of six followers within a tenth of a second.
+  static constexpr size_t kBytesMin = 16 * model::kKiB;
   static constexpr base::Duration kQueueDelay = std::chrono::milliseconds(50);
-  // A traffic shaper lets a burst through at once, however narrow the link is. So this many bytes
-  // prove little, and earn only a shorter queue.
-  static constexpr size_t kBurstBytes = 32 * model::kKiB;
-  static constexpr base::Duration kBurstQueueDelay = std::chrono::milliseconds(5);
   // A round trip counts as recent for one to two of these periods.
   static constexpr base::Duration kRecentPeriod = std::chrono::seconds(5);
   static constexpr base::Duration kUnknown = std::chrono::hours(1);
@@ -56,8 +49,6 @@ class SendWindow {
   size_t BytesUntilPing(base::Instant now);
 
   void OnSent(size_t bytes) { sent_ += bytes; }
-  // A message has to wait for room. If it is small and arrives in time, the next such one will not.
-  void OnQueued(size_t bytes) { waited_bytes_ = bytes <= kQuietBytesMax ? bytes : 0; }
   // A ping is sent, ahead of the last `overtaken_bytes` that were sent. Returns its id, never 0.
   uint64_t OnPing(base::Instant now, size_t overtaken_bytes = 0);
   // The peer has answered a ping. Ignores every id but that of the oldest unanswered one.
@@ -94,8 +85,6 @@ class SendWindow {
   std::deque<Ping> pings_;   // unanswered, oldest first
   std::deque<Ack> acks_;     // within the horizon, oldest first
   size_t recent_bytes_ = 0;  // the sum of acks_
-  size_t quiet_bytes_ = 0;   // the window does not fall below this while answers come in time
-  size_t waited_bytes_ = 0;  // of the newest message that had to wait, unless it is large
   WindowFloor floor_;
 
   base::Duration round_trip_{0};

@@ -37,7 +37,7 @@ class WindowFloor {
   static constexpr int kRoundTripsKept = 4;
 
   // A link that has carried a window of this size in time, or under a floor, is not a narrow one.
-  static constexpr size_t kWideBytes = size_t{64} << 10;
+  static constexpr size_t kWideBytes = size_t{512} << 10;
   // On any other link, a train counts only if its round trip is within this of the shortest late
   // one.
   static constexpr base::Duration kTrainQueueMax = std::chrono::milliseconds(150);

@@ -49,8 +49,6 @@ func TestFollowerCannotDialLeader(t *testing.T) {
 
 func TestNarrowLinks(t *testing.T) { writeOverNarrowLinks(t, 8000, 1<<20) }
 
-func TestVeryNarrowLinks(t *testing.T) { writeOverNarrowLinks(t, 256, 64<<10) }
-
 func TestLargestValues(t *testing.T) { writeOverNarrowLinks(t, 50_000, 16<<20) }
 
 // Each value occupies the link for longer than an election timeout, and must not delay heartbeats.
