@@ -28,13 +28,12 @@ char* Delta::Append(size_t key_bytes, std::optional<size_t> value_bytes) {
 char* Delta::AllocateInBlock(size_t bytes) {
   constexpr size_t kSharedBlockBytesMax = 64 * kKiB;
   if (blocks_.empty() || blocks_.back().capacity() - blocks_.back().size() < bytes) {
-    // The lower limit keeps the bytes out of the string itself, which moves with the vector.
-    const size_t usual = std::clamp(bytes_, sizeof(std::string), kSharedBlockBytesMax);
+    const size_t usual = std::min(bytes_, kSharedBlockBytesMax);
     blocks_.emplace_back().reserve(std::max(bytes, usual));
   }
-  std::string& block = blocks_.back();
+  Block& block = blocks_.back();
   block.resize(block.size() + bytes);
-  return block.data() + block.size() - bytes;
+  return &block[block.size() - bytes].value;
 }
 
 void Delta::Add(std::string_view key, std::optional<std::string_view> value) {

@@ -30,7 +30,7 @@ class Delta {
   // Calls `visit` with the RecordView of each write.
   void ForEach(auto&& visit) const {
     ForEachIn({inline_.data(), inline_bytes_}, visit);
-    for (const std::string& block : blocks_) ForEachIn(block, visit);
+    for (const Block& block : blocks_) ForEachIn({&block.front().value, block.size()}, visit);
   }
   std::vector<RecordWrite> Copy() const;
 
@@ -44,6 +44,12 @@ class Delta {
     uint32_t key_bytes;
     uint32_t value_bytes_plus_one;
   };
+  // The constructor leaves a byte as it is, so that a block is not filled twice.
+  struct Byte {
+    Byte() {}  // NOLINT(modernize-use-equals-default)
+    char value;
+  };
+  using Block = std::vector<Byte>;
   // This makes the whole object four cache lines long.
   static constexpr size_t kInlineBytes = 216;
 
@@ -65,8 +71,8 @@ class Delta {
   size_t bytes_ = 0;
   uint32_t size_ = 0;
   uint32_t inline_bytes_ = 0;
-  std::vector<std::string>
-      blocks_;  // They have the writes from the first that `inline_` cannot hold.
+  // They have the writes from the first that `inline_` cannot hold.
+  std::vector<Block> blocks_;
   std::array<char, kInlineBytes> inline_{};
 };
 

@@ -160,7 +160,7 @@ absl::Status Wal::Write(std::span<const io::Append> appends) {
     if (append.formation) PANDO_RETURN_IF_ERROR(AddFormation(*append.formation));
     PANDO_RETURN_IF_ERROR(AddEntries(append.entries));
   }
-  if (!body_.empty() || batch_state_ != state_) PANDO_RETURN_IF_ERROR(CommitBatch());
+  if (body_bytes() > 0 || batch_state_ != state_) PANDO_RETURN_IF_ERROR(CommitBatch());
   if (!ends_doubt) return absl::OkStatus();
   // A file that stays for lack of resources only makes the next start more careful than necessary.
   const absl::Status deleted = DeleteDoubtFiles(disk_, dir_);
@@ -177,7 +177,7 @@ absl::Status Wal::Reset(model::Revision last, model::Term last_term) {
   PANDO_RETURN_IF_ERROR(CheckUsable());
   const bool keeps_suffix = contents_.TermAt(last) == last_term;
   BeginBatch();
-  AppendRecord(ResetTo{.last = {last, last_term}, .keeps_suffix = keeps_suffix}, &body_);
+  AppendRecord(ResetTo{.last = {last, last_term}, .keeps_suffix = keeps_suffix}, &frame_);
   PANDO_RETURN_IF_ERROR(CommitBatch());
   if (keeps_suffix) {
     contents_.DropUpTo(last);
@@ -218,31 +218,31 @@ absl::Status Wal::RaiseStartCount() {
 absl::Status Wal::AddFormation(const model::Formation& formation) {
   std::string record;
   AppendRecord(formation, &record);
-  if (!body_.empty() && body_.size() + record.size() > model::kWalBatchBytesMax) {
+  if (body_bytes() > 0 && body_bytes() + record.size() > model::kWalBatchBytesMax) {
     PANDO_RETURN_IF_ERROR(CommitBatch());
   }
-  body_.append(record);
+  frame_.append(record);
   batch_formation_ = formation;
   return absl::OkStatus();
 }
 
 absl::Status Wal::AddEntries(std::span<const raft::EntryRef> entries) {
   while (!entries.empty()) {
-    size_t bytes = body_.size() + kRecordBytesMax;
+    size_t bytes = body_bytes() + kRecordBytesMax;
     size_t count = 0;
     while (count < entries.size()) {
       bytes += EntryBytesMax(*entries[count]);
       if (bytes > model::kWalBatchBytesMax) break;
       ++count;
     }
-    if (count == 0 && !body_.empty()) {
+    if (count == 0 && body_bytes() > 0) {
       PANDO_RETURN_IF_ERROR(CommitBatch());
       continue;
     }
     // An entry larger than a batch's limit gets its own batch.
     count = std::max<size_t>(count, 1);
     const Position previous = PositionBefore(entries.front()->index);
-    AppendRecord(previous, entries.first(count), &body_);
+    AppendRecord(previous, entries.first(count), &frame_);
     batch_runs_.push_back({.previous = previous, .entries = entries.first(count)});
     entries = entries.subspan(count);
   }
@@ -271,7 +271,7 @@ Position Wal::PositionBefore(model::Revision index) const {
 }
 
 void Wal::BeginBatch() {
-  body_.clear();
+  frame_.assign(kHeaderBytes, '\0');
   batch_state_ = state_;
   batch_formation_.reset();
   batch_runs_.clear();
@@ -279,13 +279,13 @@ void Wal::BeginBatch() {
 
 absl::Status Wal::CommitBatch() {
   // If this batch is found broken, its first bytes must show that it has changed the hard state.
-  if (batch_state_ != state_ && !body_.empty()) {
+  if (batch_state_ != state_ && body_bytes() > 0) {
     std::string record;
     AppendRecord(batch_state_, &record);
-    body_.insert(0, record);
+    frame_.insert(kHeaderBytes, record);
   }
   // In every batch, so that a start does not need a damaged earlier one for the term and the vote.
-  AppendRecord(batch_state_, &body_);
+  AppendRecord(batch_state_, &frame_);
   const absl::StatusOr<BatchPlace> place = WriteBatch();
   if (!place.ok()) return place.status();
   state_ = batch_state_;
@@ -308,7 +308,7 @@ absl::StatusOr<BatchPlace> Wal::WriteBatch() {
   if (NeedsSegment()) PANDO_RETURN_IF_ERROR(Fail(BeginSegment()));
   Segment& segment = segments_.back();
   const BatchPlace place{.segment = segment.name.first, .offset = segment.bytes};
-  const std::string frame = FrameBatch(segment.bytes == 0);
+  const std::string_view frame = FrameBatch(segment.bytes == 0);
   PANDO_RETURN_IF_ERROR(
       Fail(base::Annotate(file_->WriteAt(place.offset, frame), PathOf(segment.name))));
   PANDO_RETURN_IF_ERROR(Fail(base::Annotate(SyncTimed(), PathOf(segment.name))));
@@ -326,7 +326,7 @@ absl::StatusOr<BatchPlace> Wal::WriteBatch() {
 bool Wal::NeedsSegment() const {
   if (segments_.empty() || taken_spare_) return true;
   const uint64_t bytes = segments_.back().bytes;
-  const uint64_t end = bytes + BatchBytes(body_.size());
+  const uint64_t end = bytes + BatchBytes(body_bytes());
   if (bytes == 0) return false;
   if (!segments_.back().damage.empty()) return true;
   return end > options_.segment_bytes ||
@@ -337,7 +337,7 @@ bool Wal::NeedsSegment() const {
 // large entries leave the spare alone. A disk that is nearly full needs the spare's space.
 bool Wal::PrefersGrowing() const {
   return large_entry_bytes_ >= kGrowingBytesMin &&
-         disk_->FreeBytes().value_or(0) >= options_.segment_bytes + body_.size();
+         disk_->FreeBytes().value_or(0) >= options_.segment_bytes + body_bytes();
 }
 
 uint64_t Wal::preallocated_bytes() const {
@@ -346,24 +346,21 @@ uint64_t Wal::preallocated_bytes() const {
   return rest + spares_.ready_bytes();
 }
 
-std::string Wal::FrameBatch(bool with_head) const {
-  std::string frame;
-  frame.reserve(static_cast<size_t>(BatchBytes(kRecordBytesMax + body_.size())));
-  frame.assign(kHeaderBytes, '\0');
+std::string_view Wal::FrameBatch(bool with_head) {
   if (with_head) {
-    AppendRecord(Head{.state = state_, .last = contents_.last()}, &frame);
-    if (formation_) AppendRecord(*formation_, &frame);
+    std::string head;
+    AppendRecord(Head{.state = state_, .last = contents_.last()}, &head);
+    if (formation_) AppendRecord(*formation_, &head);
+    frame_.insert(kHeaderBytes, head);
   }
-  frame.append(body_);
-
-  const std::string_view body = std::string_view(frame).substr(kHeaderBytes);
+  const std::string_view body = std::string_view(frame_).substr(kHeaderBytes);
   const BatchHeader header{.segment = segments_.back().name.id,
                            .number = next_,
                            .body_bytes = body.size(),
                            .body_checksum = base::Hash64(body)};
-  frame.resize(static_cast<size_t>(BatchBytes(body.size())), '\0');
-  frame.replace(0, kHeaderBytes, EncodeHeader(header));
-  return frame;
+  frame_.resize(static_cast<size_t>(BatchBytes(body.size())), '\0');
+  frame_.replace(0, kHeaderBytes, EncodeHeader(header));
+  return frame_;
 }
 
 absl::Status Wal::BeginSegment() {

@@ -172,7 +172,8 @@ class Wal {
   absl::StatusOr<BatchPlace> WriteBatch();
   bool NeedsSegment() const;
   bool PrefersGrowing() const;
-  std::string FrameBatch(bool with_head) const;
+  std::string_view FrameBatch(bool with_head);
+  size_t body_bytes() const { return frame_.size() - kHeaderBytes; }
   absl::Status BeginSegment();
   absl::Status SyncTimed();
   absl::Status ReadExtent(const Contents::Extent& extent, model::Revision first, size_t bytes_max,
@@ -207,7 +208,8 @@ class Wal {
   bool failed_ = false;
 
   // The batch being built.
-  std::string body_;
+  // It begins with room for the header, so that a large body need not be copied behind one.
+  std::string frame_ = std::string(kHeaderBytes, '\0');
   HardState batch_state_;
   std::optional<model::Formation> batch_formation_;  // none: unchanged
   std::vector<Run> batch_runs_;
