@@ -5,6 +5,7 @@
 #include <limits>
 #include <optional>
 #include <string_view>
+#include <type_traits>
 #include <utility>
 #include <variant>
 
@@ -194,6 +195,7 @@ Error CheckOperations(const model::Command& command, size_t value_bytes_max,
     });
     admitted->bytes +=
         sizeof(model::Operation) + operation.path.size() + machine::DataBytesOf(operation);
+    admitted->has_only_sets &= std::is_same_v<T, model::Set>;
     admitted->returns_data |= Traits<T>::kReturnsData && transaction != nullptr;
     // Creating a child with its parents would create the record.
     admitted->changes_backup_record |=
@@ -222,6 +224,17 @@ Error CheckOperations(const model::Command& command, size_t value_bytes_max,
                 "them as anything but persistent nodes"};
   }
   return {};
+}
+
+// The exact growth needs a lookup of every node. Far from the limit, an upper bound will do.
+uint64_t GrowthToReserve(const model::Command& command, const Admitted& admitted,
+                         const machine::Machine& machine, TreeBudget budget) {
+  if (budget.bytes_max == 0) return 0;
+  const uint64_t bound = 2 * admitted.bytes;
+  const bool bound_will_do =
+      admitted.has_only_sets && LongestBranch(command.body) > 1 &&
+      machine.counts().tree_bytes + budget.reserved_bytes + bound <= budget.bytes_max / 2;
+  return bound_will_do ? bound : machine.GrowthOf(command);
 }
 
 // True if the command adds to the memory of sessions: it opens one, or its reply is kept in
@@ -288,7 +301,7 @@ Error Admit(const model::Command& command, size_t value_bytes_max, const machine
   }
   if (Error error = CheckOperations(command, value_bytes_max, machine, admitted); !error.ok())
     return error;
-  admitted->growth = budget.bytes_max == 0 ? 0 : machine.GrowthOf(command);
+  admitted->growth = GrowthToReserve(command, *admitted, machine, budget);
   return CheckMemory(command, machine, budget, admitted->growth);
 }
 

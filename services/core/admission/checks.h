@@ -30,6 +30,7 @@ struct Admitted {
   bool returns_data = false;  // The reply may carry data of nodes.
   bool may_repeat_acl_entries = false;
   bool changes_backup_record = false;
+  bool has_only_sets = true;
 };
 
 // Returns OK, or why `command` is refused in the present state of `machine`. Fills in `*admitted`,

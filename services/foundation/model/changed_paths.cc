@@ -1,6 +1,7 @@
 #include "model/changed_paths.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "model/path.h"
@@ -30,10 +31,15 @@ void ChangedPaths::Add(std::string_view text, Revision revision, bool is_prefix)
   constexpr size_t kTextBytesMax = 128;
   is_prefix = is_prefix || text.size() > kTextBytesMax;
   text = text.substr(0, kTextBytesMax);
-  for (Entry& entry : entries_) {
-    if ((is_prefix && !entry.is_prefix) || !StandsFor(entry, text)) continue;
-    entry.newest = std::max(entry.newest, revision);
-    return;
+  // No entry stands for another, so only the last one that is not above the text can stand for it.
+  const auto above = std::partition_point(entries_.begin(), entries_.end(),
+                                          [&](const Entry& one) { return one.text <= text; });
+  if (above != entries_.begin()) {
+    Entry& entry = *std::prev(above);
+    if ((entry.is_prefix || !is_prefix) && StandsFor(entry, text)) {
+      entry.newest = std::max(entry.newest, revision);
+      return;
+    }
   }
   Insert({std::string(text), revision, is_prefix});
   if (entries_.size() > kEntriesMax) Insert({LongestSharedPrefix(entries_), {}, true});
