@@ -128,8 +128,12 @@ func (s *Session) SetDataIfVersion(ctx context.Context, path string, data []byte
 // DefaultACL. It is one atomic request, and returns the node's Stat. Besides the permission to
 // write or create, it needs that to read the node if it exists.
 func (s *Session) Put(ctx context.Context, path string, data []byte) (*pandov1.Stat, error) {
-	response, err := s.Txn().If(IfExists(path)).Then(OpSet(path, data)).
-		Else(Op(&pandov1.CreateRequest{Path: path, Data: data, CreateParents: true})).Commit(ctx)
+	create := &pandov1.CreateRequest{CreateParents: true}
+	// The create can leave its path and data to the set, so that the data is sent once.
+	if !s.lineage.sharesData.Load() {
+		create.Path, create.Data = path, data
+	}
+	response, err := s.Txn().If(IfExists(path)).Then(OpSet(path, data)).Else(Op(create)).Commit(ctx)
 	if err != nil {
 		// The caller has made no transaction, so its error names no operation of one.
 		failed := *callFailure(err)

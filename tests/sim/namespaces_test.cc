@@ -118,13 +118,13 @@ TEST_F(NamespacesTest, NothingNewIsLoggedUntilTheUpgradeIsComplete) {
   EXPECT_EQ(ReasonOf(Command(model::OpenSession{5'000, kToken, {}, "", "/a"})),
             Reason::kInvalidArgument);
   EXPECT_EQ(Applied(), before);
-  EXPECT_FALSE(servers_.at(1)->namespaces().enabled());
+  EXPECT_FALSE(servers_.at(1)->namespaces().Supports(model::kNamespacesVersion));
 
   servers_.at(1)->Kill();
   servers_.at(1)->SetMachineVersion(model::kNamespacesVersion);
   Start(1);
   schedule_.RunFor(seconds(5));
-  EXPECT_TRUE(servers_.at(1)->namespaces().enabled());
+  EXPECT_TRUE(servers_.at(1)->namespaces().Supports(model::kNamespacesVersion));
   Create("/a");
   io::SharedNamespaces::View view(&servers_.at(1)->namespaces());
   EXPECT_TRUE(view.Refresh());

@@ -128,8 +128,8 @@ TEST_F(NewLeaderTest, DoesNotAppendLargeWritesThatItsLogHasAlready) {
   const model::Term term = raft.term();
   network_.Block(ServerId(leader_), ServerId(follower_));
   const std::string large(1'000'000, 'x');
-  const auto answers = {Ask(leader_, Set(large)), Ask(leader_, Set(large)),
-                        Ask(follower_, Set(large)), Ask(follower_, Set(large))};
+  const auto answers = {Ask(leader_, Set(large)), Ask(follower_, Set(large)),
+                        Ask(follower_, Set(large))};
   schedule_.RunFor(milliseconds(900));
   ASSERT_EQ(raft.last_index(), before + answers.size());
   network_.UnblockAll();

@@ -75,6 +75,7 @@ class Core final : public std::enable_shared_from_this<Core> {
 
   const Options& options() const { return options_; }
   int64_t id() const { return lease_.id(); }
+  bool shares_data() const { return lease_.shares_data(); }
   std::chrono::milliseconds timeout() const { return lease_.timeout(); }
   std::chrono::milliseconds time_left() const;
   bool has_ended() const { return has_ended_; }

@@ -3,10 +3,12 @@
 #include <utility>
 #include <vector>
 
+#include "core.h"
 #include "errors.h"
 #include "pando/client/acl.h"
 #include "pando/client/session.h"
 #include "pando/client/transaction.h"
+#include "succession.h"
 
 namespace pando::client {
 namespace {
@@ -76,8 +78,11 @@ void Session::AsyncPut(std::string path, std::string data, Callback<v1::SetRespo
   Transaction put;
   put.If(NodeExists(path)).Set(path, data);
   v1::CreateRequest create;
-  create.set_path(std::move(path));
-  create.set_data(std::move(data));
+  // The create can leave its path and data to the set, so that the data is sent once.
+  if (!core_->succession().published()->shares_data()) {
+    create.set_path(std::move(path));
+    create.set_data(std::move(data));
+  }
   create.set_create_parents(true);
   AsyncTransact(
       put.Else().Create(std::move(create)),

@@ -71,6 +71,8 @@ export class Core implements Lease {
   readonly settings: Settings;
   id = 0n;
   timeoutMs: number;
+  /** This is OpenResponse.acceptsSharedData. */
+  sharesData = false;
   state: SessionEvent | undefined;
 
   readonly #backlog = new Backlog();
@@ -335,6 +337,7 @@ export class Core implements Lease {
     }
     this.heard(opened.header);
     this.#token = opened.token;
+    this.sharesData = opened.acceptsSharedData === true;
     this.timeoutMs = Number(opened.timeoutMs);
     this.id = opened.sessionId;
   }

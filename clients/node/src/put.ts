@@ -6,11 +6,14 @@ import type { Transaction } from "./transaction.js";
 /** Sets or creates a node with an empty transaction, and answers as a plain Set does. */
 export async function put(
   transaction: Transaction,
+  sharesData: boolean,
   path: string,
   data: Data,
   options: CallOptions,
 ): Promise<SetResponse> {
-  transaction.ifExists(path).set(path, data).else().create(path, data, { createParents: true });
+  const otherwise = transaction.ifExists(path).set(path, data).else();
+  // The create can leave its path and data to the set, so that the data is sent once.
+  otherwise.create(sharesData ? "" : path, sharesData ? "" : data, { createParents: true });
   try {
     const { header, results } = await transaction.commit(options);
     const result = results[0]?.result;

@@ -209,7 +209,7 @@ export class Session {
    * default ACL, in one atomic request. Unlike set(), it needs the right to read an existing node.
    */
   async put(path: string, data: Data, options: CallOptions = {}): Promise<SetResponse> {
-    return put(this.transaction(), path, data, options);
+    return put(this.transaction(), this.#handle.core.sharesData, path, data, options);
   }
 
   /** Deletes a node, if it has the expected version; with `recursive`, its subtree. */

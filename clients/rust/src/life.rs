@@ -19,7 +19,7 @@ use crate::events::{Event, Events};
 use crate::exit::ExitGuard;
 use crate::logging::log;
 use crate::v1;
-use crate::v1::session_service_client::SessionServiceClient;
+use crate::v1::latest::session_service_client::SessionServiceClient;
 use crate::watches::Watches;
 use crate::{Error, Reason, Result};
 
@@ -28,6 +28,7 @@ struct Standing {
     cluster_id: u64,
     revision: i64,
     id: i64,
+    shares_data: bool,
     last_claim: i64,
     timeout: Duration,
     signer: Signer,
@@ -68,6 +69,7 @@ impl Life {
             cluster_id: options.cluster_id,
             revision: 0,
             id: 0,
+            shares_data: false,
             last_claim: 0,
             timeout: options.session_timeout,
             signer: Signer::new(&config)?,
@@ -104,6 +106,7 @@ impl Life {
         self.heard(opened.header);
         let mut standing = self.standing.lock().unwrap();
         standing.id = opened.session_id;
+        standing.shares_data = opened.accepts_shared_data;
         standing.signer = standing.signer.clone().with_token(&opened.token);
         standing.timeout = Duration::from_millis(u64::try_from(opened.timeout_ms).unwrap_or(0));
         Ok(())
@@ -239,6 +242,11 @@ impl Life {
 
     pub fn id(&self) -> i64 {
         self.standing.lock().unwrap().id
+    }
+
+    /// This is `OpenResponse::accepts_shared_data`.
+    pub fn shares_data(&self) -> bool {
+        self.standing.lock().unwrap().shares_data
     }
 
     pub fn timeout(&self) -> Duration {

@@ -78,9 +78,13 @@ impl Node {
     /// step. Returns the new Stat.
     pub async fn put(&self, data: impl Into<Vec<u8>>) -> Result<Stat> {
         let data = data.into();
-        let set = self.session.transaction().when_exists(&self.path).set(&self.path, data.clone());
-        let create = Operation::Create(self.create(data).with_parents().request);
-        let written = set.otherwise().operation(create).commit().await;
+        let mut create = v1::CreateRequest { create_parents: true, ..Default::default() };
+        // The create can leave its path and data to the set, so that the data is sent once.
+        if !self.session.life().shares_data() {
+            (create.path, create.data) = (self.path.clone(), Some(data.clone()));
+        }
+        let set = self.session.transaction().when_exists(&self.path).set(&self.path, data);
+        let written = set.otherwise().operation(Operation::Create(create)).commit().await;
         match written.map_err(without_transaction)?.results.pop().and_then(|last| last.result) {
             Some(Applied::Set(set)) => Ok(set.stat.unwrap_or_default()),
             Some(Applied::Create(created)) => Ok(created.stat.unwrap_or_default()),

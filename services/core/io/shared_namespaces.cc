@@ -21,14 +21,14 @@ void SharedNamespaces::Publish(std::shared_ptr<const model::Namespaces> namespac
   ++generation_;
 }
 
-bool SharedNamespaces::enabled() const {
+bool SharedNamespaces::Supports(uint32_t feature) const {
   const base::MutexLock lock(&mutex_);
-  return enabled_;
+  return version_ >= feature;
 }
 
-void SharedNamespaces::Enable() {
+void SharedNamespaces::PublishVersion(uint32_t version) {
   const base::MutexLock lock(&mutex_);
-  enabled_ = true;
+  version_ = version;
 }
 
 model::Error SharedNamespaces::TryAddWatches(const model::Namespace& space, int64_t count) {

@@ -97,6 +97,9 @@ class AppliedState {
   model::ClusterId cluster() const {
     return summary_before_job_ ? summary_before_job_->cluster : contents_->machine->cluster();
   }
+  uint32_t version() const {
+    return summary_before_job_ ? summary_before_job_->version : contents_->machine->version();
+  }
   // Returns the copy of a session, or null if there is no such session. The copy's
   // `first_outstanding` is not kept up to date.
   const Session* FindSession(model::SessionId id) const {

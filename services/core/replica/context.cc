@@ -214,9 +214,7 @@ void Context::PublishNamespaces() {
   state.streams().SetNamespaces(state.machine().namespaces());
 }
 
-void Context::PublishVersion() const {
-  if (state.machine().version() >= model::kNamespacesVersion) adapters.namespaces->Enable();
-}
+void Context::PublishVersion() const { adapters.namespaces->PublishVersion(state.version()); }
 
 void Context::Enqueue(model::ServerId to, io::PeerMessage message) {
   outgoing_[to].push_back(std::move(message));

@@ -105,7 +105,7 @@ class Context {
   // Passes the machine's namespaces to the ports, the rate limiter and the watch streams. REQUIRES:
   // the state is not on the worker.
   void PublishNamespaces();
-  // Enables namespaces in the ports, if the machine's version supports them.
+  // Tells the ports the machine's version.
   void PublishVersion() const;
 
   // --- Other servers --------------------------------------------------------------------------

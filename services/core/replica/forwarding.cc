@@ -18,7 +18,7 @@ namespace {
 constexpr base::Duration kSendAgainMin = std::chrono::seconds(1);
 constexpr base::Duration kSendAgainMax = std::chrono::seconds(8);
 // Up to this much is sent to a new leader at once, although its log may have it already.
-constexpr size_t kSendAgainAtOnceBytesMax = model::kMiB;
+constexpr size_t kSendAgainAtOnceBytesMax = 256 * model::kKiB;
 
 }  // namespace
 
@@ -45,7 +45,7 @@ void Forwarding::Send() {
       forward.first = pending->command.number;
       forward.from_oldest = pending == pending_.oldest();
     }
-    forward.commands.push_back(codec::EncodeCommand(pending->command));
+    forward.commands.push_back(codec::EncodeCommand(pending->command, ctx_.state.version()));
     bytes += forward.commands.back().size();
     pending_.Sent();
     if (bytes < model::kForwardBytesMax) continue;

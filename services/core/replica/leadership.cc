@@ -188,7 +188,9 @@ bool Leadership::ProposeOwn(model::CommandBody body) {
 bool Leadership::Propose(model::Command* command) {
   if (command->source.storage) FollowWallClock();
   command->stamp = ctx_.ensemble_time.At(ctx_.now, ctx_.wall);
-  return ctx_.raft.Propose(ctx_.now, model::EntryKind::kCommand, codec::EncodeCommand(*command))
+  return ctx_.raft
+      .Propose(ctx_.now, model::EntryKind::kCommand,
+               codec::EncodeCommand(*command, ctx_.state.version()))
       .ok();
 }
 

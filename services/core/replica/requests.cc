@@ -224,7 +224,7 @@ inline Error Requests::CheckDisk(const model::CommandBody& body) const {
   // not made just to measure it, because that copies the data.
   const bool is_set = std::holds_alternative<model::Set>(command.body);
   if (is_set && admitted->bytes + model::kMiB <= bytes_max) return {};
-  if (codec::EncodeCommand(command).size() <= bytes_max) return {};
+  if (codec::EncodeCommand(command, ctx_.state.version()).size() <= bytes_max) return {};
   return {.reason = Reason::kTooLarge,
           .detail = absl::StrCat("the request is over the limit of ", bytes_max, " bytes"),
           .limit = model::LimitKind::kRequestSize};

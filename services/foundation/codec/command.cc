@@ -10,6 +10,7 @@
 #include "base/wire.h"
 #include "codec/parts.h"
 #include "model/limits.h"
+#include "model/machine_version.h"
 
 namespace pando::codec {
 namespace {
@@ -22,7 +23,7 @@ constexpr uint8_t kFormat = 1;
 // An OpenSession that is followed by the protocol, the name and the root of its client.
 constexpr uint8_t kFormatWithClient = 2;
 // A Transaction that sets or else creates a node with the same large data. Its Create is written
-// with null data. Such data needs model::kLargeNodesVersion, so no older server meets this format.
+// with null data.
 constexpr uint8_t kFormatWithSharedData = 3;
 // Most commands fit this and are encoded without a reallocation.
 constexpr size_t kUsualBytes = 256;
@@ -365,7 +366,7 @@ const model::OpenSession* OpenWithClient(const model::Command& command) {
 
 // Returns the Set of a transaction that consists of a Set with large data, or else a Create. For
 // any other body it returns null.
-const model::Set* LargeSetOrElseCreate(const model::CommandBody& body) {
+const model::Set* LargeSetOrElseCreate(const model::CommandBody& body, uint32_t version) {
   const auto* transaction = std::get_if<model::Transaction>(&body);
   if (transaction == nullptr || transaction->then_operations.size() != 1 ||
       transaction->else_operations.size() != 1 ||
@@ -373,7 +374,9 @@ const model::Set* LargeSetOrElseCreate(const model::CommandBody& body) {
     return nullptr;
   }
   const auto* set = std::get_if<model::Set>(transaction->then_operations.data());
-  return set != nullptr && model::DataBytes(set->data) > model::kSmallValueBytesMax ? set : nullptr;
+  const size_t small_bytes_max =
+      version >= model::kSharedDataVersion ? kLargeDataBytes : model::kSmallValueBytesMax;
+  return set != nullptr && model::DataBytes(set->data) > small_bytes_max ? set : nullptr;
 }
 
 // REQUIRES: LargeSetOrElseCreate(body) is not null.
@@ -394,7 +397,7 @@ std::string EncodeWithSharedData(const model::Command& command) {
 
 // Gives the Create the data of the Set. Returns false if the body does not fit that format.
 bool ShareData(model::CommandBody* body) {
-  const model::Set* set = LargeSetOrElseCreate(*body);
+  const model::Set* set = LargeSetOrElseCreate(*body, model::kNewestVersion);
   if (set == nullptr || DataOfElseCreate(*body)) return false;
   DataOfElseCreate(*body) = set->data;
   return true;
@@ -402,8 +405,8 @@ bool ShareData(model::CommandBody* body) {
 
 }  // namespace
 
-std::string EncodeCommand(const model::Command& command) {
-  if (const model::Set* set = LargeSetOrElseCreate(command.body);
+std::string EncodeCommand(const model::Command& command, uint32_t machine_version) {
+  if (const model::Set* set = LargeSetOrElseCreate(command.body, machine_version);
       set != nullptr && set->data == DataOfElseCreate(command.body)) {
     return EncodeWithSharedData(command);
   }

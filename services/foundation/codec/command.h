@@ -2,6 +2,7 @@
 #ifndef PANDO_CODEC_COMMAND_H_
 #define PANDO_CODEC_COMMAND_H_
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 
@@ -9,7 +10,9 @@
 
 namespace pando::codec {
 
-std::string EncodeCommand(const model::Command& command);
+// All servers that support `machine_version` can decode the result, if that version has the
+// command.
+std::string EncodeCommand(const model::Command& command, uint32_t machine_version = 1);
 // Returns false unless EncodeCommand could have produced `bytes`.
 bool DecodeCommand(std::string_view bytes, model::Command* command);
 

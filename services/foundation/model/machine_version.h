@@ -38,7 +38,11 @@ inline constexpr uint32_t kLargeNodesVersion = 9;
 // Lets the history show the removal of a namespace whose nodes are kept.
 inline constexpr uint32_t kNamespaceRemovalVersion = 10;
 
-inline constexpr uint32_t kNewestVersion = kNamespaceRemovalVersion;
+// Lets a transaction that sets or else creates a node carry its data once, in a request and in the
+// log.
+inline constexpr uint32_t kSharedDataVersion = 11;
+
+inline constexpr uint32_t kNewestVersion = kSharedDataVersion;
 
 // The largest data and the longest path that a node can have in `version`.
 constexpr size_t ValueBytesMax(uint32_t version) {

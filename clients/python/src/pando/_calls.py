@@ -126,6 +126,9 @@ class Calls:
         It is one atomic request. The version in the response's Stat is 0 if the node was created.
         """
         transaction = BaseTransaction(self._client).when_exists(path).set(path, data)
+        # The create can leave its path and data to the set, so that the data is sent once.
+        if self._client.newest.core.shares_data:
+            path, data = "", b""
         transaction.otherwise().create(path, data, create_parents=True)
         try:
             response = await self._wait(transaction._commit(timeout))

@@ -110,6 +110,7 @@ class Core:
         self._end: PandoError | None = None
         self._closing = False
         self.session_id = 0
+        self.shares_data = False
         self.timeout = options.session_timeout
         # The metadata of each call: the connection's identities, and then the session's own part.
         self.metadata: list[tuple[str, str | bytes]] = []
@@ -264,6 +265,7 @@ class Core:
         response = await answered(stub.Open(request, metadata=metadata))
         self.heard(response.header)
         self.session_id = response.session_id
+        self.shares_data = response.accepts_shared_data
         self.timeout = response.timeout_ms / 1000
         token = ("pando-session-token-bin", response.token)
         self._own_metadata.append(token)

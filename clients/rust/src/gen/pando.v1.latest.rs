@@ -936,7 +936,9 @@ pub struct TransactRequest {
     /// At most 131,072 together with else_operations.
     #[prost(message, repeated, tag = "3")]
     pub then_operations: ::prost::alloc::vec::Vec<TransactOperation>,
-    /// May be empty: the transaction then changes nothing.
+    /// May be empty: the transaction then changes nothing. If this is one create with an empty path
+    /// and no data, and then_operations is one set, the create takes the path and the data of that
+    /// set. Older servers refuse this form; see OpenResponse.accepts_shared_data.
     #[prost(message, repeated, tag = "4")]
     pub else_operations: ::prost::alloc::vec::Vec<TransactOperation>,
 }
@@ -2483,6 +2485,266 @@ pub mod inspection_service_client {
             let mut req = request.into_request();
             req.extensions_mut()
                 .insert(GrpcMethod::new("pando.v1.InspectionService", "GetActivity"));
+            self.inner.unary(req, path, codec).await
+        }
+    }
+}
+/// The new session.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct OpenResponse {
+    /// Its revision is the session's id.
+    #[prost(message, optional, tag = "1")]
+    pub header: ::core::option::Option<crate::v1::ResponseHeader>,
+    /// Session id, for RequestHeader.session_id.
+    #[prost(int64, tag = "2")]
+    pub session_id: i64,
+    /// Secret of 16 bytes. Anyone who has it can act as the session.
+    #[prost(bytes = "vec", tag = "3")]
+    pub token: ::prost::alloc::vec::Vec<u8>,
+    /// The timeout that was granted.
+    #[prost(int64, tag = "4")]
+    pub timeout_ms: i64,
+    /// Whether all servers accept a create that shares the data of a set, as described at
+    /// TransactRequest.else_operations.
+    #[prost(bool, tag = "5")]
+    pub accepts_shared_data: bool,
+}
+/// Generated client implementations.
+pub mod session_service_client {
+    #![allow(
+        unused_variables,
+        dead_code,
+        missing_docs,
+        clippy::wildcard_imports,
+        clippy::let_unit_value,
+    )]
+    use tonic::codegen::*;
+    use tonic::codegen::http::Uri;
+    /// SessionService opens, renews and closes sessions.
+    #[derive(Debug, Clone)]
+    pub struct SessionServiceClient<T> {
+        inner: tonic::client::Grpc<T>,
+    }
+    impl SessionServiceClient<tonic::transport::Channel> {
+        /// Attempt to create a new client by connecting to a given endpoint.
+        pub async fn connect<D>(dst: D) -> Result<Self, tonic::transport::Error>
+        where
+            D: TryInto<tonic::transport::Endpoint>,
+            D::Error: Into<StdError>,
+        {
+            let conn = tonic::transport::Endpoint::new(dst)?.connect().await?;
+            Ok(Self::new(conn))
+        }
+    }
+    impl<T> SessionServiceClient<T>
+    where
+        T: tonic::client::GrpcService<tonic::body::Body>,
+        T::Error: Into<StdError>,
+        T::ResponseBody: Body<Data = Bytes> + std::marker::Send + 'static,
+        <T::ResponseBody as Body>::Error: Into<StdError> + std::marker::Send,
+    {
+        pub fn new(inner: T) -> Self {
+            let inner = tonic::client::Grpc::new(inner);
+            Self { inner }
+        }
+        pub fn with_origin(inner: T, origin: Uri) -> Self {
+            let inner = tonic::client::Grpc::with_origin(inner, origin);
+            Self { inner }
+        }
+        pub fn with_interceptor<F>(
+            inner: T,
+            interceptor: F,
+        ) -> SessionServiceClient<InterceptedService<T, F>>
+        where
+            F: tonic::service::Interceptor,
+            T::ResponseBody: Default,
+            T: tonic::codegen::Service<
+                http::Request<tonic::body::Body>,
+                Response = http::Response<
+                    <T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody,
+                >,
+            >,
+            <T as tonic::codegen::Service<
+                http::Request<tonic::body::Body>,
+            >>::Error: Into<StdError> + std::marker::Send + std::marker::Sync,
+        {
+            SessionServiceClient::new(InterceptedService::new(inner, interceptor))
+        }
+        /// Compress requests with the given encoding.
+        ///
+        /// This requires the server to support it otherwise it might respond with an
+        /// error.
+        #[must_use]
+        pub fn send_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.inner = self.inner.send_compressed(encoding);
+            self
+        }
+        /// Enable decompressing responses.
+        #[must_use]
+        pub fn accept_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.inner = self.inner.accept_compressed(encoding);
+            self
+        }
+        /// Limits the maximum size of a decoded message.
+        ///
+        /// Default: `4MB`
+        #[must_use]
+        pub fn max_decoding_message_size(mut self, limit: usize) -> Self {
+            self.inner = self.inner.max_decoding_message_size(limit);
+            self
+        }
+        /// Limits the maximum size of an encoded message.
+        ///
+        /// Default: `usize::MAX`
+        #[must_use]
+        pub fn max_encoding_message_size(mut self, limit: usize) -> Self {
+            self.inner = self.inner.max_encoding_message_size(limit);
+            self
+        }
+        /// Opens a session.
+        /// Errors: NO_LEADER, NO_SPACE.
+        /// Ordering: linearizable.
+        /// Retries: safe; a session whose response was lost is never renewed, and expires.
+        pub async fn open(
+            &mut self,
+            request: impl tonic::IntoRequest<crate::v1::OpenRequest>,
+        ) -> std::result::Result<tonic::Response<super::OpenResponse>, tonic::Status> {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/pando.v1.SessionService/Open",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("pando.v1.SessionService", "Open"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Keeps a session alive. The client sends at least three messages per timeout, and the server
+        /// answers each. To stop, the client half-closes the stream.
+        /// Errors: SESSION_MOVED (attached to another server), UNAUTHENTICATED, UNAVAILABLE (this server
+        /// is shutting down: continue on another). An expired session is not an error: the server sends a
+        /// last response with EXPIRED and ends the stream.
+        /// Ordering: time_left_ms counts from the arrival of the request it answers.
+        /// Retries: always safe; a session can be kept alive through several servers at once.
+        pub async fn keep_alive(
+            &mut self,
+            request: impl tonic::IntoStreamingRequest<
+                Message = crate::v1::KeepAliveRequest,
+            >,
+        ) -> std::result::Result<
+            tonic::Response<tonic::codec::Streaming<crate::v1::KeepAliveResponse>>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/pando.v1.SessionService/KeepAlive",
+            );
+            let mut req = request.into_streaming_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("pando.v1.SessionService", "KeepAlive"));
+            self.inner.streaming(req, path, codec).await
+        }
+        /// Moves a session to this server and renews it. Once the response arrives, nothing sent on an
+        /// earlier Pipeline of the session can take effect. That Pipeline, and any KeepAlive of the
+        /// session on another server, end with SESSION_MOVED. Opening a Pipeline with the session has the
+        /// same effect.
+        /// Errors: SESSION_EXPIRED, UNAUTHENTICATED, NO_LEADER, NO_SPACE.
+        /// Ordering: linearizable.
+        /// Retries: always safe.
+        pub async fn attach(
+            &mut self,
+            request: impl tonic::IntoRequest<crate::v1::AttachRequest>,
+        ) -> std::result::Result<
+            tonic::Response<crate::v1::AttachResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/pando.v1.SessionService/Attach",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("pando.v1.SessionService", "Attach"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Ends a session immediately and deletes its ephemeral nodes at one revision.
+        /// Errors: SESSION_EXPIRED, UNAUTHENTICATED, NO_LEADER, NO_SPACE.
+        /// Ordering: linearizable.
+        /// Retries: safe; fails with SESSION_EXPIRED if the session was already closed.
+        pub async fn close(
+            &mut self,
+            request: impl tonic::IntoRequest<crate::v1::CloseRequest>,
+        ) -> std::result::Result<
+            tonic::Response<crate::v1::CloseResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/pando.v1.SessionService/Close",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("pando.v1.SessionService", "Close"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Lists the ensemble's sessions in order of id, one page at a time. For administrators.
+        /// Errors: PERMISSION_DENIED, BEHIND, INVALID_ARGUMENT (a page token of a different list).
+        /// Ordering: see RequestHeader.consistency and min_revision; each page is read at its own
+        /// revision.
+        /// Retries: always safe.
+        pub async fn list(
+            &mut self,
+            request: impl tonic::IntoRequest<crate::v1::SessionServiceListRequest>,
+        ) -> std::result::Result<
+            tonic::Response<crate::v1::SessionServiceListResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/pando.v1.SessionService/List",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("pando.v1.SessionService", "List"));
             self.inner.unary(req, path, codec).await
         }
     }

@@ -2020,7 +2020,9 @@ pub struct TransactRequest {
     /// At most 131,072 together with else_operations.
     #[prost(message, repeated, tag = "3")]
     pub then_operations: ::prost::alloc::vec::Vec<TransactOperation>,
-    /// May be empty: the transaction then changes nothing.
+    /// May be empty: the transaction then changes nothing. If this is one create with an empty path
+    /// and no data, and then_operations is one set, the create takes the path and the data of that
+    /// set. Older servers refuse this form; see OpenResponse.accepts_shared_data.
     #[prost(message, repeated, tag = "4")]
     pub else_operations: ::prost::alloc::vec::Vec<TransactOperation>,
 }

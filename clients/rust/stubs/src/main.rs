@@ -31,6 +31,7 @@ const ADDED_FIELDS: &Fields = &[
     ("LockRequest", &["mode", "permits", "claim_id"]),
     ("Member", &["becomes_voter"]),
     ("MemberStatus", &["health", "lost_data", "rejoined_ago_ms"]),
+    ("OpenResponse", &["accepts_shared_data"]),
     ("ResignRequest", &["name", "claim_id"]),
     ("StatusResponse", &["server"]),
     ("TransactOperation", &["import_stat"]),

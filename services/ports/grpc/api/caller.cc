@@ -7,6 +7,7 @@
 #include "api/errors.h"
 #include "api/identity.h"
 #include "codec/command.h"
+#include "model/machine_version.h"
 
 namespace pando::api {
 namespace {
@@ -29,7 +30,9 @@ model::Error CheckConnection(const CallContext& context, const Caller& caller) {
 model::Error CheckRoot(const CallContext& context) {
   const ServerState& server = *context.server();
   PANDO_RETURN_IF_INVALID(context.root()->error());
-  if (server.KnowsRoots() || context.method() == &MethodOf("NamespaceService/GetRoot")) return {};
+  if (server.Supports(model::kNamespacesVersion) ||
+      context.method() == &MethodOf("NamespaceService/GetRoot"))
+    return {};
   if (!server.serving()) {
     return {.reason = model::Reason::kNoLeader,
             .detail = "the server does not know yet whether its ensemble accepts a root"};

@@ -181,6 +181,14 @@ Error ParseInner(auto& in, size_t value_bytes_max, auto* out) {
   }
 }
 
+// Returns true for a set, or else a create that leaves its path and its data to that set.
+bool SharesData(const v1::TransactRequest& in) {
+  if (in.then_operations_size() != 1 || in.else_operations_size() != 1) return false;
+  const v1::TransactOperation& otherwise = in.else_operations(0);
+  return in.then_operations(0).has_set() && otherwise.has_create() &&
+         otherwise.create().path().empty() && otherwise.create().data().empty();
+}
+
 Error Parse(const v1::TransactOperation& in, size_t value_bytes_max, model::Operation* out) {
   switch (in.operation_case()) {
     case v1::TransactOperation::kCreate:
@@ -316,7 +324,13 @@ Error FromProto(const v1::TransactRequest& in, size_t value_bytes_max, model::Tr
     PANDO_RETURN_IF_INVALID(Parse(compare, &out->compares.emplace_back()));
   }
   PANDO_RETURN_IF_INVALID(Parse(in.then_operations(), value_bytes_max, &out->then_operations));
-  return Parse(in.else_operations(), value_bytes_max, &out->else_operations);
+  if (!SharesData(in)) return Parse(in.else_operations(), value_bytes_max, &out->else_operations);
+  const auto& set = std::get<model::Set>(out->then_operations.front());
+  v1::TransactOperation create = in.else_operations(0);
+  create.mutable_create()->set_path(set.path);
+  PANDO_RETURN_IF_INVALID(Parse(create, value_bytes_max, &out->else_operations.emplace_back()));
+  std::get<model::Create>(out->else_operations.front()).data = set.data;
+  return {};
 }
 
 Error FromProto(const v1::GetRequest& in, model::Get* out) { return ParseFrequent(in, 0, out); }

@@ -6,6 +6,7 @@
 #include "api/service.h"
 #include "api/to_proto.h"
 #include "model/limits.h"
+#include "model/machine_version.h"
 #include "pando/v1/namespace.pb.h"
 
 namespace pando::api {
@@ -134,7 +135,7 @@ model::Error ListNamespaces(UnaryCall* call, const v1::ListNamespacesRequest& in
 model::Error GetRoot(UnaryCall* call, const v1::GetRootRequest&, v1::GetRootResponse* out) {
   // The read is then linearizable, so that a server that merely lags does not report an unfinished
   // upgrade.
-  if (!call->server()->KnowsRoots())
+  if (!call->server()->Supports(model::kNamespacesVersion))
     call->caller().header.consistency = io::Consistency::kLinearizable;
   constexpr char kAfterAllPaths[] = {'/' + 1, '\0'};
   out->set_root(call->root() == nullptr ? "/" : call->root()->path());

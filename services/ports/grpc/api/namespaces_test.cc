@@ -14,6 +14,7 @@
 #include "api/inspection_service.h"
 #include "api/testing/loopback.h"
 #include "io/shared_namespaces.h"
+#include "model/machine_version.h"
 
 namespace pando::api {
 namespace {
@@ -164,7 +165,7 @@ TEST_F(RootInUpgrade, IsRefusedUntilAllMembersKnowRoots) {
   EXPECT_EQ(ReasonIn(GetBelowRoot()), "NO_LEADER");
   EXPECT_TRUE(NothingCame());
 
-  namespaces_->Enable();
+  namespaces_->PublishVersion(model::kNamespacesVersion);
   auto status = Async([&] { return GetBelowRoot(); });
   const io::RequestBatch batch = NextRequests();
   EXPECT_EQ(BodyOf<model::Get>(batch.requests[0]).path, "/app/x");

@@ -54,9 +54,9 @@ class ServerState {
   // Counts the calls of NotifyNotServing.
   uint64_t outages() const { return outages_; }
 
-  // True once every member of the ensemble knows namespaces and roots.
-  bool KnowsRoots() const {
-    return options_.namespaces == nullptr || options_.namespaces->enabled();
+  // Returns true once every member of the ensemble has `feature` (model/machine_version.h).
+  bool Supports(uint32_t feature) const {
+    return options_.namespaces == nullptr || options_.namespaces->Supports(feature);
   }
 
   // The rest is for the loop.

@@ -15,6 +15,7 @@
 #include "base/utf8.h"
 #include "codec/page_token.h"
 #include "model/limits.h"
+#include "model/machine_version.h"
 #include "pando/v1/session.pb.h"
 
 namespace pando::api {
@@ -62,6 +63,7 @@ model::Error OpenSession(UnaryCall* call, const v1::OpenRequest& in, v1::OpenRes
   if (call->caller().header.session)
     return InvalidArgument("header.session_id must be 0: Open creates a new session");
   out->set_token(call->server()->options().random_bytes(model::kTokenBytes));
+  out->set_accepts_shared_data(call->server()->Supports(model::kSharedDataVersion));
   io::Request opening;
   PANDO_RETURN_IF_INVALID(MakeOpenSession(call, in.timeout_ms(), out->token(), &opening));
   return call->Forward(std::move(opening), [out](const model::Reply& reply) {

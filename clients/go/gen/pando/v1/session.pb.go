@@ -151,9 +151,12 @@ type OpenResponse struct {
 	// Secret of 16 bytes. Anyone who has it can act as the session.
 	Token []byte `protobuf:"bytes,3,opt,name=token,proto3" json:"token,omitempty"`
 	// The timeout that was granted.
-	TimeoutMs     int64 `protobuf:"varint,4,opt,name=timeout_ms,json=timeoutMs,proto3" json:"timeout_ms,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	TimeoutMs int64 `protobuf:"varint,4,opt,name=timeout_ms,json=timeoutMs,proto3" json:"timeout_ms,omitempty"`
+	// Whether all servers accept a create that shares the data of a set, as described at
+	// TransactRequest.else_operations.
+	AcceptsSharedData bool `protobuf:"varint,5,opt,name=accepts_shared_data,json=acceptsSharedData,proto3" json:"accepts_shared_data,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *OpenResponse) Reset() {
@@ -212,6 +215,13 @@ func (x *OpenResponse) GetTimeoutMs() int64 {
 		return x.TimeoutMs
 	}
 	return 0
+}
+
+func (x *OpenResponse) GetAcceptsSharedData() bool {
+	if x != nil {
+		return x.AcceptsSharedData
+	}
+	return false
 }
 
 // Request to renew a session.
@@ -735,14 +745,15 @@ const file_pando_v1_session_proto_rawDesc = "" +
 	"\vOpenRequest\x12/\n" +
 	"\x06header\x18\x01 \x01(\v2\x17.pando.v1.RequestHeaderR\x06header\x12\x1d\n" +
 	"\n" +
-	"timeout_ms\x18\x02 \x01(\x03R\ttimeoutMs\"\x94\x01\n" +
+	"timeout_ms\x18\x02 \x01(\x03R\ttimeoutMs\"\xc4\x01\n" +
 	"\fOpenResponse\x120\n" +
 	"\x06header\x18\x01 \x01(\v2\x18.pando.v1.ResponseHeaderR\x06header\x12\x1d\n" +
 	"\n" +
 	"session_id\x18\x02 \x01(\x03R\tsessionId\x12\x14\n" +
 	"\x05token\x18\x03 \x01(\fR\x05token\x12\x1d\n" +
 	"\n" +
-	"timeout_ms\x18\x04 \x01(\x03R\ttimeoutMs\"C\n" +
+	"timeout_ms\x18\x04 \x01(\x03R\ttimeoutMs\x12.\n" +
+	"\x13accepts_shared_data\x18\x05 \x01(\bR\x11acceptsSharedData\"C\n" +
 	"\x10KeepAliveRequest\x12/\n" +
 	"\x06header\x18\x01 \x01(\v2\x17.pando.v1.RequestHeaderR\x06header\"\x95\x01\n" +
 	"\x11KeepAliveResponse\x120\n" +

@@ -2130,7 +2130,9 @@ type TransactRequest struct {
 	Compares []*Compare `protobuf:"bytes,2,rep,name=compares,proto3" json:"compares,omitempty"`
 	// At most 131,072 together with else_operations.
 	ThenOperations []*TransactOperation `protobuf:"bytes,3,rep,name=then_operations,json=thenOperations,proto3" json:"then_operations,omitempty"`
-	// May be empty: the transaction then changes nothing.
+	// May be empty: the transaction then changes nothing. If this is one create with an empty path
+	// and no data, and then_operations is one set, the create takes the path and the data of that
+	// set. Older servers refuse this form; see OpenResponse.accepts_shared_data.
 	ElseOperations []*TransactOperation `protobuf:"bytes,4,rep,name=else_operations,json=elseOperations,proto3" json:"else_operations,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache

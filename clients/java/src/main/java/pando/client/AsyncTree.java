@@ -123,7 +123,11 @@ public final class AsyncTree {
    * default ACL. It is one atomic request, which is applied exactly once.
    */
   public CompletableFuture<SetResponse> put(String path, byte[] data) {
-    var create = CreateRequest.newBuilder().setPath(path).setData(ByteString.copyFrom(data));
+    var create = CreateRequest.newBuilder();
+    // The create can leave its path and data to the set, so that the data is sent once.
+    if (!session.get().sharesData) {
+      create.setPath(path).setData(ByteString.copyFrom(data));
+    }
     CompletableFuture<TransactResponse> committed =
         new Transaction(direct())
             .when(Transaction.exists(path))

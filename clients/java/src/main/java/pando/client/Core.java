@@ -81,6 +81,8 @@ final class Core implements Lease {
   // Set before the session is open, and read by any thread.
   private volatile long id;
   private volatile byte[] token;
+  // This is OpenResponse.accepts_shared_data.
+  volatile boolean sharesData;
   private volatile Duration timeout;
 
   Core(Lineage lineage, long clusterId, boolean successor) {
@@ -311,6 +313,7 @@ final class Core implements Lease {
         .thenAccept(
             response -> {
               token = response.getToken().toByteArray();
+              sharesData = response.getAcceptsSharedData();
               timeout = Duration.ofMillis(response.getTimeoutMs());
               id = response.getSessionId();
             });
