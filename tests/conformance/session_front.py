@@ -86,7 +86,7 @@ def _opened(replies):
         end = 9 + int.from_bytes(replies[:3], "big")
         kind, message, replies = replies[3], replies[9 + 5:end], replies[end:]
         # No other response has a header, a number, bytes and a number as its fields 1 to 4.
-        if kind == http2.DATA and list(fields := _fields(message)) == [0x0A, 0x10, 0x1A, 0x20]:
+        if kind == http2.DATA and list(fields := _fields(message))[:4] == [0x0A, 0x10, 0x1A, 0x20]:
             yield fields[0x10], fields[0x1A]
 
 

@@ -133,6 +133,16 @@ def write_kinds_of_version_9(server, top):
         else_operations=[{"create": node}])
 
 
+def write_kinds_of_version_11(server, top):
+    """A command with less than 2 MiB of data has format 3."""
+    node = {"path": f"{top}/shared", "data": bytes(20_000)}
+    exists = {"path": node["path"], "subject": "COMPARE_SUBJECT_EXISTS", "number": 1,
+              "relation": "COMPARE_RELATION_EQUAL"}
+    api.Caller(server.ports[0], user=contents.SUPERUSER).ask(
+        "TreeService/Transact", compares=[exists], then_operations=[{"set": node}],
+        else_operations=[{"create": {"create_parents": True}}])
+
+
 def describe(server, folder, owners):
     """`owners` is {the top of a call of write_every_kind: its session}, the oldest first."""
     last = f"{list(owners)[-1]}/members/a"
@@ -157,6 +167,7 @@ def store(top, name, count):
         write_kinds_of_version_7(servers[0], "/app/old")
         write_kinds_of_version_8(servers[0], "/app/old")
         write_kinds_of_version_9(servers[0], "/app/old")
+        write_kinds_of_version_11(servers[0], "/app/old")
         for server in servers:
             harness.wait_until(lambda at=server.data_dir: list(at.glob("snapshots/*.snapshot")),
                                "a snapshot")
@@ -183,6 +194,7 @@ def store(top, name, count):
         write_kinds_of_version_7(servers[0], "/app/new")
         write_kinds_of_version_8(servers[0], "/app/new")
         write_kinds_of_version_9(servers[0], "/app/new")
+        write_kinds_of_version_11(servers[0], "/app/new")
         describe(servers[0], killed, owners)
 
 

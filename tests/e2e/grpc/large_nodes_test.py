@@ -20,6 +20,20 @@ class LargeNodes(harness.TestCase):
         client.connect(timeout_ms=300_000)
         return client
 
+    def test_a_create_shares_the_data_of_a_set_in_the_request_and_in_the_log(self):
+        server = self.server().start()
+        caller = api.Caller(server.ports[0])
+        data = LARGEST_DATA[:500_000]
+        exists = {"path": "/a/b", "subject": "COMPARE_SUBJECT_EXISTS", "number": 1,
+                  "relation": "COMPARE_RELATION_EQUAL"}
+        caller.ask("TreeService/Transact", compares=[exists],
+                   then_operations=[{"set": {"path": "/a/b", "data": data}}],
+                   else_operations=[{"create": {"create_parents": True}}])
+        self.assertTrue(self.client(server).get("/a/b")[0] == data)
+        server.stop()
+        logs = [file.read_bytes() for file in (server.data_dir / "wal").iterdir() if file.is_file()]
+        self.assertEqual(sum(log.count(data) for log in logs), 1)
+
     def start_with_the_node(self):
         server = self.server(TAKES_LARGEST).start()
         client = self.client(server)

@@ -183,7 +183,8 @@ inline std::map<std::string, Format> Formats() {
   for (const model::CommandBody& body : SampleBodies()) {
     commands.samples.push_back(EncodeCommand(SampleCommand(body)));
   }
-  commands.recode = Recode<model::Command>(DecodeCommand, EncodeCommand);
+  commands.recode = Recode<model::Command>(
+      DecodeCommand, +[](const model::Command& command) { return EncodeCommand(command); });
 
   Format& replies = formats["reply"];
   for (const model::Reply& reply : SampleReplies()) replies.samples.push_back(EncodeReply(reply));
