@@ -46,7 +46,13 @@ absl::Status MemberNames::Check(X509* certificate, const io::PeerHello& hello) c
   }
   if (!verify_hosts_) return absl::OkStatus();
   std::vector<std::string> hosts = {base::SplitHostPort(hello.self.peer_address).host};
-  {
+  const bool names_id = std::ranges::any_of(allowed_, [&](const std::string& pattern) {
+    const std::string name = absl::StrCat("server-", hello.id.value(), pattern.substr(1));
+    return pattern.starts_with("*.") &&
+           std::ranges::any_of(shown.names,
+                               [&](const std::string& one) { return base::SameHost(one, name); });
+  });
+  if (!names_id) {
     base::MutexLock lock(&mutex_);
     for (const io::PeerAddress& member : members_) {
       if (member.id && member.id == hello.id) {

@@ -3,7 +3,8 @@
 // A certificate of the right CA is not enough, because clients and all other servers may have one,
 // too. It must have a name that the operator allows for servers, and be valid for the host of the
 // address that the caller gives as its own and, if the caller's id is a member's, also for the host
-// at which this server knows that member. Thread-safe.
+// at which this server knows that member. That last check is waived for a certificate with the name
+// server-ID.DOMAIN, if *.DOMAIN is allowed: it names the member wherever that moves. Thread-safe.
 #ifndef PANDO_PEER_MEMBER_NAMES_H_
 #define PANDO_PEER_MEMBER_NAMES_H_
 

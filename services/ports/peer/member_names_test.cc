@@ -45,6 +45,15 @@ TEST(MemberNames, CertificateMustMatchServerHost) {
               HasSubstr("server 1 is pando-1.example"));
 }
 
+TEST(MemberNames, OnlyACertificateForItsIdLetsAMemberMove) {
+  const auto refusal = [](const std::string& name) {
+    return Refusal({"*.pando.internal"}, "DNS:new.example,DNS:" + name, "new.example:1", kMember);
+  };
+  EXPECT_EQ(refusal("server-1.pando.internal"), "");
+  EXPECT_THAT(refusal("server-11.pando.internal"), HasSubstr("server 1 is pando-1.example"));
+  EXPECT_THAT(refusal("*.pando.internal"), HasSubstr("server 1 is pando-1.example"));
+}
+
 TEST(MemberNames, RejectsHostsOutsideAllowedNames) {
   const std::string application = "DNS:shop.example";
   EXPECT_EQ(Refusal({}, application, "shop.example:7401"), "") << "any name is allowed";

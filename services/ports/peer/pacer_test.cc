@@ -57,12 +57,11 @@ class PacerTest : public testing::Test,
   rpc::Server server_{this, {}};
 };
 
-TEST_F(PacerTest, SendsAMessageOfASnapshotInWindowsThatDoubleAfterTheFirstBurst) {
+TEST_F(PacerTest, SendsAMessageOfASnapshotInWindowsThatDouble) {
   Start(Pacer::Pieces::kBytes);
   const std::string message(60'000, 'm');
   pacer_->Queue(message);
-  for (int i = 0; i < 15; ++i) EXPECT_LT(RoundTrip(), 6 * model::kKiB);
-  EXPECT_GE(pacer_->window().acknowledged(), 2 * SendWindow::kBytesMin);
+  EXPECT_LT(RoundTrip(), SendWindow::kBytesMin + model::kKiB);
   const size_t first = RoundTrip();
   EXPECT_TRUE(received_.empty());
   SendWindow window = pacer_->window();

@@ -33,7 +33,7 @@ uint64_t SendWindow::OnPing(base::Instant now, size_t overtaken_bytes) {
   pings_.push_back({.id = ++last_ping_id_,
                     .at = now,
                     .position = pinged_,
-                    .collapsed = size <= 4 * kBytesMin,
+                    .collapsed = size <= 2 * kBytesMin,
                     .raised = floor_.bytes(now) > size});
   return last_ping_id_;
 }
