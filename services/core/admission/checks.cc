@@ -291,7 +291,7 @@ Error Admit(const model::Command& command, size_t value_bytes_max, const machine
   Admitted unwanted;
   if (admitted == nullptr) admitted = &unwanted;
   if (Error error = CheckCounts(command.body); !error.ok()) return error;
-  if (machine.version() < model::kNewestVersion) {
+  if (!machine.Supports(model::kNewestVersion)) {
     if (Error error = CheckVersion(command, machine); !error.ok()) return error;
   }
   if (std::holds_alternative<model::FinalizeMove>(command.body) && !machine.move()) {

@@ -131,7 +131,7 @@ Reply Execution::Execute(const model::Bootstrap& bootstrap) {
   root.ctime = root.mtime = state_->time();
   root.data = std::string_view();
   state_->PutNode("/", root);
-  if (state_->version() < model::kLargeNodesVersion ||
+  if (!state_->Supports(model::kLargeNodesVersion) ||
       command_.identities != model::Identities{acl::kSuper}) {
     return {};
   }
@@ -153,14 +153,14 @@ Reply Execution::Execute(const model::SetMachineVersion& set) {
 }
 
 Reply Execution::Execute(const model::SetClockOffset& set) {
-  if (state_->version() >= model::SetClockOffset::kMachineVersion) {
+  if (state_->Supports(model::SetClockOffset::kMachineVersion)) {
     state_->PutClockOffset({revision_, set.offset_ms});
   }
   return {};
 }
 
 Reply Execution::Execute(const model::SetLeaseGrace& set) {
-  if (state_->version() >= model::kLeaseGraceVersion) state_->PutLeaseGrace(set.grace_ms);
+  if (state_->Supports(model::kLeaseGraceVersion)) state_->PutLeaseGrace(set.grace_ms);
   return {};
 }
 

@@ -48,8 +48,8 @@ class Execution {
   void ApplyMembership(const model::Membership& membership);
 
  private:
-  bool HasParity() const { return state_->version() >= model::kZooKeeperParityVersion; }
-  bool HasNamespaces() const { return state_->version() >= model::kNamespacesVersion; }
+  bool HasParity() const { return state_->Supports(model::kZooKeeperParityVersion); }
+  bool HasNamespaces() const { return state_->Supports(model::kNamespacesVersion); }
   const model::Namespaces& namespaces() const { return *state_->namespaces(); }
 
   // execution.cc: sessions around a command, and commands that do not operate on given nodes

@@ -12,7 +12,7 @@ namespace pando::machine {
 
 bool Execution::JoinsQueue(const model::Create& create) const {
   return create.create_parents && create.kind == model::NodeKind::kEphemeral &&
-         state_->version() >= model::kImplicitParentsVersion &&
+         state_->Supports(model::kImplicitParentsVersion) &&
          model::IsPlaceName(model::LastName(create.path)) &&
          !model::IsWithin(create.path, model::kZooKeeperPath);
 }

@@ -66,7 +66,7 @@ model::Reply Inspect(const State& state, const Permissions& permissions,
     return model::Reply::Failure(
         {.reason = model::Reason::kNoLeader, .detail = "the ensemble is not formed yet"});
   }
-  if (state.version() < model::kNamespacesVersion) {
+  if (!state.Supports(model::kNamespacesVersion)) {
     return model::Reply::Failure(NeedsUpgrade("a namespace or a root"));
   }
   if (!list.top.empty()) {

@@ -133,6 +133,8 @@ class Machine {
   model::ClusterId cluster() const { return state_.cluster(); }
   // Identifies the backup that the ensemble began with; 0 if it began empty.
   uint64_t origin() const { return state_.origin(); }
+  bool is_restored() const { return origin() != 0; }
+  bool Supports(uint32_t feature) const { return state_.Supports(feature); }
   // As in model::SetLeaseGrace.
   uint32_t lease_grace_ms() const { return state_.lease_grace_ms(); }
   // None unless the ensemble's data has come from ZooKeeper.

@@ -137,7 +137,7 @@ model::Reply Execution::Execute(const model::RemoveNamespace& remove) {
     return model::Reply::Failure(
         model::ErrorOf(model::Cause::kNamespaceNotEmpty, remove.top, absl::StrCat(nodes - 1)));
   }
-  if (remove.keep_nodes && state_->version() >= model::kNamespaceRemovalVersion) {
+  if (remove.keep_nodes && state_->Supports(model::kNamespaceRemovalVersion)) {
     // The top node gets its ACL again, so that the history shows when the nodes were opened.
     codec::NodeRecord record = state_->tree().Find(remove.top)->record();
     ++record.acl_version;

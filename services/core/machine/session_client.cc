@@ -36,7 +36,7 @@ model::Error Execution::CheckClient(const model::OpenSession& open) const {
 }
 
 bool Execution::OwnsOverGrpc(std::string_view path) const {
-  if (!command_.session || state_->version() < model::kLeaseGraceVersion) return false;
+  if (!command_.session || !state_->Supports(model::kLeaseGraceVersion)) return false;
   const tree::Node* node = state_->tree().Find(path);
   if (node == nullptr || node->record().owner != command_.session) return false;
   const auto& client = state_->FindSession(command_.session)->client;

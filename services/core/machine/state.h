@@ -66,6 +66,8 @@ class State {
   codec::SourceRecord SourceOf(model::StorageId storage) const;
   model::ClusterId cluster() const { return cluster_; }
   uint64_t origin() const { return origin_; }
+  // Returns true if commands are applied with `feature`, which is from model/machine_version.h.
+  bool Supports(uint32_t feature) const { return version() >= feature; }
   uint32_t lease_grace_ms() const { return lease_grace_ms_; }
   const std::optional<model::Move>& move() const { return move_; }
   const model::LastBackup& last_backup() const { return last_backup_; }
